@@ -341,7 +341,7 @@ Result<ExitCode> sweep(const SweepFlags& flags) {
     for (const auto& one : report.left)
       print_out(fmt::format("account {} stays: {}\n", one.account.text(), visible(one.why)));
     for (const auto& [name, count] : report.lagging)
-      print_out(fmt::format("{} still has {} accounts in earlier epochs\n", visible(name), grouped(count)));
+      print_out(fmt::format("{} does not have {} accounts in epoch {} yet\n", visible(name), grouped(count), epoch));
     for (const std::string& name : report.silent)
       print_out(fmt::format("{} does not say which accounts are left\n", visible(name)));
     if (is_done(report))

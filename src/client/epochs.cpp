@@ -4,7 +4,6 @@
 #include <fmt/ranges.h>
 
 #include <set>
-
 #include <utility>
 
 #include "base/log.h"

@@ -161,9 +161,9 @@ class QuorumDriver {
   // Members that vote: those that have left keep a place without weight.
   [[nodiscard]] std::size_t voters() const;
   // Brings the account into the newest epoch, at a quorum of its validators and all that are as fast; how many.
-  // other_pending: something has to be finished before, as Failure::refusal says: an instance that the account is locked into (AccountLocked), or a request that
-  // validators voted for as an earlier release (PreviousRequestPending). unavailable: it would be stuck there, as members are
-  // away that may free it; who insists moves it all the same.
+  // other_pending: something has to be finished before, as Failure::refusal says: an instance that the account is locked into
+  // (AccountLocked), or a request that validators voted for as an earlier release (PreviousRequestPending). unavailable: it
+  // would be stuck there, as members are away that may free it; who insists moves it all the same.
   [[nodiscard]] Task<Outcome<std::size_t>> bring_into_newest(Uid account,
                                                              std::optional<Certificate> aborted = std::nullopt,
                                                              bool insist = false);

@@ -63,6 +63,7 @@ bool Sweeper::is_behind(const Uid& account) const {
 // Accounts that enough validators have in the newest epoch, and some do not, or have never heard of: they were away.
 Task<std::set<Uid>> Sweeper::find_lagging() {
   const Census all = co_await take_census(quorum_, Epoch(quorum_.network().epoch.value() + 1));
+  behind_.resize(all.size());  // another epoch may have come in between, with one validator more
   std::map<Uid, Weight> known;
   for (std::size_t i = 0; i < all.size(); ++i)
     if (all[i])

@@ -22,7 +22,8 @@ struct SweepReport {
   };
   std::vector<Left> left;           // that could not be moved now
   std::vector<std::string> silent;  // validators that do not say who is left
-  // Validators that have accounts behind which enough others have moved, and how many: they learn of each when it is used.
+  // Validators that lack accounts, or have them behind, which enough others have moved; how many. They learn of each when it is
+  // used.
   std::map<std::string, std::uint64_t> lagging;
 };
 

@@ -1,6 +1,9 @@
 #include "drills/acknowledged.h"
 
 #include <algorithm>
+#include <functional>
+#include <optional>
+#include <utility>
 
 namespace zef::drills {
 namespace {
@@ -10,6 +13,21 @@ using namespace protocol;
 constexpr std::uint32_t page = 256;
 constexpr Duration answer_time_max = std::chrono::seconds(40);
 constexpr Duration again_after = std::chrono::milliseconds(100);
+
+// As soon as the validator has time for it; nothing: it complained.
+template <class Page>
+Task<std::optional<Page>> read_page(Executor& executor, std::function<Task<client::Asked<Page>>()> ask,
+                                    std::vector<client::Complaint>& complaints) {
+  for (;;) {
+    auto got = co_await ask();
+    if (got) co_return std::move(*got);
+    if (!is_overload(got.error())) {
+      complaints.push_back(std::move(got.error()));
+      co_return std::nullopt;
+    }
+    co_await sleep_for(executor, again_after);
+  }
+}
 
 }  // namespace
 
@@ -40,15 +58,9 @@ Task<void> Acknowledged::compare_executed(Executor& executor, client::ValidatorC
                                           Differences& found) const {
   std::vector<Hash> there;
   for (std::optional<SequenceNumber> from = SequenceNumber(0); from;) {
-    const auto got = co_await validator.executed(account, *from, page, answer_time_max);
-    if (!got && is_overload(got.error())) {
-      co_await sleep_for(executor, again_after);
-      continue;
-    }
-    if (!got) {
-      found.complaints.push_back(got.error());
-      break;
-    }
+    const auto got = co_await read_page<ExecutedPage>(
+        executor, [&] { return validator.executed(account, *from, page, answer_time_max); }, found.complaints);
+    if (!got) break;
     for (const Proof& proof : got->proofs)
       if (const auto requests = requests_of(network_, proof))
         for (const auto& item : *requests)
@@ -65,15 +77,9 @@ Task<void> Acknowledged::compare_executed(Executor& executor, client::ValidatorC
 Task<void> Acknowledged::compare_received(Executor& executor, client::ValidatorConnection& validator,
                                           const Uid& account, Credits expected, Differences& found) {
   for (std::uint64_t from = 0;;) {
-    const auto got = co_await validator.received(account, from, page, answer_time_max);
-    if (!got && is_overload(got.error())) {
-      co_await sleep_for(executor, again_after);
-      continue;
-    }
-    if (!got) {
-      found.complaints.push_back(got.error());
-      break;
-    }
+    const auto got = co_await read_page<ReceivedPage>(
+        executor, [&] { return validator.received(account, from, page, answer_time_max); }, found.complaints);
+    if (!got) break;
     for (const ReceivedCredit& credit : got->credits) {
       const auto known = expected.find({credit.sender, credit.sequence_number});
       if (known == expected.end() || known->second != credit.amount)

@@ -45,7 +45,7 @@ class Validator {
 
   // Makes the store, which knows the epochs that `rules` does, and starts all processes.
   void start(const protocol::Network& rules);
-  [[nodiscard]] bool started() const { return balancer_ != nullptr || starts_ > 0; }
+  [[nodiscard]] bool started() const { return starts_ > 0; }
   [[nodiscard]] std::size_t index() const { return index_; }               // among all that there are in this world
   [[nodiscard]] protocol::ValidatorIndex place() const { return place_; }  // in the committee
   // Where clients find it: the balancer's address.
