@@ -29,6 +29,11 @@ const Decision& decision_of(const Certificate& commit) { return std::get<Commit>
 struct Shard::Replay {
   State& state;
 
+  // Whose certificates were believed then (E7, E11) depends on which epochs were known, and is not asked again.
+  [[nodiscard]] Verdict judge(const Uid& account, std::span<const VerifiedProof::Item> items) const {
+    return state.judge(account, items, state.network->newest().epoch);
+  }
+
   // Says who wrote what follows, and changes nothing else.
   Result<void> operator()(const Adopted&) const {
     state.handed_off = false;
@@ -78,7 +83,9 @@ struct Shard::Replay {
     const std::shared_ptr<const Proof>& proof = record.proof.pointer();
     const auto items = requests_of(*state.network, *proof);
     if (!items) return corrupt("the execution of an invalid proof");
-    const Verdict verdict = state.judge(proof->account, *items, epoch_of(proof->certificate.value));
+    if (state.network->find(epoch_of(proof->certificate.value)) == nullptr)
+      return corrupt("an execution in an epoch that is not known");
+    const Verdict verdict = judge(proof->account, *items);
     const auto* executable = std::get_if<Executable>(&verdict);
     if (executable == nullptr) return corrupt("the execution of a proof that does not follow");
     state.apply_execution(*executable->account, proof, std::span(*items).subspan(executable->from));
@@ -149,7 +156,7 @@ struct Shard::Replay {
   Result<void> operator()(const ConflictSeen& record) const {
     const auto items = requests_of(*state.network, record.proof);
     if (!items) return corrupt("an invalid proof as evidence");
-    const Verdict verdict = state.judge(record.proof.account, *items, epoch_of(record.proof.certificate.value));
+    const Verdict verdict = judge(record.proof.account, *items);
     const auto* conflict = std::get_if<Conflict>(&verdict);
     if (conflict == nullptr || state.conflicts.contains({record.proof.account, conflict->at}))
       return corrupt("evidence of a conflict that is none");

@@ -56,6 +56,13 @@ TEST_F(ShardReplay, gives_the_same_digests_after_every_kind_of_record) {
   EXPECT_EQ(validator.replayed_digests(), validator.digests());
 }
 
+TEST_F(ShardReplay, refuses_an_execution_in_an_epoch_that_nobody_knows) {
+  Shard shard = fresh();
+  Proof executed = proof({alice.next(pay(bob, 10))});
+  std::get<Confirm>(executed.certificate.value.kind).request.epoch = Epoch(std::uint64_t{1} << 60);
+  expect_corrupt(shard, Executed{executed});
+}
+
 TEST_F(ShardReplay, a_hand_over_names_the_state_and_ends_its_epoch) {
   Shard given = fresh();
   Shard taken = fresh();
