@@ -174,7 +174,8 @@ Task<Result<Follower::Step>> Follower::bring(const Uid& account, const Executed&
       });
       if (found == executed.end()) co_return Step::waits;  // another book has it
       next = &*found;
-    } else if (std::holds_alternative<InactiveAccount>(refused->why)) {
+    } else if (std::holds_alternative<InactiveAccount>(refused->why) ||
+               std::holds_alternative<TestimonyNeeded>(refused->why)) {
       co_return Step::waits;
     } else if (std::holds_alternative<Overloaded>(refused->why) || std::holds_alternative<Unavailable>(refused->why)) {
       ++tries;

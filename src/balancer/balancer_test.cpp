@@ -332,14 +332,17 @@ TEST(Route, finds_the_account_of_every_query) {
                            SubmitProposal{.proposal = {.instance = net.uid(3)}},
                            SubmitInstanceCertificate{.instance = net.uid(3)},
                            AskTimeout{.instance = net.uid(3)},
-                           QueryInstance{net.uid(3)}};
+                           QueryInstance{net.uid(3)},
+                           AskTestimony{net.uid(3), SequenceNumber(0)},
+                           SubmitTestified{net.proof(request), {first_epoch, net.proof(request).certificate.votes}}};
   for (const Query& query : queries) {
     const auto route = route_of(codec::encode(query));
     ASSERT_TRUE(route) << query.index();
     ASSERT_TRUE(std::holds_alternative<ToShard>(*route)) << query.index();
     EXPECT_EQ(std::get<ToShard>(*route).shard, shard) << query.index();
-    EXPECT_EQ(std::get<ToShard>(*route).past,
-              std::holds_alternative<QueryExecuted>(query) || std::holds_alternative<QueryReceived>(query));
+    EXPECT_EQ(std::get<ToShard>(*route).past, std::holds_alternative<QueryExecuted>(query) ||
+                                                  std::holds_alternative<QueryReceived>(query) ||
+                                                  std::holds_alternative<AskTestimony>(query));
   }
   EXPECT_TRUE(std::holds_alternative<ToAnyWorker>(*route_of(codec::encode(Query(QueryNetwork{})))));
   EXPECT_TRUE(std::holds_alternative<ToAllWorkers>(*route_of(codec::encode(Query(QueryTotals{})))));

@@ -57,7 +57,8 @@ std::expected<Route, codec::DecodeError> route_of(ByteView query) {
   const Uid uid = Uid::decode(reader);
   if (reader.error()) return std::unexpected(*reader.error());
   return ToShard{.shard = shard_of(uid),
-                 .past = index == index_in<QueryExecuted, Query>() || index == index_in<QueryReceived, Query>(),
+                 .past = index == index_in<QueryExecuted, Query>() || index == index_in<QueryReceived, Query>() ||
+                         index == index_in<AskTestimony, Query>(),
                  .begins = index == index_in<SubmitOrder, Query>()};
 }
 

@@ -9,7 +9,7 @@
 #include "client/epochs_file.h"
 #include "client/genesis_file.h"
 #include "client/network_file.h"
-#include "client/validator_connection.h"
+#include "client/quorum_driver.h"
 #include "net/asio_transport.h"
 #include "net/system_rng.h"
 #include "store/public_store.h"
@@ -47,11 +47,17 @@ Result<client::Endpoint> endpoint_of(const client::NetworkFile& file, const std:
                           visible(wanted), file.validators.size()));
 }
 
-// It hears of the epochs that a certificate depends on as soon as it asks.
+// It hears of the epochs that a certificate depends on as soon as it asks, and likewise from today's committee.
 Task<Result<protocol::Answer>> submit(client::ValidatorConnection& validator, const protocol::Network& network,
-                                      protocol::Proof proof) {
+                                      client::QuorumDriver& committee, protocol::Proof proof) {
   auto answer = co_await validator.ask(protocol::SubmitProof{proof}, answer_time_max);
   const auto* refused = answer ? std::get_if<protocol::Refused>(&*answer) : nullptr;
+  if (const auto* needed = refused ? std::get_if<protocol::TestimonyNeeded>(&refused->why) : nullptr) {
+    auto testimonies = co_await committee.gather_testimonies(proof, needed->from);
+    if (!testimonies) co_return answer;
+    co_return co_await validator.ask(protocol::SubmitTestified{std::move(proof), std::move(*testimonies)},
+                                     answer_time_max);
+  }
   const auto* epoch = refused ? std::get_if<protocol::WrongEpoch>(&refused->why) : nullptr;
   if (epoch == nullptr || epoch->current >= network.newest().epoch) co_return answer;
   protocol::ShowEpochs shown;
@@ -117,8 +123,9 @@ Result<ExitCode> run_follow(FollowFlags flags) {
   protocol::RootCaches caches = protocol::make_caches(network.committee, 16, 16, 0);
   client::ValidatorConnection validator(loop, *transport, network, caches, to->index,
                                         *net::parse_public_address(to->address));
+  client::QuorumDriver committee(loop, rng, *transport, network, client::addresses_of(*file));
   audit::Follower follower(
-      {loop, network, [&](protocol::Proof proof) { return submit(validator, network, std::move(proof)); }});
+      {loop, network, [&](protocol::Proof proof) { return submit(validator, network, committee, std::move(proof)); }});
   std::vector<std::unique_ptr<store::ObjectStore>> sources;
   for (const std::string& url : flags.from) {
     auto opened = store::open_public_store(loop, rng, url, "certified");

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <iostream>
 
+#include "cli/epoch_follow.h"
 #include "cli/epoch_ready.h"
 #include "cli/epoch_votes.h"
 #include "cli/wallet_session.h"
@@ -40,17 +41,6 @@ struct NetworkFlags {
     return flags.with_folder();
   }
 };
-
-Task<bool> learn_epochs(client::QuorumDriver& quorum) {
-  co_await quorum.learn_epochs();
-  co_return true;
-}
-
-Result<std::unique_ptr<WalletSession>> open_newest(const NetworkFlags& flags) {
-  auto session = WalletSession::open_network(flags.files());
-  if (session) (void)(*session)->run("asking for epochs", learn_epochs(*(*session)->quorum));
-  return session;
-}
 
 // ---- draft
 
@@ -108,7 +98,7 @@ Result<ExitCode> draft(const DraftFlags& flags) {
   std::error_code ignored;
   if (std::filesystem::exists(flags.out, ignored))
     return fail(ErrorKind::refused, flags.out.string() + " is there already: name a new file");
-  const auto session = open_newest(flags.network);
+  const auto session = WalletSession::open_newest(flags.network.files());
   if (!session) return std::unexpected(session.error());
   const protocol::Network& newest = (*session)->network.newest();
   if (auto swept = check_swept(**session, flags.leave_behind); !swept) return std::unexpected(swept.error());
@@ -199,7 +189,7 @@ Result<ExitCode> tell_all(const NetworkFlags& flags, const std::optional<protoco
       return fail(ErrorKind::invalid_input, describe(learnt.error()));
   if (auto kept = client::write_epochs_file(client::epochs_path(flags.files().network), to.network); !kept)
     print_err(fmt::format("warning: {}; each program has to ask the validators\n", kept.error().message));
-  (void)to.run("asking for epochs", learn_epochs(*to.quorum));
+  to.learn_epochs();
   const auto silent = to.run("telling the validators", to.quorum->teach_all());
   print_out(fmt::format("the network is in epoch {}\n", to.network.newest().epoch.value()));
   for (const std::string& name : silent)
@@ -249,16 +239,25 @@ Result<ExitCode> announce(const AnnounceFlags& flags) {
   return tell_all(flags.network, decision);
 }
 
-// ---- ready
+// ---- follow, ready
 
 struct ReadyFlags {
   NetworkFlags network;
   std::filesystem::path file;
+  double rate = 0;  // of follow
   bool json = false;
 };
 
+Result<ExitCode> follow(const ReadyFlags& flags) {
+  const auto session = WalletSession::open_newest(flags.network.files());
+  if (!session) return std::unexpected(session.error());
+  const auto proposal = read_proposal(flags.file, (*session)->network.newest());
+  if (!proposal) return std::unexpected(proposal.error());
+  return follow_with_newcomers(**session, proposal->next, flags.rate, flags.json);
+}
+
 Result<ExitCode> ready(const ReadyFlags& flags) {
-  const auto session = open_newest(flags.network);
+  const auto session = WalletSession::open_newest(flags.network.files());
   if (!session) return std::unexpected(session.error());
   const protocol::Network& newest = (*session)->network.newest();
   const auto proposal = read_proposal(flags.file, newest);
@@ -266,20 +265,30 @@ Result<ExitCode> ready(const ReadyFlags& flags) {
   const auto seats = (*session)->run("asking the validators",
                                      ask_if_ready((*session)->loop, *(*session)->transport, newest, proposal->next));
   codec::Json validators = codec::Json::array();
-  Table table({{"validator"}, {"address"}, {"is ready"}});
+  Table table({{"validator"}, {"address"}, {"has executed", true}, {"is ready"}});
   std::string awaited;
   for (const SeatReadiness& one : seats) {
     const std::string& name = one.seat.validator.name;
     if (!one.trouble.empty()) awaited += (awaited.empty() ? "" : ", ") + name;
-    table.add({name, visible(one.seat.address), one.trouble.empty() ? "yes" : "no: it " + visible(one.trouble)});
-    validators.push_back(
-        {{"name", name}, {"address", one.seat.address}, {"ready", one.trouble.empty()}, {"trouble", one.trouble}});
+    table.add({name, visible(one.seat.address), grouped(one.executed),
+               one.trouble.empty() ? "yes" : "no: it " + visible(one.trouble)});
+    validators.push_back({{"name", name},
+                          {"address", one.seat.address},
+                          {"ready", one.trouble.empty()},
+                          {"trouble", one.trouble},
+                          {"executed", one.executed}});
   }
+  const bool some_lag = std::ranges::any_of(seats, [&](const SeatReadiness& one) {
+    return !newest.committee.index_of(one.seat.validator.public_key) &&
+           one.executed < std::ranges::max(seats, {}, &SeatReadiness::executed).executed / 10 * 9;
+  });
+  const std::string then =
+      some_lag ? "'zef epoch follow' brings newcomers the past, or payments will wait for that; then adopt it"
+               : "adopt it with 'zef epoch adopt'";
   if (flags.json)
     print_json({{"epoch", proposal->next.number.value()}, {"ready", awaited.empty()}, {"validators", validators}});
   else
-    print_out(fmt::format("{}\nnext: {}\n", table.text(),
-                          awaited.empty() ? "adopt it with 'zef epoch adopt'" : "wait for " + awaited));
+    print_out(fmt::format("{}\nnext: {}\n", table.text(), awaited.empty() ? then : "wait for " + awaited));
   return awaited.empty() ? ExitCode::ok : ExitCode::unavailable;
 }
 
@@ -318,7 +327,7 @@ bool is_done(const client::SweepReport& report) {
 Result<ExitCode> sweep(const SweepFlags& flags) {
   const auto key = member_key(flags);
   if (!key) return std::unexpected(key.error());
-  const auto session = open_newest(flags.network);
+  const auto session = WalletSession::open_newest(flags.network.files());
   if (!session) return std::unexpected(session.error());
   client::Sweeper::Options options;
   options.accounts_per_second = flags.rate;
@@ -358,7 +367,7 @@ struct StatusFlags {
 };
 
 Result<ExitCode> status(const StatusFlags& flags) {
-  const auto session = open_newest(flags.network);
+  const auto session = WalletSession::open_newest(flags.network.files());
   if (!session) return std::unexpected(session.error());
   client::QuorumDriver& quorum = *(*session)->quorum;
   client::Sweeper sweeper(quorum, {});
@@ -397,6 +406,12 @@ Result<ExitCode> status(const StatusFlags& flags) {
 }
 
 // ---- flags
+
+void add_rate_option(CLI::App& app, double& rate) {
+  app.add_option("--rate", rate, "Accounts a second; 0: as fast as it goes")
+      ->check(CLI::NonNegativeNumber)
+      ->capture_default_str();
+}
 
 void add_draft(Program& program, CLI::App& group) {
   const auto flags = std::make_shared<DraftFlags>();
@@ -455,6 +470,15 @@ void add_epoch_commands(Program& program) {
                           "The proposal, adopted by a quorum; without it, what is known is told again");
   announced->network.add_to(announce_app);
 
+  const auto followed = std::make_shared<ReadyFlags>();
+  CLI::App& follow_app =
+      add_command(program, group, "follow", "Brings the newcomers of a proposal all that has happened",
+                  [followed] { return follow(*followed); });
+  follow_app.add_option("file", followed->file, "The proposal, before it is adopted")->required();
+  add_rate_option(follow_app, followed->rate);
+  followed->network.add_to(follow_app);
+  add_json_flag(follow_app, followed->json);
+
   const auto asked = std::make_shared<ReadyFlags>();
   CLI::App& ready_app = add_command(program, group, "ready", "Whether the validators of a proposal are there",
                                     [asked] { return ready(*asked); });
@@ -465,9 +489,7 @@ void add_epoch_commands(Program& program) {
   const auto swept = std::make_shared<SweepFlags>();
   CLI::App& sweep_app = add_command(program, group, "sweep", "Moves all accounts into the newest epoch",
                                     [swept] { return sweep(*swept); });
-  sweep_app.add_option("--rate", swept->rate, "Accounts a second; 0: as fast as it goes")
-      ->check(CLI::NonNegativeNumber)
-      ->capture_default_str();
+  add_rate_option(sweep_app, swept->rate);
   swept->key.add_to(sweep_app);
   swept->network.add_to(sweep_app);
   add_json_flag(sweep_app, swept->json);

@@ -24,7 +24,7 @@ Task<std::expected<T, std::string>> ask(net::RpcClient& validator, protocol::Que
 }
 
 Task<std::string> find_trouble(Executor& executor, net::Transport& transport, const protocol::Network& newest,
-                               protocol::ValidatorIndex place, protocol::Seat seat) {
+                               protocol::ValidatorIndex place, protocol::Seat seat, std::uint64_t& executed) {
   const auto address = net::parse_public_address(seat.address);
   if (!address) co_return "cannot be reached: " + address.error().message;
   net::RpcClient validator(executor, transport, *address);
@@ -41,17 +41,20 @@ Task<std::string> find_trouble(Executor& executor, net::Transport& transport, co
   crypto::RootCache roots(1);
   if (!protocol::verify_signed(newest, roots, seat.validator.public_key, state->state, state->signature))
     co_return "signs with another key than the proposal says";
+  if (const auto totals = co_await ask<protocol::Totals>(validator, protocol::QueryTotals{}))
+    executed = totals->executed;
   if (newest.epoch == protocol::first_epoch) co_return "";
   const auto known = co_await ask<protocol::KnownEpochs>(validator, protocol::AskEpochs{newest.epoch});
   if (!known) co_return known.error();
-  co_return known->decisions.empty()
-      ? fmt::format("has not heard of epoch {}: 'zef epoch announce' tells it", newest.epoch.value())
-      : "";
+  if (known->decisions.empty())
+    co_return fmt::format("has not heard of epoch {}: 'zef epoch announce' tells it", newest.epoch.value());
+  const bool same = hash_of(known->decisions.front().what.next) == previous_for_next(newest);
+  co_return same ? "" : "was told of other epochs than this network has: set it up again with an empty store";
 }
 
 Task<void> look_at_seat(Executor& executor, net::Transport& transport, const protocol::Network& newest,
                         protocol::ValidatorIndex place, SeatReadiness& seat) {
-  seat.trouble = co_await find_trouble(executor, transport, newest, place, seat.seat);
+  seat.trouble = co_await find_trouble(executor, transport, newest, place, seat.seat, seat.executed);
 }
 
 }  // namespace
@@ -62,7 +65,7 @@ Task<std::vector<SeatReadiness>> ask_if_ready(Executor& executor, net::Transport
   std::vector<protocol::ValidatorIndex> places;
   for (std::size_t i = 0; i < next.seats.size(); ++i) {
     if (next.seats[i].validator.weight == 0) continue;
-    all.push_back({.seat = next.seats[i], .trouble = {}});
+    all.push_back({.seat = next.seats[i], .trouble = {}, .executed = 0});
     places.emplace_back(static_cast<std::uint16_t>(i));
   }
   co_await in_parallel(executor, all.size(), all.size(),

@@ -14,7 +14,8 @@ namespace zef::cli {
 
 struct SeatReadiness {
   protocol::Seat seat;
-  std::string trouble;  // empty: it is ready
+  std::string trouble;         // empty: it is ready
+  std::uint64_t executed = 0;  // operations, as it says
 };
 
 // Of all seats with weight, in their order; some seconds at most. `newest`: the epoch before the proposed one.

@@ -3,7 +3,7 @@
 #include <fmt/core.h>
 
 #include "cli/server_flags.h"
-#include "client/epochs_file.h"
+#include "cli/wallet_session.h"
 #include "client/genesis_file.h"
 #include "ledger/epochs.h"
 #include "ledger/public_urls.h"
@@ -89,7 +89,23 @@ Result<ExitCode> run_init(const InitFlags& flags) {
         fmt::format("--validator {}: this network began with validators 0 to {}; --newcomer makes the store of one "
                     "that comes in later",
                     flags.validator, known - 1));
+  if (flags.newcomer && flags.network.empty())
+    return fail(ErrorKind::invalid_input,
+                "--newcomer needs --network: a validator that does not know today's committee believes an earlier one");
   if (auto ok = flags.published.check(); !ok) return std::unexpected(ok.error());
+  std::unique_ptr<WalletSession> session;
+  if (!flags.network.empty()) {
+    WalletFlags files;
+    files.genesis = flags.genesis;
+    files.network = flags.network;
+    auto opened = WalletSession::open_newest(files);
+    if (!opened) return std::unexpected(opened.error());
+    session = std::move(*opened);
+    if (flags.newcomer && !session->knows_newest())
+      return fail(ErrorKind::unavailable,
+                  "too few validators say which epoch is the newest: try again, or ask an operator for the file "
+                  "network.json.epochs, which names today's");
+  }
   net::Loop loop;
   net::SystemRng rng;
   auto store = store::ServerStore::open(loop, rng, flags.store.url, flags.store.threads);
@@ -104,12 +120,10 @@ Result<ExitCode> run_init(const InitFlags& flags) {
                                        protocol::ValidatorIndex(static_cast<std::uint16_t>(flags.validator))};
   auto made = run_flow(loop, ledger::initialise_store((*store)->store(), rng, identity, std::move(names)));
   if (!made) return std::unexpected(made.error());
-  if (!flags.network.empty()) {
-    const protocol::Network network(*genesis);
-    if (auto read = client::read_epochs_file(client::epochs_path(flags.network), network); !read)
-      return std::unexpected(read.error());
-    if (auto kept = run_flow(loop, ledger::write_epochs((*store)->store(), network)); !kept)
+  if (session) {
+    if (auto kept = run_flow(loop, ledger::write_epochs((*store)->store(), session->network)); !kept)
       return std::unexpected(kept.error());
+    print_out(fmt::format("the newest epoch that is known is {}\n", session->network.newest().epoch.value()));
   }
   const std::string name =
       flags.newcomer ? fmt::format("validator {}", flags.validator) : genesis->validators[flags.validator].name;
@@ -169,7 +183,7 @@ void add_store_commands(Program& program) {
   app.add_flag("--newcomer", flags->newcomer, "It comes into the committee with a later epoch (docs/epochs.md)");
   app.add_option(
       "--network", flags->network,
-      "network.json: the epochs that are known beside it are put into the store, so that nobody can tell others");
+      "network.json: the epochs that its validators know are put into the store, so that nobody can tell others");
   flags->published.add_to(app);
   flags->store.add_to(app);
 

@@ -8,6 +8,7 @@
 #include "client/genesis_file.h"
 #include "client/receipt.h"
 #include "files/files.h"
+#include "protocol/votes.h"
 
 namespace zef::cli {
 
@@ -62,30 +63,57 @@ std::string shown(const protocol::Request& request) {
   return history_row(entry).back();
 }
 
-Result<ExitCode> verify(const ReceiptFlags& flags) {
-  const std::filesystem::path path = flags.with_folder().genesis;
-  if (path.empty()) return fail(ErrorKind::invalid_input, "name the network's genesis file with --genesis, or --dir");
-  const auto genesis = client::read_genesis(path);
+ExitCode proves_nothing(const std::string& why, bool json) {
+  if (json) print_json({{"ok", false}, {"error", "proves_nothing"}, {"message", why}});
+  print_err(fmt::format("zef: {}\n", why));
+  return ExitCode::failed;
+}
+
+Result<ExitCode> verify(const ReceiptFlags& given) {
+  const WalletFlags flags = given.with_folder();
+  if (flags.genesis.empty())
+    return fail(ErrorKind::invalid_input, "name the network's genesis file with --genesis, or --dir");
+  const auto genesis = client::read_genesis(flags.genesis);
   if (!genesis) return std::unexpected(genesis.error());
-  const auto content = files::read_file(flags.file, receipt_bytes_max);
+  const auto content = files::read_file(given.file, receipt_bytes_max);
   if (!content) return std::unexpected(content.error());
-  const protocol::Network network(*genesis);
-  const auto request = client::check_receipt(network, as_text(*content));
-  if (!request && request.error().kind != ErrorKind::corrupt) return std::unexpected(request.error());
-  if (!request) {
-    if (flags.json) print_json({{"ok", false}, {"error", "proves_nothing"}, {"message", request.error().message}});
-    print_err(fmt::format("zef: {}\n", request.error().message));
-    return ExitCode::failed;
+  std::unique_ptr<WalletSession> session;  // it learns of epochs first: a receipt may bring false ones
+  if (std::error_code ignored; !given.network.empty() || std::filesystem::exists(flags.network, ignored)) {
+    auto opened = WalletSession::open_newest(flags);
+    if (!opened) return std::unexpected(opened.error());
+    session = std::move(*opened);
   }
+  const protocol::Network alone(*genesis);
+  const auto receipt = client::open_receipt(session ? session->network : alone, as_text(*content));
+  if (!receipt && receipt.error().kind != ErrorKind::corrupt) return std::unexpected(receipt.error());
+  if (!receipt) return proves_nothing(receipt.error().message, flags.json);
+  const bool asks = session && session->knows_newest();  // E11 in docs/epochs.md
+  if (!asks && !given.network.empty())
+    return report_unsigned({.kind = client::FailureKind::unavailable,
+                            .message = "too few validators say who is in the committee today: try again",
+                            .refusal = {}},
+                           flags.json);
+  if (asks) {
+    const auto heard = session->run("asking the validators", session->quorum->bear_out(receipt->proof));
+    if (!heard && heard.error().kind != client::FailureKind::not_found)
+      return report_unsigned(heard.error(), flags.json);
+    if (!heard) return proves_nothing("this receipt proves nothing: " + heard.error().message, flags.json);
+  }
+  const protocol::Request& request = receipt->request;
+  const std::uint64_t epoch = epoch_of(receipt->proof.certificate.value).value();
   if (flags.json) {
-    codec::Json json = {{"ok", true}, {"network", network.id.hex()}};
-    json.update(request_json(*request));
+    codec::Json json = {
+        {"ok", true}, {"network", alone.id.hex()}, {"certified_in_epoch", epoch}, {"validators_asked", asks}};
+    json.update(request_json(request));
     print_json(json);
-  } else {
-    print_out(fmt::format("true: account {} {}; operation {}, signed by a quorum of the validators of network {}\n",
-                          request->account.text(), shown(*request), request->sequence_number.value(),
-                          visible(genesis->network_name)));
+    return ExitCode::ok;
   }
+  print_out(fmt::format("true: account {} {}; operation {}, signed by a quorum of the validators of network {}\n",
+                        request.account.text(), shown(request), request.sequence_number.value(),
+                        visible(genesis->network_name)));
+  if (!asks)
+    print_err(fmt::format(
+        "those are the validators of epoch {}; if some may have left since, ask today's with --network\n", epoch));
   return ExitCode::ok;
 }
 
@@ -101,11 +129,14 @@ void add_wallet_receipts(Program& program, CLI::App& wallet) {
   make.add_option("--out", made->file, "The new file; without this it goes to stdout");
 
   const auto checked = std::make_shared<ReceiptFlags>();
-  CLI::App& check = add_command(program, wallet, "verify", "Checks a receipt, without a network and without a wallet",
-                                [checked] { return verify(*checked); });
+  CLI::App& check =
+      add_command(program, wallet, "verify", "Checks a receipt; that needs neither a network nor a wallet",
+                  [checked] { return verify(*checked); });
   check.add_option("file", checked->file, "The receipt")->required();
   check.add_option("--genesis", checked->genesis, "The network's genesis file");
-  check.add_option("--dir", checked->dir, "The folder of a local network, in place of --genesis");
+  check.add_option("--network", checked->network,
+                   "network.json: if the signers have left, today's validators are asked");
+  check.add_option("--dir", checked->dir, "The folder of a local network, in place of --genesis and --network");
   add_json_flag(check, checked->json);
 }
 

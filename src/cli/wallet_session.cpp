@@ -127,6 +127,16 @@ Result<std::unique_ptr<WalletSession>> WalletSession::open_network(const WalletF
   return session;
 }
 
+Result<std::unique_ptr<WalletSession>> WalletSession::open_newest(const WalletFlags& flags) {
+  auto session = open_network(flags);
+  if (session) (*session)->learn_epochs();
+  return session;
+}
+
+void WalletSession::learn_epochs() {
+  knows_newest_ = run("asking for epochs", quorum->learn_epochs(quorum->options().query_time_max));
+}
+
 void tell_unsaved_keys(wallet::Wallet& wallet) {
   const auto count = wallet.unsaved_keys();
   if (!count || *count == 0) return;

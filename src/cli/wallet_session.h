@@ -41,6 +41,11 @@ class WalletSession : public wallet::Session {
   [[nodiscard]] static Result<std::unique_ptr<WalletSession>> open(const WalletFlags& flags, Reach reach, Keys keys);
   // The network alone, for a wallet that is still to be made.
   [[nodiscard]] static Result<std::unique_ptr<WalletSession>> open_network(const WalletFlags& flags);
+  // The same, once the validators have been asked for epochs.
+  [[nodiscard]] static Result<std::unique_ptr<WalletSession>> open_newest(const WalletFlags& flags);
+  void learn_epochs();
+  // Whether a quorum of the newest committee that is known has answered: else there may be later ones.
+  [[nodiscard]] bool knows_newest() const { return knows_newest_; }
 
   // Runs a flow; tells on stderr that it goes on if that takes longer than a second.
   template <class T>
@@ -61,6 +66,8 @@ class WalletSession : public wallet::Session {
  private:
   using Session::Session;
   void tell_when_stopped(bool json);
+
+  bool knows_newest_ = false;
 };
 
 // Tells on stderr, in one line, if keys would be lost with the wallet's file.

@@ -13,7 +13,7 @@ namespace zef::client {
 // refuses it: something before it is missing, or worse), unreached (no answer until the deadline).
 Task<Brought> QuorumDriver::Impl::upload(ValidatorConnection& validator, std::shared_ptr<const Proof> proof,
                                          MonotonicTime deadline) {
-  constexpr int attempts_max = 3;
+  constexpr int attempts_max = 4;
   auto query = std::make_shared<const Bytes>(codec::encode(Query(SubmitProof{*proof})));
   const auto last = last_number(network, *proof);
   Backoff delays = backoff();
@@ -26,9 +26,23 @@ Task<Brought> QuorumDriver::Impl::upload(ValidatorConnection& validator, std::sh
     }
     Duration delay = delays.take(rng);
     if (const auto* refusal = std::get_if<Refusal>(&state.error())) {
+      if (const auto* needed = std::get_if<TestimonyNeeded>(refusal)) {
+        if (needed->from > network.newest().epoch) co_await learn_epochs();
+        auto testimonies = co_await newest().gather_testimonies(proof, needed->from);
+        if (!testimonies) {
+          preferred = (preferred + 1) % validators.size();  // whoever gave the proof may have forged it
+          co_return Brought::impossible;
+        }
+        if (attempt > 0) {  // it may not know the committee that has testified
+          validator.knows_at_most(needed->from);
+          (void)co_await teach(validator);
+        }
+        query = std::make_shared<const Bytes>(codec::encode(Query(SubmitTestified{*proof, std::move(*testimonies)})));
+        continue;
+      }
       const auto* epoch = std::get_if<WrongEpoch>(refusal);
       if (epoch != nullptr) {
-        taught[validator.index().value()] = std::min(taught[validator.index().value()], epoch->current);
+        validator.knows_at_most(epoch->current);
         if (co_await teach(validator)) continue;
       }
       if (epoch == nullptr && !is_transient(*refusal)) co_return Brought::impossible;

@@ -49,19 +49,23 @@ Task<void> list_shard(Taking& taking, ValidatorConnection& validator, ShardId sh
   }
 }
 
+Task<std::optional<std::set<Uid>>> list_shards(Taking& taking, ValidatorConnection& validator) {
+  std::set<Uid> its;
+  bool silent = false;
+  co_await in_parallel(taking.quorum.executor(), shard_count, shards_at_once, [&](std::size_t shard) {
+    return list_shard(taking, validator, ShardId(static_cast<std::uint16_t>(shard)), its, silent);
+  });
+  if (silent) co_return std::nullopt;
+  co_return its;
+}
+
 Task<void> list(Taking& taking, std::size_t place) {
   ValidatorConnection& validator = taking.quorum.validator(place);
   if (validator.weight() == 0) co_return;  // it has left
-  Executor& executor = taking.quorum.executor();
-  std::set<Uid> its;
-  bool silent = false;
-  co_await in_parallel(executor, shard_count, shards_at_once, [&](std::size_t shard) {
-    return list_shard(taking, validator, ShardId(static_cast<std::uint16_t>(shard)), its, silent);
-  });
-  if (silent) co_return;
-  taking.census[place] = std::move(its);
+  taking.census[place] = co_await list_shards(taking, validator);
+  if (!taking.census[place]) co_return;
   taking.finished += validator.weight();
-  const MonotonicTime now = executor.now();
+  const MonotonicTime now = taking.quorum.executor().now();
   if (!taking.end && taking.finished >= taking.quorum.network().committee.quorum())
     taking.end = now + std::max<Duration>(now - taking.began, patience_min);
 }
@@ -78,6 +82,11 @@ Task<Census> take_census(QuorumDriver& quorum, Epoch before) {
   co_await in_parallel(quorum.executor(), taking.census.size(), taking.census.size(),
                        [&](std::size_t place) { return list(taking, place); });
   co_return std::move(taking.census);
+}
+
+Task<std::optional<std::set<Uid>>> list_accounts(QuorumDriver& quorum, ValidatorConnection& validator, Epoch before) {
+  Taking taking{.quorum = quorum, .before = before, .began = {}, .census = {}, .finished = 0, .end = {}};
+  co_return co_await list_shards(taking, validator);
 }
 
 Weight weight_of(QuorumDriver& quorum, const Census& census, const Uid& account) {

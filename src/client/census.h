@@ -18,6 +18,10 @@ using Census = std::vector<std::optional<std::set<Uid>>>;
 // Open accounts that stand earlier than that epoch. Who goes on listing long after a quorum has finished is not waited for.
 [[nodiscard]] Task<Census> take_census(QuorumDriver& quorum, Epoch before);
 
+// The same of one validator, which need not be in the committee; nothing: it does not say.
+[[nodiscard]] Task<std::optional<std::set<Uid>>> list_accounts(QuorumDriver& quorum, ValidatorConnection& validator,
+                                                               Epoch before);
+
 // Of those that name the account.
 [[nodiscard]] Weight weight_of(QuorumDriver& quorum, const Census& census, const Uid& account);
 

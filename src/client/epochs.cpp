@@ -76,12 +76,12 @@ void QuorumDriver::Impl::follow() {
 
 // Whoever comes back after a long time may have been left behind: once, before the first question.
 Task<void> QuorumDriver::Impl::learn_at_first() {
-  if (!std::exchange(asked_for_epochs, true)) co_await learn_epochs(options.query_time_max);
+  if (!std::exchange(asked_for_epochs, true)) (void)co_await learn_epochs(options.query_time_max);
 }
 
-Task<void> QuorumDriver::Impl::learn_epochs() { return learn_epochs(options.straggler_time); }
+Task<void> QuorumDriver::Impl::learn_epochs() { (void)co_await learn_epochs(options.straggler_time); }
 
-Task<void> QuorumDriver::Impl::learn_epochs(Duration patience) {
+Task<bool> QuorumDriver::Impl::learn_epochs(Duration patience) {
   for (;;) {
     Impl& last = newest();
     auto hunt = std::make_shared<EpochHunt>(executor);
@@ -91,7 +91,7 @@ Task<void> QuorumDriver::Impl::learn_epochs(Duration patience) {
     Impl* first = this;
     while (first->previous != nullptr) first = first->previous;
     first->follow();
-    if (&newest() == &last) co_return;
+    if (&newest() == &last) co_return hunt->answered >= last.network.committee.quorum();
     log::info("client", "the network is in epoch {}", newest().network.epoch.value());
     if (first->on_epochs) first->on_epochs();
   }
@@ -105,7 +105,7 @@ Task<void> QuorumDriver::Impl::ask_epochs(std::shared_ptr<EpochHunt> hunt, Valid
     for (const Adoption& decision : known->decisions)
       if (!learn(network, decision)) break;  // it lies
     if (!known->decisions.empty())           // else it may know even less
-      taught[validator.index().value()] = Epoch(from.value() - 1 + known->decisions.size());
+      validator.set_knows(Epoch(from.value() - 1 + known->decisions.size()));
     follow();  // also if nobody waits any more
   }
   --hunt->running;
@@ -113,20 +113,19 @@ Task<void> QuorumDriver::Impl::ask_epochs(std::shared_ptr<EpochHunt> hunt, Valid
 }
 
 Task<bool> QuorumDriver::Impl::teach(ValidatorConnection& validator) {
-  Epoch& knows = taught[validator.index().value()];
   const auto& all = network.epochs->decisions();
-  while (knows < network.newest().epoch) {
+  while (validator.knows() < network.newest().epoch) {
     ShowEpochs shown;
-    const std::size_t first = std::min<std::size_t>(knows.value(), all.size() - 1);
+    const std::size_t first = std::min<std::size_t>(validator.knows().value(), all.size() - 1);
     const std::size_t count = std::min<std::size_t>(all.size() - first, shown.decisions.max_size_allowed);
     shown.decisions.assign(all.begin() + static_cast<std::ptrdiff_t>(first),
                            all.begin() + static_cast<std::ptrdiff_t>(first + count));
     const auto answer = co_await validator.ask(std::move(shown), options.query_time_max);
     if (!answer || !std::holds_alternative<KnownEpochs>(*answer)) {
-      knows = first_epoch;  // it may know less than was thought
+      validator.set_knows(first_epoch);  // it may know less than was thought
       co_return false;
     }
-    knows = Epoch(first + count);
+    validator.set_knows(Epoch(first + count));
   }
   co_return true;
 }
@@ -139,7 +138,7 @@ Task<Brought> QuorumDriver::Impl::bring_along(ValidatorConnection& validator, Ui
     co_await learn_epochs();
     co_return Brought::impossible;  // here: the newest committee is asked next
   }
-  taught[validator.index().value()] = std::min(taught[validator.index().value()], says);
+  validator.knows_at_most(says);
   if (!co_await teach(validator)) co_return Brought::unreached;
   if (previous == nullptr) co_return Brought::done;
   co_return co_await move_account(validator, std::move(account), deadline);
@@ -215,7 +214,7 @@ Task<Brought> QuorumDriver::Impl::show_standings(ValidatorConnection& validator,
     if (refusal == nullptr || is_transient(*refusal)) co_return Brought::unreached;
     if (const auto* epoch = std::get_if<WrongEpoch>(refusal); epoch != nullptr && epoch->current < network.epoch) {
       // Told already, it was another of its workers: this one looks now that it has heard.
-      taught[validator.index().value()] = std::min(taught[validator.index().value()], epoch->current);
+      validator.knows_at_most(epoch->current);
       if (!co_await teach(validator)) co_return Brought::unreached;
       co_await sleep_for(executor, std::min(delays.take(rng), until(deadline)));
       continue;
@@ -270,7 +269,7 @@ Task<void> QuorumDriver::Impl::ask_standing(std::shared_ptr<StandingHunt> hunt, 
       }
     } else if (const auto* epoch = refused ? std::get_if<WrongEpoch>(&refused->why) : nullptr) {
       if (epoch->current > network.epoch) break;
-      taught[validator.index().value()] = std::min(taught[validator.index().value()], epoch->current);
+      validator.knows_at_most(epoch->current);
       if (co_await teach(validator) && epoch->current < network.epoch && previous != nullptr)
         (void)co_await move_account(validator, hunt->account, hunt->deadline);
       else

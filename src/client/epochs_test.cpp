@@ -1,6 +1,7 @@
 // Payments go on while committees and fees change, whoever has heard of it (docs/epochs.md).
 #include <gtest/gtest.h>
 
+#include "client/leveller.h"
 #include "client/sweeper.h"
 #include "client/testing/local_network.h"
 
@@ -271,6 +272,106 @@ TEST_F(ClientSweeps, end_swaps_whose_locks_got_votes_before_validators_knew_epoc
   bob->share();
   pay(*bob);
   EXPECT_TRUE(sweep().left.empty());
+}
+
+// ---- validators that come in when the first committee is gone
+
+struct ClientNewcomers : ClientSweeps {
+  const Uid closed = Uid::genesis(5);
+
+  // Account 5 pays and closes, and so does an account that it has opened.
+  ClientNewcomers() {
+    for (int i = 0; i < 6; ++i) pay(*alice);
+    protocol::testing::Chain parent(net.network, 5);
+    const Request opening = parent.open_child(net.network.account_key(5), Amount(100));
+    protocol::testing::Chain child = parent.child_of(opening, net.network.account_key(5));
+    for (const Request& request : {opening, parent.next(CloseAccount{}),
+                                   child.next(protocol::testing::pay(Uid::genesis(1), 7)), child.next(CloseAccount{})})
+      EXPECT_TRUE(net.run(driver->execute(net.network.proof(request))));
+    change({0, 1});
+  }
+  void change(const std::vector<std::size_t>& replaced) {
+    const std::vector<std::size_t> before = net.committee;
+    announce(net.change(replaced), 3);
+    const SweepReport report = sweep();
+    EXPECT_TRUE(report.left.empty() && report.lagging.empty() && report.silent.empty());
+    for (const std::size_t place : replaced) net.set_away(before[place], true);
+  }
+  [[nodiscard]] Answer forge_at(std::size_t validator, const Uid& account) {
+    protocol::testing::Chain victim(net.network, account.parts().front());
+    return *net[validator].answer(SubmitProof{victim.proof(protocol::testing::pay(Uid::genesis(7), 999))});
+  }
+};
+
+TEST_F(ClientNewcomers, learn_the_past_by_a_sweep_that_of_closed_accounts_too) {
+  change({2});
+  TestValidator& newcomer = net[net.committee[2]];
+  EXPECT_TRUE(newcomer.account(closed)->closed);
+  EXPECT_EQ(newcomer.digests(), net[3].digests());
+}
+
+TEST_F(ClientNewcomers, take_no_payment_that_only_retired_keys_speak_of) {
+  const Adoption decision = net.change({2});
+  const std::size_t newcomer = net.committee[2];
+  ShowEpochs all;
+  all.decisions.assign(net.network.network().epochs->decisions().begin(),
+                       net.network.network().epochs->decisions().end());
+  ASSERT_TRUE(std::holds_alternative<KnownEpochs>(*net[newcomer].answer(all)));
+  EXPECT_EQ(std::get<Refused>(forge_at(newcomer, alice->uid())).why, Refusal(TestimonyNeeded{Epoch(1)}));
+  announce(decision, 3);
+  protocol::testing::Chain victim(net.network, 6);
+  const Proof forged = victim.proof(protocol::testing::pay(Uid::genesis(7), 999));
+  EXPECT_EQ(net.run(driver->gather_testimonies(forged, Epoch(1))).error().kind, FailureKind::not_found);
+  EXPECT_FALSE(net.run(driver->execute(forged)));
+  EXPECT_EQ(net[newcomer].account(Uid::genesis(7))->balance, 1'000'000);
+
+  net.set_away(3, true);  // so that the new one is needed
+  pay(*alice);
+  EXPECT_EQ(next(newcomer), SequenceNumber(7));
+}
+
+TEST_F(ClientNewcomers, and_wallets_believe_no_liar_who_has_the_retired_keys) {
+  protocol::testing::Chain victim(net.network, 6);
+  net[3].pretend(victim.proof(protocol::testing::pay(Uid::genesis(7), 999)));
+  const auto credit =
+      net.run(driver->certify_credit(Uid::genesis(7), {victim.account(), SequenceNumber(0), Amount(999)}));
+  ASSERT_FALSE(credit);
+  EXPECT_EQ(credit.error().kind, FailureKind::not_found);
+  EXPECT_EQ(net.run(driver->fetch_executed(alice->uid(), SequenceNumber(0), SequenceNumber(6)))->size(), 6U);
+}
+
+TEST_F(ClientNewcomers, are_brought_level_before_they_have_a_seat) {
+  (void)net.change({2});  // only the test knows
+  TestValidator& newcomer = net[net.committee[2]];
+  RootCaches caches = protocol::testing::test_caches();
+  ValidatorConnection connection(net.executor, *net.transport, net.network.network().newest(), caches,
+                                 ValidatorIndex(2), newcomer.address());
+  ShowEpochs first;
+  first.decisions.push_back(net.network.network().epochs->decisions().front());
+  ASSERT_TRUE(std::holds_alternative<KnownEpochs>(*newcomer.answer(first)));
+  net[3].set_fault(Fault::bad_signature);
+  const MonotonicTime began = net.executor.now();
+  const auto report = net.run(bring_level(*driver, connection, 2));
+  ASSERT_TRUE(report) << report.error().message;
+  EXPECT_TRUE(report->left.empty());
+  EXPECT_EQ(report->compared, 9U);
+  EXPECT_EQ(report->brought, 3U);
+  EXPECT_GE(net.executor.now() - began, std::chrono::seconds(4));
+  EXPECT_EQ(newcomer.digests(), net[3].digests());
+  EXPECT_EQ(net.run(bring_level(*driver, connection, 0))->brought, 0U);
+}
+
+TEST_F(ClientNewcomers, that_were_deceived_before_they_knew_the_epochs_are_found_out) {
+  (void)net.change({2});
+  ASSERT_TRUE(std::holds_alternative<SignedAccountState>(forge_at(net.committee[2], Uid::genesis(6))));
+  RootCaches caches = protocol::testing::test_caches();
+  ValidatorConnection connection(net.executor, *net.transport, net.network.network().newest(), caches,
+                                 ValidatorIndex(2), net[net.committee[2]].address());
+  const auto report = net.run(bring_level(*driver, connection, 0));
+  ASSERT_TRUE(report) << report.error().message;
+  ASSERT_EQ(report->left.size(), 1U);
+  EXPECT_EQ(report->left[0].account, Uid::genesis(6));
+  EXPECT_NE(report->left[0].why.find("empty store"), std::string::npos);
 }
 
 }  // namespace

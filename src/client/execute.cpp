@@ -70,17 +70,19 @@ Task<void> QuorumDriver::Impl::push_again(std::shared_ptr<Execution> execution, 
     } else {
       const Refusal refusal = std::get<Refusal>(std::move(complaint));
       if (const auto* epoch = std::get_if<WrongEpoch>(&refusal); epoch && !execution->finished && helps++ < helps_max) {
-        taught[validator.index().value()] = std::min(taught[validator.index().value()], epoch->current);
+        validator.knows_at_most(epoch->current);
         (void)co_await teach(validator);
         continue_asking = true;
       }
+      if (std::holds_alternative<TestimonyNeeded>(refusal) && helps++ < helps_max)
+        continue_asking = co_await upload(validator, execution->proof, execution->deadline) != Brought::impossible;
       const bool lags = std::holds_alternative<MissingOperations>(refusal) ||
                         std::holds_alternative<InactiveAccount>(refusal) || std::holds_alternative<NotFound>(refusal);
       if (is_transient(refusal)) {
         execution->verdict.add_silent(describe(refusal));
         delay = std::max(delay, asked_delay(refusal));
       } else if (continue_asking) {
-        // It knows the certificate's committee by now.
+        // It knows the certificate's committee by now, or has heard today's.
       } else if (lags && execution->finished) {
         break;  // the quorum is complete: the background does the rest, a few accounts at a time
       } else if (lags && helps++ < helps_max) {

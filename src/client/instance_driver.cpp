@@ -189,10 +189,12 @@ Certificate InstanceDriver::Impl::certificate_of(const Asking& asking) const {
 // ---- what answers prove
 
 void InstanceDriver::Impl::absorb_locks(InstanceView& view, const std::vector<Certificate>& locks) {
+  const Epoch epoch = find_start(view.start, view.instance)->epoch;  // E9: no other committee has a say
   for (const Certificate& certificate : locks) {
     const auto* lock = std::get_if<Lock>(&certificate.value.kind);
     const auto place = lock ? place_of_lock(view.terms, lock->request) : std::nullopt;
-    if (place && !view.locks[*place] && verify_certificate(network, caches, certificate))
+    if (place && !view.locks[*place] && lock->request.epoch == epoch &&
+        verify_certificate(network, caches, certificate))
       view.locks[*place] = certificate;
   }
 }
@@ -204,13 +206,14 @@ void InstanceDriver::Impl::absorb(InstanceView& view, ValidatorIndex index, cons
   if (state.locks.size() <= view.locks.size()) absorb_locks(view, state.locks);  // else it lies, to make us work
   if (state.lock) {
     const auto* value = std::get_if<PreCommit>(&state.lock->value.kind);
-    const bool newer = value && value->proposal.instance == view.instance &&
+    const bool newer = value && value->proposal.instance == view.instance && value->epoch == start->epoch &&
                        (!view.precommit || precommit_of(*view.precommit).proposal.round < value->proposal.round);
     if (newer && verify_certificate(network, caches, *state.lock)) view.precommit = state.lock;
   }
   if (state.decided && !view.decided) {
     const auto* value = std::get_if<Commit>(&state.decided->value.kind);
-    if (value && value->proposal.instance == view.instance && verify_certificate(network, caches, *state.decided))
+    if (value && value->proposal.instance == view.instance && value->epoch == start->epoch &&
+        verify_certificate(network, caches, *state.decided))
       view.decided = state.decided;
   }
 }
@@ -252,6 +255,18 @@ Task<Outcome<InstanceDriver::Impl*>> InstanceDriver::Impl::of_instance(Uid insta
   if (!its) its = std::make_unique<Impl>(quorum.in(epoch));
   its->starts.emplace(std::move(instance), std::move(*start));
   co_return its.get();
+}
+
+Task<Outcome<InstanceView>> InstanceDriver::Impl::borne_out(Outcome<InstanceView> view) {
+  for (std::size_t place = 0; view && place < view->locks.size(); ++place) {
+    auto proof = decided_proof(*view, place);
+    if (!proof) continue;
+    if (const auto heard = co_await quorum.bear_out(std::move(*proof)); !heard)
+      co_return failed(FailureKind::unavailable, fmt::format("the decision of instance {} is not certain: {}",
+                                                             view->instance.text(), heard.error().message));
+    break;
+  }
+  co_return view;
 }
 
 Task<Outcome<InstanceView>> InstanceDriver::Impl::query(Uid instance) {
@@ -318,7 +333,7 @@ Task<Outcome<Proof>> InstanceDriver::start_proof(Uid instance) { return impl_->s
 Task<Outcome<InstanceView>> InstanceDriver::query(Uid instance) {
   const auto its = co_await impl_->of_instance(instance);
   if (!its) co_return std::unexpected(its.error());
-  co_return co_await (*its)->query(std::move(instance));
+  co_return co_await impl_->borne_out(co_await (*its)->query(std::move(instance)));
 }
 Task<Outcome<Certificate>> InstanceDriver::lock(RequestOrder order) {
   ZEF_CHECK(std::holds_alternative<LockInto>(order.request.operation) && order.proof);
@@ -333,7 +348,8 @@ Task<Outcome<InstanceView>> InstanceDriver::drive(Uid instance, std::vector<Dele
                                                   std::vector<Certificate> locks, Wish wish, Duration time) {
   const auto its = co_await impl_->of_instance(instance);
   if (!its) co_return std::unexpected(its.error());
-  co_return co_await (*its)->drive(std::move(instance), std::move(delegates), std::move(locks), wish, time);
+  co_return co_await impl_->borne_out(
+      co_await (*its)->drive(std::move(instance), std::move(delegates), std::move(locks), wish, time));
 }
 Task<Outcome<InstanceView>> InstanceDriver::end(Uid instance, const crypto::SigningKey& member, Duration time) {
   const auto its = co_await impl_->of_instance(instance);

@@ -51,6 +51,8 @@ struct InstanceDriver::Impl {
   Task<Outcome<Proof>> start_proof(Uid instance);
   // For the committee that decides this instance: that of the epoch of its start.
   Task<Outcome<Impl*>> of_instance(Uid instance);
+  // E11: a decision by validators that have left counts when what follows from it for one account does.
+  Task<Outcome<InstanceView>> borne_out(Outcome<InstanceView> view);
   Task<Outcome<InstanceView>> query(Uid instance);
   Task<Outcome<void>> show_locks(Uid instance, std::vector<Certificate> locks);
   Task<std::size_t> execute_all(InstanceView decided, Duration time);

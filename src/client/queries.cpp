@@ -86,7 +86,7 @@ Task<Outcome<std::vector<Proof>>> QuorumDriver::Impl::fetch_executed(Uid account
   std::vector<Proof> proofs;
   SequenceNumber next = from;
   while (next < to) {
-    auto page = co_await fetch_page(account, next, to, options.page_limit, nullptr);
+    auto page = co_await fetch_reliable(account, next, to, options.page_limit);
     if (page.empty()) break;
     next = SequenceNumber(last_number(network, page.back())->value() + 1);
     std::ranges::move(page, std::back_inserter(proofs));
@@ -96,7 +96,7 @@ Task<Outcome<std::vector<Proof>>> QuorumDriver::Impl::fetch_executed(Uid account
 
 Task<Outcome<Proof>> QuorumDriver::Impl::fetch_proof(Uid account, SequenceNumber at) {
   if (at.value() < SequenceNumber::max) {
-    auto page = co_await fetch_page(account, at, SequenceNumber(at.value() + 1), 1, nullptr);
+    auto page = co_await fetch_reliable(account, at, SequenceNumber(at.value() + 1), 1);
     if (!page.empty()) co_return std::move(page.front());
   }
   co_return failed(FailureKind::not_found, fmt::format("no validator that answers has a certificate of account {}, "

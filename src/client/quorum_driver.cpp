@@ -16,8 +16,7 @@ QuorumDriver::Impl::Impl(Executor& executor_in, Rng& rng_in, net::Transport& tra
       turnstile(executor, options.operations_max),
       behind(network.committee.size()),
       quiet(executor),
-      transport(transport_in),
-      taught(network.committee.size(), network.epoch) {
+      transport(transport_in) {
   ZEF_CHECK(addresses.size() == network.committee.size());
   for (std::size_t i = 0; i < addresses.size(); ++i)
     validators.push_back(std::make_unique<ValidatorConnection>(executor, transport, network, caches,
@@ -124,6 +123,7 @@ std::size_t QuorumDriver::background_accounts() const {
 }
 
 Task<void> QuorumDriver::learn_epochs() { return now().learn_epochs(); }
+Task<bool> QuorumDriver::learn_epochs(Duration patience) { return now().learn_epochs(patience); }
 void QuorumDriver::on_epochs(std::function<void()> callback) { impl_->on_epochs = std::move(callback); }
 QuorumDriver& QuorumDriver::in(Epoch epoch) {
   Impl* one = impl_;
@@ -135,11 +135,22 @@ Task<Outcome<std::size_t>> QuorumDriver::bring_into_newest(Uid account, std::opt
                                                            bool insist) {
   return now().bring_all_into(std::move(account), std::move(aborted), insist);
 }
+Task<Outcome<Testimonies>> QuorumDriver::gather_testimonies(Proof proof, Epoch from) {
+  const auto shared = std::make_shared<const Proof>(std::move(proof));
+  co_return co_await with_newest([this]() -> Impl& { return now(); },
+                                 [&](Impl& it) { return it.gather_testimonies(shared, from); });
+}
+Task<Outcome<void>> QuorumDriver::bear_out(Proof proof) { return now().bear_out(std::move(proof)); }
+Task<bool> QuorumDriver::bring_to(ValidatorConnection& validator, Uid account, SequenceNumber up_to) {
+  const Brought brought = co_await now().bring_account(validator, std::move(account), up_to,
+                                                       executor().now() + options().operation_time_max);
+  co_return brought == Brought::done || brought == Brought::already;
+}
 Task<std::vector<std::string>> QuorumDriver::teach_all() {
   std::vector<std::string> silent;
   for (Impl* one : {&now(), now().previous}) {
     for (std::size_t i = 0; one != nullptr && i < one->validators.size(); ++i) {
-      one->taught[i] = first_epoch;  // whatever it knows
+      one->validators[i]->set_knows(first_epoch);  // whatever it knows
       if (!co_await one->teach(*one->validators[i])) {
         const std::string& name = one->validators[i]->info().name;
         if (std::ranges::find(silent, name) == silent.end()) silent.push_back(name);

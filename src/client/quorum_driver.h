@@ -152,6 +152,8 @@ class QuorumDriver {
   // ---- epochs
   // Asks the validators for epochs that are not known here.
   [[nodiscard]] Task<void> learn_epochs();
+  // The same, waiting so long for a quorum of them; whether one of the newest committee answered.
+  [[nodiscard]] Task<bool> learn_epochs(Duration patience);
   // Called whenever there is another one.
   void on_epochs(std::function<void()> callback);
   // A driver that stays with the committee of this epoch, for instances that it has to decide. Lives as long as this one.
@@ -167,6 +169,12 @@ class QuorumDriver {
   [[nodiscard]] Task<Outcome<std::size_t>> bring_into_newest(Uid account,
                                                              std::optional<Certificate> aborted = std::nullopt,
                                                              bool insist = false);
+  // E11: that more than f of a committee from that epoch on have executed this proof. not_found: a quorum has not.
+  [[nodiscard]] Task<Outcome<Testimonies>> gather_testimonies(Proof proof, Epoch from);
+  // For who relies on a valid proof himself: it speaks for itself, or the newest committee testifies to it. Fails likewise.
+  [[nodiscard]] Task<Outcome<void>> bear_out(Proof proof);
+  // Any validator, in the committee or not, executes what the account did before that number; false: it has not come so far.
+  [[nodiscard]] Task<bool> bring_to(ValidatorConnection& validator, Uid account, SequenceNumber up_to);
 
   struct Impl;
 

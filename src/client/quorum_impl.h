@@ -1,6 +1,6 @@
 // The inside of a QuorumDriver, for its own files only: quorum_driver.cpp (what is public), submit.cpp (votes),
 // execute.cpp (executions and the background), gathering.cpp (signed answers to both), catch_up.cpp (validators that
-// lag), queries.cpp.
+// lag), queries.cpp, epochs.cpp, testimonies.cpp.
 //
 // Every flow that outlives one question is a root task of `scope` and shares its state with the task that waits for it
 // through a shared_ptr: either may end first.
@@ -30,6 +30,7 @@ struct PageHunt;
 struct EpochHunt;
 struct StandingHunt;
 struct StateHunt;
+struct TestimonyHunt;
 
 struct QuorumDriver::Impl {
   Impl(Executor& executor_in, Rng& rng_in, net::Transport& transport_in, const Network& network_in,
@@ -104,7 +105,7 @@ struct QuorumDriver::Impl {
   // Makes the committees of epochs that are known and were not yet.
   void follow();
   Task<void> learn_epochs();
-  Task<void> learn_epochs(Duration patience);
+  Task<bool> learn_epochs(Duration patience);
   Task<void> learn_at_first();
   Task<void> ask_epochs(std::shared_ptr<EpochHunt> hunt, ValidatorConnection& validator);
   // The validator knows all that is known here.
@@ -126,6 +127,13 @@ struct QuorumDriver::Impl {
     return static_cast<std::size_t>(std::ranges::count_if(validators, [](const auto& it) { return it->weight() > 0; }));
   }
   Task<Outcome<std::size_t>> bring_all_into(Uid account, std::optional<Certificate> aborted, bool insist);
+
+  // ---- testimonies.cpp
+  Task<Outcome<Testimonies>> gather_testimonies(std::shared_ptr<const Proof> proof, Epoch from);
+  // As fetch_page(), for who relies on the proofs himself: without those that only keys which have left speak for.
+  Task<std::vector<Proof>> fetch_reliable(Uid account, SequenceNumber from, SequenceNumber to, std::uint32_t limit);
+  Task<Outcome<void>> bear_out(Proof proof);
+  Task<void> ask_testimony(std::shared_ptr<TestimonyHunt> hunt, ValidatorConnection& validator);
 
   [[nodiscard]] Duration until(MonotonicTime deadline) const {
     return std::max(deadline - executor.now(), Duration::zero());
@@ -166,7 +174,6 @@ struct QuorumDriver::Impl {
   net::Transport& transport;
   Impl* previous = nullptr;  // of the epoch before
   bool asked_for_epochs = false;
-  std::vector<Epoch> taught;  // by validator: up to which epoch it knows
   std::map<Uid, std::weak_ptr<StandingHunt>> standings;
   std::function<void()> on_epochs;  // of the first one
   std::unique_ptr<QuorumDriver> pinned;

@@ -79,6 +79,12 @@ std::string write_receipt(const NetworkId& network, Proof proof, SequenceNumber 
 }
 
 Result<Request> check_receipt(const Network& network, std::string_view text) {
+  auto checked = open_receipt(network, text);
+  if (!checked) return std::unexpected(std::move(checked.error()));
+  return std::move(checked->request);
+}
+
+Result<CheckedReceipt> open_receipt(const Network& network, std::string_view text) {
   const auto file = read_file(text);
   if (!file) return std::unexpected(file.error());
   if (file->network != network.id)
@@ -105,7 +111,7 @@ Result<Request> check_receipt(const Network& network, std::string_view text) {
   if (found == requests.end())
     return fail(ErrorKind::corrupt,
                 fmt::format("this receipt proves nothing about operation {}", file->sequence_number.value()));
-  return *found->request;
+  return CheckedReceipt{*found->request, verified->proof()};
 }
 
 }  // namespace zef::client

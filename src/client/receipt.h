@@ -29,4 +29,11 @@ namespace zef::client {
 // hashes are wrong, so it proves nothing.
 [[nodiscard]] Result<protocol::Request> check_receipt(const protocol::Network& network, std::string_view text);
 
+// The same, with the proof: for who wants to know whether its signers are validators still (docs/epochs.md, E11).
+struct CheckedReceipt {
+  protocol::Request request;
+  protocol::Proof proof;
+};
+[[nodiscard]] Result<CheckedReceipt> open_receipt(const protocol::Network& network, std::string_view text);
+
 }  // namespace zef::client

@@ -38,10 +38,10 @@ Task<SweepReport> Sweeper::run() {
       const auto learns = [&](const auto& one) {
         return !before.contains(one.first) || one.second < before[one.first];
       };
-      if (std::ranges::none_of(report_.lagging, learns)) break;  // the others never do, or they lie
+      if (!settled_ && std::ranges::none_of(report_.lagging, learns)) break;  // the others never do, or they lie
       before = report_.lagging;
     }
-    if (open.empty() || looks == looks_max) break;
+    if (looks == looks_max) break;
     why_.clear();
     insists_ = looks >= insists_from;
     const std::vector<Uid> accounts(open.begin(), open.end());
@@ -68,9 +68,10 @@ Task<std::set<Uid>> Sweeper::find_lagging() {
   for (std::size_t i = 0; i < all.size(); ++i)
     if (all[i])
       for (const Uid& uid : *all[i]) known[uid] += quorum_.validator(i).weight();
+  const Weight faulty_max = quorum_.network().committee.faulty_max();
   std::set<Uid> lagging;
   for (const auto& [uid, weight] : known) {
-    if (weight <= quorum_.network().committee.faulty_max()) continue;  // perhaps somebody made it up
+    if (weight <= faulty_max) continue;  // see below
     for (std::size_t i = 0; i < all.size(); ++i) {
       const bool has = !all[i] || (all[i]->contains(uid) && !(behind_[i] && behind_[i]->contains(uid)));
       if (has) continue;
@@ -78,17 +79,46 @@ Task<std::set<Uid>> Sweeper::find_lagging() {
       ++report_.lagging[quorum_.validator(i).info().name];
     }
   }
+  settled_ = false;
+  for (std::size_t i = 0; i < behind_.size(); ++i) {
+    std::vector<Uid> strays;
+    if (behind_[i])
+      std::ranges::copy_if(*behind_[i], std::back_inserter(strays),
+                           [&](const Uid& it) { return known[it] <= faulty_max; });
+    if (strays.empty()) continue;
+    report_.lagging[quorum_.validator(i).info().name] += strays.size();
+    settled_ |= co_await settle_strays(i, std::move(strays));
+  }
   co_return lagging;
 }
 
-Task<void> Sweeper::move(Uid account) {
-  if (options_.accounts_per_second > 0) {
-    const auto gap =
-        std::chrono::duration_cast<Duration>(std::chrono::duration<double>(1 / options_.accounts_per_second));
-    const MonotonicTime now = quorum_.executor().now();
-    next_ = std::max(next_, now) + gap;
-    if (next_ > now + gap) co_await sleep_for(quorum_.executor(), next_ - now - gap);
+// Accounts that only few have open, and behind: there the old keys could still speak for them. Or somebody made them up, so a
+// round in which nothing is settled is the last one. Whether any was.
+Task<bool> Sweeper::settle_strays(std::size_t place, std::vector<Uid> accounts) {
+  ValidatorConnection& validator = quorum_.validator(place);
+  std::size_t settled = 0;
+  for (std::size_t first = 0; first < accounts.size(); first += options_.at_once) {
+    const std::size_t before = settled;
+    co_await in_parallel(quorum_.executor(), std::min(options_.at_once, accounts.size() - first), options_.at_once,
+                         [&](std::size_t i) { return settle_stray(validator, accounts[first + i], settled); });
+    if (settled == before) break;
   }
+  co_return settled > 0;
+}
+
+// Either it was closed before this validator came, or nobody else has heard that it was opened.
+Task<void> Sweeper::settle_stray(ValidatorConnection& validator, Uid account, std::size_t& settled) {
+  co_await pace_.turn();
+  const auto known = co_await quorum_.query_account(account);
+  if (known && known->closed && co_await quorum_.bring_to(validator, account, known->next)) ++settled;
+  const auto parent = account.parent();
+  if (known || known.error().kind != FailureKind::not_found || !parent) co_return;
+  (void)co_await quorum_.bring_up_to_date(*parent);
+  if (co_await quorum_.query_account(account)) ++settled;
+}
+
+Task<void> Sweeper::move(Uid account) {
+  co_await pace_.turn();
   const auto brought = co_await quorum_.bring_into_newest(account, std::nullopt, insists_);
   std::string why = brought ? moved_by(*brought) : brought.error().message;
   if (!brought && brought.error().refusal) why = co_await free_held(account, *brought.error().refusal);

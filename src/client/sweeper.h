@@ -10,6 +10,7 @@
 
 #include "client/census.h"
 #include "client/instance_driver.h"
+#include "client/pace.h"
 
 namespace zef::client {
 
@@ -36,7 +37,11 @@ class Sweeper {
     Duration instance_time_max = std::chrono::seconds(30);
     std::function<void(const SweepReport&)> progress = {};
   };
-  Sweeper(QuorumDriver& quorum, Options options) : quorum_(quorum), instances_(quorum), options_(std::move(options)) {}
+  Sweeper(QuorumDriver& quorum, Options options)
+      : quorum_(quorum),
+        instances_(quorum),
+        options_(std::move(options)),
+        pace_(quorum.executor(), options_.accounts_per_second) {}
 
   // Until no validator of the newest committee that answers has an account in an earlier epoch, or what is left was tried
   // several times.
@@ -46,6 +51,8 @@ class Sweeper {
 
  private:
   Task<std::set<Uid>> find_lagging();
+  Task<bool> settle_strays(std::size_t place, std::vector<Uid> accounts);
+  Task<void> settle_stray(ValidatorConnection& validator, Uid account, std::size_t& settled);
   [[nodiscard]] bool is_behind(const Uid& account) const;
   [[nodiscard]] std::string moved_by(std::size_t validators) const;  // what is wrong with that; empty: nothing
   Task<void> move(Uid account);
@@ -55,11 +62,12 @@ class Sweeper {
   QuorumDriver& quorum_;
   InstanceDriver instances_;
   Options options_;
+  Pace pace_;
   SweepReport report_;
   Census behind_;                   // at the last look
   std::map<Uid, std::string> why_;  // it did not move everywhere, at the last attempt
+  bool settled_ = false;            // a stray, at the last look: that may have opened others
   bool insists_ = false;            // on moving accounts that may be stuck after it
-  MonotonicTime next_{};
 };
 
 }  // namespace zef::client

@@ -35,6 +35,7 @@ ValidatorConnection::ValidatorConnection(Executor& executor, net::Transport& tra
       caches_(&caches),
       index_(index),
       info_(network.committee.find(index)),
+      knows_(network.epoch),
       rpc_(executor, transport, std::move(address), [&] {
         if (!options.explain_refusal) options.explain_refusal = explain_refusal;
         return std::move(options);

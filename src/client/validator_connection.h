@@ -5,6 +5,7 @@
 // questions that were not answered.
 #pragma once
 
+#include <algorithm>
 #include <memory>
 #include <variant>
 
@@ -44,6 +45,11 @@ class ValidatorConnection {
   [[nodiscard]] const net::Address& address() const { return rpc_.address(); }
   [[nodiscard]] bool connected() const { return rpc_.connected(); }
   [[nodiscard]] const ConnectionCounters& counters() const { return counters_; }
+
+  // Up to which epoch it is thought to know: at first, its own.
+  [[nodiscard]] Epoch knows() const { return knows_; }
+  void set_knows(Epoch epoch) { knows_ = epoch; }
+  void knows_at_most(Epoch epoch) { knows_ = std::min(knows_, epoch); }
 
   // Any question; a refusal of the validator is an answer here.
   [[nodiscard]] Task<Result<Answer>> ask(Query query, Duration timeout);
@@ -87,6 +93,7 @@ class ValidatorConnection {
   RootCaches* caches_;
   ValidatorIndex index_;
   const ValidatorInfo* info_;
+  Epoch knows_;
   net::RpcClient rpc_;
   ConnectionCounters counters_;
 };

@@ -36,6 +36,7 @@ struct KindOf {
   FailureKind operator()(const Moved&) const { return FailureKind::unavailable; }
   FailureKind operator()(const InstanceRefused&) const { return FailureKind::other_pending; }
   FailureKind operator()(const AccountLocked&) const { return FailureKind::other_pending; }
+  FailureKind operator()(const TestimonyNeeded&) const { return FailureKind::unavailable; }
 };
 
 }  // namespace

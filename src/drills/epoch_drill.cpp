@@ -110,6 +110,22 @@ Task<Result<std::vector<double>>> change_epochs(EpochStage& stage, EpochSteps& s
   co_return seconds;
 }
 
+// One more validator begins, as for a next epoch: all its accounts are still in the first one.
+Task<Result<Forger::Outcome>> deceive_newcomer(EpochStage& stage, const Forger& forger,
+                                               std::vector<protocol::Uid> accounts) {
+  const protocol::ValidatorIndex place(2);
+  const auto added = stage.network->add_newcomer(place);
+  if (!added) co_return std::unexpected(added.error());
+  if (auto started = co_await stage.network->start_validator(*added); !started)
+    co_return std::unexpected(started.error());
+  const auto address = net::parse_public_address(stage.network->validators()[*added].address);
+  if (!address) co_return std::unexpected(address.error());
+  protocol::RootCaches caches{crypto::RootCache(1), crypto::RootCache(1)};
+  client::ValidatorConnection newcomer(stage.loop, *stage.tcp, stage.network->network(), caches, place, *address);
+  co_return co_await forger.deceive(stage.loop, newcomer, std::move(accounts),
+                                    protocol::Uid::genesis(stage.flags.accounts - 1));
+}
+
 // The keys of validators that have left count as published.
 Task<Result<void>> forge(EpochStage& stage, const EpochSteps& steps, DrillResult& result) {
   const auto passphrase = crypto::passphrase_from_file(stage.network->passphrase_path());
@@ -129,8 +145,12 @@ Task<Result<void>> forge(EpochStage& stage, const EpochSteps& steps, DrillResult
     accounts.push_back(protocol::Uid::genesis(i));
   for (std::size_t i = stage.paying(); i < std::min(stage.paying() + forged_of_each, stage.flags.accounts - 1); ++i)
     accounts.push_back(protocol::Uid::genesis(i));
-  const auto outcome = co_await forger.pay_from(stage.load->quorum(), std::move(accounts),
-                                                protocol::Uid::genesis(stage.flags.accounts - 1));
+  auto outcome =
+      co_await forger.pay_from(stage.load->quorum(), accounts, protocol::Uid::genesis(stage.flags.accounts - 1));
+  const auto at_newcomer = co_await deceive_newcomer(stage, forger, std::move(accounts));
+  if (!at_newcomer) co_return std::unexpected(at_newcomer.error());
+  outcome.sent += at_newcomer->sent;
+  outcome.accepted += at_newcomer->accepted;
   stage.timeline.note(fmt::format("{} forged certificates were sent", outcome.sent));
   must(result, outcome.accepted == 0, fmt::format("{} forged certificates were not refused", outcome.accepted));
   for (const protocol::Uid& account : outcome.changed)

@@ -61,6 +61,7 @@ Task<Result<void>> EpochSteps::change(std::vector<std::size_t> places, std::vect
   add(draft, changes);
   if (auto drafted = co_await run_with_network(std::move(draft)); !drafted) co_return drafted;
   if (auto voted = co_await vote("approve", proposal); !voted) co_return voted;
+  if (auto level = co_await run_with_network({"epoch", "follow", proposal}); !level) co_return level;
   if (auto ready = co_await run_with_network({"epoch", "ready", proposal}); !ready) co_return ready;
   if (auto voted = co_await vote("adopt", proposal); !voted) co_return voted;
   if (auto told = co_await run_with_network({"epoch", "announce", proposal}); !told) co_return told;

@@ -15,8 +15,8 @@ class EpochSteps {
   // Of a network in its first epoch.
   EpochSteps(Executor& executor, localnet::LocalNetwork& network);
 
-  // Newcomers take these places, and `changes` are further flags of `zef epoch draft`. Drafts, approves, asks who is ready,
-  // adopts, announces, sweeps; then those that were replaced stop.
+  // Newcomers take these places, and `changes` are further flags of `zef epoch draft`. Drafts, approves, follows, asks who is
+  // ready, adopts, announces, sweeps; then those that were replaced stop.
   [[nodiscard]] Task<Result<void>> change(std::vector<std::size_t> places, std::vector<std::string> changes);
 
   // Those that have left: their numbers in the local network.

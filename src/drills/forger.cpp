@@ -23,13 +23,15 @@ Task<States> look_at(client::QuorumDriver& current, Uid account) {
   co_return states;
 }
 
-Task<bool> refuses(client::QuorumDriver& current, std::size_t validator, Proof proof) {
+Task<bool> refuses(Executor& executor, client::ValidatorConnection& validator, Proof proof) {
   for (int i = 0; i < times_asked_max; ++i) {
-    const auto answer = co_await current.validator(validator).ask(SubmitProof{proof}, refusal_time_max);
+    const auto answer = co_await validator.ask(SubmitProof{proof}, refusal_time_max);
     const auto* refused = answer ? std::get_if<Refused>(&*answer) : nullptr;
     if (answer && refused == nullptr) co_return false;
-    if (refused != nullptr && std::holds_alternative<InvalidCertificate>(refused->why)) co_return true;
-    co_await sleep_for(current.executor(), 100ms);
+    if (refused != nullptr && (std::holds_alternative<InvalidCertificate>(refused->why) ||
+                               std::holds_alternative<TestimonyNeeded>(refused->why)))
+      co_return true;
+    co_await sleep_for(executor, 100ms);
   }
   co_return false;
 }
@@ -37,14 +39,17 @@ Task<bool> refuses(client::QuorumDriver& current, std::size_t validator, Proof p
 }  // namespace
 
 bool Forger::has_quorum() const {
-  const Proof proof = forge({.epoch = first_epoch,
-                             .account = Uid::genesis(0),
-                             .sequence_number = {},
-                             .previous = {},
-                             .operation = Transfer{{Payment{Account{Uid::genesis(1)}, Amount(1), {}}}}},
-                            first_epoch);
+  const Proof proof = forge(first_payment(Uid::genesis(0), Uid::genesis(1)), first_epoch);
   RootCaches caches{crypto::RootCache(1), crypto::RootCache(1)};
   return verify_certificate(network_, caches, proof.certificate);
+}
+
+Request Forger::first_payment(const Uid& account, const Uid& thief) const {
+  return {.epoch = first_epoch,
+          .account = account,
+          .sequence_number = SequenceNumber(0),
+          .previous = *Hash::from(network_.id.view()),
+          .operation = Transfer{{Payment{Account{thief}, Amount(1'000'000), {}}}}};
 }
 
 Proof Forger::forge(Request request, Epoch certified) const {
@@ -69,23 +74,29 @@ Task<Forger::Outcome> Forger::pay_from(client::QuorumDriver& current, std::vecto
       outcome.changed.push_back(account);
       continue;
     }
-    Request next{.epoch = first_epoch,
-                 .account = account,
-                 .sequence_number = before.front()->next,
-                 .previous = before.front()->head,
-                 .operation = Transfer{{Payment{Account{thief}, Amount(1'000'000), {}}}}};
-    Request first = next;
-    first.sequence_number = SequenceNumber(0);
-    first.previous = *Hash::from(network_.id.view());
+    const Request first = first_payment(account, thief);
+    Request next = first;
+    next.sequence_number = before.front()->next;
+    next.previous = before.front()->head;
     const Proof forged[] = {forge(next, first_epoch), forge(next, current.network().epoch), forge(first, first_epoch)};
     for (const Proof& proof : forged)
       for (std::size_t i = 0; i < current.size(); ++i) {
         ++outcome.sent;
-        if (!co_await refuses(current, i, proof)) ++outcome.accepted;
+        if (!co_await refuses(current.executor(), current.validator(i), proof)) ++outcome.accepted;
       }
     if (co_await look_at(current, account) != before) outcome.changed.push_back(account);
   }
   if (co_await look_at(current, thief) != thief_before) outcome.changed.push_back(thief);
+  co_return outcome;
+}
+
+Task<Forger::Outcome> Forger::deceive(Executor& executor, client::ValidatorConnection& newcomer,
+                                      std::vector<Uid> accounts, Uid thief) const {
+  Outcome outcome;
+  for (const Uid& account : accounts) {
+    ++outcome.sent;
+    if (!co_await refuses(executor, newcomer, forge(first_payment(account, thief), first_epoch))) ++outcome.accepted;
+  }
   co_return outcome;
 }
 

@@ -1,5 +1,5 @@
 // Whoever holds the keys of validators that have left, a quorum of the first committee, and certifies payments with them that
-// no owner has signed. By the rules of that time the certificates are valid; no validator may execute one (E7 in
+// no owner has signed. By the rules of that time the certificates are valid; no validator may execute one (E7 and E11 in
 // docs/epochs.md).
 //
 // Thread rule: the executor's thread. The keys' owner outlives it.
@@ -31,7 +31,12 @@ class Forger {
   [[nodiscard]] Task<Outcome> pay_from(client::QuorumDriver& current, std::vector<protocol::Uid> accounts,
                                        protocol::Uid thief) const;
 
+  // Shows a validator that has just begun, and knows no account's past, the first payment of each of these accounts.
+  [[nodiscard]] Task<Outcome> deceive(Executor& executor, client::ValidatorConnection& newcomer,
+                                      std::vector<protocol::Uid> accounts, protocol::Uid thief) const;
+
  private:
+  [[nodiscard]] protocol::Request first_payment(const protocol::Uid& account, const protocol::Uid& thief) const;
   [[nodiscard]] protocol::Proof forge(protocol::Request request, protocol::Epoch certified) const;
 
   const protocol::Network& network_;

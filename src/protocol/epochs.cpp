@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/mutant.h"
 #include "crypto/sha256.h"
 #include "protocol/verification.h"
 
@@ -48,7 +49,8 @@ Hash previous_for_next(const Network& newest) {
 std::expected<void, std::string> check_next(const Network& newest, const NewEpoch& next) {
   if (next.number.value() != newest.epoch.value() + 1)
     return wrong(fmt::format("it is epoch {}, and the next one is {}", next.number.value(), newest.epoch.value() + 1));
-  if (next.previous != previous_for_next(newest)) return wrong("it does not follow the newest epoch of this network");
+  if (next.previous != previous_for_next(newest) && !mutant("follows_any_epoch"))
+    return wrong("it does not follow the newest epoch of this network");
   std::vector<ValidatorInfo> validators;
   for (const Seat& seat : next.seats) {
     if (seat.address.empty() || seat.address.size() > address_bytes_max)

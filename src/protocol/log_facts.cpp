@@ -56,6 +56,8 @@ struct Facts {
   bool operator()(const EndInstance& query) { return about_instance(query.proposal.instance); }
   bool operator()(const AskStanding& query) { return about_account(query.account); }
   bool operator()(const ShowStandings& query) { return about_account(query.account); }
+  bool operator()(const AskTestimony& query) { return about_account(query.account); }
+  bool operator()(const SubmitTestified& query) { return add_proof(query.proof); }
   bool operator()(const AskEpochs&) { return false; }
   bool operator()(const ShowEpochs&) { return false; }
   bool operator()(const QueryBehind&) { return false; }

@@ -5,6 +5,7 @@
 #include "protocol/entering.h"
 #include "protocol/epochs.h"
 #include "protocol/refusal.h"
+#include "protocol/testimony.h"
 
 namespace zef::protocol {
 
@@ -82,8 +83,8 @@ struct QueryInstance {  // -> InstanceState
   static constexpr auto fields = codec::fields<&QueryInstance::instance>;
 };
 
-struct
-    EndInstance {  // -> Voted (PreCommit), E9: a member of a committee proposes to abort, as nobody has locked an account
+// E9: a member of a committee proposes to abort, as nobody has locked an account.
+struct EndInstance {  // -> Voted (PreCommit)
   Proposal proposal;
   PublicKey member;
   BatchSignature signature;  // over Proposal
@@ -118,10 +119,21 @@ struct QueryBehind {  // -> Behind: open accounts of the shard that stand in an 
   std::optional<Uid> after;  // where the last page ended
   static constexpr auto fields = codec::fields<&QueryBehind::shard, &QueryBehind::epoch, &QueryBehind::after>;
 };
+struct AskTestimony {  // -> SignedTestimony (E11)
+  Uid account;
+  SequenceNumber sequence_number;
+  static constexpr auto fields = codec::fields<&AskTestimony::account, &AskTestimony::sequence_number>;
+};
+struct SubmitTestified {  // as SubmitProof, after TestimonyNeeded
+  Proof proof;
+  Testimonies testimonies;  // of its last request
+  static constexpr auto fields = codec::fields<&SubmitTestified::proof, &SubmitTestified::testimonies>;
+};
 
-using Query = std::variant<SubmitOrder, SubmitProof, QueryAccount, QueryExecuted, QueryReceived, QueryNetwork,
-                           QueryTotals, SubmitProposal, SubmitInstanceCertificate, AskTimeout, QueryInstance, ShowLocks,
-                           AskEpochs, ShowEpochs, AskStanding, ShowStandings, QueryBehind, EndInstance>;
+using Query =
+    std::variant<SubmitOrder, SubmitProof, QueryAccount, QueryExecuted, QueryReceived, QueryNetwork, QueryTotals,
+                 SubmitProposal, SubmitInstanceCertificate, AskTimeout, QueryInstance, ShowLocks, AskEpochs, ShowEpochs,
+                 AskStanding, ShowStandings, QueryBehind, EndInstance, AskTestimony, SubmitTestified>;
 
 // Those that change an instance.
 using InstanceMessage = std::variant<SubmitProposal, SubmitInstanceCertificate, AskTimeout, ShowLocks, EndInstance>;
@@ -224,9 +236,16 @@ struct Behind {
   bool more = false;
   static constexpr auto fields = codec::fields<&Behind::accounts, &Behind::more>;
 };
+struct SignedTestimony {
+  Testimony testimony;
+  ValidatorIndex validator;
+  BatchSignature signature;  // over Testimony
+  static constexpr auto fields =
+      codec::fields<&SignedTestimony::testimony, &SignedTestimony::validator, &SignedTestimony::signature>;
+};
 
 using Answer = std::variant<Refused, Voted, SignedAccountState, ExecutedPage, ReceivedPage, NetworkInfo, Totals,
-                            InstanceState, KnownEpochs, SignedStanding, Behind>;
+                            InstanceState, KnownEpochs, SignedStanding, Behind, SignedTestimony>;
 
 }  // namespace zef::protocol
 

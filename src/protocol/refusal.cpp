@@ -81,6 +81,12 @@ struct Describe {
     return fmt::format("account {} is locked into instance {}, which has to decide first: confirm or abort it",
                        r.order.request.account.text(), lock != nullptr ? lock->instance.text() : "?");
   }
+  std::string operator()(const TestimonyNeeded& r) const {
+    return fmt::format(
+        "the certificate is by validators that have left: show that members of epoch {} or a later one have executed "
+        "it",
+        r.from.value());
+  }
   std::string operator()(const Moved& r) const {
     return fmt::format("shard {} moved to another worker: try again", r.shard.value());
   }

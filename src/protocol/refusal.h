@@ -120,10 +120,18 @@ struct AccountLocked {
   static constexpr auto fields = codec::fields<&AccountLocked::order>;
 };
 
-using Refusal = std::variant<Malformed, WrongEpoch, InactiveAccount, AccountClosed, InvalidOwner, InvalidSignature,
-                             UnexpectedSequenceNumber, UnexpectedPrevious, PreviousRequestPending, InsufficientFunds,
-                             InvalidOperation, InvalidCertificate, MissingOperations, ConflictingCertificate,
-                             NotSupportedYet, NotFound, Overloaded, Unavailable, Moved, InstanceRefused, AccountLocked>;
+// E11: the keys of this certificate may be anybody's by now. Members of a committee from this epoch on have to bear it out.
+struct TestimonyNeeded {
+  Epoch from;
+  friend bool operator==(const TestimonyNeeded&, const TestimonyNeeded&) = default;
+  static constexpr auto fields = codec::fields<&TestimonyNeeded::from>;
+};
+
+using Refusal =
+    std::variant<Malformed, WrongEpoch, InactiveAccount, AccountClosed, InvalidOwner, InvalidSignature,
+                 UnexpectedSequenceNumber, UnexpectedPrevious, PreviousRequestPending, InsufficientFunds,
+                 InvalidOperation, InvalidCertificate, MissingOperations, ConflictingCertificate, NotSupportedYet,
+                 NotFound, Overloaded, Unavailable, Moved, InstanceRefused, AccountLocked, TestimonyNeeded>;
 
 // One sentence for people: what happened and what to do.
 [[nodiscard]] std::string describe(const Refusal& refusal);

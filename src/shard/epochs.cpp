@@ -11,7 +11,8 @@ Ruled<> Shard::State::check_epoch(const AccountRecord& account, const Request& r
   const Epoch here(account.epoch);
   const bool is_late =
       request.epoch < here && account.entrance && request.sequence_number.value() <= account.entrance->at.value() + 1;
-  if ((account.left && !mutant("leaving_binds_not")) || (request.epoch != here && !is_late))
+  if ((account.left && !mutant("leaving_binds_not")) ||
+      (request.epoch != here && (!is_late || mutant("old_requests_refused"))))
     return refuse(WrongEpoch{Epoch(account.epoch + (account.left ? 1U : 0U))});
   const auto bound = account.bound();
   if (bound.empty()) return {};
@@ -74,6 +75,7 @@ Outcome Shard::enter(const VerifiedStandings& standings) {
                 Refusal(Unavailable{"members of the epoch that is left do not agree on this account's past yet"})};
 
   std::vector<RequestOrder> bound = standings.bound(*state_->network, account->next, account->head, *account->owner);
+  if (mutant("bound_ignored")) bound.clear();
   Outcome outcome;
   Entered record{.account = uid, .epoch = next, .bound = {}};
   record.bound.assign(bound.begin(), bound.end());

@@ -1,11 +1,12 @@
 // Accounts between epochs (docs/epochs.md): what a shard votes for, executes and says while they move.
 #include <gtest/gtest.h>
 
-#include "protocol/testing/fixture.h"
+#include "protocol/testing/agreement.h"
 #include "shard/caused_effects.h"
 #include "shard/shard.h"
 #include "shard/testing/matchers.h"
 #include "shard/testing/must.h"
+#include "shard/testing/quiet.h"
 
 namespace zef::shard::testing {
 namespace {
@@ -225,6 +226,53 @@ TEST_F(ShardEpochs, a_lock_that_was_never_certified_is_a_skipped_number_once_its
   EXPECT_EQ(shards[3].next(alice.account()), SequenceNumber(1));
 }
 
+struct ShardEpochInstances : ShardEpochs {
+  const Uid instance = alice.account().child(SequenceNumber(0));
+  Shard home{shard_of(instance), net.network()};
+
+  // It begins with the first message, in the newest epoch.
+  Outcome show(const Value& value, const std::optional<Proof>& start = {}) {
+    SubmitInstanceCertificate message{.instance = instance, .certificate = net.certificate(value), .start = {}};
+    if (start) message.start = *start;
+    return home.handle(verified(net, std::move(message)), {});
+  }
+  void start() {
+    const Epoch epoch = net.network().newest().epoch;
+    const Request started = request(
+        start_instance(instance, {{net.uid(1), SequenceNumber(0)}, {net.uid(2), SequenceNumber(0)}}), epoch.value());
+    show(Value{Timeout{epoch, instance, Round(0)}}, certified(started, epoch.value()));
+    must(home.instance(instance).has_value());
+  }
+  [[nodiscard]] Value aborted_in(std::uint64_t epoch) const {
+    return Value{Commit{Epoch(epoch), {Epoch(epoch), instance, Round(1), Aborted{}}, {}}};
+  }
+};
+
+TEST_F(ShardEpochInstances, an_earlier_committee_decides_nothing) {
+  net.begin_epoch({0, 1});
+  start();
+  const Hash before = home.digest();
+  for (const Value& value : {aborted_in(0), Value{Timeout{Epoch(0), instance, Round(5)}},
+                             Value{PreCommit{Epoch(0), {Epoch(0), instance, Round(1), Aborted{}}, {}}}})
+    EXPECT_NE(refusal<Malformed>(show(value)), nullptr);
+  EXPECT_EQ(home.digest(), before);
+  show(aborted_in(1));
+  EXPECT_TRUE(home.instance(instance)->decided);
+}
+
+TEST_F(ShardEpochInstances, a_second_decision_by_keys_that_have_left_is_no_evidence) {
+  start();
+  show(aborted_in(0));
+  net.begin_epoch({0, 1});
+  const std::vector<Request> swapped{
+      {Epoch(0), net.uid(1), SequenceNumber(0), alice.head(), change_owner(test_key(1).public_key())},
+      {Epoch(0), net.uid(2), SequenceNumber(0), alice.head(), change_owner(test_key(2).public_key())}};
+  Commit confirmed{Epoch(0), {Epoch(0), instance, Round(1), Confirmed{}}, {}};
+  confirmed.requests.assign(swapped.begin(), swapped.end());
+  EXPECT_TRUE(instance_refused(show(Value{confirmed}), "it is decided"));
+  EXPECT_EQ(home.totals().conflicts, 0U);
+}
+
 TEST_F(ShardEpochs, what_an_account_opens_begins_where_it_stands) {
   const Uid child = alice.account().child(SequenceNumber(0));
   const auto opened_by = [&](std::size_t at, std::uint64_t epoch) {
@@ -246,6 +294,28 @@ TEST_F(ShardEpochs, what_only_a_later_certificate_vouches_for_may_have_been_open
   proof.earlier.push_back(opening);
   execute(0, proof);
   EXPECT_EQ(begun_in(0, child), Epoch(0)) << "or certificates of epoch 0 could not be executed for it";
+}
+
+TEST_F(ShardEpochs, old_keys_that_certify_a_true_request_as_later_do_not_stop_those_after_it) {
+  const Request first = alice.next(pay(net.uid(1), 5));
+  const Request second = alice.next(pay(net.uid(1), 6));
+  for (const std::size_t replaced : {0, 1, 2}) net.begin_epoch({replaced});
+  const auto show = [&](const Proof& proof, bool believed) {
+    return took(0, shards[0].execute(net.verified(proof), {.from = Epoch(2), .believed = believed}));
+  };
+  EXPECT_TRUE(executed(show(certified(first, 1), true)));
+  EXPECT_TRUE(refused(show(certified(second, 0), false), TestimonyNeeded{Epoch(2)}));
+  EXPECT_TRUE(executed(show(certified(second, 0), true)));
+  EXPECT_EQ(shards[0].next(alice.account()), SequenceNumber(2));
+}
+
+TEST_F(ShardEpochs, evidence_about_a_closed_account_is_replayed_in_later_epochs) {
+  const Request other = request(skip(), 0);
+  execute(0, certified(request(close_account(), 0), 0));
+  const Quiet quiet;
+  EXPECT_TRUE(conflict(execute(0, certified(other, 0)), SequenceNumber(0)));
+  net.begin_epoch();
+  EXPECT_EQ(make_copy(0).digest(), shards[0].digest());
 }
 
 TEST_F(ShardEpochs, those_that_stand_earlier_are_listed) {

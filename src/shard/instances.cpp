@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
+#include "protocol/votes.h"
 #include "shard/state.h"
 
 namespace zef::shard {
@@ -139,7 +140,8 @@ Turn::Answer Turn::on(const SubmitProposal& message) {
   if (proposal.epoch != epoch()) return Refusal(WrongEpoch{epoch()});
   if (!all_belong(message.locks)) return malformed("a Lock certificate that does not belong to the instance");
   const auto* carried = message.carried ? std::get_if<PreCommit>(&message.carried->value.kind) : nullptr;
-  if (message.carried && (carried == nullptr || carried->proposal.instance != terms.new_id))
+  if (message.carried &&
+      (carried == nullptr || carried->proposal.instance != terms.new_id || carried->epoch != epoch()))
     return malformed("a proposal carries a PreCommit certificate of its instance or none");
   valid_ = true;
   for (const Certificate& lock : message.locks) show(lock);  // certified, whoever sends them
@@ -203,6 +205,8 @@ Turn::Answer Turn::on(const EndInstance& message) {
 Turn::Answer Turn::on(const SubmitInstanceCertificate& message) {
   const auto& kind = message.certificate.value.kind;
   const Uid& uid = instance_.terms().new_id;
+  if (epoch_of(message.certificate.value) != epoch())  // E9
+    return malformed("a certificate by another committee than that of the instance");
   if (const auto* precommit = std::get_if<PreCommit>(&kind); precommit && precommit->proposal.instance == uid)
     return on_precommit(message.certificate);
   if (const auto* commit = std::get_if<Commit>(&kind); commit && commit->proposal.instance == uid)
@@ -307,7 +311,10 @@ Outcome Shard::handle(const VerifiedInstanceMessage& message, MonotonicTime now)
     outcome.answer = Refusal(InstanceRefused{"it is decided", 0, known->state()});
     const auto* shown = std::get_if<SubmitInstanceCertificate>(&message.message());
     const auto* commit = shown ? std::get_if<Commit>(&shown->certificate.value.kind) : nullptr;
+    // What keys sign after they have left accuses nobody (E11).
     if (commit != nullptr && commit->proposal.instance == uid && !known->conflicted &&
+        commit->epoch == known->start.epoch &&
+        speaks_for_itself(*state_->network, state_->network->newest().epoch, shown->certificate) &&
         decision_of(*commit) != decision_of(commit_of(*known->decided))) {
       log::error("shard", "an instance was decided twice: more than f validators are Byzantine",
                  {{"instance", uid.text()}});

@@ -117,11 +117,18 @@ std::optional<std::variant<Refusal, AccountState>> Shard::look_up(const Proof& p
   return std::nullopt;  // a conflict, or perhaps one, if the signatures are valid
 }
 
-Outcome Shard::execute(const VerifiedProof& proof) {
+Outcome Shard::execute(const VerifiedProof& proof, const Reliance& reliance) {
   const Uid& uid = proof.proof().account;
   const std::span<const VerifiedProof::Item> items = proof.requests();
-  Verdict verdict = state_->judge(uid, items, epoch_of(proof.proof().certificate.value));
+  // E11 takes the place of E7 while the account stands in an epoch that is not relied on: a testimony is about the request, and
+  // old keys may have certified a true one as of a later epoch than those that follow it.
+  const AccountRecord* known = reliance.from > first_epoch ? state_->find(uid) : nullptr;
+  const bool in_the_past = known != nullptr && !known->closed && known->epoch < reliance.from.value();
+  Verdict verdict = state_->judge(uid, items, in_the_past ? reliance.from : epoch_of(proof.proof().certificate.value));
   if (auto* refusal = std::get_if<Refusal>(&verdict)) return {.answer = std::move(*refusal)};
+  if (in_the_past && !reliance.believed && !std::holds_alternative<AlreadyDone>(verdict) &&
+      !mutant("believes_retired_keys"))
+    return {.answer = Refusal(TestimonyNeeded{reliance.from})};
 
   Outcome outcome;
   if (const auto* conflict = std::get_if<Conflict>(&verdict)) {  // C5
@@ -129,7 +136,7 @@ Outcome Shard::execute(const VerifiedProof& proof) {
     if (state_->take_evidence(uid, conflict->at)) outcome.records.emplace_back(ConflictSeen{proof.proof()});
     return outcome;
   }
-  if (const auto* done = std::get_if<AlreadyDone>(&verdict)) outcome.forgotten = done->forgotten;
+  if (const auto* done = std::get_if<AlreadyDone>(&verdict)) outcome.forgotten = done->forgotten && reliance.believed;
   if (const auto* executable = std::get_if<Executable>(&verdict)) {
     state_->apply_execution(*executable->account, proof.shared_proof(), items.subspan(executable->from));
     outcome.records.emplace_back(Executed{proof.shared_proof()});
@@ -194,7 +201,7 @@ void Shard::State::apply_request(AccountRecord& account, const std::shared_ptr<c
   totals.caused += caused;
   totals.burned += burned;
   totals.fees += fee;
-  if (const std::uint64_t epoch = request.epoch.value(); epoch > 0) {  // E10
+  if (const std::uint64_t epoch = request.epoch.value(); epoch > 0 && !mutant("fees_to_first_committee")) {  // E10
     if (later_fees.size() < epoch) later_fees.resize(epoch);
     later_fees[epoch - 1] += fee;
   }

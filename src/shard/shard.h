@@ -105,8 +105,8 @@ class Shard {
   // Of a message to an instance: unknown here and no proof of its start, or decided (rules L).
   [[nodiscard]] std::optional<Refusal> look_up(const InstanceMessage& message) const;
 
-  [[nodiscard]] Outcome handle(const VerifiedOrder& order);   // rules R
-  [[nodiscard]] Outcome execute(const VerifiedProof& proof);  // rules C
+  [[nodiscard]] Outcome handle(const VerifiedOrder& order);                                  // rules R
+  [[nodiscard]] Outcome execute(const VerifiedProof& proof, const Reliance& reliance = {});  // rules C, E11
   // Rules L. `now` only times rounds (L5).
   [[nodiscard]] Outcome handle(const VerifiedInstanceMessage& message, MonotonicTime now);
   // Epochs (docs/epochs.md). E3: the account gives no more votes in this epoch, and how it stands; a record if that is new.

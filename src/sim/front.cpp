@@ -126,6 +126,14 @@ std::optional<Answer> Front::lie_to(const QueryBehind& query) {
   return made;
 }
 
+// It has executed something else.
+std::optional<Answer> Front::lie_to(const AskTestimony& query) {
+  Testimony made{query.account, query.sequence_number, {}};
+  rng_.fill(made.request.bytes);
+  BatchSignature signature = sign(made);
+  return SignedTestimony{std::move(made), validator_.place(), std::move(signature)};
+}
+
 // As if it had executed it; the real one behind hears of it or not.
 std::optional<Answer> Front::lie_to(const SubmitProof& query) {
   if (rng_.chance(300'000)) return Refused{MissingOperations{SequenceNumber(rng_.pick(3))}};

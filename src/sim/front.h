@@ -41,6 +41,7 @@ class Front {
   std::optional<protocol::Answer> lie_to(const protocol::AskTimeout& query);
   std::optional<protocol::Answer> lie_to(const protocol::AskStanding& query);
   std::optional<protocol::Answer> lie_to(const protocol::QueryBehind& query);
+  std::optional<protocol::Answer> lie_to(const protocol::AskTestimony& query);
   template <class Other>
   std::optional<protocol::Answer> lie_to(const Other&) {
     return std::nullopt;

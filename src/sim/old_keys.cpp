@@ -53,8 +53,10 @@ struct Thief {
     co_return behind != nullptr&& std::ranges::count(behind->accounts, account) == 0;
   }
   Task<void> rob(net::RpcClient& victim, Uid account, Uid thief) const {
+    if (co_await has_moved(victim, account, rules.newest().epoch)) co_await pay_from(victim, account, thief);
+  }
+  Task<void> pay_from(net::RpcClient& victim, Uid account, Uid thief) const {
     const Epoch newest = rules.newest().epoch;
-    if (!co_await has_moved(victim, account, newest)) co_return;
     const auto reply = co_await victim.call(codec::encode(Query(QueryAccount{account, {}})), answer_time_max);
     const auto answer = reply ? codec::decode<Answer>(*reply) : std::unexpected(codec::DecodeError::truncated);
     const auto* state = answer ? std::get_if<SignedAccountState>(&*answer) : nullptr;
@@ -80,6 +82,12 @@ Task<void> rob_all(const Thief& thief, std::vector<std::unique_ptr<net::RpcClien
 }
 
 }  // namespace
+
+Task<void> deceive_newcomer(net::RpcClient& newcomer, const SimGenesis& genesis, const Committees& committees,
+                            Uid account, Journal& journal) {
+  const Thief thief{committees.rules(), committees, genesis, journal};
+  co_await thief.pay_from(newcomer, account, Uid::genesis(0));
+}
 
 void try_old_keys(Schedule& schedule, Network& network, SimRng rng, const SimGenesis& genesis,
                   const Committees& committees, const std::vector<std::unique_ptr<Validator>>& validators,

@@ -2,6 +2,7 @@
 // for payments that no owner signed. The checkers see what comes of it (R3). Thread rule: the simulation's thread.
 #pragma once
 
+#include "net/rpc.h"
 #include "sim/committees.h"
 #include "sim/validator.h"
 
@@ -10,5 +11,9 @@ namespace zef::sim {
 void try_old_keys(Schedule& schedule, Network& network, SimRng rng, const SimGenesis& genesis,
                   const Committees& committees, const std::vector<std::unique_ptr<Validator>>& validators,
                   const std::vector<protocol::Uid>& accounts, Journal& journal);
+
+// The same with a validator that has no seat yet, and so no past (E11). All accounts are in the newest epoch.
+Task<void> deceive_newcomer(net::RpcClient& newcomer, const SimGenesis& genesis, const Committees& committees,
+                            protocol::Uid account, Journal& journal);
 
 }  // namespace zef::sim

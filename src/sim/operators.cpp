@@ -8,6 +8,7 @@
 #include "crypto/batch_signer.h"
 #include "ledger/epochs.h"
 #include "protocol/signing.h"
+#include "sim/old_keys.h"
 
 namespace zef::sim {
 
@@ -53,9 +54,8 @@ Task<void> Operators::change_all() {
   for (std::size_t change = 1; change < world_.genesis.committees.size(); ++change) {
     const std::vector<PlannedSeat>& seats = world_.genesis.committees[change];
     co_await pause(seconds(3));
-    for (const PlannedSeat& seat : seats)
-      if (!world_.validators[seat.validator]->started()) world_.validators[seat.validator]->start(rules);
-    co_await pause(seconds(1));
+    co_await start_newcomers(seats);
+    propose_nonsense(draft(seats));
     for (bool all_sit = false; !all_sit;) {
       std::vector<NewEpoch> proposals{draft(seats)};
       if (rng_.chance(400'000)) {  // somebody else only wants other fees
@@ -72,6 +72,33 @@ Task<void> Operators::change_all() {
   }
   state_ = "";
   idle_ = true;
+}
+
+// Whoever has the keys that were replaced so far finds them before anybody else does.
+Task<void> Operators::start_newcomers(std::vector<PlannedSeat> seats) {
+  const protocol::Network& rules = world_.committees.rules();
+  std::erase_if(seats, [&](const PlannedSeat& seat) { return world_.validators[seat.validator]->started(); });
+  for (const PlannedSeat& seat : seats) world_.validators[seat.validator]->start(rules);
+  co_await pause(seconds(1));
+  for (const PlannedSeat& seat : seats) {
+    if (world_.genesis.byzantine[seat.validator] || rules.newest().epoch == first_epoch) continue;
+    net::RpcClient newcomer(process_, *transport_, world_.validators[seat.validator]->inner_address());
+    co_await sleep_for(process_, milliseconds(300));  // until it serves, mostly
+    co_await deceive_newcomer(newcomer, world_.genesis, world_.committees,
+                              Uid::genesis(rng_.pick(rules.genesis_accounts)), world_.journal);
+  }
+}
+
+// E1: a file of another network or time, or one that somebody has edited.
+void Operators::propose_nonsense(NewEpoch next) {
+  const std::uint64_t how = rng_.pick(3);
+  if (how == 0) rng_.fill(next.previous.bytes);
+  if (how == 1) next.number = Epoch(next.number.value() + 1);
+  if (how == 2) next.seats.push_back(next.seats.front());
+  Sheet sheet{.next = std::move(next), .approved = {}, .adopted = {}, .carried = {}, .decision = {}};
+  all_vote_ = true;
+  vote(sheet, Round(0));
+  if (sheet.carried) world_.journal.violation("E1", "epochs", "a quorum approves an epoch that cannot follow");
 }
 
 NewEpoch Operators::same_seats() const {

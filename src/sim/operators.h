@@ -50,6 +50,8 @@ class Operators {
   };
   [[nodiscard]] static client::DriverOptions options_of();
   Task<void> change_all();
+  Task<void> start_newcomers(std::vector<PlannedSeat> seats);
+  void propose_nonsense(protocol::NewEpoch next);
   Task<void> pause(Duration most);
   [[nodiscard]] protocol::NewEpoch same_seats() const;
   [[nodiscard]] protocol::NewEpoch draft(const std::vector<PlannedSeat>& seats);

@@ -76,5 +76,51 @@ TEST_F(WorkerEpochs, an_account_leaves_and_enters_and_a_restart_keeps_it_there) 
   EXPECT_EQ(std::ranges::count(std::get<Behind>(behind).accounts, alice.account()), 0);
 }
 
+TEST_F(WorkerEpochs, testifies_to_what_it_has_executed_also_after_a_restart) {
+  Chain alice(net, 0);
+  std::vector<Request> requests;
+  for (int i = 0; i < 3; ++i) {
+    requests.push_back(alice.next(pay(net.uid(1), 1)));
+    ASSERT_TRUE(std::holds_alternative<SignedAccountState>(validator.ask(SubmitProof{net.proof(requests.back())})));
+  }
+  for (int round = 0; round < 2; ++round) {
+    for (const Request& request : requests) {
+      const Answer answer = validator.ask(AskTestimony{alice.account(), request.sequence_number});
+      const auto* said = std::get_if<SignedTestimony>(&answer);
+      ASSERT_NE(said, nullptr);
+      EXPECT_EQ(said->testimony, (Testimony{alice.account(), request.sequence_number, hash_of(net.id(), request)}));
+      crypto::RootCache roots(1);
+      EXPECT_TRUE(
+          verify_signed(net.network(), roots, net.validator_key(3).public_key(), said->testimony, said->signature));
+    }
+    EXPECT_EQ(std::get<Refused>(validator.ask(AskTestimony{alice.account(), SequenceNumber(3)})).why,
+              Refusal(NotFound{}));
+    validator.start_all();
+  }
+}
+
+TEST_F(WorkerEpochs, executes_what_retired_keys_certify_only_on_the_word_of_later_ones) {
+  Chain alice(net, 0);
+  const Request request = alice.next(pay(net.uid(1), 1));
+  const Proof proof = net.proof(request);
+  for (const std::size_t replaced : {0, 1}) {
+    const Adoption decision = net.next_epoch({replaced});
+    for (const char* worker : {"w0", "w1"}) (void)validator.ask_worker(worker, show(decision));
+    ASSERT_TRUE(learn(net.network(), decision));
+  }
+  const Refusal needed = TestimonyNeeded{Epoch(1)};
+  EXPECT_EQ(std::get<Refused>(validator.ask(SubmitProof{proof})).why, needed);
+  const Testimony testimony{alice.account(), SequenceNumber(0), hash_of(net.id(), request)};
+  SubmitTestified testified{proof, {.epoch = Epoch(2), .signatures = {}}};
+  testified.testimonies.signatures.emplace_back(ValidatorIndex(0), net.sign(testimony, net.validator_key(0, Epoch(2))));
+  EXPECT_EQ(std::get<Refused>(validator.ask(testified)).why, needed);
+  EXPECT_EQ(validator.account(alice.account())->next, SequenceNumber(0));
+  testified.testimonies.signatures.emplace_back(ValidatorIndex(2), net.sign(testimony, net.validator_key(2, Epoch(2))));
+  EXPECT_TRUE(std::holds_alternative<SignedAccountState>(validator.ask(testified)));
+  validator.start_all();
+  EXPECT_EQ(validator.account(alice.account())->next, SequenceNumber(1));
+  EXPECT_TRUE(std::holds_alternative<SignedAccountState>(validator.ask(SubmitProof{proof}))) << "it is done";
+}
+
 }  // namespace
 }  // namespace zef::worker

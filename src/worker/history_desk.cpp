@@ -1,5 +1,7 @@
 #include "worker/history_desk.h"
 
+#include "protocol/verification.h"
+
 namespace zef::worker {
 namespace {
 
@@ -57,9 +59,22 @@ Task<> HistoryDesk::serve(Question question, std::uint64_t number) {
     answer = co_await std::visit([&](const auto& query) { return reader.read(query); }, question.read.query);
     if (!co_await room_on(caller.connection)) answer = Refused{Overloaded{retry_after_ms}};
   }
-  worker_.answer(caller, answer);
+  if (const auto* page = std::get_if<ExecutedPage>(&answer); page != nullptr && question.read.testifies)
+    testify(question.read, *page);
+  else
+    worker_.answer(caller, answer);
   --reading_;
   begin_next();
+}
+
+void HistoryDesk::testify(const HistoryRead& read, const ExecutedPage& page) {
+  const auto& asked = std::get<QueryExecuted>(read.query);
+  if (!page.proofs.empty())
+    if (const auto requests = form_of(page.proofs.front()))
+      for (const auto& item : *requests)
+        if (item.request->sequence_number == asked.from)
+          return worker_.testify(read.caller, Testimony{asked.account, asked.from, hash_of(network_, *item.request)});
+  worker_.answer(read.caller, Refused{NotFound{}});
 }
 
 // Waits until a page may leave on this connection; false if it should not any more.

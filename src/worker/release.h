@@ -41,6 +41,7 @@ struct HistoryRead {
   // When it was asked: the records that there were, and how many requests or credits the account had.
   ledger::RecordNumber end = 0;
   std::uint64_t count = 0;
+  bool testifies = false;  // the answer is a testimony of the first request that is asked for, in the place of the page
 };
 // Effects leave for their shard: what the outbox of the source holds for the destination below the index `end`. The
 // batch is built from the outbox only when it goes (worker/delivery): one long proof may have effects for all shards,

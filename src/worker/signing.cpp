@@ -67,6 +67,7 @@ void Signing::sign_next() {
       const auto* vote = std::get_if<shard::VoteToSign>(&item.what);
       if (const auto* state = std::get_if<AccountState>(&item.what)) leaves_.add_leaf(*state);
       if (const auto* standing = std::get_if<Standing>(&item.what)) leaves_.add_leaf(*standing);
+      if (const auto* testimony = std::get_if<Testimony>(&item.what)) leaves_.add_leaf(*testimony);
       if (vote != nullptr && !vote->leaf) leaves_.add_leaf(vote->value);
     }
   }
@@ -130,6 +131,8 @@ ClientAnswer Signing::answer(Item& item, crypto::BatchSignature signature) {
     return encode(SignedAccountState{std::move(*state), parts_.validator, std::move(signature)});
   if (auto* standing = std::get_if<Standing>(&item.what))
     return encode(SignedStanding{std::move(*standing), parts_.validator, std::move(signature)});
+  if (auto* testimony = std::get_if<Testimony>(&item.what))
+    return encode(SignedTestimony{std::move(*testimony), parts_.validator, std::move(signature)});
   auto& vote = std::get<shard::VoteToSign>(item.what);
   // Votes of instances are signed afresh each time: what is signed is the same.
   const Request* request = request_in(vote.value);

@@ -45,7 +45,7 @@ class Signing {
   Signing& operator=(const Signing&) = delete;
 
   // What is to be signed for whom, in the turn that runs.
-  using What = std::variant<shard::VoteToSign, protocol::AccountState, protocol::Standing>;
+  using What = std::variant<shard::VoteToSign, protocol::AccountState, protocol::Standing, protocol::Testimony>;
   void add(Caller caller, protocol::ShardId shard, What what) { turn_.push_back({caller, shard, std::move(what)}); }
   // Puts the answers of the turn into the release queue, signed now or later. `after`: as in ReleaseQueue::push().
   void end_turn(ledger::RecordNumber after);

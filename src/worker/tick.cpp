@@ -38,6 +38,15 @@ const Uid* target_of(const Query& query) {
   if (const auto* q = std::get_if<EndInstance>(&query)) return &q->proposal.instance;
   if (const auto* q = std::get_if<AskStanding>(&query)) return &q->account;
   if (const auto* q = std::get_if<ShowStandings>(&query)) return &q->account;
+  if (const auto* q = std::get_if<AskTestimony>(&query)) return &q->account;
+  if (const auto* q = std::get_if<SubmitTestified>(&query)) return &q->proof.account;
+  return nullptr;
+}
+
+// That is to be executed.
+Proof* proof_in(Query& query) {
+  if (auto* q = std::get_if<SubmitProof>(&query)) return &q->proof;
+  if (auto* q = std::get_if<SubmitTestified>(&query)) return &q->proof;
   return nullptr;
 }
 
@@ -51,6 +60,9 @@ Tick::Tick(Parts parts)
 
 void Tick::add(Caller caller, Query query) { messages_.emplace_back(FromClient{caller, std::move(query)}); }
 void Tick::add(Caller caller, DeliverEffects effects) { messages_.emplace_back(FromPeer{caller, std::move(effects)}); }
+void Tick::add(Caller caller, Testimony testimony) {
+  messages_.emplace_back(FromHistory{caller, std::move(testimony)});
+}
 void Tick::add_result(DeliveryResult result) { messages_.emplace_back(Result{std::move(result)}); }
 void Tick::add_fee_totals() { messages_.emplace_back(FeeTime{}); }
 void Tick::add_accusation(std::shared_ptr<const Proof> proof, SequenceNumber at) {
@@ -127,10 +139,10 @@ Tick::Prepared Tick::prepare_query(Query& query) {
   }
   if (auto* submit = std::get_if<SubmitOrder>(&query)) {
     prepare_order(prepared, submit->order, *owned);
-  } else if (auto* proof = std::get_if<SubmitProof>(&query)) {
-    auto early = owned->shard.look_up(proof->proof);  // C1, C2
+  } else if (Proof* proof = proof_in(query)) {
+    auto early = owned->shard.look_up(*proof);  // C1, C2
     if (!early) {
-      prepared.place = batch_.add(std::move(proof->proof));
+      prepared.place = batch_.add(std::move(*proof));
     } else if (auto* refusal = std::get_if<Refusal>(&*early)) {
       prepared.early = std::make_unique<Early>(refused(std::move(*refusal)));
     } else {
@@ -198,6 +210,9 @@ void Tick::handle(Message& message, Prepared& prepared) {
     const ShardId id = shard_of(accusation->proof->account);
     if (OwnedShard* owned = parts_.shards.find(id))
       log_records(id, *owned, owned->shard.accuse(*accusation->proof, accusation->at).records);
+  } else if (auto* read = std::get_if<FromHistory>(&message)) {
+    const ShardId id = shard_of(read->testimony.account);
+    signing_.add(read->caller, id, std::move(read->testimony));
   } else {
     parts_.shards.for_each([&](ShardId id, OwnedShard& owned) {
       if (!owned.shard.fee_totals_changed()) return;
@@ -223,14 +238,8 @@ void Tick::handle_query(FromClient& message, Prepared& prepared) {
     if (!order) return answer(caller, refused(order.error()));
     return finish_client(caller, id, parts_.shards.find(id)->shard.handle(*order));
   }
-  if (prepared.place && std::holds_alternative<SubmitProof>(message.query)) {
-    const auto proof = batch_.take_proof(*prepared.place);
-    if (!proof) return answer(caller, refused(proof.error()));
-    look_for_lost_vote(*proof, *parts_.shards.find(id));
-    shard::Outcome outcome = parts_.shards.find(id)->shard.execute(*proof);
-    if (outcome.forgotten) parts_.on_forgotten(proof->shared_proof());
-    return finish_client(caller, id, std::move(outcome));
-  }
+  if (prepared.place && proof_in(message.query) != nullptr) return handle_proof(message, prepared);
+  if (const auto* ask = std::get_if<AskTestimony>(&message.query)) return testify(caller, id, *ask);
   if (const auto* ask = std::get_if<AskStanding>(&message.query)) {
     const auto* aborted = ask->aborted ? std::get_if<Commit>(&ask->aborted->value.kind) : nullptr;
     if (aborted != nullptr && !verify_certificate(parts_.network, parts_.caches, *ask->aborted))
@@ -281,6 +290,33 @@ void Tick::handle_query(FromClient& message, Prepared& prepared) {
     return answer(caller, NetworkInfo{parts_.network.id, parts_.validator, "zef/0.1"});
   ZEF_CHECK(std::holds_alternative<QueryTotals>(message.query));
   answer(caller, totals());
+}
+
+void Tick::handle_proof(const FromClient& message, const Prepared& prepared) {
+  const auto proof = batch_.take_proof(*prepared.place);
+  if (!proof) return answer(message.caller, refused(proof.error()));
+  OwnedShard& owned = *parts_.shards.find(prepared.shard);
+  look_for_lost_vote(*proof, owned);
+  const auto* testified = std::get_if<SubmitTestified>(&message.query);
+  const Reliance reliance = reliance_on(parts_.network, parts_.caches, parts_.key.public_key(), *proof,
+                                        testified != nullptr ? &testified->testimonies : nullptr);
+  shard::Outcome outcome = owned.shard.execute(*proof, reliance);
+  if (outcome.forgotten) parts_.on_forgotten(proof->shared_proof());
+  finish_client(message.caller, prepared.shard, std::move(outcome));
+}
+
+// The shard knows the hash of the newest request; the others are read.
+void Tick::testify(Caller caller, ShardId id, const AskTestimony& query) {
+  const auto state = parts_.shards.find(id)->shard.account(query.account);
+  if (!state || query.sequence_number >= state->next) return answer(caller, refused(NotFound{}));
+  if (query.sequence_number.value() + 1 == state->next.value())
+    return signing_.add(caller, id, Testimony{query.account, query.sequence_number, state->head});
+  parts_.releases.push(parts_.log.appended(),
+                       HistoryRead{.caller = caller,
+                                   .query = QueryExecuted{query.account, query.sequence_number, 1},
+                                   .end = parts_.log.appended(),
+                                   .count = state->next.value(),
+                                   .testifies = true});
 }
 
 void Tick::finish_client(Caller caller, ShardId id, shard::Outcome outcome) {

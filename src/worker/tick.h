@@ -54,9 +54,10 @@ class Tick {
 
   // The messages of this turn.
   void add(Caller caller, protocol::Query query);
-  void add(Caller caller, DeliverEffects effects);  // from another worker
-  void add_result(DeliveryResult result);           // another worker's answer to effects of ours
-  void add_fee_totals();                            // the time for fee totals has come
+  void add(Caller caller, DeliverEffects effects);         // from another worker
+  void add(Caller caller, protocol::Testimony testimony);  // that was read from the history, to be signed
+  void add_result(DeliveryResult result);                  // another worker's answer to effects of ours
+  void add_fee_totals();                                   // the time for fee totals has come
   // Books show another request at this number than the proof (C5).
   void add_accusation(std::shared_ptr<const protocol::Proof> proof, protocol::SequenceNumber at);
 
@@ -93,7 +94,11 @@ class Tick {
     std::shared_ptr<const protocol::Proof> proof;
     protocol::SequenceNumber at;
   };
-  using Message = std::variant<FromClient, FromPeer, FromSelf, Result, FeeTime, Accusation>;
+  struct FromHistory {
+    Caller caller;
+    protocol::Testimony testimony;
+  };
+  using Message = std::variant<FromClient, FromPeer, FromSelf, Result, FeeTime, Accusation, FromHistory>;
 
   // What needs no verification: an answer, a vote to sign again, an account to sign.
   using Early = std::variant<protocol::Answer, shard::VoteToSign, protocol::AccountState>;
@@ -111,20 +116,22 @@ class Tick {
   void prepare_order(Prepared& prepared, protocol::RequestOrder& order, const OwnedShard& owned);
   void handle(Message& message, Prepared& prepared);
   void handle_query(FromClient& message, Prepared& prepared);
+  void handle_proof(const FromClient& message, const Prepared& prepared);
+  void testify(Caller caller, protocol::ShardId id, const protocol::AskTestimony& query);
   void finish_client(Caller caller, protocol::ShardId id, shard::Outcome outcome);
   [[nodiscard]] DeliveryResult apply_batch(const shard::EffectBatch& effects, std::span<const std::size_t> places);
   [[nodiscard]] DeliveryResult not_mine(protocol::ShardId source, protocol::ShardId destination);
   [[nodiscard]] DeliveryResult apply_effects(const shard::VerifiedEffects& effects);
   void apply_result(const DeliveryResult& result);
   [[nodiscard]] protocol::Totals totals() const;
-  // `executed_from`: of an execution, the first request that was new.
-  // Whether the certificate has a vote of ours that our store has forgotten.
   // Whether this validator's key is in the committee of that epoch.
   [[nodiscard]] bool has_seat(protocol::Epoch epoch) const;
   // Of what asks for a vote or a standing, or shows some: why this validator can give none there.
   [[nodiscard]] std::optional<protocol::Refusal> seat_problem(const protocol::Query& query,
                                                               const shard::Shard& shard) const;
+  // Whether the certificate has a vote of ours that our store has forgotten.
   void look_for_lost_vote(const protocol::VerifiedProof& proof, const OwnedShard& owned);
+  // `executed_from`: of an execution, the first request that was new.
   void log_records(protocol::ShardId id, OwnedShard& owned, std::vector<shard::Record> records,
                    protocol::SequenceNumber executed_from = {});
   void note(protocol::ShardId id, OwnedShard& owned, ledger::RecordNumber number, shard::Record record,

@@ -140,7 +140,12 @@ struct Worker::State {
                 [this](Caller caller, const Answer& answer) {
                   if (!stopped) clients.respond(caller.connection, caller.request_id, codec::encode(answer));
                 },
-            .unsent_bytes = [this](net::ConnectionId connection) { return clients.unsent_bytes(connection); }};
+            .unsent_bytes = [this](net::ConnectionId connection) { return clients.unsent_bytes(connection); },
+            .testify =
+                [this](Caller caller, Testimony testimony) {
+                  tick->add(caller, std::move(testimony));
+                  schedule_tick();
+                }};
   }
 
   void on_client_call(Caller caller, ByteView body) {

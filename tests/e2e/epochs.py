@@ -94,8 +94,13 @@ class Epochs(unittest.TestCase):
         self.assertEqual((outcome.status, outcome.json["ready"]), (3, False) if awaited else (0, True), outcome)
         return awaited
 
-    def change(self, *changes, votes=None):
+    def change(self, *changes, votes=None, follow=0):
         proposal, told = self.draft(*changes)
+        if follow:
+            self.assertIn("zef epoch follow", done("epoch", "ready", proposal, "--dir", self.net.dir).out)
+            level = done("epoch", "follow", proposal, "--dir", self.net.dir, "--json").json
+            self.assertEqual([(one["compared"], one["brought"], one["left"]) for one in level["newcomers"]],
+                             [(8, 3, [])] * follow)
         self.assertEqual(self.awaited(proposal), {})
         for vote in votes or [["--dir", self.net.dir]]:
             done("epoch", "approve", proposal, "--yes", *vote)
@@ -123,6 +128,9 @@ class Epochs(unittest.TestCase):
         self.assertEqual(list(awaited), ["validator-3"])
         self.assertIn("does not answer", awaited["validator-3"])
         self.assertIn("wait for validator-3", run("epoch", "ready", proposal, "--dir", self.net.dir).out)
+        absent = run("epoch", "follow", proposal, "--dir", self.net.dir)
+        self.assertEqual(absent.status, 3, absent)
+        self.assertIn("validator-3 does not say which accounts it has", absent.err)
         newcomer.open()
         self.assertEqual(self.awaited(proposal), {})
 
@@ -133,6 +141,9 @@ class Epochs(unittest.TestCase):
         self.assertIn("signs with another key", awaited["validator-3"])
 
     def test_validators_are_replaced_and_fees_rise_while_people_pay(self):
+        number = self.net.wallet("transfer", "0", "6:1", "--json").json["sequence_number"]
+        receipt = os.path.join(self.folder, "receipt.json")
+        self.assertEqual(self.net.wallet("receipt", "0", number, "--out", receipt).status, 0)
         payer = Payer(self.net)
         payer.start()
         self.addCleanup(payer.end)
@@ -147,7 +158,7 @@ class Epochs(unittest.TestCase):
 
         first, second = self.newcomer(0), self.newcomer(1)
         self.change("--replace", f"validator-0={first.key}@{first.address}", "--replace",
-                    f"validator-1={second.key}@{second.address}")
+                    f"validator-1={second.key}@{second.address}", follow=2)
         payer.more()
         self.sweep()
         payer.end()
@@ -167,6 +178,8 @@ class Epochs(unittest.TestCase):
         third.kill()
         shutil.rmtree(os.path.join(third.folder, "store"))
         back = self.newcomer(3)
+        done("books", "follow", "--dir", self.net.dir, "--to", back.address)  # certificates of keys that have left
+        self.assertIn("true: account 0", done("wallet", "verify", receipt, "--dir", self.net.dir).out)
         self.change("--replace", f"validator-3={back.key}@{back.address}",
                     votes=[first.vote, second.vote, self.vote_of(2)])
         self.sweep()
@@ -183,6 +196,35 @@ class Epochs(unittest.TestCase):
         self.net.kill()  # the three newcomers are a quorum
         self.assertEqual(self.net.wallet("transfer", "0", "5:1").status, 0)
         self.assertEqual(self.net.balance("5"), received + 1)
+
+    def test_a_receipt_by_keys_that_have_left_proves_nothing(self):
+        # The same keys run a second network, in which something is paid that never was in the first.
+        self.net.stop()
+        twin = os.path.join(self.folder, "twin")
+        os.mkdir(twin)
+        shutil.copytree(self.net.dir, os.path.join(twin, os.path.basename(self.net.dir)))
+        forger = Network(twin)
+        self.addCleanup(forger.kill)
+        receipt = os.path.join(self.folder, "forged.json")
+        self.assertEqual(forger.wallet("transfer", "0", "1:1000").status, 0)
+        self.assertEqual(forger.wallet("receipt", "0", "0", "--out", receipt).status, 0)
+        forger.stop()
+
+        self.net = Network(self.folder)
+        self.addCleanup(self.net.kill)
+        first, second = self.newcomer(0), self.newcomer(1)
+        self.change("--replace", f"validator-0={first.key}@{first.address}", "--replace",
+                    f"validator-1={second.key}@{second.address}")
+        self.sweep()
+        asked = run("wallet", "verify", receipt, "--dir", self.net.dir, "--json")
+        self.assertEqual((asked.status, asked.json["error"]), (1, "proves_nothing"), asked)
+        self.assertIn("validators that have left", asked.err)
+        alone = done("wallet", "verify", receipt, "--genesis", os.path.join(self.net.dir, "genesis.json"))
+        self.assertIn("ask today's with --network", alone.err)
+        self.net.stop()
+        nobody = run("wallet", "verify", receipt, "--genesis", os.path.join(self.net.dir, "genesis.json"), "--network",
+                     os.path.join(self.net.dir, "network.json"))
+        self.assertEqual(nobody.status, 3, nobody)
 
     def published(self, kind):
         folder = os.path.join(self.net.dir, "validator-2", "public", "certified", kind)

@@ -4,6 +4,7 @@
 
 import { sleep } from "./gateways.js";
 import { creatorOf } from "./rules.js";
+import { testimonies } from "./testimony.js";
 
 /** @typedef {import("./gateways.js").Gateways} Gateways */
 
@@ -44,13 +45,23 @@ async function upload(gateways, from, to, account, next, until, end) {
     const page = (await gateways.ask(from, { QueryExecuted: { account, from: next, limit: 64 } })).ExecutedPage;
     for (const proof of page?.proofs ?? []) {
       if (performance.now() > end) return next;
-      const shown = (await gateways.ask(to, { SubmitProof: { proof } })).SignedAccountState;
+      const shown = (await submitProof(gateways, to, proof)).SignedAccountState;
       if (!shown || shown.state.next <= next) break;
       next = shown.state.next;
       more = true;
     }
   }
   return next;
+}
+
+/**
+ * What a validator says to a proof. If its signers have left, today's validators are asked to bear it out.
+ * @param {Gateways} gateways @param {number} validator @param {any} proof
+ */
+async function submitProof(gateways, validator, proof) {
+  const answer = await gateways.ask(validator, { SubmitProof: { proof } });
+  const heard = answer.Refused?.why.TestimonyNeeded && (await testimonies(gateways, proof));
+  return heard ? gateways.ask(validator, { SubmitTestified: { proof, testimonies: heard } }) : answer;
 }
 
 /**

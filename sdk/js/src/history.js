@@ -35,7 +35,8 @@ async function pageOf(client, account, from, to) {
       requests[0]?.sequence_number === from &&
       proofs.at(-1).account === account &&
       (await proves(client.network, proofs.at(-1))) &&
-      (await areLinked(client.network, requests));
+      (await areLinked(client.network, requests)) &&
+      (await client.holdsToday(proofs.at(-1)));
     return good ? requests.filter((/** @type {any} */ it) => it.sequence_number < to) : null;
   });
   return page ?? [];

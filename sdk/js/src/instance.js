@@ -135,17 +135,31 @@ export class Instance {
     const { network } = this.client;
     const seen = state.lock?.value.kind.PreCommit?.proposal;
     const newer =
-      seen?.instance === this.uid && (!this.precommit || seen.round > this.precommit.value.kind.PreCommit.proposal.round);
+      this.#isOurs(state.lock?.value.kind.PreCommit) && (!this.precommit || seen.round > this.precommit.value.kind.PreCommit.proposal.round);
     if (newer && (await network.certifies(state.lock))) this.precommit = state.lock;
-    const ours = state.decided?.value.kind.Commit?.proposal.instance === this.uid;
-    if (ours && !this.commit && (await network.certifies(state.decided))) this.commit = state.decided;
+    const ours = this.#isOurs(state.decided?.value.kind.Commit);
+    if (ours && !this.commit && (await network.certifies(state.decided)) && (await this.#holdsToday(state.decided)))
+      this.commit = state.decided;
+  }
+
+  /** No other committee has a say than that of its start. @param {any} value a PreCommit or Commit */
+  #isOurs(value) {
+    return value?.proposal.instance === this.uid && value.epoch === this.request.epoch;
+  }
+
+  /** A decision by validators that have left counts when what follows from it for one account does. @param {any} certificate */
+  async #holdsToday(certificate) {
+    const [confirmed] = certificate.value.kind.Commit.requests;
+    const lock = confirmed ? null : this.locks.find((it) => it);
+    const account = (confirmed ?? lock?.value.kind.Lock.request)?.account;
+    return account === undefined || this.client.holdsToday({ account, earlier: [], certificate, lock });
   }
 
   /** @param {any[]} certificates */
   async addLocks(certificates) {
     for (const certificate of certificates) {
       const request = certificate.value.kind.Lock?.request;
-      const place = request ? placeOfLock(this.terms, request) : -1;
+      const place = request?.epoch === this.request.epoch ? placeOfLock(this.terms, request) : -1;
       if (place >= 0 && !this.locks[place] && (await this.client.network.certifies(certificate)))
         this.locks[place] = certificate;
     }

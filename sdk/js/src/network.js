@@ -3,7 +3,7 @@
 
 import { decode, encode } from "./bcs.js";
 import { fromHex, join, toHex, utf8 } from "./bytes.js";
-import { AccountState, Adopt, Genesis, NewEpoch, Request, Standing, Value } from "./types.js";
+import { AccountState, Adopt, Genesis, NewEpoch, Request, Standing, Testimony, Value } from "./types.js";
 import { verify } from "./verify.js";
 
 const version = utf8("zefchain/1");
@@ -137,6 +137,23 @@ export class Network {
   /** Whether a quorum signed this certificate. @param {any} certificate */
   certifies({ value, votes }) {
     return this.#byQuorum("Value", encode(Value, value), votes, epochOf(value));
+  }
+  /** Whether the signers of a valid certificate are today's validators, or a quorum of them still is. @param {any} certificate */
+  speaksForItself({ value, votes }) {
+    const then = this.at(epochOf(value));
+    let stayed = 0n;
+    for (const [place] of votes) {
+      const [was, is] = [then.validators[place], this.validators[place]];
+      if (was.public_key === is?.public_key && was.weight <= is.weight) stayed += was.weight;
+    }
+    return this.faulty <= then.faulty && stayed >= then.quorum;
+  }
+  /**
+   * Whether this member of an epoch signed that it has executed a request.
+   * @param {any} testimony @param {number} validator @param {any} signature @param {bigint} epoch
+   */
+  testified(testimony, validator, signature, epoch) {
+    return this.#byMember("Testimony", encode(Testimony, testimony), validator, signature, epoch);
   }
   /** Whether this validator signed how an account stands in an epoch that it has left. @param {any} answer a SignedStanding */
   stands({ standing, validator, signature }) {

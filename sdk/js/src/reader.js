@@ -4,10 +4,12 @@
 
 import { encode } from "./bcs.js";
 import { toHex } from "./bytes.js";
+import { bring } from "./catch_up.js";
 import { learnEpochs } from "./epochs.js";
 import { Unavailable } from "./errors.js";
 import { Gateways } from "./gateways.js";
 import { proves, requestsIn } from "./proofs.js";
+import { testimonies } from "./testimony.js";
 import { Query, Uid } from "./types.js";
 
 /**
@@ -116,11 +118,23 @@ export class Reader extends Gateways {
         }
         const request =
           proofs?.[0].account === account && requestsIn(proofs[0]).find((it) => it.sequence_number === BigInt(at));
-        return request && (await proves(this.network, proofs[0])) ? { request, proof: proofs[0] } : null;
+        const good = request && (await proves(this.network, proofs[0])) && (await this.holdsToday(proofs[0]));
+        return good ? { request, proof: proofs[0] } : null;
       });
       if (found !== null && found !== "nothing") return found;
       if (empty > this.network.faulty) return null;
       throw new Unavailable(`nobody who answers shows operation ${at} of account ${account}`);
     });
+  }
+
+  /** Of a proof whose signatures are valid: whether it can be relied on, though signers may have left. @param {any} proof */
+  async holdsToday(proof) {
+    if (this.network.speaksForItself(proof.certificate) || (await testimonies(this, proof))) return true;
+    // Its account may not have moved yet: then today's validators take the word of those before, and say so afterwards.
+    await this.survey(async (validator) => {
+      await bring(this, validator, proof.account, requestsIn(proof)[0].sequence_number);
+      return this.ask(validator, { SubmitProof: { proof } });
+    });
+    return (await testimonies(this, proof)) !== null;
   }
 }

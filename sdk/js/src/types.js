@@ -116,6 +116,7 @@ export const Standing = struct({
   pending: list(RequestOrder, 0, 2),
 });
 const SignedStanding = struct({ standing: Standing, validator: u16, signature: BatchSignature });
+export const Testimony = struct({ account: Uid, sequence_number: SequenceNumber, request: Hash });
 
 const start = option(Proof);
 export const Query = variant({
@@ -151,6 +152,8 @@ export const Query = variant({
   ShowStandings: struct({ account: Uid, standings: list(SignedStanding, 1, 256) }),
   QueryBehind: struct({ shard: u16, epoch: u64, after: option(Uid) }),
   EndInstance: struct({ proposal: Proposal, member: PublicKey, signature: BatchSignature, start }),
+  AskTestimony: struct({ account: Uid, sequence_number: SequenceNumber }),
+  SubmitTestified: struct({ proof: Proof, testimonies: struct({ epoch: u64, signatures: votes }) }),
 });
 
 const why = struct({ why: text });
@@ -176,6 +179,7 @@ const Refusal = variant({
   Moved: struct({ shard: u16 }),
   InstanceRefused: struct({ why: text, retry_after_ms: u32, state: InstanceState }),
   AccountLocked: struct({ order: RequestOrder }),
+  TestimonyNeeded: struct({ from: u64 }),
 });
 
 export const Answer = variant({
@@ -205,6 +209,7 @@ export const Answer = variant({
   KnownEpochs: struct({ decisions: list(Adoption) }),
   SignedStanding,
   Behind: struct({ accounts: list(Uid), more: bool }),
+  SignedTestimony: struct({ testimony: Testimony, validator: u16, signature: BatchSignature }),
 });
 
 export const Genesis = struct({

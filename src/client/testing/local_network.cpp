@@ -191,14 +191,16 @@ Answer TestValidator::on(const SubmitOrder& query) {
   return Voted{make_vote(value)};
 }
 
-Answer TestValidator::on(const SubmitProof& query) {
+Answer TestValidator::execute(const Proof& proof, const Testimonies* testimonies) {
   if (fault_ == Fault::busy) return Refused{Overloaded{10}};
   VerificationBatch batch(rules_, caches_);
-  const std::size_t place = batch.add(query.proof);
+  const std::size_t place = batch.add(proof);
   batch.run();
   const auto verified = batch.take_proof(place);
   if (!verified) return Refused{verified.error()};
-  const auto outcome = shard_of_account(query.proof.account).execute(*verified);
+  const auto outcome =
+      shard_of_account(proof.account)
+          .execute(*verified, reliance_on(rules_, caches_, key().public_key(), *verified, testimonies));
   took(outcome.records);
   if (const auto* refusal = std::get_if<Refusal>(&outcome.answer)) return Refused{*refusal};
   deliver_effects();
@@ -285,6 +287,19 @@ Answer TestValidator::on(const ShowStandings& query) {
   const auto outcome = shard_of_account(query.account).enter(*verified);
   if (const auto* refusal = std::get_if<Refusal>(&outcome.answer)) return Refused{*refusal};
   return signed_state(std::get<AccountState>(outcome.answer));
+}
+
+Answer TestValidator::on(const AskTestimony& query) {
+  const auto& history = executed_[query.account];
+  const auto found = history.find(query.sequence_number);
+  if (found == history.end()) return Refused{NotFound{}};
+  const auto requests = requests_of(rules_, *found->second);
+  const auto item =
+      std::ranges::find(*requests, query.sequence_number, [](const auto& it) { return it.request->sequence_number; });
+  const Testimony testimony{query.account, query.sequence_number, item->hash};
+  BatchSignature signature = network_->sign(testimony, key());
+  spoil(signature);
+  return SignedTestimony{testimony, ValidatorIndex(static_cast<std::uint16_t>(index_)), std::move(signature)};
 }
 
 Answer TestValidator::on(const QueryBehind& query) {

@@ -52,6 +52,8 @@ class TestValidator {
   void set_delays(std::function<Duration()> delays) { delays_ = std::move(delays); }
   // Effects stay in the outboxes until told otherwise.
   void hold_effects(bool hold);
+  // From now on it shows this proof as one that it has executed, and bears it out.
+  void pretend(const Proof& proof) { took({shard::Executed{proof}}); }
   // As an earlier release, until told otherwise: it does not keep the signatures of the requests that it votes for.
   void set_early(bool early);
 
@@ -75,7 +77,10 @@ class TestValidator {
 
  private:
   Answer on(const SubmitOrder& query);
-  Answer on(const SubmitProof& query);
+  Answer on(const SubmitProof& query) { return execute(query.proof, nullptr); }
+  Answer on(const SubmitTestified& query) { return execute(query.proof, &query.testimonies); }
+  Answer execute(const Proof& proof, const Testimonies* testimonies);
+  Answer on(const AskTestimony& query);
   Answer on(const QueryAccount& query);
   Answer on(const QueryExecuted& query);
   Answer on(const QueryReceived& query);

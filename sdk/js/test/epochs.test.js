@@ -1,0 +1,79 @@
+// @ts-check
+// Two validators of four are replaced, and whoever has their keys has a liar among those that stay.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { bring } from "../src/catch_up.js";
+import { operations } from "../src/history.js";
+import { Client, encode, Key, Network, types } from "../src/index.js";
+
+const keys = await Promise.all([1, 2, 3, 4, 5, 6].map((byte) => Key.fromSeed(new Uint8Array(32).fill(byte))));
+const [first, second] = [keys.slice(0, 4), [keys[4], keys[5], keys[2], keys[3]]];
+const member = (/** @type {Key} */ key, /** @type {number} */ i) => ({
+  name: `v${i}`,
+  public_key: key.publicKey,
+  weight: 1,
+  reward_account: "0",
+});
+const fees = { base: 1, per_byte: 0, per_remote_effect: 0, per_creation: 0, per_instance_account: 0, min_credit: 1 };
+const accounts = [{ owner: keys[0].publicKey, balance: 1000 }];
+const network = await Network.fromBytes(
+  encode(types.Genesis, { network_name: "epochs", nonce: "00".repeat(32), validators: first.map(member), fees, accounts }),
+);
+
+/** By the first three of the first committee. @param {any} what @param {string} domain @param {any} type */
+const votes = (what, domain, type) =>
+  Promise.all([0, 1, 2].map(async (i) => [i, await network.sign(first[i], what, domain, type)]));
+const seats = second.map((key, i) => ({ validator: member(key, i), address: "host:1" }));
+const what = { round: 0, next: { number: 1n, previous: network.id, seats, fees } };
+assert.ok(await network.learn({ what, votes: await votes(what, "Adopt", types.Adopt) }));
+
+const request = { epoch: 0n, account: "0", sequence_number: 0n, previous: network.id, operation: { Skip: {} } };
+const value = { kind: { Confirm: { request } } };
+const proof = { account: "0", earlier: [], certificate: { value, votes: await votes(value, "Value", types.Value) }, lock: null };
+const testimony = { account: "0", sequence_number: 0n, request: await network.hashOf(request) };
+
+class Committee extends Client {
+  /** @type {any[]} */
+  testified = [];
+  /** @param {number[]} executed those that show the proof, and bear it out */
+  constructor(executed) {
+    super(
+      network,
+      second.map((_, i) => `http://v${i}`),
+    );
+    this.have = executed;
+  }
+  /** @param {number} validator @param {any} query @returns {Promise<any>} */
+  async ask(validator, query) {
+    const has = this.have.includes(validator);
+    if (query.QueryExecuted) return { ExecutedPage: { proofs: has ? [proof] : [], more_from: null } };
+    if (query.QueryAccount) return { SignedAccountState: { state: { owner: accounts[0].owner, next: 0n } } };
+    if (query.SubmitProof) return { Refused: { why: { TestimonyNeeded: { from: 1n } } } };
+    if (query.SubmitTestified) {
+      encode(types.Query, query);
+      this.testified.push(query.SubmitTestified.testimonies);
+      return { SignedAccountState: { state: { next: 1n } } };
+    }
+    if (!query.AskTestimony || !has) return { Refused: { why: { NotFound: {} } } };
+    const signature = await network.sign(second[validator], testimony, "Testimony", types.Testimony);
+    return { SignedTestimony: { testimony, validator, signature } };
+  }
+}
+
+test("what keys that have left certify counts when more than f of today's validators have executed it", async () => {
+  assert.equal(await new Committee([2]).executed("0", 0), null);
+  assert.deepEqual(await operations(new Committee([2]), "0", 0n, 1n), []);
+  assert.deepEqual((await new Committee([2, 3]).executed("0", 0))?.request, request);
+  assert.deepEqual(await operations(new Committee([2, 3]), "0", 0n, 1n), [request]);
+});
+
+test("a new validator is brought their word", async () => {
+  assert.equal(await bring(new Committee([2]), 0, "0", 1n), false);
+  const committee = new Committee([2, 3]);
+  assert.equal(await bring(committee, 0, "0", 1n), true);
+  assert.deepEqual(
+    committee.testified.map((it) => [it.epoch, it.signatures.map((/** @type {any} */ one) => one[0])]),
+    [[1n, [2, 3]]],
+  );
+});

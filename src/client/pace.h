@@ -1,0 +1,30 @@
+// Lets tasks that run side by side begin one after the other, so many a second. Thread rule: the executor's thread.
+#pragma once
+
+#include <algorithm>
+
+#include "base/executor.h"
+#include "base/task.h"
+
+namespace zef::client {
+
+class Pace {
+ public:
+  // 0: nobody waits.
+  Pace(Executor& executor, double per_second) : executor_(executor), per_second_(per_second) {}
+
+  Task<void> turn() {
+    if (per_second_ <= 0) co_return;
+    const MonotonicTime now = executor_.now();
+    const MonotonicTime mine = std::max(next_, now);
+    next_ = mine + std::chrono::duration_cast<Duration>(std::chrono::duration<double>(1 / per_second_));
+    if (mine > now) co_await sleep_for(executor_, mine - now);
+  }
+
+ private:
+  Executor& executor_;
+  double per_second_;
+  MonotonicTime next_{};
+};
+
+}  // namespace zef::client
