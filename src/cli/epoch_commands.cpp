@@ -278,9 +278,9 @@ Result<ExitCode> ready(const ReadyFlags& flags) {
                           {"trouble", one.trouble},
                           {"executed", one.executed}});
   }
+  const std::uint64_t most = std::ranges::max(seats, {}, &SeatReadiness::executed).executed;
   const bool some_lag = std::ranges::any_of(seats, [&](const SeatReadiness& one) {
-    return !newest.committee.index_of(one.seat.validator.public_key) &&
-           one.executed < std::ranges::max(seats, {}, &SeatReadiness::executed).executed / 10 * 9;
+    return !newest.committee.index_of(one.seat.validator.public_key) && most - one.executed > most / 10;
   });
   const std::string then =
       some_lag ? "'zef epoch follow' brings newcomers the past, or payments will wait for that; then adopt it"

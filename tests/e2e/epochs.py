@@ -100,7 +100,7 @@ class Epochs(unittest.TestCase):
             self.assertIn("zef epoch follow", done("epoch", "ready", proposal, "--dir", self.net.dir).out)
             level = done("epoch", "follow", proposal, "--dir", self.net.dir, "--json").json
             self.assertEqual([(one["compared"], one["brought"], one["left"]) for one in level["newcomers"]],
-                             [(8, 3, [])] * follow)
+                             [(12, 3, [])] * follow)
         self.assertEqual(self.awaited(proposal), {})
         for vote in votes or [["--dir", self.net.dir]]:
             done("epoch", "approve", proposal, "--yes", *vote)
