@@ -331,6 +331,7 @@ Result<ExitCode> sweep(const SweepFlags& flags) {
   if (!session) return std::unexpected(session.error());
   client::Sweeper::Options options;
   options.accounts_per_second = flags.rate;
+  options.at_once = 512;  // the more of them share a write and a signature, the less each costs
   options.member = *key ? &**key : nullptr;
   client::Sweeper sweeper(*(*session)->quorum, std::move(options));
   const client::SweepReport report = (*session)->run("moving accounts", sweeper.run());
