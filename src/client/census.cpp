@@ -10,6 +10,7 @@ namespace {
 constexpr std::size_t shards_at_once = 32;
 constexpr int attempts_max = 3;  // at one question: a single lost answer would hide a validator
 constexpr Duration pause = std::chrono::milliseconds(200);
+constexpr Duration look_period = std::chrono::milliseconds(50);
 constexpr Duration patience_min = std::chrono::seconds(10);  // with the others, after a quorum has finished
 
 struct Taking {
@@ -87,6 +88,15 @@ Task<Census> take_census(QuorumDriver& quorum, Epoch before) {
 Task<std::optional<std::set<Uid>>> list_accounts(QuorumDriver& quorum, ValidatorConnection& validator, Epoch before) {
   Taking taking{.quorum = quorum, .before = before, .began = {}, .census = {}, .finished = 0, .end = {}};
   co_return co_await list_shards(taking, validator);
+}
+
+Task<void> wait_for_effects(QuorumDriver& quorum, ValidatorConnection& validator) {
+  const MonotonicTime give_up = quorum.executor().now() + quorum.options().effect_time_max;
+  while (validator.weight() > 0 && quorum.executor().now() < give_up) {
+    const auto totals = co_await validator.totals(quorum.options().query_time_max / attempts_max);
+    if (!totals || totals->effects_waiting == 0) co_return;
+    co_await sleep_for(quorum.executor(), look_period);
+  }
 }
 
 Weight weight_of(QuorumDriver& quorum, const Census& census, const Uid& account) {

@@ -22,6 +22,9 @@ using Census = std::vector<std::optional<std::set<Uid>>>;
 [[nodiscard]] Task<std::optional<std::set<Uid>>> list_accounts(QuorumDriver& quorum, ValidatorConnection& validator,
                                                                Epoch before);
 
+// What was executed opens accounts a moment later: until the validator has no effect under way, or for some seconds.
+[[nodiscard]] Task<void> wait_for_effects(QuorumDriver& quorum, ValidatorConnection& validator);
+
 // Of those that name the account.
 [[nodiscard]] Weight weight_of(QuorumDriver& quorum, const Census& census, const Uid& account);
 

@@ -374,5 +374,56 @@ TEST_F(ClientNewcomers, that_were_deceived_before_they_knew_the_epochs_are_found
   EXPECT_NE(report->left[0].why.find("empty store"), std::string::npos);
 }
 
+// ---- swaps that were decided by a committee of which half has stopped since
+
+struct ClientOldSwaps : ClientSweeps {
+  const crypto::SigningKey delegate = protocol::testing::test_key(9);
+
+  Certificate decide_and_move_on(Wish wish) {
+    propose();
+    const auto bob = net.account(*driver, 1);
+    const std::vector<Certificate> locks{lock(*alice).value(), lock(*bob).value()};
+    InstanceDriver instances(*driver);
+    const auto view =
+        net.run(instances.drive(instance, {{alice->uid(), &delegate}}, locks, wish, std::chrono::seconds(60)));
+    EXPECT_EQ(net.run(instances.execute_all(view.value(), std::chrono::seconds(10))), 2U);
+    announce(net.change({0, 1}), 3);
+    EXPECT_TRUE(sweep().left.empty());
+    for (const std::size_t old : {0, 1}) net.set_away(old, true);
+    return *view->decided;
+  }
+  [[nodiscard]] std::optional<Decision> told() {
+    InstanceDriver instances(*driver);
+    const auto view = net.run(instances.query(instance));
+    return view ? view->decision() : std::nullopt;
+  }
+  void lie(const Decision& decision, const std::vector<Request>& requests) {
+    Commit commit{first_epoch, {first_epoch, instance, Round(0), decision}, {}};
+    commit.requests.assign(requests.begin(), requests.end());
+    net[2].pretend(net.network.certificate(Value{commit}));
+    net[3].set_fault(Fault::secretive);
+  }
+};
+
+TEST_F(ClientOldSwaps, are_known_by_what_their_accounts_did) {
+  decide_and_move_on(Wish::confirm);
+  EXPECT_EQ(told(), Decision(Confirmed{}));
+  for (const std::size_t stayed : {2, 3}) net[stayed].set_fault(Fault::secretive);
+  EXPECT_EQ(told(), Decision(Confirmed{}));
+}
+
+TEST_F(ClientOldSwaps, are_not_aborted_by_old_keys) {
+  decide_and_move_on(Wish::confirm);
+  lie(Aborted{}, {});
+  EXPECT_EQ(told(), Decision(Confirmed{}));
+}
+
+TEST_F(ClientOldSwaps, are_not_confirmed_by_old_keys_with_requests_that_were_executed) {
+  decide_and_move_on(Wish::abort);
+  lie(Confirmed{},
+      {protocol::testing::Chain(net.network, 0).next(Skip{}), protocol::testing::Chain(net.network, 1).next(Skip{})});
+  EXPECT_EQ(told(), Decision(Aborted{}));
+}
+
 }  // namespace
 }  // namespace zef::client::testing

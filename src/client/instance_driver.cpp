@@ -257,18 +257,6 @@ Task<Outcome<InstanceDriver::Impl*>> InstanceDriver::Impl::of_instance(Uid insta
   co_return its.get();
 }
 
-Task<Outcome<InstanceView>> InstanceDriver::Impl::borne_out(Outcome<InstanceView> view) {
-  for (std::size_t place = 0; view && place < view->locks.size(); ++place) {
-    auto proof = decided_proof(*view, place);
-    if (!proof) continue;
-    if (const auto heard = co_await quorum.bear_out(std::move(*proof)); !heard)
-      co_return failed(FailureKind::unavailable, fmt::format("the decision of instance {} is not certain: {}",
-                                                             view->instance.text(), heard.error().message));
-    break;
-  }
-  co_return view;
-}
-
 Task<Outcome<InstanceView>> InstanceDriver::Impl::query(Uid instance) {
   auto start = co_await start_proof(instance);
   if (!start) co_return std::unexpected(std::move(start.error()));
@@ -276,11 +264,11 @@ Task<Outcome<InstanceView>> InstanceDriver::Impl::query(Uid instance) {
   auto asking = ask_all(QueryInstance{instance}, executor.now() + quorum.options().query_time_max);
   co_await gather(asking, quorum.options().straggler_time);
   asking->closed = true;
-  if (asking->answered < quorum_weight())
+  absorb(view, *asking);
+  if (asking->answered < quorum_weight() && !view.decided)
     co_return failed(FailureKind::unavailable,
                      fmt::format("too few validators answered about instance {}; try again{}", instance.text(),
                                  asking->last_complaint.empty() ? "" : " (last: " + asking->last_complaint + ")"));
-  absorb(view, *asking);
   co_return view;
 }
 
@@ -333,7 +321,7 @@ Task<Outcome<Proof>> InstanceDriver::start_proof(Uid instance) { return impl_->s
 Task<Outcome<InstanceView>> InstanceDriver::query(Uid instance) {
   const auto its = co_await impl_->of_instance(instance);
   if (!its) co_return std::unexpected(its.error());
-  co_return co_await impl_->borne_out(co_await (*its)->query(std::move(instance)));
+  co_return co_await impl_->as_of_today(instance, co_await (*its)->query(instance));
 }
 Task<Outcome<Certificate>> InstanceDriver::lock(RequestOrder order) {
   ZEF_CHECK(std::holds_alternative<LockInto>(order.request.operation) && order.proof);
@@ -348,8 +336,8 @@ Task<Outcome<InstanceView>> InstanceDriver::drive(Uid instance, std::vector<Dele
                                                   std::vector<Certificate> locks, Wish wish, Duration time) {
   const auto its = co_await impl_->of_instance(instance);
   if (!its) co_return std::unexpected(its.error());
-  co_return co_await impl_->borne_out(
-      co_await (*its)->drive(std::move(instance), std::move(delegates), std::move(locks), wish, time));
+  co_return co_await impl_->as_of_today(
+      instance, co_await (*its)->drive(instance, std::move(delegates), std::move(locks), wish, time));
 }
 Task<Outcome<InstanceView>> InstanceDriver::end(Uid instance, const crypto::SigningKey& member, Duration time) {
   const auto its = co_await impl_->of_instance(instance);

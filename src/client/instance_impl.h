@@ -1,5 +1,5 @@
 // The inside of an InstanceDriver, for its own files only: instance_driver.cpp (what is public, questions to all),
-// instance_rounds.cpp (the way to a decision).
+// instance_rounds.cpp (the way to a decision), instance_past.cpp (instances of earlier epochs).
 //
 // A question to all validators is a root task for each of them; they share an Asking with whoever waits, which may
 // leave first. What their answers contain is verified only by absorb().
@@ -51,8 +51,6 @@ struct InstanceDriver::Impl {
   Task<Outcome<Proof>> start_proof(Uid instance);
   // For the committee that decides this instance: that of the epoch of its start.
   Task<Outcome<Impl*>> of_instance(Uid instance);
-  // E11: a decision by validators that have left counts when what follows from it for one account does.
-  Task<Outcome<InstanceView>> borne_out(Outcome<InstanceView> view);
   Task<Outcome<InstanceView>> query(Uid instance);
   Task<Outcome<void>> show_locks(Uid instance, std::vector<Certificate> locks);
   Task<std::size_t> execute_all(InstanceView decided, Duration time);
@@ -74,6 +72,11 @@ struct InstanceDriver::Impl {
   template <class T>
   [[nodiscard]] BatchSignature sign(const crypto::SigningKey& key, const T& value) const;
   [[nodiscard]] InstanceView empty_view(const Uid& instance, const Proof& start) const;
+
+  // ---- instance_past.cpp
+  // `told`: by the instance's own committee.
+  Task<Outcome<InstanceView>> as_of_today(Uid instance, Outcome<InstanceView> told);
+  Task<bool> is_confirmed(InstanceView view);
 
   // ---- instance_rounds.cpp
   Task<Outcome<InstanceView>> drive(Uid instance, std::vector<Delegate> delegates, std::vector<Certificate> locks,

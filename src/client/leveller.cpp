@@ -15,7 +15,6 @@ namespace {
 constexpr std::size_t accounts_at_once = 64;
 constexpr int attempts_max = 3;
 constexpr std::size_t failures_max = 256;  // in a row: it is not about these accounts, then
-constexpr Duration look_period = std::chrono::milliseconds(50);
 
 class Leveller {
  public:
@@ -26,7 +25,7 @@ class Leveller {
     co_await quorum_.learn_epochs();
     std::set<Uid> seen;
     for (;;) {
-      co_await wait_for_effects();
+      co_await wait_for_effects(quorum_, newcomer_);
       const auto open = co_await list_accounts(quorum_, newcomer_, Epoch(quorum_.network().epoch.value() + 1));
       if (!open)
         co_return failed(FailureKind::unavailable,
@@ -43,16 +42,6 @@ class Leveller {
   }
 
  private:
-  // What was executed opens accounts a moment later.
-  Task<void> wait_for_effects() {
-    const MonotonicTime give_up = quorum_.executor().now() + quorum_.options().operation_time_max;
-    while (quorum_.executor().now() < give_up) {
-      const auto totals = co_await newcomer_.totals(quorum_.options().query_time_max);
-      if (!totals || totals->effects_waiting == 0) co_return;
-      co_await sleep_for(quorum_.executor(), look_period);
-    }
-  }
-
   Task<void> level(Uid account) {
     if (failures_ >= failures_max) co_return;
     co_await pace_.turn();

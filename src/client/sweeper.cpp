@@ -27,6 +27,8 @@ Task<SweepReport> Sweeper::run() {
   co_await quorum_.learn_epochs();
   std::map<std::string, std::uint64_t> before;  // who lagged, at an earlier look
   for (int looks = 0;; ++looks) {
+    co_await in_parallel(quorum_.executor(), quorum_.size(), quorum_.size(),
+                         [this](std::size_t i) { return wait_for_effects(quorum_, quorum_.validator(i)); });
     behind_ = co_await take_census(quorum_, quorum_.network().epoch);
     std::set<Uid> open;
     for (const auto& its : behind_)

@@ -6,7 +6,7 @@ import { encode } from "./bcs.js";
 import { toHex } from "./bytes.js";
 import { isTransient, NotPossible } from "./errors.js";
 import { sleep } from "./gateways.js";
-import { creatorOf, placeOfLock } from "./rules.js";
+import { confirmedRequests, creatorOf, placeOfLock } from "./rules.js";
 import { Request, Value } from "./types.js";
 
 /** @typedef {"Confirmed" | "Aborted"} Decision */
@@ -138,8 +138,10 @@ export class Instance {
       this.#isOurs(state.lock?.value.kind.PreCommit) && (!this.precommit || seen.round > this.precommit.value.kind.PreCommit.proposal.round);
     if (newer && (await network.certifies(state.lock))) this.precommit = state.lock;
     const ours = this.#isOurs(state.decided?.value.kind.Commit);
-    if (ours && !this.commit && (await network.certifies(state.decided)) && (await this.#holdsToday(state.decided)))
-      this.commit = state.decided;
+    if (ours && !this.commit && (await network.certifies(state.decided))) {
+      const decided = await this.#asOfToday(state.decided).catch(() => null);
+      this.commit ??= decided;
+    }
   }
 
   /** No other committee has a say than that of its start. @param {any} value a PreCommit or Commit */
@@ -147,12 +149,35 @@ export class Instance {
     return value?.proposal.instance === this.uid && value.epoch === this.request.epoch;
   }
 
-  /** A decision by validators that have left counts when what follows from it for one account does. @param {any} certificate */
-  async #holdsToday(certificate) {
-    const [confirmed] = certificate.value.kind.Commit.requests;
-    const lock = confirmed ? null : this.locks.find((it) => it);
-    const account = (confirmed ?? lock?.value.kind.Lock.request)?.account;
-    return account === undefined || this.client.holdsToday({ account, earlier: [], certificate, lock });
+  /**
+   * The decision that counts, when a valid one was shown; null: that is not certain. If its signers have left, anybody may have
+   * their keys, and what counts is what today's validators have executed for the accounts.
+   * @param {any} shown
+   */
+  async #asOfToday(shown) {
+    if (this.client.network.speaksForItself(shown)) return shown;
+    const executed = await Promise.all(
+      this.terms.accounts.map((/** @type {any} */ it) => this.client.executed(it.account, it.sequence_number)),
+    );
+    const all = [...executed.map((it) => it?.proof.certificate), shown].filter((it) => this.#isOurs(it?.value.kind.Commit));
+    for (const certificate of all) if (await this.#isConfirmed(certificate)) return certificate;
+    return all.find((it) => "Aborted" in it.value.kind.Commit.proposal.decision) ?? null;
+  }
+
+  /** Every account has executed what the terms say. @param {any} certificate */
+  async #isConfirmed(certificate) {
+    const { proposal, requests } = certificate.value.kind.Commit;
+    const { accounts } = this.terms;
+    if (!("Confirmed" in proposal.decision) || requests.length !== accounts.length) return false;
+    const locks = accounts.map((/** @type {any} */ it, /** @type {number} */ place) => {
+      const delegate = requests.at(place - 1).operation.ChangeOwner?.new_owner ?? "00".repeat(32);
+      return { ...requests[place], ...it, operation: { LockInto: { instance: this.uid, delegate } } };
+    });
+    for (const [place, wanted] of confirmedRequests(this.terms, locks).entries()) {
+      const proof = { account: wanted.account, earlier: [], certificate, lock: null };
+      if (bytesOf(wanted) !== bytesOf(requests[place]) || !(await this.client.holdsToday(proof))) return false;
+    }
+    return true;
   }
 
   /** @param {any[]} certificates */

@@ -6,6 +6,8 @@ import { test } from "node:test";
 import { bring } from "../src/catch_up.js";
 import { operations } from "../src/history.js";
 import { Client, encode, Key, Network, types } from "../src/index.js";
+import { Instance } from "../src/instance.js";
+import { requestsIn } from "../src/proofs.js";
 
 const keys = await Promise.all([1, 2, 3, 4, 5, 6].map((byte) => Key.fromSeed(new Uint8Array(32).fill(byte))));
 const [first, second] = [keys.slice(0, 4), [keys[4], keys[5], keys[2], keys[3]]];
@@ -76,4 +78,56 @@ test("a new validator is brought their word", async () => {
     committee.testified.map((it) => [it.epoch, it.signatures.map((/** @type {any} */ one) => one[0])]),
     [[1n, [2, 3]]],
   );
+});
+
+/** A swap of accounts 0 and 1, which have executed one decision; validator 0 tells of another one. */
+class Swapped extends Committee {
+  /** @param {any} decided @param {any} told */
+  constructor(decided, told) {
+    super([]);
+    Object.assign(this, { decided, told });
+  }
+  /** @param {number} validator @param {any} query @returns {Promise<any>} */
+  async ask(validator, { QueryInstance, QueryExecuted, AskTestimony }) {
+    const { decided, told } = /** @type {any} */ (this);
+    if (QueryInstance)
+      return { InstanceState: { start, round: 0, voted: null, lock: null, locks: [], decided: validator === 0 ? told : null } };
+    const account = (QueryExecuted ?? AskTestimony)?.account;
+    const lock = decided.value.kind.Commit.requests.length > 0 ? null : await lockOf(account ?? "0");
+    const its = { account, earlier: [], certificate: decided, lock };
+    if (QueryExecuted) return { ExecutedPage: { proofs: [its], more_from: null } };
+    if (!AskTestimony) return { Refused: { why: { NotFound: {} } } };
+    const said = { ...AskTestimony, request: await network.hashOf(requestsIn(its)[0]) };
+    return { SignedTestimony: { signature: await network.sign(second[validator], said, "Testimony", types.Testimony) } };
+  }
+}
+const named = ["0", "1"].map((account) => ({ account, sequence_number: 0n }));
+const terms = { new_id: "2/0", functionality: { AtomicSwap: {} }, accounts: named };
+const start = { ...request, account: "2", operation: { StartInstance: terms } };
+const certified = async (/** @type {any} */ kind) => ({ value: { kind }, votes: await votes({ kind }, "Value", types.Value) });
+const lockOf = (/** @type {string} */ account) =>
+  certified({ Lock: { request: { ...request, account, operation: { LockInto: { instance: "2/0", delegate: keys[0].publicKey } } } } });
+/** @param {string} decision @param {any} [operation] of both accounts */
+const commit = (decision, operation) =>
+  certified({
+    Commit: {
+      epoch: 0n,
+      proposal: { epoch: 0n, instance: "2/0", round: 0, decision: { [decision]: {} } },
+      requests: operation ? named.map((it) => ({ ...request, ...it, operation })) : [],
+    },
+  });
+
+test("what an old swap decided is what its accounts have executed", async () => {
+  const swapped = await commit("Confirmed", { ChangeOwner: { new_owner: keys[0].publicKey } });
+  const [aborted, skipped] = [await commit("Aborted"), await commit("Confirmed", { Skip: {} })];
+  for (const [decided, told, truth] of [
+    [swapped, swapped, "Confirmed"],
+    [swapped, aborted, "Confirmed"],
+    [aborted, swapped, "Aborted"],
+    [aborted, skipped, "Aborted"],
+  ]) {
+    const instance = new Instance(new Swapped(decided, told), null, start);
+    await instance.tell("QueryInstance", {});
+    assert.equal(instance.decision, truth);
+  }
 });

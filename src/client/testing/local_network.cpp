@@ -313,6 +313,7 @@ std::optional<InstanceState> TestValidator::instance(const Uid& uid) { return sh
 Answer TestValidator::on(const QueryInstance& query) {
   auto state = instance(query.instance);
   if (!state) return Refused{NotFound{}};
+  if (decision_) return InstanceState{state->start, Round(0), {}, {}, {}, decision_};
   if (fault_ == Fault::secretive) return InstanceState{state->start, Round(0), {}, {}, {}, {}};
   if (fault_ == Fault::inventing) {
     state->round = Round(1000);

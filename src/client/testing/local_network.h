@@ -54,6 +54,8 @@ class TestValidator {
   void hold_effects(bool hold);
   // From now on it shows this proof as one that it has executed, and bears it out.
   void pretend(const Proof& proof) { took({shard::Executed{proof}}); }
+  // From now on it tells this decision of the instance, and none of its locks.
+  void pretend(const Certificate& decision) { decision_ = decision; }
   // As an earlier release, until told otherwise: it does not keep the signatures of the requests that it votes for.
   void set_early(bool early);
 
@@ -117,6 +119,7 @@ class TestValidator {
   std::size_t index_;
   Epoch from_;
   Fault fault_ = Fault::none;
+  std::optional<Certificate> decision_;
   bool hold_ = false;
   bool early_ = false;
   std::function<Duration()> delays_;

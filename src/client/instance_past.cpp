@@ -1,0 +1,70 @@
+// Instances of earlier epochs (docs/epochs.md, E11). Their committee may have stopped, and anybody may have its keys: what counts
+// is what today's validators have executed for the accounts.
+#include <fmt/core.h>
+
+#include "client/instance_impl.h"
+
+namespace zef::client {
+
+namespace {
+
+// Whether a confirmation of these terms can have these requests, whatever the locks were.
+bool fulfil(const StartInstance& terms, const std::vector<Request>& requests) {
+  if (requests.size() != terms.accounts.size()) return false;
+  std::vector<Request> locks = requests;
+  std::vector<const Request*> in_order;
+  for (std::size_t place = 0; place < locks.size(); ++place) {
+    const auto* received = std::get_if<ChangeOwner>(&requests[received_place(terms, place)].operation);
+    locks[place].account = terms.accounts[place].account;
+    locks[place].sequence_number = terms.accounts[place].sequence_number;
+    locks[place].operation = LockInto{terms.new_id, received != nullptr ? received->new_owner : PublicKey{}};
+    in_order.push_back(&locks[place]);
+  }
+  return confirmed_requests(terms, in_order) == requests;
+}
+
+}  // namespace
+
+// Every account has executed what the terms say.
+Task<bool> InstanceDriver::Impl::is_confirmed(InstanceView view) {
+  const Commit& commit = commit_of(*view.decided);
+  if (!std::holds_alternative<Confirmed>(commit.proposal.decision) || !fulfil(view.terms, commit.requests))
+    co_return false;
+  for (std::size_t place = 0; place < view.locks.size(); ++place)
+    if (!co_await quorum.bear_out(*decided_proof(view, place))) co_return false;
+  co_return true;
+}
+
+Task<Outcome<InstanceView>> InstanceDriver::Impl::as_of_today(Uid instance, Outcome<InstanceView> told) {
+  const Network& today = quorum.network();
+  if (told && (!told->decided || speaks_for_itself(today, today.epoch, *told->decided))) co_return told;
+  const auto start = co_await start_proof(instance);
+  if (!start || find_start(*start, instance)->epoch == today.epoch) co_return told;
+  InstanceView view = told ? *told : empty_view(instance, *start);
+  std::vector<Certificate> decisions;
+  for (std::size_t place = 0; place < view.locks.size(); ++place) {
+    const Participant& one = view.terms.accounts[place];
+    const auto proof = co_await quorum.fetch_proof(one.account, one.sequence_number);
+    const auto* commit = proof ? std::get_if<Commit>(&proof->certificate.value.kind) : nullptr;
+    if (commit == nullptr || commit->proposal.instance != instance) continue;
+    decisions.push_back(proof->certificate);
+    if (proof->lock) view.locks[place] = *proof->lock;
+  }
+  if (view.decided) decisions.push_back(*view.decided);
+  // An abort leaves no trace in accounts that were not locked, so it is what remains.
+  std::optional<Certificate> aborted;
+  for (Certificate& decision : decisions) {
+    view.decided = std::move(decision);
+    if (co_await is_confirmed(view)) co_return view;
+    if (!aborted && std::holds_alternative<Aborted>(*view.decision())) aborted = view.decided;
+  }
+  view.decided = std::move(aborted);
+  if (view.decided) co_return view;
+  if (!told) co_return told;
+  co_return failed(
+      FailureKind::unavailable,
+      fmt::format("validators that have left say that instance {} is confirmed, and too few of today do: try again",
+                  instance.text()));
+}
+
+}  // namespace zef::client
