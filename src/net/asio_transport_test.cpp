@@ -553,6 +553,26 @@ TEST(TcpTransport, of_connections_that_hold_too_much_the_largest_is_closed) {
   EXPECT_FALSE(small.readable() || middle.readable());
 }
 
+TEST(TcpTransport, a_connection_that_holds_nothing_is_not_closed_for_what_others_hold) {
+  Loop loop;
+  const auto transport = make_tcp_transport(loop);
+  RpcServer::Handlers handlers;
+  handlers.on_call = [](ConnectionId, std::uint64_t, ByteView) {};
+  RpcServer server(loop, *transport, std::move(handlers), {.held_bytes_max = 1000});
+  const auto address = server.listen(any_port);
+  ASSERT_TRUE(address);
+  const RawPeer calm(*address);
+  const RawPeer greedy(*address);
+  ASSERT_TRUE(turn_until(loop, [&] { return server.connections() == 2; }));
+  ASSERT_TRUE(turn_until(loop, [begun = loop.now(), &loop] { return loop.now() - begun > 1500ms; }));
+  Bytes half{0, 0, 1, 0};
+  half.resize(2000);
+  greedy.send(half);
+  ASSERT_TRUE(turn_until(loop, [&] { return server.connections() < 2; }));
+  EXPECT_EQ(server.connections(), 1U);
+  EXPECT_FALSE(calm.readable());
+}
+
 TEST(TcpTransport, running_out_of_descriptors_pauses_accepting_and_then_goes_on) {
   Loop loop;
   const auto transport = make_tcp_transport(loop);

@@ -292,7 +292,8 @@ void RpcServer::Impl::bound_memory() {
   std::uint64_t held = 0;
   for (auto& [id, peer] : peers) {
     const std::uint64_t bytes = peer.connection->held_bytes();
-    peer.looks_unchanged = bytes == std::exchange(peer.held_before, bytes) ? peer.looks_unchanged + 1 : 0;
+    const bool unchanged = bytes == std::exchange(peer.held_before, bytes);
+    peer.looks_unchanged = unchanged && bytes > 0 ? peer.looks_unchanged + 1 : 0;  // who holds nothing is not stuck
     held += bytes;
   }
   if (held > options.held_bytes_max) {
