@@ -135,7 +135,8 @@ export class Instance {
     const { network } = this.client;
     const seen = state.lock?.value.kind.PreCommit?.proposal;
     const newer =
-      this.#isOurs(state.lock?.value.kind.PreCommit) && (!this.precommit || seen.round > this.precommit.value.kind.PreCommit.proposal.round);
+      this.#isOurs(state.lock?.value.kind.PreCommit) &&
+      (!this.precommit || seen.round > this.precommit.value.kind.PreCommit.proposal.round);
     if (newer && (await network.certifies(state.lock))) this.precommit = state.lock;
     const ours = this.#isOurs(state.decided?.value.kind.Commit);
     if (ours && !this.commit && (await network.certifies(state.decided))) {

@@ -105,8 +105,9 @@ const named = ["0", "1"].map((account) => ({ account, sequence_number: 0n }));
 const terms = { new_id: "2/0", functionality: { AtomicSwap: {} }, accounts: named };
 const start = { ...request, account: "2", operation: { StartInstance: terms } };
 const certified = async (/** @type {any} */ kind) => ({ value: { kind }, votes: await votes({ kind }, "Value", types.Value) });
+const into = { instance: "2/0", delegate: keys[0].publicKey };
 const lockOf = (/** @type {string} */ account) =>
-  certified({ Lock: { request: { ...request, account, operation: { LockInto: { instance: "2/0", delegate: keys[0].publicKey } } } } });
+  certified({ Lock: { request: { ...request, account, operation: { LockInto: into } } } });
 /** @param {string} decision @param {any} [operation] of both accounts */
 const commit = (decision, operation) =>
   certified({
