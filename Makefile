@@ -86,7 +86,7 @@ model: setup-build ## search all states of the instance protocol, of the fencing
 asan: setup-test ## tests with AddressSanitizer and UndefinedBehaviorSanitizer; THOROUGH=1: the long ones too
 	@scripts/test asan
 
-tsan: setup-test ## tests with ThreadSanitizer
+tsan: setup-test ## tests with ThreadSanitizer; THOROUGH=1: whole networks too
 	@scripts/test tsan
 
 fuzz: setup-test ## every fuzzer for SECONDS=60

@@ -34,7 +34,9 @@ set(common_headers
 # Rooms above protocol: the variants of its messages are what their files spend most of their compile time on.
 set(protocol_headers <protocol/messages.h> <protocol/verification.h>)
 # The room terminal and those above it: nearly all of their files declare commands, with flags and JSON.
-set(cli_headers ${protocol_headers} <wallet/wallet.h> "${CMAKE_CURRENT_LIST_DIR}/rarely_run.h")
+# Name every header relative to an include directory: CMake copies the name into the generated header, and an absolute path
+# there would give each checkout its own compiler cache entries (tests/house/precompiled_test.cmake).
+set(cli_headers ${protocol_headers} <wallet/wallet.h> <../cmake/rarely_run.h>)
 set(test_headers <gmock/gmock.h> <gtest/gtest.h>)
 
 if(ZEF_PCH AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")

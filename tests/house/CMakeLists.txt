@@ -17,3 +17,6 @@ zef_house_test(rejects_room_that_names_a_higher_one edges_test.cmake -DCASE=orde
 zef_house_test(accepts_downward_includes edges_test.cmake -DCASE=fine)
 zef_house_test(rejects_gcc_12 compiler_test.cmake)
 zef_house_test(compiles_together_only_what_cannot_tell batches_test.cmake)
+if(TARGET zef_pch)
+  zef_house_test(precompiled_headers_are_the_same_in_every_checkout precompiled_test.cmake "-DBUILD=${PROJECT_BINARY_DIR}")
+endif()
