@@ -194,7 +194,7 @@ class Inside {
   worker::Delivery delivery_;
   worker::Bookkeeper books_;
   std::uint32_t next_number_ = 0;  // of its objects
-  worker::LostVotes lost_votes_{loop_, *store_, "lost-votes"};
+  worker::LostVotes lost_votes_{{loop_, *store_, id_, [](const Error&) {}}, "lost-votes"};
   worker::EpochKeeper epochs_;
   worker::Tick tick_;
   std::uint64_t answers_ = 0;

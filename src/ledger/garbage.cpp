@@ -28,6 +28,7 @@
 #include "ledger/formats.h"
 #include "ledger/objects.h"
 #include "ledger/ownership.h"
+#include "ledger/seal.h"
 
 namespace zef::ledger {
 namespace {
@@ -268,6 +269,8 @@ Task<Result<void>> GarbageCollector::look_at_formats() {
   }
   if (!all_read_it_since_) all_read_it_since_ = parts_.executor.now();
   if (*all_read_it_since_ + grace_ > parts_.executor.now()) co_return Result<void>{};
+  // The grace period may have passed in a pause, during which an earlier release replaced this worker (Z3).
+  if (auto active = co_await check_active(parts_.store, parts_.self); !active) co_return active;
   log::info("ledger", "every worker reads format {} of the store: from now on it is written", all_read);
   co_return co_await raise_format(parts_.store, static_cast<StoreFormat>(all_read));
 }

@@ -149,4 +149,15 @@ Task<Result<Slot>> seal_worker(Sealer sealer, WorkerId victim, Slot known) {
   }
 }
 
+Task<Result<void>> check_active(store::ObjectStore& store, WorkerId self) {
+  auto got = co_await store.get(head_key(self));
+  if (!got) co_return store_error(head_key(self), std::move(got.error()));
+  if (!*got) co_return fail(ErrorKind::fenced, "this worker's head is gone: the store was emptied or replaced");
+  const auto head = decode_head(self, (*got)->bytes);
+  if (!head) co_return std::unexpected(head.error());
+  if (!std::holds_alternative<Active>(head->state))
+    co_return fail(ErrorKind::fenced, "another process has sealed this worker's log");
+  co_return Result<void>{};
+}
+
 }  // namespace zef::ledger

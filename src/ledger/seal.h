@@ -21,4 +21,9 @@ struct Sealer {
 // the same k; what one has begun, any other finishes. `known` slots are in the store for sure (0 if in doubt).
 Task<Result<Slot>> seal_worker(Sealer sealer, WorkerId victim, Slot known = 0);
 
+// Reads the worker's own head. The SEAL fences only its log; before another write that would harm its successor, a
+// worker calls this (docs/log.md, "Sealed workers that still run"). Errors: fenced (the head is not Active, or is
+// gone), and those of the store.
+Task<Result<void>> check_active(store::ObjectStore& store, WorkerId self);
+
 }  // namespace zef::ledger

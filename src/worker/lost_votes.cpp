@@ -3,37 +3,48 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/mutant.h"
+#include "ledger/seal.h"
 #include "store/errors.h"
 
 namespace zef::worker {
+
 Task<Result<void>> LostVotes::look() {
-  const auto found = co_await store_.get(object_);
+  const auto found = co_await parts_.store.get(object_);
   if (!found) co_return std::unexpected(store::to_error(found.error()));
-  if (*found && !std::exchange(any_, true))
+  if (*found && !std::exchange(confirmed_, true))
     log::error("worker",
                "this validator does not vote: its store once had forgotten votes of its key. Give it a new key");
   co_return Result<void>{};
 }
 
 Task<> LostVotes::watch() {
-  while (!any_) {
-    co_await sleep_for(executor_, std::chrono::minutes(1));
+  while (!confirmed_) {
+    co_await sleep_for(parts_.executor, std::chrono::minutes(1));
     (void)co_await look();  // the next time will do
   }
 }
 
 void LostVotes::report(const protocol::Uid& account, protocol::SequenceNumber number) {
-  if (std::exchange(any_, true)) return;
+  if (!std::exchange(reported_, true)) scope_.spawn(confirm(account, number));
+}
+
+// Z1. A successor votes only after this worker's head has left Active, and a head never returns to it.
+Task<> LostVotes::confirm(protocol::Uid account, protocol::SequenceNumber number) {
+  constexpr Duration retry_delay = std::chrono::seconds(1);
+  while (!mutant("zombie_reports_lost_votes")) {
+    auto active = co_await ledger::check_active(parts_.store, parts_.self);
+    if (active) break;
+    if (active.error().kind == ErrorKind::fenced) co_return parts_.on_fenced(std::move(active.error()));
+    co_await sleep_for(parts_.executor, retry_delay);
+  }
+  confirmed_ = true;
   log::error("worker",
              "a certificate has a vote of this validator's key that its store does not know. The store was lost, or is "
              "an older copy. This validator votes no more: give it a new key",
              {{"account", account.text()}, {"sequence_number", number.value()}});
-  scope_.spawn(tell());
-}
-
-Task<> LostVotes::tell() {
-  while (!co_await store_.put_if_absent(object_, store::content(to_bytes("1"))))
-    co_await sleep_for(executor_, std::chrono::seconds(1));
+  while (!co_await parts_.store.put_if_absent(object_, store::content(to_bytes("1"))))
+    co_await sleep_for(parts_.executor, retry_delay);
 }
 
 }  // namespace zef::worker

@@ -2,11 +2,17 @@
 // went on. Such a key could help to certify two requests for one number, so it never votes again. Everything else goes
 // on: certificates are executed, and questions answered.
 //
-// Each worker tells the others through the store. Thread rule: one executor.
+// Each worker tells the others through the store. A sealed worker does not know its successor's votes either, so a
+// worker records lost votes only if its own head is still Active after it saw the certificate (rule Z1).
+//
+// Thread rule: one executor.
 #pragma once
+
+#include <functional>
 
 #include "base/executor.h"
 #include "base/task.h"
+#include "ledger/ids.h"
 #include "protocol/types.h"
 #include "store/object_store.h"
 
@@ -14,9 +20,14 @@ namespace zef::worker {
 
 class LostVotes {
  public:
+  struct Parts {
+    Executor& executor;
+    store::ObjectStore& store;
+    const ledger::WorkerId& self;
+    std::function<void(Error)> on_fenced;  // the unknown vote may be a successor's: this worker must stop
+  };
   // `object`: where this key's are told of.
-  LostVotes(Executor& executor, store::ObjectStore& store, std::string object)
-      : executor_(executor), store_(store), object_(std::move(object)) {}
+  LostVotes(Parts parts, std::string object) : parts_(std::move(parts)), object_(std::move(object)) {}
 
   // Whether any worker of this validator has ever seen some.
   Task<Result<void>> look();
@@ -24,16 +35,18 @@ class LostVotes {
   void start() { scope_.spawn(watch()); }
   // A valid certificate has a vote of ours that we do not remember.
   void report(const protocol::Uid& account, protocol::SequenceNumber number);
-  [[nodiscard]] bool any() const { return any_; }
+  // Whether this worker must not vote: votes are lost, or a report is still being checked.
+  [[nodiscard]] bool any() const { return reported_ || confirmed_; }
+  [[nodiscard]] bool confirmed() const { return confirmed_; }
 
  private:
   Task<> watch();
-  Task<> tell();
+  Task<> confirm(protocol::Uid account, protocol::SequenceNumber number);
 
-  Executor& executor_;
-  store::ObjectStore& store_;
+  Parts parts_;
   std::string object_;
-  bool any_ = false;
+  bool reported_ = false;
+  bool confirmed_ = false;
   TaskScope scope_;  // last: its tasks use everything above
 };
 

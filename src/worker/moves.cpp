@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "ledger/objects.h"
+#include "ledger/seal.h"
 #include "worker/delivery.h"
 #include "worker/tick.h"
 
@@ -158,12 +159,12 @@ Task<> Moves::watch() {
     co_await wanted_.wait_for(options_.watch_period);
     wanted_.reset();
     if (ought_to_look_at_head()) {
-      const auto head = co_await ledger::read_head(parts_.store, parts_.self.id);
-      if (head && !std::holds_alternative<ledger::Active>(head->value.state)) {
-        handlers_.on_sealed({ErrorKind::fenced, "another process has sealed this worker's log"});
+      auto active = co_await ledger::check_active(parts_.store, parts_.self.id);
+      if (!active && active.error().kind == ErrorKind::fenced) {
+        handlers_.on_sealed(std::move(active.error()));
         co_return;
       }
-      if (!head) unsealed_ = {};  // to be looked at again
+      if (!active) unsealed_ = {};  // to be looked at again
     }
     co_await look_at_map();
   }

@@ -5,7 +5,9 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/mutant.h"
 #include "ledger/objects.h"
+#include "ledger/seal.h"
 
 namespace zef::worker {
 namespace {
@@ -29,6 +31,7 @@ Task<> Publication::run() {
   for (;;) {
     co_await sleep_for(parts_.executor, options_.every);
     const auto published = co_await publish();
+    if (!published && published.error().kind == ErrorKind::fenced) co_return parts_.on_fenced(published.error());
     if (!published && !std::exchange(failing_, true))
       log::warning("worker", "nothing is published until this is mended: {}", published.error().message);
     if (published && std::exchange(failing_, false)) log::info("worker", "the public books are up to date again");
@@ -64,6 +67,10 @@ Task<Result<void>> Publication::publish() {
   parts_.shards.for_each([&](ShardId id, const OwnedShard& owned) { epochs[id] = owned.epoch; });
   const auto seen = co_await publisher_->newest();
   if (!seen) co_return std::unexpected(seen.error());
+  // Z2. If the head is still Active now, every successor will see this public head or a later one, and its shelves
+  // will win over ours (books::put_shelf), however long this worker pauses from here on.
+  if (!mutant("zombie_publishes"))
+    if (auto active = co_await ledger::check_active(parts_.store, parts_.self); !active) co_return active;
   std::vector<books::Publisher::Part> parts;
   keys_.clear();
   for (std::size_t group = 0; group < ledger::group_count; ++group)

@@ -27,13 +27,15 @@ class Publication {
   struct Parts {
     Executor& executor;
     store::ObjectStore& store;
+    ledger::WorkerId self;
     const protocol::Network& network;
     const crypto::Signer& key;
     ShardTable& shards;
     Checkpointer& checkpoints;
     Bookkeeper& books;
+    std::function<void(Error)> on_fenced;  // this worker was sealed, and must stop
   };
-  Publication(Parts parts, Options options) : parts_(parts), options_(std::move(options)) {}
+  Publication(Parts parts, Options options) : parts_(std::move(parts)), options_(std::move(options)) {}
 
   void start(protocol::ValidatorIndex validator);
   void stop() { scope_.clear(); }

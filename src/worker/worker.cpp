@@ -53,7 +53,7 @@ struct Worker::State {
                  options.delivery),
         books({world.executor, world.store, self.id, network.id, shards}, options.books),
         lost_votes(
-            world.executor, world.store,
+            {world.executor, world.store, self.id, [this](Error why) { stop_at_once(std::move(why)); }},
             network.committee.index_of(key.public_key()) ? "lost-votes" : "lost-votes-" + key.public_key().hex()),
         epochs(world.executor, world.store, network,
                [this] {
@@ -205,7 +205,7 @@ struct Worker::State {
   void on_peer(Caller caller, const AskReport&) { answer_peer(caller, report()); }
   void on_peer(Caller caller, const AskStore&) { scope.spawn(answer_when_done(caller, state_of_store())); }
   Task<StoreState> state_of_store() {
-    if (lost_votes.any())
+    if (lost_votes.confirmed())
       co_return StoreState{"it once had forgotten votes of this validator's key, which votes no more: make a new key"};
     if (!options.store_trouble) co_return StoreState{};
     co_return StoreState{co_await options.store_trouble()};
@@ -402,7 +402,8 @@ struct Worker::State {
     checkpointer->start();
     lost_votes.start();
     publication = std::make_unique<Publication>(
-        Publication::Parts{world.executor, world.store, network, key, shards, *checkpointer, books},
+        Publication::Parts{world.executor, world.store, self.id, network, key, shards, *checkpointer, books,
+                           [this](Error why) { stop_at_once(std::move(why)); }},
         options.publication);
     publication->start(*index);
     converter = std::make_unique<Converter>(Converter::Parts{world.executor, segments, shards, books, *checkpointer},
@@ -548,7 +549,7 @@ Figures Worker::figures() const {
                   .past_reads = state.books.library().counts(),
                   .garbage = garbage_metrics(),
                   .public_heads = public_heads(),
-                  .lost_votes = state.lost_votes.any()};
+                  .lost_votes = state.lost_votes.confirmed()};
   if (state.moves) figures.leaving = state.moves->leaving_count();
   if (state.tick) figures.turns = state.tick->metrics();
   if (state.checkpointer) figures.oldest_checkpoint = state.checkpointer->oldest_save();
