@@ -169,6 +169,18 @@ TEST_F(HttpClient, refuses_answers_larger_than_the_limit) {
   EXPECT_EQ(outcome.error().kind, FailureKind::too_large);
 }
 
+TEST_F(HttpClient, refuses_a_response_with_too_many_header_fields) {
+  FakeServer server([](const FakeRequest&) {
+    FakeReply reply;
+    reply.headers.assign(270, {"X", std::string(1000, 'x')});
+    return reply;
+  });
+  use({});
+  const Outcome outcome = send({.url = server.url() + "/x"});
+  ASSERT_FALSE(outcome.has_value());
+  EXPECT_EQ(outcome.error().kind, FailureKind::too_large);
+}
+
 TEST_F(HttpClient, a_cut_answer_is_no_answer) {
   FakeServer server([](const FakeRequest&) {
     return FakeReply{.headers = {{"Content-Length", "10"}, {"Connection", "close"}}, .body = "short"};

@@ -123,6 +123,13 @@ std::size_t Transfer::on_body(char* data, std::size_t size, std::size_t count, v
 std::size_t Transfer::on_header(char* data, std::size_t size, std::size_t count, void* self) {
   auto& transfer = *static_cast<Transfer*>(self);
   const std::string_view line(data, size * count);
+  // libcurl limits each line, but not their number. Interim responses and trailers count too.
+  constexpr std::size_t header_bytes_max = 256U << 10;
+  transfer.header_bytes_ += line.size();
+  if (transfer.header_bytes_ > header_bytes_max) {
+    transfer.too_large_ = true;
+    return 0;
+  }
   if (line.starts_with("HTTP/")) {  // another answer begins: what came before was an interim one
     transfer.response_.headers.clear();
     return line.size();

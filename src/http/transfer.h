@@ -65,6 +65,7 @@ class Transfer {
   Response response_;
   std::size_t body_max_ = 0;
   std::size_t body_sent_ = 0;
+  std::size_t header_bytes_ = 0;  // received
   bool may_be_sent_ = false;
   bool too_large_ = false;
 };

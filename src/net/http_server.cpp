@@ -2,10 +2,13 @@
 
 #include <unistd.h>
 
+#include <exception>
 #include <list>
 #include <variant>
 
+#include "base/log.h"
 #include "net/asio_acceptor.h"
+#include "net/http_request_parser.h"
 #include "net/http_socket.h"
 #include "net/loop_impl.h"
 // Beast after Asio, which this room compiles once.
@@ -23,6 +26,8 @@ namespace {
 constexpr Duration accept_retry_delay = std::chrono::milliseconds(100);
 constexpr Duration linger_max = std::chrono::seconds(2);
 constexpr std::uint64_t small_body = 64U << 10;
+// Of input that is not parsed yet, unless heads may be longer. A chunk's first line and the trailers are parsed whole.
+constexpr std::size_t unparsed_bytes_max = 64U << 10;
 
 Page plain_refusal(unsigned status, std::string_view why) {
   return {.status = status, .body = std::string(why) + "\n"};
@@ -41,27 +46,32 @@ HttpServer::Handler handler_of(HttpServer::Pages pages) {
           .refuse = plain_refusal};
 }
 
-HttpRequest request_of(http::request<http::string_body> message, const std::string& peer) {
-  HttpRequest request{.method = std::string(message.method_string()),
-                      .target = std::string(message.target()),
-                      .headers = {},
-                      .body = std::move(message.body()),
-                      .peer = peer};
-  for (const auto& field : message) {
-    std::string name(field.name_string());
-    for (char& c : name)
-      if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-    request.headers[std::move(name)] = std::string(field.value());
-  }
-  return request;
-}
-
 void fill(http::fields& fields, const Page& page) {
   fields.set(http::field::content_type, page.content_type);
   fields.set(http::field::cache_control, "no-store");
   fields.set("X-Content-Type-Options", "nosniff");
   fields.set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'");
   for (const auto& [name, value] : page.headers) fields.set(name, value);
+}
+
+// Nothing if HTTP cannot express the page. Beast throws on a field of 64 KiB, a status above 999, or a body with 204.
+std::optional<http::response<http::string_body>> response_of(Page page, unsigned version, bool keep_alive) try {
+  const auto breaks_line = [](const auto& field) { return field.second.find_first_of("\r\n") != std::string::npos; };
+  if (std::ranges::any_of(page.headers, breaks_line)) {
+    log::error("net", "an HTTP response cannot be sent: a header field contains a line break");
+    return std::nullopt;
+  }
+  http::response<http::string_body> response;
+  response.result(page.status);
+  response.version(version);
+  fill(response, page);
+  response.keep_alive(keep_alive);
+  response.body() = std::move(page.body);
+  response.prepare_payload();
+  return response;
+} catch (const std::exception& problem) {
+  log::error("net", "an HTTP response cannot be sent: {}", problem.what());
+  return std::nullopt;
 }
 
 std::string peer_of(const Tcp::socket& socket) {
@@ -79,7 +89,8 @@ struct Refusal {
 // Nothing: the peer is gone, or said nothing in time.
 std::optional<Refusal> refusal_of(const ErrorCode& error) {
   if (error == http::error::body_limit) return Refusal{413, "the body is too long"};
-  if (error == http::error::header_limit) return Refusal{431, "the head of the request is too long"};
+  if (error == http::error::header_limit || error == http::error::buffer_overflow)
+    return Refusal{431, "the head of the request is too long, counting trailers and chunk extensions"};
   if (error == http::error::end_of_stream || error == http::error::partial_message) return std::nullopt;
   if (error.category() == http::make_error_code(http::error::bad_method).category())
     return Refusal{400, "this is no HTTP request"};
@@ -95,7 +106,8 @@ class Visitor : public std::enable_shared_from_this<Visitor> {
         peer_(std::move(peer)),
         handler_(std::move(handler)),
         options_(options),
-        bodies_(std::move(bodies)) {}
+        bodies_(std::move(bodies)),
+        buffer_(std::max<std::size_t>(unparsed_bytes_max, options.head_bytes_max)) {}
   ~Visitor() { give_back_body(); }
   Visitor(const Visitor&) = delete;
   Visitor& operator=(const Visitor&) = delete;
@@ -109,9 +121,7 @@ class Visitor : public std::enable_shared_from_this<Visitor> {
   }
   void read() {
     idle_ = true;
-    parser_.emplace();
-    parser_->header_limit(options_.head_bytes_max);
-    parser_->body_limit(options_.body_bytes_max);
+    parser_.emplace(options_.head_bytes_max, options_.body_bytes_max);
     stream_.plain().expires_after(options_.idle_max);
     http::async_read_header(stream_, buffer_, *parser_,
                             [self = shared_from_this()](const ErrorCode& error, std::size_t) {
@@ -140,12 +150,11 @@ class Visitor : public std::enable_shared_from_this<Visitor> {
       else
         *bodies_ += held_ = page.body.size();
     }
-    http::response<http::string_body>& response = response_.emplace(static_cast<http::status>(page.status), version_);
-    fill(response, page);
-    response.keep_alive(keep_alive_);
-    response.body() = std::move(page.body);
-    response.prepare_payload();
-    serializer_.emplace(response);
+    serializer_.reset();
+    response_ = response_of(std::move(page), version_, keep_alive_);
+    if (!response_) response_ = response_of(plain_refusal(500, "the response cannot be sent"), version_, keep_alive_);
+    if (!response_) return close();
+    serializer_.emplace(*response_);
     serializer_->split(head_only_);
     const auto written = [self = shared_from_this()](const ErrorCode& error, std::size_t) {
       self->give_back_body();
@@ -164,11 +173,11 @@ class Visitor : public std::enable_shared_from_this<Visitor> {
 
   void begin(const Page& page) {
     if (closed_) return;
-    http::response<http::empty_body> head(static_cast<http::status>(page.status), version_);
-    fill(head, page);
-    head.keep_alive(false);
+    auto head = response_of(page, version_, false);
+    if (!head) return close();
+    head->content_length(boost::none);
     std::ostringstream text;
-    text << head.base();
+    text << head->base();
     stream_.plain().expires_never();
     queue(std::move(text).str());
     push(page.body);
@@ -202,7 +211,7 @@ class Visitor : public std::enable_shared_from_this<Visitor> {
       }
       *bodies_ += held_ = length;
     }
-    if (parser_->get()[http::field::expect] == "100-continue") return ask_for_body();
+    if (parser_->request().header("expect") == "100-continue") return ask_for_body();
     read_body();
   }
   void give_back_body() { *bodies_ -= std::exchange(held_, 0); }
@@ -270,7 +279,7 @@ class Visitor : public std::enable_shared_from_this<Visitor> {
   std::shared_ptr<std::uint64_t> bodies_;  // bytes of all long bodies under way
   std::uint64_t held_ = 0;                 // of these, for this one
   beast::flat_buffer buffer_;
-  std::optional<http::request_parser<http::string_body>> parser_;
+  std::optional<HttpRequestParser> parser_;
   std::optional<http::response<http::string_body>> response_;
   std::optional<http::response_serializer<http::string_body>> serializer_;
   bool idle_ = true;  // no request has begun
@@ -316,12 +325,18 @@ class AnswerOf final : public HttpAnswer {
 
 void Visitor::handle() {
   if (closed_) return;
-  http::request<http::string_body> request = parser_->release();
-  version_ = request.version();
-  head_only_ = request.method() == http::verb::head;
-  keep_alive_ = request.keep_alive();
+  HttpRequest request = std::move(parser_->request());
+  request.peer = peer_;
+  version_ = parser_->http_version();
+  head_only_ = request.method == "HEAD";
+  keep_alive_ = parser_->keep_alive();
   stream_.plain().expires_never();  // whoever answers bounds the time that it takes
-  handler_->on_request(request_of(std::move(request), peer_), std::make_unique<AnswerOf>(shared_from_this()));
+  try {
+    handler_->on_request(std::move(request), std::make_unique<AnswerOf>(shared_from_this()));
+  } catch (const std::exception& problem) {  // of a library that the handler gave the request to
+    log::error("net", "an HTTP request was dropped: {}", problem.what());
+    close();
+  }
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <stdexcept>
 #include <thread>
 
 #include "net/asio.h"
@@ -105,6 +106,10 @@ class HttpHandlerTest : public HttpServerTest {
              [this](HttpRequest request, std::unique_ptr<HttpAnswer> answer) {
                if (request.target == "/stream") {
                  stream_ = answer->begin({.content_type = "text/event-stream", .body = "begin;"});
+               } else if (request.target == "/throws") {
+                 throw std::length_error("of a library");
+               } else if (const auto page = pages_.find(request.target); page != pages_.end()) {
+                 answer->send(page->second);
                } else {
                  loop_.post([answer = std::shared_ptr(std::move(answer)), request = std::move(request)] {
                    answer->send({.body = request.method + request.header("x-some") + request.body});
@@ -116,8 +121,46 @@ class HttpHandlerTest : public HttpServerTest {
     EXPECT_TRUE(made);
     if (made) server_ = std::move(*made);
   }
+  std::string post_chunks(const std::string& chunks) {
+    return ask("POST / HTTP/1.1\r\nHost: a\r\nX-Some: 1\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n" +
+               chunks);
+  }
   std::unique_ptr<HttpStream> stream_;
+  std::map<std::string, Page> pages_;
 };
+
+TEST_F(HttpHandlerTest, trailers_do_not_replace_header_fields) {
+  EXPECT_TRUE(post_chunks("1;x=y\r\na\r\n1\r\nb\r\n0\r\nX-Some: 2\r\n\r\n").ends_with("\r\n\r\nPOST1ab"));
+}
+
+TEST_F(HttpHandlerTest, refuses_long_trailers_and_chunk_extensions) {
+  const std::string some(9'000, 'a');
+  const std::string much(70'000, 'a');
+  const std::string cases[] = {"0\r\nX: " + much + "\r\n\r\n",
+                               "0\r\n" + much + ": x\r\n\r\n",
+                               "0\r\nX: " + some + "\r\nY: " + some + "\r\n\r\n",
+                               "0\r\nX: " + much,
+                               "1;" + much,
+                               "1;" + some + "\r\na\r\n1;" + some + "\r\nb\r\n0\r\n\r\n",
+                               std::string(70'000, '0')};
+  for (const std::string& chunks : cases)
+    EXPECT_TRUE(post_chunks(chunks).starts_with("HTTP/1.1 431 ")) << chunks.substr(0, 10);
+  EXPECT_TRUE(post_chunks("0\r\n\r\n").starts_with("HTTP/1.1 200 "));
+}
+
+TEST_F(HttpHandlerTest, a_page_that_http_cannot_express_becomes_status_500) {
+  pages_ = {{"/long", {.body = "", .headers = {{"Link", std::string(70'000, 'a')}}}},
+            {"/split", {.body = "", .headers = {{"Link", "a\r\nSet-Cookie: b"}}}},
+            {"/body", {.status = 204, .body = "a"}},
+            {"/status", {.status = 1000, .body = ""}}};
+  for (const auto& [path, page] : pages_)
+    EXPECT_TRUE(ask("GET " + path + " HTTP/1.1\r\nConnection: close\r\n\r\n").starts_with("HTTP/1.1 500 ")) << path;
+}
+
+TEST_F(HttpHandlerTest, an_exception_in_a_handler_closes_only_its_connection) {
+  EXPECT_EQ(ask("GET /throws HTTP/1.1\r\n\r\n"), "");
+  EXPECT_TRUE(ask("GET / HTTP/1.1\r\nConnection: close\r\n\r\n").starts_with("HTTP/1.1 200 "));
+}
 
 TEST_F(HttpHandlerTest, answers_later_and_asks_for_bodies_that_wait) {
   const std::string answer =
