@@ -6,6 +6,7 @@
 #include "balancer/admission.h"
 #include "balancer/page_queue.h"
 #include "balancer/query_log.h"
+#include "balancer/query_size.h"
 #include "base/backoff.h"
 #include "base/log.h"
 
@@ -28,7 +29,7 @@ struct Balancer::State {
         options(std::move(o)),
         directory(e, store, options.directory),
         queries(e),
-        pages(options.pages_per_client_max,
+        pages({.asked_max = options.pages_per_client_max, .bytes_max = options.held_bytes_max / 4},
               {.ask = [this](PageQueue::Question page) { ask(page.connection, page.request_id, page.to, page.body); },
                .reads =
                    [this](net::ConnectionId client) {
@@ -70,10 +71,18 @@ struct Balancer::State {
     return refusal(Malformed{why.message});
   }
 
+  // Large queries are admitted only into the first half of the budget, so that they cannot crowd out payments.
+  [[nodiscard]] bool can_hold(std::size_t bytes) const {
+    const std::size_t held = held_bytes + pages.bytes();
+    if (bytes > small_query_bytes_max && held > options.held_bytes_max / 2) return false;
+    return held + bytes <= options.held_bytes_max;
+  }
+
   void on_call(net::ConnectionId connection, std::uint64_t request_id, ByteView body) {
     ++metrics.queries;
-    const auto route = route_of(body);
-    if (!route || held_bytes + pages.bytes() + body.size() > options.held_bytes_max) {
+    const auto sized = check_query_size(body);
+    const auto route = sized ? route_of(body) : std::unexpected(sized.error());
+    if (!route || !can_hold(body.size())) {
       ++metrics.refused;
       const Bytes why =
           route ? refusal(Overloaded{retry_after_ms}) : refusal(Malformed{std::string(to_string(route.error()))});

@@ -4,6 +4,7 @@
 
 #include "balancer/admission.h"
 #include "balancer/page_queue.h"
+#include "balancer/query_size.h"
 #include "ledger/ownership.h"
 #include "worker/testing/test_validator.h"
 
@@ -181,6 +182,54 @@ TEST_F(BalancerTest, too_much_under_way_is_told_overloaded) {
   EXPECT_EQ(balancer->metrics().refused, 1U);
 }
 
+TEST_F(BalancerTest, padded_queries_of_every_kind_are_refused_before_they_are_queued) {
+  start();  // without workers: whatever is admitted waits
+  for (std::uint8_t kind = 0; kind < std::variant_size_v<Query>; ++kind) {
+    Bytes padded(small_query_bytes_max + 1, 1);
+    padded.front() = kind;
+    EXPECT_TRUE(refused_as<Malformed>(ask_bytes(padded))) << int{kind};
+  }
+  EXPECT_EQ(balancer->metrics().retried, 0U);
+}
+
+TEST(QuerySize, the_longest_query_of_a_kind_passes_and_one_more_byte_does_not) {
+  const Uid deepest(std::vector<std::uint64_t>(Uid::depth_max, 1));
+  for (const Query& query :
+       {Query(QueryExecuted{deepest, SequenceNumber(0), 1}), Query(QueryReceived{deepest, 0, 1}),
+        Query(AskTestimony{deepest, SequenceNumber(0)}), Query(QueryAccount{deepest, {}}), Query(QueryTotals{}),
+        Query(QueryBehind{ShardId(0), Epoch(1), deepest}), Query(AskEpochs{Epoch(1)})}) {
+    Bytes bytes = codec::encode(query);
+    EXPECT_TRUE(check_query_size(bytes)) << query.index();
+    bytes.push_back(0);
+    EXPECT_EQ(check_query_size(bytes), std::unexpected(codec::DecodeError::too_long)) << query.index();
+  }
+}
+
+TEST_F(BalancerTest, well_formed_queries_that_wait_leave_memory_for_payments) {
+  validator.start_all();
+  options.held_bytes_max = 256U << 10;
+  start();
+  Chain alice(net, 0);
+  ASSERT_TRUE(std::holds_alternative<SignedAccountState>(ask(QueryAccount{net.uid(0), {}})));
+  Uid stuck = net.uid(0);
+  for (std::uint64_t i = 0; worker_of(stuck) == worker_of(net.uid(0)); ++i)
+    stuck = Uid(std::vector<std::uint64_t>(Uid::depth_max, i));
+  validator.transport().freeze(validator.find(worker_of(stuck))->client_address());
+  Proof large = Chain(net, 2).proof(pay(net.uid(1), 1));
+  large.account = stuck;
+  large.earlier.assign(proof_requests_max, Chain(net, 2).next(pay(net.uid(1), 1)));
+  ASSERT_GT(codec::encode(large).size(), small_query_bytes_max);
+  const auto send = [&](const Query& query, int times) {
+    for (int i = 0; i < times; ++i)
+      client->call(codec::encode(query), std::chrono::seconds(60), [](const Result<Bytes>&) {});
+    validator.executor().advance(std::chrono::milliseconds(100));
+  };
+  send(SubmitProof{large}, 32);
+  EXPECT_LT(balancer->metrics().held_bytes, options.held_bytes_max * 3 / 4);
+  send(QueryReceived{stuck, 0, 1}, 1024);
+  EXPECT_TRUE(std::holds_alternative<Voted>(ask(SubmitOrder{alice.order(pay(net.uid(1), 1))})));
+}
+
 TEST_F(BalancerTest, frames_that_are_too_long_and_too_many_connections_are_refused) {
   validator.start_all();
   options.server.limits.frame_bytes_max = 256;
@@ -281,8 +330,9 @@ TEST(PageQueue, a_client_has_few_pages_under_way_and_none_while_it_does_not_read
   const net::ConnectionId other{2};
   std::vector<std::uint64_t> asked;
   bool reads = true;
-  PageQueue queue(2, {.ask = [&](const PageQueue::Question& question) { asked.push_back(question.request_id); },
-                      .reads = [&](net::ConnectionId) { return reads; }});
+  PageQueue queue({.asked_max = 2, .bytes_max = 1000},
+                  {.ask = [&](const PageQueue::Question& question) { asked.push_back(question.request_id); },
+                   .reads = [&](net::ConnectionId) { return reads; }});
   for (std::uint64_t id = 1; id <= 5; ++id) queue.add({one, id, {}, Bytes(10)});
   queue.add({other, 9, {}, Bytes(10)});
   EXPECT_EQ(asked, (std::vector<std::uint64_t>{1, 2, 9}));
@@ -301,6 +351,18 @@ TEST(PageQueue, a_client_has_few_pages_under_way_and_none_while_it_does_not_read
   queue.answered(one);  // too late
   EXPECT_EQ(queue.bytes(), 0U);
   EXPECT_EQ(asked.size(), 6U);
+}
+
+TEST(PageQueue, a_full_queue_still_takes_a_few_queries_of_each_client) {
+  PageQueue queue({.asked_max = 2, .bytes_max = 50},
+                  {.ask = [](const PageQueue::Question&) {}, .reads = [](net::ConnectionId) { return false; }});
+  const auto taken = [&](net::ConnectionId client) {
+    std::uint64_t count = 0;
+    while (queue.add({client, count, {}, Bytes(10)})) ++count;
+    return count;
+  };
+  EXPECT_EQ(taken(net::ConnectionId{1}), 5U);
+  EXPECT_EQ(taken(net::ConnectionId{2}), 2U);
 }
 
 TEST_F(BalancerTest, who_asks_for_hundreds_of_pages_gets_them_and_nobody_waits_for_him) {

@@ -2,7 +2,8 @@
 // worker, and none while the client does not read what it got; the others wait here, where each costs its own bytes. So
 // who asks for thousands of pages waits for himself, not others for him.
 //
-// Thread rule: one thread. Memory: 1,024 questions of each connection, counted by bytes().
+// Thread rule: one thread. Memory: 1,024 questions of each connection, counted by bytes(); beyond Limits::bytes_max,
+// only Limits::asked_max of each.
 #pragma once
 
 #include <algorithm>
@@ -30,14 +31,18 @@ class PageQueue {
     std::move_only_function<void(Question)> ask;  // answered() follows, perhaps inside the call
     std::move_only_function<bool(net::ConnectionId)> reads;
   };
-  PageQueue(std::size_t asked_max, Handlers handlers) : asked_max_(asked_max), handlers_(std::move(handlers)) {}
+  struct Limits {
+    std::size_t asked_max = 0;  // queries of one connection that are with workers
+    std::size_t bytes_max = 0;  // of all waiting queries
+  };
+  PageQueue(Limits limits, Handlers handlers) : limits_(limits), handlers_(std::move(handlers)) {}
 
   // Whether there was room for it.
   bool add(Question question) {
     constexpr std::size_t waiting_max = 1024;
     const net::ConnectionId connection = question.connection;
     std::deque<Question>& waiting = clients_[connection].waiting;
-    if (waiting.size() >= waiting_max) return false;
+    if (waiting.size() >= (bytes_ < limits_.bytes_max ? waiting_max : limits_.asked_max)) return false;
     bytes_ += question.body.size();
     waiting.push_back(std::move(question));
     go_on(connection);
@@ -78,7 +83,7 @@ class PageQueue {
       if (client == clients_.end()) return;
       auto& [asked, waiting] = client->second;
       if (waiting.empty() && asked == 0) return void(clients_.erase(client));
-      if (waiting.empty() || asked >= asked_max_ || !handlers_.reads(connection)) return;
+      if (waiting.empty() || asked >= limits_.asked_max || !handlers_.reads(connection)) return;
       Question next = std::move(waiting.front());
       waiting.pop_front();
       bytes_ -= next.body.size();
@@ -87,7 +92,7 @@ class PageQueue {
     }
   }
 
-  std::size_t asked_max_;
+  Limits limits_;
   Handlers handlers_;
   std::map<net::ConnectionId, Client> clients_;
   std::size_t bytes_ = 0;
