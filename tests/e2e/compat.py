@@ -1,27 +1,31 @@
 """Networks that earlier versions stored open, whole, and go on, in the next epoch too (tests/compat/README.md says what is in
 them)."""
+import json
 import os
 import shutil
 import signal
 import tarfile
 import unittest
+import urllib.request
 
 from epochs import Newcomer
-from support import Server, done, remove, run, temporary_folder, wait_until
+from support import Server, done, patience, remove, run, temporary_folder, wait_until
 
 stored = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "compat")
 balances = {"0": 999_943_436, "0/2": 42_056, "1": 1_000_000_250, "3": 1_000_007_030, "4/0": 0}
 
 
 class Stored(unittest.TestCase):
-    def unpack(self, name):
+    def unpack(self, version, name):
         self.folder = temporary_folder()
         self.addCleanup(remove, self.folder)
-        with tarfile.open(os.path.join(stored, f"version-1-{name}.tar.xz")) as archive:
+        with tarfile.open(os.path.join(stored, f"version-{version}-{name}.tar.xz")) as archive:
             archive.extractall(self.folder)
         self.dir = os.path.join(self.folder, name)
         self.old_wallet = os.path.join(self.folder, "old.sqlite")
-        shutil.copy(self.file("wallet.sqlite"), self.old_wallet)
+        for suffix in ("", "-wal"):
+            if os.path.exists(self.file("wallet.sqlite" + suffix)):
+                shutil.copy(self.file("wallet.sqlite" + suffix), self.old_wallet + suffix)
 
     def file(self, name):
         return os.path.join(self.dir, name)
@@ -45,18 +49,6 @@ class Stored(unittest.TestCase):
         paid = done("wallet", "transfer", "0/2", "1:7", "--dir", self.dir, "--json").json
         wait_until(lambda: self.balance("1") == before + 7, f"account 1 has {before + 7}")
         return paid["fee"]
-
-    def open_and_go_on(self):
-        for round in range(2):  # the second time this version opens what it stored itself
-            server = self.serve()
-            if round == 0:
-                accounts = self.accounts()
-                self.assertEqual({account: int(accounts[account]["balance"]) for account in balances}, balances)
-                self.assertTrue(accounts["4/0"]["closed"])
-                self.assertEqual(accounts["7"]["locked_into"], "7/0")
-            self.pay()
-            self.compare_history()
-            self.assertEqual(server.stop(), 0)
 
     def compare_history(self):
         self.assertIn("pays 1,000 to account 1", done("wallet", "history", "0", "--dir", self.dir).out)
@@ -87,8 +79,22 @@ class Stored(unittest.TestCase):
                 self.assertEqual([known[uid][what] for what in ("balance", "next", "closed")],
                                  [account[what] for what in ("balance", "next", "closed")], uid)
 
+
+class Version1(Stored):
+    def open_and_go_on(self):
+        for round in range(2):  # the second time this version opens what it stored itself
+            server = self.serve()
+            if round == 0:
+                accounts = self.accounts()
+                self.assertEqual({account: int(accounts[account]["balance"]) for account in balances}, balances)
+                self.assertTrue(accounts["4/0"]["closed"])
+                self.assertEqual(accounts["7"]["locked_into"], "7/0")
+            self.pay()
+            self.compare_history()
+            self.assertEqual(server.stop(), 0)
+
     def test_version_1_that_was_stopped(self):
-        self.unpack("clean")
+        self.unpack(1, "clean")
         self.open_and_go_on()
         server = self.serve("--garbage-grace-s", "1")
         fee = self.pay()
@@ -110,7 +116,7 @@ class Stored(unittest.TestCase):
         self.assertEqual(self.pay(), 2 * fee)
 
     def test_version_1_that_was_killed(self):
-        self.unpack("killed")
+        self.unpack(1, "killed")
         self.open_and_go_on()
         server = self.serve("--garbage-grace-s", "1")
         done("wallet", "settle", "abort", "7/0", "--dir", self.dir)
@@ -125,6 +131,83 @@ class Stored(unittest.TestCase):
         self.assertEqual(self.pay(), 2 * fee)
         self.compare_history()
         self.compare_with_old_wallet()
+
+
+class Version3(Stored):
+    def compare_with_expected(self):
+        with open(self.file("expected.json")) as file:
+            expected = {account["account"]: account for account in json.load(file)["accounts"]}
+        accounts = self.accounts()
+        self.assertEqual(accounts.keys(), expected.keys())
+        for uid, account in expected.items():
+            if account["label"].startswith("fees of"):  # which may have been in flight
+                self.assertGreaterEqual(int(accounts[uid]["balance"]), int(account.pop("balance")), uid)
+            self.assertEqual({key: accounts[uid][key] for key in account}, account)
+
+    def arrivals(self):
+        """The payments to account 3 since the stored cursor."""
+        watched = done("wallet", "watch", "3", "--once", "--cursor", self.file("watch.cursor"), "--dir", self.dir, "--json")
+        return watched.out.splitlines()
+
+    def continue_shop(self):
+        shop = Server("wallet", "serve", "--dir", self.dir, "--tokens", self.file("tokens.json"))
+        self.addCleanup(shop.kill)
+        url = shop.ready()["url"]
+        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+        def ask(target, body=None, key=""):
+            headers = {"Authorization": "Bearer " + "ab" * 32, **({"Idempotency-Key": key} if key else {})}
+            request = urllib.request.Request(url + target, body and json.dumps(body).encode(), headers)
+            with direct.open(request, timeout=patience) as response:
+                return json.load(response)
+
+        def pay(number):
+            payment = {"from": "9", "to": "10", "amount": 1000, "memo": f"order {number}"}
+            return int(ask("/v1/payments", payment, f"order-{number}")["sequence_number"])
+
+        self.assertTrue(ask("/v1/invoices/order%207")["settled"])
+        self.assertEqual(pay(7), 0, "it was paid already")
+        ask("/v1/invoices", {"reference": "order 8", "account": "10", "amount": 1000})
+        self.assertEqual(pay(8), 1)
+        wait_until(lambda: ask("/v1/invoices/order%208")["settled"], "the new invoice is settled")
+        events = ask("/v1/events?after=0")["events"]
+        self.assertEqual([(event["id"], event["data"]["payments"][0]["memo"]) for event in events],
+                         [(1, "order 7"), (2, "order 8")])
+        self.assertEqual(shop.stop(), 0)
+
+    def published_requests(self):
+        """The fewest that a validator has published. The audit fails on any fault."""
+        return min(validator["requests"] for validator in done("audit", "--dir", self.dir, "--json").json["validators"])
+
+    def open_and_continue(self, name):
+        self.unpack(3, name)
+        flags = ("--public", "--no-gateway", "--garbage-grace-s", "1")
+        server = self.serve(*flags)
+        self.compare_with_expected()
+        self.assertIn("true: account 0 pays 1,000", done("wallet", "verify", self.file("receipt.json"), "--dir", self.dir).out)
+        self.assertEqual(self.arrivals(), [])
+        self.continue_shop()
+        self.assertGreater(self.sweep()["moved"], 0, "the sweep of epoch 1 was unfinished")
+        done("wallet", "settle", "abort", "7/0", "--dir", self.dir)
+        done("wallet", "transfer", "7", "3:7", "--dir", self.dir)
+        self.assertEqual(len(wait_until(self.arrivals, "the payment to account 3 is reported")), 1)
+        fee = self.pay()
+        self.change("--fees-by", "100")
+        self.sweep()
+        self.assertEqual(server.stop(), 0)
+
+        self.serve(*flags)  # this version opens what it stored itself
+        self.assertEqual(self.pay(), 2 * fee)
+        self.compare_history()
+        self.compare_with_old_wallet()
+        executed = sum(account["next"] for account in self.accounts().values())
+        wait_until(lambda: self.published_requests() == executed, "the old public books are continued")
+
+    def test_version_3_that_was_stopped(self):
+        self.open_and_continue("clean")
+
+    def test_version_3_that_was_killed(self):
+        self.open_and_continue("killed")
 
 
 if __name__ == "__main__":
