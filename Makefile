@@ -14,7 +14,7 @@ MINUTES ?= 60
 PREFIX ?= /usr/local
 
 .PHONY: help setup setup-build setup-package setup-test setup-lint build install package run test crash copies stores \
-  update model sim soak mutants bench format lint asan tsan fuzz thorough clean
+  slow update model sim soak mutants bench format lint asan tsan fuzz thorough clean
 
 help: ## what can be made
 	@sed -n 's/^\([a-z]*\):.*## /  make \1|/p' $(MAKEFILE_LIST) | column -t -s '|'
@@ -53,7 +53,11 @@ stores: setup-test ## real object stores: their tests, ROUNDS=100 rounds of cras
 	@ZEF_SOURCE=$(CURDIR) ROUNDS=$(ROUNDS) tests/stores/run build/release/src/zef_store_tests \
 		build/release/tests/stores/zef_real_store_tests build/release/tests/networks/zef_crash_rounds build/release/zef
 
-update: setup-test ## replace the release FROM=588fdfa by this one, process by process, while people pay
+slow: setup-test ## ROUNDS=100 rounds of crashes and the drills, on a store with 20 to 40 ms of latency
+	@scripts/build release zef zef_crash_rounds
+	@scripts/slow-store build/release/zef build/release/tests/networks/zef_crash_rounds $(ROUNDS)
+
+update: setup-test ## replace the release FROM=588fdfa (or cdf6ad7) by this one, process by process, while people pay
 	@scripts/build release zef
 	@earlier=$$(scripts/earlier $(FROM)) && ZEF="$(CURDIR)/build/release/zef" ZEF_EARLIER="$$earlier" \
 		python3 -B tests/e2e/update.py

@@ -205,7 +205,17 @@ Task<DrillResult> zombie(DrillStage& stage) {
   const bool taken = co_await stage.wait_until([&] { return stage.shards_of(id) == 0; }, 60s);
   must(result, taken, "nobody took the shards of the stopped worker over within a minute");
   std::size_t votes = 0;
-  for (const Bait& bait : baits) votes += (co_await stage.load->vote_for(bait.for_successor)).has_value();
+  for (const Bait& bait : baits) {
+    auto vote = co_await stage.load->vote_for(bait.for_successor);
+    if (!vote) continue;
+    ++votes;
+    // The zombie does not know this vote, and must not conclude that the store has lost it (Z1).
+    const protocol::Proof proof{.account = bait.for_successor.request.account,
+                                .earlier = {},
+                                .certificate = stage.load->certified(std::move(*vote)),
+                                .lock = {}};
+    direct.call(codec::encode(protocol::Query(protocol::SubmitProof{proof})), 60s, [](const Result<Bytes>&) {});
+  }
   must(result, votes == baits.size(), fmt::format("{} of {} orders got votes of the new owners", votes, baits.size()));
   const auto pid_of = [&] {
     const auto views = stage.network->validators();
@@ -225,6 +235,8 @@ Task<DrillResult> zombie(DrillStage& stage) {
     second_votes += bait.zombie_voted;
   }
   must(result, second_votes == 0, fmt::format("the zombie voted {} times after it was taken over", second_votes));
+  const auto lost = co_await stage.store().get("lost-votes");
+  must(result, lost && !*lost, "the zombie recorded its successors' votes as lost");
   result.figures = {{"orders_sent_to_the_zombie", baits.size()},
                     {"votes_of_the_zombie", second_votes},
                     {"answers_of_the_zombie", answers},
@@ -331,7 +343,10 @@ Result<ExitCode> scale_drill(const DrillFlags& flags) {
 CLI::App& add_drill(Program& program, CLI::App& group, const std::string& name, const std::string& what,
                     const std::shared_ptr<DrillFlags>& flags, Action action) {
   CLI::App& app = add_command(program, group, name, what, std::move(action));
-  app.add_option("--store", flags->store, "A store URL (without it: in a temporary folder)")->check(not_empty());
+  app.add_option(
+         "--store", flags->store,
+         "A store URL; slow:///path is a directory with 20 to 40 ms of latency (default: a temporary directory)")
+      ->check(not_empty());
   app.add_option("--dir", flags->dir, "Keeps the network in this folder (without it: in a temporary one)");
   app.add_option("--workers", flags->workers, "Of the validator")->check(CLI::Range(2, 64))->capture_default_str();
   app.add_option("--accounts", flags->accounts, "Clients")->check(CLI::Range(2, 10'000))->capture_default_str();

@@ -54,13 +54,14 @@ class DrillLoad {
   [[nodiscard]] protocol::RequestOrder make_order(std::size_t account, std::uint64_t amount);
   // A vote for it through the validator's public address; nothing if it was refused.
   [[nodiscard]] Task<std::optional<protocol::Vote>> vote_for(protocol::RequestOrder order);
+  // A certificate of that vote and those of the other validators.
+  [[nodiscard]] protocol::Certificate certified(protocol::Vote vote) const;
   // Accounts from this one on are not used by the load.
   void leave_out_from(std::size_t account) { pace_.leave_out_from(account); }
 
  private:
   struct Client;
   Task<> pay(Client& client);
-  [[nodiscard]] protocol::Certificate certified(protocol::Vote vote) const;
   void wrong(const client::Complaint& complaint);
   void waited(MonotonicTime since);
   Task<> compare(Client& client);

@@ -28,10 +28,9 @@ ScratchFolder::~ScratchFolder() {
 }
 
 std::string ScratchFolder::store_url(const std::string& asked) {
-  constexpr std::string_view file = "file://";
   if (asked.empty()) return asked;
   const std::string url = store::part_of_store(asked, path_.filename().string());
-  if (url.starts_with(file)) store_ = url.substr(file.size());
+  if (const auto directory = store::directory_of_store(url)) store_ = *directory;
   return url;
 }
 

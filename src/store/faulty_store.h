@@ -1,4 +1,4 @@
-// Injected faults, for tests and simulations: a store that loses requests and answers, applies writes late, throttles,
+// Injected faults, for tests, drills and simulations: a store that loses requests and answers, applies writes late, throttles,
 // delays, damages what is read, or refuses everything. The same seed gives the same faults.
 //
 // Thread rule: that of the store inside. Tasks must end, or be dropped, before the wrapper; late writes that are still

@@ -11,6 +11,7 @@ namespace zef::store {
 namespace {
 
 constexpr std::string_view file_scheme = "file://";
+constexpr std::string_view slow_scheme = "slow://";
 constexpr std::string_view s3_scheme = "s3://";
 constexpr std::string_view azure_scheme = "azure://";
 constexpr std::string_view gcs_scheme = "gcs://";
@@ -31,7 +32,7 @@ Result<void> check_file_path(std::string_view url, std::string_view path) {
 
 Result<void> check_store_url(std::string_view url) {
   if (url == "memory:") return {};
-  if (url.starts_with(file_scheme)) return check_file_path(url, url.substr(file_scheme.size()));
+  if (const auto directory = directory_of_store(url)) return check_file_path(url, *directory);
   if (url.starts_with(azure_scheme)) {
     const auto parsed = parse_azure_place(url);
     if (!parsed) return std::unexpected(parsed.error());
@@ -49,7 +50,7 @@ Result<void> check_store_url(std::string_view url) {
 }
 
 std::string part_of_store(std::string_view url, std::string_view part) {
-  const std::string_view place = url.starts_with(file_scheme) ? url : url.substr(0, url.find('?'));
+  const std::string_view place = directory_of_store(url) ? url : url.substr(0, url.find('?'));
   return fmt::format("{}{}{}{}", place, place.ends_with('/') ? "" : "/", part, url.substr(place.size()));
 }
 
@@ -57,12 +58,20 @@ bool is_remote_store(std::string_view url) {
   return url.starts_with(s3_scheme) || url.starts_with(azure_scheme) || url.starts_with(gcs_scheme);
 }
 
+bool is_slow_store(std::string_view url) { return url.starts_with(slow_scheme); }
+
+std::optional<std::string_view> directory_of_store(std::string_view url) {
+  for (const std::string_view scheme : {file_scheme, slow_scheme})
+    if (url.starts_with(scheme)) return url.substr(scheme.size());
+  return std::nullopt;
+}
+
 Result<std::unique_ptr<ObjectStore>> open_store(Executor& executor, std::string_view url, const OpenOptions& options) {
   if (auto good = check_store_url(url); !good) return std::unexpected(std::move(good.error()));
   if (url == "memory:")
     return make_memory_store(executor, options.memory ? options.memory : std::make_shared<MemoryState>());
-  if (url.starts_with(file_scheme))
-    return make_file_store(executor, std::string(url.substr(file_scheme.size())), options.file);
+  if (const auto directory = directory_of_store(url))
+    return make_file_store(executor, std::string(*directory), options.file);
   if (url.starts_with(azure_scheme)) {
     auto parsed = parse_azure_url(url);
     if (!parsed) return std::unexpected(std::move(parsed.error()));

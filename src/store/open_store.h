@@ -1,6 +1,7 @@
 // From a URL of the configuration to a store.
 //
 //   file:///absolute/path                a local folder (file_store.h)
+//   slow:///absolute/path                the same; as a ServerStore it has the latency of a cloud store, for drills
 //   memory:                              a bucket that ends with the process (memory_store.h)
 //   s3://bucket/prefix?settings          Amazon S3 and those who speak its protocol (s3_store.h)
 //   azure://container/prefix?settings    Azure blobs (azure_store.h)
@@ -10,6 +11,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -38,5 +40,13 @@ struct OpenOptions {
 
 // Over a network: worth hedging.
 [[nodiscard]] bool is_remote_store(std::string_view url);
+
+// slow://, whose latency is added by ServerStore.
+[[nodiscard]] bool is_slow_store(std::string_view url);
+// Each request takes tens of milliseconds.
+[[nodiscard]] inline bool has_latency(std::string_view url) { return is_remote_store(url) || is_slow_store(url); }
+
+// The directory of a file:// or slow:// store; nothing for any other.
+[[nodiscard]] std::optional<std::string_view> directory_of_store(std::string_view url);
 
 }  // namespace zef::store

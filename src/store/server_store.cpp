@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "store/errors.h"
+#include "store/faulty_store.h"
 #include "store/open_store.h"
 #include "store/retrying_store.h"
 
@@ -15,6 +16,10 @@ Result<std::unique_ptr<ServerStore>> ServerStore::open(Executor& executor, Rng& 
   if (!opened) return std::unexpected(opened.error());
   auto made = std::make_unique<ServerStore>();
   made->keys_ = dynamic_cast<const KeyHolder*>(opened->get());
+  if (is_slow_store(url)) {
+    const FaultPlan latency{.delay_min = std::chrono::milliseconds(20), .delay_max = std::chrono::milliseconds(40)};
+    *opened = std::make_unique<FaultyStore>(std::move(*opened), executor, rng, latency);
+  }
   auto metered = std::make_unique<MeteredStore>(std::move(*opened), executor);
   made->url_ = url;
   made->executor_ = &executor;
@@ -22,7 +27,7 @@ Result<std::unique_ptr<ServerStore>> ServerStore::open(Executor& executor, Rng& 
   auto watched = std::make_unique<WatchedStore>(std::move(metered), executor, rng);
   made->watched_ = watched.get();
   std::unique_ptr<ObjectStore> below = std::move(watched);
-  if (is_remote_store(url)) {
+  if (has_latency(url)) {
     auto hedging = std::make_unique<HedgingStore>(std::move(below), executor);
     made->hedging_ = hedging.get();
     below = std::move(hedging);

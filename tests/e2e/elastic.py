@@ -37,7 +37,10 @@ class Drills(unittest.TestCase):
         self.assertEqual(report["workers_restarted"], 0)
 
     def test_zombie(self):
-        report = self.drill("zombie", "--rate", "40")
+        # With latency, the zombie has time to act before it learns that it was sealed.
+        store = temporary_folder()
+        self.addCleanup(remove, store)
+        report = self.drill("zombie", "--rate", "40", "--store", f"slow://{store}")
         self.assertGreater(report["orders_sent_to_the_zombie"], 0)
         self.assertEqual(report["votes_of_the_zombie"], 0)
 

@@ -26,6 +26,8 @@ endforeach()
 
 add_test(NAME e2e/crash_rounds COMMAND zef_crash_rounds --rounds 20)
 set_tests_properties(e2e/crash_rounds PROPERTIES TIMEOUT 900 LABELS e2e COST 1000)  # begins first: it takes the longest
+add_test(NAME e2e/crash_rounds/slow_store COMMAND zef_crash_rounds --rounds 3 --slow)
+set_tests_properties(e2e/crash_rounds/slow_store PROPERTIES TIMEOUT 900 LABELS e2e COST 500)
 add_test(NAME e2e/copy_races COMMAND zef_copy_races --races 20)
 set_tests_properties(e2e/copy_races PROPERTIES TIMEOUT 900 LABELS e2e COST 900)
 gtest_discover_tests(zef_network_tests TEST_PREFIX "e2e/" DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60

@@ -37,6 +37,7 @@ constexpr Duration check_time_max = 600s;
 struct Flags : TrialFlags {
   std::uint64_t rounds = 20;
   std::string store;  // a part of its own in it; empty: in the folder
+  bool slow = false;
 };
 
 class CrashTest {
@@ -186,8 +187,9 @@ int run_crash_rounds(const Flags& flags) {
     options.publish = true;
     if (!flags.store.empty()) {
       options.store = store::part_of_store(flags.store, folder.filename().string());
-      options.flush_delay_ms = 25;
     }
+    if (flags.slow) options.store = "slow://" + (folder / "stores").string();
+    if (options.store) options.flush_delay_ms = 25;
     return options;
   });
 }
@@ -200,7 +202,8 @@ int main(int argc, char** argv) {
   zef::networks::Flags flags;
   CLI::App app("Kills processes of a network under load, round after round");
   app.add_option("--rounds", flags.rounds, "How many")->check(CLI::Range(1, 1'000'000))->capture_default_str();
-  app.add_option("--store", flags.store, "A store URL (without it: in a temporary folder)");
+  CLI::Option* store = app.add_option("--store", flags.store, "A store URL (without it: in a temporary folder)");
+  app.add_flag("--slow", flags.slow, "Add 20 to 40 ms of latency to the temporary store")->excludes(store);
   flags.add_to(app);
   CLI11_PARSE(app, argc, argv);
   return zef::networks::run_crash_rounds(flags);
