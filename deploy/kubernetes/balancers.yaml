@@ -63,6 +63,7 @@ spec:
             - --listen=$(POD_IP):7000
             - --metrics=$(POD_IP):7009
             - --store=$(ZEF_STORE)
+            - --store-wait-s=600
             - --max-connections=4096
             - --held-mib=256
             - --log-format=json
@@ -76,6 +77,9 @@ spec:
             - name: ZEF_STORE
               valueFrom:
                 configMapKeyRef: {name: zef, key: store}
+            - name: ZEF_STORE_ID
+              valueFrom:
+                configMapKeyRef: {name: zef, key: store-id, optional: true}
           envFrom:
             - secretRef: {name: zef-store-credentials}
           ports:

@@ -9,6 +9,8 @@ metadata:
     app.kubernetes.io/part-of: zef
 data:
   store: s3://example-bucket/validator-0?endpoint=https://s3.example.org
+  # What `zef store init` or `zef store id` printed. Servers refuse a store without this id; empty: they accept any.
+  store-id: ""
   # Log writes a second and worker: what the store bills for, against latency. 0: no limit.
   flushes-per-second: "40"
   workers-min: "1"

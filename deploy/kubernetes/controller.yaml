@@ -97,6 +97,7 @@ spec:
             - --tls=/run/zef
             - --metrics=$(POD_IP):7009
             - --store=$(ZEF_STORE)
+            - --store-wait-s=600
             - --log-format=json
             # What a container that died had not shipped, the next one of its pod does.
             - --log-spool=/var/lib/zef/logs
@@ -113,6 +114,9 @@ spec:
             - name: ZEF_STORE
               valueFrom:
                 configMapKeyRef: {name: zef, key: store}
+            - name: ZEF_STORE_ID
+              valueFrom:
+                configMapKeyRef: {name: zef, key: store-id, optional: true}
           envFrom:
             - secretRef: {name: zef-store-credentials}
           ports:

@@ -79,27 +79,6 @@ spec:
             - {name: key, mountPath: /secrets/key, readOnly: true}
             - {name: tls, mountPath: /secrets/tls, readOnly: true}
             - {name: run, mountPath: /run/zef}
-        # Does nothing when the store is prepared already, and refuses one of another validator.
-        - name: store-init
-          image: zef
-          command: ["zef", "store", "init"]
-          args:
-            - --genesis=/etc/zef/genesis.json
-            - --validator=0
-            - --workers=1
-            - --store=$(ZEF_STORE)
-          env:
-            - name: ZEF_STORE
-              valueFrom:
-                configMapKeyRef: {name: zef, key: store}
-          envFrom: &store-credentials
-            - secretRef: {name: zef-store-credentials}
-          securityContext: *container-security
-          resources:
-            requests: {cpu: 10m, memory: 64Mi}
-            limits: {memory: 256Mi}
-          volumeMounts:
-            - {name: genesis, mountPath: /etc/zef, readOnly: true}
       containers:
         - name: worker
           image: zef
@@ -115,6 +94,7 @@ spec:
             - --internal-listen=$(POD_IP):7002
             - --metrics=$(POD_IP):7009
             - --store=$(ZEF_STORE)
+            - --store-wait-s=600
             - --flushes-per-second=$(FLUSHES_PER_SECOND)
             - --log-format=json
             # What a container that died had not shipped, the next one of its pod does.
@@ -130,10 +110,14 @@ spec:
             - name: ZEF_STORE
               valueFrom:
                 configMapKeyRef: {name: zef, key: store}
+            - name: ZEF_STORE_ID
+              valueFrom:
+                configMapKeyRef: {name: zef, key: store-id, optional: true}
             - name: FLUSHES_PER_SECOND
               valueFrom:
                 configMapKeyRef: {name: zef, key: flushes-per-second}
-          envFrom: *store-credentials
+          envFrom:
+            - secretRef: {name: zef-store-credentials}
           ports:
             - {name: client, containerPort: 7001}
             - {name: internal, containerPort: 7002}

@@ -9,6 +9,7 @@
 #include "cli/server_logs.h"
 #include "cli/server_pages.h"
 #include "cli/server_role.h"
+#include "cli/store_guard.h"
 #include "ledger/shard_map.h"
 #include "metrics/roles.h"
 #include "net/asio_transport.h"
@@ -29,6 +30,7 @@ constexpr Duration drain_time_max = std::chrono::seconds(15);
 
 struct BalancerFlags {
   StoreFlags store;
+  StoreGuard guard;
   LogFlags log;
   MetricsFlags metrics;
   std::string listen = "127.0.0.1:0";
@@ -52,9 +54,10 @@ Task<> learn_network(net::Loop& loop, store::ServerStore& store, balancer::Balan
   }
 }
 
-// A store that does not answer now may answer later, which the balancer waits for; one that is nobody's stays so.
-Task<Result<void>> check_store(store::ServerStore& store) {
-  auto checked = co_await ledger::check_initialised(store.without_retries());
+// A balancer has no key, so it may start while its store does not answer.
+Task<Result<void>> check_store(net::Loop& loop, store::ServerStore& store, const StoreGuard& guard) {
+  if (const auto pin = guard.pinned(); !pin) co_return std::unexpected(pin.error());
+  auto checked = co_await guard.admit(loop, store.without_retries());
   if (!checked && checked.error().kind == ErrorKind::refused) co_return checked;
   if (!checked) log::warning("cli", "the store does not answer yet: {}", checked.error().message);
   co_return Result<void>{};
@@ -62,7 +65,6 @@ Task<Result<void>> check_store(store::ServerStore& store) {
 
 Task<Result<ExitCode>> serve_balancer(net::Loop& loop, Rng& rng, ServerSignals& stop, store::ServerStore& store,
                                       balancer::Balancer& balancer, ServerPages& pages, LogShipping& shipping) {
-  if (auto checked = co_await check_store(store); !checked) co_return std::unexpected(checked.error());
   const auto address = balancer.start();
   if (!address) co_return std::unexpected(address.error());
   TaskScope scope;
@@ -128,6 +130,8 @@ Result<ExitCode> run_balancer(const BalancerFlags& flags) {
   balancer::Balancer balancer(loop, rng, (*store)->store(), **transport, std::move(options));
   ServerPages pages({loop, **store, "balancer", "balancer", flags.certificate, false});
   if (auto opened = pages.open(flags.metrics); !opened) return std::unexpected(opened.error());
+  if (auto checked = run_flow(loop, check_store(loop, **store, flags.guard)); !checked)
+    return std::unexpected(checked.error());
   LogShipping shipping(**logs, loop, rng, (*store)->store());
   return run_flow(loop, shipping.around(serve_balancer(loop, rng, stop, **store, balancer, pages, shipping)));
 }
@@ -158,6 +162,7 @@ void add_balancer_command(Program& program) {
       ->check(CLI::Range(1, 1 << 20))
       ->capture_default_str();
   flags->store.add_to(app);
+  flags->guard.add_to(app);
   flags->log.add_to(app);
   flags->metrics.add_to(app);
 }

@@ -9,10 +9,10 @@
 #include "cli/server_pages.h"
 #include "cli/server_role.h"
 #include "cli/status_page.h"
+#include "cli/store_guard.h"
 #include "controller/controller.h"
 #include "controller/fleet.h"
 #include "costs/cost_meter.h"
-#include "ledger/shard_map.h"
 #include "localnet/fleet_access.h"
 #include "metrics/roles.h"
 #include "net/flow.h"
@@ -40,6 +40,7 @@ constexpr Duration answer_time_max = std::chrono::seconds(5);
 
 struct ControllerFlags {
   StoreFlags store;
+  StoreGuard guard;
   std::string name = "controller";
   std::filesystem::path tls;
   std::filesystem::path workers_file;
@@ -138,7 +139,7 @@ Task<> watch_network(net::Loop& loop, NetworkAccess& access, client::NetworkStan
 
 Task<Result<ExitCode>> serve(ControllerProcess& process, controller::ControllerOptions options,
                              const ControllerFlags& flags, LogShipping& shipping) {
-  if (auto checked = co_await ledger::check_initialised(process.store->store()); !checked)
+  if (auto checked = co_await flags.guard.admit(process.loop, process.store->store()); !checked)
     co_return std::unexpected(checked.error());
   controller::Fleet fleet(process.loop, process.rng, process.store->store(), *process.internal,
                           {.report_every = milliseconds(flags.report_ms), .smoothing = smoothing});
@@ -276,6 +277,7 @@ void add_controller_commands(Program& program) {
   flags->log.add_to(app);
   flags->metrics.add_to(app);
   flags->store.add_to(app);
+  flags->guard.add_to(app);
 }
 
 }  // namespace zef::cli

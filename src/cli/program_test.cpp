@@ -277,7 +277,7 @@ TEST_F(Commands, servers_refuse_addresses_and_stores_that_make_no_sense) {
 
 TEST_F(Commands, a_balancer_does_not_serve_a_store_that_is_nobodys) {
   std::filesystem::create_directory(folder / "store");
-  const Outcome outcome = run({"balancer", "--store", "file://" + (folder / "store")});
+  const Outcome outcome = run({"balancer", "--store", "file://" + (folder / "store"), "--store-wait-s", "0"});
   EXPECT_EQ(outcome.status, 4);
   EXPECT_EQ(outcome.out, "") << "it was ready";
   EXPECT_NE(outcome.err.find("zef store init"), std::string::npos) << outcome.err;

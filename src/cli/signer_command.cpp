@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "cli/server_flags.h"
 #include "cli/server_logs.h"
+#include "cli/store_guard.h"
 #include "cli/validator_key.h"
 #include "client/genesis_file.h"
 #include "ledger/shard_map.h"
@@ -25,6 +26,7 @@ namespace {
 
 struct SignerFlags {
   StoreFlags store;
+  StoreGuard guard;
   LogFlags log;
   KeyFlags key;
   std::string listen = "127.0.0.1:0";
@@ -44,10 +46,18 @@ struct SignerProcess {
   std::unique_ptr<crypto::Signer> key;   // unless it is in a vault
 };
 
-Task<Result<ExitCode>> serve_signer(SignerProcess& process, signer::Gate& gate, ledger::StoreIdentity identity,
-                                    pid_t key_process) {
-  if (auto same = co_await ledger::check_identity(process.store->store(), identity); !same)
-    co_return std::unexpected(same.error());
+// The id that the store must keep while the signer runs, whether it was pinned or not; nothing if it has none.
+Task<Result<std::optional<ledger::StoreId>>> admit_store(SignerProcess& process, const StoreGuard& guard,
+                                                         ledger::StoreIdentity identity) {
+  store::ObjectStore& store = process.store->store();
+  if (auto admitted = co_await guard.admit(process.loop, store); !admitted) co_return std::unexpected(admitted.error());
+  if (auto same = co_await ledger::check_identity(store, identity); !same) co_return std::unexpected(same.error());
+  guard.warn_unless_pinned();
+  if (!guard.id.empty()) co_return guard.pinned();
+  co_return co_await ledger::read_store_id(store);
+}
+
+Task<Result<ExitCode>> serve_signer(SignerProcess& process, signer::Gate& gate, pid_t key_process) {
   const auto address = gate.start();
   if (!address) co_return std::unexpected(address.error());
   process.stop.serving();
@@ -109,10 +119,12 @@ Result<ExitCode> run_signer(const SignerFlags& flags) {
   if (!store) return std::unexpected(store.error());
   process.store = std::move(*store);
   process.store->log_trouble();
-  signer::Gate gate({process.loop, process.store->store(), *process.internal, network.id, key},
-                    {.address = *address, .signatures_per_second_max = flags.signatures_per_second_max});
-  return run_flow(process.loop,
-                  serve_signer(process, gate, {network.id, *index}, process.vault ? process.vault->pid() : 0));
+  const auto store_id = run_flow(process.loop, admit_store(process, flags.guard, {network.id, *index}));
+  if (!store_id) return std::unexpected(store_id.error());
+  signer::Gate gate(
+      {process.loop, process.store->store(), *process.internal, network.id, key},
+      {.address = *address, .signatures_per_second_max = flags.signatures_per_second_max, .store_id = *store_id});
+  return run_flow(process.loop, serve_signer(process, gate, process.vault ? process.vault->pid() : 0));
 }
 
 }  // namespace
@@ -130,6 +142,7 @@ void add_signer_command(Program& program) {
       ->check(CLI::Range(1, 1'000'000))
       ->capture_default_str();
   flags->store.add_to(app);
+  flags->guard.add_to(app);
   flags->log.add_to(app);
 }
 

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "cli/server_flags.h"
+#include "cli/store_guard.h"
 #include "cli/wallet_session.h"
 #include "client/genesis_file.h"
 #include "ledger/epochs.h"
@@ -69,8 +70,16 @@ Result<void> check_public(net::Loop& loop, Rng& rng, const ledger::PublicUrls& u
   return {};
 }
 
+Result<std::unique_ptr<store::ServerStore>> open_reachable(net::Loop& loop, Rng& rng, const StoreFlags& flags) {
+  auto store = store::ServerStore::open(loop, rng, flags.url, flags.threads);
+  if (!store) return store;
+  if (auto reached = run_flow(loop, (*store)->reach()); !reached) return std::unexpected(reached.error());
+  return store;
+}
+
 struct InitFlags {
   StoreFlags store;
+  StoreGuard guard;
   PublicFlags published;
   std::filesystem::path genesis;
   std::uint64_t validator = 0;
@@ -108,9 +117,9 @@ Result<ExitCode> run_init(const InitFlags& flags) {
   }
   net::Loop loop;
   net::SystemRng rng;
-  auto store = store::ServerStore::open(loop, rng, flags.store.url, flags.store.threads);
+  auto store = open_reachable(loop, rng, flags.store);
   if (!store) return std::unexpected(store.error());
-  if (auto reached = run_flow(loop, (*store)->reach()); !reached) return std::unexpected(reached.error());
+  if (auto same = run_flow(loop, flags.guard.check_pin((*store)->store())); !same) return std::unexpected(same.error());
   const auto exposure = run_flow(loop, exposure_of_new(**store, rng, flags.store.url));
   if (!exposure) return std::unexpected(exposure.error());
   if (*exposure == store::Exposure::open) return fail(ErrorKind::refused, store::too_open(flags.store.url));
@@ -118,8 +127,8 @@ Result<ExitCode> run_init(const InitFlags& flags) {
   for (std::uint64_t i = 0; i < flags.workers; ++i) names.push_back(fmt::format("w{}", i));
   const ledger::StoreIdentity identity{protocol::network_id_of(*genesis),
                                        protocol::ValidatorIndex(static_cast<std::uint16_t>(flags.validator))};
-  auto made = run_flow(loop, ledger::initialise_store((*store)->store(), rng, identity, std::move(names)));
-  if (!made) return std::unexpected(made.error());
+  const auto id = run_flow(loop, ledger::set_up_store((*store)->store(), rng, identity, std::move(names)));
+  if (!id) return std::unexpected(id.error());
   if (session) {
     if (auto kept = run_flow(loop, ledger::write_epochs((*store)->store(), session->network)); !kept)
       return std::unexpected(kept.error());
@@ -128,10 +137,22 @@ Result<ExitCode> run_init(const InitFlags& flags) {
   const std::string name =
       flags.newcomer ? fmt::format("validator {}", flags.validator) : genesis->validators[flags.validator].name;
   print_out(fmt::format("the store belongs to {} of network {}\n", name, identity.network.hex()));
+  print_out(fmt::format("its id is {}: give it to every server, as --store-id or ZEF_STORE_ID\n", id->hex()));
   if (flags.published.urls.certified.empty()) return ExitCode::ok;
   if (auto good = check_public(loop, rng, flags.published.urls); !good) return std::unexpected(good.error());
   if (auto told = run_flow(loop, ledger::write_public_urls((*store)->store(), flags.published.urls)); !told)
     return std::unexpected(told.error());
+  return ExitCode::ok;
+}
+
+Result<ExitCode> run_id(const StoreFlags& flags) {
+  net::Loop loop;
+  net::SystemRng rng;
+  auto store = open_reachable(loop, rng, flags);
+  if (!store) return std::unexpected(store.error());
+  const auto id = run_flow(loop, ledger::assign_store_id((*store)->store(), rng));
+  if (!id) return std::unexpected(id.error());
+  print_out(id->hex() + "\n");
   return ExitCode::ok;
 }
 
@@ -148,9 +169,8 @@ Result<ExitCode> run_publish(const PublishFlags& flags) {
     return fail(ErrorKind::invalid_input, "--off ends publishing: leave --certified and --states out");
   net::Loop loop;
   net::SystemRng rng;
-  auto store = store::ServerStore::open(loop, rng, flags.store.url, flags.store.threads);
+  auto store = open_reachable(loop, rng, flags.store);
   if (!store) return std::unexpected(store.error());
-  if (auto reached = run_flow(loop, (*store)->reach()); !reached) return std::unexpected(reached.error());
   if (auto ours = run_flow(loop, ledger::check_initialised((*store)->store())); !ours)
     return std::unexpected(ours.error());
   if (flags.off || !urls.certified.empty()) {
@@ -172,9 +192,9 @@ Result<ExitCode> run_publish(const PublishFlags& flags) {
 void add_store_commands(Program& program) {
   CLI::App& group = add_group(program.app, "store", "Object stores of validators");
   const auto flags = std::make_shared<InitFlags>();
-  CLI::App& app =
-      add_command(program, group, "init", "Prepares a validator's store: whose it is, and which worker serves what",
-                  [flags] { return run_init(*flags); });
+  CLI::App& app = add_command(program, group, "init",
+                              "Initialises a new validator's store. Run it once, never for a key that has voted",
+                              [flags] { return run_init(*flags); });
   app.add_option("--genesis", flags->genesis, "The network's genesis file")->required();
   app.add_option("--validator", flags->validator, "The validator's place in the committee, from 0 on")->required();
   app.add_option("--workers", flags->workers, "How many; they are named w0, w1, ...")
@@ -186,6 +206,11 @@ void add_store_commands(Program& program) {
       "network.json: the epochs that its validators know are put into the store, so that nobody can tell others");
   flags->published.add_to(app);
   flags->store.add_to(app);
+  flags->guard.add_pin_to(app);
+
+  const auto identified = std::make_shared<StoreFlags>();
+  identified->add_to(add_command(program, group, "id", "Prints the store's id; a store of an earlier release gets one",
+                                 [identified] { return run_id(*identified); }));
 
   const auto publish = std::make_shared<PublishFlags>();
   CLI::App& publishing =

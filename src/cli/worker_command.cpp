@@ -10,6 +10,7 @@
 #include "cli/server_logs.h"
 #include "cli/server_pages.h"
 #include "cli/server_role.h"
+#include "cli/store_guard.h"
 #include "cli/validator_key.h"
 #include "client/genesis_file.h"
 #include "crypto/verify_check.h"
@@ -39,6 +40,7 @@ constexpr std::uint64_t log_slots_over_a_network = 320;
 
 struct WorkerFlags {
   StoreFlags store;
+  StoreGuard guard;
   LogFlags log;
   MetricsFlags metrics;
   std::string listen = "127.0.0.1:0";
@@ -106,7 +108,7 @@ Result<worker::WorkerOptions> worker_options(const WorkerFlags& flags) {
   options.checkpoints.log_bytes = flags.checkpoint_log_mib << 20;
   // A slot on a disk is read in 0.1 ms, so that many of them cost nothing to whoever takes over.
   options.checkpoints.log_slots =
-      flags.checkpoint_log_slots.value_or(store::is_remote_store(flags.store.url) ? log_slots_over_a_network : 0);
+      flags.checkpoint_log_slots.value_or(store::has_latency(flags.store.url) ? log_slots_over_a_network : 0);
   options.garbage_grace = std::chrono::seconds(flags.garbage_grace_s);
   options.publication.every = milliseconds(flags.publish_every_ms);
   options.cores = flags.cores;
@@ -180,6 +182,9 @@ Task<> tell_of_leak(store::ServerStore& store) {
 
 Task<Result<ExitCode>> serve_worker(WorkerProcess& process, worker::Worker& worker, const WorkerFlags& flags,
                                     LogShipping& shipping) {
+  if (auto admitted = co_await flags.guard.admit(process.loop, process.store->store()); !admitted)
+    co_return std::unexpected(admitted.error());
+  if (flags.signer.empty()) flags.guard.warn_unless_pinned();
   if (auto probed = co_await probe_store(process); !probed) co_return std::unexpected(probed.error());
   if (auto started = co_await worker.start(); !started) co_return std::unexpected(started.error());
   process.stop.serving();
@@ -334,6 +339,7 @@ void add_worker_command(Program& program) {
       ->check(CLI::Range(1'000, 86'400'000))
       ->capture_default_str();
   flags->store.add_to(app);
+  flags->guard.add_to(app);
   flags->log.add_to(app);
   flags->metrics.add_to(app);
 }

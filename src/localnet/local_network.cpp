@@ -12,10 +12,10 @@
 #include "controller/process_driver.h"
 #include "ledger/epochs.h"
 #include "ledger/public_urls.h"
-#include "ledger/shard_map.h"
 #include "localnet/child_process.h"
 #include "localnet/process_plan.h"
 #include "localnet/scrape_targets.h"
+#include "localnet/store_pin.h"
 #include "net/system_rng.h"
 #include "store/open_store.h"
 #include "store/retrying_store.h"
@@ -261,10 +261,9 @@ struct LocalNetwork::State {
     const store::RetryPolicy patient{.deadline = 30s};
     store::RetryingStore store(std::move(*opened), loop, rng,
                                {.put = patient, .get = patient, .del = patient, .list = patient});
-    std::vector<std::string> names;
-    for (std::size_t i = 0; i < folder.settings.workers; ++i) names.push_back(validator.workers[i].plan.name);
-    const ledger::StoreIdentity identity{network.id, folder.endpoints.validators[index].index};
-    auto made = co_await ledger::initialise_store(store, rng, identity, std::move(names));
+    const auto id = co_await pin_store(folder, index, store, rng);
+    Result<void> made;
+    if (!id) made = std::unexpected(id.error());
     if (made && folder.is_newcomer(index)) made = co_await write_known_epochs(store);
     if (made && options.publish) {
       const std::string url = "file://" + (folder.validator_path(index) / "public").string();
@@ -274,6 +273,10 @@ struct LocalNetwork::State {
     if (!made)
       co_return fail(made.error().kind, fmt::format("the store of {} ({}): {}", validator.name, folder.store_url(index),
                                                     made.error().message));
+    validator.for_each([&](Managed& process) {
+      std::vector<std::string>& words = process.plan.arguments;
+      if (std::ranges::find(words, "--store") != words.end()) words.insert(words.end(), {"--store-id", id->hex()});
+    });
     co_return Result<void>{};
   }
 

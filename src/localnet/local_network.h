@@ -13,6 +13,7 @@
 //   validator-<i>/key        sealed signing key
 //   validator-<i>/tls/       internal certificates
 //   validator-<i>/store/     the object store, unless it is elsewhere
+//   validator-<i>/store-id   the id that its store must have (store_pin.h)
 //   validator-<i>/public/    what it publishes, if it does: certified/ and states/
 //   validator-<i>/workers    how many workers it shall have now: written by its controller, followed here
 //   validator-<i>/logs/      one file per process; spool/: what they have not shipped yet

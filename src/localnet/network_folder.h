@@ -40,6 +40,9 @@ class NetworkFolder {
     return validator_path(validator) / "logs" / "spool";
   }
   [[nodiscard]] std::string store_url(std::size_t validator) const;
+  [[nodiscard]] std::filesystem::path store_id_path(std::size_t validator) const {
+    return validator_path(validator) / "store-id";
+  }
   [[nodiscard]] std::filesystem::path tls_path(std::size_t validator) const {
     return validator_path(validator) / "tls";
   }

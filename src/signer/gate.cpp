@@ -99,6 +99,11 @@ Task<Result<void>> Gate::look(ledger::WorkerId id) {
     workers_.erase(id);
     co_return Result<void>{};
   }
+  // After the head: an emptied store never gets this id back, so that head was in the right store.
+  if (options_.store_id && !workers_.contains(id))
+    if (auto same = co_await ledger::check_store_id(parts_.store, *options_.store_id); !same)
+      co_return fail(same.error().kind == ErrorKind::refused ? ErrorKind::refused : ErrorKind::unavailable,
+                     same.error().message);
   if (workers_.size() >= workers_max && !workers_.contains(id))
     std::erase_if(workers_, [&](const auto& one) { return one.second.at < asked - options_.trust_max; });
   Worker& worker = workers_[id];

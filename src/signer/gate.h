@@ -13,6 +13,7 @@
 
 #include "base/log_digest.h"
 #include "crypto/signer.h"
+#include "ledger/store_id.h"
 #include "net/rpc.h"
 #include "signer/messages.h"
 #include "store/object_store.h"
@@ -28,6 +29,8 @@ class Gate {
     Duration trust_max = std::chrono::minutes(1);
     // A refusal takes so long, so that nobody can have the store asked all the time.
     Duration refusal_delay = std::chrono::seconds(1);
+    // A new worker is served only while the store has this id: it may have been emptied since the signer started.
+    std::optional<ledger::StoreId> store_id{};
   };
   // All outlive it. The store is only read.
   struct Parts {

@@ -55,7 +55,9 @@ cases = [
     ("systemd/zef-signer.service", "--genesis=", "--network=", "requires --genesis"),
     ("systemd/zef-worker@.service", "--tls=", "--cert=", "has no flag --cert"),
     ("systemd/zef-worker@.service", "Restart=always", "Restarts=always", "Restarts is not known"),
-    ("systemd/zef-worker@.service", "Wants=zef-store-init.service", "Wants=zef-store.service", "does not exist"),
+    ("systemd/zef-worker@.service", "zef-signer.service", "zef-sign.service", "does not exist"),
+    ("systemd/zef-balancer.service", "zef balancer", "zef store init", "initialises the store at every start"),
+    ("kubernetes/workers.yaml", "name: ZEF_STORE_ID", "name: ZEF_ID", "does not pin the store's id"),
     ("systemd/zef-balancer.service", "${ZEF_LISTEN}", "${ZEF_ADDRESS}", "${ZEF_ADDRESS} is not in zef.env"),
 ]
 

@@ -238,8 +238,9 @@ class Stores(Cases):
 
     def test_store_of_nobody(self):
         os.makedirs(self.path("empty"), exist_ok=True)
-        self.refuses(refused, ["not initialised", "zef store init"], *self.worker(self.path("empty")))
-        self.refuses(refused, ["not initialised", "zef store init"], "balancer", "--store",
+        self.refuses(refused, ["not initialised", "zef store init"], *self.worker(self.path("empty")),
+                     "--store-wait-s", 0)
+        self.refuses(refused, ["not initialised", "zef store init"], "balancer", "--store-wait-s", 0, "--store",
                      f"file://{self.path('empty')}")
 
     def test_key_and_passphrase_files(self):

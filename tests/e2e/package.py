@@ -35,7 +35,7 @@ class Packages(unittest.TestCase):
 
     def test_units_name_the_program_where_it_is(self):
         units = glob.glob(self.path("usr/lib/systemd/system/*.service"))
-        self.assertEqual(len(units), 5)
+        self.assertEqual(len(units), 4)
         for unit in units:
             with open(unit) as text:
                 self.assertIn("ExecStart=/usr/bin/zef ", text.read())

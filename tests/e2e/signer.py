@@ -25,7 +25,7 @@ class Signer(unittest.TestCase):
         return os.path.join(self.folder, name)
 
     def refused(self, tls, word):
-        outcome = run(*self.arguments, "--tls", tls)
+        outcome = run(*self.arguments, "--tls", tls, "--store-wait-s", 0)
         self.assertGreater(outcome.status, 0, str(outcome))
         self.assertIn(word, outcome.err)
 

@@ -134,6 +134,10 @@ class Update(unittest.TestCase):
         validator.start("w0", zef)
         wait_until(lambda: validator.shards().get("w0", 0) > 0, "all workers are of this release")
         self.replace("controller")
+        # The last step of the update: the store gets an id, which the servers pin.
+        store_id = done("store", "id", *validator.access[:2]).out.strip()
+        validator.commands["w0"] += ["--store-id", store_id]
+        self.replace("w0")
         shown = done("wallet", "show", "1", "--dir", validator.folder, "--json").json["accounts"][0]
         self.assertEqual(int(shown["balance"]), 1_000_000_000 + self.paid)
         self.assertGreater(self.paid, 10)

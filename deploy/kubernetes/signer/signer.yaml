@@ -71,7 +71,6 @@ spec:
             - {name: signer, mountPath: /secrets/signer, readOnly: true}
             - {name: run, mountPath: /run/zef}
       containers:
-        # Until the first worker has prepared the store it ends and is started again.
         - name: signer
           image: zef
           command: ["zef", "signer"]
@@ -82,6 +81,7 @@ spec:
             - --tls=/run/zef
             - --listen=$(POD_IP):7300
             - --store=$(ZEF_STORE)
+            - --store-wait-s=600
             - --log-format=json
           env:
             - name: POD_IP
@@ -90,6 +90,9 @@ spec:
             - name: ZEF_STORE
               valueFrom:
                 configMapKeyRef: {name: zef, key: store}
+            - name: ZEF_STORE_ID
+              valueFrom:
+                configMapKeyRef: {name: zef, key: store-id, optional: true}
           envFrom:
             # Of its own: it only reads.
             - secretRef: {name: zef-signer-store-credentials}

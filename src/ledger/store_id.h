@@ -1,0 +1,38 @@
+// The store id: 128 random bits that a store gets once, at the end of its initialisation (docs/operations.md, "The
+// store's id"). A store that is emptied and initialised again gets another one. So a process that is told the id, from
+// outside the store, cannot be given a store that has forgotten its key's votes. An older copy keeps the id.
+//
+// Object `id`: the 16 bytes. Stores of earlier releases have none until assign_store_id.
+//
+// Thread rule: that of the store.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "ledger/shard_map.h"
+
+namespace zef::ledger {
+
+using StoreId = FixedBytes<struct StoreIdTag, 16>;
+
+// Nothing: the store has none.
+Task<Result<std::optional<StoreId>>> read_store_id(store::ObjectStore& store);
+
+// Errors: refused (the store has another id, or none), and those of the store.
+Task<Result<void>> check_store_id(store::ObjectStore& store, StoreId pinned);
+
+// Whether an initialisation of this store, by any release, has been completed.
+Task<Result<bool>> is_initialised(store::ObjectStore& store);
+
+// The id of an initialised store, which gets one now if it has none. Errors: refused (not initialised).
+Task<Result<StoreId>> assign_store_id(store::ObjectStore& store, Rng& rng);
+
+// Initialises an empty store, or completes an interrupted initialisation, and returns the id. Idempotent. A store that
+// workers have used is only checked: creating a lost group of the map again would restart its shards from the genesis.
+// Errors: refused (another validator's store, or the remains of an emptied one).
+Task<Result<StoreId>> set_up_store(store::ObjectStore& store, Rng& rng, StoreIdentity identity,
+                                   std::vector<std::string> worker_names);
+
+}  // namespace zef::ledger

@@ -1,0 +1,17 @@
+// The store of a local validator is initialised once. Its id is kept beside the validator's key, and every later start
+// checks it (ledger/store_id.h).
+//
+// Thread rule: the loop's thread.
+#pragma once
+
+#include "ledger/store_id.h"
+#include "localnet/network_folder.h"
+
+namespace zef::localnet {
+
+// Returns the id that the validator's processes must be given. Errors: refused (the validator has run before, and this
+// is not its store), corrupt, io, and those of the store.
+Task<Result<ledger::StoreId>> pin_store(const NetworkFolder& folder, std::size_t validator, store::ObjectStore& store,
+                                        Rng& rng);
+
+}  // namespace zef::localnet

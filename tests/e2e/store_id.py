@@ -1,0 +1,142 @@
+"""An empty store never gives an old key a fresh start: servers wait for `zef store init`, and refuse a store without the
+pinned id."""
+import json
+import os
+import shutil
+import unittest
+
+from support import Network, Server, done, remove, run, temporary_folder, wait_until
+
+refused = 4
+
+
+class ByHand(unittest.TestCase):
+    def setUp(self):
+        self.folder = temporary_folder()
+        self.addCleanup(remove, self.folder)
+        with open(os.open(self.path("passphrase"), os.O_CREAT | os.O_WRONLY, 0o600), "w") as file:
+            file.write("secret")
+        secret = ("--passphrase-file", self.path("passphrase"))
+        self.genesis = ("--genesis", self.path("genesis.json"))
+        done("genesis", "create", "--out", self.path("genesis.json"), "--validators", 1, "--keys-dir", self.path("keys"),
+             "--accounts", 2, "--wallet", self.path("wallet.sqlite"), *secret)
+        done("keys", "certificates", self.path("tls"), "--workers", 1)
+        self.store = ("--store", "file://" + self.path("store"))
+        key = ("--key", self.path("keys/" + os.listdir(self.path("keys"))[0]), *secret)
+        inside = (*self.store, "--tls", self.path("tls"))
+        self.keyless_worker = ("worker", "--name", "w0", *self.genesis, *inside)
+        self.servers = {"worker": (*self.keyless_worker, *key), "signer": ("signer", *self.genesis, *key, *inside),
+                        "controller": ("controller", *inside), "balancer": ("balancer", *self.store)}
+
+    def path(self, name):
+        return os.path.join(self.folder, name)
+
+    def init(self, *flags):
+        return run("store", "init", *self.genesis, "--validator", 0, "--workers", 1, *self.store, *flags)
+
+    def new_store(self):
+        """Initialises the store, and returns its id."""
+        outcome = self.init()
+        self.assertEqual(outcome.status, 0, outcome)
+        store_id = done("store", "id", *self.store).out.strip()
+        self.assertIn(f"its id is {store_id}", outcome.out)
+        return store_id
+
+    def start(self, name, *arguments):
+        server = Server(*arguments, err=self.path(name + ".err"))
+        self.addCleanup(server.kill)
+        return server
+
+    def assert_refused(self, outcome, words):
+        self.assertEqual((outcome.status, outcome.out), (refused, ""), outcome)
+        self.assertIn(words, outcome.err)
+
+    def test_servers_wait_for_the_initialisation(self):
+        servers = [self.start(name, *command) for name, command in self.servers.items()]
+        for server in servers:
+            wait_until(lambda: "run 'zef store init' once" in server.errors(), "the server logs what it waits for")
+        self.assert_refused(run("store", "id", *self.store), "not initialised")
+        self.new_store()
+        for server in servers:
+            server.ready()
+        self.assertIn("no store id is pinned", servers[0].errors())
+
+    def test_a_store_that_was_emptied_is_refused_even_if_it_was_initialised_again(self):
+        pinned = self.new_store()
+        self.assertEqual(self.new_store(), pinned, "a second initialisation changes nothing")
+        worker = self.start("worker", *self.servers["worker"], "--store-id", pinned)
+        worker.ready()
+        self.assertEqual(worker.stop(), 0)
+
+        shutil.rmtree(self.path("store"))
+        self.assert_refused(self.init("--store-id", pinned), "this store has no id")
+        self.assert_refused(run(*self.servers["worker"], "--store-id", pinned), "this store has no id")
+        other = self.new_store()
+        for command in self.servers.values():
+            self.assert_refused(run(*command, env={**os.environ, "ZEF_STORE_ID": pinned}), f"this store has the id {other}")
+        self.assertFalse(os.path.exists(self.path("store/workers")))
+        self.assertEqual(run(*self.servers["balancer"], "--store-id", "abc").status, 2)
+
+    def test_a_running_signer_does_not_sign_for_a_store_that_was_replaced(self):
+        self.new_store()
+        signer = self.start("signer", *self.servers["signer"])
+        address = signer.ready()["client"]
+        self.init_again_in_place()
+        self.start("worker", *self.keyless_worker, "--signer", address).ready()
+        self.pay_in_background()
+        wait_until(lambda: "it is the wrong store, or it was emptied" in signer.errors(), "the signer refuses")
+
+    def init_again_in_place(self):
+        """Deletes all objects, but not the directory that running processes have open."""
+        for name in os.listdir(self.path("store")):
+            if not name.startswith("~"):
+                path = self.path("store/" + name)
+                shutil.rmtree(path) if os.path.isdir(path) else os.remove(path)
+        self.new_store()
+
+    def pay_in_background(self):
+        address = self.start("balancer", *self.servers["balancer"]).ready()["client"]
+        network = done("genesis", "check", self.path("genesis.json"), "--json").json["network"]
+        with open(self.path("network.json"), "w") as file:
+            json.dump({"network": network, "validators": [{"index": 0, "name": "validator-0", "address": address}]}, file)
+        self.start("wallet", "wallet", "transfer", 0, 1, 5, "--dir", self.folder)
+
+    def test_init_does_not_recreate_what_a_used_store_has_lost(self):
+        self.new_store()
+        worker = self.start("worker", *self.servers["worker"])
+        worker.ready()
+        worker.kill()
+        os.remove(self.path("store/id"))  # as an earlier release left it
+        os.remove(self.path("store/shards/03"))
+        self.new_store()
+        self.assertFalse(os.path.exists(self.path("store/shards/03")))
+        os.remove(self.path("store/network"))
+        self.assert_refused(self.init(), "the remains of one that was emptied")
+
+
+class Local(unittest.TestCase):
+    def test_net_up_refuses_a_store_that_was_emptied(self):
+        folder = temporary_folder()
+        self.addCleanup(remove, folder)
+        network = Network(folder, "--validators", 1, "--workers", 1, "--accounts", 2)
+        self.addCleanup(network.kill)
+        self.assertEqual(network.stop(), 0)
+        store = os.path.join(network.dir, "validator-0", "store")
+
+        def assert_refused(words):
+            outcome = run("net", "up", "--dir", network.dir)
+            self.assertEqual(outcome.status, refused, outcome)
+            self.assertIn(words, outcome.err)
+
+        shutil.rmtree(store)
+        assert_refused("this store has no id")
+        done("store", "init", "--genesis", os.path.join(network.dir, "genesis.json"), "--validator", 0, "--store",
+             "file://" + store)
+        assert_refused("it is the wrong store, or it was emptied")
+        shutil.rmtree(store)
+        os.remove(os.path.join(network.dir, "validator-0", "store-id"))  # as an earlier release left it
+        assert_refused("this store is not initialised")
+
+
+if __name__ == "__main__":
+    unittest.main()
