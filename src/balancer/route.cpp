@@ -15,7 +15,7 @@ constexpr Before before_uid() {
   if constexpr (std::same_as<Alternative, SubmitOrder> || std::same_as<Alternative, SubmitProposal> ||
                 std::same_as<Alternative, EndInstance>)
     return Before::epoch;  // Request and Proposal begin with their epoch
-  else if constexpr (std::same_as<Alternative, QueryBehind>)
+  else if constexpr (std::same_as<Alternative, QueryBehind> || std::same_as<Alternative, QueryBound>)
     return Before::only_shard;
   else if constexpr (std::same_as<Alternative, QueryNetwork> || std::same_as<Alternative, QueryTotals> ||
                      std::same_as<Alternative, AskEpochs> || std::same_as<Alternative, ShowEpochs>)

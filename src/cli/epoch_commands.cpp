@@ -14,6 +14,7 @@
 #include "client/network_file.h"
 #include "client/sweeper.h"
 #include "localnet/network_folder.h"
+#include "protocol/vacant_seats.h"
 
 namespace zef::cli {
 
@@ -109,6 +110,7 @@ Result<ExitCode> draft(const DraftFlags& flags) {
   const protocol::NewEpoch now = protocol::same_again(newest, addresses);
   EpochProposal proposal{
       .network = newest.id, .round = {}, .next = now, .approved = {}, .adopted = {}, .carried = std::nullopt};
+  protocol::restore_vacant_shares(newest, proposal.next);
   if (auto applied = apply(flags.changes, proposal.next); !applied) return std::unexpected(applied.error());
   if (const auto good = protocol::check_next(newest, proposal.next); !good)
     return fail(ErrorKind::invalid_input, good.error());
@@ -167,6 +169,12 @@ Result<ExitCode> approve(const VoteFlags& flags) {
   if (flags.round) proposal->enter(protocol::Round(*flags.round), newest);
   print_out(fmt::format("epoch {} of network {}:\n", proposal->next.number.value(), newest.id.hex()));
   print_lines(differences(ballots->now(), proposal->next));
+  for (const protocol::Seat& seat : proposal->next.seats)
+    if (protocol::earns_without_weight(proposal->next, seat))
+      print_err(
+          fmt::format("warning: {} has no weight, but its account {} would receive a share of every fee; "
+                      "'zef epoch draft' of this release gives that share to a member\n",
+                      visible(seat.validator.name), seat.validator.reward_account.text()));
   if (auto agreed = agree(flags); !agreed) return std::unexpected(agreed.error());
   if (auto voted = ballots->approve(*proposal); !voted) return std::unexpected(voted.error());
   if (auto wrote = write_proposal(flags.file, *proposal); !wrote) return std::unexpected(wrote.error());
@@ -321,7 +329,13 @@ Result<std::optional<crypto::SigningKey>> member_key(SweepFlags flags) {
 }
 
 bool is_done(const client::SweepReport& report) {
-  return report.left.empty() && report.lagging.empty() && report.silent.empty();
+  return report.left.empty() && report.lagging.empty() && report.silent.empty() && report.unfinished.empty();
+}
+
+codec::Json json_of(const std::vector<client::SweepReport::Left>& accounts) {
+  codec::Json list = codec::Json::array();
+  for (const auto& one : accounts) list.push_back({{"account", one.account.text()}, {"why", one.why}});
+  return list;
 }
 
 Result<ExitCode> sweep(const SweepFlags& flags) {
@@ -337,17 +351,24 @@ Result<ExitCode> sweep(const SweepFlags& flags) {
   const client::SweepReport report = (*session)->run("moving accounts", sweeper.run());
   const std::uint64_t epoch = (*session)->network.newest().epoch.value();
   if (flags.json) {
-    codec::Json left = codec::Json::array();
-    for (const auto& one : report.left) left.push_back({{"account", one.account.text()}, {"why", one.why}});
     print_json({{"epoch", epoch},
                 {"moved", report.moved},
                 {"instances_ended", report.ended},
-                {"left", std::move(left)},
+                {"requests_finished", report.finished},
+                {"left", json_of(report.left)},
+                {"unfinished", json_of(report.unfinished)},
+                {"stuck", json_of(report.stuck)},
                 {"lagging", report.lagging},
                 {"silent", report.silent}});
   } else {
     print_out(fmt::format("{} accounts moved into epoch {}\n", grouped(report.moved), epoch));
     if (report.ended > 0) print_out(fmt::format("{} instances ended that nobody had decided\n", grouped(report.ended)));
+    if (report.finished > 0)
+      print_out(fmt::format("{} requests of the previous epoch finished\n", grouped(report.finished)));
+    for (const auto& one : report.unfinished)
+      print_out(fmt::format("account {} has an unfinished request: {}\n", one.account.text(), visible(one.why)));
+    for (const auto& one : report.stuck)
+      print_out(fmt::format("account {} has moved, but cannot pay: {}\n", one.account.text(), visible(one.why)));
     for (const auto& one : report.left)
       print_out(fmt::format("account {} stays: {}\n", one.account.text(), visible(one.why)));
     for (const auto& [name, count] : report.lagging)

@@ -9,6 +9,7 @@
 #include "codec/json.h"
 #include "files/files.h"
 #include "net/transport.h"
+#include "protocol/vacant_seats.h"
 #include "protocol/verification.h"
 #include "terminal/command.h"
 
@@ -160,7 +161,10 @@ void compare_seats(const protocol::Seat& now, const protocol::Seat& next, std::v
   else if (now.address != next.address)
     lines.push_back(fmt::format("{} is reached at {} instead of {}", name, terminal::visible(next.address),
                                 terminal::visible(now.address)));
-  if (before.reward_account != after.reward_account)
+  if (before.reward_account != after.reward_account && after.weight == 0)
+    lines.push_back(fmt::format("the fee share of {}'s vacant seat goes to account {} instead of {}", name,
+                                after.reward_account.text(), before.reward_account.text()));
+  else if (before.reward_account != after.reward_account)
     lines.push_back(fmt::format("fees of {} go to account {} instead of {}", name, after.reward_account.text(),
                                 before.reward_account.text()));
 }
@@ -306,6 +310,13 @@ Result<void> apply(const EpochChanges& changes, protocol::NewEpoch& next) {
     if (!seat) return std::unexpected(seat.error());
     (*seat)->validator.weight = 0;  // its place stays, for somebody else
   }
+  for (const protocol::Seat& seat : next.seats) {
+    const auto names_it = [&](const std::string& reward) { return reward.starts_with(seat.validator.name + "="); };
+    if (protocol::earns_without_weight(next, seat) && std::ranges::any_of(changes.reward, names_it))
+      return usage(fmt::format("--reward: {} has no weight, so name the reward account of a remaining member",
+                               seat.validator.name));
+  }
+  protocol::reassign_vacant_shares(next);
   if (auto done = each("--rename", changes.rename,
                        [](protocol::Seat& seat, const std::string& value) -> Result<void> {
                          seat.validator.name = value;

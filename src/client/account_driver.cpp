@@ -351,8 +351,23 @@ RequestOrder AccountDriver::sign(Request request, std::optional<Proof> start) co
   return {std::move(request), key_->public_key(), std::move(signatures.front()), std::move(start)};
 }
 
+// E8: a new account gets no votes for requests of an epoch before the one that opened it, and a request is never signed again
+// for another epoch. A verified certificate of the opening proves that its epoch is known here.
+Task<Outcome<void>> AccountDriver::learn_opening_epoch() {
+  const auto parent = uid().parent();
+  if (!parent || chain_.next != SequenceNumber(0)) co_return Outcome<void>{};
+  if (co_await quorum_.learn_epochs(quorum_.options().query_time_max) &&
+      co_await quorum_.fetch_proof(*parent, SequenceNumber(uid().parts().back())))
+    co_return Outcome<void>{};
+  co_return failed(FailureKind::unavailable,
+                   fmt::format("too few validators report the epoch in which account {} was opened; nothing was "
+                               "signed, try again",
+                               uid().text()));
+}
+
 Task<Outcome<void>> AccountDriver::sign_and_save(Operation operation, std::optional<Proof> start) {
   ZEF_CHECK(!pending_ && !proof_ && !lock_);
+  if (auto known = co_await learn_opening_epoch(); !known) co_return known;
   const Request request = make_request(std::move(operation));
   const auto* lock = std::get_if<LockInto>(&request.operation);
   const Request* started = lock && start ? find_start(*start, lock->instance) : nullptr;
@@ -456,6 +471,10 @@ Task<Outcome<ExecutionSummary>> AccountDriver::execute_pending() {
 // What more than f weight says equally is the network's state: adopted if it is ahead of what is known here.
 Task<Outcome<AccountSummary>> AccountDriver::adopt_network() {
   auto summary = co_await quorum_.query_account(chain_.account);
+  if (summary && summary->pending && !pending_ && quorum_.network().epoch > first_epoch) {  // E12: perhaps a bound
+    (void)co_await quorum_.bring_into_newest(uid());
+    summary = co_await quorum_.query_account(chain_.account);
+  }
   if (!summary) co_return std::unexpected(std::move(summary.error()));
   co_return co_await adopt(std::move(*summary));
 }

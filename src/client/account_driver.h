@@ -147,6 +147,7 @@ class AccountDriver {
   Task<std::optional<Request>> signed_elsewhere(AccountSummary found);
   Task<Outcome<void>> finish_other(AccountSummary found);
   Task<Outcome<void>> claim_number();
+  Task<Outcome<void>> learn_opening_epoch();
   Task<Outcome<void>> sign_and_save(Operation operation, std::optional<Proof> start = std::nullopt);
   Task<Outcome<void>> certify_pending();
   Task<Outcome<void>> settle_refused(Failure why);

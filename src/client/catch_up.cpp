@@ -40,6 +40,14 @@ Task<Brought> QuorumDriver::Impl::upload(ValidatorConnection& validator, std::sh
         query = std::make_shared<const Bytes>(codec::encode(Query(SubmitTestified{*proof, std::move(*testimonies)})));
         continue;
       }
+      // E7. One at a time: the credits are uploads too, and a liar could ask for credits without end.
+      if (std::holds_alternative<InsufficientFunds>(*refusal) && funding.insert(validator.index()).second) {
+        const Brought brought = co_await bring_credits(validator, proof->account, deadline);
+        funding.erase(validator.index());
+        if (brought != Brought::done) co_return Brought::impossible;
+        co_await sleep_for(executor, std::min(delay, until(deadline)));
+        continue;
+      }
       const auto* epoch = std::get_if<WrongEpoch>(refusal);
       if (epoch != nullptr) {
         validator.knows_at_most(epoch->current);

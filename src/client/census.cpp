@@ -15,7 +15,8 @@ constexpr Duration patience_min = std::chrono::seconds(10);  // with the others,
 
 struct Taking {
   QuorumDriver& quorum;
-  Epoch before;
+  Epoch epoch;
+  bool bound = false;  // lists accounts that are bound in the epoch, not those before it
   MonotonicTime began;
   Census census;
   Weight finished = 0;
@@ -32,8 +33,9 @@ Task<void> list_shard(Taking& taking, ValidatorConnection& validator, ShardId sh
   Executor& executor = taking.quorum.executor();
   std::optional<Uid> after;
   for (int attempt = 0; !silent;) {
-    const auto answer = co_await validator.ask(QueryBehind{shard, taking.before, after},
-                                               taking.quorum.options().query_time_max / attempts_max);
+    const Query query =
+        taking.bound ? Query(QueryBound{shard, taking.epoch, after}) : Query(QueryBehind{shard, taking.epoch, after});
+    const auto answer = co_await validator.ask(query, taking.quorum.options().query_time_max / attempts_max);
     const auto* page = answer ? std::get_if<Behind>(&*answer) : nullptr;
     const bool late = taking.end && executor.now() > *taking.end;
     if (late || (page != nullptr && !go_on(*page, shard, after))) silent = true;
@@ -71,11 +73,10 @@ Task<void> list(Taking& taking, std::size_t place) {
     taking.end = now + std::max<Duration>(now - taking.began, patience_min);
 }
 
-}  // namespace
-
-Task<Census> take_census(QuorumDriver& quorum, Epoch before) {
+Task<Census> list_all(QuorumDriver& quorum, Epoch epoch, bool bound) {
   Taking taking{.quorum = quorum,
-                .before = before,
+                .epoch = epoch,
+                .bound = bound,
                 .began = quorum.executor().now(),
                 .census = Census(quorum.size()),
                 .finished = 0,
@@ -85,8 +86,13 @@ Task<Census> take_census(QuorumDriver& quorum, Epoch before) {
   co_return std::move(taking.census);
 }
 
+}  // namespace
+
+Task<Census> take_census(QuorumDriver& quorum, Epoch before) { return list_all(quorum, before, false); }
+Task<Census> take_census_of_bound(QuorumDriver& quorum) { return list_all(quorum, quorum.network().epoch, true); }
+
 Task<std::optional<std::set<Uid>>> list_accounts(QuorumDriver& quorum, ValidatorConnection& validator, Epoch before) {
-  Taking taking{.quorum = quorum, .before = before, .began = {}, .census = {}, .finished = 0, .end = {}};
+  Taking taking{.quorum = quorum, .epoch = before, .began = {}, .census = {}, .finished = 0, .end = {}};
   co_return co_await list_shards(taking, validator);
 }
 

@@ -109,12 +109,14 @@ Task<Outcome<bool>> AccountDriver::leave_split_votes(AccountSummary found, Backo
     co_return true;
   }
   if (!votes.are_lost()) co_return false;
-  if (quorum_.executor().now() >= give_up)
+  if (quorum_.executor().now() >= give_up) {
+    moved_into_ = first_epoch;  // the next attempt shows the standings again (E12)
     co_return failed(
         FailureKind::other_pending,
         fmt::format("account {} is stuck: copies of its key have signed several requests for its operation "
                     "{}, and validators have voted for each, so that none can get a quorum; {}",
                     uid().text(), found.next.value(), what_frees(votes)));
+  }
   co_await sleep_for(quorum_.executor(), delays.take());
   co_return true;
 }
@@ -182,7 +184,11 @@ Task<Outcome<void>> AccountDriver::claim_number() {
   Backoff delays(quorum_.options().retry_delay_min, quorum_.options().retry_delay_max);
   if (pending_->request.epoch < quorum_.network().epoch && !pending_lock())
     if (auto left = co_await leave_old_votes(); !left) co_return left;
+  bool narrowed = false;
   while (!co_await quorum_.claim(*pending_, quorum_.executor().now() >= insist)) {
+    // E12: what still blocks after other copies had their time may be a bound at a few validators.
+    if (quorum_.executor().now() >= insist && !std::exchange(narrowed, true))
+      (void)co_await quorum_.bring_into_newest(uid());
     const Request& ours = pending_->request;
     auto summary = co_await quorum_.query_account(uid());
     if (summary && summary->next > ours.sequence_number)

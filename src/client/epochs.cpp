@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "client/hunts.h"
 #include "client/quorum_impl.h"
+#include "protocol/request_rules.h"
 
 namespace zef::client {
 
@@ -26,7 +27,7 @@ struct StandingHunt {
   std::optional<Certificate> aborted;
   MonotonicTime deadline;
   std::map<ValidatorIndex, SignedStanding> standings;
-  std::optional<Refusal> held;           // by what a member voted for: it cannot leave before that is done (pending_in)
+  std::vector<Refusal> holds;            // what members voted for: it cannot leave before that is done (pending_in)
   std::optional<SequenceNumber> closed;  // its last number: it moves no more
   Weight weight = 0;
   std::size_t running = 0;
@@ -48,6 +49,13 @@ const Request* pending_in(const Refusal& refusal) {
   if (const auto* locked = std::get_if<AccountLocked>(&refusal)) return &locked->order.request;
   const auto* unsigned_one = std::get_if<PreviousRequestPending>(&refusal);
   return unsigned_one != nullptr ? &unsigned_one->pending : nullptr;
+}
+
+// Another standing could make the message that shows them too long for any validator.
+bool is_well_formed(const Standing& standing) {
+  return std::ranges::all_of(standing.pending, [](const RequestOrder& order) {
+    return !order.proof && check_shape(order.request).has_value();
+  });
 }
 
 }  // namespace
@@ -100,7 +108,10 @@ Task<bool> QuorumDriver::Impl::learn_epochs(Duration patience) {
 Task<void> QuorumDriver::Impl::ask_epochs(std::shared_ptr<EpochHunt> hunt, ValidatorConnection& validator) {
   const Epoch from(network.newest().epoch.value() + 1);
   const auto answer = co_await validator.ask(AskEpochs{from}, options.query_time_max);
-  if (answer) hunt->answered += validator.weight();
+  // A release without epochs answers Malformed. Other refusals say nothing about epochs.
+  const auto* refused = answer ? std::get_if<Refused>(&*answer) : nullptr;
+  if (answer && (refused == nullptr || std::holds_alternative<Malformed>(refused->why)))
+    hunt->answered += validator.weight();
   if (const auto* known = answer ? std::get_if<KnownEpochs>(&*answer) : nullptr) {
     for (const Adoption& decision : known->decisions)
       if (!learn(network, decision)) break;  // it lies
@@ -156,23 +167,32 @@ Task<Brought> QuorumDriver::Impl::move_account(ValidatorConnection& validator, U
   }
   if (hunt->closed && hunt->weight < needed)
     co_return co_await bring_account(validator, std::move(account), *hunt->closed, deadline);
-  if (hunt->weight < needed) co_return hunt->held ? Brought::impossible : Brought::unreached;
+  if (hunt->weight < needed) co_return hunt->holds.empty() ? Brought::unreached : Brought::impossible;
   if (!hunt->insists && co_await previous->is_undecided(hunt)) co_return Brought::impossible;
-  const Brought brought = co_await show_standings(validator, account, hunt->standings, deadline);
+  Brought brought = co_await show_standings(validator, account, hunt->standings, deadline);
   if (brought != Brought::impossible) co_return brought;
-  // One may have claimed to have executed more than anybody can show: the others do without it.
+  // Some may have claimed to have executed more than can be shown: the others do without them.
+  co_await wait_for_all(hunt, deadline);
+  auto others = hunt->standings;
+  for (Weight weight = hunt->weight; brought == Brought::impossible;) {
+    const auto highest = std::ranges::max_element(others, {}, [](const auto& one) { return one.second.standing.next; });
+    weight -= previous->network.committee.find(highest->first)->weight;
+    if (weight < needed) break;
+    others.erase(highest);
+    brought = co_await show_standings(validator, account, others, deadline);
+  }
+  co_return brought;
+}
+
+Task<void> QuorumDriver::Impl::wait_for_all(std::shared_ptr<StandingHunt> hunt, MonotonicTime deadline) {
   while (hunt->running > 0 && !past(deadline)) {
     hunt->changed.reset();
     co_await hunt->changed.wait_for(until(deadline));
   }
-  auto others = hunt->standings;
-  others.erase(std::ranges::max_element(others, {}, [](const auto& one) { return one.second.standing.next; }));
-  Weight weight = 0;
-  for (const auto& [index, standing] : others) weight += previous->network.committee.find(index)->weight;
-  co_return weight < needed ? Brought::impossible : co_await show_standings(validator, account, others, deadline);
 }
 
-// Whoever comes in bound to two requests stays so, also when a member that is away could tell that there is one or none.
+// Whether the account would be bound to a pair, although a member that is away could tell that there is one request or none.
+// Narrowing (E12) may come too late: validators of an earlier release do not narrow, and the old committee may stop.
 Task<bool> QuorumDriver::Impl::is_undecided(std::shared_ptr<StandingHunt> hunt) {
   std::vector<SignedStanding> shown;
   std::set<Hash> pending;
@@ -251,6 +271,7 @@ Task<void> QuorumDriver::Impl::ask_standing(std::shared_ptr<StandingHunt> hunt, 
     if (const auto* standing = answer ? std::get_if<SignedStanding>(&*answer) : nullptr) {
       const bool fits = standing->validator == validator.index() && standing->standing.account == hunt->account &&
                         standing->standing.epoch == network.epoch && validator.weight() > 0 &&
+                        is_well_formed(standing->standing) &&
                         verify_signed(network, caches.validators, validator.info().public_key, standing->standing,
                                       standing->signature);
       if (fits && hunt->standings.emplace(validator.index(), *standing).second) hunt->weight += validator.weight();
@@ -264,7 +285,7 @@ Task<void> QuorumDriver::Impl::ask_standing(std::shared_ptr<StandingHunt> hunt, 
       for (const auto& [index, state] : states->states) next = std::max(next, state.next);
       const SequenceNumber at = pending->sequence_number;
       if (next <= at || co_await bring_account(validator, hunt->account, next, hunt->deadline) != Brought::done) {
-        hunt->held = refused->why;
+        if (std::ranges::find(hunt->holds, refused->why) == hunt->holds.end()) hunt->holds.push_back(refused->why);
         break;
       }
     } else if (const auto* epoch = refused ? std::get_if<WrongEpoch>(&refused->why) : nullptr) {
@@ -314,8 +335,9 @@ Task<Outcome<std::size_t>> QuorumDriver::Impl::bring_all_into(Uid account, std::
     hunt->done.reset();
     co_await hunt->done.wait_for(options.straggler_time);
   }
-  if (hunt->reached == 0 && standing->held)
-    co_return failed(FailureKind::other_pending, describe(*standing->held), standing->held);
+  const bool stays = hunt->reached_weight <= network.committee.faulty_max();
+  if (stays && !standing->holds.empty() && standing->weight < previous->network.committee.quorum())
+    co_return failed(FailureKind::other_pending, describe(standing->holds.back()), standing->holds.back());
   if (hunt->reached == 0 && !standing->awaited.empty())
     co_return failed(
         FailureKind::unavailable,
@@ -323,6 +345,39 @@ Task<Outcome<std::size_t>> QuorumDriver::Impl::bring_all_into(Uid account, std::
                     "{} can tell which of them may have been certified: wait until it answers",
                     hunt->account.text(), fmt::join(standing->awaited, " or ")));
   co_return hunt->reached;
+}
+
+Task<std::vector<Refusal>> QuorumDriver::Impl::holds_on(Uid account) {
+  if (previous == nullptr) co_return std::vector<Refusal>{};
+  const auto hunt = previous->ask_standings(account, std::nullopt);
+  co_await wait_for_all(hunt, hunt->deadline);
+  co_return hunt->holds;
+}
+
+Task<Outcome<bool>> QuorumDriver::Impl::finish_bound(Uid account) {
+  if (previous == nullptr) co_return false;
+  const auto hunt = previous->ask_standings(account, std::nullopt);
+  if (auto moved = co_await bring_all_into(account, std::nullopt, true); !moved)
+    co_return std::unexpected(std::move(moved.error()));
+  const auto state = co_await query_account(account);
+  if (!state) co_return std::unexpected(state.error());
+  // Only what more than f weight is bound to: any other request could split the votes for one that its owner sends now.
+  if (!state->pending || !state->owner) co_return false;
+  std::optional<RequestOrder> bound;
+  for (const auto& [index, standing] : hunt->standings)
+    for (const RequestOrder& order : standing.standing.pending)
+      if (!bound && order.owner == *state->owner && hash_of(network.id, order.request) == *state->pending &&
+          verify_signed(network, caches.clients, order.owner, order.request, order.signature))
+        bound = order;
+  if (!bound && hunt->weight < previous->network.committee.quorum())
+    co_return failed(FailureKind::unavailable, "too few validators of the previous epoch report what they voted for");
+  if (!bound) co_return false;  // a request of this epoch, which its owner is finishing
+  auto certificate = co_await submit(std::move(*bound));
+  if (!certificate && certificate.error().kind == FailureKind::out_of_date) co_return false;  // the owner was faster
+  if (!certificate) co_return std::unexpected(std::move(certificate.error()));
+  auto executed = co_await execute(std::make_shared<const Proof>(Proof{account, {}, std::move(*certificate), {}}));
+  if (!executed) co_return std::unexpected(std::move(executed.error()));
+  co_return true;
 }
 
 }  // namespace zef::client

@@ -274,6 +274,119 @@ TEST_F(ClientSweeps, end_swaps_whose_locks_got_votes_before_validators_knew_epoc
   EXPECT_TRUE(sweep().left.empty());
 }
 
+// Account 7 gets a swap's start certified and executes it nowhere; account 0 locks with that certificate.
+struct ClientWithheldStarts : ClientSweeps {
+  void withhold_and_lock(const std::vector<std::size_t>& voters) {
+    const Request starting =
+        protocol::testing::Chain(net.network, 7)
+            .next(protocol::testing::start_instance(
+                Uid({7, 0}), {{Uid::genesis(0), SequenceNumber(0)}, {Uid::genesis(1), SequenceNumber(0)}}));
+    for (const std::size_t i : voters)
+      ASSERT_TRUE(std::holds_alternative<Voted>(*net[i].answer(SubmitOrder{net.network.order(starting, net.key(7))})));
+    instance = Uid({7, 0});
+    start = net.network.proof(starting, {0, 1, 3});
+    ASSERT_TRUE(lock(*alice));
+  }
+  void expect_swept() {
+    const SweepReport report = sweep(&net.network.validator_key(0));
+    EXPECT_TRUE(report.left.empty()) << report.left[0].why;
+    EXPECT_TRUE(report.unfinished.empty() && report.stuck.empty());
+    EXPECT_EQ(report.ended, 1U);
+    EXPECT_EQ(next(0), SequenceNumber(1));
+  }
+};
+
+TEST_F(ClientWithheldStarts, block_no_sweep) {
+  withhold_and_lock({0, 1, 2, 3});
+  announce(net.change({2, 3}), 0);
+  expect_swept();
+}
+
+TEST_F(ClientWithheldStarts, block_no_sweep_when_the_creator_is_bound_to_a_pair) {
+  const Request other = protocol::testing::Chain(net.network, 7).next(Skip{});
+  ASSERT_TRUE(std::holds_alternative<Voted>(*net[2].answer(SubmitOrder{net.network.order(other, net.key(7))})));
+  withhold_and_lock({0, 1, 3});
+  net.set_away(3, true);
+  announce(net.change({3}), 0);
+  expect_swept();
+}
+
+TEST_F(ClientSweeps, finish_the_request_that_binds_an_account) {
+  const Request begun = protocol::testing::Chain(net.network, 0).next(protocol::testing::pay(net.network.uid(1), 10));
+  for (const std::size_t i : {0, 1})
+    ASSERT_TRUE(std::holds_alternative<Voted>(*net[i].answer(SubmitOrder{net.network.order(begun, net.key(0))})));
+  announce(net.change({3}), 0);
+  EXPECT_EQ(sweep().finished, 1U);
+  for (const std::size_t i : net.committee)
+    EXPECT_EQ(net[i].account(alice->uid())->head, hash_of(net.network.id(), begun));
+}
+
+TEST_F(ClientSweeps, name_accounts_that_are_bound_to_a_pair_and_still_end) {
+  for (const std::size_t i : {0, 1, 2, 3}) {
+    const Request begun =
+        protocol::testing::Chain(net.network, 0).next(protocol::testing::pay(net.network.uid(1), 10 + i / 2));
+    ASSERT_TRUE(std::holds_alternative<Voted>(*net[i].answer(SubmitOrder{net.network.order(begun, net.key(0))})));
+  }
+  announce(net.change({3}), 0);
+  const SweepReport report = sweep();
+  EXPECT_TRUE(report.left.empty() && report.unfinished.empty());
+  ASSERT_EQ(report.stuck.size(), 1U);
+  EXPECT_EQ(report.stuck[0].account, alice->uid());
+}
+
+// Votes 1 + 1, and a stranger shows three of the four standings first.
+struct ClientNarrowing : ClientSweeps {
+  ClientNarrowing() {
+    for (const std::size_t i : {0, 1}) {
+      const Request begun =
+          protocol::testing::Chain(net.network, 0).next(protocol::testing::pay(net.network.uid(1), 10 + i));
+      (void)net[i].answer(SubmitOrder{net.network.order(begun, net.key(0))});
+    }
+    const Adoption decision = net.change({}, FeeSchedule{.base = 2});
+    ShowStandings three{.account = alice->uid(), .standings = {}};
+    for (const std::size_t i : {0, 1, 2, 3}) announce(decision, i);
+    for (const std::size_t i : {0, 1, 2})
+      three.standings.push_back(std::get<SignedStanding>(*net[i].answer(AskStanding{alice->uid(), first_epoch, {}})));
+    for (const std::size_t i : {0, 1, 2, 3})
+      EXPECT_TRUE(std::get<SignedAccountState>(*net[i].answer(three)).state.pending);
+  }
+};
+
+TEST_F(ClientNarrowing, frees_the_account_of_a_wallet) {
+  alice->share();
+  pay(*alice);
+  EXPECT_EQ(next(0), SequenceNumber(1));
+}
+
+TEST_F(ClientNarrowing, frees_the_account_of_a_program_that_signs_without_looking) {
+  pay(*alice);
+  EXPECT_EQ(next(0), SequenceNumber(1));
+}
+
+TEST_F(ClientNarrowing, is_done_by_a_sweep_for_owners_who_are_away) {
+  const SweepReport report = sweep();
+  EXPECT_TRUE(report.stuck.empty() && report.unfinished.empty());
+  EXPECT_EQ(report.finished, 0U);
+  for (const std::size_t i : {0, 1, 2, 3}) EXPECT_FALSE(net[i].account(alice->uid())->pending);
+}
+
+TEST_F(ClientEpochs, a_new_account_first_signs_for_the_epoch_that_opened_it) {
+  const auto stale = net.driver();
+  ASSERT_TRUE(net.run(stale->query_account(alice->uid())));
+  announce(net.change({}, FeeSchedule{.base = 9}), 0);
+  const auto opened = net.run(alice->open(net.key(3).public_key(), Amount(1000)));
+  ASSERT_TRUE(opened);
+  AccountDriver child(*stale,
+                      {.account = alice->uid().child(SequenceNumber(0)),
+                       .owner = net.key(3).public_key(),
+                       .head = hash_of(net.network.id(), opened->request),
+                       .balance = 1000,
+                       .synced = true},
+                      net.key(3));
+  pay(child);
+  EXPECT_EQ(child.chain().balance, 1000 - 5 - 4 * 9);
+}
+
 // ---- validators that come in when the first committee is gone
 
 struct ClientNewcomers : ClientSweeps {

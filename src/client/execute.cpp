@@ -74,7 +74,8 @@ Task<void> QuorumDriver::Impl::push_again(std::shared_ptr<Execution> execution, 
         (void)co_await teach(validator);
         continue_asking = true;
       }
-      if (std::holds_alternative<TestimonyNeeded>(refusal) && helps++ < helps_max)
+      if ((std::holds_alternative<TestimonyNeeded>(refusal) || std::holds_alternative<InsufficientFunds>(refusal)) &&
+          helps++ < helps_max)
         continue_asking = co_await upload(validator, execution->proof, execution->deadline) != Brought::impossible;
       const bool lags = std::holds_alternative<MissingOperations>(refusal) ||
                         std::holds_alternative<InactiveAccount>(refusal) || std::holds_alternative<NotFound>(refusal);

@@ -135,6 +135,8 @@ Task<Outcome<std::size_t>> QuorumDriver::bring_into_newest(Uid account, std::opt
                                                            bool insist) {
   return now().bring_all_into(std::move(account), std::move(aborted), insist);
 }
+Task<std::vector<Refusal>> QuorumDriver::holds_on(Uid account) { return now().holds_on(std::move(account)); }
+Task<Outcome<bool>> QuorumDriver::finish_bound(Uid account) { return now().finish_bound(std::move(account)); }
 Task<Outcome<Testimonies>> QuorumDriver::gather_testimonies(Proof proof, Epoch from) {
   const auto shared = std::make_shared<const Proof>(std::move(proof));
   co_return co_await with_newest([this]() -> Impl& { return now(); },

@@ -169,6 +169,11 @@ class QuorumDriver {
   [[nodiscard]] Task<Outcome<std::size_t>> bring_into_newest(Uid account,
                                                              std::optional<Certificate> aborted = std::nullopt,
                                                              bool insist = false);
+  // Why members of the committee before do not let the account leave their epoch, each reason once. One member's word each.
+  [[nodiscard]] Task<std::vector<Refusal>> holds_on(Uid account);
+  // Brings the account into the newest epoch with all standings that can be had, which narrows its bound (E12), and finishes
+  // the request that still binds it. Returns whether a request was executed. other_pending: it is bound to a pair.
+  [[nodiscard]] Task<Outcome<bool>> finish_bound(Uid account);
   // E11: that more than f of a committee from that epoch on have executed this proof. not_found: a quorum has not.
   [[nodiscard]] Task<Outcome<Testimonies>> gather_testimonies(Proof proof, Epoch from);
   // For who relies on a valid proof himself: it speaks for itself, or the newest committee testifies to it. Fails likewise.

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <set>
 
 #include "base/backoff.h"
 #include "client/gathering.h"
@@ -127,6 +128,9 @@ struct QuorumDriver::Impl {
     return static_cast<std::size_t>(std::ranges::count_if(validators, [](const auto& it) { return it->weight() > 0; }));
   }
   Task<Outcome<std::size_t>> bring_all_into(Uid account, std::optional<Certificate> aborted, bool insist);
+  Task<void> wait_for_all(std::shared_ptr<StandingHunt> hunt, MonotonicTime deadline);
+  Task<std::vector<Refusal>> holds_on(Uid account);
+  Task<Outcome<bool>> finish_bound(Uid account);
 
   // ---- testimonies.cpp
   Task<Outcome<Testimonies>> gather_testimonies(std::shared_ptr<const Proof> proof, Epoch from);
@@ -156,7 +160,8 @@ struct QuorumDriver::Impl {
   DriverCounters counters;
   ProofSource* source = nullptr;
   std::vector<std::unique_ptr<ValidatorConnection>> validators;
-  std::size_t preferred = 0;  // gave the last page
+  std::set<ValidatorIndex> funding;  // whose missing credits upload() is bringing
+  std::size_t preferred = 0;         // gave the last page
 
   // What a validator has still to hear about: the newest proof of each account.
   struct Behind {

@@ -28,6 +28,9 @@ Task<bool> QuorumDriver::Impl::help_to_vote(std::shared_ptr<Submission> submissi
     if (following) submission->finish();  // its committee goes on
     co_return brought == Brought::done || brought == Brought::unreached;
   }
+  // E12: it may be a bound, which all standings of the previous epoch narrow.
+  if (std::holds_alternative<PreviousRequestPending>(refusal) && previous != nullptr && first_time)
+    co_return co_await move_account(validator, request.account, submission->deadline) == Brought::done;
   const auto* number = std::get_if<UnexpectedSequenceNumber>(&refusal);
   // An old owner's validator says InvalidOwner before it looks at the number (R3 before R4).
   const bool may_lag = std::holds_alternative<InactiveAccount>(refusal) ||

@@ -5,12 +5,14 @@
 #include <algorithm>
 #include <iterator>
 
+#include "base/mutant.h"
 #include "base/parallel.h"
 
 namespace zef::client {
 namespace {
 
 constexpr int looks_max = 6;
+constexpr int finish_attempts_max = 3;
 constexpr int insists_from = 2;  // the committee before cannot wait for ever: one careless owner does not hold it up
 
 }  // namespace
@@ -26,6 +28,7 @@ Task<std::vector<std::optional<std::uint64_t>>> Sweeper::count() {
 Task<SweepReport> Sweeper::run() {
   co_await quorum_.learn_epochs();
   std::map<std::string, std::uint64_t> before;  // who lagged, at an earlier look
+  bool finished_bound = false;                  // since accounts were last moved
   for (int looks = 0;; ++looks) {
     co_await in_parallel(quorum_.executor(), quorum_.size(), quorum_.size(),
                          [this](std::size_t i) { return wait_for_effects(quorum_, quorum_.validator(i)); });
@@ -36,6 +39,8 @@ Task<SweepReport> Sweeper::run() {
         std::ranges::copy_if(*its, std::inserter(open, open.end()), [this](const Uid& it) { return is_behind(it); });
     report_.lagging.clear();
     if (open.empty()) {
+      finished_bound = true;
+      co_await finish_bound_accounts();
       open = co_await find_lagging();
       const auto learns = [&](const auto& one) {
         return !before.contains(one.first) || one.second < before[one.first];
@@ -45,11 +50,13 @@ Task<SweepReport> Sweeper::run() {
     }
     if (looks == looks_max) break;
     why_.clear();
+    finished_bound = false;
     insists_ = looks >= insists_from;
     const std::vector<Uid> accounts(open.begin(), open.end());
     co_await in_parallel(quorum_.executor(), accounts.size(), options_.at_once,
                          [&](std::size_t i) { return move(accounts[i]); });
   }
+  if (!finished_bound) co_await finish_bound_accounts();
   for (auto& [account, why] : why_)
     if (is_behind(account)) report_.left.push_back({account, std::move(why)});
   for (std::size_t i = 0; i < behind_.size(); ++i)
@@ -123,12 +130,65 @@ Task<void> Sweeper::move(Uid account) {
   co_await pace_.turn();
   const auto brought = co_await quorum_.bring_into_newest(account, std::nullopt, insists_);
   std::string why = brought ? moved_by(*brought) : brought.error().message;
-  if (!brought && brought.error().refusal) why = co_await free_held(account, *brought.error().refusal);
+  if (!brought && brought.error().refusal) {
+    // Members may hold it for different locks, and one may invent its reason.
+    for (Refusal& held : co_await quorum_.holds_on(account)) {
+      why = co_await free_held(account, std::move(held));
+      if (why.empty()) break;
+    }
+  }
   const bool moved = is_behind(account) && (why.empty() || brought.value_or(0) > 0);
   if (!why.empty()) why_.emplace(std::move(account), std::move(why));
   if (!moved) co_return;
   ++report_.moved;
   if (options_.progress) options_.progress(report_);
+}
+
+// While the old committee still answers, bounds are narrowed and what remains is finished: afterwards its keys could forge
+// standings that free an account from a certified request (E12). A bound at a single validator counts too.
+Task<void> Sweeper::finish_bound_accounts() {
+  if (quorum_.network().epoch == first_epoch || mutant("sweep_skips_bound")) co_return;
+  report_.unfinished.clear();
+  report_.stuck.clear();
+  const std::uint64_t finished_before = report_.finished;
+  std::set<Uid> tried;
+  for (const auto& listed : co_await take_census_of_bound(quorum_)) {
+    if (!listed) continue;
+    std::vector<Uid> accounts;
+    std::ranges::set_difference(*listed, tried, std::back_inserter(accounts));
+    for (std::size_t first = 0; first < accounts.size(); first += options_.at_once) {
+      const auto batch = std::span(accounts).subspan(first, std::min(options_.at_once, accounts.size() - first));
+      std::size_t existing = 0;
+      tried.insert(batch.begin(), batch.end());
+      co_await in_parallel(quorum_.executor(), batch.size(), batch.size(),
+                           [&](std::size_t i) { return finish_bound(batch[i], existing); });
+      if (existing < batch.size()) break;  // this validator lists accounts that the others do not know
+    }
+  }
+  if (report_.finished > finished_before)  // they may have opened accounts
+    co_await in_parallel(quorum_.executor(), quorum_.size(), quorum_.size(),
+                         [this](std::size_t i) { return wait_for_effects(quorum_, quorum_.validator(i)); });
+}
+
+Task<void> Sweeper::finish_bound(Uid account, std::size_t& existing) {
+  co_await pace_.turn();
+  const auto known = co_await quorum_.query_account(account);
+  if (!known && known.error().kind == FailureKind::not_found) co_return;
+  ++existing;
+  auto finished = co_await quorum_.finish_bound(account);
+  const auto may_pass = [&] { return !finished && finished.error().kind == FailureKind::unavailable; };
+  for (int attempt = 1; attempt < finish_attempts_max && may_pass(); ++attempt)
+    finished = co_await quorum_.finish_bound(account);
+  if (finished) {
+    report_.finished += *finished ? 1 : 0;
+    co_return;
+  }
+  const auto& refusal = finished.error().refusal;
+  const bool pair = refusal && std::holds_alternative<PreviousRequestPending>(*refusal);
+  (may_pass() ? report_.unfinished : report_.stuck)
+      .push_back({std::move(account),
+                  pair ? "its owner signed several requests for one number, and either of two may have been certified"
+                       : finished.error().message});
 }
 
 std::string Sweeper::moved_by(std::size_t validators) const {
@@ -151,17 +211,31 @@ Task<std::string> Sweeper::free_held(Uid account, Refusal held) {
       begun->pending.sequence_number.value());
 }
 
+// The proof of an instance's start. Its creator may have withheld the certificate: then a validator that voted for the lock has
+// kept it, or the start binds the creator's account.
+Task<Outcome<Proof>> Sweeper::reveal_start(Uid instance, std::optional<RequestOrder> lock) {
+  auto start = co_await instances_.start_proof(instance);
+  const auto creator = instance.parent();
+  if (start || !creator || mutant("sweep_skips_bound")) co_return start;
+  if (!lock || !lock->proof || !co_await quorum_.execute(*lock->proof))
+    if (co_await quorum_.finish_bound(*creator) == true) ++report_.finished;
+  co_return co_await instances_.start_proof(std::move(instance));
+}
+
 // An account that is locked into an instance which nobody decides: the old committee finishes the lock if it can, and aborts
 // the instance. Without the owner's order it has to know the lock already.
 Task<std::string> Sweeper::free_locked(Uid account, Request request, std::optional<RequestOrder> order) {
   const auto* into = std::get_if<LockInto>(&request.operation);
-  if (into == nullptr) co_return "a validator names a lock that is none";
+  if (into == nullptr || request.account != account) co_return "a validator names a lock that is none";
   if (options_.member == nullptr)
     co_return fmt::format("it is locked into instance {}: give --key of a validator, to end what nobody decides",
                           into->instance.text());
-  const auto start = co_await instances_.start_proof(into->instance);
+  const auto start = co_await reveal_start(into->instance, order);
   if (!start) co_return start.error().message;
+  if (find_start(*start, into->instance)->epoch != request.epoch || request.epoch >= quorum_.network().epoch)
+    co_return "a validator names a lock that belongs to no instance of an earlier epoch";
   QuorumDriver& old = quorum_.in(request.epoch);
+  (void)co_await old.execute(*start);  // members that have left hear of it in no other way
   if (order) {
     order->proof = *start;
     if (const auto lock = co_await old.submit(*order)) (void)co_await instances_.show_locks(into->instance, {*lock});

@@ -16,7 +16,8 @@ namespace zef::client {
 
 struct SweepReport {
   std::uint64_t moved = 0;
-  std::uint64_t ended = 0;  // instances that nobody had decided
+  std::uint64_t ended = 0;     // instances that nobody had decided
+  std::uint64_t finished = 0;  // requests that bound their accounts (E5)
   struct Left {
     Uid account;
     std::string why;
@@ -26,6 +27,10 @@ struct SweepReport {
   // Validators that lack accounts, or have them behind, which enough others have moved; how many. They learn of each when it is
   // used.
   std::map<std::string, std::uint64_t> lagging;
+  // Accounts that are bound to a request which could not be finished now. The old committee is still needed for them.
+  std::vector<Left> unfinished;
+  // Accounts that are bound to a pair, or to a request that validators refuse. Only their owners can change that.
+  std::vector<Left> stuck;
 };
 
 class Sweeper {
@@ -56,6 +61,9 @@ class Sweeper {
   [[nodiscard]] bool is_behind(const Uid& account) const;
   [[nodiscard]] std::string moved_by(std::size_t validators) const;  // what is wrong with that; empty: nothing
   Task<void> move(Uid account);
+  Task<void> finish_bound_accounts();
+  Task<void> finish_bound(Uid account, std::size_t& existing);
+  Task<Outcome<Proof>> reveal_start(Uid instance, std::optional<RequestOrder> lock);
   Task<std::string> free_held(Uid account, Refusal held);
   Task<std::string> free_locked(Uid account, Request lock, std::optional<RequestOrder> order);
 

@@ -111,6 +111,7 @@ class Inside {
       shard::Shard& added = shards_.add(shard, {shard::Shard(shard, outside.network()), 1}).shard;
       added.apply_genesis(outside.genesis(), accounts[i]);
       added.keep_signatures();  // as stores of today do
+      added.allow_revised_rules();
     }
     log_.on_confirmed([this](ledger::RecordNumber) { release(); });
   }

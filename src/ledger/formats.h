@@ -17,11 +17,12 @@ namespace zef::ledger {
 
 // Of a whole store.
 enum class StoreFormat : std::uint32_t {
-  places = 1,  // checkpoints say where in logs and archives an account's past stands
-  books = 2,   // checkpoints name books (books/book.h); no archives
-  epochs = 3,  // accounts may be in several epochs (docs/epochs.md), and votes have their owners' signatures
+  places = 1,         // checkpoints say where in logs and archives an account's past stands
+  books = 2,          // checkpoints name books (books/book.h); no archives
+  epochs = 3,         // accounts may be in several epochs (docs/epochs.md), and votes have their owners' signatures
+  revised_rules = 4,  // shards log shard::RulesRevised, and the records and effects that depend on it
 };
-inline constexpr StoreFormat newest_format = StoreFormat::epochs;
+inline constexpr StoreFormat newest_format = StoreFormat::revised_rules;
 
 // What a worker says of itself.
 struct WorkerFormat {

@@ -81,6 +81,7 @@ const Uid& target_of(const Effect& effect) {
     const Uid& operator()(const Start& start) const { return std::get<StartInstance>(start.request.operation).new_id; }
     const Uid& operator()(const FeeTotal& total) const { return total.reward_account; }
     const Uid& operator()(const OpenIn& in) const { return in.open.new_id; }
+    const Uid& operator()(const OpenWithoutWindow& without) const { return without.opening.open.new_id; }
   };
   return std::visit(Target{}, effect);
 }

@@ -46,11 +46,22 @@ struct OpenIn {
   friend bool operator==(const OpenIn&, const OpenIn&) = default;
   static constexpr auto fields = codec::fields<&OpenIn::open, &OpenIn::epoch, &OpenIn::left>;
 };
-using Effect = std::variant<Credit, Open, Start, FeeTotal, OpenIn>;
+// OpenIn for an account that starts without a late window (E6): it gets no votes for requests of earlier epochs.
+struct OpenWithoutWindow {
+  OpenIn opening;
+  friend bool operator==(const OpenWithoutWindow&, const OpenWithoutWindow&) = default;
+  static constexpr auto fields = codec::fields<&OpenWithoutWindow::opening>;
+};
+using Effect = std::variant<Credit, Open, Start, FeeTotal, OpenIn, OpenWithoutWindow>;
 
-// Of either kind; nullptr: it opens nothing.
+// With or without a late window; nullptr: the effect opens nothing, or opens in epoch 0.
+[[nodiscard]] inline const OpenIn* opening_in_epoch(const Effect& effect) {
+  if (const auto* without = std::get_if<OpenWithoutWindow>(&effect)) return &without->opening;
+  return std::get_if<OpenIn>(&effect);
+}
+// Of any kind; nullptr: it opens nothing.
 [[nodiscard]] inline const Open* opening(const Effect& effect) {
-  if (const auto* in = std::get_if<OpenIn>(&effect)) return &in->open;
+  if (const OpenIn* in = opening_in_epoch(effect)) return &in->open;
   return std::get_if<Open>(&effect);
 }
 

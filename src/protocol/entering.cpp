@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/mutant.h"
 #include "protocol/proof_reader.h"
 #include "protocol/request_rules.h"
 #include "protocol/verification.h"
@@ -18,6 +19,25 @@ bool is_owners(const Network& network, const RequestOrder& order, const Standing
   if (order.proof || !check_shape(request)) return false;  // it is kept, and told further on
   crypto::RootCache none(1);
   return verify_leaf(network.id, none, owner, signing_leaf(network.id, request), order.signature);
+}
+
+// E5: no honest member voted for any other request in this epoch. Funds are left out, as a validator that lags would drop a
+// certified request.
+bool could_get_votes(const Network& network, const Request& request, Epoch epoch) {
+  return (request.epoch <= epoch && check_apart_from_funds(network, request)) || mutant("impossible_requests_bind");
+}
+
+// A request that standings name, and the weight of those that do.
+struct Candidate {
+  const RequestOrder* order = nullptr;
+  unsigned __int128 alone = 0;
+  unsigned __int128 in_pairs = 0;
+};
+
+Candidate& candidate_for(std::vector<Candidate>& candidates, const RequestOrder& order) {
+  const auto found =
+      std::ranges::find_if(candidates, [&](const Candidate& it) { return it.order->request == order.request; });
+  return found != candidates.end() ? *found : candidates.emplace_back(Candidate{.order = &order});
 }
 
 }  // namespace
@@ -64,34 +84,43 @@ std::vector<RequestOrder> VerifiedStandings::bound(const Network& network, Seque
   const Committee& committee = network.in(epoch_).committee;
   unsigned __int128 missing = committee.total_weight();
   unsigned __int128 naming_any = 0;
-  std::vector<RequestOrder> any;
-  std::vector<std::pair<RequestOrder, unsigned __int128>> named;
+  std::vector<Candidate> candidates;
   for (const One& one : all_) {
     missing -= one.weight;
     if (one.standing.next != next) continue;  // it has executed less: what it voted for is done
-    std::vector<RequestOrder> orders;
+    std::vector<const RequestOrder*> orders;
     for (const RequestOrder& order : one.standing.pending)
-      if (is_owners(network, order, one.standing, head, owner)) orders.push_back(order);
-    if (orders.size() == 2 && orders[0].request != orders[1].request) {
-      naming_any += one.weight;
-      any = std::move(orders);
-    } else if (!orders.empty()) {
-      const auto same = [&](const auto& it) { return it.first.request == orders[0].request; };
-      const auto found = std::ranges::find_if(named, same);
-      if (found == named.end())
-        named.emplace_back(std::move(orders[0]), one.weight);
-      else
-        found->second += one.weight;
+      if (is_owners(network, order, one.standing, head, owner)) orders.push_back(&order);
+    if (orders.size() == 2 && orders[0]->request != orders[1]->request) {
+      naming_any += one.weight;  // never filtered: a pair also covers a certified request that it does not list
+      for (const RequestOrder* order : orders)
+        candidate_for(candidates, *order).in_pairs += could_get_votes(network, order->request, epoch_) ? one.weight : 0;
+    } else if (!orders.empty() && could_get_votes(network, orders[0]->request, epoch_)) {
+      candidate_for(candidates, *orders[0]).alone += one.weight;
     }
   }
   const auto may_be_certified = [&](unsigned __int128 weight) {
     return weight > 0 && weight + missing >= committee.quorum() - committee.faulty_max();
   };
-  if (may_be_certified(naming_any)) return any;
+  if (!may_be_certified(naming_any))
+    std::erase_if(candidates,
+                  [&](const Candidate& it) { return it.alone == 0 || !may_be_certified(it.alone + naming_any); });
+  // Only certificates of the two that a pair lists are executed (E7), so it lists those with the most weight behind them.
   std::vector<RequestOrder> bound;
-  for (auto& [order, weight] : named)
-    if (may_be_certified(weight + naming_any) && bound.size() < 2) bound.push_back(std::move(order));
+  while (bound.size() < 2 && !candidates.empty()) {
+    const auto most = std::ranges::max_element(
+        candidates, {}, [](const Candidate& it) { return std::pair(it.alone + it.in_pairs, it.alone); });
+    bound.push_back(*most->order);
+    candidates.erase(most);
+  }
   return bound;
+}
+
+std::vector<RequestOrder> intersect_bounds(std::span<const RequestOrder> first, std::span<const RequestOrder> second) {
+  if (second.size() == 2) return {first.begin(), first.end()};
+  if (first.size() == 2) return {second.begin(), second.end()};
+  if (first.empty() || second.empty() || first[0].request != second[0].request) return {};
+  return {first[0]};
 }
 
 }  // namespace zef::protocol

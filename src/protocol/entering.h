@@ -61,6 +61,11 @@ class VerifiedStandings {
   std::vector<One> all_;
 };
 
+// E12: what two bounds for the same number both allow. A pair allows any request, also one that it does not list; of two
+// pairs, the first is kept.
+[[nodiscard]] std::vector<RequestOrder> intersect_bounds(std::span<const RequestOrder> first,
+                                                         std::span<const RequestOrder> second);
+
 }  // namespace zef::protocol
 
 ZEF_CODEC_DECLARE(zef::protocol::SignedStanding);

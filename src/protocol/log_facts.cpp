@@ -61,6 +61,7 @@ struct Facts {
   bool operator()(const AskEpochs&) { return false; }
   bool operator()(const ShowEpochs&) { return false; }
   bool operator()(const QueryBehind&) { return false; }
+  bool operator()(const QueryBound&) { return false; }
   bool operator()(const QueryNetwork&) { return false; }
   bool operator()(const QueryTotals&) { return false; }
 

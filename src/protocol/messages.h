@@ -119,6 +119,12 @@ struct QueryBehind {  // -> Behind: open accounts of the shard that stand in an 
   std::optional<Uid> after;  // where the last page ended
   static constexpr auto fields = codec::fields<&QueryBehind::shard, &QueryBehind::epoch, &QueryBehind::after>;
 };
+struct QueryBound {  // -> Behind: accounts of the shard that are in this epoch with a bound (E5)
+  ShardId shard;
+  Epoch epoch;
+  std::optional<Uid> after;  // where the last page ended
+  static constexpr auto fields = codec::fields<&QueryBound::shard, &QueryBound::epoch, &QueryBound::after>;
+};
 struct AskTestimony {  // -> SignedTestimony (E11)
   Uid account;
   SequenceNumber sequence_number;
@@ -133,7 +139,7 @@ struct SubmitTestified {  // as SubmitProof, after TestimonyNeeded
 using Query =
     std::variant<SubmitOrder, SubmitProof, QueryAccount, QueryExecuted, QueryReceived, QueryNetwork, QueryTotals,
                  SubmitProposal, SubmitInstanceCertificate, AskTimeout, QueryInstance, ShowLocks, AskEpochs, ShowEpochs,
-                 AskStanding, ShowStandings, QueryBehind, EndInstance, AskTestimony, SubmitTestified>;
+                 AskStanding, ShowStandings, QueryBehind, EndInstance, AskTestimony, SubmitTestified, QueryBound>;
 
 // Those that change an instance.
 using InstanceMessage = std::variant<SubmitProposal, SubmitInstanceCertificate, AskTimeout, ShowLocks, EndInstance>;

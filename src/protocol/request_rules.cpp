@@ -101,6 +101,11 @@ Ruled<> check_operation(const Network& known, const AccountFacts& account, const
   return {};
 }
 
+Ruled<> check_apart_from_funds(const Network& known, const Request& request) {
+  constexpr Balance covers_any_request = Balance{1} << 96;
+  return check_operation(known, {.balance = covers_any_request}, request);
+}
+
 Ruled<> check_lock(const Network& network, const AccountFacts& account, const Request& request, const Request* start) {
   if (start == nullptr)
     return refuse(InvalidOperation{"a lock needs the proof of the request that started the instance"});

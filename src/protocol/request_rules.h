@@ -21,6 +21,8 @@ struct AccountFacts {
 [[nodiscard]] Ruled<> check_position(const AccountFacts& account, const Request& request);  // R4
 // R6. Of LockInto only what the request itself shows: check_lock does the rest.
 [[nodiscard]] Ruled<> check_operation(const Network& known, const AccountFacts& account, const Request& request);
+// R6 apart from funds: no validator ever votes for a request that fails this, whatever its account holds.
+[[nodiscard]] Ruled<> check_apart_from_funds(const Network& known, const Request& request);
 // L2: `start` (nullptr: none was shown) starts the instance, names exactly this account and number, and the balance
 // covers the dearer outcome. Nothing else is looked at.
 [[nodiscard]] Ruled<> check_lock(const Network& network, const AccountFacts& account, const Request& request,

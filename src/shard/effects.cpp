@@ -180,10 +180,11 @@ void Shard::State::apply_effect(ShardId source, const Effect& effect) {
     } else {
       account.owner = open->new_owner;
       account.head = open->head;
-      if (const auto* in = std::get_if<OpenIn>(&effect)) {  // E8
+      if (const OpenIn* in = opening_in_epoch(effect)) {  // E8
         account.epoch = static_cast<std::uint32_t>(in->epoch.value());
         account.left = in->left;
-        account.entrance = std::make_unique<Entrance>(Entrance{account.next, {}});
+        if (std::holds_alternative<OpenIn>(effect))
+          account.entrance = std::make_unique<Entrance>(Entrance{account.next, {}});
       }
       if (mutant("child_newest")) {
         account.epoch = static_cast<std::uint32_t>(network->newest().epoch.value());

@@ -1,7 +1,8 @@
-// Accounts between epochs: rules E3 to E6 (docs/epochs.md). What a later certificate does (E7) stands in proofs.cpp.
+// Accounts between epochs: rules E3 to E6 and E12 (docs/epochs.md). What a later certificate does (E7) stands in proofs.cpp.
 #include <algorithm>
 
 #include "base/mutant.h"
+#include "protocol/votes.h"
 #include "shard/state.h"
 
 namespace zef::shard {
@@ -30,7 +31,33 @@ bool is_held(const Pending& pending, const AccountRecord& account, const Commit*
          aborted->proposal.instance != lock->instance || !std::holds_alternative<Aborted>(aborted->proposal.decision);
 }
 
+// E9: with the proof of the instance's start, if that was kept.
+AccountLocked locked(RequestOrder order, const Pending& pending) {
+  if (pending.start) order.proof = Proof{request_in(pending.start->value)->account, {}, *pending.start, std::nullopt};
+  return {std::move(order)};
+}
+
+// The first open accounts after that one which are wanted, ascending.
+template <class Wanted>
+std::vector<Uid> page_of(const std::unordered_map<Uid, AccountRecord>& accounts, const std::optional<Uid>& after,
+                         std::size_t limit, Wanted wanted) {
+  std::vector<Uid> found;
+  for (const auto& [uid, account] : accounts)
+    if (account.owner && wanted(account) && (!after || *after < uid)) found.push_back(uid);
+  const std::size_t count = std::min(limit, found.size());
+  std::ranges::partial_sort(found, found.begin() + static_cast<std::ptrdiff_t>(count));
+  found.resize(count);
+  return found;
+}
+
 }  // namespace
+
+std::optional<std::vector<RequestOrder>> AccountRecord::named() const {
+  if (!pending || mutant("pending_unsaid")) return std::vector(bound().begin(), bound().end());
+  if (!pending->by_owner) return std::nullopt;
+  return std::vector{
+      RequestOrder{.request = pending->request, .owner = *owner, .signature = *pending->by_owner, .proof = {}}};
+}
 
 Outcome Shard::leave(const Uid& uid, Epoch epoch, const Commit* aborted) {
   AccountRecord* account = state_->find(uid);
@@ -39,20 +66,21 @@ Outcome Shard::leave(const Uid& uid, Epoch epoch, const Commit* aborted) {
   if (account == nullptr || !account->owner) return {.answer = Refusal(InactiveAccount{uid})};
   if (account->epoch < epoch.value()) return {.answer = Refusal(WrongEpoch{Epoch(account->epoch)})};
 
+  // E3: a member that has entered the next epoch still reports its own vote, not the bound that it concluded from others.
+  const Entrance* entrance = account->entrance.get();
+  const bool kept =
+      entrance != nullptr && entrance->named && entrance->at == account->next && account->epoch == epoch.value() + 1;
+  auto named = kept ? entrance->named : account->named();
+  // Without the signature the next committee would have to believe this validator.
+  if (!named) return {.answer = Refusal(PreviousRequestPending{account->pending->request})};
+  if (const Pending* pending = account->pending.get(); pending != nullptr && !named->empty() &&
+                                                       account->epoch == epoch.value() &&
+                                                       is_held(*pending, *account, aborted) && !mutant("locked_leaves"))
+    return {.answer = Refusal(locked(std::move(named->front()), *pending))};
+
   Outcome outcome;
   Standing standing{.account = uid, .epoch = epoch, .next = account->next, .head = account->head, .pending = {}};
-  if (const Pending* pending = account->pending.get(); pending != nullptr && !mutant("pending_unsaid")) {
-    // Without it the next committee would have to believe this validator.
-    if (!pending->by_owner) return {.answer = Refusal(PreviousRequestPending{pending->request})};
-    RequestOrder order{
-        .request = pending->request, .owner = *account->owner, .signature = *pending->by_owner, .proof = {}};
-    if (account->epoch == epoch.value() && is_held(*pending, *account, aborted) && !mutant("locked_leaves"))
-      return {.answer = Refusal(AccountLocked{std::move(order)})};
-    standing.pending.push_back(std::move(order));
-  } else {
-    const auto bound = account->bound();
-    standing.pending.assign(bound.begin(), bound.end());
-  }
+  standing.pending.assign(named->begin(), named->end());
   if (account->epoch == epoch.value() && !account->left) {
     state_->apply_leaving(uid, *account);
     outcome.records.emplace_back(Left{uid});
@@ -67,7 +95,7 @@ Outcome Shard::enter(const VerifiedStandings& standings) {
   AccountRecord* account = state_->find(uid);
   if (account != nullptr && account->closed) return {.answer = state_->account_state(uid, *account)};
   if (account == nullptr || !account->owner) return {.answer = Refusal(InactiveAccount{uid})};
-  if (account->epoch >= next.value()) return {.answer = state_->account_state(uid, *account)};
+  if (account->epoch >= next.value()) return state_->narrow(*account, standings);
   if (standings.highest() > account->next && !mutant("behind"))
     return {.answer = Refusal(MissingOperations{account->next})};
   if (account->epoch < standings.left().value() && !standings.vouch_for(*state_->network, account->next, account->head))
@@ -77,6 +105,7 @@ Outcome Shard::enter(const VerifiedStandings& standings) {
   std::vector<RequestOrder> bound = standings.bound(*state_->network, account->next, account->head, *account->owner);
   if (mutant("bound_ignored")) bound.clear();
   Outcome outcome;
+  state_->revise_rules(outcome);
   Entered record{.account = uid, .epoch = next, .bound = {}};
   record.bound.assign(bound.begin(), bound.end());
   state_->apply_entrance(uid, *account, next, std::move(bound));
@@ -85,19 +114,45 @@ Outcome Shard::enter(const VerifiedStandings& standings) {
   return outcome;
 }
 
+// E12: every valid bound contains the request that was certified, if any was, and so does their intersection.
+Outcome Shard::State::narrow(AccountRecord& account, const VerifiedStandings& standings) {
+  const Uid& uid = standings.account();
+  Outcome outcome;
+  if (!account.bound().empty() && account.epoch == standings.left().value() + 1 && !is_over(standings.left()) &&
+      !mutant("bound_never_narrows")) {
+    if (standings.highest() > account.next) return {.answer = Refusal(MissingOperations{account.next})};
+    const auto narrower =
+        intersect_bounds(account.bound(), standings.bound(*network, account.next, account.head, *account.owner));
+    if (narrower.size() < account.bound().size() && revise_rules(outcome)) {
+      Narrowed record{.account = uid, .bound = {}};
+      record.bound.assign(narrower.begin(), narrower.end());
+      apply_narrowing(record, account);
+      outcome.records.emplace_back(std::move(record));
+    }
+  }
+  outcome.answer = account_state(uid, account);
+  return outcome;
+}
+
+void Shard::State::apply_narrowing(const Narrowed& record, AccountRecord& account) {
+  touch(record.account, account);
+  account.entrance->bound.assign(record.bound.begin(), record.bound.end());
+}
+
 void Shard::State::apply_leaving(const Uid& uid, AccountRecord& account) {
   touch(uid, account);
   account.left = true;
 }
 
-// Votes of the old epoch are forgotten: whoever asks for the standing there is told the bound.
+// The vote of the old epoch is no longer pending; the standing that names it is kept (E3).
 void Shard::State::apply_entrance(const Uid& uid, AccountRecord& account, Epoch epoch,
                                   std::vector<RequestOrder> bound) {
   touch(uid, account);
+  auto named = revised && account.epoch + 1 == epoch.value() ? account.named() : std::nullopt;
   account.epoch = static_cast<std::uint32_t>(epoch.value());
   account.left = false;
   account.pending.reset();
-  account.entrance = std::make_unique<Entrance>(Entrance{account.next, std::move(bound)});
+  account.entrance = std::make_unique<Entrance>(Entrance{account.next, std::move(bound), std::move(named)});
 }
 
 Epoch Shard::votes_in(const Uid& uid) const {
@@ -106,15 +161,30 @@ Epoch Shard::votes_in(const Uid& uid) const {
 }
 
 std::vector<Uid> Shard::behind(Epoch epoch, const std::optional<Uid>& after, std::size_t limit) const {
-  std::vector<Uid> found;
-  for (const auto& [uid, account] : state_->accounts)
-    if (account.owner && account.epoch < epoch.value() && (!after || *after < uid)) found.push_back(uid);
-  const std::size_t count = std::min(limit, found.size());
-  std::ranges::partial_sort(found, found.begin() + static_cast<std::ptrdiff_t>(count));
-  found.resize(count);
-  return found;
+  return page_of(state_->accounts, after, limit,
+                 [&](const AccountRecord& account) { return account.epoch < epoch.value(); });
+}
+
+std::vector<Uid> Shard::bound_in(Epoch epoch, const std::optional<Uid>& after, std::size_t limit) const {
+  return page_of(state_->accounts, after, limit, [&](const AccountRecord& account) {
+    return account.epoch == epoch.value() && !account.bound().empty();
+  });
 }
 
 void Shard::keep_signatures() { state_->keeps_signatures = true; }
+void Shard::allow_revised_rules() { state_->may_revise = true; }
+
+bool Shard::State::revise_rules(Outcome& outcome) {
+  if (may_revise && !revised) {
+    apply_revision();
+    outcome.records.emplace_back(RulesRevised{});
+  }
+  return revised;
+}
+
+void Shard::State::apply_revision() {
+  revised = true;
+  changes.any = true;
+}
 
 }  // namespace zef::shard

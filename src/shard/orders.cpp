@@ -83,8 +83,14 @@ Outcome Shard::handle(const VerifiedOrder& order) {
   }
   if (auto ok = check_operation(*state_->network, account.facts(), request); !ok)  // R6
     return {.answer = std::move(ok.error())};
-  // L2; the proof counts last. Of an earlier epoch it is a Skip (protocol::Late).
-  if (const auto* lock = std::get_if<LockInto>(&request.operation); lock && request.epoch.value() == account.epoch) {
+  const auto* lock = std::get_if<LockInto>(&request.operation);
+  const bool locks = lock != nullptr && request.epoch.value() == account.epoch;
+  // E6: a lock of an earlier epoch is executed as a Skip (protocol::Late), whose fee needs funds. Not in check_operation,
+  // which also judges old logs.
+  if (lock != nullptr && !locks && !mutant("late_lock_unfunded"))
+    if (auto ok = check_operation(*state_->network, account.facts(), aborted_request(request)); !ok)
+      return {.answer = std::move(ok.error())};
+  if (locks) {  // L2; the proof counts last
     const Request* claimed = order.order().proof ? find_start(*order.order().proof, lock->instance) : nullptr;
     if (auto ok = check_lock(*state_->network, account.facts(), request, claimed); !ok)
       return {.answer = std::move(ok.error())};
@@ -103,6 +109,15 @@ Outcome Shard::handle(const VerifiedOrder& order) {
   } else {
     state_->apply_vote(account, request, order.request_hash());
     outcome.records.emplace_back(VoteMade{request});
+  }
+  // E9. A start among the proof's earlier requests needs no keeping: a quorum has voted after it, and so has executed it.
+  if (locks && !mutant("sweep_skips_bound")) {
+    const Certificate& certificate = order.order().proof->certificate;
+    if (certifies_start_of(certificate, request) && state_->revise_rules(outcome)) {
+      StartKept record{request.account, certificate};
+      state_->apply_kept_start(record, account);
+      outcome.records.emplace_back(std::move(record));
+    }
   }
   return outcome;
 }
@@ -125,6 +140,18 @@ void Shard::State::apply_vote(AccountRecord& account, const Request& request, co
                               std::optional<BatchSignature> by_owner) {
   touch(request.account, account);
   account.pending = std::make_unique<Pending>(Pending{request, hash, std::nullopt, std::move(by_owner)});
+}
+
+void Shard::State::apply_kept_start(const StartKept& record, AccountRecord& account) {
+  touch(record.account, account);
+  account.pending->start = record.start;
+}
+
+bool certifies_start_of(const Certificate& certificate, const Request& lock) {
+  const auto* into = std::get_if<LockInto>(&lock.operation);
+  const Request* certified = request_in(certificate.value);
+  const auto* start = certified != nullptr ? std::get_if<StartInstance>(&certified->operation) : nullptr;
+  return into != nullptr && start != nullptr && start->new_id == into->instance;
 }
 
 }  // namespace zef::shard

@@ -34,14 +34,17 @@ SequenceNumber after(SequenceNumber number) { return SequenceNumber(number.value
 
 }  // namespace
 
+// What a closed account did last is known here, unless this validator was away: then the newest committee shows it.
+Epoch Shard::State::trusted_from(const AccountRecord& account) const {
+  return account.closed ? network->newest().epoch : Epoch(account.epoch);
+}
+
 Verdict Shard::State::judge(const Uid& uid, std::span<const VerifiedProof::Item> items, Epoch certified) {
   ZEF_CHECK(!items.empty());
   AccountRecord* account = find(uid);
   if (account == nullptr || (!account->owner && !account->closed)) return Refusal(InactiveAccount{uid});  // C2
   const SequenceNumber first = items.front().request->sequence_number;
-  // What a closed account did last is known here, unless this validator was away: then the newest committee shows it.
-  const Epoch stands = account->closed ? network->newest().epoch : Epoch(account->epoch);
-  if (certified < stands && !mutant("old_certificates")) return judge_old(*account, items);
+  if (certified < trusted_from(*account) && !mutant("old_certificates")) return judge_old(*account, items);
   if (first > account->next) {  // C2
     if (account->closed) return Conflict{first};
     return Refusal(MissingOperations{account->next});
@@ -80,7 +83,7 @@ Verdict Shard::State::judge_old(AccountRecord& account, std::span<const Verified
   std::size_t from = 0;
   for (; from < items.size() && items[from].request->sequence_number < account.next; ++from) {
     const Fingerprint* executed = account.executed_at(items[from].request->sequence_number);
-    if (executed == nullptr) return AlreadyDone{};
+    if (executed == nullptr) return AlreadyDone{.forgotten = !mutant("old_numbers_unverified")};
     if (*executed != fingerprint_of(items[from].hash)) return none();
   }
   if (from == items.size()) return AlreadyDone{};
@@ -124,11 +127,20 @@ Outcome Shard::execute(const VerifiedProof& proof, const Reliance& reliance) {
   // old keys may have certified a true one as of a later epoch than those that follow it.
   const AccountRecord* known = reliance.from > first_epoch ? state_->find(uid) : nullptr;
   const bool in_the_past = known != nullptr && !known->closed && known->epoch < reliance.from.value();
-  Verdict verdict = state_->judge(uid, items, in_the_past ? reliance.from : epoch_of(proof.proof().certificate.value));
+  const Epoch certified = epoch_of(proof.proof().certificate.value);
+  Verdict verdict = state_->judge(uid, items, in_the_past ? reliance.from : certified);
   if (auto* refusal = std::get_if<Refusal>(&verdict)) return {.answer = std::move(*refusal)};
-  if (in_the_past && !reliance.believed && !std::holds_alternative<AlreadyDone>(verdict) &&
-      !mutant("believes_retired_keys"))
+  // Also for a request that the bound allows: the same keys may have forged the standings behind that bound.
+  if (!reliance.believed && !std::holds_alternative<AlreadyDone>(verdict) && !mutant("believes_retired_keys"))
     return {.answer = Refusal(TestimonyNeeded{reliance.from})};
+
+  // E7: retired keys can forge both a bound and its certificate, so that request needs R6. A true one passed it at a quorum.
+  if (const auto* old = std::get_if<Executable>(&verdict);
+      old != nullptr && !in_the_past && certified < state_->trusted_from(*old->account) &&
+      !speaks_for_itself(*state_->network, state_->network->newest().epoch, proof.proof().certificate) &&
+      !mutant("old_certificates"))
+    if (auto ok = check_operation(*state_->network, old->account->facts(), *items.back().request); !ok)
+      return {.answer = std::move(ok.error())};
 
   Outcome outcome;
   if (const auto* conflict = std::get_if<Conflict>(&verdict)) {  // C5
@@ -136,8 +148,13 @@ Outcome Shard::execute(const VerifiedProof& proof, const Reliance& reliance) {
     if (state_->take_evidence(uid, conflict->at)) outcome.records.emplace_back(ConflictSeen{proof.proof()});
     return outcome;
   }
-  if (const auto* done = std::get_if<AlreadyDone>(&verdict)) outcome.forgotten = done->forgotten && reliance.believed;
+  if (const auto* done = std::get_if<AlreadyDone>(&verdict); done != nullptr && done->forgotten) {  // C1
+    outcome.forgotten = reliance.believed && certified >= state_->trusted_from(*state_->find(uid));
+    outcome.unconfirmed = !outcome.forgotten;
+  }
   if (const auto* executable = std::get_if<Executable>(&verdict)) {
+    const auto opens = [](const auto& item) { return std::holds_alternative<OpenAccount>(item.request->operation); };
+    if (executable->account->epoch > 0 && std::ranges::any_of(items, opens)) state_->revise_rules(outcome);  // E8
     state_->apply_execution(*executable->account, proof.shared_proof(), items.subspan(executable->from));
     outcome.records.emplace_back(Executed{proof.shared_proof()});
     outcome.executed_from = items[executable->from].request->sequence_number;
@@ -159,6 +176,16 @@ OpeningPlace earliest_place(const OpeningPlace& before, const Request& request) 
 
 }  // namespace
 
+// E8. Only a request that the bound allows can have been certified in an earlier epoch, unnoticed by the child's owner. No
+// other child gets a late window, or each could open the next one at the prices of any earlier epoch.
+OpeningPlace Shard::State::place_of_child(const AccountRecord& parent, const Request& request) const {
+  OpeningPlace place = parent.place();
+  if (!revised || parent.epoch == 0 || mutant("children_get_old_prices")) return place;
+  const auto bound = parent.bound();
+  place.window = bound.size() == 2 || (bound.size() == 1 && bound[0].request == request);
+  return place;
+}
+
 void Shard::State::apply_execution(AccountRecord& account, const std::shared_ptr<const Proof>& proof,
                                    std::span<const VerifiedProof::Item> items) {
   touch(proof->account, account);
@@ -171,9 +198,13 @@ void Shard::State::apply_execution(AccountRecord& account, const std::shared_ptr
     account.epoch = static_cast<std::uint32_t>(certified.value());
     account.left = false;
   }
-  for (const VerifiedProof::Item& item : items)
-    apply_request(account, proof, item,
-                  moved && &item != &items.back() ? earliest_place(before, *item.request) : account.place());
+  for (const VerifiedProof::Item& item : items) {
+    // A proof that moves the account does not tell when its requests were first certified: those children get a window.
+    const OpeningPlace place = !moved                   ? place_of_child(account, *item.request)
+                               : &item == &items.back() ? account.place()
+                                                        : earliest_place(before, *item.request);
+    apply_request(account, proof, item, place);
+  }
   if (moved && !account.closed) account.entrance = std::make_unique<Entrance>(Entrance{account.next, {}});
   if (account.entrance && account.next.value() > account.entrance->at.value() + 1) account.entrance.reset();
   if (!mutant("pending_not_cleared")) account.pending.reset();

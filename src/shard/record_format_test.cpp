@@ -68,6 +68,15 @@ TEST(RecordFormat, has_not_changed) {
   expect_all_records(types);
 }
 
+TEST(RecordFormat, openings_without_a_late_window_have_not_changed) {
+  const OpeningPlace place{.epoch = Epoch(1), .left = true, .window = false};
+  const SentEffect effect = sent({.proof = 2, .sequence_number = SequenceNumber(3), .ordinal = 4}, place);
+  EXPECT_EQ(to_hex(codec::encode(effect)), "0302000000030000000000000004000000010000000000000001");
+  EXPECT_EQ(certified(*codec::decode<SentEffect>(codec::encode(effect)))->place, place);
+  const Open open{.new_id = Uid({0, 3})};
+  EXPECT_EQ(to_hex(codec::encode(in_place(open, place))), "05" + to_hex(codec::encode(open)) + "010000000000000001");
+}
+
 TEST(RecordFormat, every_record_decodes_to_what_was_encoded_and_nothing_shorter_or_longer) {
   for (std::uint64_t seed = 0; seed < 300; ++seed) {
     Bytes bytes = codec::encode(value_of_seed<Record>(seed, true));

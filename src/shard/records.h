@@ -116,9 +116,28 @@ struct Entered {
   static constexpr auto fields = codec::fields<&Entered::account, &Entered::epoch, &Entered::bound>;
 };
 
-using Record = std::variant<Adopted, VoteMade, Executed, EffectsReceived, EffectsAcknowledged, FeeTotalsQueued,
-                            ConflictSeen, InstanceShown, InstanceChanged, InstanceConflictSeen, HandedOff,
-                            NewestHandedOff, OldConflictSeen, OrderVoted, Left, Entered>;
+// From here on the shard follows the rules of store format 4: an account that enters an epoch keeps its standing (E3), and new
+// accounts start without a late window (E8). Earlier records replay under the rules that they were written with.
+struct RulesRevised {
+  static constexpr auto fields = codec::fields<>;
+};
+// E12: later standings leave less of the account's bound. Nothing else changes, so a vote that was given stays.
+struct Narrowed {
+  Uid account;
+  codec::Bounded<RequestOrder, 0, 1> bound;
+  static constexpr auto fields = codec::fields<&Narrowed::account, &Narrowed::bound>;
+};
+// E9: the certificate of the request that starts the instance into which the account's pending vote locks it.
+struct StartKept {
+  Uid account;
+  Certificate start;
+  static constexpr auto fields = codec::fields<&StartKept::account, &StartKept::start>;
+};
+
+using Record =
+    std::variant<Adopted, VoteMade, Executed, EffectsReceived, EffectsAcknowledged, FeeTotalsQueued, ConflictSeen,
+                 InstanceShown, InstanceChanged, InstanceConflictSeen, HandedOff, NewestHandedOff, OldConflictSeen,
+                 OrderVoted, Left, Entered, RulesRevised, Narrowed, StartKept>;
 
 // Whether it is the last one of its epoch.
 [[nodiscard]] inline bool is_hand_over(const Record& record) {
@@ -140,6 +159,7 @@ struct CertifiedEffect {
 struct OpeningPlace {
   Epoch epoch;
   bool left = false;
+  bool window = true;  // for late requests (E6). Not a field: the alternative of SentEffect or Effect encodes it
   friend bool operator==(const OpeningPlace&, const OpeningPlace&) = default;
   static constexpr auto fields = codec::fields<&OpeningPlace::epoch, &OpeningPlace::left>;
 };
@@ -149,22 +169,35 @@ struct CertifiedOpening {
   OpeningPlace place;
   static constexpr auto fields = codec::fields<&CertifiedOpening::effect, &CertifiedOpening::place>;
 };
-using SentEffect = std::variant<CertifiedEffect, FeeTotal, CertifiedOpening>;
+struct CertifiedOpeningWithoutWindow {
+  CertifiedOpening opening;
+  static constexpr auto fields = codec::fields<&CertifiedOpeningWithoutWindow::opening>;
+};
+using SentEffect = std::variant<CertifiedEffect, FeeTotal, CertifiedOpening, CertifiedOpeningWithoutWindow>;
 [[nodiscard]] inline SentEffect sent(const CertifiedEffect& effect, const OpeningPlace& place) {
   if (place == OpeningPlace{}) return effect;
+  if (!place.window) return CertifiedOpeningWithoutWindow{{effect, place}};
   return CertifiedOpening{effect, place};
 }
 // Nothing: a fee total.
 [[nodiscard]] inline std::optional<CertifiedOpening> certified(const SentEffect& sent) {
   if (const auto* effect = std::get_if<CertifiedEffect>(&sent)) return CertifiedOpening{*effect, {}};
   if (const auto* opening = std::get_if<CertifiedOpening>(&sent)) return *opening;
+  if (const auto* without = std::get_if<CertifiedOpeningWithoutWindow>(&sent)) {
+    CertifiedOpening opening = without->opening;
+    opening.place.window = false;
+    return opening;
+  }
   return std::nullopt;
 }
 // What a request causes, as it stands in that place: an Open becomes one of another epoch.
 [[nodiscard]] inline Effect in_place(Effect effect, const OpeningPlace& place) {
   if (place == OpeningPlace{}) return effect;
-  if (auto* open = std::get_if<Open>(&effect)) return OpenIn{std::move(*open), place.epoch, place.left};
-  return effect;
+  auto* open = std::get_if<Open>(&effect);
+  if (open == nullptr) return effect;
+  OpenIn in{std::move(*open), place.epoch, place.left};
+  if (place.window) return in;
+  return OpenWithoutWindow{std::move(in)};
 }
 
 // Effects first, first + 1, ... from one shard to another; each proof is carried once.

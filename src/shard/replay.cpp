@@ -79,6 +79,30 @@ struct Shard::Replay {
     return {};
   }
 
+  Result<void> operator()(const RulesRevised&) const {
+    if (state.revised) return corrupt("rules that were revised twice");
+    state.apply_revision();
+    return {};
+  }
+
+  Result<void> operator()(const Narrowed& record) const {
+    AccountRecord* account = state.find(record.account);
+    if (!state.revised || account == nullptr || record.bound.size() >= account->bound().size())
+      return corrupt("a bound that does not become narrower");
+    state.apply_narrowing(record, *account);
+    return {};
+  }
+
+  Result<void> operator()(const StartKept& record) const {
+    if (mutant("forget_votes")) return {};
+    AccountRecord* account = state.find(record.account);
+    if (!state.revised || account == nullptr || !account->pending ||
+        !certifies_start_of(record.start, account->pending->request))
+      return corrupt("the start of an instance into which the account is not locked");
+    state.apply_kept_start(record, *account);
+    return {};
+  }
+
   Result<void> operator()(const Executed& record) const {
     const std::shared_ptr<const Proof>& proof = record.proof.pointer();
     const auto items = requests_of(*state.network, *proof);

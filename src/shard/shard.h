@@ -36,6 +36,9 @@ struct Outcome {
   std::vector<Record> records;
   SequenceNumber executed_from = {};  // of an Executed record: the first request that was new
   bool forgotten = false;             // the proof is of old requests that this shard cannot compare (C5)
+  // The same, and retired keys may have forged its certificate: the AccountState may leave only once the history shows that
+  // the proof's last request was executed (C1).
+  bool unconfirmed = false;
 };
 
 // An effect of the outbox, as the worker needs it to build an EffectBatch.
@@ -112,13 +115,18 @@ class Shard {
   // Epochs (docs/epochs.md). E3: the account gives no more votes in this epoch, and how it stands; a record if that is new.
   // `aborted`: of a valid certificate, the decision of the instance into which the account is locked.
   [[nodiscard]] Outcome leave(const Uid& account, Epoch epoch, const Commit* aborted = nullptr);
-  // E4, E5: the account stands in the epoch after that of the standings, or in a later one already.
+  // E4, E5: the account stands in the epoch after that of the standings, or in a later one already. E12: if it is there
+  // with a bound, the standings narrow that.
   [[nodiscard]] Outcome enter(const VerifiedStandings& standings);
   [[nodiscard]] Epoch votes_in(const Uid& account) const;  // in which it gives votes; 0: never heard of
   // Open accounts that stand in an earlier epoch, ascending, at most so many.
   [[nodiscard]] std::vector<Uid> behind(Epoch epoch, const std::optional<Uid>& after, std::size_t limit) const;
+  // Accounts that are in this epoch with a bound, ascending, at most so many.
+  [[nodiscard]] std::vector<Uid> bound_in(Epoch epoch, const std::optional<Uid>& after, std::size_t limit) const;
   // Votes are logged with the owner's signature from now on, which earlier releases do not read.
   void keep_signatures();
+  // The store has format 4: the shard logs RulesRevised before the first record that needs those rules.
+  void allow_revised_rules();
   // Applies what is new: indexes below the mark are skipped, a gap after it is ignored (it will be sent again).
   [[nodiscard]] Outcome receive(const VerifiedEffects& effects);
   // receive() will be called soon with effects of this shard: fetches what it looks at first.

@@ -65,11 +65,40 @@ std::optional<AccountInEpoch> in_epoch(std::uint32_t place, const AccountRecord&
   return result;
 }
 
-Bytes encode(ShardSnapshot snapshot, EpochPart epochs) {
-  if (epochs.fees.empty() && epochs.accounts.empty()) return codec::encode(snapshot);
-  epochs.of_newest = snapshot.version == snapshot_version_of_newest;
-  snapshot.version = snapshot_version_of_epochs;
-  return codec::encode(SnapshotInEpochs{std::move(snapshot), std::move(epochs)});
+void add_account(RevisedSnapshot& snapshot, const Uid& uid, const AccountRecord& account,
+                 std::uint64_t executed_before) {
+  const auto index = static_cast<std::uint32_t>(snapshot.shard.accounts.size());
+  snapshot.shard.accounts.push_back(snapshot_of(uid, account, executed_before));
+  if (auto its = in_epoch(index, account)) snapshot.epochs.accounts.push_back(std::move(*its));
+  RevisedAccount revised{.account = index, .named = {}, .start = {}};
+  if (account.entrance && account.entrance->named)
+    revised.named.emplace().assign(account.entrance->named->begin(), account.entrance->named->end());
+  if (snapshot.shard.accounts.back().pending) revised.start = account.pending->start;
+  if (revised.named || revised.start) snapshot.revised.push_back(std::move(revised));
+}
+
+// In the oldest version that can hold it.
+Bytes encode(RevisedSnapshot snapshot, bool revised) {
+  if (!revised && snapshot.epochs.fees.empty() && snapshot.epochs.accounts.empty())
+    return codec::encode(snapshot.shard);
+  snapshot.epochs.of_newest = snapshot.shard.version == snapshot_version_of_newest;
+  snapshot.shard.version = revised ? snapshot_version_of_revised_rules : snapshot_version_of_epochs;
+  if (revised) return codec::encode(snapshot);
+  return codec::encode(SnapshotInEpochs{std::move(snapshot.shard), std::move(snapshot.epochs)});
+}
+
+// Parts that its version lacks are empty.
+std::expected<RevisedSnapshot, codec::DecodeError> decode(ByteView bytes) {
+  const auto version = codec::Reader(bytes).fixed<std::uint16_t>();
+  if (version == snapshot_version_of_revised_rules) return codec::decode<RevisedSnapshot>(bytes);
+  if (version == snapshot_version_of_epochs) {
+    auto decoded = codec::decode<SnapshotInEpochs>(bytes);
+    if (!decoded) return std::unexpected(decoded.error());
+    return RevisedSnapshot{std::move(decoded->shard), std::move(decoded->epochs), {}};
+  }
+  auto decoded = codec::decode<ShardSnapshot>(bytes);
+  if (!decoded) return std::unexpected(decoded.error());
+  return RevisedSnapshot{std::move(*decoded), {}, {}};
 }
 
 template <class Agreement>
@@ -122,20 +151,16 @@ Shard::Snapshot Shard::take_whole() {
 
   Snapshot result;
   result.accounts = accounts();
-  ShardSnapshot snapshot;
+  RevisedSnapshot parts;
+  ShardSnapshot& snapshot = parts.shard;
   if (state.forgets) snapshot.version = snapshot_version_of_newest;
   snapshot.network = state.network->id;
   snapshot.shard = state.id;
   snapshot.totals = totals();
   snapshot.fees_queued = state.fees_queued;
   snapshot.accounts.reserve(result.accounts.size());
-  EpochPart epochs{.of_newest = false, .fees = state.later_fees, .accounts = {}};
-  for (const Uid& uid : result.accounts) {
-    const AccountRecord& account = *state.find(uid);
-    if (auto its = in_epoch(static_cast<std::uint32_t>(snapshot.accounts.size()), account))
-      epochs.accounts.push_back(std::move(*its));
-    snapshot.accounts.push_back(snapshot_of(uid, account, 0));
-  }
+  parts.epochs.fees = state.later_fees;
+  for (const Uid& uid : result.accounts) add_account(parts, uid, *state.find(uid), 0);
   for (const Uid& uid : instances()) {
     const InstanceRecord& instance = *state.find_instance(uid);
     snapshot.instances.push_back({instance.state(), instance.conflicted});
@@ -146,7 +171,7 @@ Shard::Snapshot Shard::take_whole() {
   snapshot.marks = state.marks.list();
   snapshot.fee_totals.assign(state.fee_totals.begin(), state.fee_totals.end());
   snapshot.conflicts.assign(state.conflicts.begin(), state.conflicts.end());
-  result.bytes = encode(std::move(snapshot), std::move(epochs));
+  result.bytes = encode(std::move(parts), state.revised);
   return result;
 }
 
@@ -157,20 +182,19 @@ Shard::Snapshot Shard::take_changes() {
   std::ranges::sort(changes.instances);
 
   Snapshot result;
-  ShardSnapshot snapshot;
+  RevisedSnapshot parts;
+  ShardSnapshot& snapshot = parts.shard;
   if (state.forgets) snapshot.version = snapshot_version_of_newest;
   snapshot.whole = false;
   snapshot.network = state.network->id;
   snapshot.shard = state.id;
   snapshot.totals = totals();
   snapshot.fees_queued = state.fees_queued;
-  EpochPart epochs{.of_newest = false, .fees = state.later_fees, .accounts = {}};
+  parts.epochs.fees = state.later_fees;
   for (auto& [uid, executed_before] : changes.accounts) {
     AccountRecord& account = *state.find(uid);
     account.changed = false;
-    if (auto its = in_epoch(static_cast<std::uint32_t>(snapshot.accounts.size()), account))
-      epochs.accounts.push_back(std::move(*its));
-    snapshot.accounts.push_back(snapshot_of(uid, account, executed_before));
+    add_account(parts, uid, account, executed_before);
     result.accounts.push_back(std::move(uid));
   }
   for (const Uid& uid : changes.instances) {
@@ -184,7 +208,7 @@ Shard::Snapshot Shard::take_changes() {
   });
   snapshot.fee_totals.assign(state.fee_totals.begin(), state.fee_totals.end());
   snapshot.conflicts.assign(state.conflicts.begin(), state.conflicts.end());
-  result.bytes = encode(std::move(snapshot), std::move(epochs));
+  result.bytes = encode(std::move(parts), state.revised);
   return result;
 }
 
@@ -193,13 +217,14 @@ struct Shard::Loader {
   State& state;
   ShardSnapshot& snapshot;
   EpochPart& epochs;
+  RevisedPart& revised;
   bool of_newest = false;
   std::vector<InstanceRecord> instances{};
   std::uint64_t accounts_after = 0;
   Balance balances_after = 0;
 
   [[nodiscard]] Result<void> check() {
-    if (snapshot.version < snapshot_version || snapshot.version > snapshot_version_of_epochs)
+    if (snapshot.version < snapshot_version || snapshot.version > snapshot_version_of_revised_rules)
       return corrupt("a version that this program does not read");
     of_newest = snapshot.version == snapshot_version_of_newest || epochs.of_newest;
     if (!of_newest && state.forgets) return corrupt("changes of a state that is remembered whole");
@@ -209,7 +234,7 @@ struct Shard::Loader {
                        state.outboxes.all().empty() && state.fee_totals.empty() && state.conflicts.empty();
     if (snapshot.whole && !fresh) return corrupt("a whole state on top of another one");
     for (auto step : {&Loader::check_accounts, &Loader::check_instances, &Loader::check_outboxes, &Loader::check_rest,
-                      &Loader::check_epochs})
+                      &Loader::check_epochs, &Loader::check_revised})
       if (auto ok = (this->*step)(); !ok) return ok;
     return {};
   }
@@ -331,6 +356,32 @@ struct Shard::Loader {
     return {};
   }
 
+  Result<void> check_revised() {
+    if (state.revised && snapshot.version != snapshot_version_of_revised_rules)
+      return corrupt("changes under earlier rules than those of the state");
+    if (!ascends(revised, [](const auto& it) { return it.account; }))
+      return corrupt("accounts under the revised rules that do not ascend");
+    for (const RevisedAccount& it : revised) {
+      if (it.account >= snapshot.accounts.size()) return corrupt("an account that is not listed");
+      const auto its = std::ranges::lower_bound(epochs.accounts, it.account, {}, &AccountInEpoch::account);
+      if (it.named && (its == epochs.accounts.end() || its->account != it.account || !its->entrance))
+        return corrupt("a kept standing of an account that has entered no epoch");
+      const auto& pending = snapshot.accounts[it.account].pending;
+      if (it.start && (!pending || !certifies_start_of(*it.start, *pending)))
+        return corrupt("the start of an instance into which the account is not locked");
+    }
+    return {};
+  }
+
+  void apply_revised() {
+    state.revised = snapshot.version == snapshot_version_of_revised_rules;
+    for (RevisedAccount& it : revised) {
+      AccountRecord& account = state.accounts[snapshot.accounts[it.account].uid];
+      if (it.named) account.entrance->named.emplace(it.named->begin(), it.named->end());
+      if (it.start) account.pending->start = std::move(it.start);
+    }
+  }
+
   void apply() {
     if (of_newest && !std::exchange(state.forgets, true))
       for (auto& [uid, account] : state.accounts) account.forget_old_requests();
@@ -362,6 +413,7 @@ struct Shard::Loader {
       if (it.entrance)
         account.entrance = std::make_unique<Entrance>(Entrance{it.entrance->first, std::move(it.entrance->second)});
     }
+    apply_revised();
     state.later_fees = epochs.fees;
     for (InstanceRecord& instance : instances) {
       const Uid uid = instance.terms().new_id;
@@ -393,25 +445,10 @@ struct Shard::Loader {
 };
 
 Result<void> Shard::load(ByteView bytes) {
-  codec::Reader reader(bytes);
-  SnapshotInEpochs snapshot;
-  std::optional<codec::DecodeError> error;
-  if (reader.fixed<std::uint16_t>() == snapshot_version_of_epochs) {
-    auto decoded = codec::decode<SnapshotInEpochs>(bytes);
-    if (decoded)
-      snapshot = std::move(*decoded);
-    else
-      error = decoded.error();
-  } else {
-    auto decoded = codec::decode<ShardSnapshot>(bytes);
-    if (decoded)
-      snapshot.shard = std::move(*decoded);
-    else
-      error = decoded.error();
-  }
-  if (error) return corrupt(codec::to_string(*error));
+  auto snapshot = decode(bytes);
+  if (!snapshot) return corrupt(codec::to_string(snapshot.error()));
   if (state_->changes.any) return corrupt("a state that has changed since takes no snapshot");
-  Loader loader{*state_, snapshot.shard, snapshot.epochs};
+  Loader loader{*state_, snapshot->shard, snapshot->epochs, snapshot->revised};
   if (auto ok = loader.check(); !ok) return ok;
   loader.apply();
   return {};

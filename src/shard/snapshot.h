@@ -15,6 +15,8 @@ inline constexpr std::uint16_t snapshot_version = 1;
 inline constexpr std::uint16_t snapshot_version_of_newest = 2;
 // Followed by EpochPart: something in it epoch 0 of earlier releases does not have.
 inline constexpr std::uint16_t snapshot_version_of_epochs = 3;
+// Followed by EpochPart and RevisedPart: the shard has logged RulesRevised.
+inline constexpr std::uint16_t snapshot_version_of_revised_rules = 4;
 
 struct AccountSnapshot {
   Uid uid;
@@ -88,6 +90,23 @@ struct SnapshotInEpochs {
   ShardSnapshot shard;
   EpochPart epochs;
   static constexpr auto fields = codec::fields<&SnapshotInEpochs::shard, &SnapshotInEpochs::epochs>;
+};
+
+// What accounts keep under the revised rules; those without any of it are left out.
+struct RevisedAccount {
+  std::uint32_t account = 0;                                // its index in ShardSnapshot::accounts
+  std::optional<codec::Bounded<RequestOrder, 0, 2>> named;  // Entrance::named
+  codec::Rare<Certificate> start;                           // Pending::start
+  static constexpr auto fields =
+      codec::fields<&RevisedAccount::account, &RevisedAccount::named, &RevisedAccount::start>;
+};
+using RevisedPart = std::vector<RevisedAccount>;  // ascending
+struct RevisedSnapshot {
+  ShardSnapshot shard;
+  EpochPart epochs;
+  RevisedPart revised;
+  static constexpr auto fields =
+      codec::fields<&RevisedSnapshot::shard, &RevisedSnapshot::epochs, &RevisedSnapshot::revised>;
 };
 
 }  // namespace zef::shard

@@ -164,7 +164,9 @@ Hash Shard::digest() const {
     if (account.entrance) {
       codec::write(writer, account.entrance->at);
       codec::write(writer, account.entrance->bound);
+      if (account.entrance->named) codec::write(writer, account.entrance->named);
     }
+    if (account.pending && account.pending->start) codec::write(writer, *account.pending->start);
     codec::write(writer, account.executed);
   }
   writer.fixed(std::uint64_t{state.instances.size()});
@@ -183,6 +185,7 @@ Hash Shard::digest() const {
       const WaitingEffect& waiting = outbox->at(index);
       codec::write(writer, waiting.effect);
       if (waiting.place != OpeningPlace{}) codec::write(writer, waiting.place);
+      if (!waiting.place.window) codec::write(writer, waiting.place.window);
       if (waiting.proof) codec::write(writer, *waiting.proof);
     }
   }
@@ -200,6 +203,7 @@ Hash Shard::digest() const {
   writer.fixed(std::uint64_t{state.conflicts.size()});
   for (const auto& position : state.conflicts) codec::write(writer, position);
   for (const Balance fees : state.later_fees) codec::write(writer, fees);
+  if (state.revised) codec::write(writer, state.revised);
   return crypto::sha256(writer.written());
 }
 

@@ -47,12 +47,17 @@ struct Pending {
   };
   std::optional<Signed> vote;
   std::optional<BatchSignature> by_owner = {};  // nothing: an earlier release made the vote
+  // Of a lock: the certificate of the instance's start, so that a sweep can end the instance if its creator withholds that (E9).
+  codec::Rare<Certificate> start = {};
 };
 
 // How the account came into its epoch (docs/epochs.md); until the request after the next one is executed.
 struct Entrance {
   SequenceNumber at;                // `next` at that moment
   std::vector<RequestOrder> bound;  // E5: 2 at most
+  // E3: what this validator's standing named when the account left the epoch before. Nothing: the account was not in that
+  // epoch here, or entered before RulesRevised.
+  std::optional<std::vector<RequestOrder>> named = {};
 };
 
 // An account's record: some 180 bytes, as there may be millions that do nothing.
@@ -88,6 +93,8 @@ struct AccountRecord {
     return entrance && entrance->at == next ? std::span<const RequestOrder>(entrance->bound)
                                             : std::span<const RequestOrder>();
   }
+  // E3: what a standing names now. Nothing: a vote without its owner's signature, which no standing can name or omit.
+  [[nodiscard]] std::optional<std::vector<RequestOrder>> named() const;
 };
 
 // A protocol instance (L4). Everything but the time is durable.
@@ -146,6 +153,8 @@ struct Shard::State {
   bool forgets = false;                                   // old requests
   bool handed_off = false;          // nothing but Adopted may follow; says who may write, and is no part of the digest
   bool keeps_signatures = false;    // of owners, with votes
+  bool may_revise = false;          // the store allows RulesRevised
+  bool revised = false;             // RulesRevised is in the log
   std::vector<Balance> later_fees;  // of totals.fees, those of the epochs from 1 on (E10)
   Totals totals;                    // of this shard; effects_waiting is outboxes.waiting()
   Changes changes;
@@ -164,12 +173,20 @@ struct Shard::State {
   // request.
   [[nodiscard]] Ruled<AccountRecord*> check_order(const RequestOrder& order);
   [[nodiscard]] Ruled<> check_epoch(const AccountRecord& account, const Request& request) const;  // E5, E6
+  [[nodiscard]] Outcome narrow(AccountRecord& account, const VerifiedStandings& standings);       // E12
+  // E7: certificates of earlier epochs than this one are judged as old ones.
+  [[nodiscard]] Epoch trusted_from(const AccountRecord& account) const;
   // C1, C2, C5, E7; `certified`: whose committee did.
   [[nodiscard]] Verdict judge(const Uid& uid, std::span<const VerifiedProof::Item> items, Epoch certified);
 
   void add_genesis_account(const Uid& uid, const GenesisAccount& genesis);
   void apply_vote(AccountRecord& account, const Request& request, const Hash& hash,
                   std::optional<BatchSignature> by_owner = {});
+  // Logs and applies RulesRevised, if the store allows it and it is new. Returns whether the revised rules hold.
+  bool revise_rules(Outcome& outcome);
+  void apply_revision();
+  void apply_kept_start(const StartKept& record, AccountRecord& account);
+  void apply_narrowing(const Narrowed& record, AccountRecord& account);
   void apply_leaving(const Uid& uid, AccountRecord& account);
   void apply_entrance(const Uid& uid, AccountRecord& account, Epoch epoch, std::vector<RequestOrder> bound);
   void apply_execution(AccountRecord& account, const std::shared_ptr<const Proof>& proof,
@@ -189,12 +206,16 @@ struct Shard::State {
 
  private:
   [[nodiscard]] static Verdict judge_old(AccountRecord& account, std::span<const VerifiedProof::Item> items);
+  [[nodiscard]] OpeningPlace place_of_child(const AccountRecord& parent, const Request& request) const;  // E8
   void apply_request(AccountRecord& account, const std::shared_ptr<const Proof>& proof, const VerifiedProof::Item& item,
                      const OpeningPlace& place);
   void apply_effect(ShardId source, const Effect& effect);
   void credit(AccountRecord& account, Balance amount);
   AccountRecord& find_or_add(const Uid& uid);
 };
+
+// Whether the certified request itself starts the instance that this request locks its account into.
+[[nodiscard]] bool certifies_start_of(const Certificate& certificate, const Request& lock);
 
 // Why no effect or record may carry this effect to this shard; nothing if it may.
 [[nodiscard]] std::optional<std::string> effect_problem(const Network& network, ShardId destination,

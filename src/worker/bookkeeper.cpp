@@ -66,7 +66,9 @@ Task<Result<void>> Bookkeeper::look_at_format() {
   if (format_ == ledger::newest_format) co_return Result<void>{};
   const auto format = co_await ledger::read_format(parts_.store);
   if (!format) co_return std::unexpected(format.error());
+  if (*format <= format_) co_return Result<void>{};
   format_ = *format;
+  parts_.shards.for_each([this](ShardId /*id*/, OwnedShard& owned) { allow_records(owned.shard); });
   co_return Result<void>{};
 }
 

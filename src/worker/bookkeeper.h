@@ -45,6 +45,11 @@ class Bookkeeper {
   [[nodiscard]] bool writes_books() const { return format_ >= ledger::StoreFormat::books; }
   // False: some worker may not read what epochs need (docs/epochs.md).
   [[nodiscard]] bool writes_epochs() const { return format_ >= ledger::StoreFormat::epochs; }
+  // Lets the shard log the records that the store's format allows.
+  void allow_records(shard::Shard& shard) const {
+    if (writes_epochs()) shard.keep_signatures();
+    if (format_ >= ledger::StoreFormat::revised_rules) shard.allow_revised_rules();
+  }
   // At the start, before this worker owns anything.
   Task<Result<void>> declare_format(protocol::ValidatorIndex validator);
   // Before shards are taken over, and now and then: who saves in an older format than others goes on with theirs.

@@ -138,7 +138,6 @@ Checkpointer::Taken Checkpointer::take(protocol::ShardId id, OwnedShard& owned, 
                 chain.changes_bytes > chain.whole_bytes / 2;
   chain.broken = true;  // until it is published
   if (parts_.books != nullptr && parts_.books->writes_books()) owned.shard.forget_old_requests();
-  if (parts_.books != nullptr && parts_.books->writes_epochs()) owned.shard.keep_signatures();
   shard::Shard::Snapshot snapshot = taken.whole ? owned.shard.take_whole() : owned.shard.take_changes();
   taken.accounts = std::move(snapshot.accounts);
   taken.part = {

@@ -122,5 +122,36 @@ TEST_F(WorkerEpochs, executes_what_retired_keys_certify_only_on_the_word_of_late
   EXPECT_TRUE(std::holds_alternative<SignedAccountState>(validator.ask(SubmitProof{proof}))) << "it is done";
 }
 
+TEST_F(WorkerEpochs, acknowledges_an_old_certificate_of_a_forgotten_number_only_if_it_was_executed) {
+  Chain alice(net, 0);
+  std::vector<Request> requests;
+  for (std::size_t i = 0; i < proof_requests_max; ++i) requests.push_back(alice.next(Skip{}));
+  ASSERT_TRUE(std::holds_alternative<SignedAccountState>(validator.ask(SubmitProof{net.chain_proof(requests)})));
+  const Adoption decision = net.next_epoch({0, 1});
+  for (const char* worker : {"w0", "w1"}) (void)validator.ask_worker(worker, show(decision));
+  ASSERT_TRUE(learn(net.network(), decision));
+  Request moving = alice.peek(Skip{});
+  moving.epoch = Epoch(1);
+  ASSERT_TRUE(std::holds_alternative<SignedAccountState>(validator.ask(SubmitProof{net.proof(moving)})));
+
+  Request never = requests[5];
+  never.operation = pay(net.uid(1), 900'000);
+  const auto refuses = [&](const Proof& proof) {
+    const Answer answer = validator.ask(SubmitProof{proof});
+    const auto* refused = std::get_if<Refused>(&answer);
+    return refused != nullptr && std::holds_alternative<InvalidCertificate>(refused->why);
+  };
+  Proof unsigned_proof = net.proof(never);
+  for (auto& [index, signature] : unsigned_proof.certificate.votes) signature.signature = {};
+  EXPECT_TRUE(refuses(unsigned_proof));
+  EXPECT_TRUE(refuses(net.proof(never))) << "signed with retired keys";
+  const Answer answer = validator.ask(SubmitProof{net.proof(requests[5])});
+  const auto* state = std::get_if<SignedAccountState>(&answer);
+  ASSERT_NE(state, nullptr);
+  EXPECT_EQ(state->state.next, SequenceNumber(proof_requests_max + 1));
+  for (const char* worker : {"w0", "w1"})
+    EXPECT_EQ(std::get<Totals>(validator.ask_worker(worker, QueryTotals{})).conflicts, 0U) << "it is no evidence";
+}
+
 }  // namespace
 }  // namespace zef::worker

@@ -13,6 +13,15 @@ ShardId shard_of(const HistoryRead& read) {
   return std::visit([](const auto& query) { return protocol::shard_of(query.account); }, read.query);
 }
 
+// The hash of the request with this number, in the page's first proof.
+std::optional<Hash> hash_at(const NetworkId& network, const ExecutedPage& page, SequenceNumber number) {
+  if (page.proofs.empty()) return std::nullopt;
+  if (const auto requests = form_of(page.proofs.front()))
+    for (const auto& item : *requests)
+      if (item.request->sequence_number == number) return hash_of(network, *item.request);
+  return std::nullopt;
+}
+
 }  // namespace
 
 HistoryDesk::HistoryDesk(Executor& executor, ledger::SegmentCache& segments, Bookkeeper& books,
@@ -59,22 +68,23 @@ Task<> HistoryDesk::serve(Question question, std::uint64_t number) {
     answer = co_await std::visit([&](const auto& query) { return reader.read(query); }, question.read.query);
     if (!co_await room_on(caller.connection)) answer = Refused{Overloaded{retry_after_ms}};
   }
-  if (const auto* page = std::get_if<ExecutedPage>(&answer); page != nullptr && question.read.testifies)
-    testify(question.read, *page);
+  const auto* page = std::get_if<ExecutedPage>(&answer);
+  if (page != nullptr && (question.read.testifies || question.read.acknowledges))
+    confirm(question.read, *page);
   else
     worker_.answer(caller, answer);
   --reading_;
   begin_next();
 }
 
-void HistoryDesk::testify(const HistoryRead& read, const ExecutedPage& page) {
+void HistoryDesk::confirm(const HistoryRead& read, const ExecutedPage& page) {
   const auto& asked = std::get<QueryExecuted>(read.query);
-  if (!page.proofs.empty())
-    if (const auto requests = form_of(page.proofs.front()))
-      for (const auto& item : *requests)
-        if (item.request->sequence_number == asked.from)
-          return worker_.testify(read.caller, Testimony{asked.account, asked.from, hash_of(network_, *item.request)});
-  worker_.answer(read.caller, Refused{NotFound{}});
+  const auto executed = hash_at(network_, page, asked.from);
+  if (!executed) return worker_.answer(read.caller, Refused{NotFound{}});
+  if (read.testifies) return worker_.sign(read.caller, Testimony{asked.account, asked.from, *executed});
+  if (*executed == read.acknowledges->request) return worker_.sign(read.caller, read.acknowledges->state);
+  // No evidence (C5): retired keys may have signed it.
+  worker_.answer(read.caller, Refused{InvalidCertificate{"the account executed another request at this number"}});
 }
 
 // Waits until a page may leave on this connection; false if it should not any more.

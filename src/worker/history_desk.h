@@ -30,7 +30,7 @@ class HistoryDesk {
     std::move_only_function<const OwnedShard*(protocol::ShardId)> shard;  // nullptr: it is not here
     std::move_only_function<void(Caller, const protocol::Answer&)> answer;
     std::move_only_function<std::uint64_t(net::ConnectionId)> unsent_bytes;
-    std::move_only_function<void(Caller, protocol::Testimony)> testify = {};  // signs it, and answers with it
+    std::move_only_function<void(Caller, ConfirmedAnswer)> sign = {};  // signs it, and answers with it
   };
   HistoryDesk(Executor& executor, ledger::SegmentCache& segments, Bookkeeper& books, const protocol::NetworkId& network,
               Worker worker, HistoryOptions options);
@@ -47,7 +47,7 @@ class HistoryDesk {
   };
   void begin_next();
   Task<> serve(Question question, std::uint64_t number);
-  void testify(const HistoryRead& read, const protocol::ExecutedPage& page);
+  void confirm(const HistoryRead& read, const protocol::ExecutedPage& page);
   Task<bool> room_on(net::ConnectionId connection);
 
   Executor& executor_;

@@ -103,7 +103,7 @@ void Moves::begin(ShardId shard, OwnedShard owned, std::uint64_t epoch) {
   ZEF_CHECK((known_[shard.value()] < epoch || mutant("resume_without_epoch")) && !parts_.shards.find(shard));
   known_[shard.value()] = epoch;
   if (parts_.books.writes_books()) owned.shard.forget_old_requests();
-  if (parts_.books.writes_epochs()) owned.shard.keep_signatures();
+  parts_.books.allow_records(owned.shard);
   const shard::Record adopted = shard::Adopted{epoch};
   const auto applied = owned.shard.replay(adopted);
   ZEF_CHECK(applied);

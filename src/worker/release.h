@@ -42,7 +42,15 @@ struct HistoryRead {
   ledger::RecordNumber end = 0;
   std::uint64_t count = 0;
   bool testifies = false;  // the answer is a testimony of the first request that is asked for, in the place of the page
+  // C1: the answer is this state, if that request has this hash.
+  struct Acknowledgement {
+    protocol::Hash request;
+    protocol::AccountState state;
+  };
+  std::shared_ptr<const Acknowledgement> acknowledges = {};
 };
+// An answer that the history has confirmed, still to be signed.
+using ConfirmedAnswer = std::variant<protocol::Testimony, protocol::AccountState>;
 // Effects leave for their shard: what the outbox of the source holds for the destination below the index `end`. The
 // batch is built from the outbox only when it goes (worker/delivery): one long proof may have effects for all shards,
 // and a copy of it for each of them must not wait in memory.

@@ -43,6 +43,19 @@ const Uid* target_of(const Query& query) {
   return nullptr;
 }
 
+std::optional<ShardId> shard_asked(const Query& query) {
+  if (const Uid* target = target_of(query)) return shard_of(*target);
+  if (const auto* q = std::get_if<QueryBehind>(&query)) return q->shard;
+  if (const auto* q = std::get_if<QueryBound>(&query)) return q->shard;
+  return std::nullopt;
+}
+
+constexpr std::size_t listed_accounts_max = 1024;  // in one page
+Behind page_of(std::vector<Uid> accounts) {
+  const bool more = accounts.size() == listed_accounts_max;
+  return {.accounts = std::move(accounts), .more = more};
+}
+
 // That is to be executed.
 Proof* proof_in(Query& query) {
   if (auto* q = std::get_if<SubmitProof>(&query)) return &q->proof;
@@ -60,8 +73,8 @@ Tick::Tick(Parts parts)
 
 void Tick::add(Caller caller, Query query) { messages_.emplace_back(FromClient{caller, std::move(query)}); }
 void Tick::add(Caller caller, DeliverEffects effects) { messages_.emplace_back(FromPeer{caller, std::move(effects)}); }
-void Tick::add(Caller caller, Testimony testimony) {
-  messages_.emplace_back(FromHistory{caller, std::move(testimony)});
+void Tick::add(Caller caller, ConfirmedAnswer confirmed) {
+  messages_.emplace_back(FromHistory{caller, std::move(confirmed)});
 }
 void Tick::add_result(DeliveryResult result) { messages_.emplace_back(Result{std::move(result)}); }
 void Tick::add_fee_totals() { messages_.emplace_back(FeeTime{}); }
@@ -114,10 +127,9 @@ bool Tick::decided_here(const RequestOrder& order) const {
 
 Tick::Prepared Tick::prepare_query(Query& query) {
   Prepared prepared;
-  const Uid* target = target_of(query);
-  const auto* behind = std::get_if<QueryBehind>(&query);
-  if (!target && !behind) return prepared;
-  prepared.shard = behind ? behind->shard : shard_of(*target);
+  const auto shard = shard_asked(query);
+  if (!shard) return prepared;
+  prepared.shard = *shard;
   OwnedShard* owned = parts_.shards.find(prepared.shard);
   if (!owned) {
     misled_ = true;
@@ -211,8 +223,7 @@ void Tick::handle(Message& message, Prepared& prepared) {
     if (OwnedShard* owned = parts_.shards.find(id))
       log_records(id, *owned, owned->shard.accuse(*accusation->proof, accusation->at).records);
   } else if (auto* read = std::get_if<FromHistory>(&message)) {
-    const ShardId id = shard_of(read->testimony.account);
-    signing_.add(read->caller, id, std::move(read->testimony));
+    std::visit([&](const auto& what) { signing_.add(read->caller, shard_of(what.account), what); }, read->confirmed);
   } else {
     parts_.shards.for_each([&](ShardId id, OwnedShard& owned) {
       if (!owned.shard.fee_totals_changed()) return;
@@ -252,12 +263,12 @@ void Tick::handle_query(FromClient& message, Prepared& prepared) {
     return finish_client(caller, id, parts_.shards.find(id)->shard.enter(*verified));
   }
   if (const auto* query = std::get_if<QueryBehind>(&message.query)) {
-    constexpr std::size_t accounts_max = 1024;
     const Epoch epoch = std::min(query->epoch, Epoch(parts_.network.newest().epoch.value() + 1));
-    Behind behind{.accounts = parts_.shards.find(id)->shard.behind(epoch, query->after, accounts_max)};
-    behind.more = behind.accounts.size() == accounts_max;
-    return answer(caller, std::move(behind));
+    return answer(caller, page_of(parts_.shards.find(id)->shard.behind(epoch, query->after, listed_accounts_max)));
   }
+  if (const auto* query = std::get_if<QueryBound>(&message.query))
+    return answer(caller,
+                  page_of(parts_.shards.find(id)->shard.bound_in(query->epoch, query->after, listed_accounts_max)));
   if (const auto* query = std::get_if<AskEpochs>(&message.query))
     return answer(caller, parts_.epochs.known(query->from));
   if (prepared.place) {
@@ -301,6 +312,17 @@ void Tick::handle_proof(const FromClient& message, const Prepared& prepared) {
   const Reliance reliance = reliance_on(parts_.network, parts_.caches, parts_.key.public_key(), *proof,
                                         testified != nullptr ? &testified->testimonies : nullptr);
   shard::Outcome outcome = owned.shard.execute(*proof, reliance);
+  if (outcome.unconfirmed) {  // C1
+    const auto& last = proof->requests().back();
+    const auto& state = std::get<AccountState>(outcome.answer);
+    return parts_.releases.push(parts_.log.appended(),
+                                HistoryRead{.caller = message.caller,
+                                            .query = QueryExecuted{state.account, last.request->sequence_number, 1},
+                                            .end = parts_.log.appended(),
+                                            .count = state.next.value(),
+                                            .acknowledges = std::make_shared<const HistoryRead::Acknowledgement>(
+                                                HistoryRead::Acknowledgement{last.hash, state})});
+  }
   if (outcome.forgotten) parts_.on_forgotten(proof->shared_proof());
   finish_client(message.caller, prepared.shard, std::move(outcome));
 }

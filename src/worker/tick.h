@@ -54,10 +54,10 @@ class Tick {
 
   // The messages of this turn.
   void add(Caller caller, protocol::Query query);
-  void add(Caller caller, DeliverEffects effects);         // from another worker
-  void add(Caller caller, protocol::Testimony testimony);  // that was read from the history, to be signed
-  void add_result(DeliveryResult result);                  // another worker's answer to effects of ours
-  void add_fee_totals();                                   // the time for fee totals has come
+  void add(Caller caller, DeliverEffects effects);     // from another worker
+  void add(Caller caller, ConfirmedAnswer confirmed);  // by the history, to be signed
+  void add_result(DeliveryResult result);              // another worker's answer to effects of ours
+  void add_fee_totals();                               // the time for fee totals has come
   // Books show another request at this number than the proof (C5).
   void add_accusation(std::shared_ptr<const protocol::Proof> proof, protocol::SequenceNumber at);
 
@@ -96,7 +96,7 @@ class Tick {
   };
   struct FromHistory {
     Caller caller;
-    protocol::Testimony testimony;
+    ConfirmedAnswer confirmed;
   };
   using Message = std::variant<FromClient, FromPeer, FromSelf, Result, FeeTime, Accusation, FromHistory>;
 

@@ -141,9 +141,9 @@ struct Worker::State {
                   if (!stopped) clients.respond(caller.connection, caller.request_id, codec::encode(answer));
                 },
             .unsent_bytes = [this](net::ConnectionId connection) { return clients.unsent_bytes(connection); },
-            .testify =
-                [this](Caller caller, Testimony testimony) {
-                  tick->add(caller, std::move(testimony));
+            .sign =
+                [this](Caller caller, ConfirmedAnswer confirmed) {
+                  tick->add(caller, std::move(confirmed));
                   schedule_tick();
                 }};
   }
@@ -177,10 +177,7 @@ struct Worker::State {
   Task<> learn_epochs(Caller caller, ShowEpochs shown) {
     Answer answer = Refused{NotSupportedYet{"epochs, as workers of an earlier release may serve this validator"}};
     const auto looked = co_await books.look_at_format();
-    if (looked && books.writes_epochs()) {
-      keep_signatures();
-      answer = co_await epochs.take(std::move(shown));
-    }
+    if (looked && books.writes_epochs()) answer = co_await epochs.take(std::move(shown));
     if (!stopped) clients.respond(caller.connection, caller.request_id, codec::encode(answer));
   }
 

@@ -11,6 +11,15 @@ using shard::Shard;
 using shard::VerifiedEffects;
 using shard::VoteToSign;
 
+namespace {
+
+void use_newest_format(Shard& shard) {
+  shard.keep_signatures();
+  shard.allow_revised_rules();
+}
+
+}  // namespace
+
 TestValidator::TestValidator(Executor& executor, net::Transport& transport, const TestNetwork& network,
                              std::size_t index, Epoch from)
     : executor_(executor),
@@ -51,14 +60,14 @@ Shard& TestValidator::shard_at(ShardId id) {
   if (found != shards_.end()) return found->second;
   Shard& added = shards_.emplace(id, Shard(id, rules_)).first->second;
   added.apply_genesis(network_->genesis(), genesis_[id.value()]);
-  if (!early_) added.keep_signatures();
+  if (!early_) use_newest_format(added);
   return added;
 }
 
 void TestValidator::set_early(bool early) {
   early_ = early;
   for (auto& [id, shard] : shards_)
-    if (!early) shard.keep_signatures();
+    if (!early) use_newest_format(shard);
 }
 
 std::optional<AccountState> TestValidator::account(const Uid& uid) { return shard_of_account(uid).account(uid); }
@@ -304,6 +313,10 @@ Answer TestValidator::on(const AskTestimony& query) {
 
 Answer TestValidator::on(const QueryBehind& query) {
   return Behind{shard_at(query.shard).behind(query.epoch, query.after, 100), false};
+}
+
+Answer TestValidator::on(const QueryBound& query) {
+  return Behind{shard_at(query.shard).bound_in(query.epoch, query.after, 100), false};
 }
 
 // ---- instances

@@ -94,6 +94,7 @@ class TestValidator {
   Answer on(const AskStanding& query);
   Answer on(const ShowStandings& query);
   Answer on(const QueryBehind& query);
+  Answer on(const QueryBound& query);
   Answer on(const SubmitProposal& message) { return on_instance(message); }
   Answer on(const SubmitInstanceCertificate& message) { return on_instance(message); }
   Answer on(const AskTimeout& message) { return on_instance(message); }
