@@ -5,6 +5,7 @@
 #include <array>
 
 #include "base/log.h"
+#include "client/tags.h"
 #include "client/verdict.h"
 #include "crypto/batch_signer.h"
 #include "protocol/request_rules.h"
@@ -121,7 +122,7 @@ Task<Outcome<Completed>> AccountDriver::run(Operation operation) {
   const auto never_happened = [this](const Outcome<Completed>& done) {
     return !done && done.error().kind == FailureKind::out_of_date && !pending_;
   };
-  if (shared_ && pending_ && !pending_lock() && pending_->request.operation == operation)
+  if (shared_ && pending_ && !pending_lock() && is_signed_for(pending_->request.operation, operation))
     if (auto done = co_await complete_pending(); !never_happened(done)) co_return done;
   for (int number = 1;; ++number) {
     if (auto ready = co_await prepare(); !ready) co_return std::unexpected(std::move(ready.error()));
@@ -254,6 +255,11 @@ Task<Outcome<void>> AccountDriver::finish_pending() {
   co_return Outcome<void>{};
 }
 
+Task<Outcome<void>> AccountDriver::finish_others() {
+  const Turn turn = co_await take_turn();
+  co_return pending_ ? Outcome<void>{} : co_await look_around();
+}
+
 Task<Outcome<AccountSummary>> AccountDriver::refresh() {
   const Turn turn = co_await take_turn();
   co_return co_await adopt_network();
@@ -353,6 +359,8 @@ RequestOrder AccountDriver::sign(Request request, std::optional<Proof> start) co
 
 Task<Outcome<void>> AccountDriver::sign_and_save(Operation operation, std::optional<Proof> start) {
   ZEF_CHECK(!pending_ && !proof_ && !lock_);
+  if (tagged_)
+    if (auto added = add_tag(operation, quorum_.rng()); !added) co_return added;
   const Request request = make_request(std::move(operation));
   const auto* lock = std::get_if<LockInto>(&request.operation);
   const Request* started = lock && start ? find_start(*start, lock->instance) : nullptr;

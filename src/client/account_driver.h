@@ -80,6 +80,8 @@ class AccountDriver {
 
   // Others may sign with this key. It costs a question and some votes for each operation.
   void share() { shared_ = true; }
+  // Whether the transfers that are signed from now on end with a tag (tags.h). All copies of a key but one need it.
+  void tag_transfers(bool tagged) { tagged_ = tagged; }
 
   [[nodiscard]] const Uid& uid() const { return chain_.account; }
   [[nodiscard]] const ChainState& chain() const { return chain_; }
@@ -126,6 +128,8 @@ class AccountDriver {
   [[nodiscard]] Task<Outcome<ExecutionSummary>> settle(Proof proof);
   // Finishes what is pending; nothing is no failure. Of a lock: only its certificate, the rest is the instance's.
   [[nodiscard]] Task<Outcome<void>> finish_pending();
+  // Finishes what another copy of the key has signed and validators hold, as a shared account does before it signs.
+  [[nodiscard]] Task<Outcome<void>> finish_others();
   // Asks the validators how the account stands and adopts it.
   [[nodiscard]] Task<Outcome<AccountSummary>> refresh();
 
@@ -146,6 +150,7 @@ class AccountDriver {
   // What more than f weight has voted for where the account stands, signed by this key elsewhere.
   Task<std::optional<Request>> signed_elsewhere(AccountSummary found);
   Task<Outcome<void>> finish_other(AccountSummary found);
+  Task<Outcome<void>> finish_other_lock(Request lock);
   Task<Outcome<void>> claim_number();
   Task<Outcome<void>> sign_and_save(Operation operation, std::optional<Proof> start = std::nullopt);
   Task<Outcome<void>> certify_pending();
@@ -175,6 +180,7 @@ class AccountDriver {
   std::optional<Proof> proof_;       // of pending_; the chain is the one after it
   std::optional<Certificate> lock_;  // of pending_, a LockInto that is not decided
   bool shared_ = false;
+  bool tagged_ = false;
   Epoch moved_into_ = first_epoch;  // by leave_old_votes()
   bool busy_ = false;
   std::deque<std::weak_ptr<Event>> waiting_;

@@ -1,8 +1,11 @@
 #include "client/arrivals.h"
 
+#include <fmt/core.h>
 #include <gtest/gtest.h>
 
+#include "client/sweeper.h"
 #include "client/testing/local_network.h"
+#include "codec/json.h"
 
 namespace zef::client {
 namespace {
@@ -30,6 +33,30 @@ class Following : public ::testing::Test {
       amounts.push_back(arrival.credit.amount.value());
     }
     return amounts;
+  }
+  // These seats get new validators, all accounts move, and the old validators stop.
+  void replace(const std::vector<std::size_t>& seats) {
+    const std::vector<std::size_t> before = net.committee;
+    ShowEpochs shown;
+    shown.decisions.push_back(net.change(seats));
+    for (const std::size_t member : before) ASSERT_TRUE(net[member].answer(Query(shown)).has_value());
+    const auto driver = net.driver();
+    Sweeper sweeper(*driver, {});
+    ASSERT_TRUE(net.run(sweeper.run()).left.empty());
+    for (const std::size_t seat : seats) net.set_away(before[seat], true);
+  }
+  // As the earlier releases wrote it.
+  std::string old_cursor(std::string_view places, std::string_view listed, std::uint64_t epoch = 0) {
+    return fmt::format(
+        R"({{"format":"zefchain-arrivals-{}","network":"{}",{}"accounts":[{{"account":{},"places":[{}],"listed":[{}]}}]}})",
+        epoch == 0 ? 1 : 2, net.network.id().hex(),
+        epoch == 0 ? "" : fmt::format(R"("epoch":{},)", codec::to_json(Epoch(epoch)).dump()),
+        codec::to_json(shop).dump(), places, listed);
+  }
+  static std::string listed(std::uint64_t sender, std::uint64_t number, const std::vector<std::uint16_t>& by,
+                            bool told) {
+    const ListedCredit one{{Uid::genesis(sender), SequenceNumber(number), Amount(1)}, {by.begin(), by.end()}, told};
+    return codec::to_json(one).dump();
   }
 
   LocalNetwork net;
@@ -106,6 +133,133 @@ TEST_F(Following, believes_no_single_validator) {
   EXPECT_EQ(told(arrivals), Amounts{});
   net[0].set_fault(Fault::inventing);
   pay(0, 10);
+  EXPECT_EQ(told(arrivals), Amounts{10});
+}
+
+TestValidator::PageForger endless(const std::function<ReceivedCredit(std::uint64_t)>& entry) {
+  return [entry](const QueryReceived& query, ReceivedPage& page) {
+    page = {.credits = {entry(query.from)}, .next = query.from + 1, .total = query.from + 2};
+  };
+}
+
+TEST_F(Following, no_false_list_delays_hides_or_repeats_a_payment) {
+  const auto credit = [](std::uint64_t sender, std::uint64_t number) {
+    return ReceivedCredit{Uid::genesis(sender), SequenceNumber(number), Amount(1)};
+  };
+  const std::vector<TestValidator::PageForger> lies{
+      [](const QueryReceived&, ReceivedPage& page) {
+        for (ReceivedCredit& one : page.credits) one.amount = Amount(one.amount.value() + 1);
+      },
+      [](const QueryReceived&, ReceivedPage& page) { std::ranges::reverse(page.credits); },
+      [](const QueryReceived& query, ReceivedPage& page) { page = {.credits = {}, .next = query.from, .total = 0}; },
+      [](const QueryReceived&, ReceivedPage& page) { page.total = ~std::uint64_t{0}; },
+      endless([&](std::uint64_t) { return credit(0, 0); }),          // an old payment
+      endless([&](std::uint64_t at) { return credit(0, at + 1); }),  // future payments
+      endless([&](std::uint64_t at) { return credit(5, at); })};     // inventions
+  pay(0, 1);
+  for (std::size_t lie = 0; lie < lies.size(); ++lie) {
+    SCOPED_TRACE(lie);
+    TestValidator& liar = net[lie % 4];
+    liar.forge_pages(lies[lie]);
+    Arrivals arrivals(*quorum, {shop});
+    EXPECT_EQ(told(arrivals), Amounts{});
+    pay(0, 10);
+    pay(0, 20);
+    const MonotonicTime began = net.executor.now();
+    const std::uint64_t asked = liar.answered();
+    EXPECT_EQ(told(arrivals), (Amounts{10, 20}));
+    EXPECT_LT(net.executor.now() - began, std::chrono::seconds(1));
+    EXPECT_LT(liar.answered() - asked, 20U);
+    EXPECT_LT(arrivals.state().size(), 400U);
+    EXPECT_EQ(told(arrivals), Amounts{});
+    liar.forge_pages(nullptr);
+    EXPECT_EQ(told(arrivals), Amounts{});
+  }
+}
+
+TEST_F(Following, waits_once_for_a_silent_validator_however_many_accounts_it_follows) {
+  std::vector<Uid> accounts{shop};
+  for (std::uint64_t i = 0; i < 100; ++i) accounts.push_back(shop.child(SequenceNumber(i)));
+  Arrivals arrivals(*quorum, accounts);
+  EXPECT_EQ(told(arrivals), Amounts{});
+  pay(0, 10);
+  net[3].set_fault(Fault::silent);
+  const MonotonicTime began = net.executor.now();
+  EXPECT_EQ(told(arrivals), Amounts{10});
+  EXPECT_LT(net.executor.now() - began, std::chrono::milliseconds(500));
+}
+
+TEST_F(Following, has_a_quorum_execute_a_payment_that_one_validator_lists) {
+  Arrivals arrivals(*quorum, {shop});
+  EXPECT_EQ(told(arrivals), Amounts{});
+  const auto proof = net.run(net.account(*quorum, 0)->certify(protocol::testing::pay(shop, 10)));
+  ASSERT_TRUE(net[3].answer(SubmitProof{proof.value()}).has_value());
+  EXPECT_EQ(told(arrivals), Amounts{10});
+  EXPECT_EQ(net.run(quorum->query_account(shop))->balance, 1'000'010);
+  EXPECT_EQ(told(arrivals), Amounts{});
+}
+
+TEST_F(Following, reports_a_long_backlog_at_once_and_remembers_one_number_per_sender) {
+  for (int i = 0; i < 20; ++i) pay(0, 1);
+  Arrivals arrivals(*quorum, {shop});
+  EXPECT_EQ(told(arrivals), Amounts{});
+  const std::size_t size = arrivals.state().size();
+  for (int i = 0; i < 20; ++i) pay(0, 2);
+  EXPECT_EQ(told(arrivals), Amounts(20, 2));
+  EXPECT_EQ(arrivals.state().size(), size);
+}
+
+TEST_F(Following, misses_and_repeats_nothing_after_it_was_off_while_most_seats_changed) {
+  pay(0, 1);
+  Arrivals before(*quorum, {shop});
+  EXPECT_EQ(told(before), Amounts{});
+  pay(1, 2);
+  EXPECT_EQ(told(before), Amounts{2});
+  const std::string saved = before.state();
+  pay(0, 10);
+  replace({0, 1});
+  pay(1, 20);
+  replace({2});
+  pay(3, 30);
+  net[3].set_fault(Fault::forgetful);  // the only one that has stayed
+  Arrivals after(*quorum, {shop});
+  ASSERT_TRUE(after.resume(saved));
+  EXPECT_EQ(told(after), (Amounts{10, 20, 30}));
+  EXPECT_EQ(told(after), Amounts{});
+}
+
+TEST_F(Following, resumes_a_cursor_of_format_1) {
+  for (const std::uint64_t amount : {1, 2, 3, 4, 5}) pay(0, amount);
+  // 2 was listed and not reported; 4 was reported before the last two validators listed it.
+  const std::string cursor = old_cursor(
+      "4,4,3,null", listed(0, 1, {0, 1, 2}, false) + "," + listed(0, 3, {0, 1}, true) + "," + listed(0, 9, {2}, false));
+  Arrivals arrivals(*quorum, {shop});
+  ASSERT_TRUE(arrivals.resume(cursor));
+  for (const std::size_t i : {0, 1}) net.set_away(i, true);
+  EXPECT_FALSE(net.run(arrivals.next()));
+  for (const std::size_t i : {0, 1}) net.set_away(i, false);
+  net.executor.advance(std::chrono::seconds(10));
+  Arrivals again(*quorum, {shop});
+  ASSERT_TRUE(again.resume(arrivals.state()));
+  EXPECT_EQ(told(again), (Amounts{2, 5}));
+  EXPECT_EQ(told(again), Amounts{});
+}
+
+TEST_F(Following, resumes_a_cursor_of_format_1_after_most_seats_changed) {
+  pay(0, 1);
+  pay(0, 10);
+  replace({0, 1, 2});
+  Arrivals arrivals(*quorum, {shop});
+  ASSERT_TRUE(arrivals.resume(old_cursor("1,1,1,1", "")));
+  EXPECT_EQ(told(arrivals), Amounts{10});
+}
+
+TEST_F(Following, resumes_a_cursor_of_format_2_in_which_newcomers_listed_an_old_payment) {
+  pay(0, 1);
+  replace({2, 3});
+  pay(0, 10);
+  Arrivals arrivals(*quorum, {shop});
+  ASSERT_TRUE(arrivals.resume(old_cursor("1,1,1,1", listed(0, 0, {2, 3}, false), 1)));
   EXPECT_EQ(told(arrivals), Amounts{10});
 }
 

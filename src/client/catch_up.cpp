@@ -4,6 +4,7 @@
 
 #include <set>
 
+#include "client/credit_reader.h"
 #include "client/hunts.h"
 #include "client/quorum_impl.h"
 
@@ -126,50 +127,71 @@ Task<std::vector<ReceivedCredit>> QuorumDriver::Impl::list_credits(ValidatorConn
 
 namespace {
 
-// Lists of several validators, side by side.
+// The credits that one validator lacks. Each other validator's list is worked through by a task of its own, which stops at
+// the first entry that cannot be uploaded: a false list delays nothing but itself.
 struct CreditHunt {
-  explicit CreditHunt(Executor& executor) : done(executor) {}
-  std::vector<std::vector<ReceivedCredit>> lists;
+  CreditHunt(Executor& executor, ValidatorConnection& lagging_in) : lagging(lagging_in), changed(executor) {}
+  struct Upload {
+    explicit Upload(Executor& executor) : ended(executor) {}
+    Brought brought = Brought::unreached;
+    Event ended;
+  };
+  ValidatorConnection& lagging;
+  Uid account;
+  MonotonicTime deadline;
+  std::set<CreditId> known;
+  std::map<CreditId, Upload> uploads;  // one per credit, shared by all lists
+  bool brought_any = false;
   std::size_t running = 0;
-  Event done;
+  Weight finished = 0;
+  Event changed;
 };
 
-Task<void> list_into(Task<std::vector<ReceivedCredit>> listing, std::shared_ptr<CreditHunt> hunt, std::size_t place) {
-  hunt->lists[place] = co_await std::move(listing);
-  if (--hunt->running == 0) hunt->done.set();
+Task<void> bring_listed(QuorumDriver::Impl& driver, std::shared_ptr<CreditHunt> hunt, ValidatorConnection& lister) {
+  const auto credits = co_await driver.list_credits(lister, hunt->account, hunt->deadline);
+  for (const ReceivedCredit& credit : credits) {
+    const CreditId id(credit.sender, credit.sequence_number);
+    if (hunt->known.contains(id)) continue;
+    if (id.second.value() >= SequenceNumber::max || driver.past(hunt->deadline)) break;
+    const auto [entry, first] = hunt->uploads.try_emplace(id, driver.executor);
+    CreditHunt::Upload& upload = entry->second;
+    if (first) {
+      upload.brought =
+          co_await driver.bring_account(hunt->lagging, id.first, SequenceNumber(id.second.value() + 1), hunt->deadline);
+      upload.ended.set();
+    }
+    co_await upload.ended.wait();
+    if (upload.brought == Brought::impossible || upload.brought == Brought::unreached) break;
+    hunt->brought_any = true;  // or the effect is in flight: either way the funds will come
+  }
+  --hunt->running;
+  hunt->finished += lister.weight();
+  hunt->changed.set();
 }
 
 }  // namespace
 
 Task<Brought> QuorumDriver::Impl::bring_credits(ValidatorConnection& validator, Uid account, MonotonicTime deadline) {
-  auto hunt = std::make_shared<CreditHunt>(executor);
-  hunt->lists.resize(validators.size());
-  hunt->running = validators.size();
-  for (std::size_t i = 0; i < validators.size(); ++i)
-    scope.spawn(list_into(list_credits(*validators[i], account, deadline), hunt, i));
-  co_await hunt->done.wait_for(std::min(until(deadline), options.query_time_max));
-
-  using Key = std::pair<Uid, SequenceNumber>;
-  std::set<Key> known;
-  for (const ReceivedCredit& credit : hunt->lists[validator.index().value()])
-    known.emplace(credit.sender, credit.sequence_number);
-  // One upload per sender goes as far as its newest missing credit. What others list is a hint only: the proofs count.
-  std::map<Uid, std::set<SequenceNumber>> missing;
-  for (const auto& list : hunt->lists)
-    for (const ReceivedCredit& credit : list)
-      if (!known.contains(Key(credit.sender, credit.sequence_number)))
-        missing[credit.sender].insert(credit.sequence_number);
-  Brought result = Brought::already;
-  for (const auto& [sender, numbers] : missing) {
-    for (const SequenceNumber number : numbers) {  // ascending: an invented number at the end spoils nothing before it
-      if (number.value() >= SequenceNumber::max) break;
-      const Brought brought = co_await bring_account(validator, sender, SequenceNumber(number.value() + 1), deadline);
-      if (brought == Brought::unreached) co_return Brought::unreached;
-      if (brought == Brought::impossible) break;
-      result = Brought::done;  // or the effect is under way: either way the funds will come
-    }
+  const auto hunt = std::make_shared<CreditHunt>(executor, validator);
+  hunt->account = account;
+  hunt->deadline = deadline;
+  const auto own = co_await list_credits(validator, account, deadline);
+  for (const ReceivedCredit& credit : own) hunt->known.emplace(credit.sender, credit.sequence_number);
+  hunt->finished = validator.weight();
+  hunt->running = validators.size() - 1;
+  for (const auto& other : validators)
+    if (other.get() != &validator) scope.spawn(bring_listed(*this, hunt, *other));
+  const MonotonicTime stragglers_end = std::min(deadline, executor.now() + options.query_time_max);
+  while (hunt->running > 0) {
+    const bool has_quorum = hunt->finished >= network.committee.quorum();
+    const MonotonicTime end = has_quorum ? stragglers_end : deadline;
+    if (past(end) || (has_quorum && hunt->brought_any)) break;
+    hunt->changed.reset();
+    co_await hunt->changed.wait_for(until(end));
   }
-  co_return result;
+  if (hunt->brought_any) co_return Brought::done;
+  const auto is_open = [](const auto& one) { return one.second.brought == Brought::unreached; };
+  co_return std::ranges::any_of(hunt->uploads, is_open) ? Brought::unreached : Brought::already;
 }
 
 Task<void> QuorumDriver::Impl::bring_one(std::shared_ptr<StateHunt> hunt, ValidatorConnection& validator,

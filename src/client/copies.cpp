@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "client/account_driver.h"
+#include "client/instance_driver.h"
 #include "client/verdict.h"
 #include "protocol/signing.h"
 
@@ -121,14 +122,16 @@ Task<Outcome<bool>> AccountDriver::leave_split_votes(AccountSummary found, Backo
 
 Task<std::optional<Request>> AccountDriver::signed_elsewhere(AccountSummary found) {
   // Nobody can ever vote for a payment of nothing; who has voted for another request says for which. It is asked in the
-  // epoch where the account stands: the newest one, but for what an earlier release voted for (QuorumDriver::bring_into_newest).
+  // account's epoch: the newest one, unless a lock or a vote of an earlier release holds it (QuorumDriver::bring_into_newest).
   const auto ask_in = [&](Epoch epoch) {
     Transfer nothing;
     nothing.payments.push_back(Payment{.recipient = Burn{}, .amount = Amount(0), .memo = {}});
     return quorum_.find_pending(sign({epoch, uid(), found.next, found.head, std::move(nothing)}));
   };
-  auto other = co_await ask_in(quorum_.network().epoch);
-  if (!other && quorum_.network().epoch > first_epoch) other = co_await ask_in(first_epoch);
+  const std::uint64_t newest = quorum_.network().epoch.value();
+  auto other = co_await ask_in(Epoch(newest));
+  if (!other && newest > 0) other = co_await ask_in(Epoch(newest - 1));
+  if (!other && newest > 1) other = co_await ask_in(first_epoch);
   if (other && (other->account != uid() || other->sequence_number != found.next || other->previous != found.head))
     other.reset();
   co_return other;
@@ -146,11 +149,7 @@ Task<Outcome<void>> AccountDriver::finish_other(AccountSummary found) {
   const auto other = co_await signed_elsewhere(std::move(found));
   if (!other) co_return Outcome<void>{};
   const Request& request = *other;
-  if (const auto* lock = std::get_if<LockInto>(&request.operation))
-    co_return failed(FailureKind::other_pending,
-                     fmt::format("account {} is locked into instance {}, by another copy of this wallet: confirm or "
-                                 "abort that first",
-                                 uid().text(), lock->instance.text()));
+  if (std::holds_alternative<LockInto>(request.operation)) co_return co_await finish_other_lock(request);
   auto certificate = co_await quorum_.submit(sign(request));
   if (!certificate) {
     const auto& refusal = certificate.error().refusal;
@@ -170,6 +169,48 @@ Task<Outcome<void>> AccountDriver::finish_other(AccountSummary found) {
     co_return std::unexpected(std::move(executed.error()));
   log::info("client", "finished what another copy of this wallet began: account={} number={}", uid().text(),
             request.sequence_number.value());
+  co_return Outcome<void>{};
+}
+
+// A lock that can no longer take part in a confirmation becomes a Skip: by a late certificate once the account has left the
+// lock's epoch (E9), and by the abort of its instance before that (L2). Any other lock is for its owner to confirm or abort.
+Task<Outcome<void>> AccountDriver::finish_other_lock(Request lock) {
+  const Uid instance = std::get<LockInto>(lock.operation).instance;
+  const Epoch newest = quorum_.network().epoch;
+  const bool late = lock.epoch < newest;
+  const auto locked =
+      failed(FailureKind::other_pending,
+             fmt::format(
+                 "account {} is locked into instance {}, by another copy of this wallet: confirm or abort that first{}",
+                 uid().text(), instance.text(), late ? ", or wait for the sweep of the network's new epoch" : ""));
+  if (mutant("restored_lock_stays")) co_return locked;
+  Outcome<Certificate> certificate = locked;
+  if (late) certificate = co_await quorum_.in(newest).submit(sign(lock));
+  std::optional<Proof> skip;
+  if (!certificate && certificate.error().kind != FailureKind::out_of_date) {
+    InstanceDriver instances(quorum_);
+    auto view = co_await instances.query(instance);
+    if (!view) co_return std::unexpected(std::move(view.error()));
+    const auto place = view->place_of(uid());
+    if (!place || view->decision() != Decision(Aborted{})) co_return locked;
+    if (late) {
+      (void)co_await quorum_.bring_into_newest(uid(), view->decided);
+      certificate = co_await quorum_.in(newest).submit(sign(lock));
+    } else if (!view->locks[*place]) {
+      certificate = co_await quorum_.in(newest).submit(sign(lock, view->start));
+      if (certificate) view->locks[*place] = *certificate;
+    }
+    if (!late || !certificate) skip = decided_proof(*view, *place);
+  }
+  if (!skip && !certificate) {
+    const bool over = certificate.error().kind == FailureKind::out_of_date;  // another client was faster
+    co_return over ? Outcome<void>{} : Outcome<void>(std::unexpected(std::move(certificate.error())));
+  }
+  if (!skip) skip = Proof{uid(), {}, std::move(*certificate), std::nullopt};
+  if (auto executed = co_await quorum_.execute(std::move(*skip)); !executed)
+    co_return std::unexpected(std::move(executed.error()));
+  log::info("client", "skipped a lock that another copy of this wallet signed: account={} number={}", uid().text(),
+            lock.sequence_number.value());
   co_return Outcome<void>{};
 }
 

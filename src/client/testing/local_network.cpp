@@ -242,6 +242,7 @@ Answer TestValidator::on(const QueryReceived& query) {
   ReceivedPage page{.credits = {}, .next = query.from, .total = all.size()};
   while (page.next < all.size() && page.credits.size() < std::min<std::size_t>(query.limit, page_max))
     page.credits.push_back(all[page.next++]);
+  if (forger_) forger_(query, page);
   return page;
 }
 

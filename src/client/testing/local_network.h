@@ -50,6 +50,9 @@ class TestValidator {
   void set_fault(Fault fault) { fault_ = fault; }
   // Each question waits for so long before it is looked at, as on its way or in a queue; by default not at all.
   void set_delays(std::function<Duration()> delays) { delays_ = std::move(delays); }
+  // Changes every page of received credits before it is sent; nullptr: none.
+  using PageForger = std::function<void(const QueryReceived&, ReceivedPage&)>;
+  void forge_pages(PageForger forger) { forger_ = std::move(forger); }
   // Effects stay in the outboxes until told otherwise.
   void hold_effects(bool hold);
   // From now on it shows this proof as one that it has executed, and bears it out.
@@ -123,6 +126,7 @@ class TestValidator {
   bool hold_ = false;
   bool early_ = false;
   std::function<Duration()> delays_;
+  PageForger forger_;
   RootCaches caches_;
   std::vector<std::vector<std::uint64_t>> genesis_;
   std::map<ShardId, shard::Shard> shards_;

@@ -1,0 +1,29 @@
+#include <gtest/gtest.h>
+
+#include "client/testing/local_network.h"
+
+namespace zef::client {
+namespace {
+
+using namespace testing;
+
+TEST(CatchUp, uploads_a_missing_credit_whatever_another_validator_lists) {
+  LocalNetwork net;
+  const Uid bob = Uid::genesis(1);
+  const auto quorum = net.driver();
+  const auto proof = net.run(net.account(*quorum, 5)->certify(protocol::testing::pay(bob, 900'000)));
+  for (const std::size_t i : {0, 1, 3}) ASSERT_TRUE(net[i].answer(SubmitProof{proof.value()}).has_value());
+  ASSERT_TRUE(net.run(net.account(*quorum, 0)->transfer(to(Uid::genesis(7), 1))));
+  net[3].set_fault(Fault::poor);  // so that validator 2 is needed
+  net[3].forge_pages([](const QueryReceived& query, ReceivedPage& page) {
+    const Uid never_opened = Uid::genesis(0).child(SequenceNumber(0));
+    page = {.credits = {{never_opened, SequenceNumber(query.from), Amount(1)}}, .next = query.from + 1, .total = 100};
+  });
+  const MonotonicTime began = net.executor.now();
+  const auto paid = net.run(net.account(*quorum, 1)->transfer(to(Uid::genesis(7), 1'500'000)));
+  ASSERT_TRUE(paid) << paid.error().message;
+  EXPECT_LT(net.executor.now() - began, std::chrono::seconds(1));
+}
+
+}  // namespace
+}  // namespace zef::client
