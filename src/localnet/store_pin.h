@@ -9,6 +9,9 @@
 
 namespace zef::localnet {
 
+// Nothing: this release has not started the validator yet. Errors: corrupt, io.
+[[nodiscard]] Result<std::optional<ledger::StoreId>> read_store_pin(const NetworkFolder& folder, std::size_t validator);
+
 // Returns the id that the validator's processes must be given. Errors: refused (the validator has run before, and this
 // is not its store), corrupt, io, and those of the store.
 Task<Result<ledger::StoreId>> pin_store(const NetworkFolder& folder, std::size_t validator, store::ObjectStore& store,
