@@ -39,6 +39,7 @@ bool Model::in_time(const State& state, const Validator& validator) const {
   const std::optional<int> epoch = state.signed_for[validator.next];
   if (!epoch || *epoch > validator.epoch) return false;
   if (*epoch == validator.epoch) return true;
+  if (rule_ == Rule::old_requests_one_epoch && *epoch + 1 < validator.epoch) return false;
   return rule_ != Rule::old_requests_refused &&
          validator.next <= validator.entered + (rule_ == Rule::old_requests_once ? 0 : 1);
 }

@@ -43,6 +43,8 @@ struct Scope {
   // Request a of number 0 locks the account into an instance of epoch 0, which decides what is executed in its place (E9); the
   // others do not. In a later epoch it is a skipped number.
   bool locked = false;
+  // Any validator may narrow its bound by later standings (E12). None has to, so this includes mixed committees.
+  bool narrowing = false;
 };
 
 enum class Decision : std::uint8_t { open, aborted, confirmed };

@@ -4,30 +4,10 @@
 
 #include "base/check.h"
 #include "model/epochs_accounts.h"
+#include "model/epochs_rows.h"
 
 namespace zef::model::epochs::accounts {
 namespace {
-
-// One word of a row.
-class Bits {
- public:
-  explicit Bits(std::uint64_t bits = 0) : bits_(bits) {}
-  void put(int width, unsigned value) {
-    ZEF_CHECK(used_ + width <= 64 && value >> width == 0);
-    bits_ |= static_cast<std::uint64_t>(value) << used_;
-    used_ += width;
-  }
-  unsigned take(int width) {
-    const auto value = static_cast<unsigned>(bits_ >> used_ & ((std::uint64_t{1} << width) - 1));
-    used_ += width;
-    return value;
-  }
-  [[nodiscard]] std::uint64_t bits() const { return bits_; }
-
- private:
-  std::uint64_t bits_;
-  int used_ = 0;
-};
 
 // One list of fields for both directions: `field(width, value)` reads or writes the value.
 template <class Validator, class Field>

@@ -48,10 +48,9 @@ class Steps {
   void enters(Bounds& known) const {
     for (int epoch = now_.epoch + 1; epoch < model_.scope().committees.epochs(); ++epoch) {
       if (!model_.scope().committees.has(epoch, who_)) continue;
-      std::optional<unsigned>& bounds = known[epoch][now_.next];
-      if (!bounds) bounds = model_.bounds_by(state_, epoch - 1, now_.next);
+      const unsigned bounds = bounds_into(epoch, known);
       for (int bound = none; bound <= several; ++bound)
-        if ((*bounds >> bound & 1) != 0)
+        if ((bounds >> bound & 1) != 0)
           take([&](Validator& it) { enter(it, epoch, bound); },
                [&] {
                  return "is shown standings of epoch " + text(epoch - 1) + ": it is in epoch " + text(epoch) + ", " +
@@ -60,7 +59,24 @@ class Steps {
     }
   }
 
+  // The intersection of the bound with another, where `several` is the set of all requests.
+  void narrows(Bounds& known) const {
+    if (!model_.scope().narrowing || now_.bound == none) return;
+    const unsigned bounds = bounds_into(now_.epoch, known);
+    for (int shown = none; shown < several; ++shown) {
+      if ((bounds >> shown & 1) == 0 || shown == now_.bound) continue;
+      const int bound = now_.bound == several ? shown : none;
+      take([&](Validator& it) { it.bound = bound; }, [&] { return "narrows its bound: it is " + says_bound(bound); });
+    }
+  }
+
  private:
+  unsigned bounds_into(int epoch, Bounds& known) const {
+    std::optional<unsigned>& bounds = known[epoch][now_.next];
+    if (!bounds) bounds = model_.bounds_by(state_, epoch - 1, now_.next);
+    return *bounds;
+  }
+
   template <class Act, class Words>
   void take(const Act& act, const Words& words) const {
     State next = state_;
@@ -119,6 +135,7 @@ void Model::for_each_step(const State& state, const Found& found, bool describe)
     steps.leaves();
     steps.executes();
     steps.enters(bounds);
+    steps.narrows(bounds);
   }
 }
 

@@ -3,20 +3,69 @@
 #include <utility>
 
 #include "model/epochs_accounts.h"
+#include "model/epochs_bounds.h"
 #include "model/epochs_decision.h"
+#include "model/epochs_history.h"
+#include "model/epochs_lineage.h"
 #include "model/named_rules.h"
 
 namespace zef::model::epochs {
 namespace {
 
 constexpr std::pair<Subject, std::string_view> subjects[] = {
-    {Subject::accounts, "accounts"}, {Subject::owner, "owner"},           {Subject::locked, "locked"},
-    {Subject::child, "child"},       {Subject::next_epoch, "next-epoch"},
+    {Subject::accounts, "accounts"},
+    {Subject::owner, "owner"},
+    {Subject::locked, "locked"},
+    {Subject::child, "child"},
+    {Subject::next_epoch, "next-epoch"},
+    {Subject::bounds, "bounds"},
+    {Subject::leaked_bounds, "leaked-bounds"},
+    {Subject::lineage, "lineage"},
+    {Subject::history, "history"},
 };
+
+bool is_of_bounds(Subject subject) { return subject == Subject::bounds || subject == Subject::leaked_bounds; }
+// Whether its model tells validators of this release from those of the previous one.
+bool knows_releases(Subject subject) {
+  return is_of_bounds(subject) || subject == Subject::lineage || subject == Subject::history;
+}
+
+// A bit for each digit. Nothing: one names no validator.
+std::optional<unsigned> validators_named(std::string_view digits, const Committees& committees) {
+  unsigned validators = 0;
+  for (const char digit : digits) {
+    if (digit < '0' || digit - '0' >= committees.validators()) return std::nullopt;
+    validators |= 1U << (digit - '0');
+  }
+  return validators;
+}
+
+std::optional<SearchResult> run_with_releases(const Search& search, const Committees& committees, Rule rule) {
+  const std::optional<unsigned> outdated = validators_named(search.outdated, committees);
+  if (!outdated || search.narrowing) return std::nullopt;
+  if (search.subject == Subject::history) return history::search({committees, *outdated}, rule, search.steps_max);
+  if (search.subject != Subject::bounds && committees.epochs() != 2) return std::nullopt;
+  if (search.subject == Subject::lineage) {
+    if (search.numbers > lineage::numbers_max) return std::nullopt;
+    return lineage::search({committees, search.numbers, *outdated}, rule, search.steps_max);
+  }
+  const auto kinds = bounds::kinds_named(search.signed_kinds);
+  if (!kinds) return std::nullopt;
+  return bounds::search({committees, *kinds, *outdated, search.subject == Subject::leaked_bounds}, rule,
+                        search.steps_max);
+}
+
+Search of_bounds(const char* committees, const char* kinds, const char* outdated = "") {
+  return {.subject = Subject::bounds, .committees = committees, .signed_kinds = kinds, .outdated = outdated};
+}
+Search of_history(const char* committees, const char* outdated = "") {
+  return {.subject = Subject::history, .committees = committees, .outdated = outdated};
+}
 
 std::optional<SearchResult> run_accounts(const Search& search, const Committees& committees, Rule rule) {
   const bool child = search.subject == Subject::child;
   if (search.numbers > accounts::numbers_max || search.requests > accounts::requests_max) return std::nullopt;
+  if (!search.outdated.empty()) return std::nullopt;
   if (child && (committees.epochs() != 2 || search.numbers != 1)) return std::nullopt;
   const accounts::Scope scope{
       .committees = committees,
@@ -24,6 +73,7 @@ std::optional<SearchResult> run_accounts(const Search& search, const Committees&
       .requests = search.requests,
       .owner = search.subject == Subject::owner ? accounts::Owner::honest : accounts::Owner::signs_all,
       .locked = search.subject == Subject::locked,
+      .narrowing = search.narrowing,
   };
   if (search.committees == "any") return accounts::search_by_induction(scope, rule);
   return child ? accounts::search_with_child(scope, rule, search.steps_max)
@@ -39,6 +89,9 @@ std::vector<Subject> all_subjects() { return rules_in(subjects); }
 Search search_of(Subject subject) {
   Search search{.subject = subject};
   if (subject == Subject::child || subject == Subject::locked) search.numbers = 1;
+  if (subject == Subject::leaked_bounds) search.signed_kinds = "valid,valid,unfunded";
+  if (subject == Subject::bounds || subject == Subject::lineage) search.committees = "012,012";
+  if (subject == Subject::history) search.committees = "012,345,678";
   return search;
 }
 
@@ -51,9 +104,14 @@ std::string flags_of(const Search& search) {
     add("--rounds", search.rounds);
   } else {
     text += " --committees " + search.committees;
-    add("--numbers", search.numbers);
-    add("--requests", search.requests);
+    if (is_of_bounds(search.subject))
+      text += " --signed " + search.signed_kinds;
+    else if (search.subject != Subject::history)
+      add("--numbers", search.numbers);
+    if (!knows_releases(search.subject)) add("--requests", search.requests);
   }
+  if (search.narrowing) text += " --narrowing on";
+  if (!search.outdated.empty()) text += " --outdated " + search.outdated;
   if (search.steps_max != all_steps) add("--steps", search.steps_max);
   return text;
 }
@@ -71,6 +129,27 @@ std::vector<Search> short_searches() {
       {.subject = Subject::owner, .committees = "012,234"},
       {.subject = Subject::owner, .committees = "012,345,012", .numbers = 1},
       search_of(Subject::next_epoch),
+      {.subject = Subject::owner, .committees = "012,012,012", .numbers = 1},
+      {.subject = Subject::accounts, .committees = "any", .requests = 3, .narrowing = true},
+      {.subject = Subject::locked, .committees = "012,234", .numbers = 1, .narrowing = true},
+      search_of(Subject::bounds),
+      of_bounds("012,012", "valid,valid,valid"),
+      of_bounds("012,012", "valid,unfunded,unfunded"),
+      of_bounds("012,012", "valid,invalid,later"),
+      of_bounds("012,012", "valid,credited"),
+      of_bounds("012,012", "credited,lock"),
+      of_bounds("012,012", "credited,lock", "0"),
+      of_bounds("012,012", "valid,valid,invalid", "0"),
+      of_bounds("012,234", "valid,unfunded,unfunded,invalid"),
+      of_bounds("012,234", "valid,valid,later", "01234"),
+      search_of(Subject::leaked_bounds),
+      search_of(Subject::lineage),
+      {.subject = Subject::lineage, .committees = "012,012", .numbers = 3},
+      {.subject = Subject::lineage, .committees = "012,012", .outdated = "0"},
+      {.subject = Subject::lineage, .committees = "012,234"},
+      search_of(Subject::history),
+      of_history("012,234,456"),
+      of_history("012,234,456", "4"),
   };
 }
 
@@ -98,6 +177,38 @@ std::vector<Search> searches_of(Rule rule) {
     case Rule::child_newest: return {search_of(Subject::child)};
     case Rule::ignore_lock:
     case Rule::lower_lock: return {search_of(Subject::next_epoch)};
+    case Rule::old_requests_one_epoch: return {{.subject = Subject::owner, .committees = "012,012,012", .numbers = 1}};
+    case Rule::bound_never_narrows:
+    case Rule::narrowing_erases_vote:
+    case Rule::standing_forgotten: return {search_of(Subject::bounds)};
+    case Rule::literal_intersection:
+    case Rule::pair_of_three_requests: return {of_bounds("012,012", "valid,valid,valid")};
+    case Rule::pair_stored_verbatim: return {of_bounds("012,012", "valid,unfunded,unfunded")};
+    case Rule::impossible_requests_bind: return {of_bounds("012,012", "valid,invalid,later")};
+    case Rule::pairs_filtered: return {of_bounds("012,012", "valid,valid,invalid", "0")};
+    case Rule::filtered_by_funds: return {of_bounds("012,012", "valid,credited")};
+    case Rule::old_certificate_unfunded: return {search_of(Subject::leaked_bounds)};
+    case Rule::late_lock_unfunded:
+    case Rule::bound_lock_unfunded: return {of_bounds("012,012", "credited,lock")};
+    case Rule::children_get_old_prices:
+    case Rule::no_child_window:
+    case Rule::window_by_bound_only:
+    case Rule::window_by_proof_only:
+    case Rule::window_by_opening_epoch:
+    case Rule::late_votes_need_bound:
+    case Rule::epochs_asked_early: return {search_of(Subject::lineage)};
+    case Rule::old_numbers_unverified:
+    case Rule::old_numbers_uncompared:
+    case Rule::unrelied_uncompared:
+    case Rule::closed_uncompared:
+    case Rule::old_numbers_refused:
+    case Rule::believes_retired_keys:
+    case Rule::bound_trusts_retired_keys:
+    case Rule::one_testimony:
+    case Rule::retired_testimony:
+    case Rule::newcomer_trusts_previous:
+    case Rule::keys_leak_before_sweep:
+    case Rule::sweep_leaves_bound: return {of_history("012,234,456")};
   }
   return {};
 }
@@ -109,7 +220,9 @@ std::optional<SearchResult> run(const Search& search, Rule rule) {
   const bool any = search.committees == "any";
   if (any && (search.subject != Subject::accounts || search.steps_max != all_steps)) return std::nullopt;
   const std::optional<Committees> committees = any ? Committees::one_of_many() : Committees::named(search.committees);
-  return committees ? run_accounts(search, *committees, rule) : std::nullopt;
+  if (!committees) return std::nullopt;
+  return knows_releases(search.subject) ? run_with_releases(search, *committees, rule)
+                                        : run_accounts(search, *committees, rule);
 }
 
 }  // namespace zef::model::epochs

@@ -12,11 +12,15 @@
 namespace zef::model::epochs {
 
 enum class Subject {
-  accounts,    // of owners that sign every request there is
-  owner,       // the account of an honest owner
-  locked,      // an account that may be locked into an instance
-  child,       // an account and the one that it opens
-  next_epoch,  // what the operators decide
+  accounts,       // of owners that sign every request there is
+  owner,          // the account of an honest owner
+  locked,         // an account that may be locked into an instance
+  child,          // an account and the one that it opens
+  next_epoch,     // what the operators decide
+  bounds,         // one number with valid, invalid and unfunded requests
+  leaked_bounds,  // the same, and the keys of epoch 0 leak after the sweep
+  lineage,        // late requests of an account and its descendants
+  history,        // forged certificates of retired committees
 };
 [[nodiscard]] std::optional<Subject> subject_named(std::string_view name);
 [[nodiscard]] std::string_view name_of(Subject subject);
@@ -29,6 +33,9 @@ struct Search {
   int requests = 2;                    // likewise, for each number
   int rounds = 3;                      // of the decision on the next epoch
   int steps_max = all_steps;
+  bool narrowing = false;                    // of accounts: later standings narrow bounds
+  std::string signed_kinds = "valid,valid";  // of bounds: the requests that the owner signs
+  std::string outdated{};                    // digits of the validators that may follow the previous release
 };
 // With the bounds that it has unless told otherwise.
 [[nodiscard]] Search search_of(Subject subject);

@@ -38,6 +38,48 @@ TEST(EpochsAsWritten, decide_once_and_refuse_no_leader) {
   EXPECT_EQ(states_where_all_holds(search_of(Subject::next_epoch)), 288'260U);
 }
 
+Search bounds_with(const char* kinds, const char* outdated = "") {
+  return {.subject = Subject::bounds, .committees = "012,012", .signed_kinds = kinds, .outdated = outdated};
+}
+Search history_with(const char* committees, const char* outdated = "") {
+  return {.subject = Subject::history, .committees = committees, .outdated = outdated};
+}
+
+TEST(EpochsAsWritten, narrow_bounds_safely_and_free_accounts_from_lies_and_single_votes) {
+  EXPECT_EQ(states_where_all_holds(bounds_with("valid,valid,valid")), 22'204U);
+  EXPECT_EQ(states_where_all_holds(bounds_with("valid,unfunded,unfunded")), 1'582U);
+  EXPECT_EQ(states_where_all_holds(bounds_with("valid,invalid,later")), 1'466U);
+  EXPECT_EQ(states_where_all_holds(bounds_with("valid,valid,invalid", "0")), 85'395U);
+  EXPECT_EQ(
+      states_where_all_holds({.subject = Subject::locked, .committees = "012,234", .numbers = 1, .narrowing = true}),
+      336'434U);
+}
+TEST(EpochsAsWritten, neither_certify_nor_execute_an_unfunded_request) {
+  EXPECT_EQ(states_where_all_holds(bounds_with("credited,lock", "0")), 14'414U);
+  EXPECT_EQ(states_where_all_holds(search_of(Subject::leaked_bounds)), 90'124U);
+}
+TEST(EpochsAsWritten, limit_late_requests_and_let_honest_children_finish) {
+  EXPECT_EQ(states_where_all_holds({.subject = Subject::lineage, .committees = "012,012", .numbers = 3}), 175'962U);
+  EXPECT_EQ(states_where_all_holds({.subject = Subject::lineage, .committees = "012,012", .outdated = "0"}), 71'295U);
+}
+TEST(EpochsAsWritten, neither_execute_nor_acknowledge_what_retired_keys_forge) {
+  EXPECT_EQ(states_where_all_holds(history_with("012,234,456", "4")), 78'636U);
+}
+
+void expect_conflict_in(const Search& search, const std::string& what) {
+  const auto result = run(search, Rule::as_written);
+  ASSERT_TRUE(result && result->conflict) << flags_of(search);
+  EXPECT_TRUE(result->conflict->text.starts_with(what)) << result->conflict->text;
+}
+TEST(EpochsLimits, new_refusals_do_not_protect_while_two_honest_validators_lack_them) {
+  expect_conflict_in(bounds_with("credited,lock", "01"), "an unfunded request is certified");
+  expect_conflict_in({.subject = Subject::lineage, .committees = "012,012", .outdated = "01"}, "a lineage yields more");
+  expect_conflict_in(history_with("012,234,456", "45"), "a quorum acknowledges a forged request");
+}
+TEST(EpochsLimits, leaked_keys_deceive_a_retired_validator_that_later_returns) {
+  expect_conflict_in(history_with("012,345,067"), "a forged request is executed");
+}
+
 // The shortest steps to a conflict in each search of the rule.
 void expect_conflicts(Rule rule, const std::string& what, const std::vector<int>& steps) {
   std::vector<int> found;
@@ -109,6 +151,63 @@ TEST(EpochsBroken, voting_in_spite_of_the_lock_decides_twice) {
   expect_conflicts(Rule::lower_lock, two_decisions, {14});
 }
 
+TEST(EpochsBroken, refusing_requests_from_before_the_previous_epoch_leaves_a_saved_order_stuck) {
+  expect_refusal(Rule::old_requests_one_epoch, "the honest owner is stuck", 1);
+}
+TEST(EpochsBroken, without_narrowing_or_kept_standings_one_lie_binds_an_account) {
+  expect_refusal(Rule::bound_never_narrows, "four true standings do not free the account", 3);
+  expect_refusal(Rule::standing_forgotten, "a lie binds the account", 3);
+  expect_refusal(Rule::impossible_requests_bind, "an impossible request binds the account", 3);
+}
+TEST(EpochsBroken, careless_narrowing_or_filtering_certifies_two_requests) {
+  expect_conflicts(Rule::literal_intersection, "two certified requests", {11});
+  expect_conflicts(Rule::narrowing_erases_vote, "two certified requests", {10});
+  expect_conflicts(Rule::pairs_filtered, "two certified requests", {9});
+}
+TEST(EpochsBroken, a_bound_that_omits_the_certified_request_refuses_it_permanently) {
+  const std::string refused = "a certified request is refused permanently";
+  expect_refusal(Rule::pair_stored_verbatim, refused, 6);
+  expect_refusal(Rule::pair_of_three_requests, refused, 6);
+  expect_refusal(Rule::filtered_by_funds, refused, 7);
+}
+TEST(EpochsBroken, skipping_a_funds_check_overdraws_the_account) {
+  expect_conflicts(Rule::late_lock_unfunded, "an unfunded request is certified", {6});
+  expect_conflicts(Rule::bound_lock_unfunded, "an unfunded request is certified", {6});
+  expect_conflicts(Rule::old_certificate_unfunded, "an unfunded request is executed", {7});
+}
+TEST(EpochsBroken, windows_for_more_children_multiply_late_requests) {
+  expect_conflicts(Rule::children_get_old_prices, "two children opened in epoch 1", {14});
+  expect_conflicts(Rule::window_by_opening_epoch, "two children opened in epoch 1", {14});
+}
+TEST(EpochsBroken, fewer_windows_or_stale_knowledge_of_epochs_leave_an_honest_owner_stuck) {
+  const std::string owner_stuck = "the honest owner is stuck";
+  expect_refusal(Rule::no_child_window, owner_stuck, 11);
+  expect_refusal(Rule::window_by_bound_only, owner_stuck, 14);
+  expect_refusal(Rule::window_by_proof_only, owner_stuck, 11);
+  expect_refusal(Rule::late_votes_need_bound, owner_stuck, 4);
+  expect_refusal(Rule::epochs_asked_early, owner_stuck, 12);
+}
+TEST(EpochsBroken, not_comparing_forgotten_numbers_acknowledges_forged_requests) {
+  const std::string acknowledged = "a forged request is acknowledged";
+  expect_conflicts(Rule::old_numbers_unverified, acknowledged, {4});
+  expect_conflicts(Rule::old_numbers_uncompared, acknowledged, {6});
+  expect_conflicts(Rule::unrelied_uncompared, acknowledged, {6});
+  expect_conflicts(Rule::closed_uncompared, acknowledged, {7});
+}
+TEST(EpochsBroken, refusing_all_forgotten_numbers_refuses_true_certificates) {
+  expect_refusal(Rule::old_numbers_refused, "the true certificate is refused", 3);
+}
+TEST(EpochsBroken, trusting_retired_keys_executes_forged_requests) {
+  const std::string executed = "a forged request is executed";
+  expect_conflicts(Rule::believes_retired_keys, executed, {5});
+  expect_conflicts(Rule::bound_trusts_retired_keys, executed, {6});
+  expect_conflicts(Rule::one_testimony, executed, {5});
+  expect_conflicts(Rule::retired_testimony, executed, {5});
+  expect_conflicts(Rule::newcomer_trusts_previous, executed, {7});
+  expect_conflicts(Rule::keys_leak_before_sweep, executed, {4});
+  expect_conflicts(Rule::sweep_leaves_bound, executed, {7});
+}
+
 TEST(EpochsSearches, every_rule_and_every_subject_has_a_name) {
   for (const Rule rule : all_rules()) EXPECT_EQ(rule_named(name_of(rule)), rule);
   for (const Subject subject : all_subjects()) EXPECT_EQ(subject_named(name_of(subject)), subject);
@@ -125,6 +224,13 @@ TEST(EpochsSearches, refuse_bounds_that_they_do_not_have) {
            {.subject = Subject::child},
            {.subject = Subject::locked, .committees = "any"},
            {.subject = Subject::next_epoch, .rounds = 9},
+           {.outdated = "0"},
+           bounds_with("valid,"),
+           bounds_with("valid,valid,valid,valid,valid"),
+           bounds_with("valid", "3"),
+           {.subject = Subject::lineage, .committees = "012,012,012"},
+           {.subject = Subject::lineage, .numbers = 4},
+           {.subject = Subject::history, .narrowing = true},
        })
     EXPECT_FALSE(run(search, Rule::as_written)) << flags_of(search);
 }
@@ -133,6 +239,10 @@ TEST(EpochsSearches, are_told_as_the_flags_that_repeat_them) {
   EXPECT_EQ(flags_of({.committees = "012,123", .numbers = 1, .steps_max = 9}),
             "--search accounts --committees 012,123 --numbers 1 --requests 2 --steps 9");
   EXPECT_EQ(flags_of(search_of(Subject::next_epoch)), "--search next-epoch --rounds 3");
+  EXPECT_EQ(flags_of(bounds_with("valid,lock", "02")),
+            "--search bounds --committees 012,012 --signed valid,lock --outdated 02");
+  EXPECT_EQ(flags_of({.narrowing = true}),
+            "--search accounts --committees 012,345 --numbers 2 --requests 2 --narrowing on");
 }
 
 }  // namespace

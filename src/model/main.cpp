@@ -43,7 +43,8 @@ int usage() {
   std::fprintf(stderr,
                "usage: zef_model [--model instances|fencing|epochs] [--rule NAME] [--rounds 1..%d] [--slots 1..%d] "
                "[--in-flight 1..%d] [--json]\n"
-               "       zef_model --search NAME [--committees 012,234|any] [--numbers 1..2] [--requests 1..3] "
+               "       zef_model --search NAME [--committees 012,234|any] [--numbers 1..3] [--requests 1..3] "
+               "[--narrowing on|off] [--signed valid,credited,later,invalid,unfunded,lock (up to 4)] [--outdated 01] "
                "[--rounds N] [--steps N] [--rule NAME] [--json]\n"
                "rules of instances:%s\nrules of fencing:%s\nrules of epochs:%s\nsearches of epochs:%s\n",
                rounds_max, fencing::slots_max, fencing::slots_max, listed(all_rules()).c_str(),
@@ -84,7 +85,15 @@ bool set_bound(epochs::Search& search, const std::string& flag, const char* word
     search.committees = word;
     return true;
   }
-  if (flag == "--numbers") return set_number(search.numbers, word, 2);
+  if (flag == "--signed" || flag == "--outdated") {
+    (flag == "--signed" ? search.signed_kinds : search.outdated) = word;
+    return true;
+  }
+  if (flag == "--narrowing") {
+    search.narrowing = word == std::string("on");
+    return search.narrowing || word == std::string("off");
+  }
+  if (flag == "--numbers") return set_number(search.numbers, word, 3);
   if (flag == "--requests") return set_number(search.requests, word, 3);
   if (flag == "--rounds") return set_number(search.rounds, word, rounds_max);
   if (flag == "--steps") return set_number(search.steps_max, word, epochs::all_steps - 1);

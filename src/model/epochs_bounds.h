@@ -1,0 +1,37 @@
+// One sequence number of an account whose owner signs valid, invalid and unfunded requests: which requests bind the account,
+// how later standings narrow the bound, and funds for late locks (rules E3 to E7 and E12; docs/epochs-model.md).
+//
+// Unlike the model in epochs_accounts.h, a validator here stores the two requests that a pair lists.
+#pragma once
+
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "model/epochs_committees.h"
+#include "model/epochs_rules.h"
+#include "model/epochs_search.h"
+
+namespace zef::model::epochs::bounds {
+
+enum class Kind {
+  valid,
+  credited,  // valid at a validator once a credit has arrived there
+  later,     // valid, and signed for epoch 1
+  invalid,   // fails R6 apart from funds
+  unfunded,
+  lock,  // a LockInto of epoch 0, without funds for the Skip that replaces it
+};
+// From a list such as "valid,unfunded". Nothing: an unknown name, or more than `requests_max` names.
+[[nodiscard]] std::optional<std::vector<Kind>> kinds_named(std::string_view list);
+
+struct Scope {
+  Committees committees;
+  std::vector<Kind> requests;  // that the owner has signed: a, b, c and d in traces
+  unsigned outdated = 0;       // a bit for each validator that may also follow the rules of the previous release
+  bool leak = false;           // the keys of epoch 0 leak once the account has entered epoch 1 everywhere
+};
+
+[[nodiscard]] SearchResult search(const Scope& scope, Rule rule, int steps_max);
+
+}  // namespace zef::model::epochs::bounds

@@ -1,0 +1,24 @@
+// A lineage of accounts across one change of epoch: which children get the window for late requests (rules E6 and E8;
+// docs/epochs-model.md).
+//
+// A state holds one account, and every request of it opens a child. Once all validators have executed a request, the search
+// may continue with that child. A child never affects its parent, so this covers lineages of any length.
+#pragma once
+
+#include "model/epochs_committees.h"
+#include "model/epochs_rules.h"
+#include "model/epochs_search.h"
+
+namespace zef::model::epochs::lineage {
+
+inline constexpr int numbers_max = 3;  // sequence numbers of each account
+
+struct Scope {
+  Committees committees;  // of two epochs
+  int numbers = 2;
+  unsigned outdated = 0;  // a bit for each validator that gives every child a window, as the previous release does
+};
+
+[[nodiscard]] SearchResult search(const Scope& scope, Rule rule, int steps_max);
+
+}  // namespace zef::model::epochs::lineage
