@@ -75,7 +75,7 @@ bench: setup-test build ## micro-benchmarks, and the cost of a transfer (zef ben
 format: setup-lint ## format the sources
 	@scripts/format
 
-lint: setup-lint ## check format and clang-tidy
+lint: setup-lint ## check format, and run the linters and type checkers
 	@scripts/format --check
 	@scripts/lint
 

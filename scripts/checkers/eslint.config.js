@@ -1,0 +1,10 @@
+// ESLint's recommended rules. Paths are relative to the root of the checkout.
+import js from "@eslint/js";
+import globals from "globals";
+
+export default [
+  js.configs.recommended,
+  { files: ["sdk/js/src/**"], languageOptions: { globals: globals["shared-node-browser"] } },
+  { files: ["src/gateway/data/**"], languageOptions: { globals: globals.browser } },
+  { ignores: ["sdk/js/src/**", "src/gateway/data/**"], languageOptions: { globals: globals.nodeBuiltin } },
+];
