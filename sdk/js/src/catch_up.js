@@ -2,14 +2,30 @@
 // Validators that lag are shown what they miss: operations of an account, those of its parents that opened it, and the
 // payments of others to it. They verify it all themselves, so nothing is verified here.
 
-import { sleep } from "./gateways.js";
+import { isTransient } from "./errors.js";
+import { sleep, within } from "./gateways.js";
+import { requestsIn } from "./proofs.js";
 import { creatorOf } from "./rules.js";
 import { testimonies } from "./testimony.js";
+import { sequenceNumberMax } from "./validity.js";
 
 /** @typedef {import("./gateways.js").Gateways} Gateways */
 
 const timeMost = 60_000; // for one that lags: it may only say so
 const soon = () => performance.now() + timeMost;
+const hintWaitMs = 1000; // for work on the word of a single validator, which may be invented
+const hintWorkMs = 5000; // such work continues in the background for this long
+const proofsPerPage = 64;
+const creditsPerPage = 256;
+const decisionsPerQuery = 64;
+const submissionsMax = 4; // of one proof
+
+/** Shows a validator the epochs that it misses. @param {Gateways} gateways @param {number} validator @param {bigint} current */
+export async function teach(gateways, validator, current) {
+  const { decisions } = gateways.network;
+  for (let from = Number(current); from < decisions.length; from += decisionsPerQuery)
+    await gateways.ask(validator, { ShowEpochs: { decisions: decisions.slice(from, from + decisionsPerQuery) } });
+}
 
 /**
  * Until a validator has executed what the account did before number `to`; false: it cannot be brought that far now.
@@ -24,76 +40,174 @@ export async function bring(gateways, validator, account, to, end = soon()) {
     if (state?.owner || state?.closed) break;
     // It is not open there. Once the parent's operation that opens it is executed, that takes a moment.
     const creator = creatorOf(account);
-    if (creator === null || i === 20) return false;
+    if (creator === null || i === 20 || performance.now() > end) return false;
     if (i === 0 && !(await bring(gateways, validator, creator.account, creator.number + 1n, end))) return false;
     await sleep(50);
   }
-  for (let other = 0; state.next < to && other < gateways.gateways.length; ++other) {
-    if (other === validator || gateways.gateways[other] === "") continue;
-    state.next = await upload(gateways, other, validator, account, state.next, to, end).catch(() => state.next);
-  }
-  return state.next >= to;
+  if (state.next >= to) return true;
+  const upload = new Upload(gateways, validator, account, state.next, to, end);
+  await gateways.first(async (source) => (source !== validator && (await upload.from(source)) ? true : null));
+  return upload.next >= to;
 }
 
 /**
- * @param {Gateways} gateways @param {number} from @param {number} to @param {string} account @param {bigint} next
- * @param {bigint} until @param {number} end
+ * As `bring`, for a number that only one validator vouches for: the caller is not kept waiting if nobody can prove it.
+ * @param {Gateways} gateways @param {number} validator @param {string} account @param {bigint} to
  */
-async function upload(gateways, from, to, account, next, until, end) {
-  for (let more = true; more && next < until;) {
-    more = false; // a page that brings nothing new ends it
-    const page = (await gateways.ask(from, { QueryExecuted: { account, from: next, limit: 64 } })).ExecutedPage;
-    for (const proof of page?.proofs ?? []) {
-      if (performance.now() > end) return next;
-      const shown = (await submitProof(gateways, to, proof)).SignedAccountState;
-      if (!shown || shown.state.next <= next) break;
-      next = shown.state.next;
-      more = true;
-    }
+export async function bringBriefly(gateways, validator, account, to) {
+  const brought = bring(gateways, validator, account, to, performance.now() + hintWorkMs);
+  return !!(await within(hintWaitMs, brought).catch(() => false));
+}
+
+/** Proofs for one validator, from several sources at once: a slow or faulty source delays no other. */
+class Upload {
+  /** @type {Promise<any>} the validator gets one proof at a time */
+  #queue = Promise.resolve();
+
+  /**
+   * @param {Gateways} gateways @param {number} validator @param {string} account @param {bigint} next
+   * @param {bigint} until @param {number} end
+   */
+  constructor(gateways, validator, account, next, until, end) {
+    this.gateways = gateways;
+    this.validator = validator;
+    this.account = account;
+    this.next = next;
+    this.until = until;
+    this.end = end;
   }
-  return next;
+
+  /** Whether the validator is far enough. A page that brings nothing new ends it. @param {number} source */
+  async from(source) {
+    for (let before = -1n; before < this.next && this.next < this.until; ) {
+      before = this.next;
+      const query = { QueryExecuted: { account: this.account, from: before, limit: proofsPerPage } };
+      const page = (await this.gateways.ask(source, query)).ExecutedPage;
+      for (const proof of page?.proofs.slice(0, proofsPerPage) ?? []) {
+        this.#queue = this.#queue.then(() => this.#submit(proof)).catch(() => false);
+        if (!(await this.#queue)) return this.next >= this.until;
+      }
+    }
+    return this.next >= this.until;
+  }
+
+  /** Whether the validator has executed it. @param {any} proof */
+  async #submit(proof) {
+    const last = requestsIn(proof).at(-1)?.sequence_number;
+    if (proof.account !== this.account || last === undefined || performance.now() > this.end) return false;
+    if (last < this.next) return true;
+    const shown = (await submitProof(this.gateways, this.validator, proof)).SignedAccountState;
+    if (!shown || shown.state.next <= last) return false;
+    this.next = shown.state.next;
+    return true;
+  }
 }
 
 /**
- * What a validator says to a proof. If its signers have left, today's validators are asked to bear it out.
+ * What a validator says to a proof, once it knows the proof's epoch. If the signers have left, today's validators are asked to
+ * bear it out.
  * @param {Gateways} gateways @param {number} validator @param {any} proof
  */
-async function submitProof(gateways, validator, proof) {
-  const answer = await gateways.ask(validator, { SubmitProof: { proof } });
-  const heard = answer.Refused?.why.TestimonyNeeded && (await testimonies(gateways, proof));
-  return heard ? gateways.ask(validator, { SubmitTestified: { proof, testimonies: heard } }) : answer;
+export async function submitProof(gateways, validator, proof) {
+  /** @type {any} */
+  let query = { SubmitProof: { proof } };
+  for (let i = 1; ; ++i) {
+    const answer = await gateways.ask(validator, query);
+    const why = answer.Refused?.why ?? {};
+    if (i === submissionsMax) return answer;
+    if (why.TestimonyNeeded) {
+      const { from } = why.TestimonyNeeded;
+      if (query.SubmitTestified) await teach(gateways, validator, from); // it may not know who has testified
+      const heard = await testimonies(gateways, proof, from);
+      if (!heard) return answer;
+      query = { SubmitTestified: { proof, testimonies: heard } };
+      continue;
+    }
+    if (why.WrongEpoch) await teach(gateways, validator, why.WrongEpoch.current);
+    else if (!isTransient(why)) return answer;
+    await sleep(25 * 2 ** i);
+  }
 }
 
 /**
- * The newest credits, as each validator lists them, newest first.
- * @param {Gateways} gateways @param {string} account @param {number} limit
+ * A credit that validators list. `backed`: more than f of the weight does, so an honest validator has it. `listedBy`: their
+ * indexes.
+ * @typedef {{ sender: string, number: bigint, backed: boolean, listedBy: Set<number> }} Hint
  */
-export function listCredits(gateways, account, limit) {
-  return gateways.survey(async (validator) => {
-    const ask = async (/** @type {bigint} */ from) =>
-      (await gateways.ask(validator, { QueryReceived: { account, from, limit } })).ReceivedPage ?? null;
-    const first = await ask(0n);
-    const page = first && first.total > BigInt(limit) ? await ask(first.total - BigInt(limit)) : first;
-    return page ? /** @type {any[]} */ (page.credits).reverse() : null;
-  });
+
+/**
+ * The newest credits that validators list, each sender and number once: the backed ones first, newest first. Lists are not
+ * signed, so their amounts are ignored. `answered`: who has given a list.
+ * @param {Gateways} gateways @param {string} account @param {number} limit for each validator
+ * @returns {Promise<{ hints: Hint[], answered: boolean[] }>}
+ */
+export async function listCredits(gateways, account, limit) {
+  const lists = await gateways.survey((validator) => newestCredits(gateways, validator, account, limit));
+  /** @type {Map<string, Hint>} */
+  const all = new Map();
+  const backed = [];
+  const longest = Math.max(...lists.map((list) => list?.length ?? 0));
+  for (let age = 0; age < longest; ++age)
+    for (const [validator, list] of lists.entries()) {
+      const { sender, sequence_number: number } = list?.[age] ?? {};
+      if (sender === undefined || number > sequenceNumberMax) continue;
+      const hint = all.get(`${sender}:${number}`) ?? { sender, number, backed: false, listedBy: new Set() };
+      all.set(`${sender}:${number}`, hint);
+      hint.listedBy.add(validator);
+      if (hint.backed || gateways.weigh([...lists.keys()], (it) => hint.listedBy.has(it)) <= gateways.committee.faulty) continue;
+      hint.backed = true;
+      backed.push(hint);
+    }
+  return { hints: [...backed, ...[...all.values()].filter((it) => !it.backed)], answered: lists.map((it) => it !== null) };
 }
 
 /**
- * Shows to validators the payments to an account that others list and they do not.
+ * One validator's list, newest first; null: it gives none.
+ * @param {Gateways} gateways @param {number} validator @param {string} account @param {number} limit
+ * @returns {Promise<any[] | null>}
+ */
+async function newestCredits(gateways, validator, account, limit) {
+  const ask = (/** @type {bigint} */ from) =>
+    gateways.ask(validator, { QueryReceived: { account, from, limit: Math.min(limit, creditsPerPage) } });
+  const first = await ask(0n);
+  if (!first.ReceivedPage) return first.Refused?.why.NotFound ? [] : null;
+  const { total } = first.ReceivedPage;
+  const wanted = total < limit ? Number(total) : limit;
+  const from = total - BigInt(wanted);
+  /** @type {any[]} */
+  let credits = from === 0n ? first.ReceivedPage.credits : [];
+  // Honest pages are shorter than asked for where credits are long, but not four times as short.
+  for (let pages = 4 * Math.ceil(limit / creditsPerPage); pages > 0 && credits.length < wanted; --pages) {
+    const page = (await ask(from + BigInt(credits.length))).ReceivedPage;
+    if (!page) return null;
+    credits = credits.concat(page.credits);
+  }
+  return credits.slice(0, wanted).reverse();
+}
+
+/**
+ * Shows to validators the payments to an account that others list and they do not; whether there were any.
  * @param {Gateways} gateways @param {string} account @param {number} [only] else all of them
  */
 export async function bringCredits(gateways, account, only) {
-  const end = soon();
-  const lists = await listCredits(gateways, account, 256);
-  const name = (/** @type {any} */ it) => `${it.sender}:${it.sequence_number}`;
-  const all = new Map(lists.flatMap((list) => list ?? []).map((it) => [name(it), it]));
-  await Promise.all(
-    lists.map(async (list, validator) => {
-      if (list === null || (only !== undefined && only !== validator)) return;
-      const known = new Set(list.map(name));
-      for (const [id, { sender, sequence_number }] of all)
-        if (!known.has(id) && performance.now() < end)
-          await bring(gateways, validator, sender, sequence_number + 1n, end).catch(() => false);
-    }),
-  );
+  const { hints, answered } = await listCredits(gateways, account, creditsPerPage);
+  let found = false;
+  /** @param {number} validator @param {Hint[]} missing @param {number} end */
+  const show = async (validator, missing, end) => {
+    for (const { sender, number, backed } of missing) {
+      if (performance.now() > end) return;
+      const brought = await bring(gateways, validator, sender, number + 1n, end).catch(() => false);
+      if (!brought && !backed) return; // its list is invented
+      found ||= brought;
+    }
+  };
+  const serve = async (/** @type {number} */ validator) => {
+    const missing = hints.filter((it) => !it.listedBy.has(validator));
+    await show(validator, missing.filter((it) => it.backed), soon());
+    const lists = answered.map((_, source) => missing.filter((it) => !it.backed && it.listedBy.has(source)));
+    await within(hintWaitMs, Promise.all(lists.map((list) => show(validator, list, performance.now() + hintWorkMs))));
+    return true;
+  };
+  await (only === undefined ? gateways.survey(serve, { grace: hintWaitMs }) : serve(only));
+  return found;
 }

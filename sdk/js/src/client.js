@@ -2,32 +2,48 @@
 // Has operations done. A request is checked before it is signed, given to the caller to keep before it is sent, and finished
 // however often that was tried before.
 
-import { decode, encode } from "./bcs.js";
-import { fromHex, toHex } from "./bytes.js";
-import { bring, bringCredits } from "./catch_up.js";
-import { claim, finishOther } from "./copies.js";
-import { bringAlong } from "./epochs.js";
+import { decode } from "./bcs.js";
+import { fromHex } from "./bytes.js";
+import { bring, bringCredits, submitProof } from "./catch_up.js";
+import { claim, finishOther, isAhead, signOrder, textOf } from "./copies.js";
 import { NotPossible, Refused, Unavailable } from "./errors.js";
 import { sleep, within } from "./gateways.js";
-import { requestsIn } from "./proofs.js";
+import { moveAccount } from "./migration.js";
+import { epochOf } from "./network.js";
+import { proves, requestsIn } from "./proofs.js";
 import { Reader } from "./reader.js";
-import { costOf, costOfLock, feeOf, whyNever } from "./rules.js";
-import { RequestOrder, Value } from "./types.js";
+import { costOf, costOfLock, creatorOf, feeOf } from "./rules.js";
+import { withTag } from "./tags.js";
+import { RequestOrder } from "./types.js";
+import { whyNever, whyNoLock } from "./validity.js";
+import { Voting } from "./votes.js";
 
 /**
  * `save` gets the signed order, as text, before anybody else does, and keeps it until the operation has returned or thrown
  * NotPossible. If anything else happens, `finish(order)` goes on with it. `dryRun`: all checks, and nothing is signed.
- * @typedef {{ key: import("./keys.js").Key, save?: (order: string) => void | Promise<void>, dryRun?: boolean }} Signing
+ * `tag`: whether a transfer ends with a tag (tags.js); by default as the client's option says.
+ * @typedef {{ key: import("./keys.js").Key, save?: (order: string) => void | Promise<void>, dryRun?: boolean,
+ *             tag?: boolean }} Signing
  *
- * `cost`: amounts and fee. `proof`: a quorum certifies that it was executed. `lock`: the certificate of a LockInto.
+ * `cost`: amounts, fee and the unit of a tag. `proof`: a quorum certifies that it was executed. `lock`: the certificate of a LockInto.
  * @typedef {{ request: any, fee: bigint, cost: bigint, proof: any, lock: any }} Done
  */
 
 export class Client extends Reader {
   /** @type {Map<string, Promise<any>>} by account: its operations come one after the other */
   #busy = new Map();
-  /** @type {Map<string, bigint>} the epoch that this has brought an account into */
-  #moved = new Map();
+  /** @type {Map<string, Promise<void>>} moves in progress, by epoch and account */
+  #moves = new Map();
+
+  /**
+   * @param {import("./network.js").Network} network
+   * @param {string[]} gateways URLs, in the order of the committee; "" for a validator that has none
+   * @param {import("./gateways.js").Options & { tag?: boolean }} [options] `tag`: set it if a key may also sign elsewhere
+   */
+  constructor(network, gateways, { tag = false, ...options } = {}) {
+    super(network, gateways, options);
+    this.tag = tag;
+  }
 
   /**
    * Pays, and returns once a quorum has executed it.
@@ -80,27 +96,42 @@ export class Client extends Reader {
    *   and the terms of the instance
    * @returns {Promise<Done>}
    */
-  async run({ account, key, operation, start = null, save, dryRun = false }) {
+  async run({ account, key, operation, start = null, save, dryRun = false, tag = this.tag }) {
     return this.#inTurn(account, async () => {
       const state = await this.#free(account, key, dryRun);
+      await this.#confirmEpoch(state.next === 0n ? creatorOf(account) : null);
+      const wanted = operation(state.next);
       const request = {
         epoch: this.network.epoch,
         account,
         sequence_number: state.next,
         previous: state.head,
-        operation: operation(state.next),
+        operation: tag ? withTag(wanted) : wanted,
       };
-      const never = whyNever(this.network, request.operation);
+      const never = whyNever(this.network, request) || whyNoLock(request, start?.request);
       if (never) throw new NotPossible(never);
       const cost = start ? costOfLock(this.network, start.terms, request) : costOf(this.network, request);
-      await this.#awaitFunds(account, cost);
+      await this.#awaitFunds(state, cost);
       const checked = { request, fee: feeOf(this.network, request), cost, proof: null, lock: null };
       if (dryRun) return checked;
       if (!save) throw new TypeError("an order has to be saved before it is sent");
-      const order = await this.#order(key, request, start?.proof ?? null);
+      const order = textOf(await signOrder(this, key, request, start?.proof ?? null));
       await save(order);
       return { ...checked, ...(await this.finish(order, key)) };
     });
+  }
+
+  /**
+   * A request for an epoch that is over may never get votes, and is never signed again for another one. A new account gets none
+   * for an epoch before the one that it began in, which the certificate of its opening shows.
+   * @param {{ account: string, number: bigint } | null} [opening]
+   */
+  async #confirmEpoch(opening = null) {
+    await this.again(async () => {
+      if (!(await this.meet(true))) throw new Unavailable("too few validators answer which epoch the network is in");
+    });
+    if (opening && !(await this.executed(opening.account, opening.number)))
+      throw new Unavailable(`nobody who answers shows operation ${opening.number} of account ${opening.account}`);
   }
 
   /** @template T @param {string} account @param {() => Promise<T>} work @returns {Promise<T>} */
@@ -115,51 +146,50 @@ export class Client extends Reader {
     }
   }
 
-  /** @param {import("./keys.js").Key} key @param {any} request @param {any} [proof] */
-  async #order(key, request, proof = null) {
-    const signature = await this.network.sign(key, request);
-    return toHex(encode(RequestOrder, { request, owner: key.publicKey, signature, proof }));
-  }
-
   /**
    * The account once nothing of it is under way: what somebody began with this key is finished.
    * @param {string} account @param {import("./keys.js").Key} key @param {boolean} onlyLook
    */
   async #free(account, key, onlyLook) {
-    if (!onlyLook) await this.#move(account);
-    for (let i = 0; i < 16; ++i) {
-      const state = await this.account(account);
+    for (let i = 0, waits = 0; i < 16; ++i) {
+      const state = await this.latest(account);
       if (state?.closed) throw new NotPossible(`account ${account} is closed`);
       if (state?.owner !== key.publicKey) throw new NotPossible(`account ${account} does not belong to this key`);
-      if (onlyLook) return state;
+      if (onlyLook || !state.begun) return state;
+      await this.meet(true);
       if (state.pending !== null) await finishOther(this, state, key);
-      else if (!state.begun || i >= 3)
-        return state; // too few have voted for it to stand in the way
-      else await sleep(100 * 2 ** i);
+      else if (waits++ === 3) return state; // too few have voted for it to stand in the way
+      else if (waits === 1 && this.network.epoch > 0n) await this.move(account); // votes of an earlier epoch may lapse (E5)
+      else await sleep(50 * 2 ** waits);
     }
-    throw new Unavailable(`others sign for account ${account} all the time`);
+    throw new Unavailable(`others sign for account ${account} all the time, or a request that cannot be finished blocks it`);
   }
 
-  /** An account gets votes in the epoch in which it stands. @param {string} account */
-  async #move(account) {
-    await this.meet(true); // what is signed for an epoch that is over may never get votes
+  /**
+   * Moves an account into the newest epoch, or narrows its bound there. Operations do this when they need it.
+   * @param {string} account @returns {Promise<void>}
+   */
+  move(account) {
     const { epoch } = this.network;
-    if ((this.#moved.get(account) ?? 0n) < epoch && (await within(this.timeout, bringAlong(this, account))))
-      this.#moved.set(account, epoch);
+    const name = `${epoch}:${account}`;
+    const move = this.#moves.get(name) ?? moveAccount(this, account, epoch).finally(() => this.#moves.delete(name));
+    this.#moves.set(name, move);
+    return move;
   }
 
   /**
    * Votes for a request freeze its account until a quorum has the money: credits on their way are waited for.
-   * @param {string} account @param {bigint} needed
+   * @param {import("./reader.js").Latest} state @param {bigint} needed
    */
-  async #awaitFunds(account, needed) {
-    for (let i = 0; ; ++i) {
-      const balance = (await this.account(account))?.balance ?? 0n;
-      if (balance >= needed) return;
-      const seen = (await this.states(account)).some((it) => it !== null && it.balance >= needed);
-      if (!seen || i === 8) throw new NotPossible(`account ${account} has ${balance}, and this takes ${needed}`);
+  async #awaitFunds(state, needed) {
+    const { account } = state;
+    for (let i = 0; state.balance < needed; ++i) {
+      if (i >= 4 && state.available >= needed) return; // whoever still denies it lags, or is faulty
+      const seen = i === 0 || state.states.some((it) => it?.balance >= needed);
+      if (!seen || i === 8) throw new NotPossible(`account ${account} has ${state.available}, and this takes ${needed}`);
       if (i === 3) await within(this.timeout, bringCredits(this, account));
       await sleep(100);
+      state = (await this.latest(account)) ?? state;
     }
   }
 
@@ -172,97 +202,114 @@ export class Client extends Reader {
   async finish(text, key) {
     const order = decode(RequestOrder, fromHex(text));
     const { request } = order;
-    await this.#move(request.account);
-    try {
-      await claim(this, order, key);
-      const certificate = await this.again(() => this.#certificate(order));
-      if (certificate.value.kind.Lock) return { request, proof: null, lock: certificate };
-      const proof = { account: request.account, earlier: [], certificate, lock: null };
-      await this.execute(proof);
-      if (request.operation.LockInto)
-        throw new NotPossible(`${request.operation.LockInto.instance} is of an earlier epoch: propose it again`);
-      return { request, proof, lock: null };
-    } catch (error) {
-      if (!(error instanceof Refused)) throw error;
-      if ("InvalidOperation" in error.refusal || "Malformed" in error.refusal) throw new NotPossible(error.message);
-      // Validators that have executed something at this number vote no more: perhaps it was this order.
-      const found = await this.executed(request.account, request.sequence_number);
-      if (found === null) throw error;
-      // A lock gives way to what its swap or settlement has decided.
-      if (!request.operation.LockInto && (await this.network.hashOf(found.request)) !== (await this.network.hashOf(request)))
-        throw new NotPossible(
-          `operation ${request.sequence_number} of account ${request.account} was another one, signed elsewhere`,
-        );
-      await this.execute(found.proof);
-      return { request, proof: found.proof, lock: null };
+    await this.meet(request.epoch > this.network.epoch);
+    const certificate = await this.#certify(order, key).catch((error) => {
+      const isInvalid = error instanceof Refused && ("InvalidOperation" in error.refusal || "Malformed" in error.refusal);
+      throw isInvalid ? new NotPossible(error.message) : error;
+    });
+    if (certificate?.value.kind.Lock) return { request, proof: null, lock: certificate };
+    if (certificate === null) return this.#finishUsed(request);
+    const proof = { account: request.account, earlier: [], certificate, lock: null };
+    await this.#execute(proof);
+    if (request.operation.LockInto)
+      throw new NotPossible(`${request.operation.LockInto.instance} is of an earlier epoch: propose it again`);
+    return { request, proof, lock: null };
+  }
+
+  /**
+   * The certificate of an order; null: validators have executed something at its number, and vote no more.
+   * @param {any} order @param {import("./keys.js").Key} [key] @returns {Promise<any>}
+   */
+  async #certify(order, key) {
+    const { account, epoch, operation, sequence_number } = order.request;
+    if (epoch < this.network.epoch && operation.LockInto) {
+      // A lock locks in its own epoch only (E9). Its committee is asked before the account moves and ends that.
+      const voting = new Voting(this, order, epoch);
+      const lock = (await isAhead(voting, 1000, true)) && (await voting.certificate().catch(() => null));
+      if (lock) return lock;
     }
+    if (epoch < this.network.epoch) {
+      if (((await this.latest(account))?.next ?? 0n) > sequence_number) return null;
+      await this.move(account);
+    }
+    await claim(this, order, key);
+    return this.again((attempt) =>
+      new Voting(this, order).certificate(attempt).catch(async (error) => {
+        const state = await this.latest(account);
+        return state !== null && state.next > sequence_number ? null : Promise.reject(error);
+      }),
+    );
+  }
+
+  /** What became of a request whose number is used: perhaps it was this one. @param {any} request */
+  async #finishUsed(request) {
+    const { account, sequence_number } = request;
+    const found = await this.executed(account, sequence_number);
+    if (found === null) throw new Unavailable(`nobody who answers shows operation ${sequence_number} of account ${account}`);
+    // A lock gives way to what its swap or settlement has decided.
+    if (!request.operation.LockInto && (await this.network.hashOf(found.request)) !== (await this.network.hashOf(request)))
+      throw new NotPossible(`operation ${sequence_number} of account ${account} was another one, signed elsewhere`);
+    await this.#execute(found.proof);
+    return { request, proof: found.proof, lock: null };
+  }
+
+  /**
+   * Verifies a proof from any source and has a quorum execute it. NotPossible: it proves nothing. Unavailable: no quorum
+   * answers, or its signers have left and today's validators do not attest it (E11).
+   * @param {any} proof
+   */
+  async execute(proof) {
+    await this.#confirmEpoch(); // which keys are retired depends on it
+    if (!(await proves(this.network, proof))) throw new NotPossible(`this proves nothing about account ${proof.account}`);
+    if (!(await this.holdsToday(proof)))
+      throw new Unavailable(
+        `the certificate is by validators of epoch ${epochOf(proof.certificate.value)} that have left, and too few of ` +
+          "today's have executed it",
+      );
+    await this.#execute(proof);
+  }
+
+  /** @param {any} proof a verified one */
+  async #execute(proof) {
+    const requests = requestsIn(proof);
+    const next = BigInt(requests[requests.length - 1].sequence_number) + 1n;
+    const head = await this.network.hashOf(requests[requests.length - 1]);
+    const submit = async (/** @type {number} */ validator) => {
+      const answer = await this.askWithPast(validator, { SubmitProof: { proof } }, requests[0]);
+      const said = answer.SignedAccountState;
+      const done =
+        said?.validator === validator &&
+        said.state.account === proof.account &&
+        (said.state.next > next || (said.state.next === next && said.state.head === head)) &&
+        (await this.network.stated(said));
+      return done || answer;
+    };
+    await this.again((attempt) => this.agree(submit, attempt));
+  }
+
+  /**
+   * Submits an order or a proof; a validator that lacks what came before this request is shown it.
+   * @param {number} validator @param {any} query @param {any} request @param {number} [timeout] for an order
+   */
+  async askWithPast(validator, query, request, timeout) {
+    if (query.SubmitOrder) return new Voting(this, query.SubmitOrder.order).ask(validator, timeout);
+    const { proof } = query.SubmitProof;
+    const answer = await submitProof(this, validator, proof);
+    const why = answer.Refused?.why ?? {};
+    if (why.MissingOperations || why.InactiveAccount || why.NotFound)
+      await bring(this, validator, request.account, BigInt(request.sequence_number));
+    else if (why.InsufficientFunds) await bringCredits(this, request.account, validator);
+    else if (why.InvalidCertificate && epochOf(proof.certificate.value) < this.network.epoch)
+      await this.move(request.account); // a narrower bound may admit it (E7)
+    else return answer;
+    return submitProof(this, validator, proof);
   }
 
   /**
    * The vote in an answer, if it is one of this validator for this order.
    * @param {number} validator @param {any} order @param {any} answer
    */
-  async voteIn(validator, order, answer) {
-    const vote = answer?.Voted?.vote;
-    const value = this.#valueOf(order);
-    const fits = vote?.validator === validator && toHex(encode(Value, vote.value)) === toHex(encode(Value, value));
-    return fits && (await this.network.voted(value, validator, vote.signature)) ? vote.signature : null;
-  }
-
-  /** @param {any} order */
-  async #certificate(order) {
-    /** @type {[number, any][]} */
-    const votes = [];
-    await this.agree(async (validator) => {
-      const answer = await this.askWithPast(validator, { SubmitOrder: { order } }, order.request);
-      if (!answer.Voted) return answer;
-      const signature = await this.voteIn(validator, order, answer);
-      return signature && votes.push([validator, signature]) > 0 ? true : null;
-    });
-    return { value: this.#valueOf(order), votes: [...votes].sort((a, b) => a[0] - b[0]) }; // a copy: late votes still come
-  }
-
-  /** Has a proof executed by a quorum. @param {any} proof */
-  async execute(proof) {
-    const last = requestsIn(proof).at(-1);
-    await this.again(() =>
-      this.agree(async (validator) => {
-        const answer = await this.askWithPast(validator, { SubmitProof: { proof } }, requestsIn(proof)[0]);
-        const said = answer.SignedAccountState;
-        if (!said) return answer;
-        const done =
-          said.validator === validator &&
-          said.state.account === proof.account &&
-          said.state.next > last.sequence_number &&
-          (await this.network.stated(said));
-        return done ? true : null;
-      }),
-    );
-  }
-
-  /**
-   * Asks; a validator that lacks what the account did before this request, or money that it got, is shown it.
-   * @param {number} validator @param {any} query @param {any} request @param {number} [timeout]
-   */
-  async askWithPast(validator, query, request, timeout) {
-    const answer = await this.ask(validator, query, timeout);
-    const why = answer.Refused?.why;
-    if (why && "InsufficientFunds" in why) {
-      await bringCredits(this, request.account, validator);
-      await sleep(100); // until they are credited
-      return this.ask(validator, query, timeout);
-    }
-    const next = why?.MissingOperations?.next ?? why?.UnexpectedSequenceNumber?.expected;
-    const lags =
-      why && (next === undefined ? "InactiveAccount" in why || "InvalidOwner" in why : next < request.sequence_number);
-    if (!lags || !(await bring(this, validator, request.account, request.sequence_number).catch(() => false))) return answer;
-    return this.ask(validator, query, timeout);
-  }
-
-  /** What validators vote for. @param {any} order */
-  #valueOf({ request }) {
-    const { epoch } = this.network;
-    if (request.epoch !== epoch) return { kind: { Late: { epoch, request } } };
-    return { kind: request.operation.LockInto ? { Lock: { request } } : { Confirm: { request } } };
+  voteIn(validator, order, answer) {
+    return new Voting(this, order).signatureIn(validator, answer);
   }
 }

@@ -38,19 +38,43 @@ async function bytesOf(response) {
   return join(...parts);
 }
 
+/**
+ * `timeout`: milliseconds for an answer. `tries`: how often a quorum is asked. `retired`: by validator index, the gateways of
+ * replaced validators that still run; they are asked about their own epochs.
+ * @typedef {{ timeout?: number, tries?: number, retired?: Record<number, string> }} Options
+ */
+
 export class Gateways {
+  #turn = 0;
+
   /**
    * @param {import("./network.js").Network} network
    * @param {string[]} gateways URLs, in the order of the committee; "" for a validator that has none
-   * @param {{ timeout?: number, tries?: number }} [options] milliseconds for an answer; how often a quorum is asked
+   * @param {Options} [options]
    */
-  constructor(network, gateways, { timeout = 20_000, tries = 5 } = {}) {
+  constructor(network, gateways, { timeout = 20_000, tries = 5, retired = {} } = {}) {
     if (gateways.length < network.validators.length)
       throw new RangeError(`give ${network.validators.length} gateways, one for each validator`);
     this.network = network;
     this.gateways = gateways;
     this.timeout = timeout;
     this.tries = tries;
+    this.retired = retired;
+  }
+
+  /** Whose weights count. */
+  get committee() {
+    return this.network.newest;
+  }
+
+  /** The same validators as the committee of one epoch. @param {bigint} epoch @returns {Gateways} */
+  in(epoch) {
+    return new EpochGateways(this, epoch);
+  }
+
+  /** Whether a validator has weight and a gateway. @param {number} validator */
+  isAsked(validator) {
+    return !!this.gateways[validator] && !!this.committee.validators[validator]?.weight;
   }
 
   /**
@@ -71,15 +95,17 @@ export class Gateways {
 
   /**
    * The first answer that is any good; null: there is none. Validators are asked one after the other, and a slow one holds up
-   * nobody.
+   * nobody. Each call starts with another one, so that a faulty validator cannot slow down all of them.
    * @template T @param {(validator: number) => Promise<T | null>} question @returns {Promise<T | null>}
    */
   async first(question) {
     /** @type {Promise<T>[]} */
     const asked = [];
     const good = () => Promise.any(asked).catch(() => null);
-    for (const [validator, url] of this.gateways.entries()) {
-      if (url === "") continue;
+    const start = this.#turn++;
+    for (let i = 0; i < this.gateways.length; ++i) {
+      const validator = (start + i) % this.gateways.length;
+      if (this.gateways[validator] === "") continue;
       asked.push(question(validator).then((it) => it ?? Promise.reject(new Unavailable("no good answer"))));
       const answer = await within(patience, good());
       if (answer !== null) return answer;
@@ -91,7 +117,8 @@ export class Gateways {
    * What each validator says, by its number; null: nothing that counts. Ends when all have answered, when it is `enough`,
    * `grace` ms after a quorum has answered, or when no more can be expected: who lies may keep us busy for ever.
    * @template T @param {(validator: number) => Promise<T | null>} question
-   * @param {{ enough?: (answers: (T | null)[]) => boolean, grace?: number }} [options] @returns {Promise<(T | null)[]>}
+   * @param {{ enough?: (answers: (T | null)[]) => boolean, grace?: number | ((answers: (T | null)[]) => number) }} [options]
+   * @returns {Promise<(T | null)[]>}
    */
   survey(question, { enough = () => false, grace = 250 } = {}) {
     return new Promise((resolve) => {
@@ -101,6 +128,8 @@ export class Gateways {
       let over = false;
       /** @type {ReturnType<typeof setTimeout> | undefined} */
       let timer;
+      /** @type {number | undefined} */
+      let quorumAt;
       const end = () => {
         over = true;
         clearTimeout(timer);
@@ -112,8 +141,12 @@ export class Gateways {
         answers[validator] = url === "" ? null : await question(validator).catch(() => null);
         --left;
         if (over) return;
-        if (left === 0 || enough(answers)) end();
-        else if (this.weigh(answers, (it) => it !== null) >= this.network.quorum) timer ??= setTimeout(end, grace);
+        if (left === 0 || enough(answers)) return end();
+        if (this.weigh(answers, (it) => it !== null) < this.committee.quorum) return;
+        quorumAt ??= performance.now();
+        const until = quorumAt + (typeof grace === "number" ? grace : grace(answers));
+        clearTimeout(timer);
+        timer = setTimeout(end, Math.max(0, until - performance.now()));
       });
     });
   }
@@ -123,44 +156,93 @@ export class Gateways {
    * @template T @param {T[]} answers @param {(answer: T) => boolean} test
    */
   weigh(answers, test) {
-    return answers.reduce((sum, it, validator) => (test(it) ? sum + (this.network.validators[validator]?.weight ?? 0n) : sum), 0n);
+    return answers.reduce((sum, it, validator) => (test(it) ? sum + (this.committee.validators[validator]?.weight ?? 0n) : sum), 0n);
   }
 
   /**
    * Until a quorum has said yes (true). Throws when more than f of the weight refuses for one reason, or there is no quorum.
    * @param {(validator: number) => Promise<any>} question true, a refusal, or null: worth nothing
+   * @param {number} [attempt] from 1: later ones wait longer for a slow validator that has to outvote a faulty one
    */
-  async agree(question) {
-    const agreed = (/** @type {any[]} */ answers) => this.weigh(answers, (it) => it === true) >= this.network.quorum;
-    const answers = await this.survey(question, { enough: (it) => agreed(it) || this.refusal(it) !== null, grace: 2000 });
+  async agree(question, attempt = 1) {
+    const agreed = (/** @type {any[]} */ answers) => this.weigh(answers, (it) => it === true) >= this.committee.quorum;
+    const enough = (/** @type {any[]} */ answers) => agreed(answers) || this.#backedRefusal(answers, wholeRefusal) !== null;
+    const answers = await this.survey(question, { enough, grace: disputeGrace(attempt) });
     if (agreed(answers)) return;
     const why = this.refusal(answers);
     throw why === null ? new Unavailable("no quorum of validators answers") : new Refused(why);
   }
 
-  /** The reason for which more than f of the weight refuses; null: there is none. @param {any[]} answers */
+  /**
+   * The reason for which more than f of the weight refuses; null: there is none. If they differ in the details, it has no
+   * text: that could be a faulty validator's.
+   * @param {any[]} answers
+   */
   refusal(answers) {
-    const reason = (/** @type {any} */ answer) => {
-      const why = answer?.Refused?.why;
-      if (!why || isTransient(why)) return "";
-      const pending = why.PreviousRequestPending?.pending;
-      return Object.keys(why)[0] + (pending ? toHex(encode(Request, pending)) : "");
-    };
-    const first = answers.find(
-      (it) => reason(it) !== "" && this.weigh(answers, (other) => reason(other) === reason(it)) > this.network.faulty,
-    );
-    return first ? first.Refused.why : null;
+    const whole = this.#backedRefusal(answers, wholeRefusal);
+    const why = whole ?? this.#backedRefusal(answers, kindOfRefusal);
+    if (why === null || whole !== null) return why;
+    const [[kind, details]] = Object.entries(why);
+    return { [kind]: details.why ? { ...details, why: "" } : details };
   }
 
-  /** Once more while there is no quorum, a few times. @template T @param {() => Promise<T>} step @returns {Promise<T>} */
+  /** @param {any[]} answers @param {(why: any) => string} part that has to be equal @returns {Record<string, any> | null} */
+  #backedRefusal(answers, part) {
+    const refusals = answers.map((it) => it?.Refused?.why);
+    const parts = refusals.map((why) => (why && !isTransient(why) ? part(why) : ""));
+    const at = parts.findIndex((it) => it !== "" && this.weigh(parts, (other) => other === it) > this.committee.faulty);
+    return refusals[at] ?? null;
+  }
+
+  /**
+   * Once more while there is no quorum, a few times.
+   * @template T @param {(attempt: number) => Promise<T>} step @returns {Promise<T>}
+   */
   async again(step) {
     for (let i = 1; ; ++i) {
       try {
-        return await step();
+        return await step(i);
       } catch (error) {
         if (!(error instanceof Unavailable) || i >= this.tries) throw error;
       }
       await sleep(200 * 2 ** i);
     }
+  }
+}
+
+/** Milliseconds to wait beyond a quorum whose answers differ. @param {number} attempt from 1 */
+export const disputeGrace = (attempt) => 1000 * 2 ** attempt;
+
+const wholeRefusal = (/** @type {any} */ why) => toHex(encode(Answer, { Refused: { why } }));
+const kindOfRefusal = (/** @type {any} */ why) =>
+  Object.keys(why)[0] + (why.PreviousRequestPending ? toHex(encode(Request, why.PreviousRequestPending.pending)) : "");
+
+/** The committee of one epoch, whatever epochs are learnt later. */
+class EpochGateways extends Gateways {
+  /** @param {Gateways} all @param {bigint} epoch */
+  constructor(all, epoch) {
+    const { network } = all;
+    const isReplaced = (/** @type {number} */ i) =>
+      network.at(epoch).validators[i]?.public_key !== network.validators[i]?.public_key;
+    const length = Math.max(all.gateways.length, network.validators.length);
+    const urls = Array.from({ length }, (_, i) => (isReplaced(i) && all.retired[i]) || (all.gateways[i] ?? ""));
+    super(network, urls, all);
+    this.all = all;
+    this.epoch = epoch;
+  }
+
+  get committee() {
+    return this.network.at(this.epoch);
+  }
+
+  /** @param {bigint} epoch */
+  in(epoch) {
+    return this.all.in(epoch);
+  }
+
+  /** @param {number} validator @param {any} query @param {number} [timeout] */
+  ask(validator, query, timeout) {
+    const isRetired = this.gateways[validator] !== this.all.gateways[validator];
+    return isRetired ? super.ask(validator, query, timeout) : this.all.ask(validator, query, timeout);
   }
 }

@@ -2,7 +2,8 @@
 // What an account has done and received, as far as quorums certify it.
 
 import { listCredits } from "./catch_up.js";
-import { areLinked, proves, requestsIn } from "./proofs.js";
+import { Unavailable } from "./errors.js";
+import { areLinked, proofsIn, proves, requestsIn } from "./proofs.js";
 import { creditsTo, sum } from "./rules.js";
 
 /** @typedef {import("./client.js").Client} Client */
@@ -14,6 +15,7 @@ import { creditsTo, sum } from "./rules.js";
  */
 export async function operations(client, account, from, to) {
   const all = [];
+  await client.meet();
   for (let next = from; next < to;) {
     const page = await pageOf(client, account, next, to);
     if (page.length === 0) break;
@@ -26,14 +28,17 @@ export async function operations(client, account, from, to) {
 /** @param {Client} client @param {string} account @param {bigint} from @param {bigint} to */
 async function pageOf(client, account, from, to) {
   const limit = to - from < 64n ? Number(to - from) : 64;
+  let empty = 0n;
   const page = await client.first(async (validator) => {
-    const answer = await client.ask(validator, { QueryExecuted: { account, from, limit } });
-    const proofs = answer.ExecutedPage?.proofs ?? [];
+    const proofs = proofsIn(await client.ask(validator, { QueryExecuted: { account, from, limit } }))?.slice(0, limit);
+    if (proofs?.length === 0) empty += client.network.validators[validator]?.weight ?? 0n;
+    if (!proofs?.length) return empty >= client.network.quorum ? [] : null;
     const requests = proofs.flatMap(requestsIn).filter((/** @type {any} */ it) => it.sequence_number >= from);
     // Each request names the one before, so the newest certificate vouches for all.
     const good =
       requests[0]?.sequence_number === from &&
       proofs.at(-1).account === account &&
+      requestsIn(proofs.at(-1)).at(-1)?.sequence_number >= from &&
       (await proves(client.network, proofs.at(-1))) &&
       (await areLinked(client.network, requests)) &&
       (await client.holdsToday(proofs.at(-1)));
@@ -43,25 +48,23 @@ async function pageOf(client, account, from, to) {
 }
 
 /**
- * The newest credits of an account, newest first, each certified by its sender's operation. What one validator leaves out,
- * another one lists; what one invents is left out here.
+ * The newest credits of an account, newest first. Validators' lists only say where to look: each amount is that of the sender's
+ * certificate. What one validator leaves out, another one lists; what one invents is left out here.
  * @param {Client} client @param {string} account @param {number} limit
  * @returns {Promise<{ sender: string, number: bigint, amount: bigint, payments: { amount: bigint, memo: string }[] }[]>}
  */
 export async function credits(client, account, limit) {
-  const lists = await listCredits(client, account, limit);
-  const listed = new Map();
-  for (let i = 0; i < limit; ++i)
-    for (const it of lists.flatMap((list) => list?.[i] ?? [])) listed.set(`${it.sender}:${it.sequence_number}`, it);
-  const all = await Promise.all(
-    [...listed.values()].map(async ({ sender, sequence_number: number, amount }) => {
-      const request = (await client.executed(sender, number).catch(() => null))?.request;
-      const payments = request ? creditsTo(request, account) : [];
-      return { sender, number, amount, payments, certified: sum(payments.map((it) => it.amount)) === amount };
-    }),
-  );
-  return all
-    .filter((it) => it.certified && it.payments.length > 0)
-    .slice(0, limit)
-    .map(({ certified, ...credit }) => credit);
+  const hints = await client.again(async () => {
+    const { hints, answered } = await listCredits(client, account, limit);
+    if (client.weigh(answered, (it) => it) >= client.network.quorum) return hints;
+    throw new Unavailable(`too few validators list the credits of account ${account} now`);
+  });
+  const certify = async (/** @type {import("./catch_up.js").Hint} */ { sender, number, backed }) => {
+    const found = await client.executed(sender, number).catch((error) => (backed ? Promise.reject(error) : null));
+    const payments = found ? creditsTo(found.request, account) : [];
+    return payments.length > 0 ? [{ sender, number, amount: sum(payments.map((it) => it.amount)), payments }] : [];
+  };
+  const backed = hints.filter((it) => it.backed);
+  const all = await Promise.all((backed.length >= limit ? backed.slice(0, limit) : hints).map(certify));
+  return all.flat().slice(0, limit);
 }

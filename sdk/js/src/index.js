@@ -9,5 +9,6 @@ export { Network, parseExactly } from "./network.js";
 export { keysOf, newPhrase, readPhrase } from "./phrase.js";
 export { findAccounts } from "./recovery.js";
 export { objection, Swaps } from "./swaps.js";
+export { withoutTag } from "./tags.js";
 export { decode, encode } from "./bcs.js";
 export * as types from "./types.js";

@@ -18,6 +18,8 @@ export class Instance {
     this.client = client;
     this.proof = proof;
     this.request = request;
+    /** The committee of its epoch decides it (E9). */
+    this.members = client.in(BigInt(request.epoch));
     this.terms = request.operation.StartInstance;
     /** @type {string} */
     this.uid = this.terms.new_id;
@@ -28,7 +30,7 @@ export class Instance {
     /** @type {any} the Commit certificate: the end */
     this.commit = null;
     /** @type {({ round: number, voted: string | null } | null)[]} what each validator told last */
-    this.positions = client.gateways.map(() => null);
+    this.positions = this.members.gateways.map(() => null);
   }
 
   /** @param {import("./client.js").Client} client @param {string} uid */
@@ -71,7 +73,7 @@ export class Instance {
    * @param {(position: { round: number, voted: string | null }) => boolean} test
    */
   told(test) {
-    return this.client.weigh(this.positions, (it) => it !== null && test(it));
+    return this.members.weigh(this.positions, (it) => it !== null && test(it));
   }
   /** The highest round that so much weight has reached. @param {bigint} weight */
   reachedBy(weight) {
@@ -86,13 +88,13 @@ export class Instance {
    * @returns {Promise<{ answered: bigint, certificate: any, retryAfter: number }>} `certificate`: a quorum has voted
    */
   async tell(kind, message, { value = null, grace = 250 } = {}) {
-    const { client } = this;
+    const { members } = this;
     let over = false;
-    const answers = await client.survey(
+    const answers = await members.survey(
       async (validator) => {
         let start = null;
         for (let pause = 50; ; pause = Math.min(2 * pause, 1000)) {
-          const answer = await client.ask(validator, { [kind]: { instance: this.uid, ...message, start } });
+          const answer = await members.ask(validator, { [kind]: { instance: this.uid, ...message, start } });
           const why = answer.Refused?.why;
           if (why?.NotFound && start === null && kind !== "QueryInstance") {
             start = this.proof;
@@ -104,14 +106,14 @@ export class Instance {
           await sleep(Math.min(Math.max(pause, why.Overloaded?.retry_after_ms ?? 0), 5000));
         }
       },
-      { enough: (it) => client.weigh(it, (answer) => !!answer?.signature) >= client.network.quorum, grace },
+      { enough: (it) => members.weigh(it, (answer) => !!answer?.signature) >= members.committee.quorum, grace },
     );
     over = true;
     for (const [validator, answer] of answers.entries()) await this.#take(validator, answer);
     const votes = answers.flatMap((it, validator) => (it?.signature ? [[validator, it.signature]] : []));
-    const voted = client.weigh(answers, (it) => !!it?.signature) >= client.network.quorum;
+    const voted = members.weigh(answers, (it) => !!it?.signature) >= members.committee.quorum;
     return {
-      answered: client.weigh(answers, (it) => it !== null),
+      answered: members.weigh(answers, (it) => it !== null),
       certificate: voted ? { value, votes } : null,
       retryAfter: Math.max(0, ...answers.map((it) => it?.Refused?.why.InstanceRefused?.retry_after_ms ?? 0)),
     };

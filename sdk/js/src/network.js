@@ -40,7 +40,7 @@ function committeeOf(members, fees) {
 }
 
 /** Whose committee votes for a value. @param {any} value @returns {bigint} */
-function epochOf({ kind }) {
+export function epochOf({ kind }) {
   const [it] = /** @type {any[]} */ (Object.values(kind));
   return BigInt(it.epoch ?? it.request.epoch);
 }
@@ -159,6 +159,10 @@ export class Network {
   stands({ standing, validator, signature }) {
     return this.#byMember("Standing", encode(Standing, standing), validator, signature, standing.epoch);
   }
+  /** Whether the key in an order signed its request. @param {any} order */
+  ordered({ request, owner, signature }) {
+    return this.#byKey("Request", encode(Request, request), owner, signature);
+  }
   /** Whether this validator signed this state. @param {any} answer a SignedAccountState */
   stated(answer) {
     return this.#signed("AccountState", encode(AccountState, answer.state), answer.validator, answer.signature);
@@ -185,10 +189,13 @@ export class Network {
   /** @param {string} domain @param {Uint8Array} value @param {number} validator @param {any} signature @param {bigint} [epoch] */
   async #signed(domain, value, validator, signature, epoch = this.epoch) {
     const who = this.at(epoch).validators[validator];
-    if (who === undefined) return false;
+    return who !== undefined && this.#byKey(domain, value, who.public_key, signature);
+  }
+  /** @param {string} domain @param {Uint8Array} value @param {string} publicKey @param {any} signature */
+  async #byKey(domain, value, publicKey, signature) {
     const root = await rootOf(await leafOf(this.signedMessage(domain, value)), signature);
     if (root === null) return false;
-    return verify(who.public_key, this.signedMessage("BatchRoot", root), signature.signature);
+    return verify(publicKey, this.signedMessage("BatchRoot", root), signature.signature);
   }
 }
 

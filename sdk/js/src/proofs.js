@@ -1,7 +1,11 @@
 // @ts-check
 // Proofs (docs/protocol.md, section 3): a run of requests of one account, and a certificate that vouches for all of them.
 
+import { epochOf } from "./network.js";
 import { abortedRequest } from "./rules.js";
+
+/** The proofs in an answer to QueryExecuted; undefined: it says nothing. @param {any} answer @returns {any} */
+export const proofsIn = (answer) => (answer.Refused?.why.NotFound ? [] : answer.ExecutedPage?.proofs);
 
 /** The requests that a proof speaks of, ascending. Verifies nothing. @param {any} proof @returns {any[]} */
 export function requestsIn({ account, earlier, certificate, lock }) {
@@ -17,6 +21,7 @@ export function requestsIn({ account, earlier, certificate, lock }) {
     Commit &&
     "Aborted" in Commit.proposal.decision &&
     locked?.account === account &&
+    locked.epoch === Commit.epoch && // else retired keys could add a lock to a true abort
     locked.operation.LockInto?.instance === Commit.proposal.instance;
   return skipped ? [...earlier, abortedRequest(locked)] : [];
 }
@@ -30,8 +35,11 @@ export async function proves(network, proof) {
   const requests = requestsIn(proof);
   const { Lock, Commit } = proof.certificate.value.kind;
   const after = Lock?.request;
+  const epoch = epochOf(proof.certificate.value);
   const signed =
     requests.length > 0 &&
+    (!after || after.account === proof.account) &&
+    requests.every((it) => BigInt(it.epoch) <= epoch && !it.operation.LockInto) &&
     requests.every(
       (it) => it.account === proof.account && it.sequence_number / 256n === requests[0].sequence_number / 256n,
     ) &&

@@ -4,11 +4,11 @@
 
 import { encode } from "./bcs.js";
 import { toHex } from "./bytes.js";
-import { bring } from "./catch_up.js";
+import { bring, bringBriefly, submitProof } from "./catch_up.js";
 import { learnEpochs } from "./epochs.js";
-import { Unavailable } from "./errors.js";
-import { Gateways } from "./gateways.js";
-import { proves, requestsIn } from "./proofs.js";
+import { Refused, Unavailable } from "./errors.js";
+import { disputeGrace, Gateways } from "./gateways.js";
+import { proofsIn, proves, requestsIn } from "./proofs.js";
 import { testimonies } from "./testimony.js";
 import { Query, Uid } from "./types.js";
 
@@ -18,22 +18,44 @@ import { Query, Uid } from "./types.js";
  * is not finished; `begun`: some validators say that there is one.
  * @typedef {{ account: string, owner: string | null, balance: bigint, next: bigint, head: string, closed: boolean,
  *             pending: string | null, begun: boolean }} Account
+ *
+ * `available`: an honest validator has at least this balance, so the others will have it. `blocked`: more than f of the weight
+ * has voted at `next`, for one request or several.
+ * @typedef {Account & { available: bigint, blocked: boolean, states: (any | null)[] }} Latest
  */
 
 const lookGap = 60_000; // ms between questions for another committee
 
 export class Reader extends Gateways {
   #nextLook = 0;
-  /** @type {Promise<void>} */
-  #look = Promise.resolve();
+  #look = Promise.resolve(false);
 
-  /** Goes on with the newest committee. @param {boolean} [now] else it asks once a minute */
+  /** Goes on with the newest committee; whether a quorum has answered. @param {boolean} [now] else it asks once a minute */
   meet(now = false) {
     if (now || performance.now() >= this.#nextLook) {
       this.#nextLook = performance.now() + lookGap;
       this.#look = learnEpochs(this);
     }
     return this.#look;
+  }
+
+  /**
+   * What fails with one committee is tried again with the next one, if there is one by then.
+   * @template T @param {(attempt: number) => Promise<T>} step @returns {Promise<T>}
+   */
+  again(step) {
+    return super.again(async (attempt) => {
+      for (;;) {
+        const { epoch } = this.network;
+        try {
+          return await step(attempt);
+        } catch (error) {
+          if (!(error instanceof Unavailable || error instanceof Refused)) throw error;
+          await this.meet(true);
+          if (this.network.epoch === epoch) throw error;
+        }
+      }
+    });
   }
 
   /**
@@ -44,9 +66,15 @@ export class Reader extends Gateways {
     return (await this.#answers(account)).map((answer) => (answer === "unknown" ? null : answer));
   }
 
-  /** @param {string} account @returns {Promise<(any | "unknown" | null)[]>} */
-  #answers(account) {
-    return this.survey(async (validator) => {
+  /** @param {string} account @param {number} [attempt] @returns {Promise<(any | "unknown" | null)[]>} */
+  #answers(account, attempt = 1) {
+    // A quorum that disagrees may be two honest validators and a faulty one: then the slow one is worth waiting for.
+    const grace = (/** @type {any[]} */ answers) => {
+      const said = answers.map((it) => it && [it.next, it.head, it.owner, it.closed, it.balance, it.pending].join());
+      const agreed = said.some((it) => it && this.weigh(said, (other) => other === it) >= this.network.quorum);
+      return agreed ? 250 : disputeGrace(attempt);
+    };
+    const ask = async (/** @type {number} */ validator) => {
       const nonce = toHex(crypto.getRandomValues(new Uint8Array(16))); // so that the answer is no old one
       const answer = await this.ask(validator, { QueryAccount: { account, nonce } });
       const why = answer.Refused?.why;
@@ -54,7 +82,8 @@ export class Reader extends Gateways {
       const said = answer.SignedAccountState;
       const good = said?.validator === validator && said.state.account === account && said.state.nonce === nonce;
       return good && (await this.network.stated(said)) ? said.state : null;
-    });
+    };
+    return this.survey(ask, { grace });
   }
 
   /**
@@ -63,10 +92,37 @@ export class Reader extends Gateways {
    * @param {string} account @returns {Promise<Account | null>}
    */
   async account(account) {
+    const found = await this.#read(account);
+    if (found === null) return null;
+    const { available, blocked, states, ...state } = found;
+    return state;
+  }
+
+  /**
+   * An account, for a caller that is about to act on it. If some validator is ahead, the others are first given its
+   * certificates: a number that it has executed gets no quorum of votes without a faulty validator.
+   * @param {string} account @returns {Promise<Latest | null>}
+   */
+  async latest(account) {
+    const found = await this.#read(account);
+    if (!found?.states.some((it) => it?.next > found.next)) return found;
+    await this.#level(account, found.states);
+    return this.#read(account);
+  }
+
+  /** Brings validators as far as the farthest one claims to be. @param {string} account @param {any[]} answers */
+  async #level(account, answers) {
+    const highest = answers.reduce((most, it) => (it?.next > most ? it.next : most), 0n);
+    const lags = (/** @type {any} */ it) => it === "unknown" || it?.next < highest;
+    await Promise.all(answers.map((it, validator) => lags(it) && bringBriefly(this, validator, account, highest)));
+  }
+
+  /** @param {string} account @returns {Promise<Latest | null>} */
+  async #read(account) {
     encode(Uid, account); // throws if it is none
     await this.meet();
-    return this.again(async () => {
-      const answers = await this.#answers(account);
+    return this.again(async (attempt) => {
+      const answers = await this.#answers(account, attempt);
       const states = answers.map((it) => (it === "unknown" ? null : it));
       const backed = (/** @type {(it: any) => any} */ part) =>
         states.filter(
@@ -75,17 +131,21 @@ export class Reader extends Gateways {
         );
       const places = backed((it) => [it.next, it.head, it.owner, it.closed].join());
       if (places.length === 0 && this.weigh(answers, (it) => it === "unknown") > this.network.faulty) return null;
-      if (places.length === 0) throw new Unavailable(`too few validators say the same about account ${account} now`);
+      if (places.length === 0) {
+        await this.#level(account, answers);
+        throw new Unavailable(`too few validators say the same about account ${account} now`);
+      }
       const { next, head, owner, closed } = places.reduce((a, b) => (b.next > a.next ? b : a));
       const ofQuorum = this.#most(answers, 0n, this.network.quorum);
-      const proven = this.#most(answers, next, this.network.faulty + 1n);
-      if (ofQuorum === null || proven === null)
+      const available = this.#most(answers, next, this.network.faulty + 1n);
+      if (ofQuorum === null || available === null)
         throw new Unavailable(`too few validators answer about account ${account} now`);
-      const balance = ofQuorum < proven ? ofQuorum : proven;
+      const balance = ofQuorum < available ? ofQuorum : available;
       const pending =
         backed((it) => it.next === next && it.pending).find((it) => it.next === next && it.pending)?.pending ?? null;
-      const begun = states.some((it) => it?.next === next && it.pending !== null);
-      return { account, owner, balance, next, head, closed, pending, begun };
+      const hasVoted = (/** @type {any} */ it) => it?.next === next && it.pending !== null;
+      const [begun, blocked] = [states.some(hasVoted), this.weigh(states, hasVoted) > this.network.faulty];
+      return { account, owner, balance, next, head, closed, pending, begun, available, blocked, states };
     });
   }
 
@@ -111,7 +171,7 @@ export class Reader extends Gateways {
     return this.again(async () => {
       let empty = 0n;
       const found = await this.first(async (validator) => {
-        const proofs = (await this.ask(validator, query)).ExecutedPage?.proofs;
+        const proofs = proofsIn(await this.ask(validator, query));
         if (proofs?.length === 0) {
           empty += this.network.validators[validator]?.weight ?? 0n;
           return empty >= this.network.quorum ? "nothing" : null;
@@ -133,7 +193,7 @@ export class Reader extends Gateways {
     // Its account may not have moved yet: then today's validators take the word of those before, and say so afterwards.
     await this.survey(async (validator) => {
       await bring(this, validator, proof.account, requestsIn(proof)[0].sequence_number);
-      return this.ask(validator, { SubmitProof: { proof } });
+      return submitProof(this, validator, proof);
     });
     return (await testimonies(this, proof)) !== null;
   }

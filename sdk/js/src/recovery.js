@@ -4,6 +4,7 @@
 
 import { Unavailable } from "./errors.js";
 import { operations } from "./history.js";
+import { proofsIn, proves } from "./proofs.js";
 
 /**
  * @param {import("./client.js").Client} client @param {Iterable<string>} publicKeys @param {Iterable<string>} [named]
@@ -32,11 +33,20 @@ export async function findAccounts(client, publicKeys, named = []) {
 }
 
 /**
- * The accounts that came for this one.
+ * The accounts that came for this one. All validators are asked: a faulty one could prove the change of owner by a later
+ * certificate, which does not name them.
  * @param {import("./client.js").Client} client @param {string} account @param {any[]} requests
  */
 async function swappedFor(client, account, requests) {
-  const given = requests.filter((it) => it.operation.ChangeOwner);
-  const proofs = await Promise.all(given.map((it) => client.executed(account, it.sequence_number)));
-  return proofs.flatMap((it) => it?.proof.certificate.value.kind.Commit?.requests ?? []).map((it) => it.account);
+  const accounts = [];
+  for (const { sequence_number: from } of requests.filter((it) => it.operation.ChangeOwner)) {
+    const decided = await client.survey(async (validator) => {
+      const proofs = proofsIn(await client.ask(validator, { QueryExecuted: { account, from, limit: 1 } }));
+      const commit = proofs?.[0]?.certificate.value.kind.Commit;
+      if (commit && proofs[0].account === account && (await proves(client.network, proofs[0]))) return commit.requests;
+      return proofs ? [] : null;
+    });
+    accounts.push(...decided.flatMap((it) => it ?? []).map((it) => it.account));
+  }
+  return accounts;
 }

@@ -50,10 +50,10 @@ class Leader {
     this.it = instance;
     this.delegates = delegates;
     this.wish = wish;
-    const { quorum, faulty } = instance.client.network;
+    const { quorum, faulty } = instance.members.committee;
     this.quorum = quorum;
     this.faulty = faulty;
-    this.total = instance.client.weigh(instance.positions, () => true);
+    this.total = instance.members.weigh(instance.positions, () => true);
   }
 
   /** The round that more than f of the weight has reached. */

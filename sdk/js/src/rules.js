@@ -1,6 +1,6 @@
 // @ts-check
-// What follows from requests alone (docs/protocol.md, sections 2 and 6): what they cost, whom they credit, what is refused,
-// and what takes the place of a lock. Pure.
+// What follows from requests alone (docs/protocol.md, sections 2 and 6): what they cost, whom they credit, and what takes the
+// place of a lock. Pure.
 
 import { encode } from "./bcs.js";
 import { Request } from "./types.js";
@@ -46,33 +46,6 @@ export function creditsTo({ operation: { Transfer, OpenAccount } }, account) {
 
 /** @param {(bigint | number)[]} amounts */
 export const sum = (amounts) => amounts.reduce((/** @type {bigint} */ all, it) => all + BigInt(it), 0n);
-
-/**
- * Why no validator will ever vote for an operation (R6); "": nothing is wrong.
- * @param {import("./network.js").Network} network @param {any} operation
- */
-export function whyNever(network, { Transfer, OpenAccount, StartInstance }) {
-  const least = BigInt(network.newest.fees.min_credit);
-  const credits = Transfer
-    ? Transfer.payments.map((/** @type {any} */ it) => ({ to: it.recipient.Account?.uid, ...it }))
-    : (StartInstance?.functionality.AtomicPayments?.legs ?? []).map((/** @type {any} */ it) => ({
-        to: it.recipient,
-        ...it,
-      }));
-  for (const { to, amount, memo = "" } of credits) {
-    if (BigInt(amount) < (to === undefined ? 1n : least)) return `the least amount is ${to === undefined ? 1 : least}`;
-    if (memo.length > 128) return "a memo has at most 64 bytes";
-    if (to !== undefined && !to.includes("/") && BigInt(to) >= BigInt(network.genesis.accounts.length))
-      return `there can never be an account ${to}`;
-  }
-  if (OpenAccount && OpenAccount.funding != 0 && OpenAccount.funding < least) return `the least amount is ${least}`;
-  const accounts = StartInstance?.accounts.map((/** @type {any} */ it) => it.account);
-  if (accounts && (accounts.length < 2 || accounts.length > 16))
-    return `it is among 2 to 16 accounts, not ${accounts.length}`;
-  if (accounts && new Set(accounts).size < accounts.length) return "one account is named twice";
-  if ((OpenAccount ?? StartInstance)?.new_id.split("/").length > 32) return "an account 32 levels deep creates nothing";
-  return "";
-}
 
 // ---- swaps and settlements; `terms` is the operation StartInstance
 

@@ -89,7 +89,7 @@ export class Swaps {
   async #look(uid) {
     const instance = await Instance.find(this.client, uid);
     const { answered } = await instance.tell("QueryInstance", {});
-    if (answered < this.client.network.quorum) throw new Unavailable(`too few validators answer about ${uid}`);
+    if (answered < instance.members.committee.quorum) throw new Unavailable(`too few validators answer about ${uid}`);
     return instance;
   }
 
@@ -195,7 +195,11 @@ export class Swaps {
       const place = instance.placeOf(account);
       if (order && !instance.locks[place] && instance.decision !== "Confirmed") {
         // a crash came before all knew of it
-        const { lock } = await this.client.finish(order);
+        const finished = await this.client.finish(order).catch((error) => {
+          // Its number was skipped or used otherwise, which is all that an abort does.
+          if (!(error instanceof NotPossible) || instance.decision !== "Aborted") throw error;
+        });
+        const lock = finished?.lock;
         if (lock) {
           await instance.addLocks([lock]);
           await instance.tell("ShowLocks", { locks: [lock] });

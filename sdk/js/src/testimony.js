@@ -2,28 +2,40 @@
 // Certificates by validators that have left (docs/epochs.md, E11): anybody may have those keys by now, so today's validators
 // are asked whether they have executed the request.
 
+import { isTransient } from "./errors.js";
 import { requestsIn } from "./proofs.js";
 
 /** @typedef {import("./gateways.js").Gateways} Gateways */
 
+const graceMs = 2000; // after a quorum has answered: a faulty validator's denial may be among them
+
 /**
- * That more than f of the newest committee have executed the last request of a proof; null: they do not say so.
+ * That more than f of a committee have executed the last request of a proof; null: they do not say so.
  * @param {Gateways} gateways @param {any} proof
+ * @param {bigint} [from] the earliest epoch whose committee counts; of those before the newest, only the last one is asked
  */
-export async function testimonies(gateways, proof) {
+export async function testimonies(gateways, proof, from = gateways.network.epoch) {
   const { network } = gateways;
   const { epoch } = network;
   const last = requestsIn(proof).at(-1);
   if (!last) return null;
-  const place = { account: proof.account, sequence_number: last.sequence_number };
-  const testimony = { ...place, request: await network.hashOf(last) };
-  const enough = (/** @type {any[]} */ said) => gateways.weigh(said, (it) => it !== null) > network.faulty;
-  const said = await gateways.survey(
+  const testimony = { account: proof.account, sequence_number: last.sequence_number, request: await network.hashOf(last) };
+  return (await gather(gateways, testimony, epoch)) ?? (from < epoch ? gather(gateways, testimony, epoch - 1n) : null);
+}
+
+/** @param {Gateways} gateways @param {any} testimony @param {bigint} epoch */
+async function gather(gateways, testimony, epoch) {
+  const members = gateways.in(epoch);
+  const { account, sequence_number } = testimony;
+  const enough = (/** @type {any[]} */ said) => members.weigh(said, (it) => !!it) > members.committee.faulty;
+  const said = await members.survey(
     async (validator) => {
-      const signature = (await gateways.ask(validator, { AskTestimony: place })).SignedTestimony?.signature;
-      return signature && (await network.testified(testimony, validator, signature, epoch)) ? signature : null;
+      const answer = await members.ask(validator, { AskTestimony: { account, sequence_number } });
+      const signature = answer.SignedTestimony?.signature;
+      if (signature && (await gateways.network.testified(testimony, validator, signature, epoch))) return signature;
+      return isTransient(answer.Refused?.why ?? {}) ? null : false;
     },
-    { enough },
+    { enough, grace: graceMs },
   );
   return enough(said) ? { epoch, signatures: said.flatMap((it, validator) => (it ? [[validator, it]] : [])) } : null;
 }

@@ -154,6 +154,7 @@ export const Query = variant({
   EndInstance: struct({ proposal: Proposal, member: PublicKey, signature: BatchSignature, start }),
   AskTestimony: struct({ account: Uid, sequence_number: SequenceNumber }),
   SubmitTestified: struct({ proof: Proof, testimonies: struct({ epoch: u64, signatures: votes }) }),
+  QueryBound: struct({ shard: u16, epoch: u64, after: option(Uid) }),
 });
 
 const why = struct({ why: text });

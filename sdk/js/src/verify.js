@@ -2,7 +2,7 @@
 // Which signatures are valid: docs/protocol.md, "One predicate". WebCrypto takes some that validators refuse, those with a
 // point of small order, and a single one of them among the votes of a certificate spoils it.
 
-import { fromHex } from "./bytes.js";
+import { fromHex, toHex } from "./bytes.js";
 
 // All that encodes such a point, or would if encodings were not exact; without the sign, which is the last bit.
 const small = new Set([
@@ -19,6 +19,26 @@ const small = new Set([
 function isSmall(point) {
   const hex = Array.from(point, (byte, i) => (i === 31 ? byte % 128 : byte).toString(16).padStart(2, "0"));
   return small.has(hex.join(""));
+}
+
+const p = 2n ** 255n - 19n;
+
+/** Modulo p. @param {bigint} base @param {bigint} exponent */
+function power(base, exponent) {
+  let result = 1n;
+  for (; exponent > 0n; exponent >>= 1n, base = (base * base) % p) if (exponent & 1n) result = (result * base) % p;
+  return result;
+}
+
+/** Whether some signature can be valid for a key (R6): it encodes a point that is not of small order. @param {string} publicKey */
+export function isUsableKey(publicKey) {
+  const key = fromHex(publicKey, 32);
+  const y = BigInt.asUintN(255, BigInt(`0x${toHex(key.slice().reverse())}`));
+  if (y >= p || isSmall(key)) return false;
+  // The curve's equation gives x² = 121666 (y² − 1) / (121666 − 121665 y²). That is a square if the product of its two
+  // parts is one, which Euler's criterion tells.
+  const product = (121666n * (y * y - 1n) * (121666n - 121665n * y * y)) % p;
+  return power((product + p) % p, (p - 1n) / 2n) === 1n;
 }
 
 /** @param {string} publicKey @param {Uint8Array<ArrayBuffer>} message @param {string} signature */

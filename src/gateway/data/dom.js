@@ -2,7 +2,7 @@
 // What all views are made of. Texts of others stay text: nothing here takes HTML.
 
 import { fromHex, toHex, utf8 } from "/sdk/bytes.js";
-import { decode, types } from "/sdk/index.js";
+import { decode, types, withoutTag } from "/sdk/index.js";
 import { UnderWay } from "./wallet.js";
 
 /**
@@ -190,13 +190,15 @@ export function describe({ operation }) {
   const [kind] = Object.keys(operation);
   const it = operation[kind];
   if (kind === "Transfer") {
-    return it.payments.flatMap((/** @type {any} */ payment, /** @type {number} */ i) => [
+    const payments = withoutTag(it.payments);
+    const parts = payments.flatMap((/** @type {any} */ payment, /** @type {number} */ i) => [
       i > 0 ? ", " : "pays ",
       grouped(payment.amount),
       " to ",
       payment.recipient.Account ? link(payment.recipient.Account.uid) : "nobody (burnt)",
       ...(payment.memo ? [", ", quoted(payment.memo)] : []),
     ]);
+    return payments.length < it.payments.length ? [...parts, " (and burns 1 as a tag)"] : parts;
   }
   if (kind === "OpenAccount") return ["opens ", link(it.new_id), " with ", grouped(it.funding)];
   if (kind === "ChangeOwner") return ["gives the account to another key"];

@@ -16,10 +16,11 @@ export async function showAccount(app, account, stay) {
   const agree = said.filter((/** @type {any} */ it) => it.balance === state.balance).length;
   const differ = said.length - agree;
   const who = `${differ} of them ${differ === 1 ? "says" : "say"} something else.`;
-  const credited = said.reduce(
-    (/** @type {bigint} */ most, /** @type {any} */ it) => (it.received > most ? it.received : most),
-    0n,
-  );
+  // The highest count that an honest validator confirms.
+  const credited = said
+    .map((/** @type {any} */ it) => it.received)
+    .filter((count) => app.client.weigh(all, (it) => it?.received >= count) > app.network.faulty)
+    .reduce((most, count) => (count > most ? count : most), 0n);
   follow(account, stay);
   return [
     title(`Account ${account}`),

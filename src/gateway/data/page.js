@@ -105,7 +105,7 @@ try {
   const operatorLink = /** @type {HTMLElement} */ (document.querySelector("nav a[href='#operator']"));
   operatorLink.hidden = !operator;
 
-  const client = new Client(network, gateways, { timeout: 8000, tries: 3 });
+  const client = new Client(network, gateways, { timeout: 8000, tries: 3, tag: true }); // its phrase may be in use elsewhere
   /** @type {App} */
   const app = { network, client, faucet, wallet: await Wallet.open(client).catch(() => null) };
   place("search").addEventListener("submit", (event) => {

@@ -59,6 +59,7 @@ export async function showPay(app, params) {
       ),
       facts([
         ["fee", grouped(fee)],
+        ["tag", `${grouped(cost - fee - amount)}, burnt to tell equal payments apart`],
         ["together", grouped(cost)],
       ]),
     ];

@@ -1,0 +1,67 @@
+// @ts-check
+// The bound (docs/epochs.md, E5): the requests that an earlier committee may have certified, judging by its standings.
+// Validators decide this; the client computes it to know whether more standings are worth waiting for.
+
+import { whyMalformed, whyNever } from "./validity.js";
+
+/** @typedef {import("./network.js").Network} Network */
+
+/**
+ * Whether an answer is this member's standing, in a form that validators accept. One malformed standing would make them
+ * refuse all that are shown with it.
+ * @param {Network} network @param {any} signed a SignedStanding
+ * @param {{ validator: number, account: string, epoch: bigint }} asked
+ */
+export async function isStanding(network, signed, { validator, account, epoch }) {
+  const { standing } = signed;
+  return (
+    signed.validator === validator &&
+    standing.account === account &&
+    standing.epoch === epoch &&
+    standing.pending.every((/** @type {any} */ order) => order.proof === null && !whyMalformed(order.request)) &&
+    network.stands(signed)
+  );
+}
+
+/**
+ * How many requests bind an account that enters the next epoch with these standings. With 2, no request gets votes.
+ * @param {Network} network @param {any[]} standings verified, of one epoch, and none beyond `state.next`
+ * @param {import("./reader.js").Account} state @returns {Promise<0 | 1 | 2>}
+ */
+export async function boundSize(network, standings, state) {
+  const { validators, quorum, faulty } = network.at(standings[0].standing.epoch);
+  let missing = validators.reduce((all, it) => all + it.weight, 0n);
+  let namingAny = 0n; // a pair is the set of all requests
+  /** @type {Map<string, bigint>} weight by the hash of a request */
+  const naming = new Map();
+  for (const { standing, validator } of standings) {
+    const { weight } = validators[validator];
+    missing -= weight;
+    const named = standing.next === state.next ? [...(await signedByOwner(network, standing.pending, state))] : [];
+    if (named.length === 2) namingAny += weight;
+    if (named.length !== 1) continue;
+    const [[hash, request]] = named;
+    if (request.epoch <= standing.epoch && !whyNever(network, request))
+      naming.set(hash, (naming.get(hash) ?? 0n) + weight);
+  }
+  const mayBeCertified = (/** @type {bigint} */ weight) => weight > 0n && weight + missing >= quorum - faulty;
+  if (mayBeCertified(namingAny)) return 2;
+  const { length } = [...naming.values()].filter((weight) => mayBeCertified(weight + namingAny));
+  return length >= 2 ? 2 : length === 1 ? 1 : 0;
+}
+
+/**
+ * The requests among these orders that the owner signed for the account's next number, by hash.
+ * @param {Network} network @param {any[]} orders @param {import("./reader.js").Account} state
+ * @returns {Promise<Map<string, any>>}
+ */
+async function signedByOwner(network, orders, { account, owner, next, head }) {
+  const requests = new Map();
+  for (const order of orders) {
+    const { request } = order;
+    const fits = request.account === account && request.sequence_number === next && request.previous === head;
+    if (fits && order.owner === owner && (await network.ordered(order)))
+      requests.set(await network.hashOf(request), request);
+  }
+  return requests;
+}

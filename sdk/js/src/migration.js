@@ -1,0 +1,125 @@
+// @ts-check
+// Moves an account into a later epoch (docs/epochs.md, E3 to E5): collects the standings of the committee before, and
+// shows them to the next one. Showing them again narrows the bound of an account that has moved already.
+//
+// A faulty member may withhold its standing, sign a false one, or invent refusals. So a standing counts only up to the
+// number that honest validators have executed, and every loop is bounded.
+
+import { boundSize, isStanding } from "./bound.js";
+import { bring, bringBriefly, teach } from "./catch_up.js";
+import { isTransient, Unavailable } from "./errors.js";
+import { sleep, within } from "./gateways.js";
+import { Instance } from "./instance.js";
+
+/** @typedef {import("./client.js").Client} Client */
+/** @typedef {import("./gateways.js").Gateways} Gateways */
+
+const attemptsMax = 6; // of one query to one validator
+const standingWaitMs = 1000; // for more standings than a quorum's, when one names a request
+const pauseMs = (/** @type {number} */ attempt) => 25 * 2 ** attempt;
+
+/**
+ * Moves an account as far as the validators that respond allow. Throws Unavailable if split votes block the account and a
+ * member that may free it does not respond.
+ * @param {Client} client @param {string} account @param {bigint} epoch @returns {Promise<void>}
+ */
+export async function moveAccount(client, account, epoch) {
+  if (epoch === 0n) return;
+  const members = client.in(epoch - 1n);
+  /** @type {Promise<void> | undefined} */
+  let earlierMove;
+  const moveEarlier = () => (earlierMove ??= moveAccount(client, account, epoch - 1n));
+  /** @type {any[]} by validator */
+  const received = members.gateways.map(() => null);
+  const asked = members.gateways.map(async (_, validator) => {
+    if (members.isAsked(validator))
+      received[validator] = await askStanding(client, validator, account, epoch - 1n, moveEarlier).catch(() => null);
+    return received[validator];
+  });
+  await members.survey((validator) => asked[validator]);
+
+  let found = await assess(client, members, account, received);
+  const namesRequest = found.standings.some((it) => it.standing.pending.length > 0);
+  if (found.missing.length > 0 && (found.verdict !== "show" || namesRequest)) {
+    await within(found.verdict === "show" ? standingWaitMs : client.timeout, Promise.all(asked));
+    found = await assess(client, members, account, received);
+  }
+  const { verdict, standings, state, missing } = found;
+  if (verdict === "show") return showStandings(client.in(epoch), account, standings, state.next);
+  if (verdict === "undecided" && state.blocked)
+    throw new Unavailable(
+      `copies of the key of account ${account} have signed several requests for one operation, and only ` +
+        `${missing.join(" or ")} can tell which of them may have been certified: wait until it answers`,
+    );
+}
+
+/**
+ * The standings that can be shown, and whether to show them. "undecided": they would bind the account to two requests,
+ * which the `missing` members may disprove; validators that do not narrow bounds would keep that bound permanently.
+ * @param {Client} client @param {Gateways} members @param {string} account @param {any[]} received by validator
+ */
+async function assess(client, members, account, received) {
+  const state = await client.latest(account);
+  if (state === null) throw new Unavailable(`too few validators know account ${account}`);
+  const usable = received.map((it) => (it !== null && it.standing.next <= state.next ? it : null));
+  const standings = usable.filter((it) => it !== null);
+  const { validators, quorum } = members.committee;
+  const missing = validators.filter((it, validator) => it.weight > 0n && !usable[validator]).map((it) => it.name);
+  let verdict = "show";
+  if (members.weigh(usable, (it) => it !== null) < quorum) verdict = "too few";
+  else if (missing.length > 0 && (await boundSize(client.network, standings, state)) === 2) verdict = "undecided";
+  return { verdict, standings, state, missing };
+}
+
+/**
+ * A member's verified standing, once the member has been given what it lacks; null if it gives none.
+ * @param {Client} client @param {number} validator @param {string} account @param {bigint} epoch that the account leaves
+ * @param {() => Promise<void>} moveEarlier moves the account into that epoch
+ */
+async function askStanding(client, validator, account, epoch, moveEarlier) {
+  const members = client.in(epoch);
+  let aborted = null;
+  for (let attempt = 0; attempt < attemptsMax; ++attempt) {
+    const answer = await members.ask(validator, { AskStanding: { account, epoch, aborted } });
+    const signed = answer.SignedStanding;
+    if (signed) return (await isStanding(client.network, signed, { validator, account, epoch })) ? signed : null;
+    const why = answer.Refused?.why ?? {};
+    const held = heldBy(why);
+    if (held) {
+      // The request may be executed elsewhere, or the instance of a lock aborted (E9).
+      if (await bringBriefly(members, validator, account, held.sequence_number + 1n)) continue;
+      if (aborted || !held.operation.LockInto) return null;
+      const instance = await Instance.find(client, held.operation.LockInto.instance);
+      await instance.tell("QueryInstance", {});
+      if (instance.decision !== "Aborted") return null;
+      aborted = instance.commit;
+    } else if (why.WrongEpoch?.current <= epoch) {
+      await teach(members, validator, why.WrongEpoch.current);
+      if (why.WrongEpoch.current < epoch) await moveEarlier();
+    } else if (why.InactiveAccount) await bring(members, validator, account, 0n);
+    else if (!isTransient(why)) return null;
+    await sleep(pauseMs(attempt));
+  }
+  return null;
+}
+
+/** The request for which a member does not let an account leave its epoch, if any. @param {any} why a refusal */
+export const heldBy = (why) => why.AccountLocked?.order.request ?? why.PreviousRequestPending?.pending;
+
+/**
+ * Returns once a quorum has responded; validators that lag are served in the background.
+ * @param {Gateways} members @param {string} account @param {any[]} standings @param {bigint} next the highest among them
+ */
+async function showStandings(members, account, standings, next) {
+  await members.survey(async (validator) => {
+    for (let attempt = 0; attempt < attemptsMax; ++attempt) {
+      const answer = await members.ask(validator, { ShowStandings: { account, standings } });
+      const why = answer.Refused?.why ?? {};
+      if (why.WrongEpoch) await teach(members, validator, why.WrongEpoch.current);
+      else if (why.MissingOperations || why.InactiveAccount) await bring(members, validator, account, next);
+      else if (!isTransient(why)) return answer;
+      await sleep(pauseMs(attempt));
+    }
+    return null;
+  });
+}

@@ -1,0 +1,102 @@
+// @ts-check
+// The rules that refuse a request whatever its account holds (docs/protocol.md: R1, R6 apart from funds, L1, L2). Pure.
+// The client signs no such request: a faulty validator could name it in a standing and so block the account.
+
+import { encode } from "./bcs.js";
+import { placeOfLock, sum } from "./rules.js";
+import { Request } from "./types.js";
+import { isUsableKey } from "./verify.js";
+
+/** @typedef {import("./network.js").Network} Network */
+
+export const paymentsMax = 256;
+export const sequenceNumberMax = 2n ** 63n - 2n;
+const amountMax = 2n ** 64n - 1n;
+const requestBytesMax = 8192;
+const memoBytesMax = 64;
+const accountsMax = 16;
+const depthMax = 32;
+
+/**
+ * Why a request is malformed (R1); "" if it is not. Throws RangeError for a field that is no value of its type.
+ * @param {any} request @returns {string}
+ */
+export function whyMalformed(request) {
+  const { Transfer, OpenAccount, StartInstance } = request.operation;
+  /** @type {any[] | undefined} */
+  const payments = Transfer?.payments ?? StartInstance?.functionality.AtomicPayments?.legs;
+  const accounts = StartInstance?.accounts.length;
+  if (accounts < 2 || accounts > accountsMax) return `it is among 2 to ${accountsMax} accounts, not ${accounts}`;
+  if (payments && (payments.length < 1 || payments.length > paymentsMax))
+    return `a request has 1 to ${paymentsMax} payments, not ${payments.length}`;
+  if (payments?.some((it) => it.memo?.length > 2 * memoBytesMax)) return `a memo has at most ${memoBytesMax} bytes`;
+  if ((OpenAccount ?? StartInstance)?.new_id.split("/").length > depthMax)
+    return `an account ${depthMax} levels deep creates nothing`;
+  if (request.sequence_number > sequenceNumberMax) return `the last sequence number is ${sequenceNumberMax}`;
+  const { length } = encode(Request, request);
+  return length > requestBytesMax ? `a request has at most ${requestBytesMax} bytes, not ${length}: split it` : "";
+}
+
+/**
+ * Why no honest validator votes for a request, at the limits of the request's epoch; "" if one may.
+ * @param {Network} network @param {any} request @returns {string}
+ */
+export function whyNever(network, request) {
+  const { Transfer, OpenAccount, ChangeOwner, StartInstance, LockInto } = request.operation;
+  const key = OpenAccount?.new_owner ?? ChangeOwner?.new_owner ?? LockInto?.delegate;
+  const created = (OpenAccount ?? StartInstance)?.new_id;
+  const child = `${request.account}/${request.sequence_number}`;
+  const least = BigInt(network.at(request.epoch).fees.min_credit);
+  /** @type {{ recipient: string | undefined, amount: bigint }[]} */
+  const credits =
+    Transfer?.payments.map((/** @type {any} */ it) => ({ ...it, recipient: it.recipient.Account?.uid })) ??
+    StartInstance?.functionality.AtomicPayments?.legs ??
+    [];
+
+  for (const { recipient, amount } of credits) {
+    const leastHere = recipient === undefined ? 1n : least; // a burn leaves nothing behind
+    if (BigInt(amount) < leastHere) return `the least amount is ${leastHere}`;
+  }
+  const malformed = whyMalformed(request);
+  if (malformed) return malformed;
+  for (const { recipient } of credits)
+    if (recipient !== undefined && !recipient.includes("/") && BigInt(recipient) >= network.genesis.accounts.length)
+      return `there can never be an account ${recipient}`;
+  const funding = BigInt(OpenAccount?.funding ?? 0);
+  if (funding !== 0n && funding < least) return `the least amount is ${least}`;
+  if (created !== undefined && created !== child) return `what this request creates must be ${child}, not ${created}`;
+  if (key !== undefined && !isUsableKey(key)) return `${key} is not a usable Ed25519 public key: check it for typos`;
+  return StartInstance ? whyNoInstance(StartInstance) : "";
+}
+
+/** L1. @param {any} terms a StartInstance */
+function whyNoInstance(terms) {
+  /** @type {{ account: string, sequence_number: bigint }[]} */
+  const participants = terms.accounts;
+  /** @type {{ from: string, amount: bigint }[]} */
+  const legs = terms.functionality.AtomicPayments?.legs ?? [];
+  const accounts = new Set(participants.map((it) => it.account));
+  if (accounts.size < participants.length) return "one account is named twice";
+  if (participants.some((it) => BigInt(it.sequence_number) > sequenceNumberMax))
+    return `the last sequence number is ${sequenceNumberMax}`;
+  const outsider = legs.find((it) => !accounts.has(it.from));
+  if (outsider) return `account ${outsider.from} pays, and is not among the accounts`;
+  for (const account of accounts)
+    if (sum(legs.filter((it) => it.from === account).map((it) => it.amount)) > amountMax)
+      return `the payments of account ${account} add up to more than ${amountMax}`;
+  return "";
+}
+
+/**
+ * Why an order cannot carry this start of an instance, or cannot do without one (R1, L2, E9); "" if it can.
+ * @param {any} request @param {any} start the request that started the instance, or undefined @returns {string}
+ */
+export function whyNoLock(request, start) {
+  const instance = request.operation.LockInto?.instance;
+  if (instance === undefined) return start ? "only an order that locks an account carries a proof" : "";
+  if (!start) return "a lock needs the proof of the request that started the instance: use Swaps.accept";
+  if (start.epoch !== request.epoch) return `${instance} is of an earlier epoch: propose it again`;
+  if (placeOfLock(start.operation.StartInstance, request) < 0)
+    return `${instance} does not name account ${request.account} at operation ${request.sequence_number}`;
+  return "";
+}
