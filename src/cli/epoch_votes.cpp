@@ -5,9 +5,8 @@
 #include "client/epochs_file.h"
 #include "client/genesis_file.h"
 #include "client/network_file.h"
-#include "crypto/batch_signer.h"
 #include "ledger/epochs.h"
-#include "ledger/shard_map.h"
+#include "ledger/voting.h"
 #include "localnet/network_folder.h"
 #include "net/flow.h"
 #include "net/system_rng.h"
@@ -16,19 +15,6 @@
 namespace zef::cli {
 
 namespace {
-
-Task<Result<protocol::BatchSignature>> sign(net::Loop& loop, const crypto::Signer& signer,
-                                            const protocol::NetworkId& network, protocol::Hash leaf) {
-  Event done(loop);
-  Result<crypto::Signature> signature = fail(ErrorKind::unavailable, "nobody signed");
-  signer.request(crypto::root_message(protocol::batch_root_prefix(network), leaf), [&](Result<crypto::Signature> made) {
-    signature = std::move(made);
-    done.set();
-  });
-  co_await done.wait();
-  if (!signature) co_return std::unexpected(signature.error());
-  co_return protocol::BatchSignature{.signature = *signature, .index = 0, .size = 1, .path = {}};
-}
 
 // One validator's store and key, open for a vote.
 struct Booth {
@@ -51,29 +37,16 @@ struct Booth {
   }
 };
 
-template <class What>
-Result<void> vote(const protocol::Network& newest, const Voter& voter, const What& what, const ledger::CastVote& cast,
-                  EpochProposal::Votes& votes) {
+// `cast` takes a ledger::EpochVoter and returns the task that votes.
+template <class Cast>
+Result<void> vote(const protocol::Network& newest, const Voter& voter, const Cast& cast, EpochProposal::Votes& votes) {
   const auto booth = Booth::open(voter);
   if (!booth) return std::unexpected(booth.error());
   const crypto::Signer& key = *(*booth)->key;
-  const auto place = newest.committee.index_of(key.public_key());
-  const bool votes_now = place && newest.committee.find(*place)->weight > 0;
-  if (!votes_now && voter.may_have_left) return {};
-  if (!votes_now)
-    return fail(ErrorKind::refused,
-                fmt::format("the key {} has no vote in epoch {}: give the one that the validator signs "
-                            "with now",
-                            key.public_key().hex(), newest.epoch.value()));
-  store::ObjectStore& store = (*booth)->store->store();
-  const auto ours = net::run_flow((*booth)->loop, ledger::check_identity(store, {newest.id, *place}));
-  if (!ours) return ours;
-  if (auto kept = net::run_flow((*booth)->loop, ledger::cast_vote(store, cast)); !kept)
-    return fail(kept.error().kind, fmt::format("{}: {}", newest.committee.find(*place)->name, kept.error().message));
-  auto signature =
-      net::run_flow((*booth)->loop, sign((*booth)->loop, key, newest.id, protocol::signing_leaf(newest.id, what)));
-  if (!signature) return std::unexpected(signature.error());
-  add_vote(votes, *place, std::move(*signature));
+  if (voter.may_have_left && !ledger::has_vote(newest, key.public_key())) return {};
+  auto made = net::run_flow((*booth)->loop, cast(ledger::EpochVoter{(*booth)->store->store(), key, newest}));
+  if (!made) return std::unexpected(made.error());
+  add_vote(votes, made->first, std::move(made->second));
   return {};
 }
 
@@ -152,12 +125,9 @@ protocol::NewEpoch Ballots::now() const { return protocol::same_again(network.ne
 Result<void> Ballots::approve(EpochProposal& proposal) const {
   const protocol::Network& newest = network.newest();
   const protocol::Approve what{proposal.round, proposal.next};
-  for (const Voter& voter : voters) {
-    const auto cast = [&](protocol::Ballot ballot) {
-      return protocol::approve(newest, std::move(ballot), what, proposal.carried);
-    };
-    if (auto voted = vote(newest, voter, what, cast, proposal.approved); !voted) return voted;
-  }
+  const auto cast = [&](ledger::EpochVoter by) { return ledger::approve_epoch(by, what, proposal.carried); };
+  for (const Voter& voter : voters)
+    if (auto voted = vote(newest, voter, cast, proposal.approved); !voted) return voted;
   return {};
 }
 
@@ -167,11 +137,9 @@ Result<void> Ballots::adopt(EpochProposal& proposal) const {
   if (!approval)
     return fail(ErrorKind::refused, fmt::format("a quorum has to approve it first: wait for {}",
                                                 missing_from(proposal.approved, newest.committee)));
-  const protocol::Adopt what{proposal.round, proposal.next};
-  for (const Voter& voter : voters) {
-    const auto cast = [&](protocol::Ballot ballot) { return protocol::adopt(newest, std::move(ballot), *approval); };
-    if (auto voted = vote(newest, voter, what, cast, proposal.adopted); !voted) return voted;
-  }
+  const auto cast = [&](ledger::EpochVoter by) { return ledger::adopt_epoch(by, *approval); };
+  for (const Voter& voter : voters)
+    if (auto voted = vote(newest, voter, cast, proposal.adopted); !voted) return voted;
   return {};
 }
 

@@ -11,6 +11,12 @@ std::unexpected<std::string> no(std::string why) { return std::unexpected(std::m
 
 std::expected<void, std::string> check(const Network& newest, Ballot& ballot, const NewEpoch& next) {
   if (auto ok = check_next(newest, next); !ok) return ok;
+  // A vote on an earlier number would replace the ballot, and with it the record of the votes on the later one.
+  if (next.number < ballot.number && !mutant("earlier_number_resets_ballot"))
+    return no(
+        fmt::format("this validator has voted on epoch {} already, so epoch {} is decided: run 'zef epoch announce' "
+                    "and use the newest proposal",
+                    ballot.number.value(), next.number.value()));
   if (ballot.number != next.number) ballot = Ballot{.number = next.number, .round = {}, .approved = {}, .lock = {}};
   return {};
 }

@@ -1,11 +1,12 @@
 #include <algorithm>
 
-#include "crypto/batch_signer.h"
 #include "protocol/messages.h"
 #include "protocol/signing.h"
 #include "protocol/verification.h"
 #include "protocol/votes.h"
 #include "sim/attacker_impl.h"
+#include "sim/generator.h"
+#include "sim/old_keys.h"
 
 namespace zef::sim {
 
@@ -59,9 +60,7 @@ Certificate Attacker::certificate_of(const Value& value, const Votes& votes) {
 
 RequestOrder Attacker::sign(const Request& request, const KeySeed& seed) const {
   const crypto::SigningKey key = crypto::SigningKey::from_seed(seed);
-  const Hash leaf = signing_leaf(rules().id, request);
-  auto signature = crypto::sign_batch(key, std::span(&leaf, 1), batch_root_prefix(rules().id)).front();
-  return {request, key.public_key(), std::move(signature), std::nullopt};
+  return {request, key.public_key(), sign_value(rules().id, key, request), std::nullopt};
 }
 
 Request Attacker::make_request(Process& process, const Purse& purse) {
@@ -352,6 +351,8 @@ Task<void> Attacker::disturb(Process& process) {
   Bytes query;
   if (!world_.witness.overheard().empty() && rng.chance(800'000)) {
     query = *world_.witness.overheard()[rng.pick(world_.witness.overheard().size())];
+    if (carries_forgery(query)) co_return;
+    if (const auto heard = codec::decode<Query>(query); heard && world_.workload.is_order_of_copies(*heard)) co_return;
     if (rng.chance(200'000)) query[rng.pick(query.size())] ^= static_cast<std::uint8_t>(1U << rng.pick(8));
     if (rng.chance(50'000)) query.resize(rng.pick(query.size()));
     world_.journal.count("replays");

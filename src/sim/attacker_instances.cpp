@@ -2,12 +2,12 @@
 // conspire.
 #include <algorithm>
 
-#include "crypto/batch_signer.h"
 #include "protocol/instance_rules.h"
 #include "protocol/messages.h"
 #include "protocol/signing.h"
 #include "protocol/votes.h"
 #include "sim/attacker_impl.h"
+#include "sim/generator.h"
 
 namespace zef::sim {
 
@@ -16,9 +16,7 @@ using std::chrono::milliseconds;
 
 template <class T>
 BatchSignature Attacker::sign_with(const T& value, const KeySeed& seed) const {
-  const Hash leaf = signing_leaf(rules().id, value);
-  return crypto::sign_batch(crypto::SigningKey::from_seed(seed), std::span(&leaf, 1), batch_root_prefix(rules().id))
-      .front();
+  return sign_value(rules().id, crypto::SigningKey::from_seed(seed), value);
 }
 
 Task<std::vector<Attacker::Ballot>> Attacker::poll(Process& process, Query query, std::vector<std::size_t> whom) {

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "crypto/root_cache.h"
+#include "protocol/request_rules.h"
 #include "protocol/verification.h"
 #include "protocol/votes.h"
 
@@ -17,6 +18,8 @@ using shard::InstanceChanged;
 using shard::VoteMade;
 
 void Chronicle::created(const std::string& key, ByteView bytes) {
+  if (key.starts_with("lost-votes") && !byzantine_)
+    journal_.violation("voting", name_, name_ + " stops voting, although its store has lost nothing");
   // workers/<hex id>/log/<16 hex digits>
   constexpr std::string_view begin = "workers/";
   if (!key.starts_with(begin)) return;
@@ -116,6 +119,7 @@ void Chronicle::take(ShardId /*shard*/, const Executed& record) {
     chain.push_back(item.hash);
     if (on_executed_) on_executed_(*item.request, item.hash);
   }
+  if (on_certified_) on_certified_(record.proof->certificate.value);
 }
 
 void Chronicle::take(ShardId shard, const EffectsReceived& record) {
@@ -187,7 +191,19 @@ void Chronicle::take(ShardId /*shard*/, const shard::Entered& record) {
   left_.insert(record.account);
   const Place next{record.account, SequenceNumber(next_of(record.account))};
   free_[next] = votes_[next].size();
-  for (const RequestOrder& order : record.bound) bound_[record.account].insert(hash_of(rules_.id, order.request));
+  check_bound(record.bound, record.epoch);
+}
+
+// E5: an account that is bound to one request has to be able to finish it, given the funds.
+void Chronicle::check_bound(const std::vector<RequestOrder>& bound, protocol::Epoch entered) {
+  for (const RequestOrder& order : bound) bound_[order.request.account].insert(hash_of(rules_.id, order.request));
+  if (bound.size() != 1) return;
+  const Request& request = bound.front().request;
+  const AccountFacts rich{bound.front().owner, Balance{1} << 100, request.sequence_number, request.previous};
+  if (request.epoch >= entered || !check_operation(rules_, rich, request))
+    journal_.violation("E5", request.account.text(),
+                       fmt::format("{} binds account {} to a request that no honest validator can have voted for", name_,
+                                   request.account.text()));
 }
 
 bool Chronicle::is_bound(const Uid& account, const Hash& request) const {

@@ -32,6 +32,11 @@ class Chronicle {
     on_executed_ = std::move(callback);
   }
 
+  // Called after that, with the value of the certificate.
+  void on_certified(std::function<void(const protocol::Value&)> callback) { on_certified_ = std::move(callback); }
+  // Its key also signs outside of its workers, so they may rightly stop voting.
+  void set_byzantine() { byzantine_ = true; }
+
   // Called for every decision of an instance that a validator adopts.
   void on_decided(std::function<void(const protocol::Uid&, const protocol::Decision&)> callback) {
     on_decided_ = std::move(callback);
@@ -87,6 +92,7 @@ class Chronicle {
   void take(protocol::ShardId shard, const shard::InstanceChanged& record);
   void take(protocol::ShardId shard, const shard::Left& record);
   void take(protocol::ShardId shard, const shard::Entered& record);
+  void check_bound(const std::vector<protocol::RequestOrder>& bound, protocol::Epoch entered);
   template <class Other>
   void take(protocol::ShardId, const Other&) {}
 
@@ -96,6 +102,8 @@ class Chronicle {
   Journal& journal_;
   std::function<void(const protocol::Request&, const protocol::Hash&)> on_executed_;
   std::function<void(const protocol::Uid&, const protocol::Decision&)> on_decided_;
+  std::function<void(const protocol::Value&)> on_certified_;
+  bool byzantine_ = false;
   std::map<std::string, Log> logs_;  // by worker id, hexadecimal
   std::unordered_map<Place, std::vector<protocol::Hash>, PlaceHash>
       votes_;  // the last one binds, unless it has entered

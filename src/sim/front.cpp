@@ -1,6 +1,5 @@
 #include "sim/front.h"
 
-#include "crypto/batch_signer.h"
 #include "protocol/messages.h"
 #include "protocol/signing.h"
 #include "protocol/votes.h"
@@ -10,11 +9,13 @@ namespace zef::sim {
 using namespace protocol;
 
 Front::Front(Schedule& schedule, Network& network, SimRng rng, const protocol::Network& rules,
-             const Validator& validator, Journal& journal)
+             const Validator& validator, const Pool& pool, const crypto::SigningKey& accomplice, Journal& journal)
     : rng_(rng),
       rules_(rules),
       validator_(validator),
       journal_(journal),
+      generator_(rules, pool, {&accomplice, {{validator.place(), &validator.key()}}}, rng_.fork()),
+      habit_(rng_.next()),
       process_(schedule.make_process()),
       transport_(network.transport(process_, validator.sites().back())),
       inner_(std::make_unique<net::RpcClient>(process_, *transport_, validator.inner_address())) {
@@ -28,21 +29,27 @@ Front::Front(Schedule& schedule, Network& network, SimRng rng, const protocol::N
 Front::~Front() { process_.kill(); }
 
 void Front::on_query(net::ConnectionId connection, std::uint64_t id, ByteView body) {
-  if (rng_.chance(honest_chance_)) return forward(connection, id, body, false);
+  if (rng_.chance(honest_chance_)) return forward(connection, id, body, Twist::none);
+  if (rng_.chance(400'000)) return forward(connection, id, body, Twist::generated);
   if (rng_.chance(150'000)) return server_->forget(connection);  // silence
-  if (rng_.chance(100'000)) return forward(connection, id, body, true);
+  if (rng_.chance(100'000)) return forward(connection, id, body, Twist::broken);
   if (const auto query = codec::decode<Query>(body)) {
     if (const auto answer = lie(*query)) {
       journal_.count("lies");
       return server_->respond(connection, id, codec::encode(*answer));
     }
   }
-  forward(connection, id, body, false);
+  forward(connection, id, body, Twist::none);
 }
 
-void Front::forward(net::ConnectionId connection, std::uint64_t id, ByteView body, bool broken) {
-  inner_->call(body, std::chrono::seconds(20), [this, connection, id, broken](Result<Bytes> answer) {
+void Front::forward(net::ConnectionId connection, std::uint64_t id, ByteView body, Twist twist) {
+  std::optional<Uid> subject;  // of a generated lie
+  if (twist == Twist::generated && codec::decode<Query>(body))
+    subject = subject_of(shape_of<Query>(), body).value_or(Uid());
+  const bool broken = twist == Twist::broken;
+  inner_->call(body, std::chrono::seconds(20), [this, connection, id, broken, subject](Result<Bytes> answer) {
     if (!answer) return server_->forget(connection);
+    if (subject) *answer = generate_lie(*answer, *subject);
     if (auto said = broken ? codec::decode<Answer>(*answer) : std::unexpected(codec::DecodeError::truncated);
         said && std::holds_alternative<SignedStanding>(*said)) {
       invent_pending(*said);
@@ -54,14 +61,19 @@ void Front::forward(net::ConnectionId connection, std::uint64_t id, ByteView bod
   });
 }
 
+Bytes Front::generate_lie(ByteView answer, const Uid& subject) {
+  journal_.count("generated lies");
+  SimRng path = rng_.chance(400'000) ? SimRng(habit_ + answer.front()) : rng_.fork();
+  return generator_.change(shape_of<Answer>(), answer, subject, path);
+}
+
 std::optional<Answer> Front::lie(const Query& query) {
   return std::visit([this](const auto& what) { return lie_to(what); }, query);
 }
 
 template <class T>
 BatchSignature Front::sign(const T& value) const {
-  const Hash leaf = signing_leaf(rules_.id, value);
-  return crypto::sign_batch(validator_.key(), std::span(&leaf, 1), batch_root_prefix(rules_.id)).front();
+  return sign_value(rules_.id, validator_.key(), value);
 }
 
 Answer Front::vote(Value value) {

@@ -1,6 +1,7 @@
 // The face of a Byzantine validator: it stands at the validator's address, holds its key, and answers what it likes:
 // with the truth of the real validator behind it, with votes for everything, for something else, with broken
-// signatures, with what was true long ago, with inventions, or not at all. It keeps to no side and never stops.
+// signatures, with what was true long ago, with inventions, or not at all. Or it changes any field of the true answer
+// (generator.h) and signs that. It keeps to no side and never stops.
 //
 // Thread rule: the simulation's thread.
 #pragma once
@@ -9,6 +10,7 @@
 #include <memory>
 
 #include "net/rpc.h"
+#include "sim/generator.h"
 #include "sim/journal.h"
 #include "sim/validator.h"
 
@@ -16,9 +18,9 @@ namespace zef::sim {
 
 class Front {
  public:
-  // All outlive it.
+  // All outlive it. `accomplice`: the key of an attacker's accounts.
   Front(Schedule& schedule, Network& network, SimRng rng, const protocol::Network& rules, const Validator& validator,
-        Journal& journal);
+        const Pool& pool, const crypto::SigningKey& accomplice, Journal& journal);
   Front(const Front&) = delete;
   Front& operator=(const Front&) = delete;
   ~Front();
@@ -28,7 +30,9 @@ class Front {
 
  private:
   void on_query(net::ConnectionId connection, std::uint64_t id, ByteView body);
-  void forward(net::ConnectionId connection, std::uint64_t id, ByteView body, bool broken);
+  enum class Twist { none, broken, generated };
+  void forward(net::ConnectionId connection, std::uint64_t id, ByteView body, Twist twist);
+  [[nodiscard]] Bytes generate_lie(ByteView answer, const protocol::Uid& subject);
   // An answer of its own, where it has one for this question.
   std::optional<protocol::Answer> lie(const protocol::Query& query);
   std::optional<protocol::Answer> lie_to(const protocol::SubmitOrder& query);
@@ -57,6 +61,8 @@ class Front {
   const protocol::Network& rules_;
   const Validator& validator_;
   Journal& journal_;
+  Generator generator_;
+  std::uint64_t habit_;  // seeds the choice of a field, so that one lie is repeated
   SimExecutor& process_;
   std::unique_ptr<net::Transport> transport_;
   std::unique_ptr<net::RpcClient> inner_;

@@ -21,9 +21,6 @@ constexpr int rounds_max = 8;
 Balance supply_in(const Totals& totals) {
   return totals.balances + (totals.caused - totals.received) + (totals.fees - totals.fees_credited) + totals.burned;
 }
-std::string number(Balance balance) {
-  return fmt::format("{}{}", balance < 0 ? "-" : "", static_cast<unsigned long long>(balance < 0 ? -balance : balance));
-}
 
 }  // namespace
 
@@ -33,13 +30,16 @@ Judge::Judge(World world, SimRng rng)
       process_(world.schedule.make_process()),
       transport_(world.network.transport(process_, world.network.new_site())),
       quorum_(process_, rng_, *transport_, world.rules, world.addresses, {.root_cache_entries = 64}),
-      witness_(world.rules, world.journal) {
+      witness_(world.rules, world.journal),
+      money_(world.genesis, world.rules, world.journal) {
   for (std::size_t v = 0; v < world_.validators.size(); ++v) {
     Validator& validator = *world_.validators[v];
     clients_.push_back(std::make_unique<net::RpcClient>(process_, *transport_, validator.inner_address()));
     chronicles_.push_back(std::make_unique<Chronicle>(v, world_.genesis, world_.rules, world_.journal));
     chronicles_.back()->on_executed(
         [this, v](const Request& request, const Hash& hash) { executed(v, request, hash); });
+    if (!world_.beyond_f) chronicles_.back()->on_certified([this](const Value& value) { money_.certified(value); });
+    if (!honest(v)) chronicles_.back()->set_byzantine();
     chronicles_.back()->on_decided([this, v](const Uid& instance, const Decision& decision) {
       if (world_.beyond_f || !honest(v)) return;
       const auto [known, first] = decisions_.try_emplace(instance, decision);
@@ -57,11 +57,7 @@ Judge::Judge(World world, SimRng rng)
 }
 Judge::~Judge() { process_.kill(); }
 
-void Judge::start() {
-  for (std::size_t i = 0; i < world_.genesis.accounts.size(); ++i)
-    books_[Uid::genesis(i)] = world_.genesis.accounts[i].balance.value();
-  weigh();
-}
+void Judge::start() { weigh(); }
 
 // I1 and I2, over all validators, Byzantine ones' honest workers included.
 void Judge::executed(std::size_t validator, const Request& request, const Hash& hash) {
@@ -72,9 +68,10 @@ void Judge::executed(std::size_t validator, const Request& request, const Hash& 
     world_.journal.violation(
         "C2", request.account.text(),
         fmt::format("validator {} executes a lock of account {}", validator, request.account.text()));
-  if (world_.beyond_f) return;
   // What Byzantine validators alone have executed is nobody's business.
-  if (honest(validator)) executed_.try_emplace({request.account, request.sequence_number}, request);
+  if (honest(validator) && executed_.try_emplace({request.account, request.sequence_number}, request).second)
+    world_.reports.executed(request);
+  if (world_.beyond_f) return;
   if (const auto by_owner = world_.is_signed(request, hash); by_owner && !*by_owner)
     world_.journal.violation("R3", request.account.text(),
                              fmt::format("request {} of account {} was executed, and its owner never signed it",
@@ -92,6 +89,7 @@ void Judge::executed(std::size_t validator, const Request& request, const Hash& 
                                            "one before it",
                                            validator, request.sequence_number.value(), request.account.text()));
   }
+  if (added) money_.executed(request);
   const Uid* made = nullptr;
   if (const auto* open = std::get_if<OpenAccount>(&request.operation)) made = &open->new_id;
   if (const auto* start = std::get_if<StartInstance>(&request.operation)) made = &start->new_id;
@@ -101,62 +99,15 @@ void Judge::executed(std::size_t validator, const Request& request, const Hash& 
     world_.journal.violation("I2", made->text(), fmt::format("UID {} is created a second time", made->text()));
 }
 
-void Judge::account_for(const Request& request) {
-  Balance cost = fee_of(world_.rules, request).value();
-  fees_[request.epoch] += cost;
-  const auto pay = [&](const Uid& recipient, Amount amount) { books_[recipient] += amount.value(); };
-  if (const auto* transfer = std::get_if<Transfer>(&request.operation)) {
-    for (const Payment& payment : transfer->payments) {
-      cost += payment.amount.value();
-      if (const auto* to = std::get_if<Account>(&payment.recipient)) {
-        pay(to->uid, payment.amount);
-        if (payment.amount < world_.rules.in(request.epoch).fees.min_credit)
-          world_.journal.violation("R6", request.account.text(), "a payment below the least amount was certified");
-      } else {
-        burned_ += payment.amount.value();
-      }
-    }
-  }
-  if (const auto* open = std::get_if<OpenAccount>(&request.operation)) {
-    cost += open->funding.value();
-    pay(open->new_id, open->funding);
-  }
-  if (std::holds_alternative<CloseAccount>(request.operation)) closed_.insert(request.account);
-  books_[request.account] -= cost;
-}
-
 // What only validators have executed that left since, their successors may never have seen: it binds the account there.
 void Judge::account_for_all() {
   for (const auto& [place, request] : executed_)
     for (std::size_t v = 0; v < chronicles_.size(); ++v)
       if (compared(v) && chronicles_[v]->executed_at(place.account, place.at)) {
-        account_for(request);
+        money_.settled(request);
+        world_.reports.settled(request);
         break;
       }
-}
-
-// Every unit is where certified requests have sent it, and nobody owes anything.
-void Judge::compare_with_books(std::size_t validator) {
-  Balance burned = burned_;
-  for (const auto& [uid, balance] : books_) {
-    if (closed_.contains(uid)) {
-      burned += balance;
-      continue;
-    }
-    const auto found = rebuilt_[validator].states.find(uid);
-    const Balance held = found == rebuilt_[validator].states.end() ? 0 : found->second.balance;
-    if (held != balance)
-      world_.journal.violation("C3", uid.text(),
-                               fmt::format("account {} holds {} in validator {}; certified requests make it {}",
-                                           uid.text(), number(held), validator, number(balance)));
-    if (balance < 0)
-      world_.journal.violation(
-          "R6", uid.text(), fmt::format("account {} has spent what it does not have: {}", uid.text(), number(balance)));
-  }
-  if (rebuilt_[validator].totals.burned != burned)
-    world_.journal.violation("C4", fmt::format("validator {}", validator),
-                             fmt::format("validator {} has burned {}; certified requests make it {}", validator,
-                                         number(rebuilt_[validator].totals.burned), number(burned)));
 }
 
 void Judge::weigh() {
@@ -168,7 +119,7 @@ void Judge::weigh() {
     if (held != supply)
       world_.journal.violation(
           "I4", fmt::format("validator {}", validator->index()),
-          fmt::format("validator {} holds {} of a supply of {}", validator->index(), number(held), number(supply)));
+          fmt::format("validator {} holds {} of a supply of {}", validator->index(), balance_text(held), balance_text(supply)));
   }
   process_.after(weigh_period, [this] { weigh(); });
 }
@@ -285,11 +236,6 @@ void Judge::compare_logs() {
   const Balance supply = supply_of(world_.genesis);
   account_for_all();
   std::optional<std::size_t> first;
-  for (const auto& [epoch, fees] : fees_) {
-    const auto& validators = world_.rules.in(epoch).committee.validators();
-    const Balance share = fees / static_cast<Balance>(validators.size());
-    for (const ValidatorInfo& validator : validators) books_[validator.reward_account] += share;
-  }
   for (std::size_t v = 0; v < chronicles_.size(); ++v) {
     rebuilt_.push_back(compared(v) ? chronicles_[v]->rebuild() : Chronicle::Rebuilt{});
     if (!compared(v)) continue;
@@ -297,8 +243,8 @@ void Judge::compare_logs() {
     if (supply_in(mine.totals) != supply)
       world_.journal.violation("I4", fmt::format("validator {}", v),
                                fmt::format("the log of validator {} holds {} of a supply of {}", v,
-                                           number(supply_in(mine.totals)), number(supply)));
-    compare_with_books(v);
+                                           balance_text(supply_in(mine.totals)), balance_text(supply)));
+    money_.compare(fmt::format("validator {}", v), mine.states, mine.totals.burned);
     look_for_accounts_behind(v);
     if (mine.totals.conflicts > 0)
       world_.journal.violation("I1", fmt::format("validator {}", v), "evidence of two certificates for one number");
@@ -316,8 +262,8 @@ void Judge::compare_logs() {
     if (mine.accounts.size() != other.accounts.size() || mine.totals.burned != other.totals.burned)
       world_.journal.violation("I3", fmt::format("validator {}", v),
                                fmt::format("validators {} and {} differ: {} and {} accounts, {} and {} burned", *first,
-                                           v, other.accounts.size(), mine.accounts.size(), number(other.totals.burned),
-                                           number(mine.totals.burned)));
+                                           v, other.accounts.size(), mine.accounts.size(), balance_text(other.totals.burned),
+                                           balance_text(mine.totals.burned)));
     for (const auto& [uid, decision] : mine.decisions)
       if (const auto found = other.decisions.find(uid);
           found != other.decisions.end() && found->second.value != decision.value) {

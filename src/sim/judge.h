@@ -15,6 +15,7 @@
 #include "client/quorum_driver.h"
 #include "sim/chronicle.h"
 #include "sim/committees.h"
+#include "sim/money.h"
 #include "sim/validator.h"
 #include "sim/witness.h"
 
@@ -35,6 +36,7 @@ class Judge {
     // What the honest owner of an account has signed at that number: nothing if the account has none.
     std::function<std::optional<bool>(const protocol::Request&, const protocol::Hash&)> is_signed;
     std::function<bool(const protocol::PublicKey&)> is_honest;  // the key of an honest user
+    Reports& reports;
     Journal& journal;
   };
   Judge(World world, SimRng rng);
@@ -51,7 +53,6 @@ class Judge {
 
  private:
   void executed(std::size_t validator, const protocol::Request& request, const protocol::Hash& hash);
-  void account_for(const protocol::Request& request);
   void account_for_all();
   void weigh();  // I4, again and again
   void ask_again(std::size_t validator, std::size_t most);
@@ -66,7 +67,6 @@ class Judge {
   Task<void> bring_up(const std::vector<protocol::Uid>& accounts, std::size_t& at, std::size_t& left);
   Task<void> compare_answers(const std::vector<protocol::Uid>& accounts, std::size_t& at, std::size_t& left);
   void compare_logs();
-  void compare_with_books(std::size_t validator);
   void look_for_accounts_behind(std::size_t validator);
 
   World world_;
@@ -81,13 +81,8 @@ class Judge {
   std::unordered_map<Place, protocol::Hash, PlaceHash> certified_;
   std::map<protocol::Uid, protocol::Hash> created_;
   std::map<protocol::Uid, protocol::Decision> decisions_;
-  // What the requests that honest validators have executed make of the genesis, counted here by itself: payments are
-  // added up one by one.
-  std::unordered_map<Place, protocol::Request, PlaceHash> executed_;
-  std::map<protocol::Uid, protocol::Balance> books_;
-  std::set<protocol::Uid> closed_;
-  protocol::Balance burned_ = 0;
-  std::map<protocol::Epoch, protocol::Balance> fees_;
+  std::unordered_map<Place, protocol::Request, PlaceHash> executed_;  // by honest validators
+  Money money_;
   std::uint64_t weighed_ = 0;
   std::uint64_t asked_again_ = 0;
   std::uint64_t answers_due_ = 0;  // of what was asked again

@@ -78,7 +78,21 @@ constexpr Mutant all[] = {
     {"locked_leaves", "E9: an account leaves although it is locked into an instance", "epochs"},
     {"fees_to_first_committee", "E10: the fees of all epochs go to the committee of the genesis", "epochs"},
     {"believes_retired_keys", "E11: a newcomer executes what committees certify whose keys have left", "epochs"},
+    {"earlier_number_resets_ballot", "E2: a vote on an earlier epoch makes the ballot forget later votes", "epochs"},
+    {"late_lock_unfunded", "E6: a lock of an earlier epoch gets votes without funds", "epochs"},
+    {"children_get_old_prices", "E6: every new account may use old prices", "epochs"},
+    {"impossible_requests_bind", "E5: a request that no honest validator votes for binds the account", "epochs"},
+    {"bound_never_narrows", "E12: later standings do not narrow the bound", "epochs"},
+    {"old_numbers_unverified", "E7: an old certificate of a forgotten number is acknowledged unchecked", "epochs"},
+    {"sweep_skips_bound", "a sweep does not finish requests that their owners withhold", "epochs"},
+    {"removed_validator_earns", "E10: a seat without weight keeps its share of the fees", "epochs"},
+    // workers that were replaced
+    {"zombie_reports_lost_votes", "Z1: a replaced worker takes its successor's vote for a lost one", ""},
+    {"zombie_publishes", "Z2: a replaced worker publishes its books", ""},
     // client
+    {"restored_lock_stays", "a restored wallet cannot finish a lock of an earlier epoch", "epochs"},
+    {"arrivals_trust_lists", "a shop believes the amounts that validators list", ""},
+    {"copies_untagged", "equal payments of two copies of a wallet become one request", ""},
     {"vote_for_other_value", "the client counts votes for another value", ""},
     {"claim_nothing", "two copies of a wallet ask all validators for votes at one moment", ""},
 };

@@ -16,6 +16,8 @@ namespace {
 constexpr std::size_t accounts_max = 24;
 constexpr Duration answer_time_max = std::chrono::seconds(5);
 
+constexpr std::string_view forgery_memo = "signed with old keys";
+
 struct Thief {
   const protocol::Network& rules;
   const Committees& committees;
@@ -62,7 +64,7 @@ struct Thief {
     const auto* state = answer ? std::get_if<SignedAccountState>(&*answer) : nullptr;
     if (state == nullptr || state->state.closed) co_return;
     Transfer transfer;
-    transfer.payments.push_back({Account{thief}, Amount(10), {}});
+    transfer.payments.push_back({Account{thief}, Amount(10), {forgery_memo.begin(), forgery_memo.end()}});
     for (std::uint64_t epoch = 0; epoch < newest.value(); ++epoch) {
       const Request request{Epoch(epoch), account, state->state.next, state->state.head, transfer};
       auto certificate = forge(Value{Confirm{request}}, Epoch(epoch));
@@ -82,6 +84,8 @@ Task<void> rob_all(const Thief& thief, std::vector<std::unique_ptr<net::RpcClien
 }
 
 }  // namespace
+
+bool carries_forgery(ByteView message) { return as_text(message).contains(forgery_memo); }
 
 Task<void> deceive_newcomer(net::RpcClient& newcomer, const SimGenesis& genesis, const Committees& committees,
                             Uid account, Journal& journal) {

@@ -12,6 +12,10 @@ void try_old_keys(Schedule& schedule, Network& network, SimRng rng, const SimGen
                   const Committees& committees, const std::vector<std::unique_ptr<Validator>>& validators,
                   const std::vector<protocol::Uid>& accounts, Journal& journal);
 
+// Whether a message carries one of these forgeries. Old keys still speak for accounts that a validator has not moved
+// (docs/epochs.md, Limits), so other attackers must not pass them on.
+[[nodiscard]] bool carries_forgery(ByteView message);
+
 // The same with a validator that has no seat yet, and so no past (E11). All accounts are in the newest epoch.
 Task<void> deceive_newcomer(net::RpcClient& newcomer, const SimGenesis& genesis, const Committees& committees,
                             protocol::Uid account, Journal& journal);

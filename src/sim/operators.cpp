@@ -5,9 +5,8 @@
 #include <algorithm>
 
 #include "client/sweeper.h"
-#include "crypto/batch_signer.h"
-#include "ledger/epochs.h"
-#include "protocol/signing.h"
+#include "ledger/voting.h"
+#include "sim/generator.h"
 #include "sim/old_keys.h"
 
 namespace zef::sim {
@@ -20,27 +19,20 @@ namespace {
 
 constexpr std::uint32_t open_rounds = 4;  // in which everybody votes as he likes
 
-Task<void> cast(store::ObjectStore& store, ledger::CastVote vote, bool& done) {
-  done = (co_await ledger::cast_vote(store, std::move(vote))).has_value();
+Task<void> keep_vote(Task<Result<ledger::EpochVote>> voting, std::optional<BatchSignature>& signature) {
+  if (auto vote = co_await std::move(voting)) signature = std::move(vote->second);
 }
 
 }  // namespace
-
-client::DriverOptions Operators::options_of() {
-  client::DriverOptions options;  // shorter than people would have them: what nobody answers costs simulated time
-  options.root_cache_entries = 64;
-  options.operation_time_max = seconds(10);
-  options.answer_time_max = seconds(3);
-  options.query_time_max = seconds(2);
-  return options;
-}
 
 Operators::Operators(World world, SimRng rng)
     : world_(world),
       rng_(rng),
       process_(world.schedule.make_process()),
       transport_(world.network.transport(process_, world.network.new_site())),
-      quorum_(process_, rng_, *transport_, world.committees.rules(), world.addresses, options_of()) {}
+      quorum_(process_, rng_, *transport_, world.committees.rules(), world.addresses, ClientProcess::options()) {
+  world_.workload.epochs_to_come = true;
+}
 Operators::~Operators() { process_.kill(); }
 
 void Operators::start() { scope_.spawn(change_all()); }
@@ -65,9 +57,13 @@ Task<void> Operators::change_all() {
       }
       decide(proposals);
       all_sit = rules.epochs->decisions().back().what.next.seats == proposals.front().seats;
+      world_.workload.epochs_to_come = !all_sit || change + 1 < world_.genesis.committees.size();
       co_await announce();
       co_await pause(seconds(2));
       co_await sweep();
+      world_.workload.swept = rules.newest().epoch;
+      state_ = "owners who had accidents cannot pay";
+      while (!world_.may_change()) co_await sleep_for(process_, milliseconds(100));
     }
   }
   state_ = "";
@@ -129,34 +125,49 @@ NewEpoch Operators::draft(const std::vector<PlannedSeat>& seats) {
 // ---- the vote
 
 template <class What, class Cast>
-void Operators::sign(std::size_t validator, const What& what, Cast cast_it, BallotVotes& votes) {
-  const protocol::Network& newest = world_.committees.rules().newest();
+bool Operators::sign(std::size_t validator, const protocol::Network& newest, const What& what, Cast cast,
+                     BallotVotes& votes) {
   Validator& voter = *world_.validators[validator];
   const auto known = std::ranges::lower_bound(votes, voter.place(), {}, [](const auto& vote) { return vote.first; });
-  if (known != votes.end() && known->first == voter.place()) return;
-  if (!world_.genesis.byzantine[validator]) {
+  if (known != votes.end() && known->first == voter.place()) return false;
+  std::optional<BatchSignature> signature;
+  if (world_.genesis.byzantine[validator]) {
+    signature = sign_value(newest.id, voter.key(), what);
+  } else {
     const auto store = store::make_memory_store(
         process_, std::shared_ptr<store::MemoryState>(&voter.bucket().state(), [](store::MemoryState*) {}),
         {.immediate = true});
-    bool done = false;
     TaskScope scope;
-    scope.spawn(cast(*store, cast_it, done));
-    if (!done) return;
+    scope.spawn(keep_vote(cast(ledger::EpochVoter{*store, voter.key(), newest}), signature));
   }
-  const Hash leaf = signing_leaf(newest.id, what);
-  votes.emplace(known, voter.place(),
-                crypto::sign_batch(voter.key(), std::span(&leaf, 1), batch_root_prefix(newest.id)).front());
+  if (signature) votes.emplace(known, voter.place(), std::move(*signature));
+  return signature.has_value();
+}
+
+// An operator runs the command again with the file of the last change, on a machine that does not know the newest epoch.
+void Operators::vote_on_old_proposal() {
+  const protocol::Network& rules = world_.committees.rules();
+  if (rules.newest().epoch == first_epoch) return;
+  const protocol::Network& before = rules.in(Epoch(rules.newest().epoch.value() - 1));
+  const Approve what{Round(0), rules.epochs->decisions().back().what.next};
+  const auto cast = [&](ledger::EpochVoter voter) { return ledger::approve_epoch(voter, what, std::nullopt); };
+  BallotVotes unused;
+  for (const std::size_t validator : world_.committees.members(before.epoch))
+    if (rng_.chance(500'000)) sign(validator, before, what, cast, unused);
 }
 
 void Operators::vote(Sheet& sheet, Round round) {
   const protocol::Network& newest = world_.committees.rules().newest();
+  if (rng_.chance(200'000)) vote_on_old_proposal();
   const Approve what{round, sheet.next};
-  for (const std::size_t validator : world_.committees.members(newest.epoch))
-    if (all_vote_ || rng_.chance(600'000))
-      sign(
-          validator, what,
-          [&](Ballot ballot) { return protocol::approve(newest, std::move(ballot), what, sheet.carried); },
-          sheet.approved[round]);
+  const auto cast = [&](ledger::EpochVoter voter) { return ledger::approve_epoch(voter, what, sheet.carried); };
+  for (const std::size_t validator : world_.committees.members(newest.epoch)) {
+    if (!(all_vote_ || rng_.chance(600'000)) || !sign(validator, newest, what, cast, sheet.approved[round])) continue;
+    const Hash hash = hash_of(sheet.next);
+    if (approved_.try_emplace({validator, sheet.next.number, round}, hash).first->second != hash &&
+        !world_.genesis.byzantine[validator])
+      world_.journal.violation("E2", "epochs", fmt::format("validator {} approves two epochs in one round", validator));
+  }
   const Approval approval{what, sheet.approved[round]};
   if (!approval.votes.empty() && check_signed(newest, approval)) sheet.carried = approval;
 }
@@ -169,7 +180,7 @@ void Operators::adopt(Sheet& sheet) {
   BallotVotes& votes = sheet.adopted[what.round];
   for (const std::size_t validator : world_.committees.members(newest.epoch))
     if (all_vote_ || rng_.chance(600'000))
-      sign(validator, what, [&](Ballot ballot) { return protocol::adopt(newest, std::move(ballot), approval); }, votes);
+      sign(validator, newest, what, [&](ledger::EpochVoter voter) { return ledger::adopt_epoch(voter, approval); }, votes);
   const Adoption decision{what, votes};
   if (!sheet.decision && !votes.empty() && check_signed(newest, decision)) sheet.decision = decision;
 }
@@ -243,6 +254,7 @@ Task<void> Operators::sweep() {
       stuck_ = left.account.text();
       world_.journal.event("account {} stays behind: {}", stuck_, left.why);
     }
+    world_.liveness.sweep_failed(newest.epoch, stuck_, state_);
     co_await sleep_for(process_, seconds(1));
   }
 }

@@ -5,7 +5,10 @@
 // Thread rule: the simulation's thread.
 #pragma once
 
+#include <functional>
+#include <map>
 #include <memory>
+#include <tuple>
 #include <vector>
 
 #include "client/quorum_driver.h"
@@ -24,6 +27,9 @@ class Operators {
     const Committees& committees;  // learns of what is decided
     const std::vector<std::unique_ptr<Validator>>& validators;
     const std::vector<net::Address>& addresses;
+    Workload& workload;
+    std::function<bool()> may_change;  // after a sweep: the next change may begin
+    Liveness& liveness;
     Journal& journal;
   };
   Operators(World world, SimRng rng);
@@ -48,7 +54,6 @@ class Operators {
     std::optional<protocol::Approval> carried;
     std::optional<protocol::Adoption> decision;
   };
-  [[nodiscard]] static client::DriverOptions options_of();
   Task<void> change_all();
   Task<void> start_newcomers(std::vector<PlannedSeat> seats);
   void propose_nonsense(protocol::NewEpoch next);
@@ -59,8 +64,11 @@ class Operators {
   void decide(std::vector<protocol::NewEpoch> proposals);
   void vote(Sheet& sheet, protocol::Round round);
   void adopt(Sheet& sheet);
+  void vote_on_old_proposal();
+  // `cast` takes a ledger::EpochVoter and returns the task that votes. Whether the vote is new.
   template <class What, class Cast>
-  void sign(std::size_t validator, const What& what, Cast cast, protocol::BallotVotes& votes);
+  bool sign(std::size_t validator, const protocol::Network& newest, const What& what, Cast cast,
+            protocol::BallotVotes& votes);
   Task<void> announce();
   Task<void> sweep();
 
@@ -74,6 +82,8 @@ class Operators {
   bool all_vote_ = false;  // in this round, if they may
   std::string state_;
   std::string stuck_;
+  // What each honest validator has approved, by number and round.
+  std::map<std::tuple<std::size_t, protocol::Epoch, protocol::Round>, protocol::Hash> approved_;
   TaskScope scope_;
 };
 

@@ -33,6 +33,11 @@ class SimRng final : public Rng {
   }
   // True in that many of a million cases.
   bool chance(std::uint64_t millionths) { return millionths > 0 && pick(1'000'000) < millionths; }
+  // An element of a list that is not empty.
+  template <class List>
+  const typename List::value_type& one_of(const List& list) {
+    return list[pick(list.size())];
+  }
   // Another stream of its own, so that one participant's choices do not depend on how often another one chooses.
   SimRng fork() { return SimRng(next()); }
 

@@ -20,25 +20,11 @@ using std::chrono::milliseconds;
 
 constexpr std::uint64_t payments_of_100 = 72;  // operations of an account
 
-struct User::Process {
-  Process(User& user, SimExecutor& e, SimRng random);
+struct User::Process : ClientProcess {
+  Process(User& user, SimRng random);
   ~Process();
 
-  static client::DriverOptions options_of() {
-    client::DriverOptions options;
-    options.root_cache_entries = 64;
-    // Shorter than people would have them: what nobody answers costs simulated time.
-    options.operation_time_max = std::chrono::seconds(10);
-    options.answer_time_max = std::chrono::seconds(3);
-    options.query_time_max = std::chrono::seconds(2);
-    return options;
-  }
-
-  SimExecutor& executor;
-  SimRng rng;
-  std::unique_ptr<net::Transport> transport;
   std::unique_ptr<Storage> storage;
-  client::QuorumDriver quorum;
   client::InstanceDriver instances{quorum};
   std::map<Uid, std::unique_ptr<AccountDriver>> drivers;
   std::size_t living = 0;  // flows that have not stopped
@@ -99,6 +85,8 @@ class User::Storage final : public client::AccountStorage {
   Task<Result<void>> save_executed(Uid account, SequenceNumber /*at*/) override {
     co_await write();
     Disk::Saved& saved = user_.disk_.accounts.at(account);
+    if (saved.pending && std::holds_alternative<Transfer>(saved.pending->request.operation))
+      user_.world_.reports.done(saved.pending->request);
     saved.pending.reset();
     saved.proof.reset();
     saved.lock.reset();
@@ -128,12 +116,9 @@ class User::Storage final : public client::AccountStorage {
   Process& process_;
 };
 
-User::Process::Process(User& user, SimExecutor& e, SimRng random)
-    : executor(e),
-      rng(random),
-      transport(user.world_.network.transport(e, user.site_)),
-      storage(std::make_unique<Storage>(user, *this)),
-      quorum(e, rng, *transport, user.rules_, user.world_.validators, options_of()) {}
+User::Process::Process(User& user, SimRng random)
+    : ClientProcess(user.world_.schedule, user.world_.network, user.site_, user.rules_, user.world_.validators, random),
+      storage(std::make_unique<Storage>(user, *this)) {}
 User::Process::~Process() { executor.kill(); }
 
 User::User(World world, SimRng rng, std::size_t number)
@@ -151,7 +136,7 @@ void User::add_account(const ChainState& chain, const KeySeed& seed) {
 }
 
 void User::start() {
-  process_ = std::make_unique<Process>(*this, world_.schedule.make_process(), rng_.fork());
+  process_ = std::make_unique<Process>(*this, rng_.fork());
   adopt_children(*process_);
 }
 
@@ -235,6 +220,26 @@ Task<void> User::live(Process& process, Uid uid) {
   --process.living;
 }
 
+void User::pay_once_more() {
+  for (const auto& [uid, driver] : process_->drivers) {
+    if (driver->chain().closed || !driver->owned()) continue;
+    ++process_->living;
+    process_->scope.spawn(pay_last(*process_, *driver));
+  }
+}
+
+Task<void> User::pay_last(Process& process, AccountDriver& driver) {
+  while (true) {
+    Transfer transfer;
+    transfer.payments.push_back({recipient(process), Amount(process.rng.between(10, 200)), {}});
+    const auto paid = co_await driver.run(std::move(transfer));
+    if (paid || (paid.error().kind == FailureKind::insufficient_funds && !driver.pending())) break;
+    world_.liveness.payment_failed(driver.uid(), paid.error().message);
+    co_await sleep_for(process.executor, milliseconds(300));
+  }
+  --process.living;
+}
+
 // What was begun, whatever it was, until a quorum has executed it. False: try again later.
 Task<bool> User::finish(Process& process, AccountDriver& driver) {
   const auto outcome = co_await driver.finish_pending();
@@ -285,6 +290,11 @@ Task<Outcome<void>> User::run_one(Process& process, AccountDriver& driver) {
   };
   const std::uint64_t choice = rng.pick(shared_.contains(driver.uid()) ? payments_of_100 : 100);
   if (choice < 56) {
+    // Copies of a wallet often make equal payments, as for two orders of one product.
+    if (shared_.contains(driver.uid()) && rng.chance(300'000)) {
+      std::vector<Payment> usual{{Account{world_.workload.book[1]}, Amount(25), {}}};
+      co_return done(co_await driver.transfer(std::move(usual)));
+    }
     std::vector<Payment> payments{{recipient(process), amount(), {}}};
     co_return done(co_await driver.transfer(std::move(payments)));
   }
@@ -329,6 +339,11 @@ Task<void> User::read_mail(Process& process) {
   world_.workload.mail.pop_back();
   const auto executed = co_await process.quorum.execute(proof);
   if (!executed) world_.workload.mail.push_back(proof);
+}
+
+bool Workload::is_order_of_copies(const Query& query) const {
+  const auto* submit = std::get_if<SubmitOrder>(&query);
+  return submit != nullptr && copied.contains(submit->order.request.account);
 }
 
 bool Workload::offered(const Uid& account, SequenceNumber at) const {

@@ -14,8 +14,9 @@
 
 #include "client/account_driver.h"
 #include "client/instance_driver.h"
-#include "sim/journal.h"
-#include "sim/network.h"
+#include "sim/client_process.h"
+#include "sim/liveness.h"
+#include "sim/reports.h"
 
 namespace zef::sim {
 
@@ -28,6 +29,13 @@ struct Workload {
   std::uint64_t poor = 0;  // not begun for want of funds
   std::vector<protocol::Uid> book;
   std::vector<protocol::Proof> mail;
+  std::vector<protocol::Proof> receipts;  // from the generated client, for the shop
+  bool epochs_to_come = false;            // another one will be decided
+  protocol::Epoch swept;                  // the newest epoch whose sweep is over
+  // Accounts whose honest owners may sign several requests for one number. An attacker who relays these orders can split
+  // the votes evenly, which freezes the account (docs/epochs.md), so attackers do not submit them.
+  std::set<protocol::Uid> copied;
+  [[nodiscard]] bool is_order_of_copies(const protocol::Query& query) const;
   struct Offer {
     protocol::Uid instance;
     protocol::StartInstance terms;
@@ -85,6 +93,8 @@ class User {
     const protocol::Genesis& genesis;
     const std::vector<net::Address>& validators;  // of the genesis
     Workload& workload;
+    Reports& reports;
+    Liveness& liveness;
     Journal& journal;
   };
   User(World world, SimRng rng, std::size_t number);
@@ -96,8 +106,13 @@ class User {
   void add_account(const client::ChainState& chain, const KeySeed& seed);
   // Likewise: another user has the same account and key, as on a second machine. It only pays, so that neither takes it
   // away from the other.
-  void share_account(const protocol::Uid& uid) { shared_.insert(uid); }
+  void share_account(const protocol::Uid& uid) {
+    shared_.insert(uid);
+    world_.workload.copied.insert(uid);
+  }
   void start();
+  // Once it is idle: one more payment from each account that can afford it.
+  void pay_once_more();
   // The process ends and begins again from its disk after that time.
   void crash(Duration down);
   // Nothing is pending and it has stopped taking operations.
@@ -112,6 +127,7 @@ class User {
   class Storage;
 
   Task<void> live(Process& process, protocol::Uid uid);
+  Task<void> pay_last(Process& process, client::AccountDriver& driver);
   Task<bool> finish(Process& process, client::AccountDriver& driver);
   Task<void> operate(Process& process, client::AccountDriver& driver);
   Task<client::Outcome<void>> run_one(Process& process, client::AccountDriver& driver);

@@ -18,6 +18,7 @@ namespace {
 
 constexpr Duration restart_min = std::chrono::milliseconds(50);
 constexpr Duration restart_max = std::chrono::milliseconds(800);
+constexpr std::size_t stale_queries_max = 200;  // for one stalled worker
 
 // As the server commands open it; or writes soon give up, as what stands above has to be right with or without retries.
 store::RetryOptions retry_options(bool patient) {
@@ -162,6 +163,7 @@ Validator::Validator(Schedule& schedule, Network& network, SimRng rng, const pro
   }
   for (std::size_t i = 0; i < std::max<std::size_t>(options.controllers, 1); ++i) sites_.push_back(network.new_site());
   sites_.push_back(network.new_site());
+  stale_transport_ = network.transport(supervisor_, sites_.back());
   rescuers_store_ = bucket_.open(supervisor_);
   if (options.controllers > 0)
     make_controllers(options.controllers, static_cast<int>(options.workers_min), static_cast<int>(slots));
@@ -361,7 +363,22 @@ void Validator::double_worker(std::size_t slot) {
 }
 
 void Validator::stall_worker(std::size_t slot, Duration time) {
-  if (slots_[slot].process) slots_[slot].process->executor.stand_still(time);
+  WorkerProcess* process = slots_[slot].process.get();
+  if (process == nullptr) return;
+  process->executor.stand_still(time);
+  if (!process->serving) return;
+  std::erase_if(stale_routes_, [this](const StaleRoute& route) { return route.until + restart_max < schedule_.now(); });
+  stale_routes_.push_back(
+      {schedule_.now() + time, stale_queries_max,
+       std::make_unique<net::RpcClient>(supervisor_, *stale_transport_, process->worker.client_address())});
+}
+
+void Validator::copy_to_stalled(ByteView query) {
+  for (StaleRoute& route : stale_routes_) {
+    if (route.until < schedule_.now() || route.queries_left == 0 || !rng_.chance(300'000)) continue;
+    --route.queries_left;
+    route.worker->call(query, route.until - schedule_.now() + restart_max, [](const Result<Bytes>&) {});
+  }
 }
 
 void Validator::crash_balancer(Duration down, bool power) {

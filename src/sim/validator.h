@@ -12,6 +12,7 @@
 
 #include "balancer/balancer.h"
 #include "ledger/formats.h"
+#include "net/rpc.h"
 #include "sim/bucket.h"
 #include "sim/controllers.h"
 #include "sim/network.h"
@@ -80,6 +81,8 @@ class Validator {
   // A second process of the same name starts beside the first.
   void double_worker(std::size_t slot);
   void stall_worker(std::size_t slot, Duration time);
+  // A query that reached the balancer also reaches the workers that stand still, as through a balancer with an old map.
+  void copy_to_stalled(ByteView query);
   void crash_balancer(Duration down, bool power);
   // Some of a worker's shards are to go to another one, as a controller decides.
   void move_shards(std::size_t from, std::size_t to);
@@ -130,6 +133,13 @@ class Validator {
   std::vector<Slot> slots_;
   std::size_t count_;
   std::uint64_t load_percent_ = 0;
+  struct StaleRoute {
+    MonotonicTime until;
+    std::size_t queries_left;
+    std::unique_ptr<net::RpcClient> worker;
+  };
+  std::unique_ptr<net::Transport> stale_transport_;
+  std::vector<StaleRoute> stale_routes_;
   std::unique_ptr<BalancerProcess> balancer_;
   std::unique_ptr<Controllers> controllers_;
   std::unique_ptr<store::ObjectStore> rescuers_store_;

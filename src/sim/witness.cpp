@@ -1,8 +1,11 @@
 #include "sim/witness.h"
 
+#include <algorithm>
+
 #include "net/rpc.h"
 #include "protocol/messages.h"
 #include "protocol/signing.h"
+#include "protocol/verification.h"
 #include "protocol/votes.h"
 
 namespace zef::sim {
@@ -17,11 +20,17 @@ std::uint64_t request_id_of(ByteView frame) {
   return id;
 }
 
+const Proof* proof_in(const Query& query) {
+  if (const auto* submit = std::get_if<SubmitProof>(&query)) return &submit->proof;
+  const auto* testified = std::get_if<SubmitTestified>(&query);
+  return testified ? &testified->proof : nullptr;
+}
+
 // The account that an order or proof is about.
 const Uid* account_of(const Query& query) {
   if (const auto* order = std::get_if<SubmitOrder>(&query)) return &order->order.request.account;
-  if (const auto* proof = std::get_if<SubmitProof>(&query)) return &proof->proof.account;
-  return nullptr;
+  const Proof* proof = proof_in(query);
+  return proof ? &proof->account : nullptr;
 }
 
 }  // namespace
@@ -37,7 +46,8 @@ void Witness::sent(const Sent& sent) {
   const std::uint64_t id = request_id_of(sent.frame);
   const ByteView body = sent.frame.subspan(net::request_id_bytes);
   if (sent.to_listener) {
-    if (body[0] > 1) return hears(found->second, body);  // SubmitOrder and SubmitProof are the first kinds of Query
+    const bool is_order_or_proof = body[0] <= 1 || body[0] == Query(SubmitTestified{}).index();
+    if (!is_order_or_proof) return hears(found->second, body);
     const auto query = std::make_shared<const Bytes>(to_bytes(body));
     asked_[sent.connection][id] = query;
     if (overheard_.size() < overheard_max)
@@ -68,7 +78,10 @@ void Witness::answered(const Watched& watched, ByteView body, const std::shared_
     return journal_.violation("I5", fmt::format("validator {}", watched.validator),
                               "a worker's answer does not decode");
   if (const auto* voted = std::get_if<protocol::Voted>(&*answer)) return check_vote(watched, voted->vote, query);
-  if (const auto* state = std::get_if<SignedAccountState>(&*answer)) return check_state(watched, state->state);
+  if (const auto* state = std::get_if<SignedAccountState>(&*answer)) {
+    check_state(watched, state->state);
+    if (query) check_acknowledgement(watched, *query);
+  }
   if (const auto* refused = std::get_if<Refused>(&*answer)) return check_refusal(watched, refused->why, query);
 }
 
@@ -135,6 +148,20 @@ void Witness::check_state(const Watched& watched, const AccountState& state) {
   if (state.pending && !watched.chronicle->has_vote(state.account, state.next, *state.pending) &&
       !watched.chronicle->is_bound(state.account, *state.pending))
     not_durable(watched, state.account, "a pending vote");
+}
+
+void Witness::check_acknowledgement(const Watched& watched, ByteView query) {
+  const auto asked = codec::decode<Query>(query);
+  const Proof* proof = asked ? proof_in(*asked) : nullptr;
+  if (proof == nullptr) return;
+  const auto is_executed = [&](const ProvenRequests::Item& item) {
+    const Hash* executed = watched.chronicle->executed_at(proof->account, item.request->sequence_number);
+    return executed != nullptr && *executed == item.hash;
+  };
+  if (const auto requests = requests_of(rules_, *proof); !requests || !std::ranges::all_of(*requests, is_executed))
+    journal_.violation("acknowledged", proof->account.text(),
+                       fmt::format("validator {} acknowledges a request of account {} that it has not executed",
+                                   watched.validator, proof->account.text()));
 }
 
 void Witness::check_refusal(const Watched& watched, const Refusal& refusal, const std::shared_ptr<const Bytes>& query) {

@@ -1,6 +1,7 @@
 // Stands between workers and balancers and hears everything that leaves a worker. Whatever a worker says must be
 // durable at that moment (output commit), each validator votes for one request per account and number, and what was
-// said once is remembered: after every restart and at the end it must be said again (I5).
+// said once is remembered: after every restart and at the end it must be said again (I5). A validator acknowledges
+// only proofs whose requests it has executed.
 //
 // Thread rule: the simulation's thread.
 #pragma once
@@ -48,6 +49,7 @@ class Witness {
   void check_vote(const Watched& watched, const protocol::Vote& vote, const std::shared_ptr<const Bytes>& query);
   void check_timeout(const Watched& watched, const protocol::Timeout& timeout);
   void check_state(const Watched& watched, const protocol::AccountState& state);
+  void check_acknowledgement(const Watched& watched, ByteView query);
   void check_refusal(const Watched& watched, const protocol::Refusal& refusal,
                      const std::shared_ptr<const Bytes>& query);
   void not_durable(const Watched& watched, const protocol::Uid& account, std::string_view what);

@@ -5,12 +5,16 @@
 #include "base/log.h"
 #include "sim/attacker.h"
 #include "sim/auditing.h"
+#include "sim/careless_owner.h"
 #include "sim/front.h"
+#include "sim/generated_client.h"
 #include "sim/genesis.h"
 #include "sim/judge.h"
+#include "sim/long_history.h"
 #include "sim/nemesis.h"
 #include "sim/old_keys.h"
 #include "sim/operators.h"
+#include "sim/shop.h"
 
 namespace zef::sim {
 
@@ -23,6 +27,11 @@ namespace {
 constexpr std::size_t accounts_per_user = 3;
 constexpr std::size_t trace_lines = 1000;
 constexpr std::size_t accounts_per_attacker = 6;
+constexpr std::size_t careless_owners = 3;     // in worlds with several committees
+constexpr std::size_t generated_accounts = 12;  // the first ones may have a long history; the last ones are nearly empty
+constexpr std::size_t long_accounts = 2;
+constexpr std::size_t poor_accounts = 3;
+constexpr std::size_t shop_accounts = 3;
 constexpr Duration busy_time_min = seconds(4);  // with faults, if there is that much to do
 constexpr Duration busy_time_max = seconds(14);
 // Of a world to have controllers, which cost time: reports all the time, and recoveries and moves of all shards.
@@ -32,6 +41,7 @@ constexpr std::uint64_t epochs_chance = 333'000;  // to have several committees,
 // take 5 ms at most.
 constexpr Duration turn_max = milliseconds(30);
 constexpr Duration finish_time_max = std::chrono::minutes(5);  // after them
+constexpr Duration shop_time_max = std::chrono::minutes(3);    // to report all payments, at rest
 
 std::size_t users_for(std::uint64_t operations) {
   return static_cast<std::size_t>(std::clamp<std::uint64_t>(operations / 40, 4, 24));
@@ -54,6 +64,21 @@ class World {
   [[nodiscard]] SimGenesis make_all_keys();
   void make_validators();
   void make_clients();
+  void make_generated_client();
+  void overhear(const Sent& sent);
+  void let_users_finish();
+  void let_shop_finish();
+  [[nodiscard]] bool broken() const { return !journal_.violations().empty(); }
+  [[nodiscard]] bool may_change() const;
+  [[nodiscard]] User::World user_world() {
+    return {schedule_, network_, genesis_.genesis, addresses_, workload_, reports_, liveness_, journal_};
+  }
+  // The accounts of the genesis: users', attackers', careless owners', and the generated client's.
+  [[nodiscard]] std::size_t first_careless() const {
+    return users() * accounts_per_user + attackers() * accounts_per_attacker;
+  }
+  [[nodiscard]] std::size_t first_generated() const { return first_careless() + careless_owners; }
+  [[nodiscard]] std::vector<Uid> generated_uids(std::size_t count) const;
   [[nodiscard]] bool all_idle() const;
   [[nodiscard]] std::size_t users() const { return options_.users ? options_.users : users_for(options_.operations); }
   [[nodiscard]] bool calm() const { return options_.scenario == "calm"; }
@@ -75,7 +100,12 @@ class World {
   protocol::Network rules_;  // knows each epoch at once
   Committees committees_;
   bool controlled_;
+  crypto::SigningKey generated_key_;
   Workload workload_;
+  Pool pool_;
+  Reports reports_{journal_};
+  Liveness liveness_{journal_};
+  std::map<std::string, Validator*> by_balancer_;  // by its host
   std::vector<std::unique_ptr<Validator>> validators_;
   std::vector<net::Address> addresses_;      // of the genesis
   std::vector<net::Address> all_addresses_;  // and of those that come in later
@@ -84,12 +114,21 @@ class World {
   std::unique_ptr<Judge> judge_;
   std::unique_ptr<Operators> operators_;
   std::vector<std::unique_ptr<Attacker>> attackers_;
+  std::vector<std::unique_ptr<CarelessOwner>> careless_;
+  std::unique_ptr<GeneratedClient> generated_;
+  std::unique_ptr<Shop> shop_;
   std::unique_ptr<Nemesis> nemesis_;
 };
 
 SimGenesis World::make_all_keys() {
   SimGenesis made = make_genesis(rng_, options_.validators ? options_.validators : validators_by(rng_),
-                                 users() * accounts_per_user + attackers() * accounts_per_attacker, byzantine());
+                                 first_generated() + generated_accounts, byzantine());
+  for (std::size_t i = first_careless(); i < made.genesis.accounts.size(); ++i) {
+    GenesisAccount& account = made.genesis.accounts[i];
+    const bool poor = i + poor_accounts >= made.genesis.accounts.size();
+    account.balance = Amount(poor ? rng_.pick(20) : 50'000);
+    if (i > first_generated()) account.owner = made.genesis.accounts[first_generated()].owner;
+  }
   const bool chosen = rng_.chance(epochs_chance) || options_.scenario == "epochs";
   if (chosen && !beyond_f()) plan_committees(rng_, made, byzantine());
   return made;
@@ -103,7 +142,8 @@ World::World(const WorldOptions& options)
       genesis_(make_all_keys()),
       rules_(genesis_.genesis),
       committees_(rules_, genesis_),
-      controlled_(rng_.chance(controlled_chance)) {
+      controlled_(rng_.chance(controlled_chance)),
+      generated_key_(crypto::SigningKey::from_seed(genesis_.account_seeds[first_generated()])) {
   schedule_.on_long_turn(turn_max, [this](const std::string& who, Duration cost) {
     journal_.violation("turn", who,
                        fmt::format("{} worked for {} ms in one turn, which makes everybody wait", who,
@@ -117,21 +157,33 @@ World::World(const WorldOptions& options)
           [this](const PublicKey& key) {
             return std::ranges::any_of(users_, [&](const auto& user) { return user->disk().keys.contains(key); });
           },
-          journal_},
+          reports_, journal_},
       rng_.fork());
   network_.on_sent([this](const Sent& sent) {
     journal_.mix(sent.connection);
     journal_.mix(static_cast<std::uint64_t>(machine_.now().time_since_epoch().count()));
     journal_.mix(sent.frame);
     judge_->witness().sent(sent);
+    overhear(sent);
   });
   make_clients();
   if (genesis_.committees.size() > 1)
     operators_ = std::make_unique<Operators>(
-        Operators::World{schedule_, network_, genesis_, committees_, validators_, addresses_, journal_}, rng_.fork());
+        Operators::World{schedule_, network_, genesis_, committees_, validators_, addresses_, workload_, [this] { return may_change(); }, liveness_, journal_}, rng_.fork());
   if (!calm())
     nemesis_ =
         std::make_unique<Nemesis>(Nemesis::World{schedule_, network_, validators_, users_, journal_}, rng_.fork());
+}
+
+// What passes between clients and balancers.
+void World::overhear(const Sent& sent) {
+  const auto validator = by_balancer_.find(sent.listening.host);
+  if (validator == by_balancer_.end() || sent.frame.size() <= net::request_id_bytes) return;
+  const ByteView message = sent.frame.subspan(net::request_id_bytes);
+  if (sent.to_listener) validator->second->copy_to_stalled(message);
+  if (calm() || carries_forgery(message)) return;
+  if (sent.to_listener) return pool_.add_query(message);
+  if (rng_.chance(300'000)) pool_.add_answer(message);
 }
 
 void World::make_validators() {
@@ -156,16 +208,17 @@ void World::make_validators() {
     validators_.push_back(std::make_unique<Validator>(schedule_, network_, rng_.fork(), genesis_.genesis,
                                                       genesis_.validator_keys[i], i, genesis_.places[i], validator));
     all_addresses_.push_back(validators_.back()->address());
+    by_balancer_.emplace(validators_.back()->inner_address().host, validators_.back().get());
     if (!validator.newcomer) addresses_.push_back(validators_.back()->address());
     if (!genesis_.byzantine[i]) continue;
-    fronts_.push_back(std::make_unique<Front>(schedule_, network_, rng_.fork(), rules_, *validators_.back(), journal_));
+    fronts_.push_back(std::make_unique<Front>(schedule_, network_, rng_.fork(), rules_, *validators_.back(), pool_, generated_key_, journal_));
     if (beyond_f()) fronts_.back()->set_honest_chance(100'000);
   }
 }
 
 void World::make_clients() {
   workload_.operations_left = options_.operations;
-  const std::size_t accounts = genesis_.genesis.accounts.size();
+  const std::size_t accounts = first_careless();
   for (std::size_t i = 0; i < accounts; ++i) workload_.book.push_back(Uid::genesis(i));
   workload_.accounts_max = accounts * 2;
   std::size_t account = 0;
@@ -175,15 +228,13 @@ void World::make_clients() {
                          genesis_.account_seeds[account]);
   };
   for (std::size_t i = 0; i < users(); ++i) {
-    users_.push_back(std::make_unique<User>(
-        User::World{schedule_, network_, genesis_.genesis, addresses_, workload_, journal_}, rng_.fork(), i));
+    users_.push_back(std::make_unique<User>(user_world(), rng_.fork(), i));
     give(*users_.back(), accounts_per_user);
   }
   // The first user has its wallet on two machines. Not while committees change: then both may have voted for another payment at
   // one number, and nobody can tell any more which of them was certified (docs/epochs.md, Limits).
   if (options_.seed % 3 == 0 && genesis_.committees.size() == 1) {
-    users_.push_back(std::make_unique<User>(
-        User::World{schedule_, network_, genesis_.genesis, addresses_, workload_, journal_}, rng_.fork(), users()));
+    users_.push_back(std::make_unique<User>(user_world(), rng_.fork(), users()));
     const Uid shared = Uid::genesis(0);
     users_.back()->add_account(client::genesis_chain(genesis_.genesis, rules_, 0, true), genesis_.account_seeds[0]);
     for (User* user : {users_.front().get(), users_.back().get()}) user->share_account(shared);
@@ -195,10 +246,38 @@ void World::make_clients() {
     workload_.strangers.push_back(Uid::genesis(account));
     give(*attackers_.back(), accounts_per_attacker);
   }
+  if (!calm()) make_generated_client();
+  if (beyond_f()) return;
+  for (; account < first_generated() && genesis_.committees.size() > 1; ++account)
+    careless_.push_back(
+        std::make_unique<CarelessOwner>(user_world(), committees_, account, genesis_.account_seeds[account], rng_.fork()));
+  shop_ = std::make_unique<Shop>(
+      user_world(), std::vector(workload_.book.begin(), workload_.book.begin() + shop_accounts), rng_.fork());
+}
+
+std::vector<Uid> World::generated_uids(std::size_t count) const {
+  std::vector<Uid> uids;
+  for (std::size_t i = 0; i < count; ++i) uids.push_back(Uid::genesis(first_generated() + i));
+  return uids;
+}
+
+void World::make_generated_client() {
+  Keyring keys{.owner = &generated_key_, .validators = {}};
+  for (const auto& validator : validators_)
+    if (genesis_.byzantine[validator->index()]) keys.validators.push_back({validator->place(), &validator->key()});
+  generated_ = std::make_unique<GeneratedClient>(
+      GeneratedClient::World{schedule_, network_, committees_, all_addresses_, workload_, pool_, journal_}, keys,
+      generated_uids(generated_accounts), rng_.fork());
+}
+
+// Narrowing ends with the next move (docs/epochs.md, Limits), so careless owners get their turn first.
+bool World::may_change() const {
+  return (!generated_ || generated_->idle()) &&
+         std::ranges::all_of(careless_, [](const auto& owner) { return owner->recovered(); });
 }
 
 bool World::all_idle() const {
-  return (!operators_ || operators_->idle()) &&
+  return (!operators_ || operators_->idle()) && (!generated_ || generated_->idle()) &&
          std::ranges::all_of(users_, [](const auto& user) { return user->idle(); });
 }
 
@@ -218,14 +297,34 @@ std::optional<bool> World::is_signed(const Request& request, const Hash& hash) c
   return false;
 }
 
+void World::let_users_finish() {
+  if (schedule_.run_until([&] { return all_idle() || broken(); }, finish_time_max)) return;
+  if (operators_ && !operators_->idle())
+    journal_.violation("I6", operators_->stuck(),
+                       "the change of the committee does not come to an end: " + operators_->state());
+  for (const auto& user : users_)
+    if (!user->idle()) journal_.violation("I6", "user", "a user does not come to an end: " + user->state());
+}
+
+void World::let_shop_finish() {
+  shop_->start(false);
+  schedule_.run_until([&] { return reports_.complete() || broken(); }, shop_time_max);
+  shop_->stop();
+  reports_.finish();
+}
+
 void World::run() {
   judge_->start();
   for (const auto& validator : validators_)
     if (validator->index() < addresses_.size()) validator->start(rules_);
+  if (generated_ && !beyond_f() && rng_.chance(operators_ ? 700'000 : 100'000))
+    add_long_history(schedule_, network_, genesis_, rules_, validators_, generated_uids(long_accounts), journal_);
   for (const auto& user : users_) user->start();
+  for (const auto& owner : careless_) owner->start();
+  if (generated_) generated_->start();
+  if (shop_) shop_->start(true);
   for (const auto& attacker : attackers_) attacker->start();
   if (operators_) operators_->start();
-  const auto broken = [this] { return !journal_.violations().empty(); };
   if (nemesis_) nemesis_->start();
   schedule_.run_until([&] { return all_idle() || broken(); }, rng_.between(busy_time_min, busy_time_max));
   if (nemesis_) nemesis_->stop();
@@ -233,20 +332,20 @@ void World::run() {
   if (operators_) operators_->hurry();
   journal_.event("the faults stop");
   if (beyond_f()) return;
-  if (!broken() && !schedule_.run_until([&] { return all_idle() || broken(); }, finish_time_max)) {
-    if (operators_ && !operators_->idle())
-      journal_.violation("I6", operators_->stuck(),
-                         "the change of the committee does not come to an end: " + operators_->state());
-    for (const auto& user : users_)
-      if (!user->idle()) journal_.violation("I6", "user", "a user does not come to an end: " + user->state());
-  }
+  liveness_.faults_stopped();
+  let_users_finish();
+  if (broken()) return;
+  for (const auto& user : users_) user->pay_once_more();
+  let_users_finish();
   if (broken()) return;
   for (const auto& attacker : attackers_) attacker->stop();
+  shop_->stop();
   if (operators_)
     try_old_keys(schedule_, network_, rng_.fork(), genesis_, committees_, validators_, workload_.book, journal_);
   if (broken()) return;
   journal_.event("the end is compared");
   judge_->finish(workload_.book);
+  if (!broken()) let_shop_finish();
   if (!broken()) audit_all(schedule_, machine_, genesis_.genesis, validators_, journal_);
 }
 
@@ -267,7 +366,7 @@ WorldResult World::result() const {
   }
   if (nemesis_) result.faults += nemesis_->injected();
   for (const char* lie : {"lies", "double spends", "forged certificates", "requests against the rules", "replays",
-                          "garbage", "floods of questions"})
+                          "garbage", "floods of questions", "generated queries", "generated lies"})
     if (const auto found = result.counters.find(lie); found != result.counters.end()) result.faults += found->second;
   const std::string& found = result.violations.empty() ? options_.about : result.violations.front().subject;
   if (options_.traced) result.trace = journal_.trace(options_.about.empty() ? found : options_.about, trace_lines);

@@ -1,0 +1,121 @@
+#include "sim/careless_owner.h"
+
+#include <algorithm>
+
+#include "sim/generator.h"
+
+namespace zef::sim {
+
+using namespace protocol;
+using std::chrono::milliseconds;
+
+CarelessOwner::CarelessOwner(User::World world, const Committees& committees, std::uint64_t account,
+                             const KeySeed& seed, SimRng rng)
+    : world_(world),
+      committees_(committees),
+      uid_(Uid::genesis(account)),
+      seed_(seed),
+      rules_(world.genesis),
+      process_(world.schedule, world.network, world.network.new_site(), rules_, world.validators, rng) {
+  world_.workload.copied.insert(uid_);
+}
+CarelessOwner::~CarelessOwner() { process_.executor.kill(); }
+
+Task<void> CarelessOwner::live() {
+  const Workload& workload = world_.workload;
+  while (workload.epochs_to_come) {
+    co_await sleep_for(process_.executor, process_.rng.between(milliseconds(1), milliseconds(300)));
+    co_await process_.quorum.learn_epochs();
+    const auto state = co_await process_.quorum.query_account(uid_);
+    const Epoch epoch = process_.quorum.network().epoch;
+    if (!state || !workload.epochs_to_come || epoch != committees_.rules().newest().epoch) continue;
+    accident_ = epoch;
+    co_await have_accident({epoch, uid_, state->next, state->head, Skip{}});
+    const bool waits_for_sweep = process_.rng.chance(600'000);
+    while ((waits_for_sweep ? workload.swept : committees_.rules().newest().epoch) <= epoch)
+      co_await sleep_for(process_.executor, milliseconds(200));
+    co_await pay();
+    accident_.reset();
+  }
+}
+
+Task<void> CarelessOwner::have_accident(Request request) {
+  SimRng& rng = process_.rng;
+  const std::uint64_t kind = rng.pick(4);
+  world_.journal.event("the owner of account {} has an accident of kind {}", uid_.text(), kind);
+  world_.journal.count("accidents of owners");
+  std::vector<std::size_t> places = members(request.epoch);
+  if (kind == 0) co_return co_await abandon_lock(request.epoch);
+  if (kind == 1) {
+    request.operation = payment(rng.chance(500'000) ? 0 : 1ULL << 40);
+    co_return co_await send(request, places, std::nullopt);
+  }
+  // Votes of more than f weight each could have made a certificate: that is a documented limit.
+  const Committee& committee = rules_.in(request.epoch).committee;
+  std::erase_if(places, [&](std::size_t i) { return committee.validators()[i].weight > committee.faulty_max(); });
+  for (std::uint64_t copy = 0; copy < 2 && !places.empty(); ++copy) {
+    std::vector<std::size_t> voter{rng.one_of(places)};
+    std::erase(places, voter.front());
+    request.operation = payment(10 + copy);
+    co_await send(request, std::move(voter), std::nullopt);
+  }
+}
+
+Task<void> CarelessOwner::abandon_lock(Epoch epoch) {
+  const auto wallet = restore_wallet();
+  std::vector<Participant> participants{{uid_, {}}, {Uid::genesis(0), sequence_number_last}};
+  const auto started = co_await wallet->start_instance(AtomicSwap{}, std::move(participants));
+  if (!started || started->request.epoch != epoch) co_return;
+  std::vector<std::size_t> places = members(epoch);
+  std::erase_if(places, [this](std::size_t) { return process_.rng.chance(400'000); });
+  const client::ChainState& chain = wallet->chain();
+  const LockInto lock{std::get<StartInstance>(started->request.operation).new_id, chain.owner};
+  co_await send({epoch, uid_, chain.next, chain.head, lock}, std::move(places), started->proof);
+}
+
+Task<void> CarelessOwner::send(Request request, std::vector<std::size_t> places, std::optional<Proof> start) {
+  const crypto::SigningKey key = crypto::SigningKey::from_seed(seed_);
+  const SubmitOrder order{{request, key.public_key(), sign_value(rules_.id, key, request), std::move(start)}};
+  for (const std::size_t place : places)
+    (void)co_await process_.quorum.in(request.epoch).validator(place).ask(order, milliseconds(300));
+}
+
+Task<void> CarelessOwner::pay() {
+  const auto wallet = restore_wallet();
+  const Transfer transfer = payment(process_.rng.between(20, 200));
+  while (true) {
+    co_await process_.quorum.learn_epochs();
+    const auto paid = co_await wallet->run(transfer);
+    if (paid) {
+      world_.reports.done(paid->request);
+      co_return world_.liveness.paid(uid_);
+    }
+    world_.liveness.payment_failed(uid_, paid.error().message);
+    co_await sleep_for(process_.executor, milliseconds(300));
+  }
+}
+
+Transfer CarelessOwner::payment(std::uint64_t amount) {
+  Transfer transfer;
+  transfer.payments.push_back({Account{process_.rng.one_of(world_.workload.book)}, Amount(amount), {}});
+  return transfer;
+}
+
+// Their places in the committee.
+std::vector<std::size_t> CarelessOwner::members(Epoch epoch) const {
+  std::vector<std::size_t> places;
+  const auto& validators = rules_.in(epoch).committee.validators();
+  for (std::size_t place = 0; place < validators.size(); ++place)
+    if (validators[place].weight > 0) places.push_back(place);
+  return places;
+}
+
+std::unique_ptr<client::AccountDriver> CarelessOwner::restore_wallet() {
+  auto driver = std::make_unique<client::AccountDriver>(
+      process_.quorum, client::genesis_chain(world_.genesis, rules_, uid_.parts().front()),
+      crypto::SigningKey::from_seed(seed_));
+  driver->share();
+  return driver;
+}
+
+}  // namespace zef::sim

@@ -1,0 +1,48 @@
+// An honest owner who has an accident before each change of the committee: a signed request that all validators refuse,
+// two copies of the key that get one vote each, or a lock that is abandoned with some of its votes. The wallet is lost
+// afterwards. In the next epoch, a restored wallet with the real account driver must be able to pay.
+//
+// Thread rule: the simulation's thread.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "sim/committees.h"
+
+namespace zef::sim {
+
+class CarelessOwner {
+ public:
+  // The committees outlive it.
+  CarelessOwner(User::World world, const Committees& committees, std::uint64_t account, const KeySeed& seed,
+                SimRng rng);
+  CarelessOwner(const CarelessOwner&) = delete;
+  CarelessOwner& operator=(const CarelessOwner&) = delete;
+  ~CarelessOwner();
+
+  void start() { scope_.spawn(live()); }
+  // It has paid since every accident that a sweep has passed.
+  [[nodiscard]] bool recovered() const { return !accident_ || *accident_ >= world_.workload.swept; }
+
+ private:
+  Task<void> live();
+  Task<void> have_accident(protocol::Request request);
+  Task<void> abandon_lock(protocol::Epoch epoch);
+  Task<void> send(protocol::Request request, std::vector<std::size_t> places, std::optional<protocol::Proof> start);
+  Task<void> pay();
+  [[nodiscard]] protocol::Transfer payment(std::uint64_t amount);
+  [[nodiscard]] std::vector<std::size_t> members(protocol::Epoch epoch) const;
+  [[nodiscard]] std::unique_ptr<client::AccountDriver> restore_wallet();
+
+  User::World world_;
+  const Committees& committees_;
+  protocol::Uid uid_;
+  KeySeed seed_;
+  const protocol::Network rules_;  // with the epochs that it has heard of
+  ClientProcess process_;
+  std::optional<protocol::Epoch> accident_;
+  TaskScope scope_;
+};
+
+}  // namespace zef::sim

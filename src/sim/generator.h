@@ -1,0 +1,72 @@
+// Makes and changes well-typed messages by their shapes. A field gets a value that fits the account at hand, one that was
+// seen in the run, or a boundary value. Whatever it makes or changes is signed again with the keys that it holds. It knows
+// no rule of the protocol and no attack.
+//
+// Thread rule: the simulation's thread.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "crypto/batch_signer.h"
+#include "sim/pool.h"
+
+namespace zef::sim {
+
+template <class T>
+[[nodiscard]] protocol::BatchSignature sign_value(const protocol::NetworkId& network, const crypto::SigningKey& key,
+                                                  const T& value) {
+  const protocol::Hash leaf = protocol::signing_leaf(network, value);
+  return crypto::sign_batch(key, std::span(&leaf, 1), protocol::batch_root_prefix(network)).front();
+}
+
+// The keys of the adversary. They outlive their users.
+struct Keyring {
+  const crypto::SigningKey* owner = nullptr;  // of its accounts
+  struct Seat {
+    protocol::ValidatorIndex place;
+    const crypto::SigningKey* key;
+  };
+  std::vector<Seat> validators;
+};
+
+class Generator {
+ public:
+  // The rules and the pool outlive it.
+  Generator(const protocol::Network& rules, const Pool& pool, Keyring keys, SimRng rng)
+      : rules_(rules), pool_(pool), keys_(std::move(keys)), rng_(rng) {}
+
+  // The owner's accounts, as last seen.
+  [[nodiscard]] std::map<protocol::Uid, protocol::AccountState>& accounts() { return accounts_; }
+  // One of the owner's accounts, or else any UID that was seen.
+  [[nodiscard]] protocol::Uid some_subject(std::uint64_t own_chance);
+
+  // A value of this shape, mostly about `subject`.
+  [[nodiscard]] Bytes make(const Shape& shape, const protocol::Uid& subject);
+  // The value with one field changed, at any depth. `path` chooses the field: equal streams choose the same one.
+  [[nodiscard]] Bytes change(const Shape& shape, ByteView bytes, const protocol::Uid& subject, SimRng& path);
+
+ private:
+  [[nodiscard]] Bytes draw(const Shape::Field& field, const protocol::Uid& subject);
+  [[nodiscard]] std::optional<Bytes> fitting(const Shape::Field& field, const protocol::Uid& subject);
+  [[nodiscard]] std::optional<Bytes> seen(const Shape::Field& field, const protocol::Uid& subject);
+  [[nodiscard]] Bytes make_number(const Shape& shape);
+  [[nodiscard]] Bytes make_record(const Shape& shape, protocol::Uid subject);
+  [[nodiscard]] Bytes make_sequence(const Shape& shape, const protocol::Uid& subject);
+  [[nodiscard]] Bytes change_field(const Shape::Field& field, ByteView bytes, const protocol::Uid& subject,
+                                   SimRng& path);
+  [[nodiscard]] Bytes change_length(const Shape& shape, std::vector<Part> parts, const protocol::Uid& subject,
+                                    SimRng& path);
+  // Joins the parts; a record's signature is replaced if the key that the record names is held.
+  [[nodiscard]] Bytes join_signed(const Shape& shape, std::vector<Part> parts);
+  [[nodiscard]] const crypto::SigningKey* signer_of(const std::vector<Part>& parts);
+
+  const protocol::Network& rules_;
+  const Pool& pool_;
+  Keyring keys_;
+  SimRng rng_;
+  std::map<protocol::Uid, protocol::AccountState> accounts_;
+};
+
+}  // namespace zef::sim
