@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "ledger/objects.h"
+#include "ledger/seal.h"
 #include "worker/delivery.h"
 #include "worker/tick.h"
 
@@ -103,7 +104,7 @@ void Moves::begin(ShardId shard, OwnedShard owned, std::uint64_t epoch) {
   ZEF_CHECK((known_[shard.value()] < epoch || mutant("resume_without_epoch")) && !parts_.shards.find(shard));
   known_[shard.value()] = epoch;
   if (parts_.books.writes_books()) owned.shard.forget_old_requests();
-  if (parts_.books.writes_epochs()) owned.shard.keep_signatures();
+  parts_.books.allow_records(owned.shard);
   const shard::Record adopted = shard::Adopted{epoch};
   const auto applied = owned.shard.replay(adopted);
   ZEF_CHECK(applied);
@@ -158,12 +159,12 @@ Task<> Moves::watch() {
     co_await wanted_.wait_for(options_.watch_period);
     wanted_.reset();
     if (ought_to_look_at_head()) {
-      const auto head = co_await ledger::read_head(parts_.store, parts_.self.id);
-      if (head && !std::holds_alternative<ledger::Active>(head->value.state)) {
-        handlers_.on_sealed({ErrorKind::fenced, "another process has sealed this worker's log"});
+      auto active = co_await ledger::check_active(parts_.store, parts_.self.id);
+      if (!active && active.error().kind == ErrorKind::fenced) {
+        handlers_.on_sealed(std::move(active.error()));
         co_return;
       }
-      if (!head) unsealed_ = {};  // to be looked at again
+      if (!active) unsealed_ = {};  // to be looked at again
     }
     co_await look_at_map();
   }
