@@ -194,6 +194,10 @@ void Chronicle::take(ShardId /*shard*/, const shard::Entered& record) {
   check_bound(record.bound, record.epoch);
 }
 
+void Chronicle::take(ShardId /*shard*/, const shard::Narrowed& record) {
+  check_bound(record.bound, rules_.newest().epoch);
+}
+
 // E5: an account that is bound to one request has to be able to finish it, given the funds.
 void Chronicle::check_bound(const std::vector<RequestOrder>& bound, protocol::Epoch entered) {
   for (const RequestOrder& order : bound) bound_[order.request.account].insert(hash_of(rules_.id, order.request));
@@ -202,8 +206,8 @@ void Chronicle::check_bound(const std::vector<RequestOrder>& bound, protocol::Ep
   const AccountFacts rich{bound.front().owner, Balance{1} << 100, request.sequence_number, request.previous};
   if (request.epoch >= entered || !check_operation(rules_, rich, request))
     journal_.violation("E5", request.account.text(),
-                       fmt::format("{} binds account {} to a request that no honest validator can have voted for", name_,
-                                   request.account.text()));
+                       fmt::format("{} binds account {} to a request that no honest validator can have voted for",
+                                   name_, request.account.text()));
 }
 
 bool Chronicle::is_bound(const Uid& account, const Hash& request) const {

@@ -92,6 +92,7 @@ class Chronicle {
   void take(protocol::ShardId shard, const shard::InstanceChanged& record);
   void take(protocol::ShardId shard, const shard::Left& record);
   void take(protocol::ShardId shard, const shard::Entered& record);
+  void take(protocol::ShardId shard, const shard::Narrowed& record);
   void check_bound(const std::vector<protocol::RequestOrder>& bound, protocol::Epoch entered);
   template <class Other>
   void take(protocol::ShardId, const Other&) {}

@@ -117,9 +117,9 @@ void Judge::weigh() {
     ++weighed_;
     const Balance held = supply_in(validator->totals());
     if (held != supply)
-      world_.journal.violation(
-          "I4", fmt::format("validator {}", validator->index()),
-          fmt::format("validator {} holds {} of a supply of {}", validator->index(), balance_text(held), balance_text(supply)));
+      world_.journal.violation("I4", fmt::format("validator {}", validator->index()),
+                               fmt::format("validator {} holds {} of a supply of {}", validator->index(),
+                                           balance_text(held), balance_text(supply)));
   }
   process_.after(weigh_period, [this] { weigh(); });
 }
@@ -262,8 +262,8 @@ void Judge::compare_logs() {
     if (mine.accounts.size() != other.accounts.size() || mine.totals.burned != other.totals.burned)
       world_.journal.violation("I3", fmt::format("validator {}", v),
                                fmt::format("validators {} and {} differ: {} and {} accounts, {} and {} burned", *first,
-                                           v, other.accounts.size(), mine.accounts.size(), balance_text(other.totals.burned),
-                                           balance_text(mine.totals.burned)));
+                                           v, other.accounts.size(), mine.accounts.size(),
+                                           balance_text(other.totals.burned), balance_text(mine.totals.burned)));
     for (const auto& [uid, decision] : mine.decisions)
       if (const auto found = other.decisions.find(uid);
           found != other.decisions.end() && found->second.value != decision.value) {

@@ -78,10 +78,13 @@ void Money::executed(const Request& request) {
 void Money::check_earners(const protocol::Network& epoch) {
   const auto& seats = epoch.committee.validators();
   for (const ValidatorInfo& seat : seats) {
-    const auto earns = [&](const ValidatorInfo& it) { return it.weight > 0 && it.reward_account == seat.reward_account; };
+    const auto earns = [&](const ValidatorInfo& it) {
+      return it.weight > 0 && it.reward_account == seat.reward_account;
+    };
     if (std::ranges::none_of(seats, earns))
-      journal_.violation("fees", "epochs",
-                         fmt::format("a fee of epoch {} goes to {}, which has no weight", epoch.epoch.value(), seat.name));
+      journal_.violation(
+          "fees", "epochs",
+          fmt::format("a fee of epoch {} goes to {}, which has no weight", epoch.epoch.value(), seat.name));
   }
 }
 
@@ -97,10 +100,10 @@ void Money::certified(const Value& value) {
   const auto opened = opened_in_.find(request->account);
   const bool is_new = opened != opened_in_.end() && opened->second >= epoch;
   if ((late && is_new) || numbers.last_late > numbers.first + 1)
-    journal_.violation("prices", request->account.text(),
-                       fmt::format("account {} pays the prices of an earlier epoch in epoch {}, {}",
-                                   request->account.text(), epoch.value(),
-                                   is_new ? "in which it was opened" : "after its first two requests there"));
+    journal_.violation(
+        "prices", request->account.text(),
+        fmt::format("account {} pays the prices of an earlier epoch in epoch {}, {}", request->account.text(),
+                    epoch.value(), is_new ? "in which it was opened" : "after its first two requests there"));
 }
 
 void Money::compare(const std::string& validator, const std::map<Uid, AccountState>& accounts, Balance burned) {

@@ -6,6 +6,7 @@
 
 #include "client/sweeper.h"
 #include "ledger/voting.h"
+#include "protocol/vacant_seats.h"
 #include "sim/generator.h"
 #include "sim/old_keys.h"
 
@@ -106,6 +107,7 @@ NewEpoch Operators::same_seats() const {
 NewEpoch Operators::draft(const std::vector<PlannedSeat>& seats) {
   const protocol::Network& newest = world_.committees.rules().newest();
   NewEpoch next = same_seats();
+  restore_vacant_shares(newest, next);
   next.seats.resize(std::max(next.seats.size(), seats.size()));
   for (std::size_t place = 0; place < seats.size(); ++place) {
     const Validator& validator = *world_.validators[seats[place].validator];
@@ -119,6 +121,7 @@ NewEpoch Operators::draft(const std::vector<PlannedSeat>& seats) {
     info.weight = seats[place].weight;
   }
   if (rng_.chance(500'000)) next.fees.base = rng_.between(1, 8);
+  reassign_vacant_shares(next);
   return next;
 }
 
@@ -180,7 +183,9 @@ void Operators::adopt(Sheet& sheet) {
   BallotVotes& votes = sheet.adopted[what.round];
   for (const std::size_t validator : world_.committees.members(newest.epoch))
     if (all_vote_ || rng_.chance(600'000))
-      sign(validator, newest, what, [&](ledger::EpochVoter voter) { return ledger::adopt_epoch(voter, approval); }, votes);
+      sign(
+          validator, newest, what, [&](ledger::EpochVoter voter) { return ledger::adopt_epoch(voter, approval); },
+          votes);
   const Adoption decision{what, votes};
   if (!sheet.decision && !votes.empty() && check_signed(newest, decision)) sheet.decision = decision;
 }
@@ -241,12 +246,14 @@ Task<void> Operators::sweep() {
     const std::vector<std::size_t> members = world_.committees.members(newest.epoch);
     client::Sweeper sweeper(quorum_, {.member = &world_.validators[members[rng_.pick(members.size())]]->key(),
                                       .instance_time_max = seconds(10)});
-    const client::SweepReport report = co_await sweeper.run();
+    client::SweepReport report = co_await sweeper.run();
     world_.journal.count("accounts moved", report.moved);
     world_.journal.count("instances that operators ended", report.ended);
     unsigned __int128 silent = 0;
     for (const ValidatorInfo& validator : newest.committee.validators())
       if (std::ranges::count(report.silent, validator.name) > 0) silent += validator.weight;
+    world_.journal.count("requests that sweeps finished", report.finished);
+    report.left.insert(report.left.end(), report.unfinished.begin(), report.unfinished.end());
     if (report.left.empty() && silent <= newest.committee.faulty_max()) co_return;
     state_ = fmt::format("{} accounts stay behind, the first as {}; {} validators are silent", report.left.size(),
                          report.left.empty() ? "" : report.left.front().why, report.silent.size());

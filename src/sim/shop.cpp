@@ -1,6 +1,7 @@
 #include "sim/shop.h"
 
 #include "client/arrivals.h"
+#include "client/foreign_proof.h"
 #include "client/receipt.h"
 #include "protocol/votes.h"
 
@@ -85,7 +86,7 @@ Task<void> Shop::check_receipts(Process& process) {
     const auto checked = client::check_receipt(rules_, client::write_receipt(rules_, proof, claimed.sequence_number));
     world_.journal.count(checked ? "receipts accepted" : "receipts refused");
     if (checked) world_.reports.proven(*checked);
-    if (co_await process.quorum.execute(proof)) world_.reports.acknowledged(claimed);
+    if (co_await client::execute_foreign(process.quorum, proof)) world_.reports.acknowledged(claimed);
   }
 }
 

@@ -179,6 +179,7 @@ void User::begin(Process& process, const Uid& uid) {
   auto driver =
       std::make_unique<AccountDriver>(process.quorum, saved.chain, key_of(saved.chain.owner), process.storage.get());
   if (shared_.contains(uid)) driver->share();
+  driver->tag_transfers(shared_.contains(uid) && number_ > 0);  // the first user has the original
   if (saved.pending) {
     const auto* change = std::get_if<ChangeOwner>(&saved.pending->request.operation);
     driver->restore(*saved.pending, saved.proof, change ? key_of(change->new_owner) : std::nullopt);

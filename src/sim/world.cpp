@@ -27,8 +27,9 @@ namespace {
 constexpr std::size_t accounts_per_user = 3;
 constexpr std::size_t trace_lines = 1000;
 constexpr std::size_t accounts_per_attacker = 6;
-constexpr std::size_t careless_owners = 3;     // in worlds with several committees
-constexpr std::size_t generated_accounts = 12;  // the first ones may have a long history; the last ones are nearly empty
+constexpr std::size_t careless_owners = 3;  // in worlds with several committees
+constexpr std::size_t generated_accounts =
+    12;  // the first ones may have a long history; the last ones are nearly empty
 constexpr std::size_t long_accounts = 2;
 constexpr std::size_t poor_accounts = 3;
 constexpr std::size_t shop_accounts = 3;
@@ -169,7 +170,9 @@ World::World(const WorldOptions& options)
   make_clients();
   if (genesis_.committees.size() > 1)
     operators_ = std::make_unique<Operators>(
-        Operators::World{schedule_, network_, genesis_, committees_, validators_, addresses_, workload_, [this] { return may_change(); }, liveness_, journal_}, rng_.fork());
+        Operators::World{schedule_, network_, genesis_, committees_, validators_, addresses_, workload_,
+                         [this] { return may_change(); }, liveness_, journal_},
+        rng_.fork());
   if (!calm())
     nemesis_ =
         std::make_unique<Nemesis>(Nemesis::World{schedule_, network_, validators_, users_, journal_}, rng_.fork());
@@ -211,7 +214,8 @@ void World::make_validators() {
     by_balancer_.emplace(validators_.back()->inner_address().host, validators_.back().get());
     if (!validator.newcomer) addresses_.push_back(validators_.back()->address());
     if (!genesis_.byzantine[i]) continue;
-    fronts_.push_back(std::make_unique<Front>(schedule_, network_, rng_.fork(), rules_, *validators_.back(), pool_, generated_key_, journal_));
+    fronts_.push_back(std::make_unique<Front>(schedule_, network_, rng_.fork(), rules_, *validators_.back(), pool_,
+                                              generated_key_, journal_));
     if (beyond_f()) fronts_.back()->set_honest_chance(100'000);
   }
 }
@@ -249,8 +253,8 @@ void World::make_clients() {
   if (!calm()) make_generated_client();
   if (beyond_f()) return;
   for (; account < first_generated() && genesis_.committees.size() > 1; ++account)
-    careless_.push_back(
-        std::make_unique<CarelessOwner>(user_world(), committees_, account, genesis_.account_seeds[account], rng_.fork()));
+    careless_.push_back(std::make_unique<CarelessOwner>(user_world(), committees_, account,
+                                                        genesis_.account_seeds[account], rng_.fork()));
   shop_ = std::make_unique<Shop>(
       user_world(), std::vector(workload_.book.begin(), workload_.book.begin() + shop_accounts), rng_.fork());
 }
