@@ -8,6 +8,7 @@
 #include "ledger/epochs.h"
 #include "ledger/voting.h"
 #include "localnet/network_folder.h"
+#include "localnet/store_pin.h"
 #include "net/flow.h"
 #include "net/system_rng.h"
 #include "store/server_store.h"
@@ -32,6 +33,8 @@ struct Booth {
     booth->key = std::move(*key);
     auto store = store::ServerStore::open(booth->loop, booth->rng, voter.store);
     if (!store) return std::unexpected(store.error());
+    if (auto same = net::run_flow(booth->loop, voter.guard.check_pin((*store)->store())); !same)
+      return std::unexpected(same.error());
     booth->store = std::move(*store);
     return booth;
   }
@@ -64,7 +67,7 @@ Result<void> learn_from(const Voter& voter, const protocol::Network& network) {
 Result<std::vector<Voter>> voters_of(const VoterFlags& flags) {
   std::vector<Voter> voters;
   if (flags.dir.empty()) {
-    voters.push_back({.store = flags.store, .key = flags.key, .may_have_left = false});
+    voters.push_back({.store = flags.store, .guard = flags.guard, .key = flags.key, .may_have_left = false});
     return voters;
   }
   const auto folder = localnet::NetworkFolder::view(flags.dir);
@@ -72,7 +75,12 @@ Result<std::vector<Voter>> voters_of(const VoterFlags& flags) {
   for (std::size_t i = 0; i < folder->settings.validators; ++i) {
     KeyFlags key{.key = folder->key_path(i).string(), .passphrase = {}};
     key.passphrase.file = folder->passphrase_path();
-    voters.push_back({.store = folder->store_url(i), .key = std::move(key), .may_have_left = true});
+    const auto pin = localnet::read_store_pin(*folder, i);
+    if (!pin) return std::unexpected(pin.error());
+    voters.push_back({.store = folder->store_url(i),
+                      .guard = {.id = *pin ? (*pin)->hex() : ""},
+                      .key = std::move(key),
+                      .may_have_left = true});
   }
   return voters;
 }
@@ -85,6 +93,7 @@ void VoterFlags::add_to(CLI::App& app) {
   app.add_option("--network", network,
                  "Where validators are now (network.json): it is told to them once all is decided");
   app.add_option("--store", store, "The store of the validator that votes");
+  guard.add_pin_to(app);
   key.add_to(app);
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "cli/epoch_proposal.h"
+#include "cli/store_guard.h"
 #include "cli/validator_key.h"
 
 namespace zef::cli {
@@ -12,12 +13,14 @@ struct VoterFlags {
   std::filesystem::path genesis;
   std::filesystem::path network;  // optional: where validators are now
   std::string store;
+  StoreGuard guard;
   KeyFlags key;
   void add_to(CLI::App& app);
 };
 
 struct Voter {
   std::string store;
+  StoreGuard guard;
   KeyFlags key;
   bool may_have_left;  // one of a local network's folder, which keeps those that were replaced
 };

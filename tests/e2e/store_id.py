@@ -120,6 +120,8 @@ class Local(unittest.TestCase):
         self.addCleanup(remove, folder)
         network = Network(folder, "--validators", 1, "--workers", 1, "--accounts", 2)
         self.addCleanup(network.kill)
+        proposal = os.path.join(folder, "next.json")
+        done("epoch", "draft", "--dir", network.dir, "--out", proposal, "--fees-by", 10)
         self.assertEqual(network.stop(), 0)
         store = os.path.join(network.dir, "validator-0", "store")
 
@@ -133,6 +135,9 @@ class Local(unittest.TestCase):
         done("store", "init", "--genesis", os.path.join(network.dir, "genesis.json"), "--validator", 0, "--store",
              "file://" + store)
         assert_refused("it is the wrong store, or it was emptied")
+        vote = run("epoch", "approve", proposal, "--dir", network.dir, "--yes")
+        self.assertEqual(vote.status, refused, vote)
+        self.assertIn("it is the wrong store", vote.err)
         shutil.rmtree(store)
         os.remove(os.path.join(network.dir, "validator-0", "store-id"))  # as an earlier release left it
         assert_refused("this store is not initialised")
