@@ -63,8 +63,8 @@ void warn_of_newcomers(const protocol::Network& newest, const protocol::NewEpoch
     if (newest.committee.index_of(seat.validator.public_key)) staying += seat.validator.weight;
   if (staying <= newest.committee.faulty_max())
     print_err(
-        "warning: so few validators stay that wallets cannot tell what arrived before: replace the others in a "
-        "later epoch\n");
+        "warning: so few validators stay that shops of earlier releases may miss payments: upgrade and start them "
+        "first, or replace the other validators in a later epoch\n");
 }
 
 // A validator may say for ever that it has accounts behind, or nothing: as many of them as may be Byzantine hold up nobody.
