@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "cli/wallet_text.h"
+#include "client/tags.h"
 
 namespace zef::cli {
 namespace {
@@ -51,7 +52,8 @@ std::vector<Line> lines_of(const wallet::HistoryEntry& entry) {
   }
   if (!entry.request) return {{"?", "", "", "", ""}};
   const std::string what(name_of(entry.request->operation));
-  if (const auto* transfer = std::get_if<Transfer>(&entry.request->operation)) {
+  const Operation operation = client::without_tag(entry.request->operation);
+  if (const auto* transfer = std::get_if<Transfer>(&operation)) {
     for (const Payment& payment : transfer->payments)
       lines.push_back(line_of(payment, what, account_text(payment.recipient), false));
     return lines;

@@ -19,6 +19,7 @@ struct KeyFlags : WalletFlags {
   bool show_phrase = false;
   bool fresh = false;
   std::filesystem::path backup;
+  std::string mark;
 };
 
 // Not composed with other text, which would leave copies of it.
@@ -163,6 +164,23 @@ Result<ExitCode> backup(const KeyFlags& flags) {
   return ExitCode::ok;
 }
 
+// ---- mark
+
+Result<ExitCode> mark(const KeyFlags& flags) {
+  const auto session = WalletSession::open(flags, Reach::offline, flags.mark.empty() ? Keys::locked : Keys::none);
+  if (!session) return std::unexpected(session.error());
+  wallet::Wallet& wallet = *(*session)->wallet;
+  if (!flags.mark.empty())
+    if (auto set = wallet.set_copy(flags.mark == "copy"); !set) return std::unexpected(set.error());
+  if (flags.json)
+    print_json({{"ok", true}, {"copy", wallet.is_copy()}});
+  else if (wallet.is_copy())
+    print_out("copy: each transfer carries a tag, which keeps it apart from an equal transfer of another copy\n");
+  else
+    print_out("original: transfers carry no tag; mark every other wallet that has these keys as a copy\n");
+  return ExitCode::ok;
+}
+
 }  // namespace
 
 void add_wallet_keys(Program& program, CLI::App& wallet) {
@@ -184,6 +202,13 @@ void add_wallet_keys(Program& program, CLI::App& wallet) {
   {
     auto [flags, app] = add("backup", "Copies the wallet's file, also while the wallet is in use", backup);
     app.add_option("file", flags.backup, "The new file")->required()->check(not_empty());
+  }
+  {
+    auto [flags, app] = add("mark", "Shows or sets whether the wallet is a copy, which tags its transfers", mark);
+    app.add_option("as", flags.mark,
+                   "copy: transfers carry a tag and cost slightly more. original: they carry none; at most one of the "
+                   "wallets that share a key may be the original. Omit it to show the mark")
+        ->check(CLI::IsMember({"copy", "original"}));
   }
 }
 

@@ -9,6 +9,7 @@
 #include "cli/wallet_recipients.h"
 #include "cli/wallet_session.h"
 #include "cli/wallet_text.h"
+#include "client/tags.h"
 #include "protocol/effects.h"
 #include "protocol/signing.h"
 
@@ -45,13 +46,17 @@ struct OperationFlags : WalletFlags {
   }
 };
 
+protocol::Amount fee_paid(const Completed& completed) {
+  return client::fee_with_tag(completed.fee, completed.request.operation);
+}
+
 codec::Json completed_json(const WalletSession& session, const Completed& completed) {
   codec::Json validators = codec::Json::array();
   for (const auto index : completed.acknowledged)
     validators.push_back(session.quorum->network().committee.find(index)->name);
   codec::Json json = {{"ok", true}};
   json.update(request_json(completed.request));
-  put_amount(json, "fee", completed.fee);
+  put_amount(json, "fee", fee_paid(completed));
   json["request_hash"] = protocol::hash_of(session.network.id, completed.request).hex();
   json["acknowledged"] = std::move(validators);
   if (completed.acknowledged.empty()) json["repeated"] = true;
@@ -68,10 +73,10 @@ std::string completed_text(const WalletSession& session, const Completed& comple
   if (completed.acknowledged.empty())  // see Wallet::transfer_once()
     return fmt::format("done before, and not again: account {} {}; operation {}, fee {}\n",
                        completed.request.account.text(), in_words(completed.request.operation),
-                       grouped(completed.request.sequence_number.value()), grouped(completed.fee.value()));
+                       grouped(completed.request.sequence_number.value()), grouped(fee_paid(completed).value()));
   return fmt::format("done: account {} {}; operation {}, fee {}, executed by {} of {} validators\n",
                      completed.request.account.text(), in_words(completed.request.operation),
-                     grouped(completed.request.sequence_number.value()), grouped(completed.fee.value()),
+                     grouped(completed.request.sequence_number.value()), grouped(fee_paid(completed).value()),
                      completed.acknowledged.size(), session.quorum->network().committee.size());
 }
 
@@ -135,8 +140,9 @@ Outcome<protocol::Balance> settled_balance(WalletSession& session, const Uid& ui
 
 // It hangs on the size of the request, so not on amounts and operation numbers.
 protocol::Balance fee_of(const WalletSession& session, const Uid& uid, protocol::Operation operation) {
+  if (session.wallet->is_copy()) static_cast<void>(client::add_tag(operation, session.quorum->rng()));
   protocol::Request request{session.network.newest().epoch, uid, protocol::SequenceNumber(0), {}, std::move(operation)};
-  return protocol::fee_of(session.network, request).value();
+  return client::fee_with_tag(protocol::fee_of(session.network, request), request.operation).value();
 }
 protocol::Balance fee_of(const WalletSession& session, const Uid& uid, const client::Payment& payment) {
   protocol::Transfer transfer;
@@ -192,7 +198,8 @@ Result<ExitCode> tell_cost(WalletSession& session, const OperationFlags& flags, 
 Result<ExitCode> transfer_again(WalletSession& session, const OperationFlags& flags, const Uid& uid,
                                 std::vector<client::Payment> payments, const protocol::Request& before,
                                 bool everything) {
-  const auto* transfer = std::get_if<protocol::Transfer>(&before.operation);
+  const protocol::Operation operation = client::without_tag(before.operation);
+  const auto* transfer = std::get_if<protocol::Transfer>(&operation);
   if (everything && transfer && transfer->payments.size() == 1) payments.front().amount = transfer->payments[0].amount;
   return tell_outcome(
       session, session.run("transferring", session.wallet->transfer_once(uid, std::move(payments), flags.reference)),
@@ -214,6 +221,12 @@ Result<ExitCode> transfer(const OperationFlags& flags) {
     if (*before)
       return transfer_again(session, flags, ready->uid, std::move(*payments), (*before)->request, everything);
   }
+  if (session.wallet->is_copy() && payments->size() > client::tagged_payments_max)
+    return fail(
+        ErrorKind::invalid_input,
+        fmt::format("this wallet is marked as a copy, so one transfer carries at most {} payments: split it, or "
+                    "see 'zef wallet mark --help'",
+                    client::tagged_payments_max));
   if (const auto refused = refuse_recipients(session, recipients_of(*payments), flags.recipients, flags.json))
     return *refused;
   if (everything) {

@@ -147,7 +147,7 @@ Result<ExitCode> restore(const RestoreFlags& flags) {
                            flags.json);
   auto accounts = with_keys(*found, keys);
   if (auto made = wallet::Wallet::create(complete->wallet, session.network.id, *passphrase, std::move(accounts),
-                                         session.loop.wall_now(), {}, *phrase);
+                                         session.loop.wall_now(), {}, *phrase, /*copy=*/true);
       !made)
     return std::unexpected(made.error());
   tell(flags, complete->wallet, *found);

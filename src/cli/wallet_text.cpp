@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <ctime>
 
-#include "protocol/effects.h"
+#include "client/tags.h"
 
 namespace zef::cli {
 
@@ -81,11 +81,6 @@ std::string paid_text(const Transfer& transfer) {
   }
   if (transfer.payments.size() > shown_max) text += fmt::format(" and {} more", transfer.payments.size() - shown_max);
   return text;
-}
-
-std::string sum_text(const Request& request) {
-  const auto spent = amount_spent(request);
-  return spent ? grouped(spent->value()) : "";
 }
 
 }  // namespace
@@ -184,7 +179,7 @@ std::string in_words(const Operation& operation) {
                  [](const Skip&) { return std::string("does nothing"); },
                  [](const StartInstance& start) { return "starts instance " + start.new_id.text(); },
                  [](const LockInto& lock) { return "locks itself into instance " + lock.instance.text(); }},
-      operation);
+      client::without_tag(operation));
 }
 
 std::string in_words(const client::Failure& failure) {
@@ -238,8 +233,9 @@ codec::Json request_json(const Request& request) {
   codec::Json json = {{"account", request.account.text()},
                       {"sequence_number", request.sequence_number.value()},
                       {"operation", name_of(request.operation)}};
-  if (const auto* transfer = std::get_if<Transfer>(&request.operation)) {
-    json["payments"] = payments_json(transfer->payments);
+  if (std::holds_alternative<Transfer>(request.operation)) {
+    json["payments"] = payments_json(std::get<Transfer>(client::without_tag(request.operation)).payments);
+    if (const Payment* tag = client::tag_of(request.operation)) json["tag"] = to_hex(tag->memo);
   } else if (const auto* open = std::get_if<OpenAccount>(&request.operation)) {
     json["new_account"] = open->new_id.text();
     json["new_owner"] = open->new_owner.hex();
@@ -305,13 +301,13 @@ std::vector<std::string> history_row(const wallet::HistoryEntry& entry) {
             "",
             "from account " + entry.sender.text() + memos_text(entry.payments)};
   std::string what = entry.request ? in_words(entry.request->operation) : "?";
-  if (entry.request)
-    if (const auto* transfer = std::get_if<Transfer>(&entry.request->operation)) what += memos_text(transfer->payments);
+  if (entry.request && std::holds_alternative<Transfer>(entry.request->operation))
+    what += memos_text(std::get<Transfer>(client::without_tag(entry.request->operation)).payments);
   if (!entry.confirmed) what += " (not confirmed by a quorum yet)";
   return {time_text(entry.at_ms),
           std::string(entry.request ? name_of(entry.request->operation) : "?"),
           grouped(entry.sequence_number.value()),
-          entry.request && entry.amount.value() > 0 ? "-" + sum_text(*entry.request) : "",
+          entry.request && entry.amount.value() > 0 ? "-" + grouped(entry.amount.value()) : "",
           grouped(entry.fee.value()),
           std::move(what)};
 }

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "base/log_digest.h"
+#include "client/tags.h"
 #include "gateway/any_page.h"
 #include "net/crowds.h"
 #include "shop/grants.h"
@@ -68,7 +69,8 @@ std::optional<Grant> grant_of(const protocol::Request& request, WallTime at) {
     grant.amount = opens->funding;
     return grant;
   }
-  const auto* transfer = std::get_if<protocol::Transfer>(&request.operation);
+  const protocol::Operation operation = client::without_tag(request.operation);
+  const auto* transfer = std::get_if<protocol::Transfer>(&operation);
   if (transfer == nullptr || transfer->payments.size() != 1) return std::nullopt;
   const auto* account = std::get_if<protocol::Account>(&transfer->payments.front().recipient);
   if (account == nullptr) return std::nullopt;

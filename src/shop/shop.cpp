@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/log_digest.h"
 #include "base/parallel.h"
+#include "client/tags.h"
 #include "shop/requests.h"
 
 namespace zef::shop {
@@ -266,7 +267,7 @@ struct Shop::State {
     auto done = co_await session.wallet->transfer_once(order.from, {order.payment}, reference);
     if (done) {
       Json json = json_of(key, done->request, true);
-      json["fee"] = std::to_string(done->fee.value());
+      json["fee"] = std::to_string(client::fee_with_tag(done->fee, done->request.operation).value());
       co_return json_page(json);
     }
     // What was never signed is not spent.

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <deque>
 
-#include "base/log.h"
+#include "client/tags.h"
 #include "protocol/effects.h"
 #include "wallet/wallet_impl.h"
 
@@ -13,7 +13,6 @@ namespace zef::wallet {
 namespace {
 
 constexpr std::size_t finish_concurrency = 64;
-constexpr std::uint32_t credits_page = 256;
 
 std::uint64_t to_ms(WallTime time) {
   const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(time.time_since_epoch());
@@ -75,8 +74,8 @@ Wallet::~Wallet() = default;
 
 Result<void> Wallet::create(const std::filesystem::path& path, const NetworkId& network,
                             const crypto::SecretBytes& passphrase, std::vector<NewAccount> accounts, WallTime now,
-                            crypto::SealParameters parameters, const crypto::RecoveryPhrase& phrase) {
-  WalletFile::First first{.phrase = phrase, .phrase_keys = {}, .accounts = {}};
+                            crypto::SealParameters parameters, const crypto::RecoveryPhrase& phrase, bool copy) {
+  WalletFile::First first{.phrase = phrase, .phrase_keys = {}, .accounts = {}, .copy = copy};
   for (const NewAccount& account : accounts) {
     if (account.chain.owner != account.key.public_key() || account.chain.account != account.uid)
       return fail(ErrorKind::invalid_input,
@@ -193,8 +192,10 @@ Result<std::vector<HistoryEntry>> Wallet::history(const Uid& uid, std::size_t li
       entry.at_ms = request->at_ms;
       entry.sequence_number = request->request.sequence_number;
       entry.confirmed = request->state == RequestState::executed;
-      entry.fee = fee_of(impl_->network, request->request);
-      entry.amount = amount_spent(request->request).value_or(Amount(0));
+      entry.fee = fee_with_tag(fee_of(impl_->network, request->request), request->request.operation);
+      Request untagged = request->request;
+      untagged.operation = without_tag(std::move(untagged.operation));
+      entry.amount = amount_spent(untagged).value_or(Amount(0));
       entry.request = std::move(request->request);
     } else {
       const StoredCredit& received = std::get<StoredCredit>(event);
@@ -222,7 +223,7 @@ Result<void> Wallet::add_account(NewAccount account) {
   if (account.chain.owner != account.key.public_key() || account.chain.account != account.uid)
     return fail(ErrorKind::invalid_input,
                 fmt::format("the key given for account {} is not its owner's", account.uid.text()));
-  if (auto put = impl_->file->put_key(account.key.public_key(), impl_->vault->seal(account.key)); !put) return put;
+  if (auto put = impl_->import_key(account.key); !put) return put;
   account.chain.synced = false;  // the key comes from elsewhere: it may have signed already
   return impl_->file->put_account(account.chain, account.label);
 }
@@ -268,7 +269,7 @@ Result<Bytes> Wallet::export_key(const Uid& uid, const crypto::SecretBytes& pass
 
 Result<void> Wallet::import_key(const crypto::SigningKey& key) {
   if (!impl_->vault) return fail(ErrorKind::refused, "the wallet is locked: unlock it with its passphrase first");
-  return impl_->file->put_key(key.public_key(), impl_->vault->seal(key));
+  return impl_->import_key(key);
 }
 
 // ---- operations
@@ -323,29 +324,6 @@ Task<Outcome<Completed>> Wallet::close(Uid account, bool burn_balance) {
   co_return co_await (*driver)->close(burn_balance);
 }
 
-Task<Outcome<ExecutionSummary>> Wallet::receive(Proof proof) {
-  if (!impl_->quorum) co_return failed(FailureKind::unavailable, "the wallet is not connected to a network");
-  auto summary = co_await impl_->quorum->execute(proof);
-  if (!summary) co_return summary;  // only a quorum's execution says that the certificates in it are good
-  std::vector<StoredCredit> credits;
-  const auto requests = requests_of(impl_->network, proof);
-  ZEF_CHECK(requests);
-  for (const auto& item : *requests)
-    for (const Effect& effect : effects_of(*item.request, item.hash)) {
-      const auto* credit = std::get_if<Credit>(&effect);
-      if (!credit) continue;
-      const auto mine = impl_->file->account(credit->recipient);
-      if (!mine) co_return std::unexpected(storage(mine.error()));
-      if (!*mine) continue;
-      credits.push_back(
-          {.recipient = credit->recipient, .credit = {credit->sender, credit->sequence_number, credit->amount}});
-    }
-  if (!credits.empty())
-    if (auto saved = co_await impl_->file->save_credits(std::move(credits), std::move(proof)); !saved)
-      co_return std::unexpected(storage(saved.error()));
-  co_return summary;
-}
-
 Task<Outcome<AccountView>> Wallet::adopt(Uid account_uid, std::string label) {
   if (!impl_->quorum) co_return failed(FailureKind::unavailable, "the wallet is not connected to a network");
   const auto summary = co_await impl_->quorum->query_account(account_uid);
@@ -381,7 +359,11 @@ Task<Outcome<SyncReport>> Wallet::Impl::sync(Uid account_uid) {
   if (!driver) co_return std::unexpected(driver.error());
   SyncReport report;
   const SequenceNumber before = (*driver)->chain().next;
-  const auto summary = co_await (*driver)->refresh();
+  auto summary = co_await (*driver)->refresh();
+  if (!summary && summary.error().kind == FailureKind::other_pending) {
+    if (auto finished = co_await (*driver)->finish_others(); !finished) co_return std::unexpected(finished.error());
+    summary = co_await (*driver)->refresh();
+  }
   if (!summary) co_return std::unexpected(summary.error());
   report.balance = summary->balance;
   const SequenceNumber now = (*driver)->chain().next;          // the driver may be gone after the next wait
@@ -393,9 +375,7 @@ Task<Outcome<SyncReport>> Wallet::Impl::sync(Uid account_uid) {
     if (*mine) forget_idle(account_uid);  // it may lack this key
   }
   const auto history = co_await sync_history(account_uid, std::min(before, *missing), now, report);
-  for (std::size_t i = 0; i < quorum->size(); ++i)
-    if (auto done = co_await sync_credits(account_uid, quorum->validator(i), report); !done)
-      co_return std::unexpected(done.error());
+  if (auto done = co_await sync_credits(account_uid, report); !done) co_return std::unexpected(done.error());
   if (!history) co_return std::unexpected(history.error());
   co_return report;
 }
@@ -448,60 +428,6 @@ Outcome<void> Wallet::Impl::take_children(const std::vector<Request>& opening, S
     report.found.push_back(open.new_id);
   }
   return {};
-}
-
-namespace {
-
-// Under which number the file remembers how far a validator's list was read: who comes into a place with another epoch has an
-// order of its own.
-ValidatorIndex cursor_of(const Network& network, const ValidatorConnection& validator) {
-  std::uint64_t since = network.epoch.value();
-  while (since > 0 && network.in(Epoch(since - 1)).committee.index_of(validator.info().public_key)) --since;
-  return ValidatorIndex(
-      static_cast<std::uint16_t>(validator.index().value() + protocol::committee_size_max * (since % 256)));
-}
-
-}  // namespace
-
-// One validator's list of received credits, from where it was applied up to last time. The cursor moves only past
-// credits that are in the file with their certificate: what cannot be verified now is looked at again next time.
-Task<Outcome<void>> Wallet::Impl::sync_credits(Uid uid, ValidatorConnection& validator, SyncReport& report) {
-  const Duration page_time = quorum->options().straggler_time * 4;
-  const ValidatorIndex reader = cursor_of(quorum->network(), validator);
-  auto cursor = file->cursor(uid, reader);
-  if (!cursor) co_return std::unexpected(storage(cursor.error()));
-  std::uint64_t position = *cursor;
-  while (true) {
-    const auto page = co_await validator.received(uid, position, credits_page, page_time);
-    if (!page || page->credits.empty()) co_return Outcome<void>{};  // away, or nothing new: next time
-    bool all_applied = true;
-    for (const ReceivedCredit& credit : page->credits) {
-      const auto known = file->has_credit(uid, credit);
-      if (!known) co_return std::unexpected(storage(known.error()));
-      if (!*known) {
-        auto certified = co_await quorum->certify_credit(uid, credit);
-        if (!certified) {
-          ++report.unverified;
-          all_applied = false;
-          log::warning("client", "a credit is not backed by a certificate",
-                       {{"validator", validator.info().name},
-                        {"account", uid.text()},
-                        {"sender", credit.sender.text()},
-                        {"sequence_number", credit.sequence_number.value()}});
-          break;
-        }
-        std::vector<StoredCredit> credits;
-        credits.push_back({.recipient = uid, .credit = credit});
-        if (auto saved = co_await file->save_credits(std::move(credits), std::move(certified->proof)); !saved)
-          co_return std::unexpected(storage(saved.error()));
-        ++report.received;
-      }
-      ++position;
-    }
-    if (auto saved = co_await file->save_cursor(uid, reader, position); !saved)
-      co_return std::unexpected(storage(saved.error()));
-    if (!all_applied || position >= page->total) co_return Outcome<void>{};
-  }
 }
 
 // ---- what a crash left

@@ -55,9 +55,9 @@ struct HistoryEntry {
   SequenceNumber sequence_number;  // of the sender's chain
   std::optional<Request> request;  // executed
   bool confirmed = true;           // executed: by a quorum, as far as the wallet knows
-  Amount fee;                      // executed
+  Amount fee;                      // executed; includes the unit that a tag burns (client/tags.h)
   Uid sender;                      // received
-  Amount amount;                   // received; executed: sum of payments or funding
+  Amount amount;                   // received; executed: sum of payments (without a tag) or funding
   // Received: what makes up the amount, as the sender's certificate says; nothing if that is damaged.
   std::vector<Payment> payments;
 };
@@ -151,11 +151,12 @@ struct InstanceEntry {
 class Wallet {
  public:
   // A new file; refuses to overwrite. At least one account is no requirement. All keys that the wallet makes itself
-  // follow from the phrase.
+  // follow from the phrase. `copy`: another wallet may have these keys (is_copy()).
   [[nodiscard]] static Result<void> create(const std::filesystem::path& path, const NetworkId& network,
                                            const crypto::SecretBytes& passphrase, std::vector<NewAccount> accounts,
                                            WallTime now, crypto::SealParameters parameters = {},
-                                           const crypto::RecoveryPhrase& phrase = crypto::RecoveryPhrase::generate());
+                                           const crypto::RecoveryPhrase& phrase = crypto::RecoveryPhrase::generate(),
+                                           bool copy = false);
   // refused: another network, another process has it open, mode too wide; corrupt; not_found; invalid_input: no wallet.
   [[nodiscard]] static Result<std::unique_ptr<Wallet>> open(const std::filesystem::path& path, Executor& executor,
                                                             const Network& network, const WalletUse& use = {});
@@ -207,6 +208,10 @@ class Wallet {
   [[nodiscard]] Result<std::uint64_t> unsaved_keys();
   // A whole copy as of one moment; see WalletFile::copy_to.
   [[nodiscard]] Result<void> backup(const std::filesystem::path& path);
+  // Whether the file is marked as a copy: its transfers end with a tag (client/tags.h) and carry at most 255 payments. A backup,
+  // a file that has imported a key, and a file that is opened on another machine or inode are marked automatically.
+  [[nodiscard]] bool is_copy() const;
+  [[nodiscard]] Result<void> set_copy(bool marked);
 
   // ---- operations (network, unlocked)
   [[nodiscard]] Task<Outcome<Completed>> transfer(Uid from, std::vector<Payment> payments);
@@ -224,7 +229,7 @@ class Wallet {
   [[nodiscard]] Task<Outcome<Completed>> give(Uid account, PublicKey new_owner);
   // Refuses an account with a balance unless told that it is destroyed with it.
   [[nodiscard]] Task<Outcome<Completed>> close(Uid account, bool burn_balance);
-  // Executes somebody's certificate (a payment to this wallet, for instance).
+  // Verifies and executes another party's certificate, such as a payment to this wallet (client/foreign_proof.h).
   [[nodiscard]] Task<Outcome<ExecutionSummary>> receive(Proof proof);
   // Takes an account over that now belongs to a key of this wallet (make_key(), import_key(), or one of the phrase's
   // next that another copy of the wallet has made).

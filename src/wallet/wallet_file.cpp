@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "client/tags.h"
 #include "codec/json.h"
 #include "wallet/wallet_rows.h"
 
@@ -143,7 +144,7 @@ Task<Result<void>> WalletFile::save_order(RequestOrder order) {
       return fail(ErrorKind::refused, fmt::format("the wallet has signed operation {} of account {} already",
                                                   request.sequence_number.value(), uid));
     if (const auto reference = references_.find(request.account);
-        reference != references_.end() && reference->second.operation == request.operation)
+        reference != references_.end() && is_signed_for(request.operation, reference->second.operation))
       return insert_reference(reference->second.text, request);
     if (std::holds_alternative<LockInto>(request.operation)) return keep_lock(order);
     if (std::holds_alternative<StartInstance>(request.operation)) return keep_start(request);

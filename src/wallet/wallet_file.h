@@ -18,6 +18,7 @@
 //   unsaved_keys  those that do not, and were made or came here since the last backup
 //   contacts      names of other people's accounts
 //   payment_references  the request that each reference of a payment stands for (wallet_transfer.cpp)
+//   copy_mark     one row: whether the file is marked as a copy, and where it was last opened (wallet_file_mark.cpp)
 //
 // A row of `requests` with a LockInto is in state 0 until its instance has decided; then the derived request takes its
 // place.
@@ -100,6 +101,11 @@ struct PhraseKey {
   SealedSecret sealed;
 };
 
+struct CopyMark {
+  bool marked = false;
+  std::string location;  // inode and machine
+};
+
 class WalletFile final : public AccountStorage, public ProofSource {
  public:
   struct FirstAccount {
@@ -111,6 +117,7 @@ class WalletFile final : public AccountStorage, public ProofSource {
     const crypto::RecoveryPhrase& phrase;
     std::vector<const crypto::SigningKey*> phrase_keys;  // those that are made of it already, from number 0 on
     std::vector<FirstAccount> accounts;
+    bool copy = false;
   };
   [[nodiscard]] static Result<void> create(const std::filesystem::path& path, const NetworkId& network,
                                            const crypto::SecretBytes& passphrase, const First& first,
@@ -145,6 +152,7 @@ class WalletFile final : public AccountStorage, public ProofSource {
   [[nodiscard]] Result<void> put_phrase_keys(const std::vector<PhraseKey>& keys);
   [[nodiscard]] Result<void> put_account(const ChainState& chain, const std::string& label);
   [[nodiscard]] Result<void> set_label(const Uid& account, const std::string& label);
+  [[nodiscard]] Result<void> set_copy(bool marked);
   // Without an account: forgotten.
   [[nodiscard]] Result<void> put_contact(const std::string& name, const std::optional<Uid>& account);
   [[nodiscard]] Result<void> put_reference(const std::string& reference, const Request& request);
@@ -158,6 +166,7 @@ class WalletFile final : public AccountStorage, public ProofSource {
   void refer(const Uid& account, std::optional<Reference> reference);
 
   // ---- reads
+  [[nodiscard]] bool is_copy() const { return mark_.marked; }
   [[nodiscard]] Result<SealedDataKey> data_key();
   [[nodiscard]] Result<std::optional<SealedSecret>> key(const crypto::PublicKey& public_key);
   [[nodiscard]] Result<std::optional<SealedSecret>> phrase();
@@ -179,7 +188,7 @@ class WalletFile final : public AccountStorage, public ProofSource {
   [[nodiscard]] Result<std::uint64_t> cursor(const Uid& uid, ValidatorIndex validator);
 
   // A whole copy as of one moment, in a new file of mode 0600, durable when this returns. Also beside a process that
-  // changes the wallet. Refuses to overwrite; a failure leaves nothing.
+  // changes the wallet. It is marked as a copy. Refuses to overwrite; a failure leaves nothing.
   [[nodiscard]] Result<void> copy_to(const std::filesystem::path& path);
 
   // For tests of a full disk.
@@ -200,6 +209,7 @@ class WalletFile final : public AccountStorage, public ProofSource {
   Result<void> keep_lock(const RequestOrder& order);
   Result<void> keep_start_proof(const Uid& instance, const Proof& proof);
   Result<std::vector<StoredLock>> locks_of(const Uid& instance);
+  Result<void> load_mark(const std::filesystem::path& path);
   // Parts of events.
   Result<StoredEvent> executed_event(const Uid& uid, SequenceNumber number);
 
@@ -211,6 +221,7 @@ class WalletFile final : public AccountStorage, public ProofSource {
   std::unique_ptr<Database> database_;
   Executor& executor_;
   NetworkId network_;
+  CopyMark mark_;
   std::vector<Queued> queued_;
   std::map<Uid, Reference> references_;  // of payments under way
   std::shared_ptr<WalletFile*> self_;    // empty once this is gone: for callbacks of the executor

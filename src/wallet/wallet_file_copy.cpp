@@ -11,6 +11,7 @@
 #include "files/descriptor.h"
 #include "files/files.h"
 #include "wallet/wallet_file.h"
+#include "wallet/wallet_rows.h"
 
 namespace zef::wallet {
 namespace {
@@ -64,6 +65,8 @@ Result<void> WalletFile::copy_to(const std::filesystem::path& path) {
     const auto copy = Database::open(temporary.name());
     if (!copy) return std::unexpected(copy.error());
     if (const auto copied = database_->copy_to(**copy); !copied) return std::unexpected(copied.error());
+    if (const auto marked = put_mark(**copy, {.marked = true, .location = {}}); !marked)
+      return std::unexpected(marked.error());
     auto unsaved = (*copy)->all("SELECT public_key FROM unsaved_keys", read_key);
     const auto done = (*copy)->run("DELETE FROM unsaved_keys; PRAGMA journal_mode = DELETE");  // one file
     if (!done) return std::unexpected(done.error());

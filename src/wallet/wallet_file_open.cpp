@@ -95,12 +95,13 @@ Result<files::FileLock> lock_wallet(const std::filesystem::path& wallet) {
 }
 
 Result<void> fill(Database& database, const NetworkId& network, const KeyVault& vault, const SealedDataKey& sealed,
-                  const WalletFile::First& first, std::uint64_t now_ms) {
+                  const WalletFile::First& first, std::uint64_t now_ms, const std::filesystem::path& path) {
   auto done = database.run(fmt::format("PRAGMA application_id = {}; BEGIN; {} {} {}", application_id, schema,
                                        instances_schema, phrase_schema));
   if (done)
     done = database.run("INSERT INTO wallet VALUES (1,?,?,?,?,?,?,?)", network.view(), now_ms, sealed.ops_limit,
                         sealed.memory_bytes, sealed.salt, sealed.nonce, sealed.ciphertext);
+  if (done) done = put_mark(database, {first.copy, location_of(path)});
   if (done) done = insert_phrase(database, vault.seal(first.phrase));
   for (KeyNumber number = 0; done && number < first.phrase_keys.size(); ++number) {
     const crypto::SigningKey& key = *first.phrase_keys[number];
@@ -143,7 +144,7 @@ Result<void> WalletFile::create(const std::filesystem::path& path, const Network
     auto database = Database::open(fresh);
     if (!database) return std::unexpected(database.error());
     if (auto set = (*database)->run("PRAGMA synchronous = FULL"); !set) return set;
-    if (auto filled = fill(**database, network, vault->vault, vault->sealed, first, now_ms); !filled) {
+    if (auto filled = fill(**database, network, vault->vault, vault->sealed, first, now_ms, fresh); !filled) {
       database->reset();
       std::filesystem::remove(fresh, ignored);
       return filled;
@@ -207,7 +208,9 @@ Result<std::unique_ptr<WalletFile>> WalletFile::open(const std::filesystem::path
   }
   std::optional<files::FileLock> held;
   if (lock) held = std::move(*lock);
-  return std::unique_ptr<WalletFile>(new WalletFile(std::move(held), std::move(*opened), executor, network));
+  std::unique_ptr<WalletFile> file(new WalletFile(std::move(held), std::move(*opened), executor, network));
+  if (auto loaded = file->load_mark(path); !loaded) return std::unexpected(loaded.error());
+  return file;
 }
 
 }  // namespace zef::wallet

@@ -1,5 +1,5 @@
 // The inside of a Wallet, for its own files only: wallet.cpp (accounts and their operations), wallet_phrase.cpp (keys),
-// wallet_transfer.cpp (payments), wallet_instances.cpp (proposing, looking, locking), wallet_drive.cpp (to the decision
+// wallet_transfer.cpp (payments), wallet_credits.cpp (received payments), wallet_instances.cpp (proposing, looking, locking), wallet_drive.cpp (to the decision
 // and what follows from it).
 #pragma once
 
@@ -40,6 +40,8 @@ struct Wallet::Impl {
   // ---- wallet_phrase.cpp; unlocked
   // A new key, durable before this returns.
   Result<crypto::SigningKey> new_key();
+  // Keeps a key that comes from elsewhere. Another wallet may use it too, so this one becomes a copy.
+  Result<void> import_key(const crypto::SigningKey& key);
   // Whether the key is in the file; if it is one of the phrase's next, it is put there.
   Result<bool> recognise(const PublicKey& public_key);
   Result<std::optional<crypto::RecoveryPhrase>> phrase();
@@ -54,7 +56,9 @@ struct Wallet::Impl {
   // For operations that sign.
   Outcome<AccountDriver*> signer_of(const Uid& uid) {
     if (!vault) return failed(FailureKind::invalid, "the wallet is locked: unlock it with its passphrase first");
-    return driver_of(uid);
+    auto driver = driver_of(uid);
+    if (driver) (*driver)->tag_transfers(file->is_copy());
+    return driver;
   }
 
   // Made again from the file, with the key that fits, when it is next needed. A busy one stays: a task is inside.
@@ -67,7 +71,7 @@ struct Wallet::Impl {
   Task<Outcome<void>> sync_history(Uid uid, SequenceNumber from, SequenceNumber to, SyncReport& report);
   // The accounts that these requests have opened with keys of this wallet.
   Outcome<void> take_children(const std::vector<Request>& opening, SyncReport& report);
-  Task<Outcome<void>> sync_credits(Uid account, ValidatorConnection& validator, SyncReport& report);
+  Task<Outcome<void>> sync_credits(Uid account, SyncReport& report);
   Task<void> finish_some(std::shared_ptr<Finishing> finishing);
 
   // ---- wallet_instances.cpp

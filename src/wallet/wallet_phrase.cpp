@@ -45,6 +45,14 @@ Result<crypto::SigningKey> Wallet::Impl::new_key() {
   return key;
 }
 
+Result<void> Wallet::Impl::import_key(const crypto::SigningKey& key) {
+  const auto here = file->key(key.public_key());
+  if (!here) return std::unexpected(here.error());
+  if (*here) return {};
+  if (auto marked = file->set_copy(true); !marked) return marked;
+  return file->put_key(key.public_key(), vault->seal(key));
+}
+
 Result<bool> Wallet::Impl::recognise(const PublicKey& public_key) {
   const auto here = file->key(public_key);
   if (!here) return std::unexpected(here.error());
@@ -89,6 +97,10 @@ Result<void> Wallet::set_phrase(const crypto::RecoveryPhrase& phrase) {
 }
 
 Result<std::uint64_t> Wallet::unsaved_keys() { return impl_->file->count_unsaved_keys(); }
+
+bool Wallet::is_copy() const { return impl_->file->is_copy(); }
+
+Result<void> Wallet::set_copy(bool marked) { return impl_->file->set_copy(marked); }
 
 Result<void> Wallet::backup(const std::filesystem::path& path) { return impl_->file->copy_to(path); }
 

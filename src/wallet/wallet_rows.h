@@ -20,6 +20,10 @@ inline constexpr std::int64_t phrase_format_version = 3;
 [[nodiscard]] Result<void> insert_phrase(Database& database, const SealedSecret& sealed);
 [[nodiscard]] Result<void> insert_phrase_key(Database& database, const PhraseKey& key);
 
+// ---- wallet_file_mark.cpp
+[[nodiscard]] std::string location_of(const std::filesystem::path& path);
+[[nodiscard]] Result<void> put_mark(Database& database, const CopyMark& mark);
+
 [[nodiscard]] inline Error damaged(std::string_view what) {
   return {ErrorKind::corrupt,
           fmt::format("the wallet holds {} that cannot be read: restore it from a backup, then synchronise", what)};

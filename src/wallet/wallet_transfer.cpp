@@ -1,6 +1,7 @@
 // Payments, and how the same one, told by its reference, happens once however often it is asked for.
 #include <fmt/core.h>
 
+#include "client/tags.h"
 #include "protocol/effects.h"
 #include "wallet/wallet_impl.h"
 
@@ -75,7 +76,7 @@ Task<Outcome<Completed>> Wallet::transfer_once(Uid from, std::vector<Payment> pa
   if (!driver) co_return std::unexpected(driver.error());
   auto before = find_reference(reference);
   if (!before) co_return std::unexpected(storage(before.error()));
-  if (*before && ((*before)->request.account != from || (*before)->request.operation != operation))
+  if (*before && ((*before)->request.account != from || !is_signed_for((*before)->request.operation, operation)))
     co_return failed(
         FailureKind::invalid,
         fmt::format("the reference '{}' belongs to another payment, operation {} of account {}: a new "
@@ -97,7 +98,7 @@ Task<Outcome<Completed>> Wallet::transfer_once(Uid from, std::vector<Payment> pa
   // another reference is another payment, and is finished first.
   const auto pending = impl_->file->unfinished(from);
   if (!pending) co_return std::unexpected(storage(pending.error()));
-  if (*pending && (*pending)->request.operation == operation) {
+  if (*pending && is_signed_for((*pending)->request.operation, operation)) {
     const auto referred = impl_->file->has_reference((*pending)->request);
     if (!referred) co_return std::unexpected(storage(referred.error()));
     if (!*referred) {

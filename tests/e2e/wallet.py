@@ -111,6 +111,39 @@ class Money(unittest.TestCase):
         self.assertIn(f"account {child} is in this wallet now", synced.err)
         done("wallet", "transfer", child, 14, 1, *self.elsewhere("backup"))
 
+    def test_copy_tags_its_transfers_and_its_figures_add_up(self):
+        account = self.do("open", 14, "--funding", 100_000)["new_account"]
+        self.arrives(account, 100_000)
+        self.do("backup", f"{self.folder}/tagging")
+        flags = self.elsewhere("tagging")
+
+        def copy(*words):
+            return done("wallet", *words, *flags).json
+
+        self.assertTrue(copy("mark")["copy"])
+        quoted = copy("transfer", account, 14, 1000, "--dry-run")
+        paid = copy("transfer", account, 14, 1000, "--reference", "rent")
+        self.assertEqual(([one["amount"] for one in paid["payments"]], len(paid["tag"])), ([1000], 16))
+        self.assertEqual(paid["fee_text"], quoted["fee_text"])
+        self.arrives(account, 100_000 - 1000 - paid["fee"])
+        self.assertTrue(copy("transfer", account, 14, 1000, "--reference", "rent")["repeated"])
+        entry = copy("history", account)["entries"][0]
+        self.assertEqual((entry["amount"], entry["fee"]), (1000, paid["fee"]))
+        lines = done("wallet", "history", account, "--csv", *flags[:-1]).out.splitlines()[1:]
+        self.assertEqual([line.split(",")[5:7] for line in lines], [["1000", str(paid["fee"])]])
+        copy("receipt", account, 0, "--out", f"{self.folder}/tagged.receipt")
+        self.assertEqual(self.do("verify", f"{self.folder}/tagged.receipt")["payments"], paid["payments"])
+        too_many = run("wallet", "transfer", account, *["14:1"] * 256, "--dry-run", *flags)
+        self.assertEqual(too_many.status, usage)
+        self.assertIn("at most 255 payments", too_many.err)
+
+        self.assertFalse(copy("mark", "original")["copy"])
+        self.assertNotIn("tag", copy("transfer", account, 14, 1000))
+        self.assertTrue(copy("mark", "copy")["copy"])
+        for _ in range(2):
+            copy("transfer", account, 14, "everything", "--reference", "the rest")
+        self.arrives(account, 0)
+
     def test_phrase_brings_accounts_back(self):
         told = self.do("phrase")
         self.assertNotIn("15", told["not_covered"])
@@ -133,6 +166,7 @@ class Money(unittest.TestCase):
         self.assertFalse(os.path.exists(f"{self.folder}/restored"))
         found = restore("\r\n".join(words).upper(), "--account", 15)
         self.assertEqual(found.status, 0, found)
+        self.assertTrue(done("wallet", "mark", *self.elsewhere("restored")).json["copy"])
         self.assertLessEqual({"15", child}, {account["account"] for account in found.json["accounts"]})
         done("wallet", "transfer", child, 15, 1, *self.elsewhere("restored"))
         self.assertEqual(restore(told["phrase"]).status, refused)

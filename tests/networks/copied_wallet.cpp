@@ -34,18 +34,17 @@ CopiedWallet::CopiedWallet(Rig& rig, std::uint64_t account, std::uint64_t seed)
     : rig_(rig), account_(protocol::Uid::genesis(account)), rng_(seed) {
   const std::filesystem::path home = rig.network->dir().parent_path() / ("person-" + account_.text());
   backup_ = home / "backup";
-  std::filesystem::create_directories(backup_);
-  make_wallet(rig, wallet_in(backup_), account, problems_);
-  for (std::size_t copy = 0; copy < files_.size(); ++copy) {
-    const std::filesystem::path folder = home / fmt::format("copy-{}", copy);
-    std::filesystem::copy(backup_, folder, std::filesystem::copy_options::recursive);
-    files_[copy] = wallet_in(folder);
-  }
+  const std::filesystem::path original = home / "original";
+  files_ = {wallet_in(original), wallet_in(home / "copy")};
+  std::filesystem::create_directories(original);
+  make_wallet(rig, files_[0], account, problems_);
+  for (const std::filesystem::path& directory : {backup_, files_[1].parent_path()})
+    std::filesystem::copy(original, directory, std::filesystem::copy_options::recursive);
 }
 
-CopiedWallet::Plan CopiedWallet::plan_payment(std::size_t copy) {
+CopiedWallet::Plan CopiedWallet::plan_payment(std::size_t copy, std::uint64_t amount) {
   Plan plan{.copy = copy,
-            .amount = next_amount_++,
+            .amount = amount,
             .later = std::chrono::milliseconds(rng_.below(head_start_max_ms)),
             .kill_after = {}};
   if (rng_.below(kill_one_in) == 0) plan.kill_after = std::chrono::milliseconds(rng_.below(kill_moment_max_ms));
@@ -54,7 +53,10 @@ CopiedWallet::Plan CopiedWallet::plan_payment(std::size_t copy) {
 
 Task<void> CopiedWallet::race() {
   if (rng_.below(restore_one_in) == 0) restore(rng_.below(files_.size()));
-  const std::array<Plan, 2> plans{plan_payment(0), plan_payment(1)};
+  const bool equal = rng_.below(2) == 0;
+  figures_.equal += equal ? 1 : 0;
+  const std::array<Plan, 2> plans{plan_payment(0, next_amount_), plan_payment(1, next_amount_ + (equal ? 0 : 1))};
+  next_amount_ += 2;
   co_await in_parallel(rig_.loop, plans.size(), plans.size(), [&](std::size_t i) { return pay(plans[i]); });
 }
 
@@ -62,7 +64,8 @@ Task<void> CopiedWallet::pay(Plan plan) {
   co_await sleep_for(rig_.loop, plan.later);
   std::vector<std::string> command{"transfer", account_.text(), "0", std::to_string(plan.amount)};
   // Who is killed cannot know whether it was done. A reference makes the same command safe to repeat.
-  if (plan.kill_after) command.insert(command.end(), {"--reference", fmt::format("payment {}", plan.amount)});
+  if (plan.kill_after)
+    command.insert(command.end(), {"--reference", fmt::format("payment {} of copy {}", plan.amount, plan.copy)});
   const MonotonicTime give_up = rig_.loop.now() + frozen_after;
   while (true) {
     const WalletRun run =
@@ -107,13 +110,13 @@ Task<void> CopiedWallet::check(drills::DemoBook& book) {
     co_await check_wallet(rig_, files_[copy], account_, problems_);
     figures_.taken_over += taken_over_by(files_[copy]);
   }
-  const std::set<std::uint64_t> paid = co_await paid_amounts(rig_, account_, book, problems_);
-  for (const std::uint64_t amount : done_)
-    if (!paid.contains(amount))
-      problems_.push_back(fmt::format("account {}: its payment of {} was lost", account_.text(), amount));
-  for (const std::uint64_t amount : paid)
-    if (!done_.contains(amount))
-      problems_.push_back(fmt::format("account {}: nobody was told of its payment of {}", account_.text(), amount));
+  const std::multiset<std::uint64_t> paid = co_await paid_amounts(rig_, account_, book, problems_);
+  std::set<std::uint64_t> amounts(paid.begin(), paid.end());
+  amounts.insert(done_.begin(), done_.end());
+  for (const std::uint64_t amount : amounts)
+    if (paid.count(amount) != done_.count(amount))
+      problems_.push_back(fmt::format("account {}: {} payments of {} were reported as done, and {} happened",
+                                      account_.text(), done_.count(amount), amount, paid.count(amount)));
 }
 
 }  // namespace zef::networks

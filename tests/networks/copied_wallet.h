@@ -1,6 +1,7 @@
-// A person with one wallet in two places: a folder, and a copy of it. Both pay from the same account at one moment, each
-// time other amounts, so that each payment can be recognised in the chain. Whoever is told to try again repeats the same
-// command until it is done. Now and then a copy is killed in the middle (-9), or replaced by the oldest backup.
+// A person with one wallet in two places: the original, and a copy of its directory. Both pay from the same account at one
+// moment, in half of the races the same amount. Each race has amounts of its own, so its payments can be counted in the chain.
+// A command that ends with "try again" is repeated until it is done. Now and then a wallet is killed in the middle (-9), or
+// replaced by the oldest backup.
 //
 // Thread rule: the loop's thread.
 #pragma once
@@ -19,6 +20,7 @@ class CopiedWallet {
  public:
   struct Figures {
     std::uint64_t payments = 0;    // that a copy called done
+    std::uint64_t equal = 0;       // races in which both paid the same amount
     std::uint64_t repeated = 0;    // commands that ended without an answer of enough validators
     std::uint64_t killed = 0;      // commands
     std::uint64_t restored = 0;    // copies, from the oldest backup
@@ -45,7 +47,7 @@ class CopiedWallet {
     Duration later{};
     std::optional<Duration> kill_after;
   };
-  [[nodiscard]] Plan plan_payment(std::size_t copy);
+  [[nodiscard]] Plan plan_payment(std::size_t copy, std::uint64_t amount);
   Task<void> pay(Plan plan);
   Task<void> synchronise(std::size_t copy);
   void restore(std::size_t copy);
@@ -56,7 +58,7 @@ class CopiedWallet {
   std::filesystem::path backup_;
   std::array<std::filesystem::path, 2> files_;
   std::uint64_t next_amount_ = 1;
-  std::set<std::uint64_t> done_;
+  std::multiset<std::uint64_t> done_;
   Figures figures_;
   Problems problems_;
 };

@@ -67,19 +67,28 @@ class CopyRaces {
     for (const auto& person : people_) {
       const CopiedWallet::Figures& one = person->figures();
       sum.payments += one.payments;
+      sum.equal += one.equal;
       sum.repeated += one.repeated;
       sum.killed += one.killed;
       sum.restored += one.restored;
       sum.taken_over += one.taken_over;
       sum.frozen += one.frozen;
     }
-    return {{"seed", flags_.seed},          {"races", races_},
-            {"seconds", seconds_},          {"kills", killer_.killed()},
-            {"stops", killer_.stopped()},   {"payments", sum.payments},
-            {"taken_over", sum.taken_over}, {"repeated", sum.repeated},
-            {"wallet_kills", sum.killed},   {"wallets_restored", sum.restored},
-            {"frozen", sum.frozen},         {"supply_ok", supply_ok_},
-            {"heads_equal", heads_equal_},  {"ok", held()}};
+    return {{"seed", flags_.seed},
+            {"races", races_},
+            {"seconds", seconds_},
+            {"kills", killer_.killed()},
+            {"stops", killer_.stopped()},
+            {"payments", sum.payments},
+            {"taken_over", sum.taken_over},
+            {"repeated", sum.repeated},
+            {"wallet_kills", sum.killed},
+            {"wallets_restored", sum.restored},
+            {"frozen", sum.frozen},
+            {"supply_ok", supply_ok_},
+            {"heads_equal", heads_equal_},
+            {"equal_races", sum.equal},
+            {"ok", held()}};
   }
   [[nodiscard]] Problems problems() const {
     Problems all = problems_;

@@ -4,6 +4,7 @@
 
 #include <csignal>
 
+#include "client/tags.h"
 #include "crypto/passphrase.h"
 #include "localnet/child_process.h"
 #include "protocol/verification.h"
@@ -68,8 +69,8 @@ Task<WalletRun> run_wallet(Rig& rig, std::filesystem::path file, std::vector<std
   co_return run;
 }
 
-Task<std::set<std::uint64_t>> paid_amounts(Rig& rig, Uid account, drills::DemoBook& book, Problems& problems) {
-  std::set<std::uint64_t> paid;
+Task<std::multiset<std::uint64_t>> paid_amounts(Rig& rig, Uid account, drills::DemoBook& book, Problems& problems) {
+  std::multiset<std::uint64_t> paid;
   const auto summary = co_await rig.quorum->query_account(account);
   if (!summary) {
     problems.push_back("the wallet's account: " + summary.error().message);
@@ -85,10 +86,12 @@ Task<std::set<std::uint64_t>> paid_amounts(Rig& rig, Uid account, drills::DemoBo
         if (item.request->sequence_number != next) continue;  // the first proof of a page may begin before it
         next = SequenceNumber(next.value() + 1);
         book.enter(*item.request);
-        const auto* transfer = std::get_if<Transfer>(&item.request->operation);
-        if (transfer == nullptr || transfer->payments.size() != 1 ||
-            !paid.insert(transfer->payments.front().amount.value()).second)
-          problems.push_back(fmt::format("the wallet paid twice, or something else than it was told: operation {}",
+        const Operation operation = client::without_tag(item.request->operation);
+        const auto* transfer = std::get_if<Transfer>(&operation);
+        if (transfer != nullptr && transfer->payments.size() == 1)
+          paid.insert(transfer->payments.front().amount.value());
+        else
+          problems.push_back(fmt::format("the wallet did something else than it was told: operation {}",
                                          item.request->sequence_number.value()));
       }
     }

@@ -31,10 +31,10 @@ struct WalletRun {
 [[nodiscard]] Task<WalletRun> run_wallet(Rig& rig, std::filesystem::path file, std::vector<std::string> command,
                                          std::optional<Duration> kill_after, Problems& problems);
 
-// The amounts that the account has paid by its certified chain, which is entered into the book. Problems: an amount
-// that stands there twice, and anything but payments to one account.
-[[nodiscard]] Task<std::set<std::uint64_t>> paid_amounts(Rig& rig, protocol::Uid account, drills::DemoBook& book,
-                                                         Problems& problems);
+// The amounts that the account has paid by its certified chain, which is entered into the book. Anything but a
+// single payment, with or without a tag, is a problem.
+[[nodiscard]] Task<std::multiset<std::uint64_t>> paid_amounts(Rig& rig, protocol::Uid account, drills::DemoBook& book,
+                                                              Problems& problems);
 
 // The file stands where the network does, with nothing pending.
 [[nodiscard]] Task<void> check_wallet(Rig& rig, std::filesystem::path file, protocol::Uid account, Problems& problems);

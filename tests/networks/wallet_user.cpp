@@ -47,12 +47,14 @@ Task<void> WalletUser::pay() {
 }
 
 Task<void> WalletUser::check(drills::DemoBook& book) {
-  const std::set<std::uint64_t> paid = co_await paid_amounts(rig_, account_, book, problems_);
+  const std::multiset<std::uint64_t> paid = co_await paid_amounts(rig_, account_, book, problems_);
   payments_ = paid.size();
   for (const std::uint64_t amount : succeeded_)
     if (!paid.contains(amount)) problems_.push_back(fmt::format("the wallet's payment of {} was lost", amount));
-  for (const std::uint64_t amount : paid)
+  for (const std::uint64_t amount : paid) {
     if (!started_.contains(amount)) problems_.push_back(fmt::format("nobody told the wallet to pay {}", amount));
+    if (paid.count(amount) > 1) problems_.push_back(fmt::format("the wallet paid {} twice", amount));
+  }
   co_await check_wallet(rig_, file_, account_, problems_);
 }
 

@@ -1,0 +1,100 @@
+// Payments that the wallet receives: by a certificate that the payer hands over, or from the validators' lists.
+#include "base/log.h"
+#include "base/parallel.h"
+#include "client/credit_reader.h"
+#include "client/foreign_proof.h"
+#include "protocol/effects.h"
+#include "wallet/wallet_impl.h"
+
+namespace zef::wallet {
+namespace {
+
+// Under which number the file remembers how far a validator's list was read: who comes into a place with another epoch has an
+// order of its own.
+ValidatorIndex cursor_of(const Network& network, const ValidatorConnection& validator) {
+  std::uint64_t since = network.epoch.value();
+  while (since > 0 && network.in(Epoch(since - 1)).committee.index_of(validator.info().public_key)) --since;
+  return ValidatorIndex(
+      static_cast<std::uint16_t>(validator.index().value() + protocol::committee_size_max * (since % 256)));
+}
+
+Task<void> save_credit(WalletFile& file, Uid account, CertifiedCredit certified, Result<void>& result) {
+  std::vector<StoredCredit> credits;
+  credits.push_back({.recipient = std::move(account), .credit = std::move(certified.credit)});
+  if (auto saved = co_await file.save_credits(std::move(credits), std::move(certified.proof)); !saved) result = saved;
+}
+
+// Concurrently, so that they share one commit.
+Task<Result<void>> save_credits(Executor& executor, WalletFile& file, Uid account,
+                                std::map<CreditId, CertifiedCredit> found) {
+  Result<void> result;
+  auto next = found.begin();
+  const ItemFlow flow = [&](std::size_t) { return save_credit(file, account, std::move((next++)->second), result); };
+  co_await in_parallel(executor, found.size(), found.size(), flow);
+  co_return result;
+}
+
+}  // namespace
+
+Task<Outcome<ExecutionSummary>> Wallet::receive(Proof proof) {
+  if (!impl_->quorum) co_return failed(FailureKind::unavailable, "the wallet is not connected to a network");
+  auto summary = co_await execute_foreign(*impl_->quorum, proof);
+  if (!summary) co_return summary;
+  std::vector<StoredCredit> credits;
+  const auto requests = requests_of(impl_->network, proof);
+  ZEF_CHECK(requests);
+  for (const auto& item : *requests)
+    for (const Effect& effect : effects_of(*item.request, item.hash)) {
+      const auto* credit = std::get_if<Credit>(&effect);
+      if (!credit) continue;
+      const auto mine = impl_->file->account(credit->recipient);
+      if (!mine) co_return std::unexpected(storage(mine.error()));
+      if (!*mine) continue;
+      credits.push_back(
+          {.recipient = credit->recipient, .credit = {credit->sender, credit->sequence_number, credit->amount}});
+    }
+  if (!credits.empty())
+    if (auto saved = co_await impl_->file->save_credits(std::move(credits), std::move(proof)); !saved)
+      co_return std::unexpected(storage(saved.error()));
+  co_return summary;
+}
+
+// A cursor moves only past credits that are in the file with their certificates, so an entry that cannot be verified now is
+// read again next time.
+Task<Outcome<void>> Wallet::Impl::sync_credits(Uid uid, SyncReport& report) {
+  QuorumDriver& members = quorum->in(quorum->network().epoch);
+  std::vector<std::uint64_t> positions;
+  for (std::size_t i = 0; i < members.size(); ++i) {
+    const auto cursor = file->cursor(uid, cursor_of(members.network(), members.validator(i)));
+    if (!cursor) co_return std::unexpected(storage(cursor.error()));
+    positions.push_back(*cursor);
+  }
+  Result<void> stored;
+  const CreditReader::Known known = [&](const CreditId& id) {
+    const auto here = file->has_credit(uid, {id.first, id.second, Amount(0)});
+    if (!here) stored = std::unexpected(here.error());
+    return here.value_or(true);
+  };
+  CreditReader reader(*quorum, members.network().epoch, quorum->options().straggler_time);
+  std::set<std::size_t> unverified;
+  for (bool more = true; more;) {
+    CreditsRead read = co_await reader.read(uid, positions, known);
+    more = read.more;
+    report.received += read.found.size();
+    if (stored) stored = co_await save_credits(executor, *file, uid, std::move(read.found));
+    for (std::size_t i = 0; i < members.size() && stored; ++i) {
+      const ListPart& list = read.lists[i];
+      if (list.unverified && unverified.insert(i).second)
+        log::warning(
+            "client", "a credit is not backed by a certificate",
+            {{"validator", members.validator(i).info().name}, {"account", uid.text()}, {"position", list.position}});
+      if (std::exchange(positions[i], list.position) != list.position)
+        stored = co_await file->save_cursor(uid, cursor_of(members.network(), members.validator(i)), list.position);
+    }
+    if (!stored) co_return std::unexpected(storage(stored.error()));
+  }
+  report.unverified += unverified.size();
+  co_return Outcome<void>{};
+}
+
+}  // namespace zef::wallet
