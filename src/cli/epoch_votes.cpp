@@ -5,10 +5,10 @@
 #include "client/epochs_file.h"
 #include "client/genesis_file.h"
 #include "client/network_file.h"
-#include "crypto/batch_signer.h"
 #include "ledger/epochs.h"
-#include "ledger/shard_map.h"
+#include "ledger/voting.h"
 #include "localnet/network_folder.h"
+#include "localnet/store_pin.h"
 #include "net/flow.h"
 #include "net/system_rng.h"
 #include "store/server_store.h"
@@ -16,19 +16,6 @@
 namespace zef::cli {
 
 namespace {
-
-Task<Result<protocol::BatchSignature>> sign(net::Loop& loop, const crypto::Signer& signer,
-                                            const protocol::NetworkId& network, protocol::Hash leaf) {
-  Event done(loop);
-  Result<crypto::Signature> signature = fail(ErrorKind::unavailable, "nobody signed");
-  signer.request(crypto::root_message(protocol::batch_root_prefix(network), leaf), [&](Result<crypto::Signature> made) {
-    signature = std::move(made);
-    done.set();
-  });
-  co_await done.wait();
-  if (!signature) co_return std::unexpected(signature.error());
-  co_return protocol::BatchSignature{.signature = *signature, .index = 0, .size = 1, .path = {}};
-}
 
 // One validator's store and key, open for a vote.
 struct Booth {
@@ -46,34 +33,23 @@ struct Booth {
     booth->key = std::move(*key);
     auto store = store::ServerStore::open(booth->loop, booth->rng, voter.store);
     if (!store) return std::unexpected(store.error());
+    if (auto same = net::run_flow(booth->loop, voter.guard.check_pin((*store)->store())); !same)
+      return std::unexpected(same.error());
     booth->store = std::move(*store);
     return booth;
   }
 };
 
-template <class What>
-Result<void> vote(const protocol::Network& newest, const Voter& voter, const What& what, const ledger::CastVote& cast,
-                  EpochProposal::Votes& votes) {
+// `cast` takes a ledger::EpochVoter and returns the task that votes.
+template <class Cast>
+Result<void> vote(const protocol::Network& newest, const Voter& voter, const Cast& cast, EpochProposal::Votes& votes) {
   const auto booth = Booth::open(voter);
   if (!booth) return std::unexpected(booth.error());
   const crypto::Signer& key = *(*booth)->key;
-  const auto place = newest.committee.index_of(key.public_key());
-  const bool votes_now = place && newest.committee.find(*place)->weight > 0;
-  if (!votes_now && voter.may_have_left) return {};
-  if (!votes_now)
-    return fail(ErrorKind::refused,
-                fmt::format("the key {} has no vote in epoch {}: give the one that the validator signs "
-                            "with now",
-                            key.public_key().hex(), newest.epoch.value()));
-  store::ObjectStore& store = (*booth)->store->store();
-  const auto ours = net::run_flow((*booth)->loop, ledger::check_identity(store, {newest.id, *place}));
-  if (!ours) return ours;
-  if (auto kept = net::run_flow((*booth)->loop, ledger::cast_vote(store, cast)); !kept)
-    return fail(kept.error().kind, fmt::format("{}: {}", newest.committee.find(*place)->name, kept.error().message));
-  auto signature =
-      net::run_flow((*booth)->loop, sign((*booth)->loop, key, newest.id, protocol::signing_leaf(newest.id, what)));
-  if (!signature) return std::unexpected(signature.error());
-  add_vote(votes, *place, std::move(*signature));
+  if (voter.may_have_left && !ledger::has_vote(newest, key.public_key())) return {};
+  auto made = net::run_flow((*booth)->loop, cast(ledger::EpochVoter{(*booth)->store->store(), key, newest}));
+  if (!made) return std::unexpected(made.error());
+  add_vote(votes, made->first, std::move(made->second));
   return {};
 }
 
@@ -91,7 +67,7 @@ Result<void> learn_from(const Voter& voter, const protocol::Network& network) {
 Result<std::vector<Voter>> voters_of(const VoterFlags& flags) {
   std::vector<Voter> voters;
   if (flags.dir.empty()) {
-    voters.push_back({.store = flags.store, .key = flags.key, .may_have_left = false});
+    voters.push_back({.store = flags.store, .guard = flags.guard, .key = flags.key, .may_have_left = false});
     return voters;
   }
   const auto folder = localnet::NetworkFolder::view(flags.dir);
@@ -99,7 +75,12 @@ Result<std::vector<Voter>> voters_of(const VoterFlags& flags) {
   for (std::size_t i = 0; i < folder->settings.validators; ++i) {
     KeyFlags key{.key = folder->key_path(i).string(), .passphrase = {}};
     key.passphrase.file = folder->passphrase_path();
-    voters.push_back({.store = folder->store_url(i), .key = std::move(key), .may_have_left = true});
+    const auto pin = localnet::read_store_pin(*folder, i);
+    if (!pin) return std::unexpected(pin.error());
+    voters.push_back({.store = folder->store_url(i),
+                      .guard = {.id = *pin ? (*pin)->hex() : ""},
+                      .key = std::move(key),
+                      .may_have_left = true});
   }
   return voters;
 }
@@ -112,6 +93,7 @@ void VoterFlags::add_to(CLI::App& app) {
   app.add_option("--network", network,
                  "Where validators are now (network.json): it is told to them once all is decided");
   app.add_option("--store", store, "The store of the validator that votes");
+  guard.add_pin_to(app);
   key.add_to(app);
 }
 
@@ -152,12 +134,9 @@ protocol::NewEpoch Ballots::now() const { return protocol::same_again(network.ne
 Result<void> Ballots::approve(EpochProposal& proposal) const {
   const protocol::Network& newest = network.newest();
   const protocol::Approve what{proposal.round, proposal.next};
-  for (const Voter& voter : voters) {
-    const auto cast = [&](protocol::Ballot ballot) {
-      return protocol::approve(newest, std::move(ballot), what, proposal.carried);
-    };
-    if (auto voted = vote(newest, voter, what, cast, proposal.approved); !voted) return voted;
-  }
+  const auto cast = [&](ledger::EpochVoter by) { return ledger::approve_epoch(by, what, proposal.carried); };
+  for (const Voter& voter : voters)
+    if (auto voted = vote(newest, voter, cast, proposal.approved); !voted) return voted;
   return {};
 }
 
@@ -167,11 +146,9 @@ Result<void> Ballots::adopt(EpochProposal& proposal) const {
   if (!approval)
     return fail(ErrorKind::refused, fmt::format("a quorum has to approve it first: wait for {}",
                                                 missing_from(proposal.approved, newest.committee)));
-  const protocol::Adopt what{proposal.round, proposal.next};
-  for (const Voter& voter : voters) {
-    const auto cast = [&](protocol::Ballot ballot) { return protocol::adopt(newest, std::move(ballot), *approval); };
-    if (auto voted = vote(newest, voter, what, cast, proposal.adopted); !voted) return voted;
-  }
+  const auto cast = [&](ledger::EpochVoter by) { return ledger::adopt_epoch(by, *approval); };
+  for (const Voter& voter : voters)
+    if (auto voted = vote(newest, voter, cast, proposal.adopted); !voted) return voted;
   return {};
 }
 

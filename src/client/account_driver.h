@@ -152,6 +152,7 @@ class AccountDriver {
   Task<Outcome<void>> finish_other(AccountSummary found);
   Task<Outcome<void>> finish_other_lock(Request lock);
   Task<Outcome<void>> claim_number();
+  Task<Outcome<void>> learn_opening_epoch();
   Task<Outcome<void>> sign_and_save(Operation operation, std::optional<Proof> start = std::nullopt);
   Task<Outcome<void>> certify_pending();
   Task<Outcome<void>> settle_refused(Failure why);

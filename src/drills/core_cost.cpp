@@ -111,6 +111,7 @@ class Inside {
       shard::Shard& added = shards_.add(shard, {shard::Shard(shard, outside.network()), 1}).shard;
       added.apply_genesis(outside.genesis(), accounts[i]);
       added.keep_signatures();  // as stores of today do
+      added.allow_revised_rules();
     }
     log_.on_confirmed([this](ledger::RecordNumber) { release(); });
   }
@@ -194,7 +195,7 @@ class Inside {
   worker::Delivery delivery_;
   worker::Bookkeeper books_;
   std::uint32_t next_number_ = 0;  // of its objects
-  worker::LostVotes lost_votes_{loop_, *store_, "lost-votes"};
+  worker::LostVotes lost_votes_{{loop_, *store_, id_, [](const Error&) {}}, "lost-votes"};
   worker::EpochKeeper epochs_;
   worker::Tick tick_;
   std::uint64_t answers_ = 0;
