@@ -93,7 +93,8 @@ TEST_F(CopyMarks, leave_amount_and_fee_of_the_history_adding_up) {
 // ---- account 0 was locked into a swap by a file that is lost; the parameter is the number of votes for that lock
 
 struct LostLocks : ::testing::TestWithParam<std::size_t> {
-  LostLocks() {
+  LostLocks() : LostLocks(GetParam()) {}
+  explicit LostLocks(std::size_t votes) {
     const auto started =
         net.run(net.account(*others, 7)
                     ->start_instance(AtomicSwap{}, {{a, SequenceNumber(0)}, {Uid::genesis(1), SequenceNumber(0)}}));
@@ -102,7 +103,7 @@ struct LostLocks : ::testing::TestWithParam<std::size_t> {
     RequestOrder order = net.network.order(
         protocol::testing::Chain(net.network, 0).next(LockInto{instance, delegate.public_key()}), net.key(0));
     order.proof = start;
-    for (std::size_t i = 0; i < GetParam(); ++i)
+    for (std::size_t i = 0; i < votes; ++i)
       EXPECT_TRUE(std::holds_alternative<Voted>(*net[i].answer(SubmitOrder{order})));
   }
   void change_epoch(const std::vector<std::size_t>& replaced) {
@@ -121,6 +122,13 @@ struct LostLocks : ::testing::TestWithParam<std::size_t> {
   void move_accounts(const std::optional<Certificate>& aborted) {
     for (const Uid& account : {Uid::genesis(7), a})
       ASSERT_TRUE(net.run(others->bring_into_newest(account, aborted, true)));
+  }
+  void sweep() {
+    Sweeper::Options options;
+    options.member = &net.network.validator_key(0);
+    Sweeper sweeper(*others, std::move(options));
+    ASSERT_TRUE(net.run(sweeper.run()).left.empty());
+    net.set_away(3, true);
   }
   void expect_pays() {
     const MonotonicTime began = net.executor.now();
@@ -173,11 +181,7 @@ TEST_P(LostLocks, end_when_the_swap_was_aborted_and_the_account_did_not_move) {
 
 TEST_P(LostLocks, end_after_a_sweep) {
   change_epoch({3});
-  Sweeper::Options options;
-  options.member = &net.network.validator_key(0);
-  Sweeper sweeper(*others, std::move(options));
-  ASSERT_TRUE(net.run(sweeper.run()).left.empty());
-  net.set_away(3, true);
+  sweep();
   expect_pays();
 }
 
@@ -200,6 +204,32 @@ TEST_P(LostLocks, that_may_be_certified_stay_while_the_swap_is_undecided) {
     EXPECT_NE(paid.error().message.find("is locked into instance 7/0"), std::string::npos) << paid.error().message;
     EXPECT_EQ(net[0].account(a)->next, SequenceNumber(0));
   }
+}
+
+// ---- the wallet signed the lock itself, or is a backup from after that; the parameter is as above
+
+struct OwnLocks : LostLocks {
+  OwnLocks() : LostLocks(0) {
+    for (std::size_t i = GetParam(); i < 4; ++i) net[i].set_fault(Fault::busy);
+    static_cast<void>(net.run(restored->accept(instance, a)));
+    EXPECT_EQ(restored->account(a)->locked_into, instance);
+    for (std::size_t i = 0; i < 4; ++i) net[i].set_fault(Fault::none);
+    restored.crash();
+    change_epoch({3});
+    sweep();
+    restored.start();
+    net.run(restored.quorum().learn_epochs());
+  }
+};
+INSTANTIATE_TEST_SUITE_P(Votes, OwnLocks, ::testing::Values(1, 2, 3));
+
+TEST_P(OwnLocks, end_with_a_transfer_after_a_sweep) { expect_pays(); }
+
+TEST_P(OwnLocks, end_with_an_abort_after_a_sweep) {
+  const auto report = net.run(restored->drive(instance, Wish::abort, std::chrono::seconds(60)));
+  ASSERT_TRUE(report) << report.error().message;
+  EXPECT_TRUE(report->finished) << report->why;
+  expect_pays();
 }
 
 }  // namespace

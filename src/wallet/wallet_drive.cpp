@@ -76,11 +76,12 @@ Task<Outcome<InstanceView>> Wallet::Impl::decide(StoredInstance stored, Wish wis
 // The chain of an account of this wallet goes on with what was decided for it.
 Task<Outcome<void>> Wallet::Impl::settle(InstanceView view, StoredLock lock) {
   auto proof = decided_proof(view, *view.place_of(lock.account));
+  const auto driver = driver_of(lock.account);
+  if (!driver) co_return std::unexpected(driver.error());
+  if (!proof && (*driver)->chain().next > lock.number) co_return Outcome<void>{};  // skipped in a later epoch (E9)
   if (!proof)
     co_return failed(FailureKind::unavailable,
                      fmt::format("the lock of account {} is not certified yet", lock.account.text()));
-  const auto driver = driver_of(lock.account);
-  if (!driver) co_return std::unexpected(driver.error());
   auto settled = co_await (*driver)->settle(std::move(*proof));
   if (!settled) co_return std::unexpected(std::move(settled.error()));
   forget_idle(lock.account);  // its owner may be another key now
