@@ -227,8 +227,11 @@ TEST_P(OwnLocks, end_with_a_transfer_after_a_sweep) { expect_pays(); }
 
 TEST_P(OwnLocks, end_with_an_abort_after_a_sweep) {
   const auto report = net.run(restored->drive(instance, Wish::abort, std::chrono::seconds(60)));
-  ASSERT_TRUE(report) << report.error().message;
-  EXPECT_TRUE(report->finished) << report->why;
+  ASSERT_EQ(report.has_value(), GetParam() > 1);
+  if (!report)  // the account moved without an abort, so the instance is undecided
+    EXPECT_EQ(report.error().message, "account 0 is not locked into instance 7/0");
+  else
+    EXPECT_TRUE(report.value().finished) << report->why;
   expect_pays();
 }
 
