@@ -29,6 +29,8 @@ import { Voting } from "./votes.js";
  * @typedef {{ request: any, fee: bigint, cost: bigint, proof: any, lock: any }} Done
  */
 
+const othersMax = 16; // requests of other copies that are finished before one of our own
+
 export class Client extends Reader {
   /** @type {Map<string, Promise<any>>} by account: its operations come one after the other */
   #busy = new Map();
@@ -151,18 +153,24 @@ export class Client extends Reader {
    * @param {string} account @param {import("./keys.js").Key} key @param {boolean} onlyLook
    */
   async #free(account, key, onlyLook) {
-    for (let i = 0, waits = 0; i < 16; ++i) {
+    /** @type {string[]} hashes of the requests that were to be finished */
+    const tried = [];
+    for (let waits = 0; tried.length < othersMax; ) {
       const state = await this.latest(account);
       if (state?.closed) throw new NotPossible(`account ${account} is closed`);
       if (state?.owner !== key.publicKey) throw new NotPossible(`account ${account} does not belong to this key`);
       if (onlyLook || !state.begun) return state;
       await this.meet(true);
-      if (state.pending !== null) await finishOther(this, state, key);
-      else if (waits++ === 3) return state; // too few have voted for it to stand in the way
+      if (state.pending !== null) {
+        if (tried.filter((it) => it === state.pending).length === this.tries)
+          throw new Unavailable(`operation ${state.next} of account ${account} was begun elsewhere and gets no quorum now`);
+        tried.push(state.pending);
+        await finishOther(this, state, key);
+      } else if (waits++ === 3) return state; // too few have voted for it to stand in the way
       else if (waits === 1 && this.network.epoch > 0n) await this.move(account); // votes of an earlier epoch may lapse (E5)
       else await sleep(50 * 2 ** waits);
     }
-    throw new Unavailable(`others sign for account ${account} all the time, or a request that cannot be finished blocks it`);
+    throw new Unavailable(`others sign for account ${account} all the time`);
   }
 
   /**

@@ -17,19 +17,25 @@ export async function operations(client, account, from, to) {
   const all = [];
   await client.meet();
   for (let next = from; next < to;) {
+    const { epoch } = client.network;
     const page = await pageOf(client, account, next, to);
-    if (page.length === 0) break;
+    if (page === null) await client.meet(true); // its certificates may be of a new epoch
+    if (page === null && client.network.epoch > epoch) continue;
+    if (!page?.length) break;
     all.push(...page);
     next = page[page.length - 1].sequence_number + 1n;
   }
   return all;
 }
 
-/** @param {Client} client @param {string} account @param {bigint} from @param {bigint} to */
+/**
+ * Empty: a quorum has no more. null: nobody shows a valid page.
+ * @param {Client} client @param {string} account @param {bigint} from @param {bigint} to @returns {Promise<any[] | null>}
+ */
 async function pageOf(client, account, from, to) {
   const limit = to - from < 64n ? Number(to - from) : 64;
   let empty = 0n;
-  const page = await client.first(async (validator) => {
+  return client.first(async (validator) => {
     const proofs = proofsIn(await client.ask(validator, { QueryExecuted: { account, from, limit } }))?.slice(0, limit);
     if (proofs?.length === 0) empty += client.network.validators[validator]?.weight ?? 0n;
     if (!proofs?.length) return empty >= client.network.quorum ? [] : null;
@@ -44,7 +50,6 @@ async function pageOf(client, account, from, to) {
       (await client.holdsToday(proofs.at(-1)));
     return good ? requests.filter((/** @type {any} */ it) => it.sequence_number < to) : null;
   });
-  return page ?? [];
 }
 
 /**

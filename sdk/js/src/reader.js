@@ -135,7 +135,9 @@ export class Reader extends Gateways {
         await this.#level(account, answers);
         throw new Unavailable(`too few validators say the same about account ${account} now`);
       }
-      const { next, head, owner, closed } = places.reduce((a, b) => (b.next > a.next ? b : a));
+      // A validator that lags may have credits for an account, and not its opening.
+      const isLater = (/** @type {any} */ a, /** @type {any} */ b) => b.next > a.next || (b.next === a.next && b.owner);
+      const { next, head, owner, closed } = places.reduce((a, b) => (isLater(a, b) ? b : a));
       const ofQuorum = this.#most(answers, 0n, this.network.quorum);
       const available = this.#most(answers, next, this.network.faulty + 1n);
       if (ofQuorum === null || available === null)
