@@ -9,7 +9,7 @@ const source = process.env.ZEF_SOURCE;
 const fromNpm = createRequire(`${source}/tests/stores/package.json`);
 const { chromium } = fromNpm("playwright-core");
 const readQr = fromNpm("jsqr");
-const { Client, decode, encode, keysOf, Network, types } = await import(`${source}/sdk/js/src/index.js`);
+const { Client, decode, encode, keysOf, Network, types, withoutTag } = await import(`${source}/sdk/js/src/index.js`);
 
 const { genesis, validators, operator_token_file } = JSON.parse(process.env.ZEF_NETWORK);
 const faucet = process.env.ZEF_FAUCET;
@@ -166,10 +166,15 @@ async function pays() {
   await press(page, "Check");
   await appears(page, ".ask", "pays 1,234 to account 1, “two & <i>half</i> €”");
   await picture(page, "pay");
+  const together = BigInt(/together\s+([\d,]+)/.exec(await page.innerText(".ask"))[1].replaceAll(",", ""));
+  const { balance: held } = await client.account(account);
   assert.equal((await client.account(account)).next, 0n); // a link pays nothing
   await press(page, "Sign and send");
   await appears(page, ".note.good", "Paid");
   await credited("1", balance, 1234n);
+  assert.equal((await client.account(account)).balance, held - together); // with the tag, as the phrase may be in use elsewhere
+  const { payments } = (await client.executed(account, 0)).request.operation.Transfer;
+  assert.deepEqual([payments.length, withoutTag(payments).length], [2, 1]);
 
   // What cannot be, and what may be a mistake.
   await fill(page, "Amount", "1,50");

@@ -1,10 +1,11 @@
 """The JavaScript library: against the protocol's page, and in a real network. Then as the package that npm makes of it."""
 import json
 import os
+import shutil
 import subprocess
 import unittest
 
-from support import Network, done, remove, temporary_folder
+from support import Network, done, remove, temporary_folder, zef
 
 library = os.path.join(os.environ["ZEF_SOURCE"], "sdk", "js")
 
@@ -35,11 +36,19 @@ class Sdk(unittest.TestCase):
         behind = done("epoch", "status", "--dir", net.dir, "--json").json["validators"][0]["behind"]
         self.assertLess(behind, 8, "accounts that paid have moved")
 
-    def use(self, net):
+    def test_the_library_frees_accounts_after_a_change_of_epoch(self):
+        net = Network(self.folder, "--accounts", "16", "--workers", "1", "--gateway")
+        self.addCleanup(net.kill)
+        self.use(net, "migration.test.js")
+
+    def use(self, net, *files):
+        """Runs these test files; by default all but the one that changes the network's epoch."""
+        tests = os.path.join(library, "test")
+        files = files or [name for name in os.listdir(tests) if name.endswith(".test.js") and name != "migration.test.js"]
         described = {"genesis": net.line["genesis"], "phrase": net.wallet("phrase").json["phrase"],
-                     "account": "0",
+                     "account": "0", "zef": os.path.abspath(shutil.which(zef)), "dir": net.dir,
                      "gateways": [validator["gateway"] for validator in net.line["validators"]]}
-        said = self.call("node", "--test", "test/", cwd=library, env={**os.environ, "ZEF_NETWORK": json.dumps(described)})
+        said = self.call("node", "--test", *files, cwd=tests, env={**os.environ, "ZEF_NETWORK": json.dumps(described)})
         self.assertNotIn("# SKIP", said)
 
     def test_the_package_works_outside_the_checkout(self):

@@ -94,6 +94,19 @@ test("a real network", { skip: given === null }, async (t) => {
     assert.equal((await client.account(given.account))?.next, (before?.next ?? 0n) + BigInt(done));
   });
 
+  await t.test("equal payments of copies that tag them arrive as often as they are reported done", async () => {
+    const before = await client.account(given.account);
+    // Both have signed before either sends.
+    /** @type {(() => void)[]} */
+    const waiting = [];
+    const save = () => new Promise((resolve) => waiting.push(() => resolve(undefined)) === 2 && waiting.forEach((it) => it()));
+    const copies = [1, 2].map(() => new Client(network, given.gateways, { tag: true }));
+    const paid = await Promise.allSettled(copies.map((it) => it.pay({ from: given.account, key, to: "1", amount: 9, save })));
+    assert.equal(paid.filter((it) => it.status === "fulfilled").length, 1);
+    assert.ok(paid.some((it) => it.status === "rejected" && it.reason instanceof NotPossible));
+    assert.equal((await client.account(given.account))?.next, (before?.next ?? 0n) + 1n);
+  });
+
   await t.test("a child account is opened, belongs to its key, and is found again", async () => {
     const owner = await Key.fromPhrase(given.phrase, 15);
     const { account, cost } = await client.open({

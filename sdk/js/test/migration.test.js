@@ -1,0 +1,150 @@
+// Accounts that have votes, locks or faulty validators in their way when the epoch changes. ZEF_NETWORK describes a network of
+// its own with 16 accounts, as in network.test.js, and also has `zef` (the program) and `dir`; tests/e2e/sdk.py provides it.
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { readFile } from "node:fs/promises";
+import process from "node:process";
+import { test } from "node:test";
+import { promisify } from "node:util";
+
+import { fromHex } from "../src/bytes.js";
+import { sleep } from "../src/gateways.js";
+import { Client, decode, keysOf, Network, NotPossible, Swaps, types, Unavailable } from "../src/index.js";
+
+const given = JSON.parse(process.env.ZEF_NETWORK ?? "null");
+
+test("a change of epoch in a real network", { skip: !given?.dir }, async (t) => {
+  const keys = await keysOf(given.phrase, 20);
+  const genesis = await readFile(given.genesis, "utf8");
+  const epoch = (...words) => promisify(execFile)(given.zef, ["epoch", ...words, "--dir", given.dir]);
+
+  /** A new client. `way(validator, query, ask)` stands between it and the validators. */
+  async function newClient(way = (_validator, _query, ask) => ask(), options = {}) {
+    const client = new Client(await Network.fromGenesis(genesis), given.gateways, options);
+    const ask = client.ask.bind(client);
+    client.ask = async (validator, query, timeout) => way(validator, query, () => ask(validator, query, timeout));
+    return client;
+  }
+  const without = (away) => (validator, _, ask) => (validator === away ? Promise.reject(new Error("offline")) : ask());
+  const client = await newClient();
+  const swaps = new Swaps(client);
+  const signer = (account) => ({ account, from: account, key: keys[Number(account)], save() {} });
+  const pay = (by, account, more) => by.pay({ ...signer(account), to: "0", amount: 5n, ...more });
+  const nextOf = async (account) => (await client.account(account)).next;
+
+  /** The order of an operation that crashes once it is saved, after these validators have voted for it. */
+  async function abandon(operation, validators) {
+    let text;
+    const save = (order) => {
+      text = order;
+      throw new Error("crash");
+    };
+    await assert.rejects(operation(save), /crash/);
+    const order = decode(types.RequestOrder, fromHex(text));
+    const vote = () => Promise.all(validators.map((it) => client.ask(it, { SubmitOrder: { order } })));
+    return { text, order, vote: async () => (await vote()).map((it) => it.Voted.vote) };
+  }
+  const abandonPayment = (account, amount, validators) =>
+    abandon((save) => pay(client, account, { amount, save }), validators);
+  async function splitVotes(account) {
+    const both = [await abandonPayment(account, 10n, [0]), await abandonPayment(account, 11n, [1])];
+    for (const { vote } of both) await vote();
+  }
+  /** A swap of two accounts, with a lock of the second one that only these validators have voted for. */
+  async function abandonLock(proposer, account, validators) {
+    const { instance } = await swaps.propose({ ...signer(proposer), accounts: [proposer, account] });
+    const accept = (save) => swaps.accept({ ...signer(account), instance, delegate: keys[17], save });
+    const { text, vote } = await abandon(accept, validators);
+    await vote();
+    return { instance, locks: [{ order: text, delegate: keys[17] }] };
+  }
+  async function abort(instance, account) {
+    await swaps.accept({ ...signer(account), instance, delegate: keys[18] });
+    await swaps.decide({ instance, wish: "abort", locks: [{ account, delegate: keys[18] }] });
+  }
+
+  await t.test("a lock with two votes gives way to the abort of its swap", async () => {
+    await abort((await abandonLock("12", "13", [0, 1])).instance, "12");
+    assert.equal((await pay(await newClient(), "13")).request.sequence_number, 1n);
+  });
+
+  await t.test("a request that one validator has executed is found, though another one votes no more", async () => {
+    const { order, vote } = await abandonPayment("14", 10n, [0, 1, 3]);
+    const votes = await vote();
+    const certificate = { value: votes[0].value, votes: votes.map((it) => [it.validator, it.signature]) };
+    await client.ask(0, { SubmitProof: { proof: { account: "14", earlier: [], certificate, lock: null } } });
+    assert.equal((await pay(await newClient(without(3)), "14")).request.sequence_number, 1n);
+  });
+
+  for (const account of ["1", "2", "3"]) await splitVotes(account);
+  const saved = await abandonPayment("4", 10n, [0, 1]);
+  await saved.vote();
+  const swept = await abandonLock("5", "6", [0, 1]);
+  const certified = await abandonLock("7", "8", [0, 1, 2]);
+  await abort((await abandonLock("9", "10", [0])).instance, "9");
+  await pay(await newClient(without(2)), "11");
+  const unlocked = (await swaps.propose({ ...signer("15"), accounts: ["15", "0"] })).instance;
+
+  const proposal = `${given.dir}/next.json`;
+  await epoch("draft", "--out", proposal, "--fees-by", "2");
+  await epoch("approve", proposal, "--yes");
+  await epoch("adopt", proposal);
+
+  await t.test("split votes lapse, as the standing of a slow validator is waited for", async () => {
+    const shown = [];
+    const slow = await newClient(async (validator, query, ask) => {
+      if (query.ShowStandings) shown.push(query.ShowStandings.standings.length);
+      if (query.AskStanding && validator === 3) await sleep(2000);
+      return ask();
+    });
+    assert.equal((await pay(slow, "1")).request.sequence_number, 0n);
+    assert.deepEqual(new Set(shown), new Set([4]));
+  });
+
+  await t.test("split votes stay unbound while a validator is offline, and nothing is signed", async () => {
+    const save = () => assert.fail("it was signed");
+    const isAwaited = (error) => error instanceof Unavailable && /only validator-3 can tell/.test(error.message);
+    await assert.rejects(pay(await newClient(without(3)), "2", { save }), isAwaited);
+    assert.equal((await pay(await newClient(), "2")).request.sequence_number, 0n);
+  });
+
+  await t.test("a bound that three standings have set is narrowed by all four", async () => {
+    const query = { AskStanding: { account: "3", epoch: 0n, aborted: null } };
+    const standings = await Promise.all([0, 1, 2].map(async (it) => (await client.ask(it, query)).SignedStanding));
+    for (const it of [0, 1, 2, 3]) await client.ask(it, { ShowStandings: { account: "3", standings } });
+    assert.notEqual((await client.account("3")).pending, null);
+    assert.equal((await pay(await newClient(), "3")).request.sequence_number, 0n);
+  });
+
+  await t.test("an order of the epoch before is finished as it was signed", async () => {
+    const { request, proof } = await (await newClient()).finish(saved.text, keys[4]);
+    assert.deepEqual([request, proof.certificate.value.kind.Late.epoch], [saved.order.request, 1n]);
+    assert.equal(await nextOf("4"), 1n);
+  });
+
+  await t.test("a lock that a quorum has voted for still locks in the next epoch", async () => {
+    const done = await new Swaps(await newClient()).decide({ ...certified, wish: "abort" });
+    assert.equal(done.decided, "Aborted");
+    assert.equal((await pay(await newClient(), "8")).request.sequence_number, 1n);
+  });
+
+  await t.test("a member that holds a lock is shown the abort, when its standing is needed", async () => {
+    await pay(await newClient(without(3)), "10");
+  });
+
+  await t.test("a validator that lags is caught up, when its standing and vote are needed", async () => {
+    assert.equal((await pay(await newClient(without(3)), "11")).request.sequence_number, 1n);
+  });
+
+  await t.test("no lock is signed for a swap of the epoch before", async () => {
+    const save = () => assert.fail("it was signed");
+    const accepted = swaps.accept({ ...signer("15"), instance: unlocked, delegate: keys[19], save });
+    await assert.rejects(accepted, (error) => error instanceof NotPossible && /earlier epoch/.test(error.message));
+  });
+
+  await t.test("a restored wallet pays again after a sweep has aborted the swap of its lock", async () => {
+    await epoch("sweep");
+    assert.equal((await swaps.inspect(swept.instance)).decided, "Aborted");
+    assert.equal((await pay(await newClient(), "6")).request.sequence_number, 1n);
+  });
+});
