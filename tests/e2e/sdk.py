@@ -32,7 +32,7 @@ class Sdk(unittest.TestCase):
         done("epoch", "draft", "--dir", net.dir, "--out", proposal, "--fees-by", "10")
         done("epoch", "approve", proposal, "--dir", net.dir, "--yes")
         done("epoch", "adopt", proposal, "--dir", net.dir)
-        self.use(net)
+        self.use(net, "network.test.js", "swaps.test.js")
         behind = done("epoch", "status", "--dir", net.dir, "--json").json["validators"][0]["behind"]
         self.assertLess(behind, 8, "accounts that paid have moved")
 

@@ -69,7 +69,7 @@ test("a change of epoch in a real network", { skip: !given?.dir }, async (t) => 
   });
 
   await t.test("a request that one validator has executed is found, though another one votes no more", async () => {
-    const { order, vote } = await abandonPayment("14", 10n, [0, 1, 3]);
+    const { vote } = await abandonPayment("14", 10n, [0, 1, 3]);
     const votes = await vote();
     const certificate = { value: votes[0].value, votes: votes.map((it) => [it.validator, it.signature]) };
     await client.ask(0, { SubmitProof: { proof: { account: "14", earlier: [], certificate, lock: null } } });

@@ -17,9 +17,10 @@ export async function showAccount(app, account, stay) {
   const differ = said.length - agree;
   const who = `${differ} of them ${differ === 1 ? "says" : "say"} something else.`;
   // The highest count that an honest validator confirms.
-  const credited = said
-    .map((/** @type {any} */ it) => it.received)
-    .filter((count) => app.client.weigh(all, (it) => it?.received >= count) > app.network.faulty)
+  /** @type {bigint[]} */
+  const counts = said.map((/** @type {any} */ it) => it.received);
+  const credited = counts
+    .filter((count) => app.client.weigh(all, (/** @type {any} */ it) => it?.received >= count) > app.network.faulty)
     .reduce((most, count) => (count > most ? count : most), 0n);
   follow(account, stay);
   return [

@@ -46,6 +46,7 @@ export async function showPay(app, params) {
     const isOpen = !!(await client.account(to))?.owner;
     const payment = { from, to, amount, memo: memoBytes(memo), newAccount: !isOpen };
     const operation = (/** @type {any} */ signing) => client.pay({ ...payment, ...signing });
+    /** @type {{ fee: bigint, cost: bigint }} */
     const { fee, cost } = await wallet.check(from, operation);
     const strong = (/** @type {string} */ words) => make("strong", {}, words);
     const meaning = [
