@@ -25,7 +25,8 @@ import { Voting } from "./votes.js";
  * @typedef {{ key: import("./keys.js").Key, save?: (order: string) => void | Promise<void>, dryRun?: boolean,
  *             tag?: boolean }} Signing
  *
- * `cost`: amounts, fee and the unit of a tag. `proof`: a quorum certifies that it was executed. `lock`: the certificate of a LockInto.
+ * `cost`: amounts, fee and the unit of a tag. `proof`: a quorum certifies that it was executed. `lock`: the certificate
+ * of a LockInto.
  * @typedef {{ request: any, fee: bigint, cost: bigint, proof: any, lock: any }} Done
  */
 

@@ -156,7 +156,8 @@ export class Gateways {
    * @template T @param {T[]} answers @param {(answer: T) => boolean} test
    */
   weigh(answers, test) {
-    return answers.reduce((sum, it, validator) => (test(it) ? sum + (this.committee.validators[validator]?.weight ?? 0n) : sum), 0n);
+    const { validators } = this.committee;
+    return answers.reduce((sum, it, validator) => (test(it) ? sum + (validators[validator]?.weight ?? 0n) : sum), 0n);
   }
 
   /**

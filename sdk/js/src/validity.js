@@ -1,6 +1,7 @@
 // @ts-check
 // The rules that refuse a request whatever its account holds (docs/protocol.md: R1, R6 apart from funds, L1, L2). Pure.
-// The client signs no such request: a faulty validator could name it in a standing and so block the account.
+// A faulty validator could name such a request in its standing, so the client signs none for a caller. The one exception is
+// the probe of copies.js, for a number that another request has votes for.
 
 import { encode } from "./bcs.js";
 import { placeOfLock, sum } from "./rules.js";

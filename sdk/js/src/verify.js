@@ -30,7 +30,10 @@ function power(base, exponent) {
   return result;
 }
 
-/** Whether some signature can be valid for a key (R6): it encodes a point that is not of small order. @param {string} publicKey */
+/**
+ * Whether some signature can be valid for a key (R6): it encodes a point that is not of small order.
+ * @param {string} publicKey
+ */
 export function isUsableKey(publicKey) {
   const key = fromHex(publicKey, 32);
   const y = BigInt.asUintN(255, BigInt(`0x${toHex(key.slice().reverse())}`));

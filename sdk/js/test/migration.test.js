@@ -16,11 +16,18 @@ const given = JSON.parse(process.env.ZEF_NETWORK ?? "null");
 test("a change of epoch in a real network", { skip: !given?.dir }, async (t) => {
   const keys = await keysOf(given.phrase, 20);
   const genesis = await readFile(given.genesis, "utf8");
-  const epoch = (...words) => promisify(execFile)(given.zef, ["epoch", ...words, "--dir", given.dir]);
+  const zef = (...words) => promisify(execFile)(given.zef, words);
+  const epoch = (...words) => zef("epoch", ...words, "--dir", given.dir);
+  async function adopt(number, ...changes) {
+    const proposal = `${given.dir}/epoch-${number}.json`;
+    await epoch("draft", "--out", proposal, "--fees-by", "2", ...changes);
+    await epoch("approve", proposal, "--yes");
+    await epoch("adopt", proposal);
+  }
 
   /** A new client. `way(validator, query, ask)` stands between it and the validators. */
-  async function newClient(way = (_validator, _query, ask) => ask(), options = {}) {
-    const client = new Client(await Network.fromGenesis(genesis), given.gateways, options);
+  async function newClient(way = (_validator, _query, ask) => ask(), { gateways = given.gateways, ...options } = {}) {
+    const client = new Client(await Network.fromGenesis(genesis), gateways, options);
     const ask = client.ask.bind(client);
     client.ask = async (validator, query, timeout) => way(validator, query, () => ask(validator, query, timeout));
     return client;
@@ -85,10 +92,7 @@ test("a change of epoch in a real network", { skip: !given?.dir }, async (t) => 
   await pay(await newClient(without(2)), "11");
   const unlocked = (await swaps.propose({ ...signer("15"), accounts: ["15", "0"] })).instance;
 
-  const proposal = `${given.dir}/next.json`;
-  await epoch("draft", "--out", proposal, "--fees-by", "2");
-  await epoch("approve", proposal, "--yes");
-  await epoch("adopt", proposal);
+  await adopt(1);
 
   await t.test("split votes lapse, as the standing of a slow validator is waited for", async () => {
     const shown = [];
@@ -146,5 +150,16 @@ test("a change of epoch in a real network", { skip: !given?.dir }, async (t) => 
     await epoch("sweep");
     assert.equal((await swaps.inspect(swept.instance)).decided, "Aborted");
     assert.equal((await pay(await newClient(), "6")).request.sequence_number, 1n);
+  });
+
+  await t.test("an account moves by two epochs, with the standings of a retired validator", async () => {
+    const key = `${given.dir}/new.key`;
+    const { validators } = JSON.parse(await readFile(`${given.dir}/network.json`, "utf8"));
+    await zef("keys", "create", key, "--passphrase-file", `${given.dir}/passphrase`);
+    await adopt(2);
+    await adopt(3, "--leave-behind", "--replace", `validator-3=${key}@${validators[3].address}`);
+    const withholding = (validator, query, ask) => (query.AskStanding ? without(0)(validator, query, ask) : ask());
+    const options = { gateways: [...given.gateways.slice(0, 3), ""], retired: { 3: given.gateways[3] } };
+    assert.equal((await pay(await newClient(withholding, options), "14")).request.epoch, 3n);
   });
 });
