@@ -225,11 +225,15 @@ Task<Outcome<void>> AccountDriver::claim_number() {
   Backoff delays(quorum_.options().retry_delay_min, quorum_.options().retry_delay_max);
   if (pending_->request.epoch < quorum_.network().epoch && !pending_lock())
     if (auto left = co_await leave_old_votes(); !left) co_return left;
-  bool narrowed = false;
+  bool repaired = false;
   while (!co_await quorum_.claim(*pending_, quorum_.executor().now() >= insist)) {
-    // E12: what still blocks after other copies had their time may be a bound at a few validators.
-    if (quorum_.executor().now() >= insist && !std::exchange(narrowed, true))
+    // What still blocks after other copies had their time may be a request that only a few validators have executed, or a
+    // bound at a few (E12).
+    if (quorum_.executor().now() >= insist && !std::exchange(repaired, true)) {
+      if (co_await quorum_.fetch_proof(uid(), pending_->request.sequence_number))
+        (void)co_await quorum_.bring_up_to_date(uid());
       (void)co_await quorum_.bring_into_newest(uid());
+    }
     const Request& ours = pending_->request;
     auto summary = co_await quorum_.query_account(uid());
     if (summary && summary->next > ours.sequence_number)

@@ -4,6 +4,7 @@
 #include "client/leveller.h"
 #include "client/sweeper.h"
 #include "client/testing/local_network.h"
+#include "protocol/testing/agreement.h"
 
 namespace zef::client::testing {
 namespace {

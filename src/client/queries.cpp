@@ -188,14 +188,19 @@ bool same_position(const AccountState& one, const AccountState& other) {
   return one.next == other.next && one.head == other.head && one.owner == other.owner && one.closed == other.closed;
 }
 
-// The answer with the highest `next` that more than f weight gave alike.
+// An account that was only credited is further back than one that was opened, although both have `next` 0.
+std::pair<SequenceNumber, bool> progress_of(const AccountState& state) {
+  return {state.next, state.owner || state.closed};
+}
+
+// The most advanced answer that more than f weight gave alike.
 const AccountState* backed_state(const Network& network, const StateHunt& hunt) {
   const AccountState* best = nullptr;
   for (const auto& [index, state] : hunt.states) {
     Weight weight = 0;
     for (const auto& [other_index, other] : hunt.states)
       if (same_position(state, other)) weight += network.committee.find(other_index)->weight;
-    if (weight > network.committee.faulty_max() && (!best || state.next > best->next)) best = &state;
+    if (weight > network.committee.faulty_max() && (!best || progress_of(state) > progress_of(*best))) best = &state;
   }
   return best;
 }
@@ -214,8 +219,12 @@ std::optional<Hash> backed_pending(const Network& network, const StateHunt& hunt
 }  // namespace
 
 Task<Outcome<AccountSummary>> QuorumDriver::Impl::query_account(Uid account) {
-  const auto hunt = co_await ask_states(account);
+  auto hunt = co_await ask_states(account);
   const Weight more_than_f = network.committee.faulty_max() + 1;
+  // Honest validators may each have executed a different number of requests, and only a client changes that.
+  if (hunt->weight >= network.committee.quorum() && hunt->unknown_weight < more_than_f &&
+      backed_state(network, *hunt) == nullptr && co_await bring_up_to_date(account))
+    hunt = co_await ask_states(account);
   const auto balance = supported_balance(network, *hunt, network.committee.quorum());
   if (!balance)
     co_return failed(FailureKind::unavailable,

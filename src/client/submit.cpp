@@ -13,7 +13,31 @@ struct Submission : Gathering {
   Hash leaf;  // of the value: what votes sign
   std::shared_ptr<const Bytes> query;
   MonotonicTime deadline;
+  bool checks_number = false;  // end_if_number_is_used() has run
 };
+
+namespace {
+
+// What a validator answers once it has executed a request with this number.
+bool may_be_ahead(const Refusal& refusal, const Request& request) {
+  if (const auto* number = std::get_if<UnexpectedSequenceNumber>(&refusal))
+    return number->expected > request.sequence_number;
+  return std::holds_alternative<AccountClosed>(refusal) || std::holds_alternative<InvalidOwner>(refusal);
+}
+
+// If at most f weight has executed this number, the others cannot make a quorum without the Byzantine validators, and too few
+// refuse for a verdict. The certificate decides: once a quorum has executed it, the number is used.
+Task<void> end_if_number_is_used(QuorumDriver::Impl& driver, std::shared_ptr<Submission> submission) {
+  co_await submission->done.wait_for(driver.options.straggler_time);
+  if (submission->finished || std::exchange(submission->checks_number, true)) co_return;
+  const Request& request = submission->request;
+  const SequenceNumber next(request.sequence_number.value() + 1);
+  auto page = co_await driver.fetch_page(request.account, request.sequence_number, next, 1, nullptr);
+  if (page.empty() || !co_await driver.execute(std::make_shared<const Proof>(std::move(page.front())))) co_return;
+  submission->verdict.add(driver.network.committee.quorum(), UnexpectedSequenceNumber{next});
+}
+
+}  // namespace
 
 // What a refusal asks for, if it is one that a validator gives because it lags; whether to ask for the vote again.
 Task<bool> QuorumDriver::Impl::help_to_vote(std::shared_ptr<Submission> submission, ValidatorConnection& validator,
@@ -87,6 +111,8 @@ Task<void> QuorumDriver::Impl::ask_again_for_vote(std::shared_ptr<Submission> su
       } else {
         submission->verdict.add(validator.weight(), refusal);
         last_word = true;
+        if (may_be_ahead(refusal, submission->request) && !submission->verdict.decided())
+          co_await end_if_number_is_used(*this, submission);
         break;
       }
     }
