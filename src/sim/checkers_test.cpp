@@ -38,6 +38,16 @@ class Checkers : public ::testing::Test {
     append(frame, codec::encode(answer));
     witness_.sent({.listening = address_, .connection = 1, .to_listener = false, .frame = frame});
   }
+  // It answers this proof with the state after that request.
+  void acknowledges(const Proof& proof, const Request& executed) {
+    Bytes frame(net::request_id_bytes, 0);
+    append(frame, codec::encode(Query(SubmitProof{proof})));
+    witness_.sent({.listening = address_, .connection = 1, .to_listener = true, .frame = frame});
+    const AccountState state{.account = executed.account,
+                             .next = SequenceNumber(executed.sequence_number.value() + 1),
+                             .head = hash_of(net_.id(), executed)};
+    leaves(SignedAccountState{state, ValidatorIndex(0), net_.sign(state, net_.validator_key(0))});
+  }
   [[nodiscard]] std::string violated() const {
     return journal_.violations().empty() ? "" : journal_.violations().front().invariant;
   }
@@ -140,6 +150,30 @@ TEST_F(Checkers, see_a_vote_that_is_forgotten) {
   witness_.judge_again(voted,
                        codec::encode(Answer(Voted{net_.vote(Value{Confirm{alice_.peek(pay(net_.uid(1), 11))}}, 0)})));
   EXPECT_EQ(violated(), "I5");
+}
+
+TEST_F(Checkers, see_an_acknowledgement_of_what_was_not_executed) {
+  const Request request = alice_.peek(pay(net_.uid(1), 10));
+  appears(shard_of_alice(), {Executed{net_.proof(request)}});
+  acknowledges(net_.proof(request), request);
+  EXPECT_EQ(violated(), "");
+  acknowledges(net_.proof(alice_.peek(pay(net_.uid(1), 11))), request);
+  EXPECT_EQ(violated(), "acknowledged");
+}
+
+TEST_F(Checkers, see_an_account_that_is_bound_to_an_impossible_request) {
+  const auto bound_to = [&](std::uint64_t amount) {
+    return shard::Entered{net_.uid(0), Epoch(1), {net_.order(alice_.peek(pay(net_.uid(1), amount)), alice_.key())}};
+  };
+  appears(shard_of_alice(), {bound_to(1ULL << 40)});  // funds may still come
+  EXPECT_EQ(violated(), "");
+  appears(shard_of_alice(), {bound_to(0)});
+  EXPECT_EQ(violated(), "E5");
+}
+
+TEST_F(Checkers, see_a_validator_that_stops_voting) {
+  chronicle_.created("lost-votes", to_bytes("1"));
+  EXPECT_EQ(violated(), "voting");
 }
 
 TEST_F(Checkers, build_the_shards_again_from_the_log) {

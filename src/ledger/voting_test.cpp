@@ -1,0 +1,74 @@
+#include "ledger/voting.h"
+
+#include <gtest/gtest.h>
+
+#include "base/testing/manual_executor.h"
+#include "base/testing/seeded_rng.h"
+#include "ledger/shard_map.h"
+#include "protocol/testing/fixture.h"
+#include "store/memory_store.h"
+
+namespace zef::ledger {
+namespace {
+
+struct EpochVoting : ::testing::Test {
+  protocol::testing::TestNetwork net;
+  zef::testing::ManualExecutor executor;
+  zef::testing::SeededRng rng{1};
+  std::unique_ptr<store::ObjectStore> store = store::make_memory_store(executor);
+
+  void SetUp() override {
+    ASSERT_TRUE(executor.run_until(initialise_store(*store, rng, {net.id(), protocol::ValidatorIndex(3)}, {"w0"})));
+  }
+  // In round 0, by an operator who knows the epochs up to the one before `next`.
+  Result<EpochVote> approve(const protocol::NewEpoch& next, const crypto::SigningKey& key) {
+    const protocol::Network& newest = net.network().in(protocol::Epoch(next.number.value() - 1));
+    return executor.run_until(approve_epoch({*store, key, newest}, {protocol::Round(0), next}, std::nullopt));
+  }
+  Result<EpochVote> approve(const protocol::NewEpoch& next) { return approve(next, net.validator_key(3)); }
+};
+
+TEST_F(EpochVoting, signs_what_the_ballot_allows) {
+  const protocol::NewEpoch next = net.next_epoch({0}).what.next;
+  const auto vote = approve(next);
+  ASSERT_TRUE(vote.has_value()) << vote.error().message;
+  EXPECT_EQ(vote->first, protocol::ValidatorIndex(3));
+  EXPECT_EQ(vote->second, net.sign(protocol::Approve{protocol::Round(0), next}, net.validator_key(3)));
+  EXPECT_FALSE(approve(net.next_epoch({1}).what.next).has_value());
+}
+
+TEST_F(EpochVoting, refuses_a_key_without_a_vote_and_the_store_of_another_validator) {
+  const protocol::NewEpoch next = net.next_epoch({0}).what.next;
+  const crypto::SigningKey stranger = protocol::testing::test_key(77);
+  for (const crypto::SigningKey* key : {&stranger, &net.validator_key(2)}) {
+    const auto vote = approve(next, *key);
+    ASSERT_FALSE(vote.has_value());
+    EXPECT_EQ(vote.error().kind, ErrorKind::refused);
+  }
+  EXPECT_TRUE(approve(net.next_epoch({1}).what.next).has_value()) << "the ballot is unchanged";
+}
+
+TEST_F(EpochVoting, refuses_an_earlier_number_and_keeps_the_votes_on_the_later_one) {
+  net.begin_epoch();
+  const protocol::Adoption first = net.network().epochs->decisions().front();
+  const protocol::NewEpoch second = net.next_epoch({0}).what.next;
+  ASSERT_TRUE(approve(second).has_value());
+
+  const auto stale = approve(first.what.next);
+  ASSERT_FALSE(stale.has_value());
+  EXPECT_EQ(stale.error().kind, ErrorKind::refused);
+  EXPECT_NE(stale.error().message.find("has voted on epoch 2 already"), std::string::npos) << stale.error().message;
+
+  const protocol::Network& genesis = net.network().in(protocol::first_epoch);
+  protocol::Approval approval{.what = {protocol::Round(0), first.what.next}, .votes = {}};
+  for (const auto& [signer, adopted] : first.votes)
+    approval.votes.emplace_back(signer, net.sign(approval.what, net.validator_key(signer.value())));
+  ASSERT_TRUE(check_signed(genesis, approval).has_value());
+  EXPECT_FALSE(executor.run_until(adopt_epoch({*store, net.validator_key(3), genesis}, approval)).has_value());
+
+  EXPECT_FALSE(approve(net.next_epoch({1}).what.next).has_value()) << "a second epoch 2 in round 0";
+  EXPECT_TRUE(approve(second).has_value());
+}
+
+}  // namespace
+}  // namespace zef::ledger
