@@ -151,6 +151,11 @@ Task<Outcome<void>> AccountDriver::finish_other(AccountSummary found) {
   const auto other = co_await signed_elsewhere(std::move(found));
   if (!other) co_return Outcome<void>{};
   const Request& request = *other;
+  if (request.epoch < quorum_.network().epoch) {  // E12: it may be a bound that all standings together lift
+    (void)co_await quorum_.bring_into_newest(uid());
+    const auto now = co_await quorum_.query_account(uid());
+    if (now && now->pending != hash_of(quorum_.network().id, request)) co_return Outcome<void>{};
+  }
   if (std::holds_alternative<LockInto>(request.operation)) co_return co_await finish_other_lock(request);
   auto certificate = co_await quorum_.submit(sign(request));
   if (!certificate) {
