@@ -37,6 +37,13 @@ Task<void> CarelessOwner::live() {
     co_await pay();
     accident_.reset();
   }
+  const Epoch last = committees_.rules().newest().epoch;
+  while (workload.swept < last) co_await sleep_for(process_.executor, milliseconds(200));
+  if (process_.rng.chance(300'000)) {
+    co_await abandon_lock(last, true);
+    co_await pay();
+  }
+  idle_ = true;
 }
 
 Task<void> CarelessOwner::have_accident(Request request) {
@@ -45,7 +52,7 @@ Task<void> CarelessOwner::have_accident(Request request) {
   world_.journal.event("the owner of account {} has an accident of kind {}", uid_.text(), kind);
   world_.journal.count("accidents of owners");
   std::vector<std::size_t> places = members(request.epoch);
-  if (kind == 0) co_return co_await abandon_lock(request.epoch);
+  if (kind == 0) co_return co_await abandon_lock(request.epoch, false);
   if (kind == 1) {
     request.operation = payment(rng.chance(500'000) ? 0 : 1ULL << 40);
     co_return co_await send(request, places, std::nullopt);
@@ -61,16 +68,35 @@ Task<void> CarelessOwner::have_accident(Request request) {
   }
 }
 
-Task<void> CarelessOwner::abandon_lock(Epoch epoch) {
+Task<void> CarelessOwner::abandon_lock(Epoch epoch, bool aborted) {
   const auto wallet = restore_wallet();
   std::vector<Participant> participants{{uid_, {}}, {Uid::genesis(0), sequence_number_last}};
+  client::ChainState other{.owner = wallet->chain().owner};
+  if (aborted) {
+    const auto opened = co_await wallet->open(other.owner, Amount(500));
+    if (!opened) co_return;
+    other.account = std::get<OpenAccount>(opened->request.operation).new_id;
+    participants.back() = {other.account, {}};
+  }
   const auto started = co_await wallet->start_instance(AtomicSwap{}, std::move(participants));
   if (!started || started->request.epoch != epoch) co_return;
   std::vector<std::size_t> places = members(epoch);
   std::erase_if(places, [this](std::size_t) { return process_.rng.chance(400'000); });
   const client::ChainState& chain = wallet->chain();
   const LockInto lock{std::get<StartInstance>(started->request.operation).new_id, chain.owner};
+  if (aborted && !co_await abort_as(other, lock.instance, started->proof)) co_return;
   co_await send({epoch, uid_, chain.next, chain.head, lock}, std::move(places), started->proof);
+}
+
+Task<bool> CarelessOwner::abort_as(client::ChainState other, Uid instance, Proof start) {
+  const crypto::SigningKey key = crypto::SigningKey::from_seed(seed_);
+  client::AccountDriver wallet(process_.quorum, other, crypto::SigningKey::from_seed(seed_));
+  const auto lock = co_await wallet.lock_into(instance, SequenceNumber(0), key.public_key(), std::move(start));
+  if (!lock) co_return false;
+  client::InstanceDriver instances(process_.quorum);
+  const auto view = co_await instances.drive(instance, {{other.account, &key}}, {*lock}, client::Wish::abort,
+                                             std::chrono::seconds(4));
+  co_return view.has_value();
 }
 
 Task<void> CarelessOwner::send(Request request, std::vector<std::size_t> places, std::optional<Proof> start) {

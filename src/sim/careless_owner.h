@@ -1,6 +1,7 @@
 // An honest owner who has an accident before each change of the committee: a signed request that all validators refuse,
 // two copies of the key that get one vote each, or a lock that is abandoned with some of its votes. The wallet is lost
-// afterwards. In the next epoch, a restored wallet with the real account driver must be able to pay.
+// afterwards. In the next epoch, a restored wallet with the real account driver must be able to pay. In the last epoch,
+// where no sweep helps, it abandons a lock into a swap that the other party has aborted.
 //
 // Thread rule: the simulation's thread.
 #pragma once
@@ -22,13 +23,15 @@ class CarelessOwner {
   ~CarelessOwner();
 
   void start() { scope_.spawn(live()); }
+  [[nodiscard]] bool idle() const { return idle_; }
   // It has paid since every accident that a sweep has passed.
   [[nodiscard]] bool recovered() const { return !accident_ || *accident_ >= world_.workload.swept; }
 
  private:
   Task<void> live();
   Task<void> have_accident(protocol::Request request);
-  Task<void> abandon_lock(protocol::Epoch epoch);
+  Task<void> abandon_lock(protocol::Epoch epoch, bool aborted);
+  Task<bool> abort_as(client::ChainState other, protocol::Uid instance, protocol::Proof start);
   Task<void> send(protocol::Request request, std::vector<std::size_t> places, std::optional<protocol::Proof> start);
   Task<void> pay();
   [[nodiscard]] protocol::Transfer payment(std::uint64_t amount);
@@ -42,6 +45,7 @@ class CarelessOwner {
   const protocol::Network rules_;  // with the epochs that it has heard of
   ClientProcess process_;
   std::optional<protocol::Epoch> accident_;
+  bool idle_ = false;
   TaskScope scope_;
 };
 

@@ -184,17 +184,24 @@ void Chronicle::take(ShardId /*shard*/, const InstanceChanged& record) {
   known.decided = std::move(decided);
 }
 
-void Chronicle::take(ShardId /*shard*/, const shard::Left& record) { left_.insert(record.account); }
+void Chronicle::take(ShardId /*shard*/, const shard::Left& record) {
+  journal_.event("{} gives no more votes in this epoch for account {}", name_, record.account.text());
+  left_.insert(record.account);
+}
 
 // Votes of earlier epochs bind nobody here any more, but the requests that may have been certified do.
 void Chronicle::take(ShardId /*shard*/, const shard::Entered& record) {
   left_.insert(record.account);
   const Place next{record.account, SequenceNumber(next_of(record.account))};
   free_[next] = votes_[next].size();
+  journal_.event("{} enters epoch {} at {}, bound to {} requests of account {}", name_, record.epoch.value(),
+                 next.at.value(), record.bound.size(), record.account.text());
   check_bound(record.bound, record.epoch);
 }
 
 void Chronicle::take(ShardId /*shard*/, const shard::Narrowed& record) {
+  journal_.event("{} narrows the bound to {} requests of account {}", name_, record.bound.size(),
+                 record.account.text());
   check_bound(record.bound, rules_.newest().epoch);
 }
 

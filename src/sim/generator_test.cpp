@@ -44,7 +44,8 @@ TEST_F(Generated, orders_mostly_fit_the_account_and_carry_its_signature) {
   generator.accounts()[alice.account()].head = alice.head();
   int valid = 0;
   for (int i = 0; i < 100; ++i) {
-    const RequestOrder order = codec::decode<SubmitOrder>(generator.make(shape_of<SubmitOrder>(), alice.account()))->order;
+    const RequestOrder order =
+        codec::decode<SubmitOrder>(generator.make(shape_of<SubmitOrder>(), alice.account()))->order;
     valid += order.request == alice.peek(order.request.operation) &&
              verify_signed(net.network(), cache, alice.key().public_key(), order.request, order.signature);
   }
@@ -56,13 +57,15 @@ TEST_F(Generated, lies_use_values_that_were_seen_and_are_signed_again) {
   const RequestOrder heard = bob.order(Skip{});
   pool.add_query(codec::encode(Query(SubmitOrder{heard})));
   const Standing truth{.account = bob.account()};
-  const Bytes answer = codec::encode(Answer(SignedStanding{truth, ValidatorIndex(2), net.sign(truth, net.validator_key(2))}));
+  const Bytes answer =
+      codec::encode(Answer(SignedStanding{truth, ValidatorIndex(2), net.sign(truth, net.validator_key(2))}));
   bool names_order = false;
   bool changes_next = false;
   for (int i = 0; i < 200; ++i) {
     const auto lie = codec::decode<Answer>(generator.change(shape_of<Answer>(), answer, bob.account(), path));
     const auto* said = std::get_if<SignedStanding>(&*lie);
-    if (!said || !verify_signed(net.network(), cache, net.validator_key(2).public_key(), said->standing, said->signature))
+    if (!said ||
+        !verify_signed(net.network(), cache, net.validator_key(2).public_key(), said->standing, said->signature))
       continue;
     names_order |= std::ranges::count(said->standing.pending, heard) > 0;
     changes_next |= said->standing.next != truth.next;
@@ -75,7 +78,8 @@ TEST_F(Generated, values_are_never_signed_for_an_honest_party) {
   const RequestOrder honest = bob.order(Skip{});
   const Bytes bytes = codec::encode(honest);
   for (int i = 0; i < 200; ++i) {
-    const auto order = codec::decode<RequestOrder>(generator.change(shape_of<RequestOrder>(), bytes, bob.account(), path));
+    const auto order =
+        codec::decode<RequestOrder>(generator.change(shape_of<RequestOrder>(), bytes, bob.account(), path));
     if (verify_signed(net.network(), cache, honest.owner, order->request, order->signature))
       EXPECT_EQ(order->request, honest.request);
   }

@@ -57,7 +57,10 @@ Judge::Judge(World world, SimRng rng)
 }
 Judge::~Judge() { process_.kill(); }
 
-void Judge::start() { weigh(); }
+void Judge::start() {
+  for (std::size_t i = 0; i < world_.genesis.accounts.size(); ++i) occupied_.set(shard_of(Uid::genesis(i)).value());
+  weigh();
+}
 
 // I1 and I2, over all validators, Byzantine ones' honest workers included.
 void Judge::executed(std::size_t validator, const Request& request, const Hash& hash) {
@@ -94,6 +97,7 @@ void Judge::executed(std::size_t validator, const Request& request, const Hash& 
   if (const auto* open = std::get_if<OpenAccount>(&request.operation)) made = &open->new_id;
   if (const auto* start = std::get_if<StartInstance>(&request.operation)) made = &start->new_id;
   if (!made) return;
+  occupied_.set(shard_of(*made).value());
   const auto [creator, first] = created_.try_emplace(*made, hash);
   if ((!first && creator->second != hash) || *made != request.account.child(request.sequence_number))
     world_.journal.violation("I2", made->text(), fmt::format("UID {} is created a second time", made->text()));
@@ -209,6 +213,11 @@ void Judge::finish(const std::vector<Uid>& known) {
   scope_.clear();
   if (!await_quiet(std::chrono::minutes(1)))  // controllers go on
     world_.journal.violation("I3", "validator", "effects or fees are still under way in an honest validator");
+  for (const Uid& account : accounts)
+    if (!all_equal({account}))
+      world_.journal.violation(
+          "I3", "account " + account.text(),
+          fmt::format("honest validators cannot be brought to the same request of account {}", account.text()));
   compare_logs();
   std::size_t at = 0;
   std::size_t left = flows_at_a_time;

@@ -6,6 +6,7 @@
 // Thread rule: the simulation's thread.
 #pragma once
 
+#include <bitset>
 #include <map>
 #include <memory>
 #include <set>
@@ -48,6 +49,7 @@ class Judge {
   void start();
   [[nodiscard]] Witness& witness() { return witness_; }
   [[nodiscard]] const Chronicle& chronicle(std::size_t validator) const { return *chronicles_[validator]; }
+  [[nodiscard]] bool has_accounts(protocol::ShardId shard) const { return occupied_[shard.value()]; }
   // Runs the schedule until all honest validators agree, or says why they do not.
   void finish(const std::vector<protocol::Uid>& accounts);
 
@@ -82,6 +84,7 @@ class Judge {
   std::map<protocol::Uid, protocol::Hash> created_;
   std::map<protocol::Uid, protocol::Decision> decisions_;
   std::unordered_map<Place, protocol::Request, PlaceHash> executed_;  // by honest validators
+  std::bitset<protocol::shard_count> occupied_;
   Money money_;
   std::uint64_t weighed_ = 0;
   std::uint64_t asked_again_ = 0;

@@ -9,6 +9,7 @@
 #include "protocol/vacant_seats.h"
 #include "sim/generator.h"
 #include "sim/old_keys.h"
+#include "sim/sparse_census.h"
 
 namespace zef::sim {
 
@@ -30,7 +31,8 @@ Operators::Operators(World world, SimRng rng)
     : world_(world),
       rng_(rng),
       process_(world.schedule.make_process()),
-      transport_(world.network.transport(process_, world.network.new_site())),
+      transport_(
+          skip_empty_shards(world.network.transport(process_, world.network.new_site()), process_, world.has_accounts)),
       quorum_(process_, rng_, *transport_, world.committees.rules(), world.addresses, ClientProcess::options()) {
   world_.workload.epochs_to_come = true;
 }

@@ -29,6 +29,7 @@ class Operators {
     const std::vector<net::Address>& addresses;
     Workload& workload;
     std::function<bool()> may_change;  // after a sweep: the next change may begin
+    std::function<bool(protocol::ShardId)> has_accounts;
     Liveness& liveness;
     Journal& journal;
   };

@@ -65,7 +65,8 @@ TEST_F(Oracles, see_a_fee_that_is_not_the_price) {
 TEST_F(Oracles, see_a_fee_for_a_seat_without_weight) {
   Adoption decision = net.next_epoch();
   decision.what.next.seats[3].validator.weight = 0;
-  for (auto& [signer, signature] : decision.votes) signature = net.sign(decision.what, net.validator_key(signer.value()));
+  for (auto& [signer, signature] : decision.votes)
+    signature = net.sign(decision.what, net.validator_key(signer.value()));
   ASSERT_TRUE(learn(net.network(), decision).has_value());
   Request request = payment(10);
   request.epoch = first_epoch;

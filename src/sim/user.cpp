@@ -292,7 +292,7 @@ Task<Outcome<void>> User::run_one(Process& process, AccountDriver& driver) {
   const std::uint64_t choice = rng.pick(shared_.contains(driver.uid()) ? payments_of_100 : 100);
   if (choice < 56) {
     // Copies of a wallet often make equal payments, as for two orders of one product.
-    if (shared_.contains(driver.uid()) && rng.chance(300'000)) {
+    if (shared_.contains(driver.uid()) && rng.chance(800'000)) {
       std::vector<Payment> usual{{Account{world_.workload.book[1]}, Amount(25), {}}};
       co_return done(co_await driver.transfer(std::move(usual)));
     }

@@ -113,7 +113,9 @@ void Witness::check_vote(const Watched& watched, const Vote& vote, const std::sh
     return;
   }
   const Hash hash = hash_of(rules_.id, *request);
-  journal_.event("validator {} votes for {} of account {}", watched.validator, request->sequence_number.value(),
+  journal_.event("validator {} votes in epoch {} for {:02x}{:02x} (operation {}, epoch {}), number {} of account {}",
+                 watched.validator, epoch_of(vote.value).value(), hash.bytes[0], hash.bytes[1],
+                 request->operation.index(), request->epoch.value(), request->sequence_number.value(),
                  request->account.text());
   const auto [known, added] = votes_[{watched.validator, epoch_of(vote.value)}].try_emplace(
       Place{request->account, request->sequence_number}, hash);

@@ -171,7 +171,10 @@ World::World(const WorldOptions& options)
   if (genesis_.committees.size() > 1)
     operators_ = std::make_unique<Operators>(
         Operators::World{schedule_, network_, genesis_, committees_, validators_, addresses_, workload_,
-                         [this] { return may_change(); }, liveness_, journal_},
+                         [this] { return may_change(); },
+                         // One world in 16 has the whole census.
+                         [this](ShardId shard) { return options_.seed % 16 == 0 || judge_->has_accounts(shard); },
+                         liveness_, journal_},
         rng_.fork());
   if (!calm())
     nemesis_ =
@@ -281,7 +284,8 @@ bool World::may_change() const {
 }
 
 bool World::all_idle() const {
-  return (!operators_ || operators_->idle()) && (!generated_ || generated_->idle()) &&
+  return (!operators_ || operators_->idle()) && std::ranges::all_of(careless_, &CarelessOwner::idle) &&
+         (!generated_ || generated_->idle()) &&
          std::ranges::all_of(users_, [](const auto& user) { return user->idle(); });
 }
 
@@ -306,6 +310,8 @@ void World::let_users_finish() {
   if (operators_ && !operators_->idle())
     journal_.violation("I6", operators_->stuck(),
                        "the change of the committee does not come to an end: " + operators_->state());
+  if (!std::ranges::all_of(careless_, &CarelessOwner::idle))
+    journal_.violation("I6", "owner", "an owner who had an accident does not come to an end");
   for (const auto& user : users_)
     if (!user->idle()) journal_.violation("I6", "user", "a user does not come to an end: " + user->state());
 }
