@@ -67,6 +67,33 @@ void warn_of_newcomers(const protocol::Network& newest, const protocol::NewEpoch
         "first, or replace the other validators in a later epoch\n");
 }
 
+// Whether the key had weight in an earlier epoch, and has none in the newest.
+bool is_retired(const protocol::Network& newest, const protocol::PublicKey& key) {
+  const auto votes_in = [&](std::uint64_t epoch) {
+    const protocol::Committee& committee = newest.in(protocol::Epoch(epoch)).committee;
+    const auto index = committee.index_of(key);
+    return index && committee.find(*index)->weight > 0;
+  };
+  if (votes_in(newest.epoch.value())) return false;
+  for (std::uint64_t epoch = 0; epoch < newest.epoch.value(); ++epoch)
+    if (votes_in(epoch)) return true;
+  return false;
+}
+
+void warn_of_seats(const protocol::Network& newest, const protocol::NewEpoch& next) {
+  for (const protocol::Seat& seat : next.seats) {
+    const protocol::ValidatorInfo& validator = seat.validator;
+    if (protocol::earns_without_weight(next, seat))
+      print_err(fmt::format("warning: {} has no weight, but its account {} would receive a share of every fee; "
+                            "'zef epoch draft' of this release gives that share to a member\n",
+                            visible(validator.name), validator.reward_account.text()));
+    if (validator.weight > 0 && is_retired(newest, validator.public_key))
+      print_err(fmt::format("warning: {} returns with a retired key. That key may have leaked, and no sweep has "
+                            "reached its store since it left: give it a new key and an empty store\n",
+                            visible(validator.name)));
+  }
+}
+
 // A validator may say for ever that it has accounts behind, or nothing: as many of them as may be Byzantine hold up nobody.
 Result<void> check_swept(WalletSession& session, bool leave_behind) {
   client::Sweeper sweeper(*session.quorum, {});
@@ -118,6 +145,7 @@ Result<ExitCode> draft(const DraftFlags& flags) {
   if (lines.empty())
     return fail(ErrorKind::invalid_input, "nothing changes: say what, as with --replace or --fees-by (see --help)");
   warn_of_newcomers(newest, proposal.next);
+  warn_of_seats(newest, proposal.next);
   if (auto wrote = write_proposal(flags.out, proposal); !wrote) return std::unexpected(wrote.error());
   print_out(fmt::format("epoch {}, in {}:\n", proposal.next.number.value(), flags.out.string()));
   print_lines(lines);
@@ -169,12 +197,7 @@ Result<ExitCode> approve(const VoteFlags& flags) {
   if (flags.round) proposal->enter(protocol::Round(*flags.round), newest);
   print_out(fmt::format("epoch {} of network {}:\n", proposal->next.number.value(), newest.id.hex()));
   print_lines(differences(ballots->now(), proposal->next));
-  for (const protocol::Seat& seat : proposal->next.seats)
-    if (protocol::earns_without_weight(proposal->next, seat))
-      print_err(
-          fmt::format("warning: {} has no weight, but its account {} would receive a share of every fee; "
-                      "'zef epoch draft' of this release gives that share to a member\n",
-                      visible(seat.validator.name), seat.validator.reward_account.text()));
+  warn_of_seats(newest, proposal->next);
   if (auto agreed = agree(flags); !agreed) return std::unexpected(agreed.error());
   if (auto voted = ballots->approve(*proposal); !voted) return std::unexpected(voted.error());
   if (auto wrote = write_proposal(flags.file, *proposal); !wrote) return std::unexpected(wrote.error());

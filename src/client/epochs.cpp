@@ -372,6 +372,12 @@ Task<Outcome<bool>> QuorumDriver::Impl::finish_bound(Uid account) {
   if (!bound && hunt->weight < previous->network.committee.quorum())
     co_return failed(FailureKind::unavailable, "too few validators of the previous epoch report what they voted for");
   if (!bound) co_return false;  // a request of this epoch, which its owner is finishing
+  Weight for_others = 0;
+  for (const auto& [index, answer] : state->answers)
+    if (answer.next == state->next && answer.pending && answer.pending != state->pending)
+      for_others += network.committee.find(index)->weight;
+  if (for_others > network.committee.faulty_max())
+    co_return failed(FailureKind::other_pending, "its owner has split the votes among several requests for one number");
   auto certificate = co_await submit(std::move(*bound));
   if (!certificate && certificate.error().kind == FailureKind::out_of_date) co_return false;  // the owner was faster
   if (!certificate) co_return std::unexpected(std::move(certificate.error()));

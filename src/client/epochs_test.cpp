@@ -335,6 +335,29 @@ TEST_F(ClientSweeps, name_accounts_that_are_bound_to_a_pair_and_still_end) {
   EXPECT_EQ(report.stuck[0].account, alice->uid());
 }
 
+TEST_F(ClientSweeps, end_although_an_owner_splits_the_votes_against_a_bound_request) {
+  const auto order = [&](std::uint64_t amount) {
+    const Request request =
+        protocol::testing::Chain(net.network, 0).next(protocol::testing::pay(net.network.uid(1), amount));
+    return SubmitOrder{net.network.order(request, net.key(0))};
+  };
+  (void)net[0].answer(order(10));
+  const Adoption decision = net.change({}, FeeSchedule{.base = 2});
+  ShowStandings shown{.account = alice->uid(), .standings = {}};
+  for (const std::size_t i : {0, 1, 2, 3}) {
+    announce(decision, i);
+    shown.standings.push_back(std::get<SignedStanding>(*net[i].answer(AskStanding{alice->uid(), first_epoch, {}})));
+  }
+  for (const std::size_t i : {3, 2, 1, 0}) {
+    if (i == 1) shown.standings.pop_back();  // binds the other two
+    (void)net[i].answer(shown);
+    ASSERT_TRUE(std::holds_alternative<Voted>(*net[i].answer(order(i < 2 ? 10 : 10 + i))));
+  }
+  const SweepReport report = sweep();
+  EXPECT_TRUE(report.left.empty() && report.unfinished.empty());
+  EXPECT_EQ(report.stuck.size(), 1U);
+}
+
 // Votes 1 + 1, and a stranger shows three of the four standings first.
 struct ClientNarrowing : ClientSweeps {
   ClientNarrowing() {

@@ -47,6 +47,11 @@ class VacantSeats(unittest.TestCase):
         done("epoch", "sweep", "--dir", self.net.dir)
         self.assertEqual(self.pay(), (fee, [2 * share, share, 0, share, share]))
 
+        old_key = os.path.join(self.net.dir, "validator-2", "key")
+        back = done(*draft[:5], proposal + ".2", "--replace", f"validator-2={old_key}")
+        self.assertIn(f"fees of validator-2 go to account {self.rewards[2]}", back.out)
+        self.assertIn("validator-2 returns with a retired key", back.err)
+
 
 if __name__ == "__main__":
     unittest.main()
