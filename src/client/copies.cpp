@@ -57,6 +57,20 @@ std::string what_frees(const Votes& votes) {
   return "only a wallet that has the certificate of one of them can free the account";
 }
 
+// The outcome of finishing another copy's request, if it got no certificate.
+Outcome<void> without_certificate(const Request& request, Failure why) {
+  const auto* pending = why.refusal ? std::get_if<PreviousRequestPending>(&*why.refusal) : nullptr;
+  if (pending != nullptr && pending->pending == request)  // it is one of two that bind the account (E5)
+    return failed(
+        FailureKind::other_pending,
+        fmt::format("account {} is stuck: copies of its key have signed several requests for its operation {}, and an "
+                    "earlier epoch may have certified either of two; only a wallet that has the certificate can free "
+                    "the account",
+                    request.account.text(), request.sequence_number.value()));
+  if (why.kind == FailureKind::out_of_date) return {};  // another client was faster
+  return std::unexpected(std::move(why));
+}
+
 }  // namespace
 
 // How the account stands, before anything new is signed. What more than f weight has voted for is finished; what fewer
@@ -158,20 +172,7 @@ Task<Outcome<void>> AccountDriver::finish_other(AccountSummary found) {
   }
   if (std::holds_alternative<LockInto>(request.operation)) co_return co_await finish_other_lock(request);
   auto certificate = co_await quorum_.submit(sign(request));
-  if (!certificate) {
-    const auto& refusal = certificate.error().refusal;
-    const auto* pending = refusal ? std::get_if<PreviousRequestPending>(&*refusal) : nullptr;
-    if (pending != nullptr && pending->pending == request)  // it is one of two that bind the account (E5)
-      co_return failed(
-          FailureKind::other_pending,
-          fmt::format(
-              "account {} is stuck: copies of its key have signed several requests for its operation {}, and an "
-              "earlier epoch may have certified either of two; only a wallet that has the certificate can free "
-              "the account",
-              uid().text(), request.sequence_number.value()));
-    const bool over = certificate.error().kind == FailureKind::out_of_date;  // its sender was faster
-    co_return over ? Outcome<void>{} : Outcome<void>(std::unexpected(std::move(certificate.error())));
-  }
+  if (!certificate) co_return without_certificate(request, std::move(certificate.error()));
   if (auto executed = co_await quorum_.execute(std::move(*certificate)); !executed)
     co_return std::unexpected(std::move(executed.error()));
   log::info("client", "finished what another copy of this wallet began: account={} number={}", uid().text(),
@@ -209,10 +210,7 @@ Task<Outcome<void>> AccountDriver::finish_other_lock(Request lock) {
     }
     if (!late || !certificate) skip = decided_proof(*view, *place);
   }
-  if (!skip && !certificate) {
-    const bool over = certificate.error().kind == FailureKind::out_of_date;  // another client was faster
-    co_return over ? Outcome<void>{} : Outcome<void>(std::unexpected(std::move(certificate.error())));
-  }
+  if (!skip && !certificate) co_return without_certificate(lock, std::move(certificate.error()));
   if (!skip) skip = Proof{uid(), {}, std::move(*certificate), std::nullopt};
   if (auto executed = co_await quorum_.execute(std::move(*skip)); !executed)
     co_return std::unexpected(std::move(executed.error()));

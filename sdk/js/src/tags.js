@@ -3,7 +3,6 @@
 // would otherwise sign the same request, which both report as done and which pays once.
 
 import { toHex } from "./bytes.js";
-import { NotPossible } from "./errors.js";
 import { paymentsMax } from "./validity.js";
 
 const tagBytes = 8;
@@ -13,7 +12,7 @@ export function withTag(operation) {
   const payments = operation.Transfer?.payments;
   if (!payments) return operation;
   if (payments.length < 1 || payments.length >= paymentsMax)
-    throw new NotPossible(`a tagged transfer has 1 to ${paymentsMax - 1} payments, not ${payments.length}`);
+    throw new RangeError(`a tagged transfer has 1 to ${paymentsMax - 1} payments, not ${payments.length}`);
   const memo = toHex(crypto.getRandomValues(new Uint8Array(tagBytes)));
   return { Transfer: { payments: [...payments, { recipient: { Burn: {} }, amount: 1n, memo }] } };
 }

@@ -29,7 +29,7 @@ export function whyMalformed(request) {
   const accounts = StartInstance?.accounts.length;
   if (accounts < 2 || accounts > accountsMax) return `it is among 2 to ${accountsMax} accounts, not ${accounts}`;
   if (payments && (payments.length < 1 || payments.length > paymentsMax))
-    return `a request has 1 to ${paymentsMax} payments, not ${payments.length}`;
+    throw new RangeError(`a request has 1 to ${paymentsMax} payments, not ${payments.length}`);
   if (payments?.some((it) => it.memo?.length > 2 * memoBytesMax)) return `a memo has at most ${memoBytesMax} bytes`;
   if ((OpenAccount ?? StartInstance)?.new_id.split("/").length > depthMax)
     return `an account ${depthMax} levels deep creates nothing`;

@@ -24,9 +24,9 @@ const payments = (count, memo) => Array(count).fill(payment("1", 2n, memo));
 
 test("nothing is signed that the stateless rules refuse", async () => {
   const client = await Committee.make();
-  for (const [operation, why] of [
-    [transfer(), /1 to 256 payments/],
-    [transfer(...payments(257)), /1 to 256 payments/],
+  for (const [operation, why, kind = NotPossible] of [
+    [transfer(), /1 to 256 payments/, RangeError],
+    [transfer(...payments(257)), /1 to 256 payments/, RangeError],
     [transfer(...payments(100, "00".repeat(64))), /at most 8192 bytes/],
     [transfer(...payments(1, "00".repeat(65))), /at most 64 bytes/],
     [transfer(payment("1", 1n)), /least amount is 2/],
@@ -43,7 +43,7 @@ test("nothing is signed that the stateless rules refuse", async () => {
     [start({ accounts: named("0") }), /2 to 16 accounts/],
     [start({ accounts: named("1", "1") }), /named twice/],
     [start({ accounts: [...named("0"), { account: "1", sequence_number: 2n ** 63n - 1n }] }), /last sequence number/],
-    [settle(), /1 to 256 payments/],
+    [settle(), /1 to 256 payments/, RangeError],
     [settle(leg("2", "1", 2n)), /not among the accounts/],
     [settle(leg("0", "1", 1n)), /least amount is 2/],
     [settle(leg("0", "3", 2n)), /never be an account 3/],
@@ -53,7 +53,7 @@ test("nothing is signed that the stateless rules refuse", async () => {
   ]) {
     const save = () => assert.fail("it was signed");
     const done = client.run({ account: "0", key: alice, operation: () => operation, save });
-    await assert.rejects(done, (error) => error instanceof NotPossible && why.test(error.message), String(why));
+    await assert.rejects(done, (error) => error instanceof kind && why.test(error.message), String(why));
   }
 });
 
