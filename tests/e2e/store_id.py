@@ -1,5 +1,4 @@
-"""An empty store never gives an old key a fresh start: servers wait for `zef store init`, and refuse a store without the
-pinned id."""
+"""An empty store never gives an old key a fresh start: servers wait for `zef store init`, and check the pinned id."""
 import json
 import os
 import shutil
