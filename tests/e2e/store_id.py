@@ -24,8 +24,12 @@ class ByHand(unittest.TestCase):
         key = ("--key", self.path("keys/" + os.listdir(self.path("keys"))[0]), *secret)
         inside = (*self.store, "--tls", self.path("tls"))
         self.keyless_worker = ("worker", "--name", "w0", *self.genesis, *inside)
-        self.servers = {"worker": (*self.keyless_worker, *key), "signer": ("signer", *self.genesis, *key, *inside),
-                        "controller": ("controller", *inside), "balancer": ("balancer", *self.store)}
+        self.servers = {
+            "worker": (*self.keyless_worker, *key),
+            "signer": ("signer", *self.genesis, *key, *inside),
+            "controller": ("controller", "--workers-min", 1, "--workers-max", 1, *inside),
+            "balancer": ("balancer", *self.store),
+        }
 
     def path(self, name):
         return os.path.join(self.folder, name)
