@@ -17,8 +17,21 @@ class ByHand(unittest.TestCase):
             file.write("secret")
         secret = ("--passphrase-file", self.path("passphrase"))
         self.genesis = ("--genesis", self.path("genesis.json"))
-        done("genesis", "create", "--out", self.path("genesis.json"), "--validators", 1, "--keys-dir", self.path("keys"),
-             "--accounts", 2, "--wallet", self.path("wallet.sqlite"), *secret)
+        done(
+            "genesis",
+            "create",
+            "--out",
+            self.path("genesis.json"),
+            "--validators",
+            1,
+            "--keys-dir",
+            self.path("keys"),
+            "--accounts",
+            2,
+            "--wallet",
+            self.path("wallet.sqlite"),
+            *secret,
+        )
         done("keys", "certificates", self.path("tls"), "--workers", 1)
         self.store = ("--store", "file://" + self.path("store"))
         key = ("--key", self.path("keys/" + os.listdir(self.path("keys"))[0]), *secret)
@@ -76,7 +89,9 @@ class ByHand(unittest.TestCase):
         self.assert_refused(run(*self.servers["worker"], "--store-id", pinned), "this store has no id")
         other = self.new_store()
         for command in self.servers.values():
-            self.assert_refused(run(*command, env={**os.environ, "ZEF_STORE_ID": pinned}), f"this store has the id {other}")
+            self.assert_refused(
+                run(*command, env={**os.environ, "ZEF_STORE_ID": pinned}), f"this store has the id {other}"
+            )
         self.assertFalse(os.path.exists(self.path("store/workers")))
         self.assertEqual(run(*self.servers["balancer"], "--store-id", "abc").status, 2)
 
@@ -101,7 +116,9 @@ class ByHand(unittest.TestCase):
         address = self.start("balancer", *self.servers["balancer"]).ready()["client"]
         network = done("genesis", "check", self.path("genesis.json"), "--json").json["network"]
         with open(self.path("network.json"), "w") as file:
-            json.dump({"network": network, "validators": [{"index": 0, "name": "validator-0", "address": address}]}, file)
+            json.dump(
+                {"network": network, "validators": [{"index": 0, "name": "validator-0", "address": address}]}, file
+            )
         self.start("wallet", "wallet", "transfer", 0, 1, 5, "--dir", self.folder)
 
     def test_init_does_not_recreate_what_a_used_store_has_lost(self):
@@ -135,8 +152,16 @@ class Local(unittest.TestCase):
 
         shutil.rmtree(store)
         assert_refused("this store has no id")
-        done("store", "init", "--genesis", os.path.join(network.dir, "genesis.json"), "--validator", 0, "--store",
-             "file://" + store)
+        done(
+            "store",
+            "init",
+            "--genesis",
+            os.path.join(network.dir, "genesis.json"),
+            "--validator",
+            0,
+            "--store",
+            "file://" + store,
+        )
         assert_refused("it is the wrong store, or it was emptied")
         vote = run("epoch", "approve", proposal, "--dir", network.dir, "--yes")
         self.assertEqual(vote.status, refused, vote)
