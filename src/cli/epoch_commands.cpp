@@ -122,6 +122,16 @@ Result<void> check_swept(WalletSession& session, bool leave_behind) {
                           grouped(most), newest.epoch.value()));
 }
 
+// Another epoch ends narrowing (E12), and any client may have moved the accounts, so that no sweep seemed necessary.
+void settle_bounds(WalletSession& session) {
+  client::Sweeper sweeper(*session.quorum, {});
+  const client::SweepReport report = session.run("checking accounts that are bound", sweeper.settle_bounds());
+  if (const std::size_t count = report.unfinished.size() + report.stuck.size(); count > 0)
+    print_err(fmt::format("warning: {} accounts are still bound to requests of an earlier epoch, and may be unable to "
+                          "pay after the next one begins: 'zef epoch sweep' lists them\n",
+                          grouped(count)));
+}
+
 Result<ExitCode> draft(const DraftFlags& flags) {
   std::error_code ignored;
   if (std::filesystem::exists(flags.out, ignored))
@@ -144,6 +154,7 @@ Result<ExitCode> draft(const DraftFlags& flags) {
   const auto lines = differences(now, proposal.next);
   if (lines.empty())
     return fail(ErrorKind::invalid_input, "nothing changes: say what, as with --replace or --fees-by (see --help)");
+  settle_bounds(**session);
   warn_of_newcomers(newest, proposal.next);
   warn_of_seats(newest, proposal.next);
   if (auto wrote = write_proposal(flags.out, proposal); !wrote) return std::unexpected(wrote.error());
@@ -352,7 +363,7 @@ Result<std::optional<crypto::SigningKey>> member_key(SweepFlags flags) {
 }
 
 bool is_done(const client::SweepReport& report) {
-  return report.left.empty() && report.lagging.empty() && report.silent.empty() && report.unfinished.empty();
+  return report.left.empty() && report.lagging.empty() && report.silent.empty() && report.unfinished.empty() && !report.awaits_old_members;
 }
 
 codec::Json json_of(const std::vector<client::SweepReport::Left>& accounts) {
@@ -400,6 +411,8 @@ Result<ExitCode> sweep(const SweepFlags& flags) {
       print_out(fmt::format("{} does not say which accounts are left\n", visible(name)));
     if (is_done(report))
       print_out("next: stop validators that are no longer in the committee, and destroy their keys\n");
+    else if (report.awaits_old_members)
+      print_out("next: start the validators named above, and sweep again; if they are lost, those accounts stay bound\n");
     else
       print_out("next: sweep again, until nothing is left; validators that were replaced run until then\n");
   }

@@ -9,6 +9,7 @@
 #include "cli/store_guard.h"
 #include "cli/validator_key.h"
 #include "client/genesis_file.h"
+#include "ledger/seat.h"
 #include "ledger/shard_map.h"
 #include "localnet/fleet_access.h"
 #include "net/system_rng.h"
@@ -34,6 +35,7 @@ struct SignerFlags {
   std::filesystem::path tls;
   std::string name = "signer";
   std::uint64_t signatures_per_second_max = signer::Gate::Options().signatures_per_second_max;
+  bool newcomer = false;
 };
 
 struct SignerProcess {
@@ -47,11 +49,14 @@ struct SignerProcess {
 };
 
 // The id that the store must keep while the signer runs, whether it was pinned or not; nothing if it has none.
-Task<Result<std::optional<ledger::StoreId>>> admit_store(SignerProcess& process, const StoreGuard& guard,
-                                                         ledger::StoreIdentity identity) {
+Task<Result<std::optional<ledger::StoreId>>> admit_store(SignerProcess& process, const SignerFlags& flags,
+    const protocol::Network& network, protocol::PublicKey key) {
+  const StoreGuard& guard = flags.guard;
   store::ObjectStore& store = process.store->store();
   if (auto admitted = co_await guard.admit(process.loop, store); !admitted) co_return std::unexpected(admitted.error());
-  if (auto same = co_await ledger::check_identity(store, identity); !same) co_return std::unexpected(same.error());
+  const auto index = co_await ledger::find_seat(store, network, key, flags.newcomer);
+  if (!index) co_return std::unexpected(index.error());
+  if (auto same = co_await ledger::check_identity(store, {network.id, *index}); !same) co_return std::unexpected(same.error());
   guard.warn_unless_pinned();
   if (!guard.id.empty()) co_return guard.pinned();
   co_return co_await ledger::read_store_id(store);
@@ -106,11 +111,6 @@ Result<ExitCode> run_signer(const SignerFlags& flags) {
     process.key = std::move(*opened);
   }
   const crypto::Signer& key = process.vault ? static_cast<const crypto::Signer&>(*process.vault) : *process.key;
-  const auto index = network.committee.index_of(key.public_key());
-  if (!index)
-    return fail(ErrorKind::refused, fmt::format("the key {} is not of this network's committee: give the one that was "
-                                                "made with this genesis",
-                                                key.public_key().hex()));
 
   auto internal = localnet::open_internal(process.loop, flags.tls, flags.name);
   if (!internal) return std::unexpected(internal.error());
@@ -119,7 +119,7 @@ Result<ExitCode> run_signer(const SignerFlags& flags) {
   if (!store) return std::unexpected(store.error());
   process.store = std::move(*store);
   process.store->log_trouble();
-  const auto store_id = run_flow(process.loop, admit_store(process, flags.guard, {network.id, *index}));
+  const auto store_id = run_flow(process.loop, admit_store(process, flags, network, key.public_key()));
   if (!store_id) return std::unexpected(store_id.error());
   signer::Gate gate(
       {process.loop, process.store->store(), *process.internal, network.id, key},
@@ -135,6 +135,7 @@ void add_signer_command(Program& program) {
                               [flags] { return run_signer(*flags); });
   app.add_option("--genesis", flags->genesis, "The network's genesis file")->required();
   flags->key.add_to(app)->required();
+  app.add_flag("--newcomer", flags->newcomer, "Accept a key that gets its seat in a later epoch (docs/epochs.md)");
   app.add_option("--tls", flags->tls, "Folder with ca.pem and this signer's NAME.pem and NAME.key")->required();
   app.add_option("--name", flags->name, "Its name in that folder")->capture_default_str();
   app.add_option("--listen", flags->listen, "For the workers, mutual TLS; port 0: any")->capture_default_str();

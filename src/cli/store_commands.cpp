@@ -8,6 +8,7 @@
 #include "client/genesis_file.h"
 #include "ledger/epochs.h"
 #include "ledger/public_urls.h"
+#include "ledger/seat.h"
 #include "ledger/shard_map.h"
 #include "net/flow.h"
 #include "net/system_rng.h"
@@ -127,6 +128,10 @@ Result<ExitCode> run_init(const InitFlags& flags) {
   for (std::uint64_t i = 0; i < flags.workers; ++i) names.push_back(fmt::format("w{}", i));
   const ledger::StoreIdentity identity{protocol::network_id_of(*genesis),
                                        protocol::ValidatorIndex(static_cast<std::uint16_t>(flags.validator))};
+  if (flags.newcomer)
+    if (auto marked = run_flow(loop, ledger::mark_newcomer_store((*store)->store(), session->network.newest().epoch));
+        !marked)
+      return std::unexpected(marked.error());
   const auto id = run_flow(loop, ledger::set_up_store((*store)->store(), rng, identity, std::move(names)));
   if (!id) return std::unexpected(id.error());
   if (session) {

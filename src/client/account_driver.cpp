@@ -268,10 +268,10 @@ Task<Outcome<AccountSummary>> AccountDriver::refresh() {
 // ---- steps
 
 Task<Outcome<void>> AccountDriver::prepare() {
-  if (pending_lock() && pending_->request.epoch < quorum_.network().epoch) {  // E9: a sweep may have ended it
-    (void)co_await certify_pending();
-    if (pending_lock()) (void)co_await adopt_network();
-  }
+  // A sweep (E9) or another copy of the key may have ended a lock.
+  const bool late_lock = pending_lock() && pending_->request.epoch < quorum_.network().epoch;
+  if (late_lock) (void)co_await certify_pending();
+  if (pending_lock() && (late_lock || shared_)) (void)co_await adopt_network();
   if (const auto instance = locked_into())
     co_return failed(FailureKind::other_pending,
                      fmt::format("account {} is locked into instance {}: confirm or abort that first", uid().text(),

@@ -36,6 +36,9 @@ Task<void> list_shard(Taking& taking, ValidatorConnection& validator, ShardId sh
     const Query query =
         taking.bound ? Query(QueryBound{shard, taking.epoch, after}) : Query(QueryBehind{shard, taking.epoch, after});
     const auto answer = co_await validator.ask(query, taking.quorum.options().query_time_max / attempts_max);
+    const auto* refused = answer ? std::get_if<Refused>(&*answer) : nullptr;
+    if (taking.bound && refused != nullptr && std::holds_alternative<Malformed>(refused->why))
+      co_return;  // a release that has no such list
     const auto* page = answer ? std::get_if<Behind>(&*answer) : nullptr;
     const bool late = taking.end && executor.now() > *taking.end;
     if (late || (page != nullptr && !go_on(*page, shard, after))) silent = true;

@@ -58,6 +58,14 @@ bool is_well_formed(const Standing& standing) {
   });
 }
 
+// The members of that committee whose standings are missing.
+std::vector<std::string> unheard(const QuorumDriver::Impl& committee, const StandingHunt& hunt) {
+  std::vector<std::string> names;
+  for (const auto& validator : committee.validators)
+    if (validator->weight() > 0 && !hunt.standings.contains(validator->index())) names.push_back(validator->info().name);
+  return names;
+}
+
 }  // namespace
 
 // ---- which epochs there are
@@ -209,10 +217,7 @@ Task<bool> QuorumDriver::Impl::is_undecided(std::shared_ptr<StandingHunt> hunt) 
   const auto state = co_await newest().query_account(hunt->account);
   if (!verified || !state || !state->owner) co_return false;
   if (verified->bound(network, next, head, *state->owner).size() < 2) co_return false;
-  hunt->awaited.clear();
-  for (const auto& validator : validators)
-    if (validator->weight() > 0 && !hunt->standings.contains(validator->index()))
-      hunt->awaited.push_back(validator->info().name);
+  hunt->awaited = unheard(*this, *hunt);
   co_return true;
 }
 
@@ -380,6 +385,11 @@ Task<Outcome<bool>> QuorumDriver::Impl::finish_bound(Uid account) {
     co_return failed(FailureKind::other_pending, "its owner has split the votes among several requests for one number");
   auto certificate = co_await submit(std::move(*bound));
   if (!certificate && certificate.error().kind == FailureKind::out_of_date) co_return false;  // the owner was faster
+  if (const auto names = unheard(*previous, *hunt); !certificate && certificate.error().refusal && !names.empty())
+    co_return failed(FailureKind::unavailable,
+                     fmt::format("only the standing of {} in epoch {} can still free it", fmt::join(names, " or "),
+                                 previous->network.epoch.value()),
+                     std::move(certificate.error().refusal));
   if (!certificate) co_return std::unexpected(std::move(certificate.error()));
   auto executed = co_await execute(std::make_shared<const Proof>(Proof{account, {}, std::move(*certificate), {}}));
   if (!executed) co_return std::unexpected(std::move(executed.error()));

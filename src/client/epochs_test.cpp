@@ -248,6 +248,20 @@ TEST_F(ClientSweeps, end_swaps_that_nobody_decides_and_free_their_accounts) {
   }
 }
 
+TEST_F(ClientSweeps, a_wallet_pays_again_after_another_copy_has_ended_its_lock) {
+  propose();
+  alice->share();
+  const auto locked = lock(*alice);
+  ASSERT_TRUE(locked);
+  const crypto::SigningKey delegate = protocol::testing::test_key(9);
+  InstanceDriver instances(*driver);
+  const auto view =
+      net.run(instances.drive(instance, {{alice->uid(), &delegate}}, {*locked}, Wish::abort, std::chrono::seconds(60)));
+  EXPECT_EQ(net.run(instances.execute_all(view.value(), std::chrono::seconds(10))), 1U);
+  pay(*alice);
+  EXPECT_EQ(next(0), SequenceNumber(2));
+}
+
 TEST_F(ClientSweeps, end_swaps_whose_locks_got_votes_before_validators_knew_epochs) {
   for (std::size_t i = 0; i < 4; ++i) net[i].set_early(true);
   propose();
@@ -392,6 +406,30 @@ TEST_F(ClientNarrowing, is_done_by_a_sweep_for_owners_who_are_away) {
   EXPECT_TRUE(report.stuck.empty() && report.unfinished.empty());
   EXPECT_EQ(report.finished, 0U);
   for (const std::size_t i : {0, 1, 2, 3}) EXPECT_FALSE(net[i].account(alice->uid())->pending);
+}
+
+TEST_F(ClientSweeps, name_the_outgoing_member_that_can_free_an_account) {
+  for (const std::size_t i : {0, 1}) {
+    const Request begun =
+        protocol::testing::Chain(net.network, 0).next(protocol::testing::pay(net.network.uid(1), 10 + i));
+    (void)net[i].answer(SubmitOrder{net.network.order(begun, net.key(0))});
+  }
+  net.set_away(3, true);
+  announce(net.change({3}), 0);
+  const SweepReport without = sweep();
+  EXPECT_TRUE(without.awaits_old_members);
+  ASSERT_EQ(without.stuck.size(), 1U);
+  EXPECT_NE(without.stuck[0].why.find(net.network.genesis().validators[3].name), std::string::npos);
+  net.set_away(3, false);
+  net.executor.advance(std::chrono::seconds(10));  // the client reconnects
+  const SweepReport with = sweep();
+  EXPECT_TRUE(with.stuck.empty() && !with.awaits_old_members);
+}
+
+TEST_F(ClientNarrowing, before_a_draft_names_validators_that_do_not_list_bound_accounts) {
+  net[2].set_fault(Fault::garbage);
+  Sweeper sweeper(*driver, {});
+  EXPECT_EQ(net.run(sweeper.settle_bounds()).silent, std::vector{net.network.genesis().validators[2].name});
 }
 
 TEST_F(ClientEpochs, a_new_account_first_signs_for_the_epoch_that_opened_it) {

@@ -15,6 +15,14 @@ constexpr int looks_max = 6;
 constexpr int finish_attempts_max = 3;
 constexpr int insists_from = 2;  // the committee before cannot wait for ever: one careless owner does not hold it up
 
+void add_silent(QuorumDriver& quorum, const Census& census, SweepReport& report) {
+  for (std::size_t i = 0; i < std::min(census.size(), quorum.size()); ++i) {
+    const ValidatorInfo& validator = quorum.validator(i).info();
+    if (!census[i] && validator.weight > 0 && std::ranges::find(report.silent, validator.name) == report.silent.end())
+      report.silent.push_back(validator.name);
+  }
+}
+
 }  // namespace
 
 Task<std::vector<std::optional<std::uint64_t>>> Sweeper::count() {
@@ -59,8 +67,12 @@ Task<SweepReport> Sweeper::run() {
   if (!finished_bound) co_await finish_bound_accounts();
   for (auto& [account, why] : why_)
     if (is_behind(account)) report_.left.push_back({account, std::move(why)});
-  for (std::size_t i = 0; i < behind_.size(); ++i)
-    if (!behind_[i] && quorum_.validator(i).weight() > 0) report_.silent.push_back(quorum_.validator(i).info().name);
+  add_silent(quorum_, behind_, report_);
+  co_return report_;
+}
+
+Task<SweepReport> Sweeper::settle_bounds() {
+  co_await finish_bound_accounts();
   co_return report_;
 }
 
@@ -150,9 +162,13 @@ Task<void> Sweeper::finish_bound_accounts() {
   if (quorum_.network().epoch == first_epoch || mutant("sweep_skips_bound")) co_return;
   report_.unfinished.clear();
   report_.stuck.clear();
+  report_.silent.clear();
+  report_.awaits_old_members = false;
+  const Census bound = co_await take_census_of_bound(quorum_);
+  add_silent(quorum_, bound, report_);
   const std::uint64_t finished_before = report_.finished;
   std::set<Uid> tried;
-  for (const auto& listed : co_await take_census_of_bound(quorum_)) {
+  for (const auto& listed : bound) {
     if (!listed) continue;
     std::vector<Uid> accounts;
     std::ranges::set_difference(*listed, tried, std::back_inserter(accounts));
@@ -183,12 +199,12 @@ Task<void> Sweeper::finish_bound(Uid account, std::size_t& existing) {
     report_.finished += *finished ? 1 : 0;
     co_return;
   }
-  const auto& refusal = finished.error().refusal;
-  const bool pair = refusal && std::holds_alternative<PreviousRequestPending>(*refusal);
-  (may_pass() ? report_.unfinished : report_.stuck)
-      .push_back({std::move(account),
-                  pair ? "its owner signed several requests for one number, and either of two may have been certified"
-                       : finished.error().message});
+  Failure why = std::move(finished.error());
+  const bool unavailable = why.kind == FailureKind::unavailable;
+  if (!unavailable && why.refusal && std::holds_alternative<PreviousRequestPending>(*why.refusal))
+    why.message = "its owner signed several requests for one number, and either of two may have been certified";
+  if (unavailable && why.refusal) report_.awaits_old_members = true;
+  (unavailable && !why.refusal ? report_.unfinished : report_.stuck).push_back({std::move(account), std::move(why.message)});
 }
 
 std::string Sweeper::moved_by(std::size_t validators) const {

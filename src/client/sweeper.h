@@ -31,6 +31,7 @@ struct SweepReport {
   std::vector<Left> unfinished;
   // Accounts that are bound to a pair, or to a request that validators refuse. Only their owners can change that.
   std::vector<Left> stuck;
+  bool awaits_old_members = false;  // that did not answer, and may be able to free some of those
 };
 
 class Sweeper {
@@ -53,6 +54,8 @@ class Sweeper {
   [[nodiscard]] Task<SweepReport> run();
   // How many stand earlier, by validator; nothing: it does not answer.
   [[nodiscard]] Task<std::vector<std::optional<std::uint64_t>>> count();
+  // The last step of run() alone: narrows bounds, and finishes the requests that remain. It moves no other account.
+  [[nodiscard]] Task<SweepReport> settle_bounds();
 
  private:
   Task<std::set<Uid>> find_lagging();

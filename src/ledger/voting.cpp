@@ -4,6 +4,7 @@
 
 #include "crypto/batch_signer.h"
 #include "ledger/epochs.h"
+#include "ledger/seat.h"
 #include "ledger/shard_map.h"
 
 namespace zef::ledger {
@@ -18,6 +19,8 @@ Task<Result<EpochVote>> store_and_sign(EpochVoter voter, CastVote cast, protocol
   const protocol::ValidatorIndex place = *newest.committee.index_of(voter.key.public_key());
   const StoreIdentity identity{newest.id, place};
   if (auto ours = co_await check_identity(voter.store, identity); !ours) co_return std::unexpected(ours.error());
+  if (auto ok = co_await check_key_is_not_older(voter.store, newest, voter.key.public_key()); !ok)
+    co_return std::unexpected(ok.error());
   if (auto kept = co_await cast_vote(voter.store, std::move(cast)); !kept)
     co_return fail(kept.error().kind, fmt::format("{}: {}", newest.committee.find(place)->name, kept.error().message));
   const Bytes message = crypto::root_message(protocol::batch_root_prefix(newest.id), leaf);

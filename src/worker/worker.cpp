@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "base/log_digest.h"
 #include "base/mutant.h"
+#include "ledger/seat.h"
 #include "protocol/log_facts.h"
 #include "worker/comparer.h"
 #include "worker/tick.h"
@@ -338,7 +339,7 @@ struct Worker::State {
   // ---- begin
 
   Task<Result<void>> start() {
-    const auto index = co_await find_place();
+    const auto index = co_await ledger::find_seat(world.store, network, key.public_key(), options.newcomer);
     if (!index) co_return std::unexpected(index.error());
     if (auto same = co_await ledger::check_identity(world.store, {network.id, *index}); !same) co_return same;
     if (auto known = co_await epochs.look(); !known) co_return known;
@@ -416,22 +417,6 @@ struct Worker::State {
     log::info("worker", "{} serves {} shards as worker {} at {}; {} records replayed", options.name, owned->size(),
               self.id.hex(), self.client_address, moves->replayed());
     co_return Result<void>{};
-  }
-
-  // By its key, or, of one that is to come into the committee, by its store.
-  Task<Result<ValidatorIndex>> find_place() {
-    if (const auto index = network.committee.index_of(key.public_key())) co_return *index;
-    const auto identity = co_await ledger::read_identity(world.store);
-    if (identity && identity->network == network.id) {
-      if (auto known = co_await epochs.look(); !known) co_return std::unexpected(known.error());
-      for (const Adoption& decision : network.epochs->decisions())
-        if (const auto index = network.in(decision.what.next.number).committee.index_of(key.public_key()))
-          co_return *index;
-      if (options.newcomer) co_return identity->validator;
-    }
-    co_return fail(ErrorKind::refused, "the signing key " + key.public_key().hex() +
-                                           " is not of this network's committee: give the key file that was made with "
-                                           "this genesis, or --newcomer if it is to come in with the next epoch");
   }
 
   Task<> collect_garbage() {

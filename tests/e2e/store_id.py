@@ -171,5 +171,29 @@ class Local(unittest.TestCase):
         assert_refused("this store is not initialised")
 
 
+class Newcomers(unittest.TestCase):
+    def test_a_newcomers_store_serves_a_new_key_and_refuses_the_old_one(self):
+        folder = temporary_folder()
+        self.addCleanup(remove, folder)
+        net = Network(folder, "--workers", "1", "--accounts", "2")
+        self.addCleanup(net.kill)
+        tls, new_key = os.path.join(folder, "tls"), os.path.join(folder, "key")
+        secret = ("--passphrase-file", os.path.join(net.dir, "passphrase"))
+        place = ("--genesis", os.path.join(net.dir, "genesis.json"), "--store", f"file://{folder}/store")
+        done("keys", "create", new_key, *secret)
+        done("keys", "certificates", tls, "--workers", 1)
+        network = ("--network", os.path.join(net.dir, "network.json"))
+        done("store", "init", *place, "--validator", 0, "--workers", 1, "--newcomer", *network)
+        for command in (("worker", "--name", "w0"), ("signer",)):
+            flags = (*command, *place, *secret, "--tls", tls)
+            for newcomer in ((), ("--newcomer",)):
+                outcome = run(*flags, *newcomer, "--key", os.path.join(net.dir, "validator-0", "key"))
+                self.assertEqual(outcome.status, refused, outcome)
+                self.assertIn("could vote twice", outcome.err)
+            server = Server(*flags, "--newcomer", "--key", new_key)
+            self.addCleanup(server.kill)
+            server.ready()
+
+
 if __name__ == "__main__":
     unittest.main()
