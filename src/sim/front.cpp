@@ -43,22 +43,42 @@ void Front::on_query(net::ConnectionId connection, std::uint64_t id, ByteView bo
 }
 
 void Front::forward(net::ConnectionId connection, std::uint64_t id, ByteView body, Twist twist) {
-  std::optional<Uid> subject;  // of a generated lie
-  if (twist == Twist::generated && codec::decode<Query>(body))
-    subject = subject_of(shape_of<Query>(), body).value_or(Uid());
-  const bool broken = twist == Twist::broken;
-  inner_->call(body, std::chrono::seconds(20), [this, connection, id, broken, subject](Result<Bytes> answer) {
-    if (!answer) return server_->forget(connection);
-    if (subject) *answer = generate_lie(*answer, *subject);
-    if (auto said = broken ? codec::decode<Answer>(*answer) : std::unexpected(codec::DecodeError::truncated);
-        said && std::holds_alternative<SignedStanding>(*said)) {
-      invent_pending(*said);
-      *answer = codec::encode(*said);
-    } else if (broken && !answer->empty()) {
-      (*answer)[rng_.pick(answer->size())] ^= static_cast<std::uint8_t>(1U << rng_.pick(8));
-    }
-    server_->respond(connection, id, *answer);
+  const auto query = codec::decode<Query>(body);
+  const Caller caller{connection, id, twist, query ? subject_of(shape_of<Query>(), body).value_or(Uid()) : Uid()};
+  std::optional<Epoch> leaves;
+  if (const auto* ask = query ? std::get_if<AskStanding>(&*query) : nullptr) leaves = ask->epoch;
+  inner_->call(body, std::chrono::seconds(20), [this, caller, leaves](Result<Bytes> answer) {
+    if (!answer) return server_->forget(caller.connection);
+    const auto said = leaves ? codec::decode<Answer>(*answer) : std::unexpected(codec::DecodeError::truncated);
+    const auto* refused = said ? std::get_if<Refused>(&*said) : nullptr;
+    if (refused && std::holds_alternative<Unavailable>(refused->why)) return make_up_standing(caller, *leaves);
+    respond(caller, std::move(*answer));
   });
+}
+
+// The real validator signs no more standings once it has seen a vote that was made here. It still knows the account.
+void Front::make_up_standing(const Caller& caller, Epoch epoch) {
+  const Bytes query = codec::encode(Query(QueryAccount{caller.subject, {}}));
+  inner_->call(query, std::chrono::seconds(20), [this, caller, epoch](const Result<Bytes>& answer) {
+    const auto said = answer ? codec::decode<Answer>(*answer) : std::unexpected(codec::DecodeError::truncated);
+    const auto* known = said ? std::get_if<SignedAccountState>(&*said) : nullptr;
+    if (known == nullptr) return server_->forget(caller.connection);
+    const Standing made{caller.subject, epoch, known->state.next, known->state.head, {}};
+    respond(caller, codec::encode(Answer(SignedStanding{made, validator_.place(), sign(made)})));
+  });
+}
+
+void Front::respond(const Caller& caller, Bytes answer) {
+  if (caller.twist == Twist::generated) answer = generate_lie(answer, caller.subject);
+  if (caller.twist == Twist::broken) {
+    if (auto said = codec::decode<Answer>(answer); said && std::holds_alternative<SignedStanding>(*said)) {
+      invent_pending(*said);
+      answer = codec::encode(*said);
+    } else if (!answer.empty()) {
+      answer[rng_.pick(answer.size())] ^= static_cast<std::uint8_t>(1U << rng_.pick(8));
+    }
+  }
+  server_->respond(caller.connection, caller.id, answer);
 }
 
 Bytes Front::generate_lie(ByteView answer, const Uid& subject) {

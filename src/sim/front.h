@@ -32,6 +32,14 @@ class Front {
   void on_query(net::ConnectionId connection, std::uint64_t id, ByteView body);
   enum class Twist { none, broken, generated };
   void forward(net::ConnectionId connection, std::uint64_t id, ByteView body, Twist twist);
+  struct Caller {
+    net::ConnectionId connection;
+    std::uint64_t id;
+    Twist twist;
+    protocol::Uid subject;
+  };
+  void make_up_standing(const Caller& caller, protocol::Epoch epoch);
+  void respond(const Caller& caller, Bytes answer);
   [[nodiscard]] Bytes generate_lie(ByteView answer, const protocol::Uid& subject);
   // An answer of its own, where it has one for this question.
   std::optional<protocol::Answer> lie(const protocol::Query& query);

@@ -92,7 +92,7 @@ bool is_good(const SimGenesis& made, const std::vector<PlannedSeat>& before, con
 }  // namespace
 
 void plan_committees(SimRng& rng, SimGenesis& made, Byzantine byzantine) {
-  const std::uint64_t changes = rng.between(1, 3);
+  const std::uint64_t changes = rng.chance(500'000) ? 1 : rng.chance(750'000) ? 2 : 3;
   const std::uint64_t replaced = rng.between(150'000, 700'000);
   for (std::uint64_t change = 0; change < changes; ++change) {
     const std::vector<PlannedSeat> before = made.committees.back();

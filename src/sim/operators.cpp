@@ -53,7 +53,7 @@ Task<void> Operators::change_all() {
     propose_nonsense(draft(seats));
     for (bool all_sit = false; !all_sit;) {
       std::vector<NewEpoch> proposals{draft(seats)};
-      if (rng_.chance(400'000)) {  // somebody else only wants other fees
+      if (rng_.chance(300'000)) {  // somebody else only wants other fees
         proposals.push_back(same_seats());
         proposals.back().fees.base = rng_.between(1, 8);
         if (proposals.front() == proposals.back()) proposals.pop_back();
