@@ -251,11 +251,14 @@ Task<Brought> QuorumDriver::Impl::show_standings(ValidatorConnection& validator,
 std::shared_ptr<StandingHunt> QuorumDriver::Impl::ask_standings(const Uid& account,
                                                                 const std::optional<Certificate>& aborted) {
   std::weak_ptr<StandingHunt>& known = standings[account];
-  if (auto hunt = known.lock(); hunt && !aborted) return hunt;
+  // Retries that overlap keep a hunt alive. Once its time is over the members are asked again, as more may answer (E12).
+  const auto earlier = known.lock();
+  if (earlier && !aborted && !past(earlier->deadline)) return earlier;
   std::erase_if(standings, [&](const auto& one) { return one.second.expired() && one.first != account; });
   auto hunt = std::make_shared<StandingHunt>(executor);
   hunt->account = account;
-  hunt->aborted = aborted;
+  hunt->aborted = earlier && !aborted ? earlier->aborted : aborted;
+  hunt->insists = earlier && earlier->insists;
   hunt->deadline = executor.now() + options.query_time_max;
   hunt->running = validators.size();
   for (auto& validator : validators) scope.spawn(ask_standing(hunt, *validator));
