@@ -84,13 +84,15 @@ void warn_of_seats(const protocol::Network& newest, const protocol::NewEpoch& ne
   for (const protocol::Seat& seat : next.seats) {
     const protocol::ValidatorInfo& validator = seat.validator;
     if (protocol::earns_without_weight(next, seat))
-      print_err(fmt::format("warning: {} has no weight, but its account {} would receive a share of every fee; "
-                            "'zef epoch draft' of this release gives that share to a member\n",
-                            visible(validator.name), validator.reward_account.text()));
+      print_err(
+          fmt::format("warning: {} has no weight, but its account {} would receive a share of every fee; "
+                      "'zef epoch draft' of this release gives that share to a member\n",
+                      visible(validator.name), validator.reward_account.text()));
     if (validator.weight > 0 && is_retired(newest, validator.public_key))
-      print_err(fmt::format("warning: {} returns with a retired key. That key may have leaked, and no sweep has "
-                            "reached its store since it left: give it a new key and an empty store\n",
-                            visible(validator.name)));
+      print_err(
+          fmt::format("warning: {} returns with a retired key. That key may have leaked, and no sweep has "
+                      "reached its store since it left: give it a new key and an empty store\n",
+                      visible(validator.name)));
   }
 }
 
@@ -127,9 +129,10 @@ void settle_bounds(WalletSession& session) {
   client::Sweeper sweeper(*session.quorum, {});
   const client::SweepReport report = session.run("checking accounts that are bound", sweeper.settle_bounds());
   if (const std::size_t count = report.unfinished.size() + report.stuck.size(); count > 0)
-    print_err(fmt::format("warning: {} accounts are still bound to requests of an earlier epoch, and may be unable to "
-                          "pay after the next one begins: 'zef epoch sweep' lists them\n",
-                          grouped(count)));
+    print_err(
+        fmt::format("warning: {} accounts are still bound to requests of an earlier epoch, and may be unable to "
+                    "pay after the next one begins: 'zef epoch sweep' lists them\n",
+                    grouped(count)));
 }
 
 Result<ExitCode> draft(const DraftFlags& flags) {
@@ -363,7 +366,8 @@ Result<std::optional<crypto::SigningKey>> member_key(SweepFlags flags) {
 }
 
 bool is_done(const client::SweepReport& report) {
-  return report.left.empty() && report.lagging.empty() && report.silent.empty() && report.unfinished.empty() && !report.awaits_old_members;
+  return report.left.empty() && report.lagging.empty() && report.silent.empty() && report.unfinished.empty() &&
+         !report.awaits_old_members;
 }
 
 codec::Json json_of(const std::vector<client::SweepReport::Left>& accounts) {
@@ -412,7 +416,8 @@ Result<ExitCode> sweep(const SweepFlags& flags) {
     if (is_done(report))
       print_out("next: stop validators that are no longer in the committee, and destroy their keys\n");
     else if (report.awaits_old_members)
-      print_out("next: start the validators named above, and sweep again; if they are lost, those accounts stay bound\n");
+      print_out(
+          "next: start the validators named above, and sweep again; if they are lost, those accounts stay bound\n");
     else
       print_out("next: sweep again, until nothing is left; validators that were replaced run until then\n");
   }

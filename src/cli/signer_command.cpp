@@ -50,13 +50,14 @@ struct SignerProcess {
 
 // The id that the store must keep while the signer runs, whether it was pinned or not; nothing if it has none.
 Task<Result<std::optional<ledger::StoreId>>> admit_store(SignerProcess& process, const SignerFlags& flags,
-    const protocol::Network& network, protocol::PublicKey key) {
+                                                         const protocol::Network& network, protocol::PublicKey key) {
   const StoreGuard& guard = flags.guard;
   store::ObjectStore& store = process.store->store();
   if (auto admitted = co_await guard.admit(process.loop, store); !admitted) co_return std::unexpected(admitted.error());
   const auto index = co_await ledger::find_seat(store, network, key, flags.newcomer);
   if (!index) co_return std::unexpected(index.error());
-  if (auto same = co_await ledger::check_identity(store, {network.id, *index}); !same) co_return std::unexpected(same.error());
+  if (auto same = co_await ledger::check_identity(store, {network.id, *index}); !same)
+    co_return std::unexpected(same.error());
   guard.warn_unless_pinned();
   if (!guard.id.empty()) co_return guard.pinned();
   co_return co_await ledger::read_store_id(store);

@@ -62,7 +62,8 @@ bool is_well_formed(const Standing& standing) {
 std::vector<std::string> unheard(const QuorumDriver::Impl& committee, const StandingHunt& hunt) {
   std::vector<std::string> names;
   for (const auto& validator : committee.validators)
-    if (validator->weight() > 0 && !hunt.standings.contains(validator->index())) names.push_back(validator->info().name);
+    if (validator->weight() > 0 && !hunt.standings.contains(validator->index()))
+      names.push_back(validator->info().name);
   return names;
 }
 

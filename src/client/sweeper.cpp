@@ -204,7 +204,8 @@ Task<void> Sweeper::finish_bound(Uid account, std::size_t& existing) {
   if (!unavailable && why.refusal && std::holds_alternative<PreviousRequestPending>(*why.refusal))
     why.message = "its owner signed several requests for one number, and either of two may have been certified";
   if (unavailable && why.refusal) report_.awaits_old_members = true;
-  (unavailable && !why.refusal ? report_.unfinished : report_.stuck).push_back({std::move(account), std::move(why.message)});
+  (unavailable && !why.refusal ? report_.unfinished : report_.stuck)
+      .push_back({std::move(account), std::move(why.message)});
 }
 
 std::string Sweeper::moved_by(std::size_t validators) const {
