@@ -88,7 +88,7 @@ int run_mutants(const Flags& flags) {
   std::size_t caught = 0;
   std::size_t count = 0;
   for (const Mutant& mutant : mutants()) {
-    if (!flags.mutant.empty() && mutant.name != flags.mutant) continue;
+    if (flags.mutant.empty() ? mutant.rare : mutant.name != flags.mutant) continue;
     ++count;
     const auto found = hunt(mutant, flags);
     caught += found ? 1 : 0;
@@ -111,8 +111,8 @@ int main(int argc, char** argv) {
   app.add_option("--validators", flags.run.world.validators, "4 to 10; 0: by the seed")
       ->check(CLI::Range(0, 10))
       ->capture_default_str();
-  app.add_option("--scenario", flags.run.world.scenario, "calm, beyond_f, epochs; by default everything")
-      ->check(CLI::IsMember({"calm", "beyond_f", "epochs"}));
+  app.add_option("--scenario", flags.run.world.scenario, "calm, beyond_f, epochs, copies; by default everything")
+      ->check(CLI::IsMember({"calm", "beyond_f", "epochs", "copies"}));
   app.add_option("--jobs", flags.run.jobs, "Seeds at a time; 0: as many as there are cores")->capture_default_str();
   app.add_option("--minutes", flags.minutes, "Soak: seed after seed for that long");
   app.add_flag("--trace", flags.run.world.traced, "Print what happened");
@@ -121,13 +121,14 @@ int main(int argc, char** argv) {
   app.add_flag("--json", flags.json, "Print the last line only");
   app.add_option("--mutant", flags.mutant, "Break this rule");
   app.add_flag("--mutants", flags.all_mutants, "Break one rule after the other: all have to be noticed");
-  app.add_flag("--list-mutants", flags.list_mutants, "Print their names");
+  app.add_flag("--list-mutants", flags.list_mutants, "Print the names of the mutants that --mutants runs");
   app.add_option("--hash-key", flags.hash_key, "Of hash tables: a seed is the same run with any");
   CLI11_PARSE(app, argc, argv);
   if (flags.hash_key) zef::set_hash_key({*flags.hash_key, 0});
   zef::log::set_level(zef::log::Level::none);
   if (flags.list_mutants) {
-    for (const Mutant& mutant : mutants()) fmt::print("{:<24} {}\n", mutant.name, mutant.what);
+    for (const Mutant& mutant : mutants())
+      if (!mutant.rare) fmt::print("{:<24} {}\n", mutant.name, mutant.what);
     return 0;
   }
   if (flags.minutes > 0) {

@@ -88,13 +88,13 @@ constexpr Mutant all[] = {
     {"removed_validator_earns", "E10: a seat without weight keeps its share of the fees", "epochs"},
     // workers that were replaced
     {"zombie_reports_lost_votes", "Z1: a replaced worker takes its successor's vote for a lost one", ""},
-    {"zombie_publishes", "Z2: a replaced worker publishes its books", ""},
+    {"zombie_publishes", "Z2: a replaced worker publishes its books", "", true},
     // client
     {"restored_lock_stays", "a restored wallet cannot finish a lock of an earlier epoch", "epochs"},
     {"arrivals_trust_lists", "a shop believes the amounts that validators list", ""},
-    {"copies_untagged", "equal payments of two copies of a wallet become one request", ""},
+    {"copies_untagged", "equal payments of two copies of a wallet become one request", "copies"},
     {"vote_for_other_value", "the client counts votes for another value", ""},
-    {"claim_nothing", "two copies of a wallet ask all validators for votes at one moment", ""},
+    {"claim_nothing", "two copies of a wallet ask all validators for votes at one moment", "copies"},
 };
 
 }  // namespace

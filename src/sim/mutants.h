@@ -11,6 +11,7 @@ struct Mutant {
   std::string_view name;
   std::string_view what;      // the rule that it breaks
   std::string_view scenario;  // of the world; empty: the usual one
+  bool rare = false;          // too few seeds catch it: it runs only when it is named
 };
 
 [[nodiscard]] std::span<const Mutant> mutants();

@@ -53,7 +53,10 @@ std::optional<Bytes> Pool::draw(const Shape::Field& wanted, const Uid* subject, 
     if (sample.shape == wanted.shape || sample.shape->reachable.contains(wanted.shape)) fitting.push_back(&sample);
   for (int draws = 1; draws <= draws_max && !fitting.empty(); ++draws) {
     const Sample& sample = *fitting[rng.pick(fitting.size())];
-    const auto& message = rng.chance(400'000) ? sample.messages.back() : rng.one_of(sample.messages);
+    const std::uint64_t age = rng.pick(3);  // the newest and the oldest are the boundary values
+    const auto& message = age == 0   ? sample.messages.back()
+                          : age == 1 ? sample.messages.front()
+                                     : rng.one_of(sample.messages);
     std::vector<Part> found = find_all(*sample.shape, *message, *wanted.shape);
     if (draws <= draws_max / 2 && !wanted.name.empty())
       std::erase_if(found, [&](const Part& part) { return part.name != wanted.name; });

@@ -30,7 +30,7 @@ constexpr std::size_t accounts_per_attacker = 6;
 constexpr std::size_t careless_owners = 3;  // in worlds with several committees
 constexpr std::size_t generated_accounts =
     12;  // the first ones may have a long history; the last ones are nearly empty
-constexpr std::size_t long_accounts = 2;
+constexpr std::size_t long_accounts = 4;
 constexpr std::size_t poor_accounts = 3;
 constexpr std::size_t shop_accounts = 3;
 constexpr Duration busy_time_min = seconds(4);  // with faults, if there is that much to do
@@ -131,7 +131,7 @@ SimGenesis World::make_all_keys() {
     if (i > first_generated()) account.owner = made.genesis.accounts[first_generated()].owner;
   }
   const bool chosen = rng_.chance(epochs_chance) || options_.scenario == "epochs";
-  if (chosen && !beyond_f()) plan_committees(rng_, made, byzantine());
+  if (chosen && !beyond_f() && options_.scenario != "copies") plan_committees(rng_, made, byzantine());
   return made;
 }
 
@@ -240,7 +240,7 @@ void World::make_clients() {
   }
   // The first user has its wallet on two machines. Not while committees change: then both may have voted for another payment at
   // one number, and nobody can tell any more which of them was certified (docs/epochs.md, Limits).
-  if (options_.seed % 3 == 0 && genesis_.committees.size() == 1) {
+  if ((options_.seed % 3 == 0 || options_.scenario == "copies") && genesis_.committees.size() == 1) {
     users_.push_back(std::make_unique<User>(user_world(), rng_.fork(), users()));
     const Uid shared = Uid::genesis(0);
     users_.back()->add_account(client::genesis_chain(genesis_.genesis, rules_, 0, true), genesis_.account_seeds[0]);

@@ -21,7 +21,8 @@ struct WorldOptions {
   std::size_t validators = 0;  // 0: 4 to 10, by the seed
   std::size_t users = 0;       // 0: by the number of operations
   // "": everything; "calm": no faults and nobody Byzantine; "beyond_f": more Byzantine validators than the committee
-  // can bear: then only what each validator does by itself is checked; "epochs": everything, and committees change.
+  // can bear: then only what each validator does by itself is checked; "epochs": everything, and committees change;
+  // "copies": everything, the committee stays, and one wallet is on two machines.
   std::string scenario;
   bool traced = false;
   std::string about;  // of the trace: only lines with this
