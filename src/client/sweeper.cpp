@@ -7,6 +7,7 @@
 
 #include "base/mutant.h"
 #include "base/parallel.h"
+#include "protocol/instance_rules.h"
 
 namespace zef::client {
 namespace {
