@@ -258,7 +258,7 @@ std::shared_ptr<StandingHunt> QuorumDriver::Impl::ask_standings(const Uid& accou
                                                                 const std::optional<Certificate>& aborted) {
   std::weak_ptr<StandingHunt>& known = standings[account];
   // Retries that overlap keep a hunt alive. Once its time is over the members are asked again, as more may answer (E12).
-  const auto earlier = known.lock();
+  auto earlier = known.lock();
   if (earlier && !aborted && !past(earlier->deadline)) return earlier;
   std::erase_if(standings, [&](const auto& one) { return one.second.expired() && one.first != account; });
   auto hunt = std::make_shared<StandingHunt>(executor);

@@ -52,13 +52,14 @@ void add_long_history(Schedule& schedule, Network& network, const SimGenesis& ge
   TaskScope scope;
   for (const Uid& account : accounts) {
     const std::vector<Proof> history = unsigned_history(rules.id, account);
-    for (std::uint16_t receiver = 0; receiver < committee.size(); ++receiver) {
+    for (std::size_t receiver = 0; receiver < committee.size(); ++receiver) {
       std::vector<Proof> proofs = history;
       for (Proof& proof : proofs)
-        for (std::uint16_t signer = 0; signer < committee.size(); ++signer)
+        for (std::size_t signer = 0; signer < committee.size(); ++signer)
           if (signer != receiver)
             proof.certificate.votes.emplace_back(
-                ValidatorIndex(signer), sign_value(rules.id, genesis.validator_keys[signer], proof.certificate.value));
+                ValidatorIndex(static_cast<std::uint16_t>(signer)),
+                sign_value(rules.id, genesis.validator_keys[signer], proof.certificate.value));
       clients.push_back(std::make_unique<net::RpcClient>(process, *transport, validators[receiver]->inner_address()));
       ++left;
       scope.spawn(upload_history(*clients.back(), std::move(proofs), left));
