@@ -90,7 +90,7 @@ constexpr Mutant all[] = {
     {"zombie_reports_lost_votes", "Z1: a replaced worker takes its successor's vote for a lost one", ""},
     {"zombie_publishes", "Z2: a replaced worker publishes its books", "", true},
     // client
-    {"restored_lock_stays", "a restored wallet cannot finish a lock of an earlier epoch", "epochs"},
+    {"restored_lock_stays", "a restored wallet cannot finish a lock whose swap was aborted", "epochs"},
     {"arrivals_trust_lists", "a shop believes the amounts that validators list", ""},
     {"copies_untagged", "equal payments of two copies of a wallet become one request", "copies"},
     {"vote_for_other_value", "the client counts votes for another value", ""},

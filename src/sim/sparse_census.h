@@ -1,5 +1,5 @@
 // A transport for sweeps. A census asks every validator about each of the 1,024 shards, and most shards of a simulated
-// network have no account. This answers the queries about those shards itself, which halves the cost of a run with epochs.
+// network have no account. This answers the queries about those shards itself, which saves many frames in a run with epochs.
 //
 // Thread rule: the simulation's thread.
 #pragma once
