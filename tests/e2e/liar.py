@@ -158,7 +158,10 @@ class Liar(unittest.TestCase):
             for account, operations, credits in ((2 * i, 4, 2), (2 * i + 1, 2, 4)):
                 state = wait_until(lambda: self.honest_state(account), "the honest validators agree")
                 self.assertEqual((int(state["next"]), int(state["received"])), (operations, credits))
-            shown = self.wallet(i, "show", 2 * i + 1)["accounts"][0]
+            for _ in range(20):  # a balance is a lower bound: exact once every honest validator answers in time
+                shown = self.wallet(i, "show", 2 * i + 1)["accounts"][0]
+                if int(shown["balance"]) >= int(state["balance"]):
+                    break
             self.assertEqual((int(shown["balance"]), shown["next"]), (int(state["balance"]), 2))
             for name, amount in (("js0", "100"), ("js1", "100"), ("cpp0", "500"), ("cpp1", "500")):
                 path = "/v1/invoices/" + urllib.parse.quote(f"{name} {i}")

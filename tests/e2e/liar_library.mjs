@@ -35,7 +35,11 @@ async function check(i) {
     return { owner, balance, next, head, later, paid };
   };
   const honest = await clientOf(gateways.map((url, validator) => (validator === proxy ? "" : url)));
-  const [deceived, truth] = await Promise.all([await clientOf(lying), honest].map((it) => report(it, `${2 * i + 1}`)));
+  const client = await clientOf(lying);
+  const [deceived, truth] = await Promise.all([client, honest].map((it) => report(it, `${2 * i + 1}`)));
+  // A balance is a lower bound. It is exact once every honest validator answers in time.
+  for (let reads = 1; deceived.balance < truth.balance && reads < 20; ++reads)
+    deceived.balance = (await client.account(`${2 * i + 1}`)).balance;
   assert.ok(truth.later.length > 0 && truth.paid.length > 0);
   assert.deepEqual(deceived, truth);
 }
