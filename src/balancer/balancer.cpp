@@ -1,7 +1,6 @@
 #include "balancer/balancer.h"
 
 #include <algorithm>
-#include <set>
 
 #include "balancer/admission.h"
 #include "balancer/page_queue.h"
@@ -9,6 +8,7 @@
 #include "balancer/query_size.h"
 #include "base/backoff.h"
 #include "base/log.h"
+#include "ledger/addressee.h"
 
 namespace zef::balancer {
 namespace {
@@ -59,8 +59,9 @@ struct Balancer::State {
     std::unique_ptr<net::RpcClient> client;
     Admission admission;
     std::optional<std::uint64_t> answers_before;  // when it was last looked at and had calls
+    bool addressing = false;                      // the call that names it (ledger/addressee.h) is under way
   };
-  std::map<std::string, Worker> workers;  // by client address
+  std::map<ledger::WorkerId, Worker> workers;
   std::size_t held_bytes = 0;
   std::size_t retrying = 0;
   Metrics metrics;
@@ -194,21 +195,21 @@ struct Balancer::State {
 
   Task<std::optional<Bytes>> sum_of_totals(const Bytes& body) {
     if (!directory.known()) co_return std::nullopt;
-    std::set<std::string> addresses;
-    const ledger::WorkerHead* last = nullptr;  // neighbours mostly have one owner: no look-up by address for each shard
+    std::map<ledger::WorkerId, ShardId> owners;  // each with one of its shards
+    const ledger::WorkerHead* last = nullptr;  // neighbours mostly have one owner: no look-up for each shard
     for (std::size_t i = 0; i < shard_count; ++i) {
       const ShardId shard(static_cast<std::uint16_t>(i));
       const ledger::WorkerHead* owner = directory.owner_of(shard);
       if (!owner) co_return std::nullopt;
       if (owner == std::exchange(last, owner)) continue;
-      if (!worker_of(shard)) co_return std::nullopt;
-      addresses.insert(owner->client_address);
+      owners.emplace(owner->worker, shard);
     }
     Totals sum;
-    for (const std::string& address : addresses) {
-      const auto found = workers.find(address);
-      if (found == workers.end()) co_return std::nullopt;
-      const auto answer = co_await found->second.client->call(body, options.answer_time_max);
+    for (const auto& [id, shard] : owners) {
+      const ledger::WorkerHead* owner = directory.owner_of(shard);
+      Worker* worker = owner != nullptr && owner->worker == id ? worker_of(shard) : nullptr;
+      if (!worker) co_return std::nullopt;
+      const auto answer = co_await worker->client->call(body, options.answer_time_max);
       if (!answer) co_return std::nullopt;
       const auto decoded = codec::decode<Answer>(*answer);
       const auto* totals = decoded ? std::get_if<Totals>(&*decoded) : nullptr;
@@ -223,7 +224,7 @@ struct Balancer::State {
   Task<> watch_workers() {
     for (;;) {
       co_await sleep_for(executor, options.silence_max);
-      for (auto& [address, worker] : workers) {
+      for (auto& [id, worker] : workers) {
         const std::uint64_t answers = worker.client->answers();
         worker.admission.look();
         if (worker.answers_before == answers) directory.refresh_soon();
@@ -232,20 +233,24 @@ struct Balancer::State {
     }
   }
 
+  // For a call in this turn: a connection that has yet to be made starts by naming the worker.
   Worker* worker_of(ShardId shard) {
     const ledger::WorkerHead* owner = directory.owner_of(shard);
     if (!owner) return nullptr;
-    Worker& worker = workers[owner->client_address];
+    Worker& worker = workers[owner->worker];
     if (!worker.client) {
       const auto address = net::parse_address(owner->client_address);
       if (!address) {
         log::error("balancer", "the map names a worker at '{}', which is no address", owner->client_address);
-        workers.erase(owner->client_address);
+        workers.erase(owner->worker);
         return nullptr;
       }
       worker.name = owner->name;
       worker.client = std::make_unique<net::RpcClient>(executor, transport, *address);
     }
+    if (!worker.client->connected() && !std::exchange(worker.addressing, true))
+      worker.client->call(ledger::encode_addressee(owner->worker), Duration::max(),
+                          [&worker](const Result<Bytes>& /*answer*/) { worker.addressing = false; });
     return &worker;
   }
 
@@ -254,7 +259,7 @@ struct Balancer::State {
   void forget_gone_workers() {
     std::erase_if(workers, [&](const auto& entry) {
       const bool serves = std::ranges::any_of(directory.snapshot().workers, [&](const ledger::WorkerHead& head) {
-        return head.client_address == entry.first && std::holds_alternative<ledger::Active>(head.state);
+        return head.worker == entry.first && std::holds_alternative<ledger::Active>(head.state);
       });
       if (serves) return false;
       if (entry.second.client->outstanding() == 0) return true;

@@ -5,6 +5,7 @@
 #include "balancer/admission.h"
 #include "balancer/page_queue.h"
 #include "balancer/query_size.h"
+#include "ledger/addressee.h"
 #include "ledger/ownership.h"
 #include "worker/testing/test_validator.h"
 
@@ -89,6 +90,39 @@ TEST_F(BalancerTest, a_worker_that_is_killed_and_comes_back_costs_time_not_error
   ASSERT_TRUE(answer && std::holds_alternative<SignedAccountState>(*answer));
   EXPECT_EQ(std::get<SignedAccountState>(*answer).state.next, SequenceNumber(2));
   EXPECT_GT(balancer->metrics().retried, 0U);
+}
+
+TEST_F(BalancerTest, another_validators_worker_at_a_dead_workers_address_gets_no_queries) {
+  validator.start_all();
+  options.hold_time_max = std::chrono::seconds(3);
+  start();
+  ASSERT_TRUE(std::holds_alternative<SignedAccountState>(ask(QueryAccount{net.uid(0), {}})));
+  const std::string victim = worker_of(net.uid(0));
+  worker::WorkerOptions reused = validator.options();
+  reused.name = victim;
+  reused.client_address = validator.find(victim)->client_address();
+  reused.internal_address = {"127.0.0.1", 0};
+  validator.crash(victim);
+
+  const auto other_store = store::make_memory_store(validator.executor(), std::make_shared<store::MemoryState>());
+  ASSERT_TRUE(validator.executor().run_until(
+      ledger::initialise_store(*other_store, rng, {net.id(), ValidatorIndex(0)}, {victim})));
+  worker::Worker other({validator.executor(), rng, *other_store, *outside, *outside}, net.genesis(),
+                       net.validator_key(0), reused);
+  ASSERT_TRUE(validator.executor().run_until(other.start()));
+
+  Chain alice(net, 0);
+  const Query payment = SubmitProof{alice.proof(pay(net.uid(1), 10))};
+  EXPECT_TRUE(refused_as<Unavailable>(ask(payment)));
+  validator.start(victim);
+  EXPECT_TRUE(std::holds_alternative<SignedAccountState>(ask(payment)));
+  EXPECT_EQ(validator.account(net.uid(0))->next, SequenceNumber(1));
+}
+
+TEST_F(BalancerTest, a_client_cannot_send_the_call_that_names_a_worker) {
+  validator.start_all();
+  start();
+  EXPECT_TRUE(refused_as<Malformed>(ask_bytes(ledger::encode_addressee({}))));
 }
 
 TEST_F(BalancerTest, what_waits_for_a_worker_that_stands_still_goes_to_its_heirs_at_once) {

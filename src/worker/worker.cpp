@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "base/log_digest.h"
 #include "base/mutant.h"
+#include "ledger/addressee.h"
 #include "ledger/seat.h"
 #include "protocol/log_facts.h"
 #include "worker/comparer.h"
@@ -154,6 +155,11 @@ struct Worker::State {
     const auto respond = [&](Refusal why) {
       clients.respond(caller.connection, caller.request_id, refusal(std::move(why)));
     };
+    if (const auto addressee = ledger::decode_addressee(body)) {
+      clients.respond(caller.connection, caller.request_id, {});
+      if (*addressee != self.id) clients.finish(caller.connection);
+      return;
+    }
     if (!serving) return respond(Unavailable{"this worker is starting"});
     if (releases.size() >= options.releases_max || log->backlog_bytes() >= options.log.backlog_bytes_max)
       return respond(Overloaded{retry_after_ms});
