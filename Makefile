@@ -14,7 +14,7 @@ MINUTES ?= 60
 PREFIX ?= /usr/local
 
 .PHONY: help setup setup-build setup-package setup-test setup-lint build install package run test crash copies stores \
-  slow update model sim soak mutants bench format lint asan tsan fuzz thorough clean
+  slow update model sim soak mutants forgeries bench format lint asan tsan fuzz thorough clean
 
 help: ## what can be made
 	@sed -n 's/^\([a-z]*\):.*## /  make \1|/p' $(MAKEFILE_LIST) | column -t -s '|'
@@ -72,6 +72,10 @@ soak: setup-build ## the same for MINUTES=60, with new seeds all the time
 
 mutants: setup-build ## break one rule after the other: the simulation has to notice each; PART=3/8: a part of them
 	@scripts/mutants $(PART)
+
+forgeries: setup-test ## audit 100 forged publications for each of SEEDS=100 validators: no lie may pass as clean
+	@scripts/build release zef_sim_tests
+	@ZEF_AUDIT_SEEDS=$(SEEDS) build/release/src/zef_sim_tests --gtest_filter='Seeds/Forgeries.*' --gtest_brief=1
 
 bench: setup-test build ## micro-benchmarks, and the cost of a transfer (zef bench core)
 	@scripts/bench

@@ -34,6 +34,9 @@ zef_room(net ROOMS base files LIBRARIES Boost::headers OpenSSL::SSL OpenSSL::Cry
 # http: asynchronous requests to HTTP servers, and what their failures say.
 zef_room(http ROOMS base LIBRARIES CURL::libcurl Threads::Threads)
 
+# web: what the HTTP services share: the router, problem details, event streams and OpenAPI documents.
+zef_room(web ROOMS base codec net LIBRARIES nlohmann_json::nlohmann_json TEST_ROOMS files)
+
 # store: the object store interface, its providers, its wrappers (metering, retries, injected faults), the probe.
 zef_room(store ROOMS base files codec crypto http LIBRARIES Threads::Threads OpenSSL::Crypto pugixml::pugixml TEST_ROOMS net)
 
@@ -66,7 +69,7 @@ zef_room(worker ROOMS base codec crypto protocol shard net store ledger books TE
 zef_room(balancer ROOMS base codec crypto protocol net store ledger TEST_ROOMS shard worker)
 
 # gateway: HTTP and JSON before the balancers of a validator, for programs.
-zef_room(gateway ROOMS base codec crypto protocol net http LIBRARIES nlohmann_json::nlohmann_json)
+zef_room(gateway ROOMS base codec crypto protocol net web http LIBRARIES nlohmann_json::nlohmann_json)
 file(GLOB sdk CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/sdk/js/src/*.js")
 zef_data_files(gateway ${sdk})
 
@@ -84,7 +87,7 @@ zef_room(metrics ROOMS base codec crypto protocol net store costs ledger books w
 zef_room(wallet ROOMS base files codec crypto protocol net client LIBRARIES SQLite::SQLite3 TEST_ROOMS shard)
 
 # shop: wallets served over HTTP: to a shop's back end, with payments by key, invoices and events; and as a faucet.
-zef_room(shop ROOMS base files codec crypto protocol net http store client wallet gateway LIBRARIES nlohmann_json::nlohmann_json)
+zef_room(shop ROOMS base files codec crypto protocol net web http store client wallet LIBRARIES nlohmann_json::nlohmann_json)
 
 # sim: seeded simulation of whole networks: network, clock, stores with faults, Byzantine participants, checkers; never
 # shipped. Its programs are linked with simulated signatures (sim/signatures.cpp) in the place of libsodium's.
@@ -110,10 +113,10 @@ zef_room(terminal ROOMS base codec crypto net LIBRARIES CLI11::CLI11 nlohmann_js
 zef_room(localnet ROOMS base files codec crypto protocol net store ledger worker controller client wallet terminal)
 
 # drills: what tries networks out: the demo, benchmarks, game days, and the load and the strangers that they need.
-zef_room(drills ROOMS base files codec crypto protocol net store costs ledger signer worker controller client wallet terminal localnet)
+zef_room(drills ROOMS base files codec crypto protocol net http store costs ledger signer worker controller client wallet terminal localnet)
 
 # cli: the one program `zef`: its commands.
-zef_room(cli ROOMS base files codec crypto protocol net store costs ledger logs books audit signer worker balancer gateway controller client metrics wallet shop terminal localnet drills)
+zef_room(cli ROOMS base files codec crypto protocol net web store costs ledger logs books audit signer worker balancer gateway controller client metrics wallet shop terminal localnet drills)
 zef_version(zef_cli)
 if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/cli/main.cpp")
   add_executable(zef cli/main.cpp)

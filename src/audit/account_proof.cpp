@@ -3,11 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <ranges>
 
-#include "audit/epochs.h"
-#include "books/search.h"
-#include "protocol/verification.h"
+#include "audit/heads.h"
+#include "audit/request_finder.h"
+#include "audit/shelf_reader.h"
 
 namespace zef::audit {
 
@@ -15,138 +14,192 @@ using namespace protocol;
 
 namespace {
 
-// The error of decoding what was read from there.
-std::unexpected<Error> wrong(const PublicReader& reader, std::string_view key, const Error& error) {
-  return fail(error.kind, fmt::format("{}: {}", reader.path_of(key), error.message));
-}
+class AccountAudit {
+ public:
+  AccountAudit(PublicReader& certified, PublicReader& states, const Genesis& genesis, const Network& network,
+               Uid account)
+      : certified_(certified),
+        states_(states),
+        account_(std::move(account)),
+        checker_(genesis, network,
+                 {.cells = Difference::cells_min,  // credits are matched here, one by one
+                  .on_credit = [this](const Uid&, std::uint64_t,
+                                      const ReceivedCredit& credit) { credits_.push_back(credit); }}),
+        heads_(certified, network),
+        finder_(certified) {}
 
-Task<Result<std::optional<books::AccountRow>>> read_row(PublicReader& states, books::PublicTable table, Uid account) {
-  using Row = std::optional<books::AccountRow>;
-  const std::string key = books::table_key(table.hash);
-  const auto beginning = co_await states.get(key, store::Range{0, table.index_bytes});
-  if (!beginning) co_return std::unexpected(beginning.error());
-  const auto index = books::TableIndex::decode(*beginning, table.hash);
-  if (!index) co_return wrong(states, key, index.error());
-  if (index->block_count() == 0) co_return Row();
-  const std::size_t block = index->block_of(account);
-  const auto bytes = co_await states.get(key, index->range_of(block));
-  if (!bytes) co_return std::unexpected(bytes.error());
-  auto rows = index->read_block(block, *bytes);
-  if (!rows) co_return wrong(states, key, rows.error());
-  const auto found = std::ranges::find(*rows, account, &books::AccountRow::account);
-  co_return found == rows->end() ? Row() : Row(std::move(*found));
-}
-
-// One block of a book: that with the wanted request, or where it would stand. Nothing: the book has none of the account.
-Task<Result<std::vector<books::Chapter>>> read_chapters(PublicReader& certified, books::PublicBook book,
-                                                        books::Wanted wanted) {
-  const std::string key = books::book_key(book.hash);
-  const auto beginning = co_await certified.get(key, store::Range{0, book.index_bytes});
-  if (!beginning) co_return std::unexpected(beginning.error());
-  const auto index = books::Index::decode(*beginning, book.hash);
-  if (!index) co_return wrong(certified, key, index.error());
-  if (!index->may_tell_of(wanted.account)) co_return std::vector<books::Chapter>();
-  const std::size_t block = wanted.block_in(*index);
-  const auto bytes = co_await certified.get(key, index->range_of(block));
-  if (!bytes) co_return std::unexpected(bytes.error());
-  auto chapters = index->read_block(block, *bytes);
-  if (!chapters) co_return wrong(certified, key, chapters.error());
-  co_return chapters;
-}
-
-struct Newest {
-  books::PublicBook book;
-  books::Certified certified;
-};
-
-// The newest request that is public; or, if the newest book has none of the account, that before `next`, which its row
-// names. Without a row, books are looked at from the newest one on.
-Task<Result<std::optional<Newest>>> find_newest(PublicReader& certified, std::vector<books::PublicBook> books,
-                                                Uid account, std::optional<SequenceNumber> next) {
-  std::size_t left = books.size();
-  while (left > 0) {
-    const books::PublicBook& book = books[--left];
-    const auto chapters = co_await read_chapters(certified, book, {account, true, sequence_number_last.value()});
-    if (!chapters) co_return std::unexpected(chapters.error());
-    for (const books::Chapter& chapter : std::views::reverse(*chapters))
-      if (chapter.account == account && !chapter.executed.empty()) co_return Newest{book, chapter.executed.back()};
-    if (next) break;
-  }
-  if (!next) co_return std::nullopt;
-  const books::Wanted wanted{account, true, next->value() - 1};
-  std::vector<std::uint64_t> lengths;
-  for (std::size_t i = 0; i < left; ++i) lengths.push_back(books[i].bytes);
-  books::Search search(lengths);
-  while (const auto place = search.next()) {
-    const auto chapters = co_await read_chapters(certified, books[*place], wanted);
-    if (!chapters) co_return std::unexpected(chapters.error());
-    const books::Wanted::Found found = wanted.find_in(*chapters);
-    if (found.chapter != nullptr) {
-      const auto has_it = [&](const books::Certified& it) {
-        const auto numbers = books::numbers_of(it);
-        return numbers && numbers->end >= *next;
-      };
-      co_return Newest{books[*place], *std::ranges::find_if(found.chapter->executed, has_it)};
+  Task<Result<AccountProof>> run() {
+    const auto newest = co_await heads_.newest(1);
+    if (newest && *newest == nullptr) co_return nothing_published();
+    Result<void> done = newest ? Result<void>() : blame_or_fail(checker_, newest.error(), heads_.file(), "head");
+    if (newest) {
+      head_ = (*newest)->head;
+      result_.validator = head_.validator;
+      checker_.set_validator(head_.validator);
+      done = co_await check();
     }
-    search.is_not_there(found.direction);
+    if (!done) co_return std::unexpected(std::move(done.error()));
+    if (checker_.met_unknown_epoch() && heads_.unreadable_epoch())
+      co_return std::unexpected(*heads_.unreadable_epoch());
+    result_.past = past();
+    result_.faults = checker_.faults();
+    Figures& figures = result_.figures;
+    figures.head = newest ? head_.number : 0;
+    figures.faults = checker_.figures().faults;
+    figures.gets = certified_.gets() + states_.gets();
+    figures.bytes = certified_.bytes() + states_.bytes();
+    const bool is_known = result_.row || past().opened || past().next > SequenceNumber(0) || past().received > 0;
+    if (!is_known && verdict_of(figures) == Verdict::clean)
+      co_return fail(ErrorKind::not_found, fmt::format("nothing is public of account {} yet", account_.text()));
+    co_return std::move(result_);
   }
-  co_return std::nullopt;
-}
+
+ private:
+  using Item = VerifiedProof::Item;
+
+  const AccountPast& past() { return checker_.accounts()[checker_.accounts().number_of(account_)]; }
+  void blame(std::string_view rule, std::string what) {
+    checker_.blame(certified_.path_of(books::head_key(head_.number)), account_.text(), rule, std::move(what));
+  }
+
+  // nullptr: the account's shard is not published, or its catalog is damaged.
+  Task<Result<const books::Shelf*>> shelf_with(Uid account) {
+    const ShardId shard = shard_of(account);
+    const std::size_t group = shard.value() / books::group_shards;
+    if (const std::optional<Hash>& hash = head_.catalogs[group]; hash && !catalogs_[group] && !damaged_[group]) {
+      auto catalog = co_await read_catalog(certified_, head_, group);
+      damaged_[group] = !catalog;
+      if (catalog)
+        catalogs_[group] = std::move(*catalog);
+      else if (auto blamed =
+                   blame_or_fail(checker_, catalog.error(), certified_.path_of(books::catalog_key(*hash)), "catalog");
+               !blamed)
+        co_return std::unexpected(std::move(blamed.error()));
+    }
+    co_return catalogs_[group] ? shelf_of(*catalogs_[group], shard) : nullptr;
+  }
+
+  // A certified request of any account, valid until the next call. nullptr: it is not published, or a fault was reported.
+  Task<Result<const Item*>> find_certified(Uid account, SequenceNumber number) {
+    const auto in_last_proof = [&]() -> const Item* {
+      if (!last_ || last_->proof().account != account) return nullptr;
+      for (const Item& item : last_->requests())
+        if (item.request->sequence_number == number) return &item;
+      return nullptr;
+    };
+    if (const Item* item = in_last_proof()) co_return item;
+    const auto shelf = co_await shelf_with(account);
+    if (!shelf) co_return std::unexpected(shelf.error());
+    if (*shelf == nullptr) co_return nullptr;
+    const auto found = co_await finder_.find(**shelf, account, number);
+    if (!found)
+      if (auto blamed = blame_or_fail(checker_, found.error(), finder_.file(), "book"); !blamed)
+        co_return std::unexpected(std::move(blamed.error()));
+    if (!found || !*found) co_return nullptr;
+    last_ = checker_.verify((*found)->file, account, (*found)->certified);
+    co_return in_last_proof();
+  }
+
+  // Whether the request is published that alone could have opened the account. Applies it if it did.
+  Task<Result<bool>> read_opening() {
+    const auto parent = account_.parent();
+    if (!parent || account_.parts().back() > SequenceNumber::max) co_return true;
+    const auto item = co_await find_certified(*parent, SequenceNumber(account_.parts().back()));
+    if (!item) co_return std::unexpected(item.error());
+    const auto* opening = *item != nullptr ? std::get_if<OpenAccount>(&(*item)->request->operation) : nullptr;
+    if (opening != nullptr && opening->new_id == account_)
+      if (auto problem = checker_.accounts().open(*opening, (*item)->hash)) blame(problem->rule, problem->what);
+    co_return *item != nullptr;
+  }
+
+  Task<Result<void>> check_credits() {
+    const auto cause = [](const ReceivedCredit& credit) {
+      return std::tuple(shard_of(credit.sender), credit.sender, credit.sequence_number);
+    };
+    std::vector<std::pair<std::tuple<ShardId, Uid, SequenceNumber>, Amount>> credits;
+    for (const ReceivedCredit& credit : std::exchange(credits_, {})) credits.emplace_back(cause(credit), credit.amount);
+    std::ranges::sort(credits);
+    for (std::size_t i = 0; i < credits.size() && checker_.faults().empty(); ++i) {
+      const Uid& sender = std::get<Uid>(credits[i].first);
+      const SequenceNumber number = std::get<SequenceNumber>(credits[i].first);
+      const Amount amount = credits[i].second;
+      const auto wrong = [&](std::string_view why) {
+        blame("credit", fmt::format("it was credited {} by request {} of {}, {}", amount.value(), number.value(),
+                                    sender.text(), why));
+      };
+      const auto is_this = [&](const Effect& effect) {
+        return target_of(effect) == account_ && amount_of(effect) == amount && amount > Amount(0);
+      };
+      const auto item = co_await find_certified(sender, number);
+      if (!item) co_return std::unexpected(item.error());
+      if (i > 0 && credits[i - 1].first == credits[i].first)
+        wrong("for the second time");
+      else if (*item != nullptr && std::ranges::none_of(effects_of(*(*item)->request, (*item)->hash), is_this))
+        wrong("which did not cause that");
+      else if (*item == nullptr && checker_.accounts().cannot_exist(sender))
+        wrong("which cannot exist");
+      else if (*item == nullptr)
+        ++result_.figures.open;
+    }
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> check() {
+    const auto shelf = co_await shelf_with(account_);
+    if (!shelf) co_return std::unexpected(shelf.error());
+    Figures& figures = result_.figures;
+    figures.unpublished = *shelf == nullptr ? 1 : 0;
+    if (*shelf == nullptr) co_return Result<void>();
+    const auto opening_is_public = co_await read_opening();
+    if (!opening_is_public) co_return std::unexpected(opening_is_public.error());
+
+    Inventory inventory;
+    ShelfReader reader({.certified = certified_,
+                        .states = states_,
+                        .checker = checker_,
+                        .inventory = inventory,
+                        .since = [this](const Hash&, const std::vector<Hash>&) { return head_.number; }},
+                       catalogs_[shard_of(account_).value() / books::group_shards].value(), **shelf);
+    auto row = co_await reader.read_one(account_);
+    if (!row) co_return std::unexpected(std::move(row.error()));
+    result_.row = std::move(*row);
+
+    if (!past().opened && past().since > 0) {
+      if (*opening_is_public || checker_.accounts().cannot_exist(account_))
+        blame("creation", "it has an owner, and nobody created it");
+      else
+        ++figures.open;
+    }
+    figures.without_row = account_.depth() == 1 && past().opened && !result_.row ? 1 : 0;
+    figures.evidence = inventory.evidence();
+    // Only an audit of all accounts knows which fees a reward account has earned.
+    const bool overdrawn = past().credited < past().spent;
+    const bool needs_fees = overdrawn && checker_.accounts().is_rewarded(account_);
+    figures.unproven_fees = needs_fees || (result_.row && result_.row->fees > 0) ? 1 : 0;
+    figures.overdrawn = overdrawn && !needs_fees ? 1 : 0;
+    co_return co_await check_credits();
+  }
+
+  PublicReader& certified_;
+  PublicReader& states_;
+  Uid account_;
+  std::vector<ReceivedCredit> credits_;
+  Checker checker_;
+  Heads heads_;
+  books::Head head_;
+  Catalogs catalogs_{ledger::group_count};
+  std::array<bool, ledger::group_count> damaged_{};
+  RequestFinder finder_;
+  std::optional<VerifiedProof> last_;
+  AccountProof result_;
+};
 
 }  // namespace
 
-Task<Result<AccountProof>> prove_account(PublicReader& certified, PublicReader& states, const Network& network,
-                                         Uid account) {
-  const std::string head_key(books::newest_head_key);
-  const auto head_bytes = co_await certified.get(head_key);
-  if (!head_bytes) co_return std::unexpected(head_bytes.error());
-  const auto head = co_await open_newest_head(certified, network, *head_bytes);
-  if (!head) co_return wrong(certified, head_key, head.error());
-  AccountProof result{.validator = head->validator, .head = head->number, .row = {}, .next = {}, .hash = {}};
-
-  const ShardId shard = shard_of(account);
-  const std::size_t group = shard.value() / books::group_shards;
-  const auto nothing = fail(ErrorKind::not_found, fmt::format("nothing is public of account {} yet", account.text()));
-  if (!head->catalogs[group]) co_return nothing;
-  const std::string catalog_key = books::catalog_key(*head->catalogs[group]);
-  const auto catalog_bytes = co_await certified.get(catalog_key);
-  if (!catalog_bytes) co_return std::unexpected(catalog_bytes.error());
-  const auto catalog = books::open_catalog(*head, group, *catalog_bytes);
-  if (!catalog) co_return wrong(certified, catalog_key, catalog.error());
-  const auto shelf = std::ranges::find_if(
-      catalog->shelves, [shard](const books::Shelf& it) { return std::ranges::binary_search(it.shards, shard); });
-  if (shelf == catalog->shelves.end()) co_return nothing;
-
-  if (shelf->table) {
-    auto row = co_await read_row(states, *shelf->table, account);
-    if (!row) co_return std::unexpected(std::move(row.error()));
-    result.row = std::move(*row);
-  }
-  RootCaches caches = make_caches(network.committee, 64, 1, 0);
-  VerificationBatch batch(network, caches);
-  // A row that tells of no request may be older than the first one.
-  const bool known = result.row && result.row->next > SequenceNumber(0);
-  const auto newest =
-      co_await find_newest(certified, shelf->books, account, known ? std::optional(result.row->next) : std::nullopt);
-  if (!newest) co_return std::unexpected(newest.error());
-  if (const std::optional<Newest>& found = *newest) {
-    batch.add(books::proof_of(network.id, account, found->certified));
-    batch.run();
-    const auto verified = batch.take_proof(0);
-    if (!verified)
-      co_return fail(ErrorKind::corrupt, fmt::format("{}: {}", certified.path_of(books::book_key(found->book.hash)),
-                                                     describe(verified.error())));
-    result.next = SequenceNumber(verified->requests().back().request->sequence_number.value() + 1);
-    result.hash = verified->requests().back().hash;
-    if (result.row && result.row->next == result.next && result.row->head != result.hash)
-      co_return fail(ErrorKind::corrupt, "the validator says another head than a quorum certified");
-    if (result.row && result.row->next > result.next)
-      co_return fail(ErrorKind::corrupt, "the validator says more requests than a quorum certified");
-  }
-  if (!result.row && result.next == SequenceNumber(0)) co_return nothing;
-  result.gets = certified.gets() + states.gets();
-  result.bytes = certified.bytes() + states.bytes();
-  co_return result;
+Task<Result<AccountProof>> prove_account(PublicReader& certified, PublicReader& states, const Genesis& genesis,
+                                         const Network& network, Uid account) {
+  AccountAudit audit(certified, states, genesis, network, std::move(account));
+  co_return co_await audit.run();
 }
 
 }  // namespace zef::audit

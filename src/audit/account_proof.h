@@ -1,30 +1,27 @@
-// What a validator says about one account, and a quorum's certificate for it, from a few reads.
+// Audits one account without reading the others: its whole history and its row, by the checker of whole audits, and the
+// certificates of its opening and of each credit that it received. The cost grows with the account's history.
 //
 // Thread rule: that of the stores.
 #pragma once
 
+#include "audit/checker.h"
 #include "audit/public_reader.h"
-#include "books/public_files.h"
-#include "books/table.h"
+#include "audit/verdict.h"
 
 namespace zef::audit {
 
 struct AccountProof {
-  protocol::ValidatorIndex validator;
-  std::uint64_t head = 0;  // the public head that it stands in
-  // As the validator signed it; nothing: it has published no table of the account's shard yet, or the account is not in
-  // it.
+  std::optional<protocol::ValidatorIndex> validator;  // nothing: the newest head is damaged
+  // As the validator published it, perhaps before the end of the history; nothing: no table lists the account.
   std::optional<books::AccountRow> row;
-  // What a quorum certified: so many requests, the last of which has this hash. They may go on after the row.
-  protocol::SequenceNumber next;
-  protocol::Hash hash;
-  std::uint64_t gets = 0;
-  std::uint64_t bytes = 0;
+  AccountPast past;  // at the end of the published history, without fees earned
+  Figures figures;   // for the verdict
+  std::vector<Fault> faults;
 };
 
-// Errors: not_found: nothing is public of this account; corrupt: what was read contradicts itself; refused: it is of
-// another network.
+// Errors: not_found: nothing is public of this account; refused: it is of another network; those of reading.
 Task<Result<AccountProof>> prove_account(PublicReader& certified, PublicReader& states,
-                                         const protocol::Network& network, protocol::Uid account);
+                                         const protocol::Genesis& genesis, const protocol::Network& network,
+                                         protocol::Uid account);
 
 }  // namespace zef::audit

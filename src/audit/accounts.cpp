@@ -115,6 +115,21 @@ void Accounts::claim(AccountNumber number, const books::AccountRow& row, bool fi
   if (accounts_[number].since == 0) accounts_[number].since = head;
 }
 
+// No request has a hash of zeros, so open() contradicts this claim.
+void Accounts::claim_never_opened(AccountNumber number) {
+  claims_.insert_or_assign(number, Claim{.account = number, .owner = {}, .origin = Hash()});
+}
+
+bool Accounts::cannot_exist(Uid uid) const {
+  while (auto parent = uid.parent()) {
+    if (const AccountPast* own = find(uid); own != nullptr && own->opened) return false;
+    const AccountPast* creator = find(*parent);
+    if (creator != nullptr && (creator->closed || uid.parts().back() < creator->next.value())) return true;
+    uid = std::move(*parent);
+  }
+  return uid.parts().front() >= genesis_.accounts.size();
+}
+
 Accounts::Saved Accounts::save() const {
   Saved saved{.accounts = {accounts_.begin(), accounts_.end()}, .claims = {}, .fees = fees_};
   for (const auto& [number, claim] : claims_) saved.claims.push_back(claim);
@@ -137,10 +152,10 @@ CreditKey Accounts::key_of(AccountNumber recipient, const ReceivedCredit& credit
           .amount = credit.amount.value()};
 }
 
-void Accounts::receive(AccountNumber number, const ReceivedCredit& credit, std::uint64_t since, Credits& credits) {
-  credits.receive(key_of(number, credit), since);
-  AccountPast& account = accounts_[number];
-  account.credited += credit.amount.value();
+void Accounts::receive(const CreditKey& credit, std::uint64_t since, Credits& credits) {
+  credits.receive(credit, since);
+  AccountPast& account = accounts_[credit.recipient];
+  account.credited += credit.amount;
   ++account.received;
 }
 

@@ -36,6 +36,9 @@ struct AccountPast {
   bool opened = false;                       // by the genesis, or by a request that was read
   bool closed = false;
   std::uint64_t since = 0;  // not opened, and somebody says it was: the first public head in which that stood
+  // The arrival number of the credit by the only request that could have opened it. Saved apart from the fields below.
+  static constexpr std::uint64_t never = UINT64_MAX;
+  std::uint64_t funded_at = never;
   static constexpr auto fields =
       codec::fields<&AccountPast::uid, &AccountPast::next, &AccountPast::head, &AccountPast::origin,
                     &AccountPast::received, &AccountPast::spent, &AccountPast::credited, &AccountPast::owner,
@@ -57,12 +60,18 @@ class Accounts {
   [[nodiscard]] std::optional<Problem> execute(AccountNumber number, const protocol::Request& request,
                                                const protocol::Hash& hash, std::uint64_t since, Credits& credits);
   // The next credit of the account.
-  void receive(AccountNumber number, const protocol::ReceivedCredit& credit, std::uint64_t since, Credits& credits);
+  void receive(const CreditKey& credit, std::uint64_t since, Credits& credits);
   [[nodiscard]] CreditKey key_of(AccountNumber recipient, const protocol::ReceivedCredit& credit);
+  // Applies a certified opening; `by` is the hash of its request. execute() does this for the requests that it is given.
+  [[nodiscard]] std::optional<Problem> open(const protocol::OpenAccount& operation, const protocol::Hash& by);
+  // Whether the requests read so far rule out that anybody has created this account, or ever will.
+  [[nodiscard]] bool cannot_exist(protocol::Uid uid) const;
 
   // A table says that this account was opened, of which that is not known yet. `first_owner`: its owner is the one that
   // it was opened for.
   void claim(AccountNumber number, const books::AccountRow& row, bool first_owner, std::uint64_t head);
+  // A table shows the account without an owner, although it counts a credit by the only request that could open it.
+  void claim_never_opened(AccountNumber number);
 
   // To go on later; restore() when there is nothing else.
   struct Claim {
@@ -88,10 +97,12 @@ class Accounts {
   [[nodiscard]] bool is_rewarded(const protocol::Uid& uid) const;
   // The most that fee totals can have brought to the account: of all requests, its validators' shares.
   [[nodiscard]] protocol::Balance fees_for(const protocol::Uid& uid) const;
+  // Credits and earned fees, minus spending: the balance once nothing is in flight. Of a closed account, what was burned.
+  [[nodiscard]] protocol::Balance settled_balance(const AccountPast& account) const {
+    return account.credited + fees_for(account.uid) - account.spent;
+  }
 
  private:
-  std::optional<Problem> open(const protocol::OpenAccount& operation, const protocol::Hash& by);
-
   const protocol::Genesis& genesis_;
   const protocol::Network& network_;
   std::unordered_map<protocol::Uid, AccountNumber> numbers_;

@@ -3,10 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <ranges>
 #include <utility>
 
-#include "crypto/sha256.h"
+#include "audit/shelf_reader.h"
 
 namespace zef::audit {
 
@@ -14,24 +13,7 @@ using namespace protocol;
 
 namespace {
 
-// How many older heads are asked when files were published.
-constexpr std::size_t heads_asked = 32;
-constexpr std::size_t accounts_between_progress = 1024;
 constexpr std::size_t more_cells = 8;  // times, when there is no room
-
-std::uint64_t bit_of(ShardId shard) { return std::uint64_t{1} << shard.value() % books::group_shards; }
-
-std::uint64_t mask_of(const books::Shelf& shelf) {
-  std::uint64_t mask = 0;
-  for (const ShardId shard : shelf.shards) mask |= bit_of(shard);
-  return mask;
-}
-
-// Of several chapters of an account, the one that may come now.
-bool fits(const books::Chapter& chapter, SequenceNumber next, std::uint64_t received) {
-  return (chapter.executed.empty() || chapter.executed_from <= next) &&
-         (chapter.received.empty() || chapter.received_from <= received);
-}
 
 }  // namespace
 
@@ -43,9 +25,13 @@ Auditor::Auditor(Parts parts, Options options)
       checker_(std::make_unique<Checker>(parts.genesis, parts.network, options_.checker)),
       shards_(shard_count) {}
 
+std::optional<ValidatorIndex> Auditor::validator() const {
+  return head_ ? std::optional(head_->validator) : std::nullopt;
+}
+
 Figures Auditor::figures() const {
   const Checker::Figures& checked = checker_->figures();
-  return {.head = audited_,
+  return {.head = head_ ? head_->number : 0,
           .accounts = checker_->accounts().size(),
           .requests = checked.requests,
           .certificates = checked.certificates,
@@ -58,276 +44,125 @@ Figures Auditor::figures() const {
           .late = checked.late,
           .open = checked.open,
           .unpublished = static_cast<std::uint64_t>(std::ranges::count_if(shards_, [](const auto& it) { return !it; })),
-          .evidence = checked.evidence,
+          .without_row = parts_.genesis.accounts.size() - inventory_.genesis_rows(),
+          .overdrawn = checked.overdrawn,
+          .unproven_fees = checked.unproven_fees,
+          .evidence = inventory_.evidence(),
           .faults = checked.faults};
 }
 
-Result<void> Auditor::blame_or_fail(const Error& error, std::string file, std::string_view rule) {
-  if (!is_damage(error)) return std::unexpected(error);
-  checker_->blame(std::move(file), "", rule, error.message);
-  checker_->set_incomplete();
-  return {};
+const books::Shelf* Auditor::shelf_with(ShardId shard) const {
+  const std::size_t group = shard.value() / books::group_shards;
+  return group < catalogs_.size() && catalogs_[group] ? shelf_of(*catalogs_[group], shard) : nullptr;
 }
 
-// ---- catalogs
-
-// Nothing: the head has none for the group.
-Task<Result<std::optional<books::Catalog>>> Auditor::read_catalog(books::Head head, std::size_t group) {
-  if (!head.catalogs[group]) co_return std::optional<books::Catalog>();
-  const std::string key = books::catalog_key(*head.catalogs[group]);
-  const auto bytes = co_await certified_.get(key);
-  if (!bytes) co_return std::unexpected(bytes.error());
-  auto catalog = books::open_catalog(head, group, *bytes);
-  if (!catalog) co_return fail(catalog.error().kind, certified_.path_of(key) + ": " + catalog.error().message);
-  co_return std::optional(std::move(*catalog));
+Task<Result<std::optional<Hash>>> Auditor::find_request(Uid account, SequenceNumber number) {
+  const books::Shelf* shelf = shelf_with(shard_of(account));
+  if (shelf == nullptr) co_return std::nullopt;
+  if (!finder_) finder_.emplace(certified_);
+  const auto found = co_await finder_->find(*shelf, account, number);
+  if (!found) co_return std::unexpected(found.error());
+  if (!*found) co_return std::nullopt;
+  const Proof proof = books::proof_of(parts_.network.id, account, (*found)->certified);
+  if (const auto requests = requests_of(parts_.network, proof))
+    for (const ProvenRequests::Item& item : *requests)
+      if (item.request->sequence_number == number) co_return item.hash;
+  co_return std::nullopt;
 }
 
-void Auditor::date(const books::Catalog& catalog, std::uint64_t head) {
-  const auto put = [&](const Hash& file) {
-    const auto [found, added] = stood_.try_emplace(file, head);
-    found->second = std::min(found->second, head);
-  };
-  for (const books::Shelf& shelf : catalog.shelves) {
-    for (const books::PublicBook& book : shelf.books) put(book.hash);
-    if (shelf.table) put(shelf.table->hash);
-  }
-}
+// ---- one head
 
-// Since when files are public, as far as it matters. Who has audited the head before knows; else the heads are asked that
-// workers had seen before their newest shelves were made. What is not known to be older counts as new, which never makes
-// a fault.
-Task<Result<void>> Auditor::date_files(const Catalogs& newest) {
-  if (audited_ > 0 && head_->number == audited_ + 1) {
-    for (const auto& catalog : newest)
-      if (catalog) date(*catalog, head_->number);
-    co_return Result<void>();
-  }
-  std::set<std::uint64_t, std::greater<>> heads;
-  std::map<Hash, books::Catalog> known;
-  for (std::size_t group = 0; group < newest.size(); ++group) {
-    if (!newest[group]) continue;
-    known.emplace(*head_->catalogs[group], *newest[group]);
-    date(*newest[group], head_->number);
-    for (const books::Shelf& shelf : newest[group]->shelves)
-      if (shelf.seen > 0 && shelf.seen < head_->number) heads.insert(shelf.seen);
-  }
-  std::uint64_t oldest = head_->number;
-  std::size_t count = 0;
-  for (const std::uint64_t number : heads) {
-    if (++count > heads_asked) break;
-    const auto bytes = co_await certified_.get(books::head_key(number));
-    if (!bytes && !is_damage(bytes.error())) co_return std::unexpected(bytes.error());
-    const auto head = bytes ? books::open_head(parts_.network, *bytes, validator_) : std::unexpected(bytes.error());
-    if (!head) continue;
-    for (std::size_t group = 0; group < newest.size(); ++group) {
-      if (!head->catalogs[group]) continue;
-      auto found = known.find(*head->catalogs[group]);
-      if (found == known.end()) {
-        auto catalog = co_await read_catalog(*head, group);
-        if (!catalog && !is_damage(catalog.error())) co_return std::unexpected(catalog.error());
-        if (!catalog) continue;
-        found = known.emplace(*head->catalogs[group], std::move(**catalog)).first;
-      }
-      date(found->second, number);
-    }
-    oldest = number;
-  }
-  oldest_ = std::max(oldest_, oldest);  // what was not remembered before may be as new as that
-  checker_->set_oldest(oldest_);
-  co_return Result<void>();
-}
-
-// A merged book says nothing that did not stand in those that it was made of.
-std::uint64_t Auditor::since(const books::Title& title, const Hash& hash) const {
-  std::uint64_t newest = 0;
-  for (const Hash& merged : title.merged) {
-    const auto found = stood_.find(merged);
-    if (found == stood_.end()) return stood_.at(hash);
-    newest = std::max(newest, found->second);
-  }
-  return title.merged.empty() ? stood_.at(hash) : std::min(newest, stood_.at(hash));
-}
-
-// ---- books
-
-Task<Result<std::optional<Auditor::OpenBook>>> Auditor::open_book(const books::Catalog& catalog, books::PublicBook book,
-                                                                  Mask wanted) {
-  OpenBook result{stream_of(certified_, book), {certified_.path_of(books::book_key(book.hash)), 0}, wanted};
-  const bool may_be_known = book.tier > 0 && !listed_.empty();
-  auto opened = co_await (may_be_known ? result.stream.open_index(book.hash) : result.stream.open(book.hash));
-  if (opened) {
-    const books::Title& title = result.stream.index().title();
-    for (const Hash& merged : title.merged) merged_[merged] |= wanted;
-    const auto is_read = [&](const Hash& merged) {
-      const auto found = read_.find(merged);
-      return found != read_.end() && (wanted & ~found->second) == 0;
-    };
-    if (may_be_known && !title.merged.empty() && std::ranges::all_of(title.merged, is_read))
-      co_return std::optional<OpenBook>();
-    if (may_be_known) opened = co_await result.stream.fill();
-  }
-  if (opened) {
-    const books::Title& title = result.stream.index().title();
-    if (title.network != catalog.network || title.validator != catalog.validator || title.group != catalog.group)
-      opened = fail(ErrorKind::corrupt, "it is of another network, validator or group");
-    result.source.since = since(title, book.hash);
-  }
-  if (!opened) {
-    if (auto done = blame_or_fail(opened.error(), result.source.file, "book"); !done)
-      co_return std::unexpected(std::move(done.error()));
-    co_return std::optional<OpenBook>();
-  }
-  ++books_;
-  co_return std::optional(std::move(result));
-}
-
-Task<Result<std::optional<Auditor::OpenTable>>> Auditor::open_table(const books::Catalog& catalog,
-                                                                    books::PublicTable table) {
-  OpenTable result{stream_of(states_, table), {states_.path_of(books::table_key(table.hash)), stood_.at(table.hash)}};
-  auto opened = co_await result.stream.open(table.hash);
-  if (opened) {
-    const books::TableTitle& title = result.stream.index().title();
-    if (title.network != catalog.network || title.validator != catalog.validator || title.group != catalog.group)
-      opened = fail(ErrorKind::corrupt, "it is of another network, validator or group");
-  }
-  if (!opened) {
-    if (auto done = blame_or_fail(opened.error(), result.source.file, "table"); !done)
-      co_return std::unexpected(std::move(done.error()));
-    co_return std::optional<OpenTable>();
-  }
-  co_return std::optional(std::move(result));
-}
-
-Task<Result<void>> Auditor::read_shelf(const books::Catalog& catalog, const books::Shelf& shelf) {
-  const Mask mask = mask_of(shelf);
-  std::vector<OpenBook> books;
-  for (const books::PublicBook& book : shelf.books) {
-    const Mask wanted = mask & ~read_[book.hash];
-    if (wanted == 0) continue;
-    auto opened = co_await open_book(catalog, book, wanted);
-    if (!opened) co_return std::unexpected(std::move(opened.error()));
-    if (*opened) books.push_back(std::move(**opened));
-  }
-  std::optional<OpenTable> table;
-  if (shelf.table && (mask & ~read_[shelf.table->hash]) != 0) {
-    auto opened = co_await open_table(catalog, *shelf.table);
-    if (!opened) co_return std::unexpected(std::move(opened.error()));
-    table = std::move(*opened);
-  }
-  const auto done = co_await read_accounts(catalog.group, mask, books, table);
-  checker_->flush();  // before the sources go
-  if (!done) co_return done;
-  for (const books::PublicBook& book : shelf.books) read_[book.hash] |= mask;
-  if (shelf.table) read_[shelf.table->hash] |= mask;
-  co_return done;
-}
-
-// All accounts, in the order of books: of each everything that any of them tells, at once.
-Task<Result<void>> Auditor::read_accounts(std::size_t group, Mask mask, std::vector<OpenBook>& books,
-                                          std::optional<OpenTable>& table) {
-  for (std::size_t count = 1;; ++count) {
-    if (count % accounts_between_progress == 0 && options_.progress)
-      options_.progress(certified_.bytes() - begun_at_, total_bytes_);
-    std::optional<AccountPlace> place;
-    const auto see = [&](auto& stream) {
-      if (stream.front() != nullptr && (!place || stream.place() < *place)) place = stream.place();
-    };
-    for (OpenBook& book : books) see(book.stream);
-    if (table) see(table->stream);
-    if (!place) co_return Result<void>();
-    const bool is_wanted = place->shard.value() / books::group_shards == group && (mask & bit_of(place->shard)) != 0;
-    if (is_wanted) {
-      if (auto done = co_await read_account(*place, books, table); !done) co_return done;
+Task<Result<void>> Auditor::read_catalogs() {
+  finder_.reset();
+  catalogs_.assign(ledger::group_count, std::nullopt);
+  shards_.assign(shard_count, std::nullopt);
+  for (std::size_t group = 0; group < catalogs_.size(); ++group) {
+    if (!head_->catalogs[group]) continue;
+    const std::string file = certified_.path_of(books::catalog_key(*head_->catalogs[group]));
+    auto catalog = co_await read_catalog(certified_, *head_, group);
+    if (!catalog) {
+      if (auto blamed = blame_or_fail(*checker_, catalog.error(), file, "catalog"); !blamed) co_return blamed;
       continue;
     }
-    for (OpenBook& book : books)
-      while (book.stream.front() != nullptr && book.stream.place() == *place)
-        if (!book.stream.pop())
-          if (auto done = co_await book.stream.fill(); !done)
-            co_return blame_or_fail(done.error(), book.source.file, "book");
-    if (table && table->stream.front() != nullptr && table->stream.place() == *place && !table->stream.pop())
-      if (auto done = co_await table->stream.fill(); !done)
-        co_return blame_or_fail(done.error(), table->source.file, "table");
+    for (const books::Shelf& shelf : catalog->shelves)
+      for (const ShardId shard : shelf.shards) shards_[shard.value()] = {shelf.seen, file};
+    catalogs_[group] = std::move(*catalog);
   }
-}
-
-Task<Result<void>> Auditor::read_account(const AccountPlace& place, std::vector<OpenBook>& books,
-                                         std::optional<OpenTable>& table) {
-  const auto is_here = [&](auto& stream) { return stream.front() != nullptr && stream.place() == place; };
-  const bool has_row = table && is_here(table->stream);
-  const auto count = std::ranges::count_if(books, [&](OpenBook& book) { return is_here(book.stream); });
-  const AccountPast& past = checker_->begin(place.account, has_row ? table->stream.front() : nullptr,
-                                            has_row ? &table->source : nullptr, count > 1);
-  if (has_row && !table->stream.pop())
-    if (auto done = co_await table->stream.fill(); !done)
-      co_return blame_or_fail(done.error(), table->source.file, "table");
-  SequenceNumber next = past.next;  // after what was read, though its signatures may not be verified yet
-  for (;;) {
-    OpenBook* best = nullptr;
-    for (OpenBook& book : books) {
-      if (!is_here(book.stream)) continue;
-      if (best == nullptr) best = &book;
-      if (!fits(*book.stream.front(), next, past.received)) continue;
-      best = &book;
-      break;
-    }
-    if (best == nullptr) break;
-    const books::Chapter& chapter = *best->stream.front();
-    if ((best->wanted & bit_of(place.shard)) != 0) {
-      checker_->read(best->source, chapter);
-      next = std::max(next, chapter.executed_end());
-    }
-    if (!best->stream.pop())
-      if (auto done = co_await best->stream.fill(); !done)
-        co_return blame_or_fail(done.error(), best->source.file, "book");
-  }
-  checker_->end();
   co_return Result<void>();
 }
 
-// Of the head, or of a later one: a copy may lack what stood between those that it was made of.
-Task<Result<Auditor::Catalogs>> Auditor::read_catalogs() {
-  for (;;) {
-    Catalogs catalogs(ledger::group_count);
-    std::vector<std::pair<std::string, Error>> damaged;
-    for (std::size_t group = 0; group < catalogs.size(); ++group) {
-      auto catalog = co_await read_catalog(*head_, group);
-      if (catalog) {
-        catalogs[group] = std::move(*catalog);
-        continue;
-      }
-      if (!is_damage(catalog.error())) co_return std::unexpected(std::move(catalog.error()));
-      damaged.emplace_back(certified_.path_of(books::catalog_key(*head_->catalogs[group])), std::move(catalog.error()));
+// Reads what is new. False: that is not enough for a verdict, and a new checker has to read everything.
+Task<Result<bool>> Auditor::run_pass() {
+  const auto oldest = co_await dates_.learn(certified_, parts_.network, *head_, catalogs_, continues_);
+  if (!oldest) co_return std::unexpected(oldest.error());
+  if (continues_ == 0) oldest_ = *oldest;
+  checker_->set_oldest(oldest_);
+  const ShardDigests dropped = inventory_.keep_only(catalogs_);
+  const std::uint64_t begun_at = certified_.bytes();
+  std::uint64_t total = 0;
+  std::vector<std::pair<const books::Catalog*, const books::Shelf*>> shelves;
+  for (const auto& catalog : catalogs_) {
+    if (!catalog) continue;
+    for (const books::Shelf& shelf : catalog->shelves) {
+      shelves.emplace_back(&*catalog, &shelf);
+      for (const books::PublicBook& book : shelf.books)
+        if ((mask_of(shelf) & ~inventory_.file(catalog->group, book).read) != 0) total += book.bytes;
     }
-    if (!damaged.empty() && audited_ > 0) {
-      const auto more = co_await follow();
-      if (!more) co_return std::unexpected(more.error());
-      if (*more) continue;
-    }
-    for (const auto& [file, error] : damaged)
-      if (auto done = blame_or_fail(error, file, "catalog"); !done) co_return std::unexpected(std::move(done.error()));
-    co_return catalogs;
   }
+  const ShelfReader::Parts parts{
+      .certified = certified_,
+      .states = states_,
+      .checker = *checker_,
+      .inventory = inventory_,
+      .since = [this](const Hash& file, const std::vector<Hash>& merged) { return dates_.since(file, merged); },
+      .on_progress =
+          [&] {
+            if (options_.progress) options_.progress(certified_.bytes() - begun_at, total);
+          }};
+  for (const auto& [catalog, shelf] : shelves) {
+    ShelfReader reader(parts, *catalog, *shelf);
+    if (auto done = co_await reader.read_new(); !done) co_return std::unexpected(std::move(done.error()));
+    books_ += reader.books_opened();
+  }
+  if (checker_->met_unknown_epoch() && heads_.unreadable_epoch()) co_return std::unexpected(*heads_.unreadable_epoch());
+  co_return checker_->end_pass() == dropped || !faults().empty();
 }
 
-Task<Result<void>> Auditor::read_all(const Catalogs& catalogs) {
-  begun_at_ = certified_.bytes();
-  total_bytes_ = 0;
-  for (auto& shard : shards_) shard.reset();
-  for (const auto& catalog : catalogs) {
-    if (!catalog) continue;
-    const std::string file = certified_.path_of(books::catalog_key(*head_->catalogs[catalog->group]));
-    for (const books::Shelf& shelf : catalog->shelves) {
-      for (const ShardId shard : shelf.shards) shards_[shard.value()] = {shelf.seen, file};
-      for (const books::PublicBook& book : shelf.books)
-        if ((mask_of(shelf) & ~read_[book.hash]) != 0) total_bytes_ += book.bytes;
+void Auditor::begin_anew() {
+  auto old = std::exchange(checker_, std::make_unique<Checker>(parts_.genesis, parts_.network, options_.checker));
+  for (const Fault& fault : old->faults())
+    if (fault.rule == "catalog") checker_->blame(fault.file, fault.account, fault.rule, fault.what);
+  if (!faults().empty()) checker_->set_incomplete();
+  if (!before_) before_ = std::move(old);
+  checker_->compare_with(&before_->accounts());
+  checker_->set_validator(head_->validator);
+  inventory_ = {};
+  continues_ = 0;
+}
+
+Task<Result<void>> Auditor::audit_head() {
+  // The second condition: epochs that an earlier run knew are no longer published.
+  if (std::exchange(interrupted_, true) ||
+      checker_->accounts().later_fees().size() > parts_.network.newest().epoch.value())
+    begin_anew();
+  checker_->set_validator(head_->validator);
+  if (auto done = co_await read_catalogs(); !done) co_return done;
+  for (;; begin_anew()) {
+    const auto enough = co_await run_pass();
+    if (!enough) co_return std::unexpected(enough.error());
+    if (!*enough) {
+      ZEF_CHECK(continues_ > 0);  // a new checker restates nothing
+      continue;
     }
+    if (checker_->judge(shards_)) break;
+    options_.checker.cells *= more_cells;
   }
-  for (const auto& catalog : catalogs) {
-    if (!catalog) continue;
-    for (const books::Shelf& shelf : catalog->shelves)
-      if (auto done = co_await read_shelf(*catalog, shelf); !done) co_return done;
-  }
+  if (faults().empty())
+    if (auto done = co_await judge_late(); !done) co_return done;
+  compare_with_before();
+  dates_.keep_only(catalogs_);
+  continues_ = head_->number;
+  interrupted_ = false;
   co_return Result<void>();
 }
 
@@ -335,19 +170,15 @@ Task<Result<void>> Auditor::read_all(const Catalogs& catalogs) {
 
 // What an account paid to accounts of one shard arrives there in order, so a credit that came proves that those before
 // it came too.
-Task<Result<void>> Auditor::judge_late(const Catalogs& catalogs) {
+Task<Result<void>> Auditor::judge_late() {
   std::map<ShardId, std::map<Uid, SequenceNumber>> late;  // of each sender the first one
   for (const LateCredit& credit : checker_->late()) {
     auto& first = late[shard_of(credit.recipient)].try_emplace(credit.sender, credit.sequence_number).first->second;
     first = std::min(first, credit.sequence_number);
   }
-  for (const auto& [shard, senders] : late) {
-    const auto& catalog = catalogs[shard.value() / books::group_shards];
-    if (!catalog) continue;
-    for (const books::Shelf& shelf : catalog->shelves)
-      if (std::ranges::binary_search(shelf.shards, shard))
-        if (auto done = co_await judge_late(shelf, shard, senders); !done) co_return done;
-  }
+  for (const auto& [shard, senders] : late)
+    if (const books::Shelf* shelf = shelf_with(shard))
+      if (auto done = co_await judge_late(*shelf, shard, senders); !done) co_return done;
   co_return Result<void>();
 }
 
@@ -355,59 +186,26 @@ Task<Result<void>> Auditor::judge_late(const books::Shelf& shelf, ShardId shard,
                                        std::map<Uid, SequenceNumber> senders) {
   for (const books::PublicBook& book : shelf.books) {
     BookStream stream = stream_of(certified_, book);
-    if (auto done = co_await stream.open_index(book.hash); !done) co_return done;
-    const auto blocks = std::views::iota(std::size_t{0}, stream.index().block_count());
-    const auto first = std::ranges::partition_point(
-        blocks, [&](std::size_t block) { return stream.index().first_of(block).shard < shard; });
-    stream.skip_to(first == blocks.begin() ? 0 : *first - 1);
-    for (;;) {
-      if (auto done = co_await stream.fill(); !done) co_return done;
-      if (stream.front() == nullptr || stream.place().shard > shard) break;
-      do {
-        if (stream.place().shard != shard) continue;
-        for (const ReceivedCredit& credit : stream.front()->received) {
-          const auto found = senders.find(credit.sender);
-          if (found == senders.end() || credit.sequence_number <= found->second) continue;
-          checker_->blame(certified_.path_of(books::book_key(book.hash)), stream.place().account.text(), "hidden",
-                          fmt::format("request {} of {} paid something into this shard that never came, and request {} "
-                                      "did",
-                                      found->second.value(), credit.sender.text(), credit.sequence_number.value()));
-          senders.erase(found);
-        }
-      } while (stream.pop());
+    auto done = co_await stream.open_index(book.hash);
+    if (done) done = co_await stream.seek({shard, Uid()});
+    while (done && stream.front() != nullptr && stream.place().shard == shard) {
+      for (const ReceivedCredit& credit : stream.front()->received) {
+        const auto found = senders.find(credit.sender);
+        if (found == senders.end() || credit.sequence_number <= found->second) continue;
+        checker_->blame(
+            stream.path(), stream.place().account.text(), "hidden",
+            fmt::format("request {} of {} paid something into this shard that never came, and request {} did",
+                        found->second.value(), credit.sender.text(), credit.sequence_number.value()));
+        senders.erase(found);
+      }
+      if (!stream.pop()) done = co_await stream.fill();
     }
+    if (!done) co_return blame_or_fail(*checker_, done.error(), stream.path(), "book");
   }
   co_return Result<void>();
 }
 
-// Whether everything that was told at the last head still is: by the same books, or by those that were made of them.
-bool Auditor::explains_what_went(const Catalogs& catalogs) const {
-  std::map<Hash, Mask> listed;
-  for (const auto& catalog : catalogs)
-    if (catalog)
-      for (const books::Shelf& shelf : catalog->shelves)
-        for (const books::PublicBook& book : shelf.books) listed[book.hash] |= mask_of(shelf);
-  return std::ranges::all_of(listed_, [&](const auto& book) {
-    const auto found = listed.find(book.first);
-    const auto merged = merged_.find(book.first);
-    const Mask told = (found == listed.end() ? 0 : found->second) | (merged == merged_.end() ? 0 : merged->second);
-    return (book.second & ~told) == 0;
-  });
-}
-
-void Auditor::begin_anew() {
-  auto old = std::exchange(checker_, std::make_unique<Checker>(parts_.genesis, parts_.network, options_.checker));
-  checker_->set_validator(*validator_);
-  checker_->set_oldest(oldest_);
-  for (const Fault& fault : old->faults())
-    if (fault.rule == "head") checker_->blame(fault.file, fault.account, fault.rule, fault.what);
-  if (!before_) before_ = std::move(old);
-  read_.clear();
-  listed_.clear();
-  merged_.clear();
-}
-
-// What was public once stays.
+// What was public once stays. The checker has compared the history that is still there.
 void Auditor::compare_with_before() {
   if (!before_) return;
   const Accounts& old = before_->accounts();
@@ -416,89 +214,50 @@ void Auditor::compare_with_before() {
     const AccountPast* now = checker_->accounts().find(then.uid);
     const SequenceNumber next = now == nullptr ? SequenceNumber(0) : now->next;
     const std::uint64_t received = now == nullptr ? 0 : now->received;
-    if (next < then.next || received < then.received ||
-        (next == then.next && next.value() > 0 && now->head != then.head))
+    if (next < then.next || received < then.received)
       checker_->blame(certified_.path_of(books::head_key(head_->number)), then.uid.text(), "back",
-                      fmt::format("it had {} requests and {} credits in head {}, and has {} and {} now",
-                                  then.next.value(), then.received, audited_, next.value(), received));
+                      fmt::format("it had {} requests and {} credits before, and has {} and {} now", then.next.value(),
+                                  then.received, next.value(), received));
   }
+  checker_->compare_with(nullptr);
   before_.reset();
 }
 
-std::vector<Fault> compare(const Auditor& one, const Auditor& other, std::string_view name_of_one) {
-  std::vector<Fault> faults;
-  for (AccountNumber number = 0; number < one.accounts().size(); ++number) {
-    const AccountPast& here = one.accounts()[number];
-    const AccountPast* there = other.accounts().find(here.uid);
-    if (there == nullptr || here.next == SequenceNumber(0) || here.next != there->next || here.head == there->head)
-      continue;
-    faults.push_back({.validator = other.validator().value_or(ValidatorIndex()),
-                      .file = "certified/" + books::head_key(other.figures().head),
-                      .account = here.uid.text(),
-                      .rule = "differ",
-                      .what = fmt::format("after {} requests its head is {}, and {} at {}", here.next.value(),
-                                          there->head.hex(), here.head.hex(), name_of_one)});
+// The newest head must descend from the one that was audited before.
+Task<Result<void>> Auditor::check_succession(const PublicHead& newest) {
+  const std::string file = certified_.path_of(books::head_key(head_->number));
+  if (newest.head.validator != head_->validator)
+    co_return fail(
+        ErrorKind::refused,
+        fmt::format("validator {} publishes there, and the audit so far is of validator {}: start a new audit",
+                    newest.head.validator.value(), head_->validator.value()));
+  if (newest.head.number < head_->number) {
+    checker_->blame(file, "", "back",
+                    fmt::format("head {} was public, and the newest one is {} now", head_->number, newest.head.number));
+    co_return Result<void>();
   }
-  return faults;
-}
-
-// What is listed now is what later books will be made of: nobody asks for the rest any more.
-void Auditor::remember(const Catalogs& catalogs) {
-  listed_.clear();
-  std::set<Hash> files;
-  for (const auto& catalog : catalogs) {
-    if (!catalog) continue;
-    for (const books::Shelf& shelf : catalog->shelves) {
-      for (const books::PublicBook& book : shelf.books) listed_[book.hash] |= mask_of(shelf);
-      for (const books::PublicBook& book : shelf.books) files.insert(book.hash);
-      if (shelf.table) files.insert(shelf.table->hash);
-    }
-  }
-  const auto is_gone = [&](const auto& file) { return !files.contains(file.first); };
-  std::erase_if(read_, is_gone);
-  std::erase_if(stood_, is_gone);
-  merged_.clear();
-}
-
-Task<Result<void>> Auditor::audit_head() {
-  auto catalogs = co_await read_catalogs();
-  if (!catalogs) co_return std::unexpected(catalogs.error());
-  if (auto done = co_await date_files(*catalogs); !done) co_return done;
-  for (;;) {
-    if (auto done = co_await read_all(*catalogs); !done) co_return done;
-    if (explains_what_went(*catalogs)) {
-      if (checker_->judge(shards_)) break;
-      options_.checker.cells *= more_cells;  // there was no room
-    } else {
-      // All is read again: of the newest head, then.
-      const std::uint64_t number = head_->number;
-      for (bool more = true; more;) {
-        const auto next = co_await follow();
-        if (!next) co_return std::unexpected(next.error());
-        more = *next;
-      }
-      if (head_->number > number) {
-        catalogs = co_await read_catalogs();
-        if (!catalogs) co_return std::unexpected(catalogs.error());
-        if (auto done = co_await date_files(*catalogs); !done) co_return done;
-      }
-    }
-    begin_anew();
-  }
-  if (auto done = co_await judge_late(*catalogs); !done) co_return done;
-  compare_with_before();
-  remember(*catalogs);
-  audited_ = head_->number;
+  const auto fork = co_await heads_.find_fork(*head_, head_hash_);
+  if (!fork) co_return blame_or_fail(*checker_, fork.error(), heads_.file(), "head");
+  if (*fork)
+    checker_->blame(certified_.path_of(books::head_key((*fork)->head.number)), "", "fork",
+                    fmt::format("the validator signed two histories: this head does not follow head {} with SHA-256 {}",
+                                head_->number, head_hash_.hex()));
   co_return Result<void>();
 }
 
 Task<Result<void>> Auditor::advance() {
-  for (;;) {
-    const auto more = co_await find_next();
-    if (!more) co_return std::unexpected(more.error());
-    if (!*more) co_return Result<void>();
-    if (auto done = co_await audit_head(); !done || !faults().empty()) co_return done;
+  const auto found = co_await heads_.newest(links_checked);
+  if (!found) co_return blame_or_fail(*checker_, found.error(), heads_.file(), "head");
+  if (*found == nullptr) co_return nothing_published();
+  const PublicHead& newest = **found;
+  if (head_) {
+    if (newest.hash == head_hash_ && !catalogs_.empty() && !interrupted_) co_return Result<void>();
+    const std::size_t before = faults().size();
+    if (auto done = co_await check_succession(newest); !done || faults().size() > before) co_return done;
   }
+  head_ = newest.head;
+  head_hash_ = newest.hash;
+  co_return co_await audit_head();
 }
 
 }  // namespace zef::audit

@@ -1,43 +1,24 @@
 // Reads what one validator publishes (books/public_files.h), from its newest head to every book, and has it checked
 // (checker.h). Needs the genesis and GET alone.
 //
+// A continued audit reads only files that it has not read. Unless they provably extend what it knows (inventory.h), it
+// audits the head from the start, so its verdict is never better than that of a new auditor.
+//
 // Thread rule: one executor. One call at a time.
 #pragma once
 
 #include <functional>
 #include <map>
 #include <memory>
-#include <set>
 
 #include "audit/checker.h"
-#include "audit/streams.h"
+#include "audit/file_dates.h"
+#include "audit/heads.h"
+#include "audit/request_finder.h"
+#include "audit/verdict.h"
 #include "base/executor.h"
 
 namespace zef::audit {
-
-// What was looked at so far.
-struct Figures {
-  std::uint64_t head = 0;  // up to this one
-  std::uint64_t accounts = 0;
-  std::uint64_t requests = 0;
-  std::uint64_t certificates = 0;
-  std::uint64_t credits = 0;
-  std::uint64_t states = 0;  // that the validator says accounts had
-  std::uint64_t books = 0;
-  std::uint64_t bytes = 0;  // that were read
-  std::uint64_t gets = 0;
-  std::uint64_t under_way = 0;    // credits that were caused and have not arrived
-  std::uint64_t late = 0;         // of them, those that have been public for longer than the recipient's newest shelf
-  std::uint64_t open = 0;         // credits and accounts of which the cause is not public yet
-  std::uint64_t unpublished = 0;  // shards of which nothing is public yet
-  std::uint64_t evidence = 0;     // kept against the committee (C5)
-  std::uint64_t faults = 0;       // of which faults() has the first ones
-  friend bool operator==(const Figures&, const Figures&) = default;
-  static constexpr auto fields =
-      codec::fields<&Figures::head, &Figures::accounts, &Figures::requests, &Figures::certificates, &Figures::credits,
-                    &Figures::states, &Figures::books, &Figures::bytes, &Figures::gets, &Figures::under_way,
-                    &Figures::late, &Figures::open, &Figures::unpublished, &Figures::evidence, &Figures::faults>;
-};
 
 class Auditor {
  public:
@@ -56,9 +37,12 @@ class Auditor {
   };
   Auditor(Parts parts, Options options);
   explicit Auditor(Parts parts) : Auditor(parts, Options()) {}
+  Auditor(const Auditor&) = delete;
+  Auditor& operator=(const Auditor&) = delete;
+  ~Auditor() = default;
 
-  // Reads the newest head; after the first time each one since then, and of it only what is new. What is wrong with what
-  // the validator says is a fault; an error means that it could not be read, or is of another network or version.
+  // Audits the newest head. What is wrong with what the validator says is a fault; an error means that it could not be
+  // read, or is of another network or version, and gives no verdict.
   Task<Result<void>> advance();
 
   // What is known now, to go on from it another time; after an advance() without faults.
@@ -66,79 +50,49 @@ class Auditor {
   // On a new auditor. corrupt, invalid_input (another version), refused (another network).
   [[nodiscard]] Result<void> restore(ByteView saved);
 
-  [[nodiscard]] std::optional<protocol::ValidatorIndex> validator() const { return validator_; }
+  [[nodiscard]] std::optional<protocol::ValidatorIndex> validator() const;
   [[nodiscard]] const std::vector<Fault>& faults() const { return checker_->faults(); }
   [[nodiscard]] Figures figures() const;
   [[nodiscard]] const Accounts& accounts() const { return checker_->accounts(); }
+  [[nodiscard]] const VotesByEpoch& votes() const { return checker_->votes(); }
+  // The hash of a request of the audited head, read again from its book; nothing: the indexes do not lead to it.
+  Task<Result<std::optional<protocol::Hash>>> find_request(protocol::Uid account, protocol::SequenceNumber number);
 
  private:
-  using Mask = std::uint64_t;  // of the 64 shards of a group
   struct Saved;
-  struct SavedLater;
-  struct OpenBook {
-    BookStream stream;
-    Source source;
-    Mask wanted = 0;
-  };
-  struct OpenTable {
-    TableStream stream;
-    Source source;
-  };
-  using Catalogs = std::vector<std::optional<books::Catalog>>;  // by group
+  struct SavedVersion1;
 
-  Task<Result<bool>> find_next();
-  Task<Result<bool>> follow();
-  Task<Result<void>> look_back();
+  Task<Result<void>> check_succession(const PublicHead& newest);
   Task<Result<void>> audit_head();
-  void remember(const Catalogs& catalogs);
-  Task<Result<void>> read_all(const Catalogs& catalogs);
-  Task<Result<Catalogs>> read_catalogs();
-  Task<Result<void>> judge_late(const Catalogs& catalogs);
+  Task<Result<void>> read_catalogs();
+  Task<Result<bool>> run_pass();
+  Task<Result<void>> judge_late();
   Task<Result<void>> judge_late(const books::Shelf& shelf, protocol::ShardId shard,
                                 std::map<protocol::Uid, protocol::SequenceNumber> senders);
   void begin_anew();
   void compare_with_before();
-  [[nodiscard]] bool explains_what_went(const Catalogs& catalogs) const;
-  Task<Result<std::optional<books::Catalog>>> read_catalog(books::Head head, std::size_t group);
-  Task<Result<void>> date_files(const Catalogs& newest);
-  void date(const books::Catalog& catalog, std::uint64_t head);
-  Task<Result<void>> read_shelf(const books::Catalog& catalog, const books::Shelf& shelf);
-  Task<Result<std::optional<OpenBook>>> open_book(const books::Catalog& catalog, books::PublicBook book, Mask wanted);
-  Task<Result<std::optional<OpenTable>>> open_table(const books::Catalog& catalog, books::PublicTable table);
-  Task<Result<void>> read_accounts(std::size_t group, Mask mask, std::vector<OpenBook>& books,
-                                   std::optional<OpenTable>& table);
-  Task<Result<void>> read_account(const AccountPlace& place, std::vector<OpenBook>& books,
-                                  std::optional<OpenTable>& table);
-  [[nodiscard]] std::uint64_t since(const books::Title& title, const protocol::Hash& hash) const;
-
-  // Damage is the validator's fault, or its mirror's: the audit goes on without the file. Else the error.
-  Result<void> blame_or_fail(const Error& error, std::string file, std::string_view rule);
+  [[nodiscard]] const books::Shelf* shelf_with(protocol::ShardId shard) const;
 
   Parts parts_;
   Options options_;
   PublicReader certified_;
   PublicReader states_;
+  Heads heads_{certified_, parts_.network};
   std::unique_ptr<Checker> checker_;
-  std::optional<protocol::ValidatorIndex> validator_;
-  std::optional<books::Head> head_;
-  protocol::Hash head_hash_;  // of its object
-  bool looked_back_ = false;  // from there
-  std::uint64_t audited_ = 0;
+  std::unique_ptr<Checker> before_;  // of an audit that had to begin anew
 
-  std::unique_ptr<Checker> before_;                // of an audit that had to begin anew
-  std::map<protocol::Hash, Mask> read_;            // books and tables, and of which shards
-  std::map<protocol::Hash, Mask> listed_;          // books of the head that was audited last
-  std::map<protocol::Hash, Mask> merged_;          // books that others of this head say they were made of
-  std::map<protocol::Hash, std::uint64_t> stood_;  // books and tables, and the first head that is known to have them
-  std::uint64_t oldest_ = 0;                       // of the heads that were asked since when files are public
+  std::optional<books::Head> head_;  // audited last, or being audited
+  protocol::Hash head_hash_;         // of its object
+  Catalogs catalogs_;                // of that head; empty after restore()
   PublicShards shards_;
-  std::uint64_t books_ = 0;
-  std::uint64_t begun_at_ = 0;  // bytes that were read before these
-  std::uint64_t total_bytes_ = 0;
-};
+  std::optional<RequestFinder> finder_;
+  bool interrupted_ = false;  // by an error in the middle of a pass
 
-// Accounts that have made equally many requests at both validators, and not the same: faults of the second one, though
-// only all others can tell which of the two it is. Balances may differ: one of them may lag.
-[[nodiscard]] std::vector<Fault> compare(const Auditor& one, const Auditor& other, std::string_view name_of_one);
+  Inventory inventory_;
+  FileDates dates_;
+  std::uint64_t continues_ = 0;  // the head that the checker has read; 0: it is new
+  std::uint64_t oldest_ = 0;     // of the heads that were asked since when files are public
+  std::uint64_t books_ = 0;
+};
 
 }  // namespace zef::audit

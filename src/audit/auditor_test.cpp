@@ -68,7 +68,7 @@ TEST_P(AuditorSeeds, an_honest_validator_raises_no_alarm_at_any_moment) {
     EXPECT_EQ(figures.requests, validator.core().totals().executed);
     EXPECT_EQ(figures.under_way, 0U);
     EXPECT_EQ(figures.open, 0U);
-    EXPECT_EQ(figures.unpublished, 0U);
+    EXPECT_EQ(verdict_of(figures), Verdict::clean);
     EXPECT_GE(figures.states, validator.core().totals().accounts);
   }
 }

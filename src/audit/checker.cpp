@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "codec/json.h"
+#include "protocol/votes.h"
 
 namespace zef::audit {
 
@@ -16,14 +17,40 @@ namespace {
 constexpr std::size_t requests_at_once = 4096;  // whose signatures are verified together
 constexpr std::size_t accounts_at_once = 16384;
 constexpr std::size_t remembered_roots = 1U << 16;
+constexpr Balance fees_max = Balance{1} << 120;  // keeps sums with a claimed value from overflowing
+
+// Derived from the secret key of this process.
+HashKey new_fingerprint_key() {
+  KeyedHash hash;
+  hash.add(as_bytes("audit fingerprint key   "));
+  return {hash.finish(), hash.finish()};
+}
+
+std::uint64_t fingerprint_of(const HashKey& key, const Hash& request) {
+  SipHash hash(key);
+  hash.add(request.view());
+  hash.add(std::uint64_t{0});  // another length than a credit has
+  return hash.finish();
+}
+
+std::uint64_t fingerprint_of(const HashKey& key, const CreditKey& credit, std::uint64_t arrival) {
+  SipHash hash(key);
+  hash.add(std::uint64_t{credit.sender} << 32 | credit.recipient);
+  hash.add(credit.sequence_number);
+  hash.add(credit.amount);
+  hash.add(arrival);
+  return hash.finish();
+}
 
 }  // namespace
 
 Checker::Checker(const Genesis& genesis, const Network& network, Options options)
     : network_(network),
+      supply_(supply_of(genesis)),
       options_(std::move(options)),
       accounts_(genesis, network),
       credits_(options_.cells),
+      fingerprint_key_(new_fingerprint_key()),
       caches_(make_caches(network.committee, remembered_roots, 1, 0)),
       batch_(network, caches_) {}
 
@@ -38,20 +65,24 @@ void Checker::blame(const Source& source, Walk& walk, std::string_view rule, std
   complete_ = false;
 }
 
-const AccountPast& Checker::begin(const Uid& account, const books::AccountRow* row, const Source* table, bool several) {
+const AccountPast& Checker::begin(const Uid& account, ShardId shard, const books::AccountRow* row,
+                                  const Source* table) {
   Walk& walk = walks_.emplace_back();
   walk.account = accounts_.number_of(account);
-  several_ = several;
-  told_.clear();
-  told_from_ = accounts_[walk.account].received;
+  walk.shard = shard;
+  const AccountPast& past = accounts_[walk.account];
+  walk.requests.from = past.next.value();
+  walk.credits.from = past.received;
+  if (earlier_ != nullptr) walk.earlier = earlier_->find(account);
   steps_.push_back({.kind = Step::Kind::begin, .walk = walks_.size() - 1});
   if (row != nullptr) {
     ++figures_.states;
+    if (account.depth() == 1 && past.opened) ++portion_of(*table->portions, shard).count;
     walk.row = *row;
     walk.table = table;
     look_at_credits(walk);
   }
-  return accounts_[walk.account];
+  return past;
 }
 
 void Checker::look_at_requests(Walk& walk) const {
@@ -65,8 +96,8 @@ void Checker::look_at_credits(Walk& walk) const {
   if (walk.row && account.received == walk.row->received) walk.credited = account.credited;
 }
 
-void Checker::read(const Source& source, const books::Chapter& chapter) {
-  figures_.evidence += chapter.evidence.size();
+void Checker::read_requests(const Source& source, const books::Chapter& chapter) {
+  portion_of(*source.portions, walks_.back().shard).count += chapter.evidence.size();
   for (const books::Certified& certified : chapter.executed) {
     const auto* chain = std::get_if<books::Chain>(&certified);
     waiting_ += chain == nullptr ? 1 : chain->operations.size();
@@ -76,30 +107,52 @@ void Checker::read(const Source& source, const books::Chapter& chapter) {
                       .proof = batch_.add(books::proof_of(network_.id, chapter.account, certified))});
     ++figures_.certificates;
   }
-  if (!chapter.received.empty()) receive(source, chapter, walks_.back());
   if (waiting_ >= requests_at_once) flush();
 }
 
+// Each request and credit counts in the digest of exactly one listed book: the first that told it, or the one that
+// restates it after that book has left the list.
+bool Checker::note(const Source& source, const Walk& walk, Told& told, std::uint64_t number,
+                   std::uint64_t fingerprint) {
+  if (number < told.from) {
+    if (number < told.restated_end || !told.fingerprints.empty()) restated_.reset();  // out of order
+    if (restated_) (*restated_)[walk.shard.value()] += fingerprint;
+    told.restated_end = number + 1;
+  } else if (number - told.from < told.fingerprints.size()) {
+    return told.fingerprints[number - told.from] == fingerprint;
+  } else {
+    told.fingerprints.push_back(fingerprint);
+  }
+  portion_of(*source.portions, walk.shard).digest += fingerprint;
+  return true;
+}
+
 // Credits have numbers by their arrival, without a gap. What is told again must be the same.
-void Checker::receive(const Source& source, const books::Chapter& chapter, Walk& walk) {
-  if (walk.broken) return;
+void Checker::read_credits(const Source& source, const books::Chapter& chapter) {
+  Walk& walk = walks_.back();
+  if (walk.broken || chapter.received.empty()) return;
   AccountPast& account = accounts_[walk.account];
   if (chapter.received_from > account.received)
     return blame(source, walk, "missing",
                  fmt::format("credits {} to {} are told nowhere", account.received, chapter.received_from - 1));
-  std::uint64_t number = chapter.received_from;
-  for (const ReceivedCredit& credit : chapter.received) {
-    if (number < account.received) {
-      if (number >= told_from_ && number - told_from_ < told_.size() && told_[number - told_from_] != credit)
-        return blame(source, walk, "credit", fmt::format("credit {} is told twice, and differently", number));
-      ++number;
-      continue;
-    }
-    accounts_.receive(walk.account, credit, source.since, credits_);
-    if (several_) told_.push_back(credit);
+  const std::optional<Uid> creator = account.uid.parent();
+  for (std::size_t i = 0; i < chapter.received.size(); ++i) {
+    const ReceivedCredit& credit = chapter.received[i];
+    const std::uint64_t number = chapter.received_from + i;
+    const CreditKey key = accounts_.key_of(walk.account, credit);
+    if (!note(source, walk, walk.credits, number, fingerprint_of(fingerprint_key_, key, number)))
+      return blame(source, walk, "credit", fmt::format("credit {} is told twice, and differently", number));
+    if (number < account.received) continue;
+    if (credit.amount.value() > supply_)
+      return blame(source, walk, "supply",
+                   fmt::format("credit {} is {}, more than the supply", number, credit.amount.value()));
+    accounts_.receive(key, source.since, credits_);
+    if (credit.sender == creator && key.sequence_number == account.uid.parts().back()) account.funded_at = number;
+    if (walk.earlier != nullptr && account.received == walk.earlier->received &&
+        account.credited != walk.earlier->credited)
+      return blame(source, walk, "back", fmt::format("its first {} credits were others before", account.received));
     ++figures_.credits;
     if (options_.on_credit) options_.on_credit(chapter.account, number, credit);
-    ++number;
     look_at_credits(walk);
   }
 }
@@ -126,27 +179,80 @@ void Checker::flush() {
   if (!walks_.empty()) walks_.erase(walks_.begin(), walks_.end() - 1);
 }
 
+std::optional<ShardDigests> Checker::end_pass() { return std::exchange(restated_, ShardDigests(shard_count)); }
+
+// The one place where a certificate from a book becomes trusted.
+std::expected<VerifiedProof, std::string> Checker::take_proof(std::size_t place, const Uid& account) {
+  auto verified = batch_.take_proof(place);
+  if (!verified) {
+    met_unknown_epoch_ |= std::holds_alternative<WrongEpoch>(verified.error());
+    return std::unexpected(describe(verified.error()));
+  }
+  if (verified->proof().account != account)
+    return std::unexpected(fmt::format("the certificate belongs to account {}", verified->proof().account.text()));
+  return std::move(*verified);
+}
+
+std::optional<VerifiedProof> Checker::verify(const std::string& file, const Uid& account,
+                                             const books::Certified& certified) {
+  const std::size_t place = batch_.add(books::proof_of(network_.id, account, certified));
+  batch_.run();
+  auto verified = take_proof(place, account);
+  batch_.clear();
+  if (verified) return std::move(*verified);
+  blame(file, account.text(), "certificate", std::move(verified.error()));
+  return std::nullopt;
+}
+
+void Checker::count_votes(const Certificate& certificate) {
+  const Epoch epoch = epoch_of(certificate.value);
+  Votes& votes = votes_[epoch];
+  votes.by_validator.resize(network_.in(epoch).committee.size());
+  ++votes.certificates;
+  for (const auto& [validator, signature] : certificate.votes) ++votes.by_validator[validator.value()];
+}
+
 void Checker::execute(const Step& step, Walk& walk) {
-  const auto verified = batch_.take_proof(step.proof);
-  if (walk.broken) return;
-  if (!verified) return blame(*step.source, walk, "certificate", describe(verified.error()));
   AccountPast& account = accounts_[walk.account];
+  const auto verified = take_proof(step.proof, account.uid);
+  if (walk.broken) return;
+  if (!verified) return blame(*step.source, walk, "certificate", verified.error());
+  if (verified->requests().back().request->sequence_number >= account.next) count_votes(verified->proof().certificate);
   for (const VerifiedProof::Item& item : verified->requests()) {
     const std::uint64_t at = item.request->sequence_number.value();
     const std::uint64_t next = account.next.value();
-    if (at < next) {  // told again: I1 holds for whatever a quorum certified, and the newest one can be compared
-      if (at + 1 == next && item.hash != account.head)
-        return blame(*step.source, walk, "twice", fmt::format("two certified requests have the number {}", at));
-      continue;
-    }
     if (at > next)
       return blame(*step.source, walk, "missing", fmt::format("requests {} to {} are told nowhere", next, at - 1));
+    if (!note(*step.source, walk, walk.requests, at, fingerprint_of(fingerprint_key_, item.hash)))
+      return blame(*step.source, walk, "twice", fmt::format("two certified requests have the number {}", at));
+    if (at < next) continue;
     if (auto problem = accounts_.execute(walk.account, *item.request, item.hash, step.source->since, credits_))
       return blame(*step.source, walk, problem->rule, std::move(problem->what));
+    if (walk.earlier != nullptr && account.next == walk.earlier->next && account.head != walk.earlier->head)
+      return blame(*step.source, walk, "twice", fmt::format("request {} was another certified one before", at));
     ++figures_.requests;
     if (options_.on_request) options_.on_request(*item.request, item.hash);
     look_at_requests(walk);
   }
+}
+
+// What is wrong with the row's owner and head; nothing: they are right, or claimed until the opening is read.
+std::optional<std::string> Checker::check_owner(const Walk& walk, const Moment& then) {
+  const books::AccountRow& row = *walk.row;
+  const AccountPast& account = accounts_[walk.account];
+  if (!row.owner && !row.closed && row.next == SequenceNumber(0)) {  // credited, and not opened yet
+    const bool counts_funding = account.funded_at < row.received;
+    if (account.opened && (account.uid.depth() == 1 || counts_funding)) return "it has an owner, and the row has none";
+    if (row.head != Hash()) return "a head, although it is not opened";
+    if (counts_funding) accounts_.claim_never_opened(walk.account);
+    return std::nullopt;
+  }
+  const bool is_open = account.opened || row.next > SequenceNumber(0);
+  if (is_open && row.head != then.head) return "another head than that of its last request";
+  if (row.closed ? row.owner.has_value() : !row.owner || (then.owner && row.owner != then.owner))
+    return "another owner";
+  if (!account.opened && !row.closed) accounts_.claim(walk.account, row, !then.owner, walk.table->since);
+  return std::nullopt;
 }
 
 // The row follows from the past: the sums of what came and went.
@@ -159,24 +265,17 @@ void Checker::check_state(const Walk& walk) {
     return wrong(fmt::format("it says {} requests, and {} are told", row.next.value(), account.next.value()));
   if (row.received > account.received)
     return wrong(fmt::format("it says {} credits, and {} are told", row.received, account.received));
-  if (!walk.executed || !walk.credited) return;  // the past had gone on before this table was read
+  if (!walk.executed || !walk.credited) return restated_.reset();  // an earlier pass has gone beyond the row
   const Moment& then = *walk.executed;
   if (row.closed != then.closed) return wrong(row.closed ? "it was not closed" : "it was closed");
-  const bool may_be_new = !row.owner && !row.closed && row.next == SequenceNumber(0);  // credited, and not opened yet
-  if (!may_be_new) {
-    const bool is_open = account.opened || row.next > SequenceNumber(0);
-    if (is_open && row.head != then.head) return wrong("another head than that of its last request");
-    if (row.closed ? row.owner.has_value() : !row.owner || (then.owner && row.owner != then.owner))
-      return wrong("another owner");
-    if (!account.opened && !row.closed) accounts_.claim(walk.account, row, !then.owner, walk.table->since);
-  }
-  if (row.fees < 0 || (row.fees > 0 && !accounts_.is_rewarded(account.uid)))
+  if (auto problem = check_owner(walk, then)) return wrong(std::move(*problem));
+  if (row.fees < 0 || row.fees > fees_max || (row.fees > 0 && !accounts_.is_rewarded(account.uid)))
     return wrong("fees that nobody pays to this account");
   const Balance expected = row.closed ? 0 : *walk.credited + row.fees - then.spent;
   if (row.balance != expected)
     return wrong(fmt::format("its balance is {}, and its past makes {}", codec::to_decimal(row.balance),
                              codec::to_decimal(expected)));
-  if (row.fees > 0) fee_claims_.push_back({account.uid, row.fees, *walk.table});
+  if (row.fees > 0) fee_claims_.push_back({account.uid, row.fees, {walk.table->file, walk.table->since}});
 }
 
 Checker::Saved Checker::save() {
@@ -186,83 +285,26 @@ Checker::Saved Checker::save() {
           .figures = figures_};
 }
 
-void Checker::restore(Saved saved) {
+Checker::SavedExtras Checker::save_extras() const {
+  SavedExtras extras{.later_fees = accounts_.later_fees(),
+                     .votes = {votes_.begin(), votes_.end()},
+                     .fingerprint_key = {fingerprint_key_[0], fingerprint_key_[1]},
+                     .funded_at = {}};
+  for (AccountNumber number = 0; number < accounts_.size(); ++number)
+    if (accounts_[number].funded_at != AccountPast::never)
+      extras.funded_at.emplace_back(number, accounts_[number].funded_at);
+  return extras;
+}
+
+void Checker::restore(Saved saved, SavedExtras extras) {
   accounts_.restore(std::move(saved.accounts));
   credits_.restore(saved.credits);
   fee_claims_ = std::move(saved.fee_claims);
   figures_ = saved.figures;
-}
-
-bool Checker::judge(const PublicShards& shards) {
-  figures_.under_way = 0;
-  figures_.late = 0;
-  figures_.open = 0;
-  late_.clear();
-  const auto left = credits_.left();
-  if (!left) return false;
-  if (!complete_) return true;
-  for (const Credits::Left& it : *left) judge_credit(it, shards);
-  for (AccountNumber number = 0; number < accounts_.size(); ++number) judge_creation(number, shards);
-  judge_fees(shards);
-  return true;
-}
-
-void Checker::judge_credit(const Credits::Left& left, const PublicShards& shards) {
-  const CreditKey& credit = left.credit;
-  const AccountPast& sender = accounts_[credit.sender];
-  const auto was_seen = [&](const Uid& account) {
-    const auto& shard = shards[shard_of(account).value()];
-    return shard && shard->seen >= left.since;
-  };
-  if (!left.received) {
-    figures_.under_way += left.times;
-    if (!was_seen(accounts_[credit.recipient].uid)) return;
-    figures_.late += left.times;
-    late_.push_back({sender.uid, SequenceNumber(credit.sequence_number), accounts_[credit.recipient].uid});
-    return;
-  }
-  const bool is_past = credit.sequence_number < sender.next.value();
-  if (!is_past && !was_seen(sender.uid)) {
-    figures_.open += left.times;
-    return;
-  }
-  const Uid& recipient = accounts_[credit.recipient].uid;
-  const auto& recipients = shards[shard_of(recipient).value()];
-  const std::string why =
-      is_past ? "which did not cause that"
-              : fmt::format(
-                    "which there is not: the credit is public since head {}, and the sender's shard was published "
-                    "after head {}",
-                    left.since, shards[shard_of(sender.uid).value()]->seen);
-  blame(recipients ? recipients->file : "", recipient.text(), "credit",
-        fmt::format("it was credited {} by request {} of {}, {}", credit.amount, credit.sequence_number,
-                    sender.uid.text(), why));
-}
-
-// Of an account that has an owner, or had one, and of which nobody is known to have created it.
-void Checker::judge_creation(AccountNumber number, const PublicShards& shards) {
-  const AccountPast& account = accounts_[number];
-  if (account.opened || account.since == 0) return;
-  const auto parent = account.uid.parent();
-  const auto& parents = shards[parent ? shard_of(*parent).value() : 0];
-  const bool is_past = !parent || account.uid.parts().back() < accounts_[accounts_.number_of(*parent)].next.value();
-  if (!is_past && !(parents && parents->seen >= account.since)) {
-    ++figures_.open;
-    return;
-  }
-  const auto& own = shards[shard_of(account.uid).value()];
-  blame(own ? own->file : "", account.uid.text(), "creation", "it has an owner, and nobody created it");
-}
-
-// All requests that had paid fees when a table was made are public once all shards were published after it was.
-void Checker::judge_fees(const PublicShards& shards) {
-  std::erase_if(fee_claims_, [&](const FeeClaim& claim) {
-    const bool can_tell =
-        std::ranges::all_of(shards, [&](const auto& it) { return it && it->seen >= claim.source.since; });
-    if (can_tell && claim.fees > accounts_.fees_for(claim.account))
-      blame(claim.source.file, claim.account.text(), "state", "more fees than all requests have paid");
-    return can_tell;
-  });
+  accounts_.restore_later_fees(std::move(extras.later_fees));
+  votes_ = {extras.votes.begin(), extras.votes.end()};
+  fingerprint_key_ = {extras.fingerprint_key.first, extras.fingerprint_key.second};
+  for (const auto& [number, at] : extras.funded_at) accounts_[number].funded_at = at;
 }
 
 }  // namespace zef::audit

@@ -2,17 +2,23 @@
 // rules of docs/auditing.md. Signatures are verified many at a time, so faults come late.
 //
 // What is published is cut at another moment for each part, so a credit may be public before the request that caused
-// it. It is *open* then, and a fault only once the sender's part was made after the credit was public and still has no
-// such request. So an honest validator never gives a false alarm, whatever crashes or moves.
+// it. It is *open* then, which makes the audit incomplete. It becomes a fault when the request cannot exist, or when the
+// validator itself declares that the sender's part was made after the credit was public. So an honest validator is never
+// accused, and nothing that a validator declares can turn an unproven credit into a proven one.
+//
+// A checker can read several heads, one *pass* each. In a later pass, a compacted book *restates* history of earlier
+// passes; its fingerprints are summed up for the caller to compare (inventory.h).
 //
 // Pure; one thread.
 #pragma once
 
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
 #include "audit/accounts.h"
+#include "audit/inventory.h"
 #include "books/chapter.h"
 #include "protocol/verification.h"
 
@@ -33,6 +39,7 @@ struct Fault {
 struct Source {
   std::string file;
   std::uint64_t since = 0;
+  Portions* portions = nullptr;  // of the file, updated while it is read; not saved
   static constexpr auto fields = codec::fields<&Source::file, &Source::since>;
 };
 
@@ -49,6 +56,14 @@ struct LateCredit {
   protocol::Uid recipient;
 };
 
+// The certificates that were read of one epoch, and how many of them contain each validator's vote.
+struct Votes {
+  std::uint64_t certificates = 0;
+  std::vector<std::uint64_t> by_validator;
+  static constexpr auto fields = codec::fields<&Votes::certificates, &Votes::by_validator>;
+};
+using VotesByEpoch = std::map<protocol::Epoch, Votes>;
+
 class Checker {
  public:
   struct Options {
@@ -62,12 +77,22 @@ class Checker {
   Checker(const protocol::Genesis& genesis, const protocol::Network& network, Options options);
 
   // One account: begin, its chapters in their order, end. Sources must live until flush(). `row`: what the validator
-  // says of its state; `several`: chapters of more than one book may follow.
-  const AccountPast& begin(const protocol::Uid& account, const books::AccountRow* row, const Source* table,
-                           bool several);
-  void read(const Source& source, const books::Chapter& chapter);
+  // says of its state. Each account is begun at most once in a pass.
+  const AccountPast& begin(const protocol::Uid& account, protocol::ShardId shard, const books::AccountRow* row,
+                           const Source* table);
+  void read_requests(const Source& source, const books::Chapter& chapter);
+  void read_credits(const Source& source, const books::Chapter& chapter);
   void end();
   void flush();
+  // Verifies one certificate that is filed under this account, without its history; after flush(). Nothing: a fault.
+  [[nodiscard]] std::optional<protocol::VerifiedProof> verify(const std::string& file, const protocol::Uid& account,
+                                                              const books::Certified& certified);
+
+  // After flush(): by shard, the sum of the fingerprints that this pass restated. Nothing: the pass met something that
+  // only a new checker can verify, such as a row of a moment that an earlier pass has gone beyond.
+  [[nodiscard]] std::optional<ShardDigests> end_pass();
+  // What an earlier audit found; this one reports where the history differs from it. Must outlive its use.
+  void compare_with(const Accounts* earlier) { earlier_ = earlier; }
 
   // Before chapters are read: what sources say that are not newer than this head is not remembered one by one.
   void set_oldest(std::uint64_t head) { credits_.set_oldest(head); }
@@ -81,6 +106,8 @@ class Checker {
   void blame(std::string file, std::string account, std::string_view rule, std::string what);
   // Something could not be read: from now on, what is missing proves nothing.
   void set_incomplete() { complete_ = false; }
+  // Whether a certificate was rejected because its epoch is unknown.
+  [[nodiscard]] bool met_unknown_epoch() const { return met_unknown_epoch_; }
 
   struct Figures {
     std::uint64_t requests = 0;
@@ -92,6 +119,9 @@ class Checker {
     std::uint64_t open = 0;       // credits and accounts of which the cause is not public yet
     std::uint64_t evidence = 0;   // kept against the committee (C5)
     std::uint64_t faults = 0;
+    // Computed by judge(), and not saved:
+    std::uint64_t overdrawn = 0;      // accounts that have spent more than their history gave them
+    std::uint64_t unproven_fees = 0;  // reward accounts whose rows claim more fees than all requests have paid
     static constexpr auto fields =
         codec::fields<&Figures::requests, &Figures::certificates, &Figures::credits, &Figures::states,
                       &Figures::under_way, &Figures::late, &Figures::open, &Figures::evidence, &Figures::faults>;
@@ -111,13 +141,23 @@ class Checker {
     static constexpr auto fields =
         codec::fields<&Saved::accounts, &Saved::credits, &Saved::fee_claims, &Saved::figures>;
   };
+  struct SavedExtras {
+    std::vector<protocol::Balance> later_fees;
+    std::vector<std::pair<protocol::Epoch, Votes>> votes;
+    std::pair<std::uint64_t, std::uint64_t> fingerprint_key;
+    std::vector<std::pair<AccountNumber, std::uint64_t>> funded_at;
+    static constexpr auto fields = codec::fields<&SavedExtras::later_fees, &SavedExtras::votes,
+                                                 &SavedExtras::fingerprint_key, &SavedExtras::funded_at>;
+  };
   [[nodiscard]] Saved save();
-  void restore(Saved saved);
+  [[nodiscard]] SavedExtras save_extras() const;
+  void restore(Saved saved, SavedExtras extras);
 
   [[nodiscard]] const Figures& figures() const { return figures_; }
   [[nodiscard]] const Accounts& accounts() const { return accounts_; }
   [[nodiscard]] Accounts& accounts() { return accounts_; }
   [[nodiscard]] const std::vector<Fault>& faults() const { return faults_; }
+  [[nodiscard]] const VotesByEpoch& votes() const { return votes_; }
   void set_validator(protocol::ValidatorIndex validator) { validator_ = validator; }
 
  private:
@@ -128,9 +168,19 @@ class Checker {
     std::optional<protocol::PublicKey> owner;
     bool closed = false;
   };
+  // The requests or the credits of one account in this pass.
+  struct Told {
+    std::uint64_t from = 0;                   // earlier passes have read those before
+    std::uint64_t restated_end = 0;           // after the last one that was restated
+    std::vector<std::uint64_t> fingerprints;  // from `from` on, to compare with repetitions
+  };
   // One account that is being read.
   struct Walk {
     AccountNumber account = 0;
+    protocol::ShardId shard;
+    Told requests;
+    Told credits;
+    const AccountPast* earlier = nullptr;
     std::optional<books::AccountRow> row;
     const Source* table = nullptr;
     std::optional<Moment> executed;
@@ -146,19 +196,24 @@ class Checker {
     std::size_t proof = 0;  // in the batch
   };
 
-  void receive(const Source& source, const books::Chapter& chapter, Walk& walk);
+  // Notes a request or credit that is the next one or a repetition. False: it was told differently in this pass.
+  bool note(const Source& source, const Walk& walk, Told& told, std::uint64_t number, std::uint64_t fingerprint);
+  [[nodiscard]] std::expected<protocol::VerifiedProof, std::string> take_proof(std::size_t place,
+                                                                               const protocol::Uid& account);
+  void count_votes(const protocol::Certificate& certificate);
   void execute(const Step& step, Walk& walk);
   // Is this the moment that its row tells of?
   void look_at_requests(Walk& walk) const;
   void look_at_credits(Walk& walk) const;
   void check_state(const Walk& walk);
   void blame(const Source& source, Walk& walk, std::string_view rule, std::string what);
-  void check_owner(const Walk& walk, const Moment& then);
+  [[nodiscard]] std::optional<std::string> check_owner(const Walk& walk, const Moment& then);
   void judge_credit(const Credits::Left& left, const PublicShards& shards);
   void judge_creation(AccountNumber number, const PublicShards& shards);
   void judge_fees(const PublicShards& shards);
 
   const protocol::Network& network_;
+  protocol::Balance supply_;
   Options options_;
   protocol::ValidatorIndex validator_;
   Accounts accounts_;
@@ -166,6 +221,11 @@ class Checker {
   std::vector<LateCredit> late_;
   std::vector<FeeClaim> fee_claims_;
   bool complete_ = true;
+  bool met_unknown_epoch_ = false;
+  VotesByEpoch votes_;
+  const Accounts* earlier_ = nullptr;
+  HashKey fingerprint_key_;  // secret, so that a validator cannot find other history with the same sum
+  std::optional<ShardDigests> restated_{std::in_place, protocol::shard_count};
   Figures figures_;
   std::vector<Fault> faults_;
 
@@ -174,9 +234,6 @@ class Checker {
   std::vector<Walk> walks_;
   std::vector<Step> steps_;
   std::size_t waiting_ = 0;  // requests in the batch
-  bool several_ = false;
-  std::vector<protocol::ReceivedCredit> told_;  // of the account that began last, if chapters may repeat them
-  std::uint64_t told_from_ = 0;
 };
 
 }  // namespace zef::audit

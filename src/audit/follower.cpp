@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "audit/epochs.h"
+#include "audit/heads.h"
 #include "base/parallel.h"
 
 namespace zef::audit {
@@ -19,35 +19,16 @@ constexpr Duration pause = std::chrono::milliseconds(250);
 
 }  // namespace
 
-Task<Result<books::Head>> Follower::newest(PublicReader& reader) {
-  std::optional<books::Head> head;
-  const auto hint = co_await reader.get(std::string(books::newest_head_key));
-  if (!hint && hint.error().kind != ErrorKind::not_found) co_return std::unexpected(hint.error());
-  if (hint) {
-    auto opened = co_await open_newest_head(reader, parts_.network, *hint);
-    if (!opened) co_return std::unexpected(std::move(opened.error()));
-    head = std::move(*opened);
-  }
-  for (;;) {
-    const auto next = co_await reader.get(books::head_key(head ? head->number + 1 : 1));
-    if (!next && next.error().kind != ErrorKind::not_found) co_return std::unexpected(next.error());
-    if (!next && !head)
-      co_return fail(ErrorKind::not_found, "nothing is published there: give the URL of the bucket with heads/");
-    if (!next) co_return std::move(*head);
-    auto opened = co_await open_newest_head(reader, parts_.network, *next);
-    if (!opened) co_return std::unexpected(std::move(opened.error()));
-    head = std::move(*opened);
-  }
-}
-
 Task<Result<void>> Follower::follow(store::ObjectStore& certified) {
   PublicReader reader(certified, "certified");
-  const auto head = co_await newest(reader);
-  if (!head) co_return std::unexpected(head.error());
+  Heads heads(reader, parts_.network);
+  const auto newest = co_await heads.newest(1);
+  if (!newest) co_return std::unexpected(newest.error());
+  if (*newest == nullptr) co_return nothing_published();
   for (;;) {
     const std::uint64_t accounts = figures_.accounts;
     left_out_ = 0;
-    if (auto read = co_await read_all(reader, *head); !read) co_return read;
+    if (auto read = co_await read_all(reader, (*newest)->head); !read) co_return read;
     if (auto brought = co_await bring_waiting(); !brought) co_return brought;
     if (left_out_ == 0 || figures_.accounts == accounts) break;
     co_await sleep_for(parts_.executor, 4 * pause);  // some may be open then
@@ -59,9 +40,7 @@ Task<Result<void>> Follower::follow(store::ObjectStore& certified) {
 Task<Result<void>> Follower::read_all(PublicReader& reader, books::Head head) {
   for (std::size_t group = 0; group < head.catalogs.size(); ++group) {
     if (!head.catalogs[group]) continue;
-    const auto bytes = co_await reader.get(books::catalog_key(*head.catalogs[group]));
-    if (!bytes) co_return std::unexpected(bytes.error());
-    const auto catalog = books::open_catalog(head, group, *bytes);
+    const auto catalog = co_await read_catalog(reader, head, group);
     if (!catalog) co_return std::unexpected(catalog.error());
     for (const books::Shelf& shelf : catalog->shelves)
       for (const books::PublicBook& book : shelf.books)

@@ -2,6 +2,8 @@
 // certified operations that it lacks, as wallets bring them, and verifies each. Nobody has to be trusted, and it serves
 // meanwhile.
 //
+// Use one follower for each source, so that nothing kept from a dishonest source can spoil what an honest one offers.
+//
 // Thread rule: one executor. One call at a time.
 #pragma once
 
@@ -46,7 +48,6 @@ class Follower {
   // What became of an account.
   enum class Step { done, waits };
 
-  Task<Result<books::Head>> newest(PublicReader& reader);
   Task<Result<void>> read_all(PublicReader& reader, books::Head head);
   Task<Result<void>> read_book(PublicReader& reader, books::PublicBook book);
   Task<Result<void>> bring_all(std::map<protocol::Uid, Executed> accounts);
@@ -56,7 +57,6 @@ class Follower {
   Task<Result<Step>> bring(const protocol::Uid& account, const Executed& executed);
 
   Parts parts_;
-  std::map<std::string, std::uint64_t> heads_;
   std::set<protocol::Hash> read_;  // books, and those that they were merged from
   struct Waiting {
     Executed executed;

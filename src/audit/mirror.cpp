@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
-#include "audit/epochs.h"
 #include "books/book.h"
 #include "books/table.h"
 #include "crypto/sha256.h"
@@ -17,8 +17,10 @@ using namespace protocol;
 
 namespace {
 
-constexpr std::size_t heads_copied = 128;  // an audit looks at no more
+constexpr std::size_t heads_copied = 2 * links_checked;  // an audit also uses older ones, to date files
 constexpr int tries_max = 3;
+
+std::string evidence_key(const Hash& object) { return "forks/" + object.hex(); }
 
 // The hashes of all its parts.
 template <class Index>
@@ -62,8 +64,7 @@ Task<Result<void>> Mirror::put(store::ObjectStore& to, std::string key, store::C
   co_return fail(ErrorKind::unavailable, fmt::format("{}: others write it at the same time", key));
 }
 
-// What the file holds, which is in both places afterwards.
-Task<Result<Bytes>> Mirror::copy(File file) {
+Task<Result<void>> Mirror::copy(File file) {
   store::ObjectStore& to = file.kind == Kind::table ? parts_.to_states : parts_.to_certified;
   PublicReader& from = file.kind == Kind::table ? states_ : certified_;
   auto there = co_await to.get(file.key);
@@ -71,17 +72,16 @@ Task<Result<Bytes>> Mirror::copy(File file) {
   if (!there && !is_damaged) co_return std::unexpected(store::to_error(std::move(there.error())));
   if (there && *there && is_whole(file, (*there)->bytes)) {
     ++figures_.kept;
-    co_return std::move((*there)->bytes);
+    co_return Result<void>();
   }
   auto bytes = co_await from.get(file.key);
-  if (!bytes) co_return bytes;
+  if (!bytes) co_return std::unexpected(std::move(bytes.error()));
   if (!is_whole(file, *bytes)) co_return fail(ErrorKind::corrupt, from.path_of(file.key) + ": it is damaged");
   if (is_damaged)
     if (const auto gone = co_await to.del(file.key); !gone) co_return std::unexpected(store::to_error(gone.error()));
-  if (auto done = co_await put(to, file.key, store::content(*bytes)); !done)
-    co_return std::unexpected(std::move(done.error()));
+  if (auto done = co_await put(to, file.key, store::content(std::move(*bytes))); !done) co_return done;
   ++(is_damaged || (there && *there) ? figures_.repaired : figures_.copied);
-  co_return bytes;
+  co_return Result<void>();
 }
 
 Task<Result<void>> Mirror::copy_shelves(books::Head head) {
@@ -89,10 +89,8 @@ Task<Result<void>> Mirror::copy_shelves(books::Head head) {
     if (!head.catalogs[group]) continue;
     // The catalog comes after what it names.
     const File file{Kind::catalog, books::catalog_key(*head.catalogs[group]), *head.catalogs[group]};
-    const auto bytes = co_await certified_.get(file.key);
-    if (!bytes) co_return std::unexpected(bytes.error());
-    const auto catalog = books::open_catalog(head, group, *bytes);
-    if (!catalog) co_return fail(catalog.error().kind, certified_.path_of(file.key) + ": " + catalog.error().message);
+    const auto catalog = co_await read_catalog(certified_, head, group);
+    if (!catalog) co_return std::unexpected(catalog.error());
     for (const books::Shelf& shelf : catalog->shelves) {
       for (const books::PublicBook& book : shelf.books)
         if (auto done = co_await copy({Kind::book, books::book_key(book.hash), book.hash}); !done)
@@ -106,37 +104,103 @@ Task<Result<void>> Mirror::copy_shelves(books::Head head) {
   co_return Result<void>();
 }
 
-Task<Result<void>> Mirror::copy_heads(books::Head newest, Hash hash) {
-  std::uint64_t number = newest.number;
-  for (std::size_t i = 0; i < heads_copied && number > 0; ++i, --number) {
-    const std::string key = books::head_key(number);
-    const auto bytes = co_await copy({Kind::head, key, hash});
-    if (!bytes) co_return std::unexpected(bytes.error());
-    const auto head = books::open_head(parts_.network, *bytes, newest.validator);
-    if (!head) co_return fail(head.error().kind, certified_.path_of(key) + ": " + head.error().message);
-    hash = head->before;
+// Nothing: it is missing or damaged, so it proves nothing and may be replaced.
+Task<Result<std::optional<PublicHead>>> Mirror::own_head(std::string key) {
+  auto bytes = co_await own_.get(key);
+  auto head = bytes ? open_public_head(parts_.network, std::move(*bytes)) : std::unexpected(bytes.error());
+  if (head) co_return std::move(*head);
+  if (is_damage(head.error()) || head.error().kind == ErrorKind::invalid_input) co_return std::nullopt;
+  if (head.error().kind == ErrorKind::refused) head.error().message = own_.path_of(key) + ": " + head.error().message;
+  co_return std::unexpected(std::move(head.error()));
+}
+
+// The newest head and those before it, as far as they are copied.
+Task<Result<std::vector<PublicHead>>> Mirror::read_chain(PublicHead newest) {
+  std::vector<PublicHead> chain{std::move(newest)};
+  while (chain.size() < heads_copied && chain.back().head.number > 1) {
+    const books::Head& later = chain.back().head;
+    auto head = co_await own_head(books::head_key(later.number - 1));
+    if (!head) co_return std::unexpected(std::move(head.error()));
+    if (*head && (*head)->hash == later.before) {
+      chain.push_back(std::move(**head));
+      continue;
+    }
+    auto read = co_await read_linked_head(certified_, parts_.network, later.validator, later.number - 1, later.before);
+    if (!read && chain.size() >= links_checked && read.error().kind != ErrorKind::unavailable) break;
+    if (!read) co_return std::unexpected(std::move(read.error()));
+    chain.push_back(std::move(*read));
+  }
+  co_return chain;
+}
+
+// A head of the source that contradicts the mirror's newest one. Also notes whether the source is behind.
+Task<Result<std::optional<PublicHead>>> Mirror::compare_heads(Heads& heads, const PublicHead& newest) {
+  const auto own = co_await own_head(std::string(books::newest_head_key));
+  if (!own || !*own) co_return own;
+  const books::Head& last = (*own)->head;
+  if (last.validator != newest.head.validator)
+    co_return fail(
+        ErrorKind::refused,
+        fmt::format("the mirror is of validator {}, and the source of validator {}: give each its own mirror",
+                    last.validator.value(), newest.head.validator.value()));
+  if (last.number <= newest.head.number) co_return co_await heads.find_fork(last, (*own)->hash);
+  figures_.behind = last.number - newest.head.number;
+  co_return std::nullopt;
+}
+
+// Other bytes for the same epoch may be damage, other votes or another decision, so they are kept.
+Task<Result<void>> Mirror::copy_epochs() {
+  for (const Adoption& decision : parts_.network.epochs->decisions()) {
+    const Epoch number = decision.what.next.number;
+    const std::string key = ledger::epoch_key(number);
+    const auto there = co_await own_.get(key);
+    if (!there && !is_damage(there.error())) co_return std::unexpected(there.error());
+    const Bytes bytes = codec::encode(decision);
+    if (there && *there == bytes) continue;
+    if (there)
+      if (auto kept = co_await put(parts_.to_certified, evidence_key(crypto::sha256(*there)), store::content(*there));
+          !kept)
+        co_return kept;
+    if (auto done = co_await put(parts_.to_certified, key, store::content(bytes)); !done) co_return done;
   }
   co_return Result<void>();
 }
 
+Task<Result<void>> Mirror::copy_all(const std::vector<PublicHead>& chain) {
+  if (auto done = co_await copy_epochs(); !done) co_return done;
+  if (auto done = co_await copy_shelves(chain.front().head); !done) co_return done;
+  for (const PublicHead& head : std::views::reverse(chain))
+    if (auto done = co_await copy({Kind::head, books::head_key(head.head.number), head.hash}); !done) co_return done;
+  co_return co_await put(parts_.to_certified, std::string(books::newest_head_key), store::content(chain.front().bytes));
+}
+
 Task<Result<Mirror::Figures>> Mirror::run() {
   figures_ = {};
-  const std::string key(books::newest_head_key);
-  const auto bytes = co_await certified_.get(key);
-  if (!bytes) co_return std::unexpected(bytes.error());
-  const auto head = co_await open_newest_head(certified_, parts_.network, *bytes);
-  if (!head) co_return fail(head.error().kind, certified_.path_of(key) + ": " + head.error().message);
-  for (const Adoption& decision : parts_.network.epochs->decisions())
-    if (auto done = co_await put(parts_.to_certified, ledger::epoch_key(decision.what.next.number),
-                                 store::content(codec::encode(decision)));
-        !done)
-      co_return std::unexpected(std::move(done.error()));
-  if (auto done = co_await copy_shelves(*head); !done) co_return std::unexpected(std::move(done.error()));
-  if (auto done = co_await copy_heads(*head, crypto::sha256(*bytes)); !done)
-    co_return std::unexpected(std::move(done.error()));
-  if (auto done = co_await put(parts_.to_certified, key, store::content(*bytes)); !done)
-    co_return std::unexpected(std::move(done.error()));
-  figures_.head = head->number;
+  Heads heads(certified_, parts_.network);
+  const auto found = co_await heads.newest(1);
+  if (!found) co_return std::unexpected(found.error());
+  if (*found == nullptr) co_return nothing_published();
+  const PublicHead& newest = **found;
+  figures_.head = newest.head.number;
+  auto fork = co_await compare_heads(heads, newest);
+  if (!fork) co_return std::unexpected(std::move(fork.error()));
+  const auto chain = co_await read_chain(newest);
+  if (!chain && !*fork) co_return std::unexpected(chain.error());
+  for (std::size_t i = 0; !*fork && i < chain->size(); ++i) {
+    const auto own = co_await own_head(books::head_key((*chain)[i].head.number));
+    if (!own) co_return std::unexpected(own.error());
+    // A head in the wrong place is damage, not evidence.
+    if (*own && (*own)->hash != (*chain)[i].hash && (*own)->head.number == (*chain)[i].head.number) *fork = (*chain)[i];
+  }
+  Result<void> done;
+  if (const std::optional<PublicHead>& evidence = *fork) {
+    const std::string key = evidence_key(evidence->hash);
+    figures_.fork = "certified/" + key;
+    done = co_await put(parts_.to_certified, key, store::content(evidence->bytes));
+  } else if (figures_.behind == 0) {
+    done = co_await copy_all(*chain);
+  }
+  if (!done) co_return std::unexpected(std::move(done.error()));
   figures_.bytes = certified_.bytes() + states_.bytes();
   co_return figures_;
 }

@@ -2,11 +2,13 @@
 // and the heads before it that an audit looks at. Only what is missing or damaged there is read, everything is checked
 // on the way, and the copy of the newest head comes last, so that readers never meet half of it.
 //
+// A signed head in the mirror is evidence, and is never replaced. If the source contradicts one, the mirror stores the
+// source's head beside it and changes nothing else.
+//
 // Thread rule: one executor.
 #pragma once
 
-#include "audit/public_reader.h"
-#include "books/public_files.h"
+#include "audit/heads.h"
 
 namespace zef::audit {
 
@@ -20,7 +22,10 @@ class Mirror {
     store::ObjectStore& to_states;
   };
   explicit Mirror(Parts parts)
-      : parts_(parts), certified_(parts.from_certified, "certified"), states_(parts.from_states, "states") {}
+      : parts_(parts),
+        certified_(parts.from_certified, "certified"),
+        states_(parts.from_states, "states"),
+        own_(parts.to_certified, "mirror/certified") {}
 
   struct Figures {
     std::uint64_t head = 0;
@@ -28,9 +33,13 @@ class Mirror {
     std::uint64_t repaired = 0;
     std::uint64_t kept = 0;   // they were there, and whole
     std::uint64_t bytes = 0;  // that were read from the validator
-    static constexpr auto fields =
-        codec::fields<&Figures::head, &Figures::copied, &Figures::repaired, &Figures::kept, &Figures::bytes>;
+    // Where the source's contradicting head was stored; empty: there is no fork.
+    std::string fork;
+    std::uint64_t behind = 0;  // heads that the mirror has and the source lacks; nothing is copied then
+    static constexpr auto fields = codec::fields<&Figures::head, &Figures::copied, &Figures::repaired, &Figures::kept,
+                                                 &Figures::bytes, &Figures::fork, &Figures::behind>;
   };
+  // Errors: refused (the mirror holds another validator or network), and those of reading and writing.
   Task<Result<Figures>> run();
 
  private:
@@ -41,14 +50,19 @@ class Mirror {
     protocol::Hash hash;  // of a head: of its object
   };
   [[nodiscard]] static bool is_whole(const File& file, const Bytes& bytes);
-  Task<Result<Bytes>> copy(File file);
+  Task<Result<void>> copy(File file);
   Task<Result<void>> put(store::ObjectStore& to, std::string key, store::Content bytes);
   Task<Result<void>> copy_shelves(books::Head head);
-  Task<Result<void>> copy_heads(books::Head newest, protocol::Hash hash);
+  Task<Result<std::optional<PublicHead>>> own_head(std::string key);
+  Task<Result<std::optional<PublicHead>>> compare_heads(Heads& heads, const PublicHead& newest);
+  Task<Result<std::vector<PublicHead>>> read_chain(PublicHead newest);
+  Task<Result<void>> copy_epochs();
+  Task<Result<void>> copy_all(const std::vector<PublicHead>& chain);
 
   Parts parts_;
   PublicReader certified_;
   PublicReader states_;
+  PublicReader own_;
   Figures figures_;
 };
 

@@ -19,4 +19,16 @@ Task<Result<Bytes>> PublicReader::get(std::string key, std::optional<store::Rang
   co_return std::move((*object)->bytes);
 }
 
+Task<Result<std::optional<Bytes>>> PublicReader::probe(std::string key) {
+  denial_.reset();
+  auto bytes = co_await get(std::move(key));
+  if (bytes) co_return std::move(*bytes);
+  Error& error = bytes.error();
+  if (error.kind == ErrorKind::not_found) co_return std::nullopt;
+  if (error.kind != ErrorKind::io) co_return std::unexpected(std::move(error));
+  if (bytes_ == 0) co_return fail(error.kind, error.message + "; it is also possible that nothing is published yet");
+  denial_ = std::move(error);
+  co_return std::nullopt;
+}
+
 }  // namespace zef::audit

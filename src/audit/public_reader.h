@@ -17,7 +17,16 @@ class PublicReader {
 
   // not_found, corrupt: the copy is not whole. Others: the store does not answer, or refuses.
   Task<Result<Bytes>> get(std::string key, std::optional<store::Range> range = std::nullopt);
+  // For an object that need not exist. A bucket that forbids listing denies access to missing objects, so a denial counts
+  // as "missing" once any object has been read.
+  Task<Result<std::optional<Bytes>>> probe(std::string key);
+  // The denial behind the last probe's "missing", if there was one.
+  [[nodiscard]] const std::optional<Error>& denial() const { return denial_; }
   [[nodiscard]] std::string path_of(std::string_view key) const { return name_ + "/" + std::string(key); }
+  // The error, with the object's path before its message.
+  [[nodiscard]] std::unexpected<Error> about(std::string_view key, const Error& error) const {
+    return fail(error.kind, path_of(key) + ": " + error.message);
+  }
 
   [[nodiscard]] std::uint64_t gets() const { return gets_; }
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
@@ -27,6 +36,7 @@ class PublicReader {
   std::string name_;
   std::uint64_t gets_ = 0;
   std::uint64_t bytes_ = 0;
+  std::optional<Error> denial_;
 };
 
 // Whether the copy is to blame, not the way to it.

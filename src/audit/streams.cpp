@@ -1,6 +1,7 @@
 #include "audit/streams.h"
 
 #include <algorithm>
+#include <ranges>
 
 namespace zef::audit {
 
@@ -29,11 +30,25 @@ Task<Result<void>> BlockReader<Index>::open(protocol::Hash hash, std::uint64_t f
 }
 
 template <class Index>
+void BlockReader<Index>::skip_to(const AccountPlace& place) {
+  if constexpr (std::same_as<Index, books::TableIndex>) {
+    skip_to(index_->block_of(place.account));
+  } else {
+    const auto blocks = std::views::iota(std::size_t{0}, index_->block_count());
+    const auto after = std::ranges::partition_point(blocks, [&](std::size_t block) {
+      const books::Place& first = index_->first_of(block);
+      return std::tie(first.shard, first.account) < std::tie(place.shard, place.account);
+    });
+    skip_to(after == blocks.begin() ? 0 : *(after - 1));
+  }
+}
+
+template <class Index>
 Task<Result<typename BlockReader<Index>::Entries>> BlockReader<Index>::next() {
   if (block_ == index_->block_count()) co_return Entries();
   const store::Range range = index_->range_of(block_);
-  if (range.from + range.length > from_ + part_.size())
-    if (auto done = co_await read(range.from, std::max(range.length, part_bytes)); !done)
+  if (range.from < from_ || range.from + range.length > from_ + part_.size())
+    if (auto done = co_await read(range.from, std::max(range.length, read_ahead_bytes_)); !done)
       co_return std::unexpected(std::move(done.error()));
   auto entries = index_->read_block(block_, ByteView(part_).subspan(range.from - from_, range.length));
   if (!entries) co_return damaged(entries.error());

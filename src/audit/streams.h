@@ -28,7 +28,13 @@ class BlockReader {
 
   // `first_bytes`: so much is read at once, the index at least.
   Task<Result<void>> open(protocol::Hash hash, std::uint64_t first_bytes = part_bytes);
-  void skip_to(std::size_t block) { block_ = block; }
+  // Continues with this block, and no longer reads ahead.
+  void skip_to(std::size_t block) {
+    block_ = block;
+    read_ahead_bytes_ = 0;
+  }
+  // The same for the first block that may hold this place or a later one.
+  void skip_to(const AccountPlace& place);
   [[nodiscard]] const Index& index() const { return *index_; }
   [[nodiscard]] std::string path() const { return reader_->path_of(key_); }
   // Empty: the end.
@@ -37,9 +43,7 @@ class BlockReader {
  private:
   static constexpr std::uint64_t part_bytes = 8U << 20;
   Task<Result<void>> read(std::uint64_t from, std::uint64_t length);
-  [[nodiscard]] std::unexpected<Error> damaged(const Error& error) const {
-    return fail(error.kind, reader_->path_of(key_) + ": " + error.message);
-  }
+  [[nodiscard]] std::unexpected<Error> damaged(const Error& error) const { return reader_->about(key_, error); }
 
   PublicReader* reader_;
   std::string key_;
@@ -47,6 +51,7 @@ class BlockReader {
   std::uint64_t bytes_;
   std::optional<Index> index_;
   std::size_t block_ = 0;  // the next one
+  std::uint64_t read_ahead_bytes_ = part_bytes;
   std::uint64_t from_ = 0;
   Bytes part_;  // of the object, from there on
 };
@@ -58,14 +63,24 @@ class AccountStream {
   using Entry = typename BlockReader<Index>::Entries::value_type;
 
   explicit AccountStream(BlockReader<Index> blocks) : blocks_(std::move(blocks)) {}
-  // fill() comes next.
+  // seek() comes next.
   Task<Result<void>> open_index(protocol::Hash hash) { return blocks_.open(hash, 0); }
   Task<Result<void>> open(protocol::Hash hash) {
     if (auto done = co_await blocks_.open(hash); !done) co_return done;
     co_return co_await fill();
   }
-  void skip_to(std::size_t block) { blocks_.skip_to(block); }
+  // To the first entry at this place or after it.
+  Task<Result<void>> seek(AccountPlace place) {
+    blocks_.skip_to(place);
+    for (;;) {
+      if (auto done = co_await fill(); !done || front() == nullptr) co_return done;
+      do {
+        if (place_ >= place) co_return Result<void>();
+      } while (pop());
+    }
+  }
   [[nodiscard]] const Index& index() const { return blocks_.index(); }
+  [[nodiscard]] std::string path() const { return blocks_.path(); }
 
   [[nodiscard]] Entry* front() { return at_ < entries_.size() ? &entries_[at_] : nullptr; }
   [[nodiscard]] const AccountPlace& place() const { return place_; }
@@ -84,7 +99,8 @@ class AccountStream {
     const AccountPlace before = place_;
     const bool is_first = !placed_;
     find_place();
-    if (!is_first && place_ < before)
+    // An account may have several chapters, but only one row.
+    if (!is_first && (std::same_as<Entry, books::AccountRow> ? place_ <= before : place_ < before))
       co_return fail(ErrorKind::corrupt, blocks_.path() + ": accounts that do not ascend from block to block");
     co_return Result<void>();
   }

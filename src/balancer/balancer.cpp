@@ -196,7 +196,7 @@ struct Balancer::State {
   Task<std::optional<Bytes>> sum_of_totals(const Bytes& body) {
     if (!directory.known()) co_return std::nullopt;
     std::map<ledger::WorkerId, ShardId> owners;  // each with one of its shards
-    const ledger::WorkerHead* last = nullptr;  // neighbours mostly have one owner: no look-up for each shard
+    const ledger::WorkerHead* last = nullptr;    // neighbours mostly have one owner: no look-up for each shard
     for (std::size_t i = 0; i < shard_count; ++i) {
       const ShardId shard(static_cast<std::uint16_t>(i));
       const ledger::WorkerHead* owner = directory.owner_of(shard);

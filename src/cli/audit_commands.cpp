@@ -3,9 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <memory>
 
 #include "audit/account_proof.h"
+#include "audit/forks.h"
 #include "audit/mirror.h"
 #include "cli/audit_export.h"
 #include "cli/audit_progress.h"
@@ -43,6 +45,7 @@ struct Plan {
 
 Result<Plan> plan_of(std::vector<std::string> urls, const std::filesystem::path& dir, std::filesystem::path genesis) {
   if (!dir.empty()) {
+    const std::size_t named = urls.size();
     if (genesis.empty()) genesis = dir / "genesis.json";
     std::error_code error;
     if (genesis == dir / "genesis.json" && !std::filesystem::exists(genesis, error)) genesis = dir / "genesis.bcs";
@@ -51,6 +54,10 @@ Result<Plan> plan_of(std::vector<std::string> urls, const std::filesystem::path&
       if (!std::filesystem::is_directory(validator, error)) break;
       urls.push_back((validator / "public").string());
     }
+    const auto exists = [&](const std::string& url) { return std::filesystem::exists(url, error); };
+    if (urls.size() > named && std::none_of(urls.begin() + static_cast<std::ptrdiff_t>(named), urls.end(), exists))
+      return fail(ErrorKind::not_found,
+                  fmt::format("{} has published nothing yet: start it with 'zef net up --public'", dir.string()));
   }
   if (urls.empty())
     return fail(ErrorKind::invalid_input, "name the public folder or bucket of a validator, or a network with --dir");
@@ -71,6 +78,12 @@ struct Audited {
   std::unique_ptr<store::ObjectStore> states;
   std::unique_ptr<audit::Auditor> auditor;
 };
+
+// Empty: no head could be read.
+std::string name_of(const protocol::Network& network, std::optional<protocol::ValidatorIndex> index) {
+  const protocol::ValidatorInfo* validator = index ? network.newest().committee.find(*index) : nullptr;
+  return validator == nullptr ? std::string() : validator->name;
+}
 
 class Audit {
  public:
@@ -106,6 +119,13 @@ class Audit {
       if (!*done) return fail(done->error().kind, fmt::format("{}: {}", validator.url, done->error().message));
     }
     progress_.reset();
+    std::vector<audit::ForkFinder::Audited> all;
+    for (const Audited& validator : validators_)
+      all.push_back({validator.auditor.get(), name_of(network_, validator.auditor->validator())});
+    auto forks = run_unless_stopped(loop, stop, fork_finder_.find(std::move(all)));
+    if (!forks) return false;
+    if (!*forks) return std::unexpected(std::move(forks->error()));
+    forks_ = std::move(**forks);
     return true;
   }
 
@@ -137,17 +157,15 @@ class Audit {
                        .seconds = std::chrono::duration<double>(loop.now() - began_).count()};
     for (const Audited& validator : validators_) {
       const audit::Auditor& auditor = *validator.auditor;
-      const auto index = auditor.validator();
-      report.validators.push_back({.url = validator.url,
-                                   .name = index ? network_.newest().committee.find(*index)->name : "",
-                                   .figures = auditor.figures(),
-                                   .faults = auditor.faults()});
-      AuditedValidator& added = report.validators.back();
-      for (std::size_t other = 0; other + 1 < report.validators.size(); ++other) {
-        const auto more = audit::compare(*validators_[other].auditor, auditor, report.validators[other].name);
-        added.figures.faults += more.size();
-        added.faults.insert(added.faults.end(), more.begin(), more.end());
-      }
+      const std::vector<audit::Fault>& forks = forks_.at(report.validators.size());
+      AuditedValidator& added =
+          report.validators.emplace_back(AuditedValidator{.url = validator.url,
+                                                          .name = name_of(network_, auditor.validator()),
+                                                          .figures = auditor.figures(),
+                                                          .faults = auditor.faults(),
+                                                          .votes = shares_of(auditor.votes(), network_)});
+      added.figures.faults += forks.size();
+      added.faults.insert(added.faults.end(), forks.begin(), forks.end());
     }
     return report;
   }
@@ -161,6 +179,8 @@ class Audit {
   MonotonicTime began_;
   std::vector<Audited> validators_;
   std::optional<AuditProgress> progress_;
+  audit::ForkFinder fork_finder_;
+  std::vector<std::vector<audit::Fault>> forks_;  // by validator
 };
 
 Result<void> show(const AuditFlags& flags, const AuditReport& report) {
@@ -180,23 +200,25 @@ Result<ExitCode> run_audit(const AuditFlags& flags) {
   if (!flags.resume.empty())
     if (auto done = (*audit)->restore(flags.resume); !done) return std::unexpected(std::move(done.error()));
   StopSignals stop((*audit)->loop);
-  std::uint64_t shown = 0;  // the sum of the heads in the last report
+  std::uint64_t shown = 0;                // the sum of the heads in the last report
+  ExitCode last = ExitCode::unavailable;  // until there is a verdict
   for (;;) {
     const auto done = (*audit)->advance(stop);
     if (!done) return std::unexpected(done.error());
-    if (!*done) return flags.watch ? ExitCode::ok : ExitCode::unavailable;
+    if (!*done) return last;
     const AuditReport report = (*audit)->report();
+    last = exit_code_for(report.verdict());
     std::uint64_t heads = 0;
     for (const AuditedValidator& validator : report.validators) heads += validator.figures.head;
-    if (heads != shown || report.faults() > 0)
+    if (std::exchange(shown, heads) != heads || report.faults() > 0) {
       if (auto written = show(flags, report); !written) return std::unexpected(std::move(written.error()));
-    shown = heads;
-    if (report.faults() > 0) return ExitCode::failed;
-    if (!flags.resume.empty())
-      if (auto kept = (*audit)->save(flags.resume); !kept) return std::unexpected(std::move(kept.error()));
-    if (!flags.watch) return ExitCode::ok;
+      if (report.faults() > 0) return last;
+      if (!flags.resume.empty())
+        if (auto kept = (*audit)->save(flags.resume); !kept) return std::unexpected(std::move(kept.error()));
+    }
+    if (!flags.watch) return last;
     (void)net::run_flow((*audit)->loop, stop.asked().wait_for(std::chrono::seconds(flags.every)));
-    if (stop.asked().is_set()) return ExitCode::ok;
+    if (stop.asked().is_set()) return last;
   }
 }
 
@@ -207,35 +229,36 @@ struct AccountFlags {
   bool json = false;
 };
 
-void print_proof(const audit::AccountProof& proof, const std::string& account, const std::string& validator,
-                 bool json) {
+void print_proof(const audit::AccountProof& proof, const AuditedValidator& validator, bool json) {
+  const audit::AccountPast& past = proof.past;
+  const audit::Figures& figures = proof.figures;
+  const protocol::Balance fees = proof.row ? proof.row->fees : 0;
+  const protocol::Balance balance = past.closed || figures.faults > 0 ? 0 : past.credited + fees - past.spent;
+  const protocol::Hash last = past.next == protocol::SequenceNumber(0) ? protocol::Hash() : past.head;
   if (json) {
-    codec::Json out{{"account", account},
-                    {"validator", validator},
-                    {"head", proof.head},
-                    {"certified_next", proof.next.value()},
-                    {"certified_hash", proof.hash.hex()},
-                    {"gets", proof.gets},
-                    {"bytes", proof.bytes}};
+    codec::Json out{{"account", past.uid.text()},   {"validator", validator.name},
+                    {"head", figures.head},         {"certified_next", past.next.value()},
+                    {"certified_hash", last.hex()}, {"credits", past.received},
+                    {"gets", figures.gets},         {"bytes", figures.bytes}};
+    if (figures.faults == 0) out["balance"] = codec::to_decimal(balance);
     if (proof.row) out["state"] = codec::to_json(*proof.row);
+    out.update(verdict_json(figures, proof.faults));
     return print_json(out);
   }
-  std::string text = fmt::format("account {}, as {} published it (head {})\n", account, visible(validator), proof.head);
-  if (proof.row) {
-    const books::AccountRow& row = *proof.row;
-    text += fmt::format("balance {}{}\nafter {} requests and {} credits\n", grouped(row.balance),
-                        row.closed  ? ", closed"
-                        : row.owner ? ""
-                                    : ", not opened yet",
-                        grouped(row.next.value()), grouped(row.received));
-  } else {
-    text += "no table has its balance yet\n";
+  std::string text =
+      fmt::format("account {}, as {} published it (head {})\n", past.uid.text(), visible(validator.name), figures.head);
+  if (figures.faults == 0 && figures.unpublished == 0) {
+    const std::string_view state = past.closed ? ", closed" : past.opened || past.since > 0 ? "" : ", not opened yet";
+    text += fmt::format("balance {}{}\nafter {} requests and {} credits\n", grouped(balance), state,
+                        grouped(past.next.value()), grouped(past.received));
+    if (last != protocol::Hash()) text += fmt::format("the last request is {}\n", last.hex());
   }
-  text += proof.next == protocol::SequenceNumber(0)
-              ? "it has made no request\n"
-              : fmt::format("a quorum certified {} requests; the last one is {}\n", grouped(proof.next.value()),
-                            proof.hash.hex());
-  print_out(text + fmt::format("{} GETs, {} bytes\n", proof.gets, grouped(proof.bytes)));
+  constexpr std::array conclusions{"No faults: a quorum certified each of these requests and credits.",
+                                   "Incomplete: nothing wrong was found, but the listed items are unproven.",
+                                   "What is published of this account cannot all be true."};
+  print_out(fmt::format("{}{}{}\n{} GETs, {} bytes\n", text, findings_text(validator),
+                        conclusions.at(static_cast<std::size_t>(audit::verdict_of(figures))), figures.gets,
+                        grouped(figures.bytes)));
 }
 
 Result<ExitCode> run_account(const AccountFlags& flags) {
@@ -254,10 +277,11 @@ Result<ExitCode> run_account(const AccountFlags& flags) {
   if (!states) return std::unexpected(std::move(states.error()));
   audit::PublicReader certified_reader(**certified, "certified");
   audit::PublicReader states_reader(**states, "states");
-  const auto proof = net::run_flow(loop, audit::prove_account(certified_reader, states_reader, network, *account));
+  const auto proof =
+      net::run_flow(loop, audit::prove_account(certified_reader, states_reader, plan->genesis, network, *account));
   if (!proof) return std::unexpected(proof.error());
-  print_proof(*proof, account->text(), network.newest().committee.find(proof->validator)->name, flags.json);
-  return ExitCode::ok;
+  print_proof(*proof, {flags.url, name_of(network, proof->validator), proof->figures, proof->faults}, flags.json);
+  return exit_code_for(audit::verdict_of(proof->figures));
 }
 
 struct MirrorFlags {
@@ -297,9 +321,22 @@ Result<ExitCode> run_mirror(const MirrorFlags& flags) {
                         .to_states = *stores[3]});
   const auto done = net::run_flow(loop, mirror.run());
   if (!done) return std::unexpected(done.error());
-  if (flags.json)
-    print_json(codec::to_json(*done));
-  else
+  if (flags.json) print_json(codec::to_json(*done));
+  if (!done->fork.empty()) {
+    print_err(
+        fmt::format("zef: fork: the validator has signed two histories. The mirror keeps its own, and the "
+                    "source's head as {}; mirror the other history to a new place\n",
+                    done->fork));
+    return ExitCode::failed;
+  }
+  if (done->behind > 0) {
+    print_err(
+        fmt::format("zef: the source ends at head {}, and the mirror has {} more; nothing was changed. The source "
+                    "lags, or has removed heads\n",
+                    done->head, grouped(done->behind)));
+    return ExitCode::incomplete;
+  }
+  if (!flags.json)
     print_out(fmt::format("head {}: {} files copied, {} repaired, {} were there; {} bytes read\n", done->head,
                           grouped(done->copied), grouped(done->repaired), grouped(done->kept), grouped(done->bytes)));
   return ExitCode::ok;
@@ -327,10 +364,11 @@ Result<ExitCode> run_export(const ExportFlags& flags) {
   const auto done = (*audit)->advance(stop);
   if (!done) return std::unexpected(done.error());
   if (!*done) return ExitCode::unavailable;
-  if (auto finished = file.finish((*audit)->accounts()); !finished) return std::unexpected(std::move(finished.error()));
   const AuditReport report = (*audit)->report();
+  if (auto finished = file.finish((*audit)->accounts(), report.validators.front().figures); !finished)
+    return std::unexpected(std::move(finished.error()));
   print_out(to_text(report));
-  return report.faults() == 0 ? ExitCode::ok : ExitCode::failed;
+  return exit_code_for(report.verdict());
 }
 
 }  // namespace
@@ -356,7 +394,7 @@ void add_audit_commands(Program& program) {
   add_json_flag(app, flags->json);
 
   const auto account = std::make_shared<AccountFlags>();
-  CLI::App& one = add_command(program, app, "account", "Proves one account from a few reads",
+  CLI::App& one = add_command(program, app, "account", "Audits one account, without reading the others",
                               [account] { return run_account(*account); });
   one.add_option("account", account->account, "Its UID, like 3 or 3/0/17")->required();
   one.add_option("url", account->url, "The public folder or bucket of a validator")->required();

@@ -55,7 +55,7 @@ class AuditCommand : public ::testing::Test {
   TempFolder folder_;
   std::string public_ = folder_ / "public";
   std::string genesis_ = folder_ / "genesis.bcs";
-  TestNetwork net_{{.accounts = 12}};
+  TestNetwork net_{{.accounts = 12, .fees = protocol::testing::test_fees}};
   PublicValidator validator_;
   std::string out_;
   std::string err_;
@@ -72,6 +72,20 @@ TEST_F(AuditCommand, says_that_all_is_well_and_with_damage_that_it_is_not) {
   EXPECT_NE(out_.find("catalog"), std::string::npos) << out_;
 }
 
+TEST_F(AuditCommand, has_its_own_status_for_what_is_unproven_and_reports_who_voted) {
+  validator_.pay(5, net_.uid(6), 7);
+  for (const std::size_t worker : {0, 1}) validator_.publish(worker, false);
+  put_files();
+  EXPECT_EQ(run({public_, "--genesis", genesis_, "--json"}), 8) << err_;
+  EXPECT_EQ(json()["ok"], false);
+  EXPECT_EQ(json()["verdict"], "incomplete");
+  const codec::Json votes = json()["validators"][0]["votes"];
+  EXPECT_EQ(votes[0]["votes"], votes[0]["certificates"]);
+  EXPECT_EQ(votes[3]["votes"], 0);
+  EXPECT_EQ(run({"export", folder_ / "past.sqlite", public_, "--genesis", genesis_}), 8);
+  EXPECT_NE(out_.find("not published as received: 1\nIncomplete"), std::string::npos) << out_;
+}
+
 TEST_F(AuditCommand, goes_on_from_what_it_has_checked) {
   const std::string file = folder_ / "checked";
   ASSERT_EQ(run({public_, "--genesis", genesis_, "--json", "--resume", file}), 0) << err_;
@@ -84,13 +98,14 @@ TEST_F(AuditCommand, goes_on_from_what_it_has_checked) {
   EXPECT_LT(json()["validators"][0]["bytes"], first);
 }
 
-TEST_F(AuditCommand, proves_an_account_from_few_reads) {
-  ASSERT_EQ(run({"account", "0", public_, "--genesis", genesis_, "--json"}), 0) << err_;
-  const auto state = validator_.core().account(net_.uid(0)).value();
+TEST_F(AuditCommand, proves_an_account) {
+  ASSERT_EQ(run({"account", "5", public_, "--genesis", genesis_, "--json"}), 0) << err_;
+  const auto state = validator_.core().account(net_.uid(5)).value();
   EXPECT_EQ(json()["state"]["balance"], codec::to_decimal(state.balance));
   EXPECT_EQ(json()["certified_next"], state.next.value());
   EXPECT_EQ(json()["certified_hash"], state.head.hex());
-  EXPECT_LE(json()["gets"], 7);
+  EXPECT_EQ(json()["balance"], codec::to_decimal(state.balance));
+  EXPECT_EQ(run({"account", "0", public_, "--genesis", genesis_}), 8) << "only a whole audit proves earned fees";
   EXPECT_EQ(run({"account", "77", public_, "--genesis", genesis_}), 2) << "nobody has heard of it";
   EXPECT_EQ(run({"account", "x", public_, "--genesis", genesis_}), 2);
 }

@@ -15,7 +15,8 @@ using namespace protocol;
 
 constexpr const char* schema =
     "CREATE TABLE account (uid TEXT PRIMARY KEY, owner TEXT, requests INTEGER, credits INTEGER, balance, "
-    "closed INTEGER) WITHOUT ROWID;"
+    "closed INTEGER, fees) WITHOUT ROWID;"
+    "CREATE TABLE audit (head INTEGER, verdict TEXT);"
     "CREATE TABLE request (account TEXT, number INTEGER, hash TEXT, operation TEXT, PRIMARY KEY (account, number)) "
     "WITHOUT ROWID;"
     "CREATE TABLE credit (recipient TEXT, arrival INTEGER, sender TEXT, number INTEGER, amount, "
@@ -27,8 +28,14 @@ std::string sql_number(Balance value) { return codec::to_decimal(value); }
 
 }  // namespace
 
-AuditExport::AuditExport(std::unique_ptr<wallet::Database> database) : database_(std::move(database)) {}
-AuditExport::~AuditExport() = default;
+AuditExport::AuditExport(std::unique_ptr<wallet::Database> database, std::filesystem::path file)
+    : database_(std::move(database)), unfinished_(std::move(file)) {}
+
+AuditExport::~AuditExport() {
+  database_.reset();
+  std::error_code ignored;
+  if (!unfinished_.empty()) std::filesystem::remove(unfinished_, ignored);
+}
 
 Result<std::unique_ptr<AuditExport>> AuditExport::create(const std::filesystem::path& file) {
   std::error_code error;
@@ -40,7 +47,7 @@ Result<std::unique_ptr<AuditExport>> AuditExport::create(const std::filesystem::
   // A crash leaves a file that is made again.
   if (auto made = (*database)->run("PRAGMA synchronous = OFF;" + std::string(schema)); !made)
     return std::unexpected(std::move(made.error()));
-  return std::unique_ptr<AuditExport>(new AuditExport(std::move(*database)));
+  return std::unique_ptr<AuditExport>(new AuditExport(std::move(*database), file));
 }
 
 template <class... Values>
@@ -58,14 +65,17 @@ void AuditExport::add(const Uid& recipient, std::uint64_t arrival, const Receive
       credit.sender.text(), credit.sequence_number.value(), sql_number(credit.amount.value()));
 }
 
-Result<void> AuditExport::finish(const audit::Accounts& accounts) {
+Result<void> AuditExport::finish(const audit::Accounts& accounts, const audit::Figures& figures) {
   for (audit::AccountNumber number = 0; number < accounts.size(); ++number) {
     const audit::AccountPast& account = accounts[number];
-    put("INSERT OR REPLACE INTO account VALUES (?, ?, ?, ?, CAST(? AS NUMERIC), ?)", account.uid.text(),
-        account.owner ? account.owner->hex() : "", account.next.value(), account.received,
-        sql_number(account.closed ? 0 : account.credited - account.spent), account.closed);
+    put("INSERT OR REPLACE INTO account VALUES (?, ?, ?, ?, CAST(? AS NUMERIC), ?, CAST(? AS NUMERIC))",
+        account.uid.text(), account.owner ? account.owner->hex() : "", account.next.value(), account.received,
+        sql_number(account.closed ? 0 : accounts.settled_balance(account)), account.closed,
+        sql_number(accounts.fees_for(account.uid)));
   }
+  put("INSERT INTO audit VALUES (?, ?)", figures.head, std::string(audit::name_of(audit::verdict_of(figures))));
   if (outcome_) outcome_ = database_->run("COMMIT;");
+  if (outcome_) unfinished_.clear();
   return outcome_;
 }
 

@@ -6,14 +6,26 @@
 
 #include "audit/auditor.h"
 #include "codec/json.h"
+#include "terminal/command.h"
 
 namespace zef::cli {
+
+// How often one member's vote is in the certificates of one epoch that a validator has kept.
+struct VoteShare {
+  std::uint64_t epoch = 0;
+  std::string voter;
+  std::uint64_t votes = 0;
+  std::uint64_t certificates = 0;
+};
+// One entry for each member with weight.
+[[nodiscard]] std::vector<VoteShare> shares_of(const audit::VotesByEpoch& votes, const protocol::Network& network);
 
 struct AuditedValidator {
   std::string url;
   std::string name;  // of the genesis; empty: nothing was read
   audit::Figures figures;
   std::vector<audit::Fault> faults;
+  std::vector<VoteShare> votes{};
 };
 
 struct AuditReport {
@@ -23,7 +35,14 @@ struct AuditReport {
   double seconds = 0;
 
   [[nodiscard]] std::uint64_t faults() const;
+  [[nodiscard]] audit::Verdict verdict() const;  // the worst of all validators
 };
+
+[[nodiscard]] terminal::ExitCode exit_code_for(audit::Verdict verdict);
+// "ok", "verdict", "gaps" and "faults".
+[[nodiscard]] codec::Json verdict_json(const audit::Figures& figures, const std::vector<audit::Fault>& faults);
+// The faults, or else the gaps, each after the validator's name.
+[[nodiscard]] std::string findings_text(const AuditedValidator& validator);
 
 [[nodiscard]] codec::Json to_json(const AuditReport& report);
 [[nodiscard]] std::string to_text(const AuditReport& report);

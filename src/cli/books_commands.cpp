@@ -97,6 +97,52 @@ void print_figures(const audit::Follower::Figures& figures, bool json) {
                   figures.waiting == 0 ? "" : fmt::format(", {} wait for what is not public yet", figures.waiting)));
 }
 
+struct Source {
+  std::string url;
+  audit::Follower follower;
+  std::unique_ptr<store::ObjectStore> store;  // once it could be opened
+};
+
+Result<void> follow_source(net::Loop& loop, Rng& rng, Source& source) {
+  if (!source.store) {
+    auto opened = store::open_public_store(loop, rng, source.url, "certified");
+    if (!opened) return std::unexpected(std::move(opened.error()));
+    source.store = std::move(*opened);
+  }
+  return net::run_flow(loop, source.follower.follow(*source.store));
+}
+
+// A source that fails is reported, and the others are read all the same. Returns the first error.
+std::optional<Error> follow_all(net::Loop& loop, Rng& rng, std::vector<Source>& sources) {
+  std::optional<Error> first;
+  const auto follow_one = [&](Source& source) {
+    auto done = follow_source(loop, rng, source);
+    if (done) return true;
+    const std::string message = fmt::format("{}: {}", source.url, done.error().message);
+    print_err(fmt::format("warning: skipping the rest of {}\n", visible(message)));
+    if (!first) first = Error{done.error().kind, message};
+    return false;
+  };
+  std::vector<Source*> waiting;  // for openings that a later source may have
+  for (Source& source : sources)
+    if (follow_one(source) && source.follower.figures().waiting > 0 && &source != &sources.back())
+      waiting.push_back(&source);
+  for (Source* source : waiting) follow_one(*source);
+  return first;
+}
+
+audit::Follower::Figures sum_of(const std::vector<Source>& sources) {
+  audit::Follower::Figures sum;
+  for (const Source& source : sources) {
+    const audit::Follower::Figures& own = source.follower.figures();
+    sum.books += own.books;
+    sum.proofs += own.proofs;
+    sum.accounts += own.accounts;
+    sum.waiting = std::max(sum.waiting, own.waiting);
+  }
+  return sum;
+}
+
 Result<ExitCode> run_follow(FollowFlags flags) {
   if (!flags.dir.empty()) complete_from_dir(flags, nullptr);
   if (flags.genesis.empty() || flags.network.empty())
@@ -124,19 +170,15 @@ Result<ExitCode> run_follow(FollowFlags flags) {
   client::ValidatorConnection validator(loop, *transport, network, caches, to->index,
                                         *net::parse_public_address(to->address));
   client::QuorumDriver committee(loop, rng, *transport, network, client::addresses_of(*file));
-  audit::Follower follower(
-      {loop, network, [&](protocol::Proof proof) { return submit(validator, network, committee, std::move(proof)); }});
-  std::vector<std::unique_ptr<store::ObjectStore>> sources;
-  for (const std::string& url : flags.from) {
-    auto opened = store::open_public_store(loop, rng, url, "certified");
-    if (!opened) return std::unexpected(std::move(opened.error()));
-    sources.push_back(std::move(*opened));
-  }
+  const audit::Follower::Parts parts{
+      loop, network, [&](protocol::Proof proof) { return submit(validator, network, committee, std::move(proof)); }};
+  std::vector<Source> sources;
+  for (const std::string& url : flags.from) sources.push_back({url, audit::Follower(parts), nullptr});
   for (;;) {
-    for (std::size_t i = 0; i < sources.size(); ++i)
-      if (auto done = net::run_flow(loop, follower.follow(*sources[i])); !done)
-        return fail(done.error().kind, fmt::format("{}: {}", flags.from[i], done.error().message));
-    print_figures(follower.figures(), flags.json);
+    const std::optional<Error> error = follow_all(loop, rng, sources);
+    const bool fails = error && !flags.watch;
+    if (!fails || !flags.json) print_figures(sum_of(sources), flags.json);
+    if (fails) return std::unexpected(*error);
     if (!flags.watch) return ExitCode::ok;
     (void)net::run_flow(loop, stop.asked().wait_for(std::chrono::seconds(flags.every)));
     if (stop.asked().is_set()) return ExitCode::ok;

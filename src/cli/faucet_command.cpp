@@ -4,6 +4,8 @@
 
 #include "base/log.h"
 #include "cli/server_flags.h"
+#include "cli/service_metrics.h"
+#include "cli/version.h"
 #include "cli/wallet_session.h"
 #include "net/flow.h"
 #include "shop/faucet.h"
@@ -17,6 +19,7 @@ namespace {
 
 struct FaucetFlags : WalletFlags {
   HttpFlags http;
+  ServiceMetricsFlags metrics;
   std::string account = "0";
   std::uint64_t gives = 1'000'000;
   std::uint64_t a_day = 1'000'000'000;
@@ -25,11 +28,13 @@ struct FaucetFlags : WalletFlags {
   bool behind_proxy = false;
 };
 
-Task<Result<ExitCode>> serve_until_stopped(ServerSignals& stop, shop::Faucet& faucet, HttpFlags::Place place) {
+Task<Result<ExitCode>> serve_until_stopped(ServerSignals& stop, shop::Faucet& faucet, HttpFlags::Place place,
+                                           std::string metrics) {
   const auto address = co_await faucet.start();
   if (!address) co_return std::unexpected(address.error());
   stop.serving();
-  print_json({{"ready", true}, {"client", place.address_text(*address)}, {"url", place.url(*address)}});
+  print_json(
+      {{"ready", true}, {"client", place.address_text(*address)}, {"url", place.url(*address)}, {"metrics", metrics}});
   log::info("cli", "the faucet serves at {}", place.address_text(*address));
   co_await stop.asked().wait();
   co_return ExitCode::ok;
@@ -54,13 +59,16 @@ Result<ExitCode> serve(const FaucetFlags& given) {
   ServerSignals stop((*session)->loop);
   shop::Faucet faucet(**session, {.address = place->address,
                                   .door = place->door,
+                                  .version = std::string(version.number),
                                   .account = *account,
                                   .gives = protocol::Amount(given.gives),
                                   .a_day = protocol::Amount(given.a_day),
                                   .an_address = given.an_address,
                                   .behind_proxy = given.behind_proxy,
                                   .bits = given.bits});
-  return net::run_flow((*session)->loop, serve_until_stopped(stop, faucet, *place));
+  const auto pages = ServiceMetrics::open((*session)->loop, given.metrics, "faucet", faucet.router());
+  if (!pages) return std::unexpected(pages.error());
+  return net::run_flow((*session)->loop, serve_until_stopped(stop, faucet, *place, pages->address()));
 }
 
 }  // namespace
@@ -72,11 +80,13 @@ void add_faucet_command(Program& program) {
                   [flags] { return serve(*flags); });
   flags->add_to(app);
   flags->http.add_to(app, "For everybody");
+  flags->metrics.add_to(app);
   app.add_option("--account", flags->account, "Of the wallet: pays")->capture_default_str();
   app.add_option("--gives", flags->gives, "To each account or key, once a day")
       ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{1} << 60))
       ->capture_default_str();
-  app.add_option("--a-day", flags->a_day, "In all, at most")->capture_default_str();
+  app.add_option("--a-day", flags->a_day, "The most that all grants of 24 hours may cost, fees included")
+      ->capture_default_str();
   app.add_option("--an-address", flags->an_address, "How many accounts an address gets money for in a day")
       ->check(CLI::Range(1, 1'000'000))
       ->capture_default_str();

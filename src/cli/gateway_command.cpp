@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "cli/server_flags.h"
 #include "cli/server_logs.h"
+#include "cli/service_metrics.h"
 #include "cli/version.h"
 #include "client/genesis_file.h"
 #include "client/network_file.h"
@@ -34,7 +35,7 @@ struct GatewayFlags {
   std::string faucet;
   std::string controller;
   std::filesystem::path operator_token;
-  std::string metrics = "127.0.0.1:0";
+  ServiceMetricsFlags metrics{.listen = "127.0.0.1:0"};
   LogFlags log{.keep = "stderr"};  // it has no store
   std::size_t connections_max = gateway::Options().connections_max;
   std::size_t events_max = gateway::Options().events_max;
@@ -116,21 +117,12 @@ Result<gateway::PageOptions> page_of(const GatewayFlags& flags) {
   return page;
 }
 
-net::Page figures(const gateway::Gateway& gateway, std::string_view path) {
-  if (path != "/metrics") return {.status = 404, .body = "there is /metrics\n"};
-  metrics::Figures page({{"role", "gateway"}, {"name", "gateway"}});
-  const gateway::Gateway::Metrics now = gateway.metrics();
-  page.gauge("zef_build_info", "The program that runs", 1,
-             {{"version", std::string(version.number)}, {"commit", std::string(version.commit)}});
-  page.counter("zef_gateway_requests_total", "HTTP requests", static_cast<double>(now.requests));
-  page.counter("zef_gateway_problems_total", "Requests that were answered with a problem",
-               static_cast<double>(now.problems));
+void describe_gateway(metrics::Figures& page, const gateway::Gateway::Metrics& now) {
   page.counter("zef_gateway_unanswered_total", "Requests that no balancer answered",
                static_cast<double>(now.unanswered));
   page.latency("zef_gateway_answer_seconds", "From a question to the validator's answer", now.latency);
   page.gauge("zef_gateway_questions", "Questions under way", static_cast<double>(now.under_way));
   page.gauge("zef_gateway_event_streams", "Programs that watch an account", static_cast<double>(now.event_streams));
-  return {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = page.text()};
 }
 
 Task<ExitCode> serve(ServerSignals& stop, std::string client, std::string url, std::string metrics) {
@@ -165,19 +157,13 @@ Result<ExitCode> run_gateway(const GatewayFlags& flags) {
                             .operator_view = std::move(*operator_view),
                             .connections_max = flags.connections_max,
                             .events_max = flags.events_max});
-  std::unique_ptr<net::HttpServer> pages;
-  if (flags.metrics != "off") {
-    const auto where = listen_address("--metrics", flags.metrics);
-    if (!where) return std::unexpected(where.error());
-    auto opened = net::HttpServer::listen(
-        loop, *where, [&gateway](std::string_view path) { return figures(gateway, path); }, net::HttpServer::Options());
-    if (!opened) return fail(opened.error().kind, "--metrics: " + opened.error().message);
-    pages = std::move(*opened);
-  }
+  const auto pages =
+      ServiceMetrics::open(loop, flags.metrics, "gateway", gateway.router(),
+                           [&gateway](metrics::Figures& into) { describe_gateway(into, gateway.metrics()); });
+  if (!pages) return std::unexpected(pages.error());
   const auto real = gateway.start();
   if (!real) return std::unexpected(real.error());
-  return net::run_flow(loop, serve(stop, place->address_text(*real), place->url(*real),
-                                   pages ? net::to_string(pages->address()) : std::string()));
+  return net::run_flow(loop, serve(stop, place->address_text(*real), place->url(*real), pages->address()));
 }
 
 }  // namespace
@@ -200,14 +186,15 @@ void add_gateway_command(Program& program) {
   app.add_option("--controller", flags->controller,
                  "For the operator's view: URL of the controller's pages, like http://127.0.0.1:9101 (its --metrics)");
   app.add_option("--operator-token-file", flags->operator_token, "Who has this token may see it: a private file");
-  app.add_option("--max-connections", flags->connections_max, "Beyond, idle ones make room")
+  app.add_option("--max-connections", flags->connections_max,
+                 "Open HTTP connections; beyond, the address with the most loses one")
       ->check(CLI::Range(1, 1'000'000))
       ->capture_default_str();
-  app.add_option("--max-event-streams", flags->events_max, "More are refused")
+  app.add_option("--max-event-streams", flags->events_max,
+                 "Open event streams; beyond, the address with the most loses one")
       ->check(CLI::Range(0, 1'000'000))
       ->capture_default_str();
-  app.add_option("--metrics", flags->metrics, "Where monitoring finds /metrics; port 0: any; \"off\": nowhere")
-      ->capture_default_str();
+  flags->metrics.add_to(app);
   flags->log.add_form_to(app);
 }
 

@@ -97,8 +97,10 @@ Result<Uid> account_of(WalletSession& session, const std::string& text) {
   const auto view = session.wallet->account(*uid);
   if (!view) return std::unexpected(view.error());
   if (view->locked_into)
-    print_err(fmt::format("account {} is locked into {}: 'zef wallet swap status {}' (or 'settle') tells who waits\n",
-                          uid->text(), view->locked_into->text(), view->locked_into->text()));
+    print_err(
+        fmt::format("account {} was last seen locked into {}; unless that has ended, 'zef wallet swap status {}' (or "
+                    "'settle') shows who is awaited\n",
+                    uid->text(), view->locked_into->text(), view->locked_into->text()));
   else if (view->pending)
     print_err(
         fmt::format("account {} has a pending operation ({}), which is finished first; the same again is that one\n",

@@ -3,6 +3,8 @@
 
 #include "base/log.h"
 #include "cli/server_flags.h"
+#include "cli/service_metrics.h"
+#include "cli/version.h"
 #include "cli/wallet_commands.h"
 #include "cli/wallet_session.h"
 #include "net/flow.h"
@@ -17,6 +19,7 @@ namespace {
 
 struct ServeFlags : WalletFlags {
   HttpFlags http;
+  ServiceMetricsFlags metrics;
   std::filesystem::path tokens;
   std::filesystem::path state;
   std::string webhook;
@@ -39,13 +42,15 @@ Result<std::optional<shop::Webhooks::Options>> webhooks_of(const ServeFlags& fla
   return shop::Webhooks::Options{.url = flags.webhook, .secret = std::move(*secret)};
 }
 
-Task<Result<ExitCode>> serve_until_stopped(ServerSignals& stop, shop::Shop& shop, HttpFlags::Place place) {
+Task<Result<ExitCode>> serve_until_stopped(ServerSignals& stop, shop::Shop& shop, HttpFlags::Place place,
+                                           std::string metrics) {
   const auto address = co_await shop.start();
   if (!address) co_return std::unexpected(address.error());
   stop.serving();
   if (place.in_clear_for_all())
     log::warning("cli", "tokens come here in clear: give --certificate, or listen at 127.0.0.1");
-  print_json({{"ready", true}, {"client", place.address_text(*address)}, {"url", place.url(*address)}});
+  print_json(
+      {{"ready", true}, {"client", place.address_text(*address)}, {"url", place.url(*address)}, {"metrics", metrics}});
   co_await stop.asked().wait();
   co_return ExitCode::ok;
 }
@@ -70,8 +75,13 @@ Result<ExitCode> serve(const ServeFlags& given) {
   if (!place) return std::unexpected(place.error());
   ServerSignals stop((*session)->loop);
   shop::Shop shop(**session, **file, std::move(*rights),
-                  {.address = place->address, .door = place->door, .webhooks = std::move(*webhooks)});
-  return net::run_flow((*session)->loop, serve_until_stopped(stop, shop, *place));
+                  {.address = place->address,
+                   .door = place->door,
+                   .version = std::string(version.number),
+                   .webhooks = std::move(*webhooks)});
+  const auto pages = ServiceMetrics::open((*session)->loop, given.metrics, "shop", shop.router());
+  if (!pages) return std::unexpected(pages.error());
+  return net::run_flow((*session)->loop, serve_until_stopped(stop, shop, *place, pages->address()));
 }
 
 }  // namespace
@@ -84,6 +94,7 @@ void add_wallet_serve(Program& program, CLI::App& wallet) {
   flags->add_to(app);
   app.add_option("--tokens", flags->tokens, "Who may do what: a private JSON file (docs/shop.md)")->required();
   flags->http.add_to(app, "For the back end");
+  flags->metrics.add_to(app);
   app.add_option("--state", flags->state, "Its own file: events, invoices, what was spent (the wallet's with .shop)");
   app.add_option("--webhook", flags->webhook, "URL that is told each event");
   app.add_option("--webhook-secret-file", flags->webhook_secret, "Signs them: Base64, in a private file");

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/parallel.h"
 #include "client/hunts.h"
 #include "client/quorum_impl.h"
 #include "protocol/request_rules.h"
@@ -65,6 +66,34 @@ std::vector<std::string> unheard(const QuorumDriver::Impl& committee, const Stan
     if (validator->weight() > 0 && !hunt.standings.contains(validator->index()))
       names.push_back(validator->info().name);
   return names;
+}
+
+struct Replies {
+  Weight weight = 0;
+  std::optional<Refusal> conflict;
+};
+
+Task<void> ask_once(ValidatorConnection& validator, Query order, Duration time, Replies& replies) {
+  const auto answer = co_await validator.ask(std::move(order), time);
+  const auto* refused = answer ? std::get_if<Refused>(&*answer) : nullptr;
+  const bool conflicts = refused != nullptr && std::holds_alternative<PreviousRequestPending>(refused->why);
+  if (conflicts) replies.conflict = refused->why;
+  if (conflicts || (answer && std::holds_alternative<Voted>(*answer))) replies.weight += validator.weight();
+}
+
+// An owner who signed several requests may have taken the vote of at most f weight away from this one. If a Byzantine member
+// withholds its vote too, no retry helps: that is reported as a conflict, so that the two cannot hold up a sweep.
+Task<Outcome<Certificate>> submit_bound(QuorumDriver::Impl& driver, RequestOrder order) {
+  auto certificate = co_await driver.submit(order);
+  if (certificate || certificate.error().kind != FailureKind::unavailable) co_return certificate;
+  Replies replies;
+  co_await in_parallel(driver.executor, driver.validators.size(), driver.validators.size(), [&](std::size_t i) {
+    return ask_once(*driver.validators[i], SubmitOrder{order}, driver.options.query_time_max, replies);
+  });
+  if (!replies.conflict || replies.weight < driver.network.committee.quorum()) co_return certificate;
+  certificate = co_await driver.submit(std::move(order));
+  if (certificate || certificate.error().kind != FailureKind::unavailable) co_return certificate;
+  co_return failed(FailureKind::other_pending, describe(*replies.conflict), std::move(replies.conflict));
 }
 
 }  // namespace
@@ -387,7 +416,12 @@ Task<Outcome<bool>> QuorumDriver::Impl::finish_bound(Uid account) {
       for_others += network.committee.find(index)->weight;
   if (for_others > network.committee.faulty_max())
     co_return failed(FailureKind::other_pending, "its owner has split the votes among several requests for one number");
-  auto certificate = co_await submit(std::move(*bound));
+  if (for_others > 0) {  // that member had no bound, so the standings that are still missing may lift it everywhere
+    co_await wait_for_all(hunt, hunt->deadline);
+    (void)co_await bring_all_into(account, std::nullopt, true);
+    if (const auto now = co_await query_account(account); now && now->pending != state->pending) co_return false;
+  }
+  auto certificate = co_await submit_bound(*this, std::move(*bound));
   if (!certificate && certificate.error().kind == FailureKind::out_of_date) co_return false;  // the owner was faster
   if (const auto names = unheard(*previous, *hunt); !certificate && certificate.error().refusal && !names.empty())
     co_return failed(FailureKind::unavailable,

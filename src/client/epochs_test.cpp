@@ -426,6 +426,29 @@ TEST_F(ClientSweeps, name_the_outgoing_member_that_can_free_an_account) {
   EXPECT_TRUE(with.stuck.empty() && !with.awaits_old_members);
 }
 
+// Votes 2 + 1. One honest validator keeps a pair, because a Byzantine one has stopped showing its standing, and voting.
+TEST_F(ClientSweeps, report_a_request_that_a_pair_and_a_withheld_vote_block_as_stuck) {
+  for (const std::size_t i : {0, 1, 2}) {
+    const Request begun =
+        protocol::testing::Chain(net.network, 0).next(protocol::testing::pay(net.network.uid(1), 10 + i / 2));
+    (void)net[i].answer(SubmitOrder{net.network.order(begun, net.key(0))});
+  }
+  const Adoption decision = net.change({}, FeeSchedule{.base = 2});
+  ShowStandings shown{.account = alice->uid(), .standings = {}};
+  for (const std::size_t i : {0, 1, 2, 3}) {
+    announce(decision, i);
+    shown.standings.push_back(std::get<SignedStanding>(*net[i].answer(AskStanding{alice->uid(), first_epoch, {}})));
+  }
+  for (const std::size_t i : {0, 1}) (void)net[i].answer(shown);
+  shown.standings.pop_back();
+  (void)net[2].answer(shown);
+  net[3].set_fault(Fault::silent);
+  const SweepReport report = sweep();
+  EXPECT_TRUE(report.left.empty() && report.unfinished.empty());
+  ASSERT_EQ(report.stuck.size(), 1U);
+  EXPECT_NE(report.stuck[0].why.find(net.network.genesis().validators[3].name), std::string::npos);
+}
+
 TEST_F(ClientNarrowing, before_a_draft_names_validators_that_do_not_list_bound_accounts) {
   net[2].set_fault(Fault::garbage);
   Sweeper sweeper(*driver, {});

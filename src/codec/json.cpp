@@ -4,22 +4,6 @@
 
 namespace zef::codec {
 
-std::expected<Json, std::string> parse_json(std::string_view text) {
-  try {
-    return Json::parse(text);
-  } catch (const Json::parse_error& error) {
-    if (std::ranges::all_of(text, [](char c) { return c == ' ' || c == '\n' || c == '\r' || c == '\t'; }))
-      return std::unexpected("not valid JSON: there is nothing in it");
-    const std::string_view before = text.substr(0, std::min(text.size(), error.byte > 0 ? error.byte - 1 : 0));
-    const auto line = 1 + std::ranges::count(before, '\n');
-    const auto column = before.size() - (before.rfind('\n') + 1) + 1;  // npos + 1 is 0
-    return std::unexpected("not valid JSON, from line " + std::to_string(line) + ", column " + std::to_string(column) +
-                           " on");
-  } catch (const Json::exception&) {
-    return std::unexpected("not valid JSON");
-  }
-}
-
 std::string to_decimal(__int128 value) {
   // The magnitude of the smallest value does not fit a signed type.
   auto rest = value < 0 ? -static_cast<unsigned __int128>(value) : static_cast<unsigned __int128>(value);

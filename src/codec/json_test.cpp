@@ -185,7 +185,7 @@ TEST(Json, refuses_what_is_no_json) {
   EXPECT_EQ(error("{} {}"), "not valid JSON, from line 1, column 4 on");
   EXPECT_EQ(error("{\n  \"a\": 1,\n  }"), "not valid JSON, from line 3, column 3 on");
   EXPECT_EQ(error("{\r\n  \"a\": 1 // one\r\n}"), "not valid JSON, from line 2, column 10 on");
-  EXPECT_EQ(error(std::string(100'000, '[')), "not valid JSON, from line 1, column 100001 on") << "deep nesting";
+  EXPECT_EQ(error(std::string(100'000, '[')), "JSON that is nested more than 64 levels deep") << "deep nesting";
 }
 
 TEST(Decimal, goes_both_ways_at_the_ends) {

@@ -9,8 +9,7 @@
 #include "controller/process_driver.h"
 #include "drills/drill_stage.h"
 #include "drills/epoch_drill.h"
-#include "drills/strangers.h"
-#include "localnet/process_usage.h"
+#include "drills/flood.h"
 #include "net/rpc.h"
 
 namespace zef::drills {
@@ -244,62 +243,6 @@ Task<DrillResult> zombie(DrillStage& stage) {
   co_return result;
 }
 
-// ---- flood
-
-Task<DrillResult> flood(DrillStage& stage) {
-  const Duration bearable = std::chrono::milliseconds(stage.flags.bearable_ms);
-  constexpr Duration time_of_each = 8s;
-  constexpr Duration recovered_after = 2s;
-  DrillResult result;
-  codec::Json latencies = codec::Json::object();
-  const auto p99_of = [&](const std::string& what) {
-    const Latencies latencies_now = stage.load->take_latencies();
-    must(result, latencies_now.count() > 0, what + ": no payment was confirmed");
-    const Duration p99 = latencies_now.count() > 0 ? latencies_now.quantile(0.99) : Duration::max();
-    latencies[what] = std::chrono::duration<double, std::milli>(p99).count();
-    must(result, p99 < bearable, what + ": ordinary payments wait too long");
-  };
-  p99_of("nothing");
-
-  // The account with the longest past of those that are paid.
-  const protocol::Uid account = protocol::Uid::genesis(0);
-  const protocol::Query pages = protocol::QueryReceived{account, 0, 256};
-  const std::pair<const char*, std::function<void(Strangers&)>> floods[] = {
-      {"history questions", [&](Strangers& them) { them.keep_asking(pages, 4, 500); }},
-      {"answers that nobody reads", [&](Strangers& them) { them.ask_and_not_read(pages, 64, 2000); }},
-      {"half frames", [&](Strangers& them) { them.send_half_frames(300); }},
-      {"more questions than can be answered",
-       [&](Strangers& them) { them.keep_asking(protocol::QueryAccount{account, {}}, 50, 400); }}};
-  std::uint64_t memory = 0;
-  for (const auto& [what, begin] : floods) {
-    stage.note(fmt::format("strangers: {}", what));
-    Strangers strangers(stage.loop, *stage.tcp, stage.network->addresses().front());
-    begin(strangers);
-    for (const MonotonicTime until = stage.loop.now() + time_of_each; stage.loop.now() < until;) {
-      co_await sleep_for(stage.loop, 100ms);
-      memory = std::max(memory, memory_bytes(stage.network->validators().front().balancer.pid));
-    }
-    p99_of(what);
-    const Strangers::Answers& answers = strangers.answers();
-    if (answers.served + answers.overloaded + answers.failed > 0)
-      stage.note(fmt::format("they got {} answers, {} times \"come back later\" and {} times nothing", answers.served,
-                             answers.overloaded, answers.failed));
-    strangers.stop();
-    co_await sleep_for(stage.loop, recovered_after);
-    (void)stage.load->take_latencies();
-  }
-  co_await sleep_for(stage.loop, recovered_after);
-  p99_of("nothing any more");
-  constexpr std::uint64_t bounded = 600U << 20;
-  must(result, memory < bounded, "the balancer took more than 600 MiB");
-  std::uint64_t restarts = 0;
-  const std::vector<ValidatorView> validators = stage.network->validators();
-  for (const ProcessView& worker : validators.front().workers) restarts += worker.restarts;
-  must(result, restarts == 0, fmt::format("{} workers were started again", restarts));
-  result.figures = {{"p99_ms", latencies}, {"balancer_mib_max", memory >> 20}, {"workers_restarted", restarts}};
-  co_return result;
-}
-
 // ---- what all have
 
 using Scenario = Task<DrillResult> (*)(DrillStage&);
@@ -395,12 +338,13 @@ void add_drill_commands(Program& program) {
       ->required();
   outage_app.add_option("--seconds", stopped->outage_s, "How long")->check(CLI::Range(1, 25))->capture_default_str();
   const auto flooded = std::make_shared<DrillFlags>();
+  flooded->gateway = true;
   CLI::App& flood_app =
-      add_drill(program, group, "flood", "Strangers ask for all that sockets take, do not read, do not finish", flooded,
-                [=] { return drill("flood", *flooded, &flood, flooded->workers, {}, stall(*flooded)); });
+      add_drill(program, group, "flood", "Untrusted clients flood the balancer, the gateway and the metrics ports",
+                flooded, [=] { return drill("flood", *flooded, &flood, flooded->workers, {}, stall(*flooded)); });
   flood_app
       .add_option("--bearable-ms", flooded->bearable_ms,
-                  "How long an ordinary payment may take meanwhile, 99 of 100 of them")
+                  "The limit for the p99 latency of ordinary payments and HTTP requests, in milliseconds")
       ->check(CLI::Range(1, 60'000))
       ->capture_default_str();
   const auto undead = std::make_shared<DrillFlags>();

@@ -41,6 +41,7 @@ Result<std::unique_ptr<DrillStage>> DrillStage::make(const DrillFlags& flags, st
   if (!flags.store.empty()) options.store = stage->scratch_->store_url(flags.store);
   options.fee_period_ms = 1000;
   options.wallet = false;
+  options.gateway = flags.gateway;
   options.worker_flags = std::move(worker_flags);
   options.controller_flags = std::move(controller_flags);
   options.restart_delay = std::chrono::milliseconds(flags.restart_after_ms);

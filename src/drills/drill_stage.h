@@ -31,6 +31,7 @@ struct DrillFlags {
   std::uint64_t bearable_ms = 1000;
   std::vector<int> store_pids;
   std::optional<std::uint64_t> flush_delay_ms;  // of the workers' logs: 25 on a store that is no folder
+  bool gateway = false;                         // the validator has one
   bool json = false;
 };
 

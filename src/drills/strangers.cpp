@@ -1,10 +1,5 @@
 #include "drills/strangers.h"
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
-#include <unistd.h>
-
 #include "net/frame_parser.h"
 #include "net/rpc_frame.h"
 
@@ -42,7 +37,7 @@ void Strangers::ask_and_not_read(const protocol::Query& query, std::size_t conne
     net::write_rpc_frame(frame, i, codec::encode(query));
     net::append_frame(all, frame);
   }
-  send_from(connections, std::move(all));
+  send_from(connections, all);
 }
 
 void Strangers::send_half_frames(std::size_t connections) {
@@ -50,33 +45,11 @@ void Strangers::send_half_frames(std::size_t connections) {
   Bytes half;
   for (int shift = 0; shift < 32; shift += 8) half.push_back(static_cast<std::uint8_t>(announced >> shift));
   half.resize(announced / 2);
-  send_from(connections, std::move(half));
+  send_from(connections, half);
 }
 
-// As much as the validator takes: it may close the connection meanwhile, or not read.
-void Strangers::send_from(std::size_t connections, Bytes bytes) {
-  sockaddr_in to{};
-  to.sin_family = AF_INET;
-  to.sin_port = htons(validator_.port);
-  if (::inet_pton(AF_INET, validator_.host.c_str(), &to.sin_addr) != 1) return;
-  senders_.emplace_back([connections, bytes = std::move(bytes), to](const std::stop_token& stop) {
-    constexpr timeval patience{.tv_sec = 0, .tv_usec = 200'000};
-    std::vector<int> sockets;
-    for (std::size_t i = 0; i < connections && !stop.stop_requested(); ++i) {
-      const int socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-      if (socket < 0) break;
-      sockets.push_back(socket);
-      (void)::setsockopt(socket, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
-      if (::connect(socket, reinterpret_cast<const sockaddr*>(&to), sizeof to) != 0) continue;
-      for (ByteView rest = bytes; !rest.empty();) {
-        const ssize_t sent = ::send(socket, rest.data(), rest.size(), MSG_NOSIGNAL);
-        if (sent <= 0) break;
-        rest = rest.subspan(static_cast<std::size_t>(sent));
-      }
-    }
-    while (!stop.stop_requested()) std::this_thread::sleep_for(20ms);
-    for (const int socket : sockets) ::close(socket);
-  });
+void Strangers::send_from(std::size_t connections, const Bytes& bytes) {
+  senders_.emplace_back(validator_, RawFlood::Plan{connections, std::make_shared<const std::string>(as_text(bytes))});
 }
 
 void Strangers::stop() {

@@ -1,15 +1,15 @@
 // What a validator has to bear from clients that know no better, or mean no good, for `zef drill flood`: all the
 // questions that sockets take, answers that nobody reads, frames without an end. None of it needs money or a key.
 //
-// Thread rule: the loop's thread. Those that do not read, or do not finish, have a thread each, as their sockets block.
+// Thread rule: the loop's thread. Those that do not read, or do not finish, have a thread each.
 // Destroying them closes all connections.
 #pragma once
 
 #include <memory>
-#include <thread>
 #include <vector>
 
 #include "base/executor.h"
+#include "drills/raw_flood.h"
 #include "net/rpc.h"
 #include "protocol/messages.h"
 
@@ -35,14 +35,14 @@ class Strangers {
 
  private:
   void ask(net::RpcClient& client);
-  void send_from(std::size_t connections, Bytes bytes);
+  void send_from(std::size_t connections, const Bytes& bytes);
 
   Executor& executor_;
   net::Transport& transport_;
   net::Address validator_;
   Bytes question_;
   std::vector<std::unique_ptr<net::RpcClient>> clients_;
-  std::vector<std::jthread> senders_;
+  std::vector<RawFlood> senders_;
   Answers answers_;
 
  public:

@@ -47,13 +47,15 @@ class EventsTest : public ::testing::Test {
   }
   std::shared_ptr<Heard> listen(std::optional<std::uint64_t> after = std::nullopt) {
     auto heard = std::make_shared<Heard>();
-    events_.add({}, after, std::make_unique<FakeStream>(heard));
+    SignedAccountState now;
+    now.state.received = credits_;
+    events_.add(now, after, "10.0.0.1:1", std::make_unique<FakeStream>(heard));
     return heard;
   }
   static std::vector<std::string> ids(const Heard& heard) {
     std::vector<std::string> result;
     for (const std::string& event : heard.events)
-      if (event.starts_with("id: ")) result.push_back(event.substr(4, event.find('\n') - 4));
+      if (event.contains("event: credit")) result.push_back(event.substr(4, event.find('\n') - 4));
     return result;
   }
 
@@ -101,7 +103,7 @@ TEST_F(EventsTest, nothing_is_lost_while_the_validator_is_silent) {
 TEST_F(EventsTest, many_readers_cost_one_question_and_leave_one_by_one) {
   const auto one = listen(3);
   const auto other = listen(0);
-  EXPECT_TRUE(events_.full());
+  EXPECT_FALSE(events_.admits("10.0.0.1:2"));
   executor_.advance(seconds(1));
   EXPECT_THAT(ids(*other), ElementsAre("1", "2", "3"));
   const std::uint64_t before = questions_;

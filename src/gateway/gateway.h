@@ -13,6 +13,7 @@
 #include "gateway/page.h"
 #include "net/loop.h"
 #include "net/transport.h"
+#include "web/router.h"
 
 namespace zef::gateway {
 
@@ -38,11 +39,10 @@ class Gateway {
 
   // Errors: io (a busy port).
   [[nodiscard]] Result<net::Address> start();
+  [[nodiscard]] web::Router& router();
 
   struct Metrics {
-    std::uint64_t requests = 0;
-    std::uint64_t problems = 0;    // answered with a status from 400 on
-    std::uint64_t unanswered = 0;  // of these, as no balancer answered
+    std::uint64_t unanswered = 0;  // requests that no balancer answered
     LatencySummary latency;
     std::size_t under_way = 0, event_streams = 0;  // now
   };

@@ -21,25 +21,26 @@ OperatorView::OperatorView(Executor& executor, const OperatorOptions& options)
   client_ = std::move(*client);
 }
 
-Task<std::expected<net::Page, Problem>> OperatorView::look(std::string authorization) {
+Task<web::Response> OperatorView::look(std::string authorization) {
   if (!open())
     co_return std::unexpected(
-        Problem{.status = 404, .kind = "NoSuchPath", .detail = "this gateway has no operator's view"});
+        web::Problem{.status = 404, .kind = "NoSuchPath", .detail = "this gateway has no operator's view"});
   const bool known =
       authorization.starts_with(scheme) && crypto::sha256(as_bytes(authorization).subspan(scheme.size())) == token_;
   if (!known)
-    co_return std::unexpected(Problem{.status = 401,
-                                      .kind = "Unauthorized",
-                                      .detail = "send the header 'Authorization: Bearer <token>' with the token that "
-                                                "the gateway was started with"});
+    co_return std::unexpected(web::Problem{.status = 401,
+                                           .kind = "Unauthorized",
+                                           .detail =
+                                               "send the header 'Authorization: Bearer <token>' with the token that "
+                                               "the gateway was started with"});
   const auto answer = co_await client_->send({.url = controller_ + "/status.json", .headers = {}, .body = nullptr});
   if (!answer || answer->status != 200)
     co_return std::unexpected(
-        Problem{.status = 504,
-                .kind = "NoAnswer",
-                .detail = "the validator's controller does not answer: " +
-                          (answer ? "status " + std::to_string(answer->status) : answer.error().message),
-                .retry_after = 5});
+        web::Problem{.status = 504,
+                     .kind = "NoAnswer",
+                     .detail = "the validator's controller does not answer: " +
+                               (answer ? "status " + std::to_string(answer->status) : answer.error().message),
+                     .retry_after = 5});
   co_return net::Page{.content_type = "application/json", .body = std::string(as_text(answer->body))};
 }
 

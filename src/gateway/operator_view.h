@@ -8,8 +8,8 @@
 #include <string>
 
 #include "crypto/types.h"
-#include "gateway/routes.h"
 #include "http/client.h"
+#include "web/problem.h"
 
 namespace zef::gateway {
 
@@ -24,7 +24,7 @@ class OperatorView {
 
   [[nodiscard]] bool open() const { return !controller_.empty(); }
   // `authorization`: "Bearer <token>".
-  [[nodiscard]] Task<std::expected<net::Page, Problem>> look(std::string authorization);
+  [[nodiscard]] Task<web::Response> look(std::string authorization);
 
  private:
   std::string controller_;

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
 #include "codec/json_text.h"
 #include "crypto/sha256.h"
@@ -13,40 +12,17 @@ namespace zef::gateway {
 
 using namespace protocol;
 using codec::Json;
-using codec::Schemas;
+using web::bad_request;
+using web::Parameter;
+using web::schema_of;
 
 namespace {
 
 constexpr std::string_view bcs_type = "application/octet-stream";
 constexpr std::string_view json_type = "application/json";
-constexpr std::string_view account_place = "{account}";
 constexpr std::uint32_t page_length = 100;
 
-std::unexpected<Problem> wrong(std::string detail, unsigned status = 400, std::string kind = "BadRequest") {
-  return std::unexpected(Problem{.status = status, .kind = std::move(kind), .detail = std::move(detail)});
-}
-
 // ---- what a request says
-
-std::optional<std::uint64_t> parse_number(std::string_view text, std::uint64_t largest) {
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (text.empty() || error != std::errc() || end != text.data() + text.size() || value > largest) return std::nullopt;
-  return value;
-}
-
-std::expected<std::uint64_t, Problem> number(const Asked& asked, const std::string& name, std::uint64_t otherwise,
-                                             std::uint64_t largest) {
-  const auto found = asked.parameters.find(name);
-  if (found == asked.parameters.end()) return otherwise;
-  if (const auto value = parse_number(found->second, largest)) return *value;
-  return wrong(fmt::format("{} is '{}': give a whole number up to {}", name, found->second, largest));
-}
-
-std::expected<Uid, Problem> account_in(const Asked& asked) {
-  if (auto account = parse_account(asked.account)) return std::move(*account);
-  return wrong(fmt::format("'{}' is no account: accounts are written like 3 or 3/0/17", asked.account));
-}
 
 // The media type without its parameters, in lower case; and whether these name another charset than UTF-8.
 struct MediaType {
@@ -63,87 +39,96 @@ MediaType media_type(std::string text) {
   return {text.substr(0, end), other};
 }
 
-// Far above what any value of the protocol has. Deep nesting costs a parser of JSON much more than its length.
-bool is_too_deep(std::string_view json) {
-  constexpr int deepest = 64;
-  int depth = 0;
-  bool in_text = false;
-  for (std::size_t i = 0; i < json.size(); ++i) {
-    const char c = json[i];
-    if (c == '"') in_text = !in_text;
-    if (in_text && c == '\\') ++i;
-    if (in_text) continue;
-    if ((c == '[' || c == '{') && ++depth > deepest) return true;
-    if (c == ']' || c == '}') --depth;
-  }
-  return false;
-}
-
 template <class T>
-std::expected<T, Problem> body_as(const Asked& asked) {
-  const MediaType type = media_type(asked.request.header("content-type"));
+std::expected<T, Problem> body_as(const web::Request& asked) {
+  const MediaType type = media_type(asked.header("content-type"));
   if (type.name == bcs_type) {
-    auto value = codec::decode<T>(as_bytes(asked.request.body));
+    auto value = codec::decode<T>(as_bytes(asked.body));
     if (value) return std::move(*value);
-    return wrong(fmt::format("the body is not BCS({}): {}", codec::type_name<T>, codec::to_string(value.error())));
+    return bad_request(
+        fmt::format("the body is not BCS({}): {}", codec::type_name<T>, codec::to_string(value.error())));
   }
   if ((type.name != json_type && !type.name.ends_with("+json")) || type.other_charset) {
-    return wrong(fmt::format("the body is said to be '{}': send {} in UTF-8, or {}",
-                             asked.request.header("content-type"), json_type, bcs_type),
-                 415, "UnsupportedMediaType");
+    return web::problem(415, "UnsupportedMediaType",
+                        fmt::format("the body is said to be '{}': send {} in UTF-8, or {}",
+                                    asked.header("content-type"), json_type, bcs_type));
   }
-  if (is_too_deep(asked.request.body)) return wrong("the body: no value of the protocol is nested so deeply");
-  auto value = codec::from_json<T>(asked.request.body);
+  if (auto fits = web::check_json_size(asked.body); !fits) return std::unexpected(std::move(fits.error()));
+  auto value = codec::from_json<T>(asked.body);
   if (value) return std::move(*value);
-  return wrong("the body: " + value.error());
+  return bad_request("the body: " + value.error());
 }
 
 template <class Whole, class Part>
-Understood submit(const Asked& asked) {
+Understood submit(const web::Request& asked) {
   auto part = body_as<Part>(asked);
   if (!part) return std::unexpected(std::move(part.error()));
   return Query(Whole{std::move(*part)});
 }
 
-Understood ask_account(const Asked& asked) {
+Understood ask_account(const web::Request& asked) {
   auto account = account_in(asked);
   if (!account) return std::unexpected(std::move(account.error()));
   QueryAccount query{std::move(*account), {}};
   if (const auto nonce = asked.parameters.find("nonce"); nonce != asked.parameters.end()) {
     const auto parsed = decltype(query.nonce)::parse_hex(nonce->second);
-    if (!parsed) return wrong("nonce: give 32 hexadecimal digits");
+    if (!parsed) return bad_request("nonce: give 32 hexadecimal digits");
     query.nonce = *parsed;
   }
   return Query(std::move(query));
 }
 
 template <class Page>
-Understood ask_page(const Asked& asked) {
+Understood ask_page(const web::Request& asked) {
   auto account = account_in(asked);
   if (!account) return std::unexpected(std::move(account.error()));
-  const auto from = number(asked, "from", 0, SequenceNumber::max);
+  const auto from = web::number_in(asked, "from", 0, SequenceNumber::max);
   if (!from) return std::unexpected(from.error());
-  const auto limit = number(asked, "limit", page_length, std::numeric_limits<std::uint32_t>::max());
+  const auto limit = web::number_in(asked, "limit", page_length, std::numeric_limits<std::uint32_t>::max());
   if (!limit) return std::unexpected(limit.error());
   return Query(Page{std::move(*account), decltype(Page::from)(*from), static_cast<std::uint32_t>(*limit)});
 }
 
-Understood ask_instance(const Asked& asked) {
+Understood ask_instance(const web::Request& asked) {
   auto instance = account_in(asked);
   if (!instance) return std::unexpected(std::move(instance.error()));
   return Query(QueryInstance{std::move(*instance)});
 }
 
 template <class T>
-Understood ask(const Asked&) {
+Understood ask(const web::Request& /*asked*/) {
   return Query(T());
 }
 
-Understood pass_on(const Asked& asked) { return body_as<Query>(asked); }
+Understood pass_on(const web::Request& asked) { return body_as<Query>(asked); }
 
-template <class T>
-Json schema(Schemas& schemas) {
-  return schemas.of<T>();
+Parameter account_parameter() {
+  return {"account",
+          "Its UID, for example 3/0/17; each '/' may be written as it is",
+          {{"type", "string"}, {"pattern", "^[0-9]+(/[0-9]+){0,31}$"}},
+          "path"};
+}
+
+web::Endpoint get(std::string_view path, std::string_view summary, web::SchemaOf response,
+                  std::vector<Parameter> parameters = {}) {
+  if (path.contains('{')) parameters.insert(parameters.begin(), account_parameter());
+  return {.method = "GET",
+          .path = path,
+          .summary = summary,
+          .parameters = std::move(parameters),
+          .response = response,
+          .bcs = true,
+          .strict = true};
+}
+
+web::Endpoint post(std::string_view path, std::string_view summary, web::SchemaOf body, web::SchemaOf response) {
+  return {.method = "POST",
+          .path = path,
+          .summary = summary,
+          .body = body,
+          .response = response,
+          .bcs = true,
+          .strict = true};
 }
 
 std::vector<Parameter> page_parameters(std::string_view from) {
@@ -178,16 +163,6 @@ struct StatusOf {
   unsigned operator()(const auto&) const { return 409; }  // it does not fit the state of the account or instance
 };
 
-Problem problem_of(const Refusal& refusal) {
-  Problem problem{.status = std::visit(StatusOf(), refusal), .kind = {}, .detail = describe(refusal)};
-  problem.refusal = codec::to_json(refusal);
-  problem.kind = problem.refusal.begin().key();
-  const auto* overloaded = std::get_if<Overloaded>(&refusal);
-  if (overloaded != nullptr) problem.retry_after = std::max(1U, (overloaded->retry_after_ms + 999) / 1000);
-  if (problem.status == 503 && overloaded == nullptr) problem.retry_after = 1;
-  return problem;
-}
-
 // Where the next page of a list is.
 std::optional<std::string> next_page(const Question& question, const Answer& answer) {
   const auto link = [&](std::uint64_t from, std::uint32_t limit) {
@@ -208,174 +183,81 @@ std::optional<std::string> next_page(const Question& question, const Answer& ans
 
 std::span<const Route> routes() {
   static const std::array table{
-      Route{"GET",
-            "/v1/network",
-            "The network that this validator belongs to",
-            {},
-            nullptr,
-            schema<NetworkInfo>,
-            false,
+      Route{get("/v1/network", "The network that this validator belongs to", schema_of<NetworkInfo>),
             ask<QueryNetwork>},
-      Route{"GET",
-            "/v1/totals",
-            "Sums over all accounts, as this validator has them",
-            {},
-            nullptr,
-            schema<Totals>,
-            false,
+      Route{get("/v1/totals", "Sums over all accounts, as this validator has them", schema_of<Totals>),
             ask<QueryTotals>},
-      Route{"GET",
-            "/v1/accounts/{account}",
-            "An account's state, signed by this validator. Ask several validators: what a quorum says is true",
-            {{"nonce",
-              "Comes back in the signed answer, which is then no old one",
-              {{"type", "string"}, {"pattern", "^[0-9a-f]{32}$"}}}},
-            nullptr,
-            schema<SignedAccountState>,
-            false,
+      Route{get("/v1/accounts/{account}",
+                "An account's state, signed by this validator. Ask several validators: what a quorum says is true",
+                schema_of<SignedAccountState>,
+                {{"nonce",
+                  "Comes back in the signed answer, which is then no old one",
+                  {{"type", "string"}, {"pattern", "^[0-9a-f]{32}$"}}}}),
             ask_account},
-      Route{"GET", "/v1/accounts/{account}/history", "What the account has executed, with a quorum's certificates",
-            page_parameters("The first sequence number"), nullptr, schema<ExecutedPage>, false,
+      Route{get("/v1/accounts/{account}/history", "What the account has executed, with a quorum's certificates",
+                schema_of<ExecutedPage>, page_parameters("The first sequence number")),
             ask_page<QueryExecuted>},
-      Route{"GET", "/v1/accounts/{account}/credits",
-            "What the account has received, in the order in which this validator learned of it",
-            page_parameters("The first credit"), nullptr, schema<ReceivedPage>, false, ask_page<QueryReceived>},
-      Route{"GET",
-            "/v1/instances/{account}",
-            "A swap or settlement",
-            {},
-            nullptr,
-            schema<InstanceState>,
-            false,
-            ask_instance},
-      Route{"POST",
-            "/v1/orders",
-            "A request with its owner's signature; the answer is this validator's vote",
-            {},
-            schema<RequestOrder>,
-            schema<Voted>,
-            false,
+      Route{get("/v1/accounts/{account}/credits",
+                "What the account has received, in the order in which this validator learned of it",
+                schema_of<ReceivedPage>, page_parameters("The first credit")),
+            ask_page<QueryReceived>},
+      Route{get("/v1/instances/{account}", "A swap or settlement", schema_of<InstanceState>), ask_instance},
+      Route{post("/v1/orders", "A request with its owner's signature; the answer is this validator's vote",
+                 schema_of<RequestOrder>, schema_of<Voted>),
             submit<SubmitOrder, RequestOrder>},
-      Route{"POST",
-            "/v1/proofs",
-            "A request with a quorum's votes, which is executed",
-            {},
-            schema<Proof>,
-            schema<SignedAccountState>,
-            false,
+      Route{post("/v1/proofs", "A request with a quorum's votes, which is executed", schema_of<Proof>,
+                 schema_of<SignedAccountState>),
             submit<SubmitProof, Proof>},
-      Route{"POST",
-            "/v1/queries",
-            "Any question of the protocol, instances included",
-            {},
-            schema<Query>,
-            schema<Answer>,
-            true,
-            pass_on}};
+      Route{
+          post("/v1/queries", "Any question of the protocol, instances included", schema_of<Query>, schema_of<Answer>),
+          pass_on, true}};
   return table;
 }
 
-std::optional<std::string> percent_decode(std::string_view text) {
-  std::string out;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      out += text[i];
-      continue;
-    }
-    const auto byte = i + 2 < text.size() ? from_hex(text.substr(i + 1, 2)) : std::nullopt;
-    if (!byte) return std::nullopt;
-    out += static_cast<char>(byte->front());
-    i += 2;
-  }
-  return out;
+web::Endpoint events_endpoint() {
+  std::vector<Parameter> parameters = web::cursor_parameters();
+  parameters.insert(parameters.begin(), account_parameter());
+  return {.method = "GET",
+          .path = "/v1/accounts/{account}/events",
+          .summary = "Server-sent events: each `credit` of the account once, and its `state` when it has changed",
+          .parameters = std::move(parameters),
+          .event = [](codec::Schemas& schemas) {
+            return Json{{"oneOf", Json::array({schemas.of<ReceivedCredit>(), schemas.of<SignedAccountState>()})}};
+          }};
 }
 
-std::expected<std::map<std::string, std::string>, Problem> parameters_of(std::string_view target) {
-  std::map<std::string, std::string> parameters;
-  std::string_view query = target.substr(std::min(target.size(), target.find('?')));
-  if (!query.empty()) query.remove_prefix(1);
-  while (!query.empty()) {
-    const std::string_view one = query.substr(0, query.find('&'));
-    query.remove_prefix(std::min(query.size(), one.size() + 1));
-    if (one.empty()) continue;
-    const std::size_t equals = std::min(one.find('='), one.size());
-    auto value = percent_decode(one.substr(std::min(one.size(), equals + 1)));
-    if (!value) return wrong(fmt::format("{}: a '%' is not followed by two hexadecimal digits", one.substr(0, equals)));
-    parameters[std::string(one.substr(0, equals))] = std::move(*value);
-  }
-  return parameters;
+std::expected<Uid, Problem> account_in(const web::Request& request) {
+  if (auto account = Uid::parse(request.argument)) return std::move(*account);
+  return bad_request(fmt::format("'{}' is no account: accounts are written like 3 or 3/0/17", request.argument));
 }
 
-std::optional<Uid> parse_account(std::string_view text) { return Uid::parse(text); }
-
-std::expected<Question, Problem> understand(const net::HttpRequest& request) {
-  const std::size_t end = std::min(request.target.find('?'), request.target.size());
-  const auto path = percent_decode(std::string_view(request.target).substr(0, end));
-  if (!path) return wrong("a '%' in the path is not followed by two hexadecimal digits");
-
-  Asked asked{.request = request, .account = {}, .parameters = {}};
-  const Route* route = nullptr;
-  std::string others;  // methods that this path has
-  for (const Route& it : routes()) {
-    const std::size_t place = it.path.find(account_place);
-    if (place == std::string_view::npos) {
-      if (*path != it.path) continue;
-    } else {
-      const std::string_view after = it.path.substr(place + account_place.size());
-      if (path->size() <= place + after.size() || !path->starts_with(it.path.substr(0, place)) ||
-          !path->ends_with(after))
-        continue;
-      asked.account = path->substr(place, path->size() - place - after.size());
-    }
-    if (it.method == request.method || (it.method == "GET" && request.method == "HEAD"))
-      route = &it;  // the last one: that with more behind the account
-    else
-      others = it.method;
-  }
-  if (route == nullptr && !others.empty())
-    return std::unexpected(Problem{.status = 405,
-                                   .kind = "MethodNotAllowed",
-                                   .detail = fmt::format("{} takes {} only", *path, others),
-                                   .allow = others});
-  if (route == nullptr)
-    return wrong(fmt::format("there is no {}: /v1/openapi.json says what there is", *path), 404, "NoSuchPath");
-
-  auto parameters = parameters_of(request.target);
-  if (!parameters) return std::unexpected(std::move(parameters.error()));
-  for (const auto& [name, value] : *parameters)
-    if (std::ranges::find(route->parameters, name, &Parameter::name) == route->parameters.end())
-      return wrong(fmt::format("there is no parameter '{}' here: /v1/openapi.json says what there is", name));
-  asked.parameters = std::move(*parameters);
-
-  auto understood = route->understand(asked);
+std::expected<Question, Problem> understand(const Route& route, const web::Request& request) {
+  auto understood = route.understand(request);
   if (!understood) return std::unexpected(std::move(understood.error()));
   return Question{.query = std::move(*understood),
-                  .route = route,
-                  .path = request.target.substr(0, end),
+                  .route = &route,
+                  .path = request.target.substr(0, request.target.find('?')),
                   .form = request.header("accept").contains(bcs_type) ? Form::bcs : Form::json,
                   .known_tag = request.header("if-none-match")};
 }
 
-net::Page page_of(const Problem& problem) {
-  Json json{{"type", "urn:zefchain:problem:" + problem.kind},
-            {"title", problem.kind},
-            {"status", problem.status},
-            {"detail", problem.detail}};
-  if (!problem.refusal.is_null()) json["refusal"] = problem.refusal;
-  net::Page page{.status = problem.status,
-                 .content_type = "application/problem+json",
-                 .body = json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n"};
-  if (!problem.allow.empty()) page.headers.emplace_back("Allow", problem.allow);
-  if (problem.retry_after > 0) page.headers.emplace_back("Retry-After", std::to_string(problem.retry_after));
-  return page;
+Problem problem_of(const Refusal& refusal) {
+  Problem problem{.status = std::visit(StatusOf(), refusal), .kind = {}, .detail = describe(refusal)};
+  problem.refusal = codec::to_json(refusal);
+  problem.kind = problem.refusal.begin().key();
+  const auto* overloaded = std::get_if<Overloaded>(&refusal);
+  if (overloaded != nullptr) problem.retry_after = std::max(1U, (overloaded->retry_after_ms + 999) / 1000);
+  if (problem.status == 503 && overloaded == nullptr) problem.retry_after = 1;
+  return problem;
 }
 
 net::Page page_of(const Question& question, ByteView bytes) {
   const auto answer = codec::decode<Answer>(bytes);
   if (!answer)
-    return page_of(Problem{.status = 502, .kind = "UnknownAnswer", .detail = "the validator gave an unknown answer"});
+    return web::page_of(
+        Problem{.status = 502, .kind = "UnknownAnswer", .detail = "the validator gave an unknown answer"});
   if (const auto* refused = std::get_if<Refused>(&*answer)) {
-    net::Page page = page_of(problem_of(refused->why));
+    net::Page page = web::page_of(problem_of(refused->why));
     if (question.form == Form::json) return page;
     page.content_type = bcs_type;
     page.body = std::string(as_text(bytes));

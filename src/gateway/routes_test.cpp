@@ -4,8 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "codec/json_text.h"
-#include "gateway/openapi.h"
 #include "protocol/testing/fixture.h"
+#include "web/testing/recorded.h"
 
 namespace zef::gateway {
 namespace {
@@ -16,17 +16,23 @@ using protocol::testing::Chain;
 using protocol::testing::pay;
 using protocol::testing::TestNetwork;
 using ::testing::HasSubstr;
+using web::testing::get;
+using web::testing::post;
 
 const std::string bcs = "application/octet-stream";
 
-net::HttpRequest get(std::string target) {
-  return {.method = "GET", .target = std::move(target), .headers = {}, .body = {}};
-}
-net::HttpRequest post(std::string target, std::string body, std::string type = "application/json; charset=UTF-8") {
-  return {.method = "POST",
-          .target = std::move(target),
-          .headers = {{"content-type", std::move(type)}},
-          .body = std::move(body)};
+// Through a router, as in the gateway.
+std::expected<Question, Problem> understand(const net::HttpRequest& request) {
+  std::optional<std::expected<Question, Problem>> result;
+  web::Router router({});
+  for (const Route& route : routes())
+    router.add(route.endpoint, [&](const web::Request& it, web::Reply) { result = gateway::understand(route, it); });
+  const auto recorded = web::testing::dispatch(router, request);
+  if (result) return std::move(*result);
+  return std::unexpected(Problem{.status = recorded->status(),
+                                 .kind = {},
+                                 .detail = recorded->json()["detail"],
+                                 .allow = recorded->header("Allow")});
 }
 
 template <class T>
@@ -154,19 +160,6 @@ TEST(GatewayRoutes, refusals_are_problems_with_all_that_a_client_needs) {
   const net::Page other = page_of(question, codec::encode(Answer(Refused{Malformed{evil}})));
   EXPECT_EQ(other.status, 400U);
   EXPECT_FALSE(Json::parse(other.body).is_discarded());
-}
-
-TEST(GatewayRoutes, the_description_names_every_route_and_refers_to_nothing_that_is_not_there) {
-  const Json description = Json::parse(openapi("1.2.3"));
-  for (const Route& route : routes()) EXPECT_TRUE(description["paths"].contains(route.path)) << route.path;
-  const std::string text = description.dump();
-  const std::string place = "#/components/schemas/";
-  std::size_t references = 0;
-  for (std::size_t at = text.find(place); at != std::string::npos; at = text.find(place, at + 1), ++references) {
-    const std::size_t from = at + place.size();
-    EXPECT_TRUE(description["components"]["schemas"].contains(text.substr(from, text.find('"', from) - from)));
-  }
-  EXPECT_GT(references, 50U);
 }
 
 }  // namespace

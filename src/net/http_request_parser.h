@@ -6,7 +6,6 @@
 // Thread rule: the loop's thread.
 #pragma once
 
-#include <algorithm>
 #include <utility>
 
 #include "net/asio.h"
@@ -18,21 +17,26 @@ namespace zef::net {
 
 class HttpRequestParser final : public boost::beast::http::basic_parser<true> {
  public:
+  static constexpr std::size_t fields_max = 100;
+
   // `head_bytes_max` covers the target, the header fields, the chunk extensions and the trailers together.
-  HttpRequestParser(std::uint32_t head_bytes_max, std::uint64_t body_bytes_max) : head_bytes_left_(head_bytes_max) {
+  HttpRequestParser(std::uint32_t head_bytes_max, std::uint64_t body_bytes_max) : head_bytes_max_(head_bytes_max) {
     header_limit(head_bytes_max);
     body_limit(body_bytes_max);
   }
 
   [[nodiscard]] HttpRequest& request() { return request_; }
   [[nodiscard]] unsigned http_version() const { return version_; }  // 11 for HTTP/1.1
+  // What the request occupies so far.
+  [[nodiscard]] std::size_t memory() const { return head_bytes_ + fields_ * bytes_per_field + request_.body.size(); }
 
  private:
   using Text = boost::beast::string_view;
+  static constexpr std::size_t bytes_per_field = 128;  // of its node in the map
 
   void charge(std::size_t bytes, ErrorCode& error) {
-    if (bytes > head_bytes_left_) error = boost::beast::http::error::header_limit;
-    head_bytes_left_ -= std::min(bytes, head_bytes_left_);
+    head_bytes_ += bytes;
+    if (head_bytes_ > head_bytes_max_ || fields_ > fields_max) error = boost::beast::http::error::header_limit;
   }
 
   void on_request_impl(boost::beast::http::verb /*verb*/, Text method, Text target, int version,
@@ -43,6 +47,7 @@ class HttpRequestParser final : public boost::beast::http::basic_parser<true> {
     version_ = static_cast<unsigned>(version);
   }
   void on_field_impl(boost::beast::http::field /*field*/, Text name, Text value, ErrorCode& error) override {
+    ++fields_;
     charge(name.size() + value.size() + std::string_view(":\r\n").size(), error);
     if (error || in_body_) return;  // trailers are discarded
     std::string lower(name);
@@ -67,7 +72,9 @@ class HttpRequestParser final : public boost::beast::http::basic_parser<true> {
 
   HttpRequest request_;
   unsigned version_ = 11;
-  std::size_t head_bytes_left_;
+  std::size_t head_bytes_max_;
+  std::size_t head_bytes_ = 0;
+  std::size_t fields_ = 0;
   bool in_body_ = false;
 };
 

@@ -1,8 +1,9 @@
 // A small HTTP/1.1 server: for those who look at a process, whose pages are made at once from what it knows, and for
 // programs, whose answers may come later or go on.
 //
-// Every connection, the wait for its next request, and the sizes of a request's head and body are bounded. Requests are
-// handled on the loop's thread: as long as pages come, the process is alive.
+// Every byte that is read or kept counts against a limit of Options (docs/security.md); at a limit, the address that uses
+// the most gives way (http_clients.h). An exception in a handler closes that connection only. Requests are handled on the
+// loop's thread: as long as pages come, the process is alive.
 //
 // Thread rule: the loop's thread. The loop outlives the server.
 #pragma once
@@ -41,6 +42,10 @@ struct HttpRequest {
   }
 };
 
+// The start of a stream of server-sent events. A client that loses it reconnects after `retry`.
+[[nodiscard]] Page event_stream_page(Duration retry = std::chrono::seconds(2));
+[[nodiscard]] bool wants_event_stream(const HttpRequest& request);
+
 // An answer that goes on. Destroying it ends the answer.
 class HttpStream {
  public:
@@ -54,6 +59,8 @@ class HttpStream {
 class HttpAnswer {
  public:
   virtual ~HttpAnswer() = default;
+  // An EventSource gives up on any status but 200, so a request that wants_event_stream() gets an empty stream with a
+  // retry delay in place of 503 or 504.
   virtual void send(Page page) = 0;
   // The page's body, if it has one, is the beginning. The connection ends with the answer.
   [[nodiscard]] virtual std::unique_ptr<HttpStream> begin(Page page) = 0;
@@ -68,11 +75,11 @@ struct HttpDoor {
 class HttpServer {
  public:
   struct Options {
-    std::size_t connections_max = 64;  // beyond, the oldest idle ones make room, or new ones are sent away
+    std::size_t connections_max = 64;  // beyond, another one is closed, or the new one gets 503
     std::uint32_t head_bytes_max = 16U << 10;
     std::uint64_t body_bytes_max = 0;
-    std::uint64_t bodies_bytes_max = 128U << 20;   // of all longer than 64 KiB together, answers too
-    std::size_t unsent_bytes_max = 256U << 10;     // of an answer that goes on
+    std::uint64_t bodies_bytes_max = 64U << 20;  // of all connections together: buffers, requests and unsent responses
+    std::size_t unsent_bytes_max = 256U << 10;   // of an answer that goes on
     Duration idle_max = std::chrono::seconds(30);  // for a request, and for an answer to be taken
     HttpDoor door{};
   };

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <deque>
 #include <stdexcept>
 #include <thread>
 
@@ -202,6 +203,97 @@ TEST_F(HttpServerTest, the_oldest_connection_makes_room_for_a_new_one) {
   EXPECT_TRUE(first.answer().ends_with("good day\n"));
   EXPECT_EQ(second.answer(), "");
   EXPECT_EQ(third.answer(), "");
+}
+
+// Clients on the test's own thread, which never block.
+class HttpLimitsTest : public ::testing::Test {
+ protected:
+  void serve(HttpServer::Options options) {
+    options.body_bytes_max = 1U << 20;
+    const auto on_request = [this](const HttpRequest& request, std::unique_ptr<HttpAnswer> answer) {
+      if (request.target == "/slow") return held_.push_back(std::move(answer));
+      answer->send({.status = request.target == "/busy" ? 503U : 200U,
+                    .body = std::string(request.target == "/long" ? 600'000 : 0, 'a') + "end"});
+    };
+    const auto refuse = [](unsigned status, std::string_view) { return Page{.status = status, .body = "end"}; };
+    server_ = HttpServer::serve(loop_, {"127.0.0.1", 0}, {on_request, refuse}, options).value();
+  }
+  Tcp::socket& send(std::string_view from, std::string_view bytes) {
+    Tcp::socket& socket = sockets_.emplace_back(io_, Tcp::endpoint(asio::ip::make_address(from), 0));
+    socket.connect({asio::ip::make_address("127.0.0.1"), server_->address().port});
+    socket.non_blocking(true);
+    for (ErrorCode error; !bytes.empty() && (!error || error == asio::error::would_block); loop_.turn(1ms))
+      bytes.remove_prefix(socket.write_some(asio::buffer(bytes.data(), bytes.size()), error));
+    testing::turn_while_busy(loop_, 10ms);
+    return socket;
+  }
+  // Up to the end of one response, or of the connection.
+  std::string response(Tcp::socket& socket) {
+    std::string text;
+    for (ErrorCode error;
+         (!error || error == asio::error::would_block) && !text.ends_with("end") && !text.ends_with("\n\n");
+         loop_.turn(1ms)) {
+      std::array<char, 65536> part{};
+      text.append(part.data(), socket.read_some(asio::buffer(part), error));
+    }
+    return text;
+  }
+  std::string status(std::string_view from, std::string_view request) {
+    const std::string text = response(send(from, request));
+    return text.empty() ? "closed" : text.substr(9, 3);
+  }
+  static std::string post(std::size_t announced, std::size_t sent) {
+    return "POST / HTTP/1.1\r\nContent-Length: " + std::to_string(announced) + "\r\n\r\n" + std::string(sent, ' ');
+  }
+
+  Loop loop_;
+  asio::io_context io_;
+  std::deque<Tcp::socket> sockets_;
+  std::vector<std::unique_ptr<HttpAnswer>> held_;
+  std::unique_ptr<HttpServer> server_;
+};
+
+TEST_F(HttpLimitsTest, memory_is_counted_as_it_arrives_and_the_largest_holder_gives_way) {
+  serve({.bodies_bytes_max = 1'000'000});
+  for (int i = 0; i < 10; ++i) send("127.0.0.2", post(900'000, 0));
+  EXPECT_EQ(status("127.0.0.1", post(600'000, 600'000)), "200");
+  Tcp::socket& hoarder = send("127.0.0.2", post(900'000, 800'000));
+  EXPECT_EQ(status("127.0.0.1", post(300'000, 300'000)), "200");
+  EXPECT_EQ(response(hoarder), "");
+  EXPECT_EQ(status("127.0.0.1", post(1'000'001, 1'000'001)), "503");
+}
+
+TEST_F(HttpLimitsTest, an_idle_connection_keeps_no_response) {
+  serve({.bodies_bytes_max = 1'000'000});
+  for (int i = 0; i < 4; ++i) EXPECT_EQ(status("127.0.0.1", "GET /long HTTP/1.1\r\n\r\n"), "200");
+  asio::write(sockets_.front(), asio::buffer(std::string("GET / HTTP/1.1\r\n\r\n")));
+  EXPECT_TRUE(response(sockets_.front()).ends_with("end"));
+}
+
+TEST_F(HttpLimitsTest, one_address_cannot_hold_every_connection) {
+  serve({.connections_max = 3});
+  for (int i = 0; i < 3; ++i) send("127.0.0.2", "GET /slow HTTP/1.1\r\n\r\n");
+  ASSERT_TRUE(turn_until(loop_, [&] { return held_.size() == 3; }));
+  EXPECT_EQ(status("127.0.0.2", "GET / HTTP/1.1\r\n\r\n"), "503");
+  EXPECT_EQ(status("127.0.0.2", "GET / HTTP/1.1\r\nAccept: text/event-stream\r\n\r\n"), "200");
+  EXPECT_EQ(status("127.0.0.1", "GET / HTTP/1.1\r\n\r\n"), "200");
+}
+
+TEST_F(HttpLimitsTest, an_event_source_is_told_to_retry_instead_of_503) {
+  serve({});
+  const std::string text = response(send("127.0.0.1", "GET /busy HTTP/1.1\r\nAccept: text/event-stream\r\n\r\n"));
+  EXPECT_TRUE(text.starts_with("HTTP/1.1 200 ") && text.ends_with("retry: 5000\n\n")) << text;
+}
+
+TEST_F(HttpLimitsTest, the_overhead_of_chunks_and_the_number_of_fields_are_limited) {
+  serve({});
+  std::string chunks = "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n";
+  for (int i = 0; i < 2300; ++i) chunks += std::string(1000, '0') + "1\r\na\r\n";
+  EXPECT_EQ(status("127.0.0.1", chunks + "0\r\n\r\n"), "413");
+  std::string fields = "GET / HTTP/1.1\r\n";
+  for (int i = 0; i < 100; ++i) fields += "a" + std::to_string(i) + ": b\r\n";
+  EXPECT_EQ(status("127.0.0.1", fields + "\r\n"), "200");
+  EXPECT_EQ(status("127.0.0.1", fields + "c: d\r\n\r\n"), "431");
 }
 
 TEST_F(HttpServerTest, a_busy_port_is_told) {

@@ -8,15 +8,17 @@
 
 #include "net/http_server.h"
 #include "wallet/session.h"
+#include "web/router.h"
 
 namespace zef::shop {
 
 struct FaucetOptions {
   net::Address address;
   net::HttpDoor door{};
+  std::string version{};         // of the program
   protocol::Uid account;         // that pays
   protocol::Amount gives;        // to each
-  protocol::Amount a_day;        // in all
+  protocol::Amount a_day;        // in all, fees included
   std::size_t an_address = 10;   // grants in a day
   bool behind_proxy = false;     // addresses are those in X-Forwarded-For
   unsigned bits = 16;            // of the proof of work
@@ -30,6 +32,7 @@ class Faucet {
 
   // Finishes what was signed before. Errors: io (a busy port), those of the wallet, unavailable.
   [[nodiscard]] Task<Result<net::Address>> start();
+  [[nodiscard]] web::Router& router();
 
  private:
   struct State;

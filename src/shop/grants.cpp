@@ -6,26 +6,28 @@ namespace zef::shop {
 
 void Grants::add(Grant grant) {
   if (std::ranges::find(grants_, grant.number, &Grant::number) != grants_.end()) return;
-  sum_ += static_cast<protocol::Balance>(grant.amount.value());
+  sum_ += grant.cost();
   grants_.push_back(std::move(grant));
 }
 
 void Grants::replace(std::deque<Grant> grants) {
   grants_ = std::move(grants);
   sum_ = 0;
-  for (const Grant& grant : grants_) sum_ += static_cast<protocol::Balance>(grant.amount.value());
+  for (const Grant& grant : grants_) sum_ += grant.cost();
 }
 
 void Grants::forget(WallTime now) {
   while (!grants_.empty() && grants_.front().at + period <= now) {
-    sum_ -= static_cast<protocol::Balance>(grants_.front().amount.value());
+    sum_ -= grants_.front().cost();
     grants_.pop_front();
   }
 }
 
 const Grant* Grants::find(const std::string& target, WallTime now) {
   forget(now);
-  const auto found = std::ranges::find(grants_, target, &Grant::target);
+  const auto found = std::ranges::find_if(grants_, [&, account = protocol::Uid::parse(target)](const Grant& grant) {
+    return grant.target == target || grant.account == account;
+  });
   return found == grants_.end() ? nullptr : &*found;
 }
 

@@ -19,6 +19,8 @@ struct Grant {
   protocol::SequenceNumber number;  // of the faucet's operation
   protocol::Amount amount;
   WallTime at;
+  protocol::Amount fee{};
+  [[nodiscard]] protocol::Balance cost() const { return protocol::Balance{amount.value()} + fee.value(); }
 };
 
 class Grants {
@@ -28,9 +30,10 @@ class Grants {
   void add(Grant grant);  // of an operation that is known already: changes nothing
   // All that was given, in the order of time.
   void replace(std::deque<Grant> grants);
-  // Nobody gets money twice in a day.
+  // The grant to this key or account, including one that opened the account.
   [[nodiscard]] const Grant* find(const std::string& target, WallTime now);
-  [[nodiscard]] protocol::Balance sum(WallTime now);
+  [[nodiscard]] protocol::Balance sum(WallTime now);  // fees included
+  [[nodiscard]] std::size_t size() const { return grants_.size(); }
 
   // Counts a grant for an address; how long it has to wait if it had `most` already.
   [[nodiscard]] std::optional<Duration> count(const std::string& address, std::size_t most, WallTime now);

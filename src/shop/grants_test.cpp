@@ -30,6 +30,19 @@ TEST(Grants, are_known_for_a_day) {
   EXPECT_EQ(grants.find("b", begin + 24h), nullptr);
 }
 
+TEST(Grants, count_fees_and_know_a_new_account_by_its_key_and_its_uid) {
+  Grants grants;
+  Grant opening = grant("a key", 4, begin);
+  opening.account = protocol::Uid::parse("3/4").value();
+  opening.fee = Amount(7);
+  grants.add(opening);
+  EXPECT_EQ(grants.sum(begin), 17);
+  EXPECT_NE(grants.find("a key", begin), nullptr);
+  EXPECT_NE(grants.find("3/4", begin), nullptr);
+  EXPECT_EQ(grants.find("3/5", begin), nullptr);
+  EXPECT_EQ(grants.sum(begin + 24h), 0);
+}
+
 TEST(Grants, an_address_waits_until_its_oldest_is_a_day_old) {
   Grants grants;
   EXPECT_EQ(grants.count("x", 2, begin), std::nullopt);

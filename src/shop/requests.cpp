@@ -3,14 +3,18 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <initializer_list>
+
+#include "net/crowds.h"
 
 namespace zef::shop {
 
 using codec::Json;
-using gateway::Problem;
 using protocol::Amount;
 using protocol::Balance;
 using protocol::Uid;
+using web::bad_request;
+using web::problem;
 
 namespace {
 
@@ -23,49 +27,119 @@ std::optional<Amount> amount_of(const Json& json) {
   return Amount(static_cast<std::uint64_t>(*value));
 }
 
-}  // namespace
-
-net::Page json_page(const Json& json, unsigned status) {
-  return {.status = status,
-          .content_type = "application/json",
-          .body = json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n"};
-}
-
-Problem problem(unsigned status, std::string kind, std::string detail, unsigned retry_after) {
-  return {.status = status, .kind = std::move(kind), .detail = std::move(detail), .retry_after = retry_after};
-}
-std::unexpected<Problem> wrong(std::string detail) {
-  return std::unexpected(problem(400, "BadRequest", std::move(detail)));
-}
-
+// The body, which has no other fields than these.
 std::expected<Json, Problem> object_of(const net::HttpRequest& request, std::initializer_list<std::string_view> names) {
+  if (auto fits = web::check_json_size(request.body); !fits) return std::unexpected(std::move(fits.error()));
   auto json = codec::parse_json(request.body);
-  if (!json) return wrong("the body: " + json.error());
-  if (!json->is_object()) return wrong("the body is no JSON object");
+  if (!json) return bad_request("the body: " + json.error());
+  if (!json->is_object()) return bad_request("the body is no JSON object");
   for (const auto& [name, unused] : json->items())
-    if (std::ranges::find(names, name) == names.end()) return wrong(fmt::format("there is no field '{}' here", name));
+    if (std::ranges::find(names, name) == names.end())
+      return bad_request(fmt::format("there is no field '{}' here", name));
   return std::move(*json);
 }
 
 std::expected<std::string, Problem> text_in(const Json& json, const char* name) {
   const auto found = json.find(name);
-  if (found == json.end() || !found->is_string()) return wrong(fmt::format("'{}' is missing, or no text", name));
+  if (found == json.end() || !found->is_string()) return bad_request(fmt::format("'{}' is missing, or no text", name));
   return found->get<std::string>();
 }
 std::expected<Uid, Problem> account_in(const Json& json, const char* name) {
   const auto text = text_in(json, name);
   if (!text) return std::unexpected(text.error());
   if (auto account = Uid::parse(*text)) return std::move(*account);
-  return wrong(fmt::format("{}: '{}' is no account: accounts are written like 3 or 3/0/17", name, *text));
+  return bad_request(fmt::format("{}: '{}' is no account: accounts are written like 3 or 3/0/17", name, *text));
 }
 std::expected<Amount, Problem> amount_in(const Json& json) {
   const auto found = json.find("amount");
   const auto amount = found == json.end() ? std::nullopt : amount_of(*found);
   if (amount && amount->value() > 0) return *amount;
-  return wrong("'amount' is missing, or no whole number above 0 of the smallest unit");
+  return bad_request("'amount' is missing, or no whole number above 0 of the smallest unit");
 }
 
-Problem problem_of(const client::Failure& failure) {
+}  // namespace
+
+std::expected<PaymentOrder, Problem> order_in(const net::HttpRequest& request) {
+  constexpr std::size_t key_length_max = 200;
+  std::string key = request.header("idempotency-key");
+  if (key.empty() || key.size() > key_length_max)
+    return bad_request(
+        fmt::format("send the header 'Idempotency-Key' with a name of this payment, at most {} characters: with "
+                    "the same one it is paid once, however often you ask",
+                    key_length_max));
+  const auto json = object_of(request, {"from", "to", "amount", "memo", "new_account"});
+  if (!json) return std::unexpected(json.error());
+  auto from = account_in(*json, "from");
+  if (!from) return std::unexpected(from.error());
+  auto to = account_in(*json, "to");
+  if (!to) return std::unexpected(to.error());
+  const auto amount = amount_in(*json);
+  if (!amount) return std::unexpected(amount.error());
+  PaymentOrder order{.key = std::move(key),
+                     .from = std::move(*from),
+                     .payment = {},
+                     .new_account = json->contains("new_account") && json->at("new_account") == true};
+  order.payment.recipient = protocol::Account{std::move(*to)};
+  order.payment.amount = *amount;
+  if (json->contains("memo")) {
+    const auto memo = text_in(*json, "memo");
+    if (!memo) return std::unexpected(memo.error());
+    if (memo->size() > decltype(order.payment.memo)::max_size_allowed)
+      return bad_request(fmt::format("the memo has {} bytes: at most {} are possible", memo->size(),
+                                     decltype(order.payment.memo)::max_size_allowed));
+    for (const char c : *memo) order.payment.memo.push_back(static_cast<std::uint8_t>(c));
+  }
+  return order;
+}
+
+std::expected<Invoice, Problem> invoice_in(const net::HttpRequest& request) {
+  const auto json = object_of(request, {"reference", "account", "amount"});
+  if (!json) return std::unexpected(json.error());
+  const auto reference = text_in(*json, "reference");
+  if (!reference) return std::unexpected(reference.error());
+  constexpr std::size_t longest = decltype(protocol::Payment::memo)::max_size_allowed;
+  if (reference->empty() || reference->size() > longest)
+    return bad_request(fmt::format("'reference' is the memo by which it is paid: 1 to {} bytes", longest));
+  const auto account = account_in(*json, "account");
+  if (!account) return std::unexpected(account.error());
+  const auto amount = amount_in(*json);
+  if (!amount) return std::unexpected(amount.error());
+  return Invoice{.reference = *reference, .account = *account, .amount = *amount};
+}
+
+std::expected<GrantRequest, Problem> grant_request_in(const net::HttpRequest& request) {
+  const auto json = object_of(request, {"challenge", "solution", "account", "public_key"});
+  if (!json) return std::unexpected(json.error());
+  const auto puzzle = text_in(*json, "challenge");
+  if (!puzzle) return std::unexpected(puzzle.error());
+  const auto solution = text_in(*json, "solution");
+  if (!solution) return std::unexpected(solution.error());
+  if (json->contains("account") == json->contains("public_key"))
+    return bad_request("name who gets the money: an 'account', or the 'public_key' of a new one");
+  GrantRequest ask{.account = {}, .key = {}, .puzzle = *puzzle, .solution = *solution};
+  if (json->contains("account")) {
+    auto account = account_in(*json, "account");
+    if (!account) return std::unexpected(account.error());
+    ask.account = std::move(*account);
+    return ask;
+  }
+  const auto text = text_in(*json, "public_key");
+  if (!text) return std::unexpected(text.error());
+  ask.key = protocol::PublicKey::parse_hex(*text);
+  if (!ask.key) return bad_request("'public_key' has 64 hexadecimal digits");
+  return ask;
+}
+
+std::string client_address_of(const net::HttpRequest& request, bool behind_proxy) {
+  if (!behind_proxy) return net::crowd_of(request.peer);
+  std::string address = request.header("x-forwarded-for");
+  address.erase(0, address.find_last_of(", ") + 1);  // the last one is the proxy's own word
+  if (std::ranges::count(address, ':') > 1 && !address.starts_with('[')) address = "[" + address + "]";
+  const std::size_t end = std::min(address.rfind(':'), address.rfind(']'));  // some add a port
+  return net::crowd_of(!address.starts_with('[') && end != std::string::npos ? address : address + ":0");
+}
+
+std::unexpected<Problem> problem_of(const client::Failure& failure) {
   switch (failure.kind) {
     case client::FailureKind::unavailable:
       return problem(
@@ -80,12 +154,12 @@ Problem problem_of(const client::Failure& failure) {
     default: return problem(409, "Conflict", failure.message);
   }
 }
-Problem problem_of(const Error& error) {
+std::unexpected<Problem> problem_of(const Error& error) {
   if (error.kind == ErrorKind::refused) return problem(409, "Conflict", error.message);
   return problem(500, "Storage", error.message);
 }
 
-Task<std::optional<Problem>> objection_to_paying(client::QuorumDriver& quorum, Uid to, bool new_account) {
+Task<std::expected<void, Problem>> check_recipient(client::QuorumDriver& quorum, Uid to, bool new_account) {
   const auto summary = co_await quorum.query_account(to);
   if (summary && summary->closed)
     co_return problem(422, "Closed",
@@ -95,7 +169,7 @@ Task<std::optional<Problem>> objection_to_paying(client::QuorumDriver& quorum, U
   if ((!summary || !summary->owner) && !new_account)
     co_return problem(422, "NotOpen",
                       fmt::format("account {} is not open: '\"new_account\": true' pays it all the same", to.text()));
-  co_return std::nullopt;
+  co_return std::expected<void, Problem>();
 }
 
 }  // namespace zef::shop

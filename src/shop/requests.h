@@ -1,37 +1,45 @@
-// What servers of wallets share: requests with a JSON object, taken apart, and what is wrong with them or with what they ask
-// for, as problem details (docs/gateway.md).
+// The requests of the shop and the faucet, read from their JSON bodies, and the problem details of what can go wrong.
 //
-// Values only, but for objection_to_paying().
+// Values only, but for check_recipient().
 #pragma once
 
 #include <expected>
-#include <initializer_list>
 #include <string>
 
 #include "client/quorum_driver.h"
-#include "codec/json.h"
-#include "gateway/routes.h"
-#include "net/http_server.h"
+#include "shop/shop_file.h"
+#include "web/request.h"
 
 namespace zef::shop {
 
-[[nodiscard]] net::Page json_page(const codec::Json& json, unsigned status = 200);
+using web::Problem;
 
-[[nodiscard]] gateway::Problem problem(unsigned status, std::string kind, std::string detail, unsigned retry_after = 0);
-[[nodiscard]] std::unexpected<gateway::Problem> wrong(std::string detail);
-[[nodiscard]] gateway::Problem problem_of(const client::Failure& failure);
-[[nodiscard]] gateway::Problem problem_of(const Error& error);
+struct PaymentOrder {
+  std::string key;  // Idempotency-Key
+  protocol::Uid from;
+  protocol::Payment payment;
+  bool new_account = false;
+};
+[[nodiscard]] std::expected<PaymentOrder, Problem> order_in(const net::HttpRequest& request);
+[[nodiscard]] std::expected<Invoice, Problem> invoice_in(const net::HttpRequest& request);
 
-// The body, which has no other fields than these.
-[[nodiscard]] std::expected<codec::Json, gateway::Problem> object_of(const net::HttpRequest& request,
-                                                                     std::initializer_list<std::string_view> names);
-[[nodiscard]] std::expected<std::string, gateway::Problem> text_in(const codec::Json& json, const char* name);
-[[nodiscard]] std::expected<protocol::Uid, gateway::Problem> account_in(const codec::Json& json, const char* name);
-// Of the field "amount": a number, or its digits as text.
-[[nodiscard]] std::expected<protocol::Amount, gateway::Problem> amount_in(const codec::Json& json);
+struct GrantRequest {
+  // The recipient: exactly one of the two.
+  std::optional<protocol::Uid> account;
+  std::optional<protocol::PublicKey> key;  // of a new account
+  std::string puzzle;
+  std::string solution;
+  [[nodiscard]] std::string target() const { return account ? account->text() : key.value().hex(); }
+};
+[[nodiscard]] std::expected<GrantRequest, Problem> grant_request_in(const net::HttpRequest& request);
+// The client's address as net::crowd_of() counts it; behind a proxy, the last one in X-Forwarded-For.
+[[nodiscard]] std::string client_address_of(const net::HttpRequest& request, bool behind_proxy);
 
-// Money sent to a closed account is destroyed, and to one that nobody opens lost. Nothing: it may be paid.
-[[nodiscard]] Task<std::optional<gateway::Problem>> objection_to_paying(client::QuorumDriver& quorum, protocol::Uid to,
-                                                                        bool new_account);
+[[nodiscard]] std::unexpected<Problem> problem_of(const client::Failure& failure);
+[[nodiscard]] std::unexpected<Problem> problem_of(const Error& error);
+
+// Money sent to a closed account is destroyed, and to one that nobody opens lost.
+[[nodiscard]] Task<std::expected<void, Problem>> check_recipient(client::QuorumDriver& quorum, protocol::Uid to,
+                                                                 bool new_account);
 
 }  // namespace zef::shop

@@ -15,12 +15,14 @@
 #include "shop/shop_file.h"
 #include "shop/webhooks.h"
 #include "wallet/session.h"
+#include "web/router.h"
 
 namespace zef::shop {
 
 struct ShopOptions {
   net::Address address;
   net::HttpDoor door{};
+  std::string version{};                          // of the program
   Duration look_every = std::chrono::seconds(1);  // at the validators, for what has arrived
   std::optional<Webhooks::Options> webhooks{};
 };
@@ -33,6 +35,7 @@ class Shop {
   // At the first start it waits for a quorum, which says from where on payments are told. What was signed before is
   // finished in the background. Errors: io (a busy port), those of the file.
   [[nodiscard]] Task<Result<net::Address>> start();
+  [[nodiscard]] web::Router& router();
 
  private:
   struct State;

@@ -10,13 +10,14 @@ using namespace protocol;
 using std::chrono::milliseconds;
 
 CarelessOwner::CarelessOwner(User::World world, const Committees& committees, std::uint64_t account,
-                             const KeySeed& seed, SimRng rng)
+                             const KeySeed& seed, SimRng rng, AreVotesSplit are_votes_split)
     : world_(world),
       committees_(committees),
       uid_(Uid::genesis(account)),
       seed_(seed),
       rules_(world.genesis),
-      process_(world.schedule, world.network, world.network.new_site(), rules_, world.validators, rng) {
+      process_(world.schedule, world.network, world.network.new_site(), rules_, world.validators, rng),
+      are_votes_split_(std::move(are_votes_split)) {
   world_.workload.copied.insert(uid_);
 }
 CarelessOwner::~CarelessOwner() { process_.executor.kill(); }
@@ -34,14 +35,16 @@ Task<void> CarelessOwner::live() {
     const bool waits_for_sweep = process_.rng.chance(600'000);
     while ((waits_for_sweep ? workload.swept : committees_.rules().newest().epoch) <= epoch)
       co_await sleep_for(process_.executor, milliseconds(200));
-    co_await pay();
+    const bool paid = co_await pay();
     accident_.reset();
+    idle_ = !paid;
+    if (idle_) co_return;
   }
   const Epoch last = committees_.rules().newest().epoch;
   while (workload.swept < last) co_await sleep_for(process_.executor, milliseconds(200));
   if (process_.rng.chance(300'000)) {
     co_await abandon_lock(last, true);
-    co_await pay();
+    (void)co_await pay();
   }
   idle_ = true;
 }
@@ -106,7 +109,7 @@ Task<void> CarelessOwner::send(Request request, std::vector<std::size_t> places,
     (void)co_await process_.quorum.in(request.epoch).validator(place).ask(order, milliseconds(300));
 }
 
-Task<void> CarelessOwner::pay() {
+Task<bool> CarelessOwner::pay() {
   const auto wallet = restore_wallet();
   const Transfer transfer = payment(process_.rng.between(20, 200));
   while (true) {
@@ -114,7 +117,13 @@ Task<void> CarelessOwner::pay() {
     const auto paid = co_await wallet->run(transfer);
     if (paid) {
       world_.reports.done(paid->request);
-      co_return world_.liveness.paid(uid_);
+      world_.liveness.paid(uid_);
+      co_return true;
+    }
+    const auto state = co_await process_.quorum.query_account(uid_);
+    if (state && are_votes_split_({uid_, state->next})) {
+      world_.journal.count("owners who split the honest votes");
+      co_return false;
     }
     world_.liveness.payment_failed(uid_, paid.error().message);
     co_await sleep_for(process_.executor, milliseconds(300));

@@ -10,14 +10,17 @@
 #include <vector>
 
 #include "sim/committees.h"
+#include "sim/place.h"
 
 namespace zef::sim {
 
 class CarelessOwner {
  public:
+  // Judge::are_votes_split. The protocol promises an owner nothing in the epoch in which its own requests have done that.
+  using AreVotesSplit = std::function<bool(const Place&)>;
   // The committees outlive it.
-  CarelessOwner(User::World world, const Committees& committees, std::uint64_t account, const KeySeed& seed,
-                SimRng rng);
+  CarelessOwner(User::World world, const Committees& committees, std::uint64_t account, const KeySeed& seed, SimRng rng,
+                AreVotesSplit are_votes_split);
   CarelessOwner(const CarelessOwner&) = delete;
   CarelessOwner& operator=(const CarelessOwner&) = delete;
   ~CarelessOwner();
@@ -33,7 +36,8 @@ class CarelessOwner {
   Task<void> abandon_lock(protocol::Epoch epoch, bool aborted);
   Task<bool> abort_as(client::ChainState other, protocol::Uid instance, protocol::Proof start);
   Task<void> send(protocol::Request request, std::vector<std::size_t> places, std::optional<protocol::Proof> start);
-  Task<void> pay();
+  // False: it cannot, as its own requests have split the votes.
+  Task<bool> pay();
   [[nodiscard]] protocol::Transfer payment(std::uint64_t amount);
   [[nodiscard]] std::vector<std::size_t> members(protocol::Epoch epoch) const;
   [[nodiscard]] std::unique_ptr<client::AccountDriver> restore_wallet();
@@ -44,6 +48,7 @@ class CarelessOwner {
   KeySeed seed_;
   const protocol::Network rules_;  // with the epochs that it has heard of
   ClientProcess process_;
+  AreVotesSplit are_votes_split_;
   std::optional<protocol::Epoch> accident_;
   bool idle_ = false;
   TaskScope scope_;

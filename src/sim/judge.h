@@ -50,6 +50,9 @@ class Judge {
   [[nodiscard]] Witness& witness() { return witness_; }
   [[nodiscard]] const Chronicle& chronicle(std::size_t validator) const { return *chronicles_[validator]; }
   [[nodiscard]] bool has_accounts(protocol::ShardId shard) const { return occupied_[shard.value()]; }
+  // Whether honest members of the newest committee have voted for several requests of this number, so that none gets a
+  // quorum without Byzantine votes.
+  [[nodiscard]] bool are_votes_split(const Place& place) const;
   // Runs the schedule until all honest validators agree, or says why they do not.
   void finish(const std::vector<protocol::Uid>& accounts);
 

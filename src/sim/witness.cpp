@@ -128,6 +128,13 @@ void Witness::check_vote(const Watched& watched, const Vote& vote, const std::sh
   if (added && query) voted_.push_back({watched.validator, query, request->account, request->sequence_number, hash});
 }
 
+const Hash* Witness::vote_of(std::size_t validator, Epoch epoch, const Place& place) const {
+  const auto votes = votes_.find({validator, epoch});
+  if (votes == votes_.end()) return nullptr;
+  const auto vote = votes->second.find(place);
+  return vote == votes->second.end() ? nullptr : &vote->second;
+}
+
 // L5: round 0 ends 1 s after the first message about the instance, at the earliest.
 void Witness::check_timeout(const Watched& watched, const Timeout& timeout) {
   if (timeout.round != Round(0)) return;

@@ -34,6 +34,8 @@ class Witness {
     protocol::Hash request;
   };
   [[nodiscard]] const std::vector<Voted>& voted() const { return voted_; }
+  // The request that the validator has voted for in this epoch; nullptr: none.
+  [[nodiscard]] const protocol::Hash* vote_of(std::size_t validator, protocol::Epoch epoch, const Place& place) const;
   // Queries of anybody, for who wants to send them again.
   [[nodiscard]] const std::vector<std::shared_ptr<const Bytes>>& overheard() const { return overheard_; }
   // The answer to a `voted` query that was asked again.

@@ -256,8 +256,9 @@ void World::make_clients() {
   if (!calm()) make_generated_client();
   if (beyond_f()) return;
   for (; account < first_generated() && genesis_.committees.size() > 1; ++account)
-    careless_.push_back(std::make_unique<CarelessOwner>(user_world(), committees_, account,
-                                                        genesis_.account_seeds[account], rng_.fork()));
+    careless_.push_back(std::make_unique<CarelessOwner>(
+        user_world(), committees_, account, genesis_.account_seeds[account], rng_.fork(),
+        [this](const Place& place) { return judge_->are_votes_split(place); }));
   shop_ = std::make_unique<Shop>(
       user_world(), std::vector(workload_.book.begin(), workload_.book.begin() + shop_accounts), rng_.fork());
 }

@@ -130,30 +130,14 @@ class WebStore final : public ReadOnlyStore {
     if (status == 416) co_return Object{};  // the range begins beyond its end
     std::string message = fmt::format("{}{}: the server answers {}", url_, place, shown(refusal_of(*answer)));
     if (status == 429) co_return store_fail(StoreErrorKind::throttled, std::move(message));
-    if (status >= 500) co_return store_fail(StoreErrorKind::unavailable, std::move(message));
+    if (status >= 500 || status == 408 || status == 425)
+      co_return store_fail(StoreErrorKind::unavailable, std::move(message));
+    if (status / 100 == 3) message += "; redirects are not followed, so give the final URL";
     co_return store_fail(StoreErrorKind::denied, std::move(message));
   }
 
   std::unique_ptr<http::Client> client_;
   std::string url_;  // ends with '/'
-};
-
-// Where a reader may not list, an object that does not exist is denied to him.
-class NeverListed final : public ReadOnlyStore {
- public:
-  explicit NeverListed(std::unique_ptr<ObjectStore> inner) : inner_(std::move(inner)) {}
-  Task<Read> get(std::string key, std::optional<Range> range) override {
-    auto object = co_await inner_->get(std::move(key), range);
-    if (object && *object) found_ = true;
-    if (object || object.error().kind != StoreErrorKind::denied) co_return object;
-    if (found_) co_return std::nullopt;
-    object.error().message += "; it may also be that nothing is there yet";
-    co_return object;
-  }
-
- private:
-  std::unique_ptr<ObjectStore> inner_;
-  bool found_ = false;
 };
 
 Result<std::unique_ptr<ObjectStore>> open_plain(Executor& executor, std::string_view url, std::string_view part) {
@@ -186,7 +170,7 @@ Result<std::unique_ptr<ObjectStore>> open_public_store(Executor& executor, Rng& 
   if (!opened) return opened;
   RetryOptions options;
   options.get.deadline = patience;
-  return std::make_unique<RetryingStore>(std::make_unique<NeverListed>(std::move(*opened)), executor, rng, options);
+  return std::make_unique<RetryingStore>(std::move(*opened), executor, rng, options);
 }
 
 }  // namespace zef::store

@@ -18,8 +18,8 @@
 
 namespace zef::store {
 
-// Bucket `part` of the URL, with retries for a minute. Who may not list a bucket is told that a missing object is
-// denied, so that is missing here once another one was found.
+// Bucket `part` of the URL, with retries for a minute. A bucket that forbids listing answers `denied` for a
+// missing object; only the caller knows whether the object has to exist.
 [[nodiscard]] Result<std::unique_ptr<ObjectStore>> open_public_store(Executor& executor, Rng& rng, std::string_view url,
                                                                      std::string_view part);
 

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <atomic>
+
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
 #include "base/testing/temp_folder.h"
@@ -66,17 +68,20 @@ TEST_F(PublicStoreTest, reads_from_a_web_server_that_is_busy_now_and_then) {
   for (const FakeRequest& request : server.seen()) EXPECT_EQ(request.method, "GET");
 }
 
-// Whoever may not list a bucket is not told that an object is missing.
-TEST_F(PublicStoreTest, takes_what_is_denied_for_missing_once_something_was_found) {
-  FakeServer server([](const FakeRequest& request) -> FakeReply {
+TEST_F(PublicStoreTest, a_denial_a_redirect_or_a_timeout_never_means_missing) {
+  std::atomic<int> status = 0;
+  FakeServer server([&](const FakeRequest& request) -> FakeReply {
     if (request.path() == "/certified/head") return {.headers = {}, .body = "x"};
-    return {.status = 403, .headers = {}, .body = "<Error><Code>AccessDenied</Code></Error>"};
+    return {.status = status == 408 ? status.exchange(200) : status.load(), .headers = {}, .body = "y"};
   });
   const auto store = open(server.url());
-  const auto denied = executor_.run_until(store->get("books/b", std::nullopt));
-  EXPECT_EQ(denied.error().kind, StoreErrorKind::denied);
   EXPECT_EQ(get(*store, "head"), "x");
-  EXPECT_EQ(get(*store, "books/b"), "-");
+  for (const int refusal : {403, 302, 401}) {
+    status = refusal;
+    EXPECT_EQ(executor_.run_until(store->get("books/b", std::nullopt)).error().kind, StoreErrorKind::denied) << refusal;
+  }
+  status = 408;
+  EXPECT_EQ(get(*store, "books/b"), "y");
 }
 
 }  // namespace

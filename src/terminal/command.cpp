@@ -84,6 +84,7 @@ std::optional<ErrorKind> kind_of_exit(int status) {
     case ExitCode::fenced: return ErrorKind::fenced;
     case ExitCode::io: return ErrorKind::io;
     case ExitCode::ok:
+    case ExitCode::incomplete:
     case ExitCode::failed: break;
   }
   return std::nullopt;

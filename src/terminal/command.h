@@ -38,6 +38,7 @@ enum class ExitCode : int {
   corrupt = 5,      // stored bytes are damaged
   fenced = 6,       // another process has taken over
   io = 7,           // the machine does not allow it: busy port, full disk, permission
+  incomplete = 8,   // an audit found nothing wrong, but could not prove everything
 };
 [[nodiscard]] ExitCode exit_code_of(ErrorKind kind);
 // For whoever runs the program as a child. Nothing for `ok` and for what is no exit code of ours.

@@ -75,7 +75,7 @@ class Bookkeeper {
                                                                 std::uint32_t& next_number);
 
   // Of a validator that publishes: books that are public. From then on others are merged only when a list grows too long:
-  // who follows what is public need not read a merged book if it has read those that it was made of.
+  // `zef books follow` need not read a merged book if it has read those that it was made of.
   void set_public(std::optional<std::set<protocol::Hash>> books) { public_ = std::move(books); }
 
   // Reads which books a shard has, where that is not known yet.

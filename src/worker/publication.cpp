@@ -1,6 +1,7 @@
 #include "worker/publication.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 #include <utility>
 
@@ -24,14 +25,27 @@ ShardId shard_in(std::size_t group, std::size_t i) {
 
 void Publication::start(ValidatorIndex validator) {
   validator_ = validator;
-  if (options_.open) scope_.spawn(run());
+  running_ = static_cast<bool>(options_.open);
+  if (running_) scope_.spawn(run());
+}
+
+Task<> Publication::flush(Duration limit) {
+  if (!running_) co_return;
+  flushed_.reset();
+  flush_wanted_.set();
+  if (!co_await flushed_.wait_for(limit))
+    log::warning("worker", "publishing takes too long to wait for; the next owner of these shards publishes them");
 }
 
 Task<> Publication::run() {
   for (;;) {
-    co_await sleep_for(parts_.executor, options_.every);
+    const bool flushing = co_await flush_wanted_.wait_for(options_.every);
+    flush_wanted_.set();  // drops the waiter of a wait that timed out
+    flush_wanted_.reset();
     const auto published = co_await publish();
-    if (!published && published.error().kind == ErrorKind::fenced) co_return parts_.on_fenced(published.error());
+    running_ = published || published.error().kind != ErrorKind::fenced;
+    if (flushing || !running_) flushed_.set();
+    if (!running_) co_return parts_.on_fenced(published.error());
     if (!published && !std::exchange(failing_, true))
       log::warning("worker", "nothing is published until this is mended: {}", published.error().message);
     if (published && std::exchange(failing_, false)) log::info("worker", "the public books are up to date again");
@@ -52,7 +66,7 @@ Task<Result<bool>> Publication::open_stores() {
   certified_ = std::move(*certified);
   states_ = std::move(*states);
   urls_ = std::move(*urls);
-  tables_made_ = {};
+  published_ = {};
   publisher_ = std::make_unique<books::Publisher>(
       books::Publisher::Parts{parts_.executor, *certified_, *states_, parts_.network, validator_, parts_.key});
   co_return true;
@@ -73,12 +87,20 @@ Task<Result<void>> Publication::publish() {
     if (auto active = co_await ledger::check_active(parts_.store, parts_.self); !active) co_return active;
   std::vector<books::Publisher::Part> parts;
   keys_.clear();
+  auto after = published_;
   for (std::size_t group = 0; group < ledger::group_count; ++group)
-    if (auto added = co_await add_group(group, *seen, epochs, parts); !added) co_return added;
-  if (parts.empty()) co_return Result<void>{};
+    if (auto added = co_await add_group(group, *seen, epochs, after[group], parts); !added) co_return added;
+  const std::size_t epochs_known = parts_.network.epochs->decisions().size();
+  if (parts.empty() && (*seen == 0 || epochs_known == epochs_published_)) {
+    published_ = std::move(after);
+    co_return Result<void>{};
+  }
   const auto published =
       co_await publisher_->publish(std::move(parts), [this](const books::PublicBook& book) { return read_book(book); });
   if (!published) co_return std::unexpected(published.error());
+  for (const ShardId shard : published->late) after[ledger::group_of(shard)] = {};
+  published_ = std::move(after);
+  epochs_published_ = epochs_known;
   std::set<Hash> known;
   for (const auto& [hash, key] : keys_) known.insert(hash);
   parts_.books.set_public(std::move(known));
@@ -100,12 +122,29 @@ Task<Publication::Rows> Publication::take_rows(std::size_t group) {
   co_return rows;
 }
 
-Task<Result<void>> Publication::add_group(std::size_t group, std::uint64_t seen, const Epochs& epochs,
+// Whether the parts differ from what was published last.
+bool Publication::update(Published& last, const std::vector<books::Publisher::Part>& parts) {
+  std::vector<books::Shelf> shelves;
+  for (const books::Publisher::Part& part : parts) {
+    books::Shelf& shelf = shelves.emplace_back(part.shelf);
+    shelf.seen = 0;
+    for (const books::Shelf& old : last.shelves)
+      if (std::ranges::includes(old.shards, shelf.shards)) shelf.table = old.table;  // as books::put_shelf does
+    if (part.table) shelf.table = {part.table->hash, part.table->index_bytes, part.table->bytes.size()};
+    if (!shelf.table) last.table_made.reset();  // shelves were joined: the next round makes a table
+  }
+  return std::exchange(last.shelves, shelves) != shelves;
+}
+
+Task<Result<void>> Publication::add_group(std::size_t group, std::uint64_t seen, const Epochs& epochs, Published& last,
                                           std::vector<books::Publisher::Part>& parts) {
   const MonotonicTime now = parts_.executor.now();
-  std::optional<MonotonicTime>& made = tables_made_[group];
+  Epochs here_epochs;
+  for (const auto& entry : epochs)
+    if (ledger::group_of(entry.first) == group) here_epochs.insert(entry);
+  if (here_epochs != last.epochs) last = {.epochs = std::move(here_epochs), .shelves = {}, .table_made = {}};
   Rows rows;
-  const bool with_table = !made || now - *made >= options_.tables_every;
+  const bool with_table = !last.table_made || now - *last.table_made >= options_.tables_every;
   if (with_table) rows = co_await take_rows(group);
   if (auto saved = co_await parts_.checkpoints.save(group); !saved) co_return saved;
 
@@ -132,6 +171,7 @@ Task<Result<void>> Publication::add_group(std::size_t group, std::uint64_t seen,
     for (const ledger::BookName& book : owned->books)
       its.books.push_back({book.hash, book.index_bytes, book.bytes, book.tier});
   }
+  std::vector<books::Publisher::Part> own;
   for (auto& [hashes, part] : shelves) {
     if (with_table) {
       books::TableWriter writer({parts_.network.id, validator_, static_cast<std::uint32_t>(group)});
@@ -141,9 +181,10 @@ Task<Result<void>> Publication::add_group(std::size_t group, std::uint64_t seen,
       }
       part.table = std::move(writer).finish();
     }
-    parts.push_back(std::move(part));
+    own.push_back(std::move(part));
   }
-  if (with_table && !shelves.empty()) made = now;
+  if (with_table && !own.empty()) last.table_made = now;
+  if (update(last, own)) std::ranges::move(own, std::back_inserter(parts));
   co_return Result<void>{};
 }
 

@@ -2,6 +2,7 @@
 // (ledger/public_urls.h, docs/auditing.md): each time the shards are saved first, so that their books are whole.
 //
 // Payments never wait for a public bucket, and neither do checkpoints: what cannot be published now is published later.
+// A group that has not changed is not published again, so an idle validator adds nothing to its buckets.
 //
 // Thread rule: one executor.
 #pragma once
@@ -38,9 +39,12 @@ class Publication {
   Publication(Parts parts, Options options) : parts_(std::move(parts)), options_(std::move(options)) {}
 
   void start(protocol::ValidatorIndex validator);
-  void stop() { scope_.clear(); }
-  // Now; nothing happens if the validator publishes nothing.
-  Task<Result<void>> publish();
+  void stop() {
+    running_ = false;
+    scope_.clear();
+  }
+  // Publishes now instead of at the end of the period, and waits for that, at most `limit`.
+  Task<> flush(Duration limit);
 
   [[nodiscard]] std::uint64_t heads() const { return heads_; }  // that had something of this worker
 
@@ -48,10 +52,18 @@ class Publication {
   // The epochs of the shards that were here before the newest head was read: of others it proves nothing.
   using Epochs = std::map<protocol::ShardId, std::uint64_t>;
   using Rows = std::map<protocol::ShardId, std::vector<books::AccountRow>>;
+  // What this worker last published of a group.
+  struct Published {
+    Epochs epochs;
+    std::vector<books::Shelf> shelves;  // `seen` is 0; with the table that each has kept
+    std::optional<MonotonicTime> table_made;
+  };
   Task<> run();
+  Task<Result<void>> publish();
   Task<Result<bool>> open_stores();
-  Task<Result<void>> add_group(std::size_t group, std::uint64_t seen, const Epochs& epochs,
+  Task<Result<void>> add_group(std::size_t group, std::uint64_t seen, const Epochs& epochs, Published& last,
                                std::vector<books::Publisher::Part>& parts);
+  static bool update(Published& last, const std::vector<books::Publisher::Part>& parts);
   Task<Rows> take_rows(std::size_t group);
   Task<Result<store::Content>> read_book(books::PublicBook book);
 
@@ -62,10 +74,14 @@ class Publication {
   std::shared_ptr<store::ObjectStore> certified_;
   std::shared_ptr<store::ObjectStore> states_;
   std::unique_ptr<books::Publisher> publisher_;
-  std::array<std::optional<MonotonicTime>, ledger::group_count> tables_made_;
+  std::array<Published, ledger::group_count> published_;
+  std::size_t epochs_published_ = 0;
   std::map<protocol::Hash, std::string> keys_;  // of books in the private store
   std::uint64_t heads_ = 0;
   bool failing_ = false;
+  bool running_ = false;
+  Event flush_wanted_{parts_.executor};
+  Event flushed_{parts_.executor};
   TaskScope scope_;  // last: its task uses everything above
 };
 

@@ -59,6 +59,34 @@ TEST_F(PublicationTest, nothing_is_published_unless_the_store_says_where) {
   EXPECT_EQ(count("certified", "heads/"), heads);
 }
 
+TEST_F(PublicationTest, an_idle_validator_publishes_nothing_new) {
+  publish_to({"certified", "states"});
+  validator.start_all();
+  pay_some(20);
+  validator.executor().advance(seconds(30));
+  const std::size_t files = count("certified", "") + count("states", "");
+  validator.executor().advance(seconds(300));
+  EXPECT_EQ(count("certified", "") + count("states", ""), files);
+  pay_some(1);
+  validator.executor().advance(seconds(6));
+  audit::testing::LocalAudit audit(net, buckets["certified"], buckets["states"]);
+  ASSERT_TRUE(audit.advance());
+  EXPECT_EQ(audit.auditor.figures().requests, 21U);
+  EXPECT_EQ(audit::verdict_of(audit.auditor.figures()), audit::Verdict::clean);
+}
+
+TEST_F(PublicationTest, a_clean_stop_publishes) {
+  publish_to({"certified", "states"});
+  validator.options().publication.every = std::chrono::hours(1);
+  validator.start_all();
+  pay_some(3);
+  for (const char* name : {"w0", "w1"}) ASSERT_TRUE(validator.executor().run_until(validator.find(name)->drain()));
+  audit::testing::LocalAudit audit(net, buckets["certified"], buckets["states"]);
+  ASSERT_TRUE(audit.advance());
+  EXPECT_EQ(audit.auditor.figures().requests, 3U);
+  EXPECT_EQ(audit::verdict_of(audit.auditor.figures()), audit::Verdict::clean);
+}
+
 TEST_F(PublicationTest, an_audit_finds_nothing_wrong_whoever_dies_and_wherever_shards_go) {
   publish_to({"certified", "states"});
   validator.options().checkpoints.every = seconds(4);
@@ -88,6 +116,7 @@ TEST_F(PublicationTest, an_audit_finds_nothing_wrong_whoever_dies_and_wherever_s
   audit::testing::LocalAudit last(net, buckets["certified"], buckets["states"]);
   ASSERT_TRUE(last.advance());
   EXPECT_EQ(last.faults(), "");
+  EXPECT_EQ(audit::gaps_of(last.auditor.figures()), std::vector<std::string>());
   EXPECT_EQ(last.auditor.figures().requests, 480U);
   std::uint64_t received = 0;
   for (std::uint64_t i = 0; i < 16; ++i) received += validator.account(net.uid(i))->received;
@@ -95,7 +124,7 @@ TEST_F(PublicationTest, an_audit_finds_nothing_wrong_whoever_dies_and_wherever_s
   EXPECT_EQ(last.auditor.figures().credits, received);
 }
 
-TEST_F(PublicationTest, who_follows_reads_nothing_twice_while_books_merge) {
+TEST_F(PublicationTest, who_follows_reads_each_book_once_while_books_merge) {
   publish_to({"certified", "states"});
   validator.options().checkpoints.every = seconds(1);
   validator.options().books.merge_from = 2;
@@ -123,7 +152,7 @@ TEST_F(PublicationTest, who_follows_reads_nothing_twice_while_books_merge) {
     pay_some(8);
   }
   EXPECT_GT(merged, 10U);
-  EXPECT_EQ(following.auditor.figures().books - books_at_first, as_written);
+  EXPECT_EQ(following.auditor.figures().books - books_at_first, as_written + merged);
 }
 
 }  // namespace

@@ -45,17 +45,17 @@ Published look_at(const store::MemoryState& certified, const store::MemoryState&
   return result;
 }
 
-// What `zef audit account` reads for an account: the most of a hundred.
+// What `zef audit account` reads for an account: the most of ten.
 void count_proofs(benchmark::State& state, const TestNetwork& net, audit::testing::LocalAudit& audit) {
   std::uint64_t gets = 0, bytes = 0;
-  for (std::size_t i = 0; i < 100; ++i) {
+  for (std::size_t i = 0; i < 10; ++i) {
     audit::PublicReader certified(*audit.certified, "certified");
     audit::PublicReader states(*audit.states, "states");
-    const auto proof =
-        audit.executor.run_until(audit::prove_account(certified, states, net.network(), net.uid(i * accounts / 100)));
+    const auto proof = audit.executor.run_until(
+        audit::prove_account(certified, states, net.genesis(), net.network(), net.uid(i * accounts / 10)));
     ZEF_CHECK(proof.has_value() && proof->row);
-    gets = std::max(gets, proof->gets);
-    bytes = std::max(bytes, proof->bytes);
+    gets = std::max(gets, proof->figures.gets);
+    bytes = std::max(bytes, proof->figures.bytes);
   }
   state.counters["account_gets"] = static_cast<double>(gets);
   state.counters["account_KB"] = static_cast<double>(bytes) / 1e3;

@@ -24,6 +24,7 @@ constexpr Duration garbage_period_max = std::chrono::minutes(10);
 // Answers that take longer are told in the service log, so many a minute.
 constexpr Duration slow_from = std::chrono::seconds(1);
 constexpr std::uint64_t slow_answers_told = 100;
+constexpr Duration last_publication_time_max = std::chrono::seconds(8);  // twice in a drain
 
 std::uint64_t microseconds(Duration time) {
   return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(time).count());
@@ -474,6 +475,7 @@ struct Worker::State {
   }
 
   Task<Result<void>> drain() {
+    if (publication && !stopped) co_await publication->flush(last_publication_time_max);
     if (moves && !stopped) co_await moves->give_all(options.drain_time_max);
     serving = false;
     // Shared: a connection that closes only after the time is up still sets it.
@@ -485,8 +487,10 @@ struct Worker::State {
       if (auto durable = co_await log->drain(); !durable) co_return durable;
       release();  // what waited for the last records
     }
+    // What happened since the drain began, in shards that no other worker took.
+    if (publication && !stopped && shards.size() > 0) co_await publication->flush(last_publication_time_max);
+    if (publication) publication->stop();
     if (log && !stopped && options.checkpoints.every > Duration::zero()) {  // the successor has nothing to replay then
-      if (publication) publication->stop();
       if (converter) converter->stop();
       checkpointer->stop();
       if (const auto saved = co_await checkpointer->save_all(); !saved)

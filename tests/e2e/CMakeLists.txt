@@ -30,6 +30,8 @@ zef_script_test(e2e/store_id store_id.py LABELS e2e TIMEOUT 300)
 zef_script_test(e2e/logs logs.py LABELS e2e TIMEOUT 600)
 zef_script_test(e2e/tls tls.py LABELS e2e TIMEOUT 600)
 zef_script_test(e2e/gateway gateway.py LABELS e2e TIMEOUT 600)
+zef_script_test(e2e/event_streams event_streams.py LABELS e2e TIMEOUT 300
+  ENVIRONMENT "NGINX=${PROJECT_SOURCE_DIR}/tests/proxy/nginx/usr/sbin/nginx")
 zef_script_test(e2e/sdk sdk.py LABELS e2e TIMEOUT 600)
 zef_script_test(e2e/liar liar.py LABELS e2e SERIAL TIMEOUT 600)
 zef_script_test(e2e/page page.py LABELS e2e TIMEOUT 600)

@@ -20,18 +20,18 @@ class Books(unittest.TestCase):
 
     @classmethod
     def tearDownClass(cls):
-        cls.network.stop()
+        cls.network.kill()
         remove(cls.folder)
 
     def audit(self, *arguments):
         outcome = run("audit", "--json", *arguments)
-        self.assertIn(outcome.status, (0, 1, 2), outcome)
+        self.assertIn(outcome.status, (0, 1, 2, 8), outcome)
         return outcome
 
     def requests(self):
-        """What each validator has published; nothing as long as one of them has not begun."""
+        """What each validator has published; nothing as long as the audit is incomplete."""
         outcome = self.audit("--dir", self.dir)
-        if outcome.status == 2 and outcome.json["error"] == "not_found":
+        if outcome.status == 8 or outcome.status == 2 and outcome.json["error"] == "not_found":
             return []
         self.assertEqual(outcome.status, 0, outcome)
         return [validator["requests"] for validator in outcome.json["validators"]]
@@ -73,11 +73,16 @@ class Books(unittest.TestCase):
         self.pay(5, without)
         after = [requests + 5 for requests in before[:3]] + [before[3]]
         wait_until(lambda: self.requests() == after, "the other three have published the payments")
-        followed = done("books", "follow", "--to", "validator-3", "--dir", self.dir, "--json")
-        self.assertEqual(followed.json["waiting"], 0, followed)
+        damaged = os.path.join(self.folder, "damaged")
+        os.makedirs(os.path.join(damaged, "certified"))
+        with open(os.path.join(damaged, "certified", "head"), "wb") as file:
+            file.write(b"\1\0 no head")
+        followed = run("books", "follow", "--to", "validator-3", "--dir", self.dir, "--from", damaged, "--from",
+                       os.path.join(self.dir, "validator-0", "public"))
+        self.assertEqual((followed.status, damaged in followed.err), (5, True), followed)
         wait_until(lambda: self.requests() == [after[0]] * 4, "the fourth has them too")
         again = done("books", "follow", "--to", "3", "--dir", self.dir, "--json")
-        self.assertEqual(again.json["accounts"], 0, again)
+        self.assertEqual((again.json["accounts"], again.json["waiting"]), (0, 0), again)
 
     def test_3_wrong_input_is_told(self):
         nobody = run("books", "follow", "--to", "validator-9", "--dir", self.dir)
@@ -88,6 +93,13 @@ class Books(unittest.TestCase):
         self.assertEqual(half.status, 2, half)
         shown = done("store", "publish", "--store", "file://" + os.path.join(self.dir, "validator-0", "store"))
         self.assertIn("validator-0/public/certified", shown.out)
+
+    def test_4_a_clean_stop_publishes_the_last_payment(self):
+        before = wait_until(self.requests, "everybody publishes")
+        self.pay(1)
+        self.assertEqual(self.network.stop(), 0)
+        published = sorted(self.requests())
+        self.assertEqual(published[1:], [before[0] + 1] * 3)  # the wallet waits for a quorum only
 
 
 if __name__ == "__main__":

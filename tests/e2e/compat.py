@@ -176,8 +176,10 @@ class Version3(Stored):
         self.assertEqual(shop.stop(), 0)
 
     def published_requests(self):
-        """The fewest that a validator has published. The audit fails on any fault."""
-        return min(validator["requests"] for validator in done("audit", "--dir", self.dir, "--json").json["validators"])
+        """The fewest that a validator has published; nothing as long as the audit is incomplete. A fault fails."""
+        audit = run("audit", "--dir", self.dir, "--json")
+        self.assertIn(audit.status, (0, 8), audit)
+        return min(validator["requests"] for validator in audit.json["validators"]) if audit.status == 0 else None
 
     def open_and_continue(self, name):
         self.unpack(3, name)
@@ -202,6 +204,15 @@ class Version3(Stored):
         self.compare_with_old_wallet()
         executed = sum(account["next"] for account in self.accounts().values())
         wait_until(lambda: self.published_requests() == executed, "the old public books are continued")
+
+    def test_an_audit_resumes_from_the_file_of_that_release(self):
+        self.unpack(3, "clean")
+        shutil.copy(os.path.join(stored, "version-3-clean.audit"), self.file("audit"))
+        audit = ("audit", "validator-0/public", "--genesis", "genesis.json", "--json")
+        fresh, first, second = (done(*audit, *flags, cwd=self.dir).json["validators"][0]
+                                for flags in ((), ("--resume", "audit"), ("--resume", "audit")))
+        self.assertEqual([first["requests"], second["requests"]], [fresh["requests"]] * 2)
+        self.assertLess(second["bytes"], first["bytes"])
 
     def test_version_3_that_was_stopped(self):
         self.open_and_continue("clean")

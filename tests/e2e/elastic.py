@@ -34,7 +34,8 @@ class Drills(unittest.TestCase):
     def test_flood(self):
         # Other tests may have the processors meanwhile.
         report = self.drill("flood", "--rate", "40", "--accounts", "32", "--bearable-ms", "5000")
-        self.assertEqual(report["workers_restarted"], 0)
+        self.assertEqual((report["workers_restarted"], report["servers_restarted"]), (0, 0))
+        self.assertEqual(len(report["http_p99_ms"]), 5)
 
     def test_zombie(self):
         # With latency, the zombie has time to act before it learns that it was sealed.

@@ -186,9 +186,7 @@ class Epochs(unittest.TestCase):
 
         # What is public follows from the genesis, certificates of all committees included.
         wait_until(lambda: self.published("epochs") >= 3, "the newest epoch is public")
-        heads = self.published("heads")
-        wait_until(lambda: self.published("heads") > heads, "something is published after it")
-        audit = run("audit", "--dir", self.net.dir)
+        audit = wait_until(lambda: (it := run("audit", "--dir", self.net.dir)).status != 8 and it, "the audit is complete")
         self.assertEqual(audit.status, 0, audit)
 
         received = self.net.balance("5")

@@ -63,7 +63,7 @@ class Faucet(unittest.TestCase):
         self.assertEqual(int(held), 5000)
 
         self.server.kill()
-        self.serve("--an-address", "1", "--a-day", "20000", "--behind-proxy")
+        self.serve("--an-address", "1", "--a-day", "27000", "--behind-proxy")
         self.assertEqual(self.grant("public_key", key)[1], {**opened, "repeated": True})
         self.assertEqual(self.grant("account", "1")[1], {**paid, "repeated": True})
         self.assertEqual(self.net.balance("1"), before + 5000)
@@ -72,7 +72,8 @@ class Faucet(unittest.TestCase):
         self.assertEqual(self.grant("account", "0", **one)[0], 200)
         self.assertEqual(self.grant("account", "2", **one)[1]["title"], "LimitReached")
         self.assertEqual(self.grant("account", "2", **other)[0], 200)
-        fifth = self.grant("account", opened["account"], **{"X-Forwarded-For": "10.0.0.3"})
+        self.assertEqual(self.grant("account", opened["account"])[1], {**opened, "repeated": True})
+        fifth = self.grant("account", "4", **{"X-Forwarded-For": "10.0.0.3"})  # only its fee is too much
         self.assertEqual((fifth[0], fifth[1]["title"]), (429, "EmptyForToday"), fifth)
 
     def test_what_is_wrong_is_told(self):

@@ -34,9 +34,9 @@ class PublicBuckets(unittest.TestCase):
         remove(cls.folder)
 
     def requests(self, urls):
-        """That each validator has published there; nothing as long as one has not begun."""
+        """That each validator has published there; nothing as long as the audit is incomplete."""
         outcome = run("audit", *urls, "--genesis", self.genesis, "--json")
-        if outcome.status == 2 and outcome.json["error"] == "not_found":
+        if outcome.status == 8 or outcome.status == 2 and outcome.json["error"] == "not_found":
             return []
         self.assertEqual(outcome.status, 0, outcome)
         return [validator["requests"] for validator in outcome.json["validators"]]

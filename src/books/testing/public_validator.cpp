@@ -12,6 +12,8 @@ using namespace protocol;
 using protocol::testing::Agreement;
 using shard::testing::must;
 
+constexpr Balance cost_max = 15'000;  // of one event, so that no account is overdrawn
+
 PublicValidator::PublicValidator(const protocol::testing::TestNetwork& net, Options options)
     : net_(net),
       options_(options),
@@ -62,9 +64,9 @@ void PublicValidator::execute(const Proof& proof) {
   note(outcome.executed_from);
 }
 
-bool PublicValidator::is_active(const Uid& account) {
+bool PublicValidator::can_act(const Uid& account) {
   const auto state = validator_.account(account);
-  return state && state->owner;
+  return state && state->owner && state->balance >= cost_max;
 }
 
 void PublicValidator::pay(std::size_t payer, const Uid& recipient, std::uint64_t amount) {
@@ -73,7 +75,9 @@ void PublicValidator::pay(std::size_t payer, const Uid& recipient, std::uint64_t
 
 void PublicValidator::open_child(std::size_t parent) {
   keys_.push_back(protocol::testing::test_key(random_()));
-  const Request request = chains_[parent].open_child(keys_.back(), Amount(below(2) * below(1000)));
+  const bool is_rich = validator_.account(chains_[parent].account()).value().balance > 5 * cost_max;
+  const Amount funding(is_rich && below(3) != 0 ? 45'000 + below(1000) : 0);
+  const Request request = chains_[parent].open_child(keys_.back(), funding);
   execute(net_.proof(request));
   chains_.push_back(chains_[parent].child_of(request, keys_.back()));
 }
@@ -85,7 +89,7 @@ void PublicValidator::swap() {
   const std::size_t starter = below(chains_.size());
   if (one == other || starter == one || starter == other) return;
   for (const std::size_t it : {one, other, starter})
-    if (!is_active(chains_[it].account())) return;
+    if (!can_act(chains_[it].account())) return;
   agreements_.push_back(std::make_unique<Agreement>(net_, chains_[starter], std::vector{&chains_[one], &chains_[other]},
                                                     AtomicSwap{}, random_() >> 1));
   Agreement& agreement = *agreements_.back();
@@ -99,7 +103,7 @@ void PublicValidator::swap() {
 void PublicValidator::act() {
   const std::size_t at = below(3) == 0 ? 0 : below(chains_.size());
   auto& chain = chains_[at];
-  if (!is_active(chain.account())) return;
+  if (!can_act(chain.account())) return;
   const std::size_t choice = below(40);
   if (choice == 0) return open_child(at);
   if (choice == 1) return swap();

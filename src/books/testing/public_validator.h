@@ -73,7 +73,7 @@ class PublicValidator {
   PublicBook keep(WrittenBook book, std::uint32_t tier);
   WrittenTable table_of(std::size_t worker, std::size_t group);
   AccountRow row(const protocol::Uid& account);
-  [[nodiscard]] bool is_active(const protocol::Uid& account);
+  [[nodiscard]] bool can_act(const protocol::Uid& account);
   std::size_t below(std::size_t bound) { return random_() % bound; }
 
   const protocol::testing::TestNetwork& net_;

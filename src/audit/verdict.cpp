@@ -1,0 +1,37 @@
+#include "audit/verdict.h"
+
+#include <fmt/format.h>
+
+namespace zef::audit {
+
+std::string_view name_of(Verdict verdict) {
+  switch (verdict) {
+    case Verdict::clean: return "clean";
+    case Verdict::incomplete: return "incomplete";
+    case Verdict::faulty: break;
+  }
+  return "faulty";
+}
+
+std::vector<std::string> gaps_of(const Figures& figures) {
+  std::vector<std::string> gaps;
+  const auto note = [&](std::uint64_t count, std::string_view what) {
+    if (count > 0) gaps.push_back(fmt::format("{}: {}", what, count));
+  };
+  note(figures.unpublished, "shards that are not published");
+  note(figures.without_row, "genesis accounts that no table lists");
+  note(figures.open, "credits or accounts whose certified cause is not published");
+  note(figures.under_way, "credits that were caused and are not published as received");
+  note(figures.late, "of those, credits that are late");
+  note(figures.overdrawn, "accounts that have spent more than the published history gave them");
+  note(figures.unproven_fees, "reward accounts that claim more fees than the requests read have paid");
+  note(figures.evidence, "records that accuse more than a third of the committee of equivocation");
+  return gaps;
+}
+
+Verdict verdict_of(const Figures& figures) {
+  if (figures.faults > 0) return Verdict::faulty;
+  return gaps_of(figures).empty() ? Verdict::clean : Verdict::incomplete;
+}
+
+}  // namespace zef::audit

@@ -1,0 +1,94 @@
+// parse_json(), in time linear in the text. The library's own builder is not: it searches an object's members for each new
+// name, and copies them, with all that they contain, whenever the object grows.
+#include <algorithm>
+#include <iterator>
+#include <map>
+
+#include "codec/json.h"
+
+namespace zef::codec {
+namespace {
+
+constexpr std::size_t json_depth_max = 64;
+
+// Receives the events of the library's parser.
+class JsonBuilder {
+ public:
+  bool null() { return add(nullptr); }
+  bool boolean(bool value) { return add(value); }
+  bool number_integer(Json::number_integer_t value) { return add(value); }
+  bool number_unsigned(Json::number_unsigned_t value) { return add(value); }
+  bool number_float(Json::number_float_t value, const std::string& /*text*/) { return add(value); }
+  bool string(std::string& value) { return add(std::move(value)); }
+  static bool binary(Json::binary_t& /*value*/) { return false; }
+  bool key(std::string& name) {
+    open_.back().names.push_back(std::move(name));
+    return true;
+  }
+  bool start_object(std::size_t /*size*/) { return open(); }
+  bool start_array(std::size_t /*size*/) { return open(); }
+  bool end_array() { return add(std::move(close().values)); }
+  // A name that is repeated keeps its first position and its last value.
+  bool end_object() {
+    Container members = close();
+    Json::object_t object;
+    object.reserve(members.names.size());
+    std::map<std::string_view, std::size_t> positions;
+    for (std::size_t i = 0; i < members.names.size(); ++i) {
+      const auto [known, is_new] = positions.try_emplace(members.names[i], object.size());
+      if (is_new)
+        object.emplace_back(members.names[i], std::move(members.values[i]));
+      else
+        std::next(object.begin(), static_cast<std::ptrdiff_t>(known->second))->second = std::move(members.values[i]);
+    }
+    return add(std::move(object));
+  }
+  bool parse_error(std::size_t position, const std::string& /*token*/, const Json::exception& /*error*/) {
+    error_at_ = position;
+    return false;
+  }
+
+  [[nodiscard]] Json take() { return std::move(open_.front().values.front()); }
+  [[nodiscard]] bool too_deep() const { return open_.size() > json_depth_max + 1; }
+  [[nodiscard]] std::size_t error_at() const { return error_at_; }  // from 1
+
+ private:
+  struct Container {
+    std::vector<std::string> names;
+    Json::array_t values;
+  };
+  bool add(Json value) {
+    open_.back().values.push_back(std::move(value));
+    return true;
+  }
+  bool open() {
+    open_.emplace_back();
+    return !too_deep();
+  }
+  Container close() {
+    Container last = std::move(open_.back());
+    open_.pop_back();
+    return last;
+  }
+
+  std::vector<Container> open_{1};  // the first holds the result
+  std::size_t error_at_ = 0;
+};
+
+}  // namespace
+
+std::expected<Json, std::string> parse_json(std::string_view text) {
+  JsonBuilder builder;
+  if (Json::sax_parse(text, &builder)) return builder.take();
+  if (builder.too_deep())
+    return std::unexpected("JSON that is nested more than " + std::to_string(json_depth_max) + " levels deep");
+  if (std::ranges::all_of(text, [](char c) { return c == ' ' || c == '\n' || c == '\r' || c == '\t'; }))
+    return std::unexpected("not valid JSON: there is nothing in it");
+  const std::string_view before = text.substr(0, std::max<std::size_t>(builder.error_at(), 1) - 1);
+  const auto line = 1 + std::ranges::count(before, '\n');
+  const auto column = before.size() - (before.rfind('\n') + 1) + 1;  // npos + 1 is 0
+  return std::unexpected("not valid JSON, from line " + std::to_string(line) + ", column " + std::to_string(column) +
+                         " on");
+}
+
+}  // namespace zef::codec

@@ -1,0 +1,30 @@
+#include <gtest/gtest.h>
+
+#include "codec/json.h"
+
+namespace zef::codec {
+namespace {
+
+TEST(JsonParser, keeps_the_order_of_members_and_the_last_value_of_a_repeated_name) {
+  const auto json = parse_json(R"({"b":1,"a":[true,null,-2,0.5,{"c":"d"}],"b":{}})");
+  ASSERT_TRUE(json);
+  EXPECT_EQ(json->dump(), R"({"b":{},"a":[true,null,-2,0.5,{"c":"d"}]})");
+}
+
+TEST(JsonParser, limits_nesting) {
+  EXPECT_TRUE(parse_json(std::string(64, '[') + std::string(64, ']')));
+  EXPECT_EQ(parse_json(std::string(65, '[') + std::string(65, ']')).error(),
+            "JSON that is nested more than 64 levels deep");
+}
+
+// A quadratic parser needs 10^11 comparisons for this, far beyond the test's time limit.
+TEST(JsonParser, reads_an_object_with_very_many_members) {
+  constexpr std::size_t members = 500'000;
+  std::string text = "{";
+  for (std::size_t i = 0; i < members; ++i) text += '"' + std::to_string(1'000'000 + i) + "\":0,";
+  text.back() = '}';
+  EXPECT_EQ(parse_json(text).value().size(), members);
+}
+
+}  // namespace
+}  // namespace zef::codec

@@ -1,0 +1,28 @@
+// Many connections that send prepared bytes to a server on this machine and read nothing. They come from 127.0.0.2, so the
+// server can tell them from ordinary clients.
+//
+// Thread rule: it has a thread of its own. Destroying it closes all connections.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <thread>
+
+#include "net/transport.h"
+
+namespace zef::drills {
+
+class RawFlood {
+ public:
+  struct Plan {
+    std::size_t connections = 0;
+    std::shared_ptr<const std::string> bytes;  // that each connection sends, as far as the server takes them
+    bool repeats = false;                      // sends them again and again, and reconnects when the server closes
+  };
+  RawFlood(const net::Address& server, Plan plan);
+
+ private:
+  std::jthread thread_;
+};
+
+}  // namespace zef::drills

@@ -1,0 +1,407 @@
+#include "net/http_connection.h"
+
+#include <bit>
+#include <exception>
+#include <sstream>
+
+#include "base/log.h"
+#include "net/http_request_parser.h"
+#include "net/http_socket.h"
+// Beast after Asio, which this room compiles once.
+#include <boost/asio/write.hpp>
+#include <boost/beast/core/flat_buffer.hpp>
+#include <boost/beast/core/read_size.hpp>
+#include <boost/beast/http.hpp>
+
+namespace zef::net {
+
+namespace beast = boost::beast;
+namespace http = beast::http;
+
+namespace {
+
+constexpr Duration linger_max = std::chrono::seconds(2);
+constexpr Duration overload_retry_delay = std::chrono::seconds(5);
+// Of input that is not parsed yet, unless heads may be longer. A chunk's first line and the trailers are parsed whole.
+constexpr std::size_t unparsed_bytes_max = 64U << 10;
+constexpr std::size_t long_read_bytes = 32U << 10;     // at a time, once a request has shown to be long
+constexpr std::size_t short_request_bytes = 4U << 10;  // also the most that a client may send during a stream
+
+void fill(http::fields& fields, const Page& page) {
+  fields.set(http::field::content_type, page.content_type);
+  fields.set(http::field::cache_control, "no-store");
+  fields.set("X-Content-Type-Options", "nosniff");
+  fields.set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'");
+  for (const auto& [name, value] : page.headers) fields.set(name, value);
+}
+
+// Nothing if HTTP cannot express the page. Beast throws on a field of 64 KiB, a status above 999, or a body with 204.
+std::optional<http::response<http::string_body>> response_of(Page page, unsigned version, bool keep_alive) try {
+  const auto breaks_line = [](const auto& field) { return field.second.find_first_of("\r\n") != std::string::npos; };
+  if (std::ranges::any_of(page.headers, breaks_line)) {
+    log::error("net", "an HTTP response cannot be sent: a header field contains a line break");
+    return std::nullopt;
+  }
+  http::response<http::string_body> response;
+  response.result(page.status);
+  response.version(version);
+  fill(response, page);
+  response.keep_alive(keep_alive);
+  response.body() = std::move(page.body);
+  response.prepare_payload();
+  return response;
+} catch (const std::exception& problem) {
+  log::error("net", "an HTTP response cannot be sent: {}", problem.what());
+  return std::nullopt;
+}
+
+struct Refusal {
+  unsigned status;
+  std::string_view why;
+};
+
+// Nothing: the peer is gone, or said nothing in time.
+std::optional<Refusal> refusal_of(const ErrorCode& error) {
+  if (error == http::error::body_limit) return Refusal{413, "the body is too long"};
+  if (error == http::error::header_limit || error == http::error::buffer_overflow)
+    return Refusal{
+        431, "the head of the request is too long, counting trailers and chunk extensions, or has over 100 fields"};
+  if (error == http::error::end_of_stream || error == http::error::partial_message) return std::nullopt;
+  if (error.category() == http::make_error_code(http::error::bad_method).category())
+    return Refusal{400, "this is no HTTP request"};
+  return std::nullopt;
+}
+
+// Operations in progress keep it alive.
+class Visitor final : public HttpConnection, public std::enable_shared_from_this<Visitor> {
+ public:
+  Visitor(std::shared_ptr<HttpShared> shared, HttpSocket::Protocol::socket socket, std::string peer, bool admitted)
+      : shared_(std::move(shared)),
+        options_(shared_->options),
+        id_(++shared_->last_id),
+        peer_(std::move(peer)),
+        admitted_(admitted),
+        stream_(std::move(socket), options_.door.tls ? options_.door.tls->current()->new_server_session() : nullptr),
+        buffer_(std::max<std::size_t>(unparsed_bytes_max, options_.head_bytes_max)) {
+    shared_->open.emplace(id_, this);
+    if (admitted_) shared_->clients.add(id_, peer_);
+  }
+  ~Visitor() override {
+    working_ = false;
+    forget();
+  }
+  Visitor(const Visitor&) = delete;
+  Visitor& operator=(const Visitor&) = delete;
+
+  void begin() {
+    wait_for_client();
+    stream_.begin([self = shared_from_this()](const ErrorCode& error) {
+      if (error) return self->close();
+      self->read();
+    });
+  }
+  void close() override {
+    closed_ = true;
+    forget();
+    stream_.plain().close();
+  }
+
+  void answer(Page page) {
+    working_ = false;
+    parser_.reset();
+    if (closed_) return forget();
+    if (!hold(page.body.size())) {
+      page = shared_->handler.refuse(503, "too many long responses are in progress: try again later");
+      if (!hold(page.body.size())) return close();
+    }
+    if (wants_events_ && (page.status == 503 || page.status == 504)) page = retry_later(page);
+    response_ = response_of(std::move(page), version_, keep_alive_);
+    if (!response_) response_ = response_of(plain_refusal(500, "the response cannot be sent"), version_, keep_alive_);
+    if (!response_) return close();
+    serializer_.emplace(*response_);
+    serializer_->split(head_only_);
+    const auto written = [self = shared_from_this()](const ErrorCode& error, std::size_t) {
+      self->serializer_.reset();
+      self->response_.reset();
+      if (error || self->closed_) return self->close();
+      if (self->keep_alive_) return self->read();
+      self->finish();
+    };
+    wait_for_client();
+    if (head_only_)
+      http::async_write_header(stream_, *serializer_, written);
+    else
+      http::async_write(stream_, *serializer_, written);
+  }
+
+  // ---- answers that go on
+
+  void begin(const Page& page) {
+    working_ = false;
+    auto head = response_of(page, version_, false);
+    if (closed_ || !head) return close();
+    head->content_length(boost::none);
+    std::ostringstream text;
+    text << head->base();
+    queue(std::move(text).str());
+    push(page.body);
+    watch();
+  }
+  void push(std::string_view text) {
+    if (!head_only_) queue(text);
+  }
+  void end() {
+    finishing_ = true;
+    if (sending_.empty()) finish();
+  }
+  [[nodiscard]] bool open() const { return !closed_; }
+
+ private:
+  // ---- limits
+
+  void wait_for_client() {
+    shared_->clients.set_waiting(id_, true);
+    stream_.plain().expires_after(admitted_ ? options_.idle_max : linger_max);
+  }
+  void count(std::uint64_t bytes) {
+    shared_->held_bytes += bytes - std::exchange(held_, bytes);
+    shared_->clients.set_bytes(id_, working_ ? 0 : bytes);
+  }
+  // Counts the input buffer and so many bytes more, and closes others to make room. False: this one has to give way.
+  [[nodiscard]] bool hold(std::uint64_t bytes) {
+    if (closed_) return false;
+    count(bytes + buffer_.capacity());
+    while (shared_->held_bytes > options_.bodies_bytes_max) {
+      const auto largest = shared_->clients.who_holds_most();
+      if (!largest || *largest == id_) {
+        count(0);
+        return false;
+      }
+      shared_->open.at(*largest)->close();
+    }
+    return true;
+  }
+  // A request that a handler works on stays counted until it is answered.
+  void forget() {
+    if (!working_) count(0);
+    shared_->clients.remove(id_);
+    shared_->open.erase(id_);
+  }
+
+  // ---- requests
+
+  void read() {
+    parser_.emplace(options_.head_bytes_max, options_.body_bytes_max);
+    request_bytes_ = 0;
+    head_only_ = keep_alive_ = wants_events_ = false;
+    if (buffer_.size() == 0) buffer_.shrink_to_fit();
+    wait_for_client();
+    parse();
+  }
+  void read_more() {
+    // Doubling keeps the copying linear while a long line arrives in small pieces.
+    const std::size_t wanted = request_bytes_ > short_request_bytes ? long_read_bytes : 2 * buffer_.size() + 512;
+    if (buffer_.capacity() < wanted) buffer_.reserve(std::min(std::bit_ceil(wanted), buffer_.max_size()));
+    if (!hold(parser_->memory())) return refuse({503, "too many long requests are in progress: try again later"});
+    const std::size_t room = beast::read_size(buffer_, long_read_bytes);
+    if (room == 0) return refuse(http::error::buffer_overflow);
+    stream_.async_read_some(buffer_.prepare(room),
+                            [self = shared_from_this()](const ErrorCode& error, std::size_t size) {
+                              if (error) return self->close();
+                              self->buffer_.commit(size);
+                              self->parse();
+                            });
+  }
+  void on_head() {
+    version_ = parser_->http_version();
+    wants_events_ = wants_event_stream(parser_->request());
+    if (!admitted_) return refuse({503, "too many connections are open: try again later"});
+    if (parser_->is_done() || parser_->request().header("expect") != "100-continue") return parse();
+    static constexpr std::string_view go_on = "HTTP/1.1 100 Continue\r\n\r\n";
+    asio::async_write(stream_, asio::buffer(go_on.data(), go_on.size()),
+                      [self = shared_from_this()](const ErrorCode& error, std::size_t) {
+                        if (error) return self->close();
+                        self->parse();
+                      });
+  }
+  // Parses what is buffered, up to the end of the head or of the request.
+  void parse() {
+    if (closed_) return;
+    while (!parser_->is_done() && buffer_.size() > 0) {
+      const bool had_head = parser_->is_header_done();
+      ErrorCode error;
+      const std::size_t used = parser_->put(buffer_.data(), error);
+      buffer_.consume(used);
+      request_bytes_ += used;
+      // Chunked encoding has an overhead, and a client chooses how large.
+      if (request_bytes_ > buffer_.max_size() + options_.head_bytes_max + 2 * options_.body_bytes_max)
+        error = http::error::body_limit;
+      if (error == http::error::need_more) break;
+      if (error) return refuse(error);
+      if (!had_head && parser_->is_header_done()) return on_head();
+    }
+    if (parser_->is_done()) return handle();
+    read_more();
+  }
+  void handle();
+  void refuse(const ErrorCode& error) {
+    if (const auto refusal = refusal_of(error)) return refuse(*refusal);
+    close();
+  }
+  // What follows on this connection cannot be understood any more.
+  void refuse(const Refusal& refusal) {
+    if (closed_) return;
+    buffer_.clear();
+    buffer_.shrink_to_fit();
+    answer(shared_->handler.refuse(refusal.status, refusal.why));
+  }
+  // Keeps the header fields that let a page of another origin read the response.
+  static Page retry_later(const Page& refusal) {
+    Page page = event_stream_page(overload_retry_delay);
+    page.headers.insert(page.headers.end(), refusal.headers.begin(), refusal.headers.end());
+    return page;
+  }
+
+  // ---- the end
+
+  // A peer that still sends would lose the answer if the connection were closed at once.
+  void finish() {
+    if (closed_) return;
+    count(0);
+    shared_->clients.set_waiting(id_, true);
+    stream_.plain().expires_after(linger_max);
+    stream_.end([self = shared_from_this()](const ErrorCode&) {
+      ErrorCode ignored;
+      self->stream_.plain().socket().shutdown(Tcp::socket::shutdown_send, ignored);
+      if (self->watching_) return self->close();
+      self->discard();
+    });
+  }
+  void discard() {
+    stream_.plain().async_read_some(asio::buffer(unread_),
+                                    [self = shared_from_this()](const ErrorCode& error, std::size_t) {
+                                      if (error) return self->close();
+                                      self->discard();
+                                    });
+  }
+
+  // ---- streams
+
+  // While an answer goes on: the peer goes away one day.
+  void watch() {
+    if (closed_) return;
+    if (!std::exchange(watching_, true)) request_bytes_ = 0;
+    stream_.async_read_some(asio::buffer(unread_),
+                            [self = shared_from_this()](const ErrorCode& error, std::size_t size) {
+                              self->request_bytes_ += size;
+                              if (error || self->request_bytes_ > short_request_bytes) return self->close();
+                              self->watch();
+                            });
+  }
+  void queue(std::string_view text) {
+    if (closed_ || finishing_ || text.empty()) return;
+    const std::size_t unsent = waiting_.size() + text.size();
+    if (unsent > options_.unsent_bytes_max || !hold(unsent + sending_.size())) return close();
+    waiting_ += text;
+    if (sending_.empty()) send_waiting();
+  }
+  void send_waiting() {
+    sending_ = std::exchange(waiting_, {});
+    asio::async_write(stream_, asio::buffer(sending_),
+                      [self = shared_from_this()](const ErrorCode& error, std::size_t) {
+                        std::string().swap(self->sending_);
+                        if (error || self->closed_) {
+                          std::string().swap(self->waiting_);
+                          return self->close();
+                        }
+                        self->count(self->waiting_.size() + self->buffer_.capacity());
+                        if (!self->waiting_.empty()) return self->send_waiting();
+                        if (self->finishing_) self->finish();
+                      });
+  }
+
+  std::shared_ptr<HttpShared> shared_;
+  const HttpServer::Options& options_;
+  const HttpClients::Id id_;
+  const std::string peer_;
+  const bool admitted_;
+  HttpSocket stream_;
+  beast::flat_buffer buffer_;
+  std::optional<HttpRequestParser> parser_;
+  std::optional<http::response<http::string_body>> response_;
+  std::optional<http::response_serializer<http::string_body>> serializer_;
+  std::uint64_t held_ = 0;           // its part of HttpShared::held_bytes
+  std::uint64_t request_bytes_ = 0;  // read of this request, as they were sent
+  bool working_ = false;             // a handler has the request
+  bool closed_ = false;
+  // Of the request that is answered:
+  unsigned version_ = 11;
+  bool head_only_ = false;
+  bool keep_alive_ = false;
+  bool wants_events_ = false;
+  // Of an answer that goes on:
+  std::string waiting_;
+  std::string sending_;
+  bool finishing_ = false;
+  bool watching_ = false;
+  std::array<char, 1024> unread_{};
+};
+
+class StreamOf final : public HttpStream {
+ public:
+  explicit StreamOf(std::shared_ptr<Visitor> visitor) : visitor_(std::move(visitor)) {}
+  ~StreamOf() override { visitor_->end(); }
+  void send(std::string_view text) override { visitor_->push(text); }
+  [[nodiscard]] bool open() const override { return visitor_->open(); }
+
+ private:
+  std::shared_ptr<Visitor> visitor_;
+};
+
+class AnswerOf final : public HttpAnswer {
+ public:
+  explicit AnswerOf(std::shared_ptr<Visitor> visitor) : visitor_(std::move(visitor)) {}
+  ~AnswerOf() override {
+    if (visitor_) visitor_->close();
+  }
+  void send(Page page) override { std::exchange(visitor_, nullptr)->answer(std::move(page)); }
+  std::unique_ptr<HttpStream> begin(Page page) override {
+    visitor_->begin(page);
+    return std::make_unique<StreamOf>(std::exchange(visitor_, nullptr));
+  }
+
+ private:
+  std::shared_ptr<Visitor> visitor_;  // until it is answered
+};
+
+void Visitor::handle() {
+  if (!hold(parser_->memory())) return refuse({503, "too many long requests are in progress: try again later"});
+  HttpRequest request = std::move(parser_->request());
+  request.peer = peer_;
+  head_only_ = request.method == "HEAD";
+  keep_alive_ = parser_->keep_alive();
+  parser_.reset();
+  working_ = true;
+  count(held_);
+  shared_->clients.set_waiting(id_, false);
+  stream_.plain().expires_never();  // the handler bounds the time that it takes
+  try {
+    shared_->handler.on_request(std::move(request), std::make_unique<AnswerOf>(shared_from_this()));
+  } catch (const std::exception& problem) {  // of a library that the handler gave the request to
+    log::error("net", "an HTTP request was dropped: {}", problem.what());
+    close();
+  }
+}
+
+}  // namespace
+
+Page plain_refusal(unsigned status, std::string_view why) {
+  return {.status = status, .body = std::string(why) + "\n"};
+}
+
+void start_http_connection(std::shared_ptr<HttpShared> shared, asio::generic::stream_protocol::socket socket,
+                           std::string peer, bool admitted) {
+  std::make_shared<Visitor>(std::move(shared), std::move(socket), std::move(peer), admitted)->begin();
+}
+
+}  // namespace zef::net
