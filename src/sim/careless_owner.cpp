@@ -10,14 +10,14 @@ using namespace protocol;
 using std::chrono::milliseconds;
 
 CarelessOwner::CarelessOwner(User::World world, const Committees& committees, std::uint64_t account,
-                             const KeySeed& seed, SimRng rng, AreVotesSplit are_votes_split)
+                             const KeySeed& seed, SimRng rng, IsBlocked is_blocked)
     : world_(world),
       committees_(committees),
       uid_(Uid::genesis(account)),
       seed_(seed),
       rules_(world.genesis),
       process_(world.schedule, world.network, world.network.new_site(), rules_, world.validators, rng),
-      are_votes_split_(std::move(are_votes_split)) {
+      is_blocked_(std::move(is_blocked)) {
   world_.workload.copied.insert(uid_);
 }
 CarelessOwner::~CarelessOwner() { process_.executor.kill(); }
@@ -121,8 +121,9 @@ Task<bool> CarelessOwner::pay() {
       co_return true;
     }
     const auto state = co_await process_.quorum.query_account(uid_);
-    if (state && are_votes_split_({uid_, state->next})) {
-      world_.journal.count("owners who split the honest votes");
+    const Hash own = wallet->pending() ? hash_of(rules_.id, wallet->pending()->request) : Hash();
+    if (state && is_blocked_({uid_, state->next}, own)) {
+      world_.journal.count("owners who blocked themselves");
       co_return false;
     }
     world_.liveness.payment_failed(uid_, paid.error().message);

@@ -16,11 +16,11 @@ namespace zef::sim {
 
 class CarelessOwner {
  public:
-  // Judge::are_votes_split. The protocol promises an owner nothing in the epoch in which its own requests have done that.
-  using AreVotesSplit = std::function<bool(const Place&)>;
+  // Judge::is_blocked_by_owner. The protocol promises no payment in that epoch (docs/epochs.md, "Limits").
+  using IsBlocked = std::function<bool(const Place&, const protocol::Hash&)>;
   // The committees outlive it.
   CarelessOwner(User::World world, const Committees& committees, std::uint64_t account, const KeySeed& seed, SimRng rng,
-                AreVotesSplit are_votes_split);
+                IsBlocked is_blocked);
   CarelessOwner(const CarelessOwner&) = delete;
   CarelessOwner& operator=(const CarelessOwner&) = delete;
   ~CarelessOwner();
@@ -36,7 +36,7 @@ class CarelessOwner {
   Task<void> abandon_lock(protocol::Epoch epoch, bool aborted);
   Task<bool> abort_as(client::ChainState other, protocol::Uid instance, protocol::Proof start);
   Task<void> send(protocol::Request request, std::vector<std::size_t> places, std::optional<protocol::Proof> start);
-  // False: it cannot, as its own requests have split the votes.
+  // False: it cannot, as its own earlier request blocks the number.
   Task<bool> pay();
   [[nodiscard]] protocol::Transfer payment(std::uint64_t amount);
   [[nodiscard]] std::vector<std::size_t> members(protocol::Epoch epoch) const;
@@ -48,7 +48,7 @@ class CarelessOwner {
   KeySeed seed_;
   const protocol::Network rules_;  // with the epochs that it has heard of
   ClientProcess process_;
-  AreVotesSplit are_votes_split_;
+  IsBlocked is_blocked_;
   std::optional<protocol::Epoch> accident_;
   bool idle_ = false;
   TaskScope scope_;

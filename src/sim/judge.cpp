@@ -309,19 +309,19 @@ Task<void> Judge::compare_answers(const std::vector<Uid>& accounts, std::size_t&
   --left;
 }
 
-bool Judge::are_votes_split(const Place& place) const {
+bool Judge::is_blocked_by_owner(const Place& place, const Hash& own) const {
   const protocol::Network& newest = world_.rules.newest();
-  std::map<Hash, unsigned __int128> weights;
-  unsigned __int128 free = 0, most = 0;
+  const Committee& committee = newest.committee;
+  std::map<Hash, unsigned __int128> weights{{own, 0}};
+  unsigned __int128 free = 0;
   for (const std::size_t validator : world_.committees.members(newest.epoch)) {
     if (!honest(validator)) continue;
-    const std::uint64_t weight = newest.committee.find(world_.validators[validator]->place())->weight;
-    if (const Hash* request = witness_.vote_of(validator, newest.epoch, place))
-      most = std::max(most, weights[*request] += weight);
-    else
-      free += weight;
+    const Hash* request = witness_.vote_of(validator, newest.epoch, place);
+    (request != nullptr ? weights[*request] : free) += committee.find(world_.validators[validator]->place())->weight;
   }
-  return weights.size() > 1 && most + free < newest.committee.quorum();
+  return std::ranges::all_of(weights, [&](const auto& entry) {
+    return entry.second + free < committee.quorum() || (entry.first != own && entry.second <= committee.faulty_max());
+  });
 }
 
 }  // namespace zef::sim

@@ -50,9 +50,10 @@ class Judge {
   [[nodiscard]] Witness& witness() { return witness_; }
   [[nodiscard]] const Chronicle& chronicle(std::size_t validator) const { return *chronicles_[validator]; }
   [[nodiscard]] bool has_accounts(protocol::ShardId shard) const { return occupied_[shard.value()]; }
-  // Whether honest members of the newest committee have voted for several requests of this number, so that none gets a
-  // quorum without Byzantine votes.
-  [[nodiscard]] bool are_votes_split(const Place& place) const;
+  // Whether the owner's earlier requests block this number in the newest epoch, unless Byzantine members help. `own`, the
+  // request that its wallet has now, can get no quorum of honest votes. Each other request either cannot either, or has at
+  // most f weight, so that a wallet which has lost it cannot tell it from a liar's invention.
+  [[nodiscard]] bool is_blocked_by_owner(const Place& place, const protocol::Hash& own) const;
   // Runs the schedule until all honest validators agree, or says why they do not.
   void finish(const std::vector<protocol::Uid>& accounts);
 
