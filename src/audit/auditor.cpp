@@ -29,6 +29,10 @@ std::optional<ValidatorIndex> Auditor::validator() const {
   return head_ ? std::optional(head_->validator) : std::nullopt;
 }
 
+std::optional<Auditor::Position> Auditor::position() const {
+  return head_ ? std::optional(Position{*head_, head_hash_}) : std::nullopt;
+}
+
 Figures Auditor::figures() const {
   const Checker::Figures& checked = checker_->figures();
   return {.head = head_ ? head_->number : 0,
@@ -91,13 +95,8 @@ Task<Result<void>> Auditor::read_catalogs() {
   co_return Result<void>();
 }
 
-// Reads what is new. False: that is not enough for a verdict, and a new checker has to read everything.
-Task<Result<bool>> Auditor::run_pass() {
-  const auto oldest = co_await dates_.learn(certified_, parts_.network, *head_, catalogs_, continues_);
-  if (!oldest) co_return std::unexpected(oldest.error());
-  if (continues_ == 0) oldest_ = *oldest;
-  checker_->set_oldest(oldest_);
-  const ShardDigests dropped = inventory_.keep_only(catalogs_);
+// Gives the checker what the inventory lacks.
+Task<Result<void>> Auditor::read_shelves(Checker& checker) {
   const std::uint64_t begun_at = certified_.bytes();
   std::uint64_t total = 0;
   std::vector<std::pair<const books::Catalog*, const books::Shelf*>> shelves;
@@ -112,7 +111,7 @@ Task<Result<bool>> Auditor::run_pass() {
   const ShelfReader::Parts parts{
       .certified = certified_,
       .states = states_,
-      .checker = *checker_,
+      .checker = checker,
       .inventory = inventory_,
       .since = [this](const Hash& file, const std::vector<Hash>& merged) { return dates_.since(file, merged); },
       .on_progress =
@@ -121,11 +120,42 @@ Task<Result<bool>> Auditor::run_pass() {
           }};
   for (const auto& [catalog, shelf] : shelves) {
     ShelfReader reader(parts, *catalog, *shelf);
-    if (auto done = co_await reader.read_new(); !done) co_return std::unexpected(std::move(done.error()));
+    if (auto done = co_await reader.read_new(); !done) co_return done;
     books_ += reader.books_opened();
   }
+  co_return Result<void>();
+}
+
+// Reads what is new. False: that is not enough for a verdict, and a new checker has to read everything.
+Task<Result<bool>> Auditor::run_pass() {
+  const auto oldest = co_await dates_.learn(certified_, parts_.network, *head_, catalogs_, continues_);
+  if (!oldest) co_return std::unexpected(oldest.error());
+  if (continues_ == 0) oldest_ = *oldest;
+  checker_->set_oldest(oldest_);
+  ShardDigests dropped = inventory_.keep_only(catalogs_);
+  if (auto done = co_await read_shelves(*checker_); !done) co_return std::unexpected(std::move(done.error()));
   if (checker_->met_unknown_epoch() && heads_.unreadable_epoch()) co_return std::unexpected(*heads_.unreadable_epoch());
-  co_return checker_->end_pass() == dropped || !faults().empty();
+  auto restated = checker_->end_pass();
+  if (!faults().empty()) co_return true;
+  if (!restated) co_return false;
+  co_return co_await verify_restated(std::move(*restated), std::move(dropped));
+}
+
+// Whether the listed books still hold exactly the known history. Usually the new books restate what the dropped ones
+// held. After a crash or a handover books overlap, and a separate checker reads the affected shards from the start.
+Task<Result<bool>> Auditor::verify_restated(Checker::Restated restated, ShardDigests dropped) {
+  ShardBits doubtful = restated.out_of_order;
+  for (std::size_t shard = 0; shard < shard_count; ++shard)
+    if (restated.sums[shard] != dropped[shard]) doubtful.set(shard);
+  if (doubtful.none()) co_return true;
+  ShardDigests history = inventory_.digests();
+  for (std::size_t shard = 0; shard < shard_count; ++shard) history[shard] += dropped[shard] - restated.sums[shard];
+  inventory_.forget_books_of(doubtful);
+  const auto checker = std::make_unique<Checker>(parts_.genesis, parts_.network, Checker::Options{.cells = 0});
+  checker->use_key_of(*checker_);
+  checker->set_oldest(head_->number);
+  if (auto done = co_await read_shelves(*checker); !done) co_return std::unexpected(std::move(done.error()));
+  co_return checker->faults().empty() && inventory_.digests() == history;
 }
 
 void Auditor::begin_anew() {
@@ -223,6 +253,17 @@ void Auditor::compare_with_before() {
   before_.reset();
 }
 
+Task<Result<std::optional<Fault>>> Auditor::find_fork(Position earlier) {
+  const auto fork = co_await heads_.find_fork(earlier.head, earlier.hash);
+  if (!fork && is_damage(fork.error()))
+    co_return Fault{earlier.head.validator, heads_.file(), "", "head", fork.error().message};
+  if (!fork) co_return std::unexpected(fork.error());
+  if (!*fork) co_return std::nullopt;
+  co_return Fault{earlier.head.validator, certified_.path_of(books::head_key((*fork)->head.number)), "", "fork",
+                  fmt::format("the validator signed two histories: this head does not follow head {} with SHA-256 {}",
+                              earlier.head.number, earlier.hash.hex())};
+}
+
 // The newest head must descend from the one that was audited before.
 Task<Result<void>> Auditor::check_succession(const PublicHead& newest) {
   const std::string file = certified_.path_of(books::head_key(head_->number));
@@ -236,12 +277,9 @@ Task<Result<void>> Auditor::check_succession(const PublicHead& newest) {
                     fmt::format("head {} was public, and the newest one is {} now", head_->number, newest.head.number));
     co_return Result<void>();
   }
-  const auto fork = co_await heads_.find_fork(*head_, head_hash_);
-  if (!fork) co_return blame_or_fail(*checker_, fork.error(), heads_.file(), "head");
-  if (*fork)
-    checker_->blame(certified_.path_of(books::head_key((*fork)->head.number)), "", "fork",
-                    fmt::format("the validator signed two histories: this head does not follow head {} with SHA-256 {}",
-                                head_->number, head_hash_.hex()));
+  auto fault = co_await find_fork({*head_, head_hash_});
+  if (!fault) co_return std::unexpected(std::move(fault.error()));
+  if (*fault) checker_->blame((*fault)->file, "", (*fault)->rule, (*fault)->what);
   co_return Result<void>();
 }
 

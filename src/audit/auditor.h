@@ -50,6 +50,17 @@ class Auditor {
   // On a new auditor. corrupt, invalid_input (another version), refused (another network).
   [[nodiscard]] Result<void> restore(ByteView saved);
 
+  // A head that was audited.
+  struct Position {
+    books::Head head;
+    protocol::Hash hash;  // of its object
+  };
+  [[nodiscard]] std::optional<Position> position() const;
+  // Of what save() returned; nothing if that is damaged or of another network.
+  [[nodiscard]] static std::optional<Position> position_in(ByteView saved, const protocol::NetworkId& network);
+  // After advance(), for an earlier or equal head of the same validator: the fault if the audited one does not follow it.
+  Task<Result<std::optional<Fault>>> find_fork(Position earlier);
+
   [[nodiscard]] std::optional<protocol::ValidatorIndex> validator() const;
   [[nodiscard]] const std::vector<Fault>& faults() const { return checker_->faults(); }
   [[nodiscard]] Figures figures() const;
@@ -65,7 +76,9 @@ class Auditor {
   Task<Result<void>> check_succession(const PublicHead& newest);
   Task<Result<void>> audit_head();
   Task<Result<void>> read_catalogs();
+  Task<Result<void>> read_shelves(Checker& checker);
   Task<Result<bool>> run_pass();
+  Task<Result<bool>> verify_restated(Checker::Restated restated, ShardDigests dropped);
   Task<Result<void>> judge_late();
   Task<Result<void>> judge_late(const books::Shelf& shelf, protocol::ShardId shard,
                                 std::map<protocol::Uid, protocol::SequenceNumber> senders);

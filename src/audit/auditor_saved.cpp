@@ -19,6 +19,15 @@ namespace {
 constexpr std::string_view magic = "ZEFAUDIT";
 constexpr std::uint16_t format_version = 3;
 
+Result<ByteView> content_of(ByteView bytes) {
+  if (bytes.size() < magic.size() + Hash::size || as_text(bytes.first(magic.size())) != magic)
+    return fail(ErrorKind::invalid_input, "not a file of an audit");
+  const ByteView content = bytes.first(bytes.size() - Hash::size);
+  if (!std::ranges::equal(crypto::sha256(content).view(), bytes.last(Hash::size)))
+    return fail(ErrorKind::corrupt, "wrong SHA-256: remove the file to begin anew");
+  return content.subspan(magic.size());
+}
+
 }  // namespace
 
 struct Auditor::Saved {
@@ -74,13 +83,21 @@ Bytes Auditor::save() {
   return bytes;
 }
 
+// All versions begin with the same fields.
+std::optional<Auditor::Position> Auditor::position_in(ByteView saved, const NetworkId& network) {
+  const auto content = content_of(saved);
+  if (!content) return std::nullopt;
+  codec::Reader reader(*content);
+  if (reader.fixed<std::uint16_t>() > format_version || codec::read<NetworkId>(reader) != network) return std::nullopt;
+  Position position{codec::read<books::Head>(reader), codec::read<Hash>(reader)};
+  if (reader.error()) return std::nullopt;
+  return position;
+}
+
 Result<void> Auditor::restore(ByteView bytes) {
-  if (bytes.size() < magic.size() + Hash::size || as_text(bytes.first(magic.size())) != magic)
-    return fail(ErrorKind::invalid_input, "not a file of an audit");
-  const ByteView content = bytes.first(bytes.size() - Hash::size);
-  if (!std::ranges::equal(crypto::sha256(content).view(), bytes.last(Hash::size)))
-    return fail(ErrorKind::corrupt, "wrong SHA-256: remove the file to begin anew");
-  codec::Reader reader(content.subspan(magic.size()));
+  const auto content = content_of(bytes);
+  if (!content) return std::unexpected(content.error());
+  codec::Reader reader(*content);
   const auto version = codec::Reader(reader.rest()).fixed<std::uint16_t>();
   if (version == 0 || version > format_version)
     return fail(ErrorKind::invalid_input, "another version of this program wrote it: remove the file to begin anew");

@@ -40,7 +40,9 @@ TEST_P(AuditorSeeds, an_honest_validator_raises_no_alarm_at_any_moment) {
   PublicValidator validator(net, {.workers = 1 + GetParam() % 4, .seed = GetParam()});
   validator.live(200);
   validator.publish(0, true);
-  LocalAudit following(net, validator.certified(), validator.states());
+  std::uint64_t reported = 0;
+  LocalAudit following(net, validator.certified(), validator.states(),
+                       {.checker = {.on_request = [&](const Request&, const Hash&) { ++reported; }}});
   Bytes saved;
   for (int round = 0; round < 6; ++round) {
     LocalAudit fresh(net, validator.certified(), validator.states());
@@ -71,6 +73,7 @@ TEST_P(AuditorSeeds, an_honest_validator_raises_no_alarm_at_any_moment) {
     EXPECT_EQ(verdict_of(figures), Verdict::clean);
     EXPECT_GE(figures.states, validator.core().totals().accounts);
   }
+  EXPECT_EQ(reported, validator.core().totals().executed) << "compacted and overlapping books need no new audit";
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, AuditorSeeds, ::testing::Range<std::uint64_t>(1, 1 + testing::seeds_or(8)));

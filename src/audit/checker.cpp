@@ -28,16 +28,19 @@ HashKey new_fingerprint_key() {
 
 std::uint64_t fingerprint_of(const HashKey& key, const Hash& request) {
   SipHash hash(key);
-  hash.add(request.view());
-  hash.add(std::uint64_t{0});  // another length than a credit has
+  hash.add(request.view());  // shorter than any credit
   return hash.finish();
 }
 
-std::uint64_t fingerprint_of(const HashKey& key, const CreditKey& credit, std::uint64_t arrival) {
+// By UIDs, because each checker numbers the accounts in its own way.
+std::uint64_t fingerprint_of(const HashKey& key, const Uid& recipient, const ReceivedCredit& credit,
+                             std::uint64_t arrival) {
   SipHash hash(key);
-  hash.add(std::uint64_t{credit.sender} << 32 | credit.recipient);
-  hash.add(credit.sequence_number);
-  hash.add(credit.amount);
+  hash.add(std::uint64_t{recipient.depth()} << 32 | credit.sender.depth());
+  for (const Uid* account : {&recipient, &credit.sender})
+    for (const std::uint64_t part : account->parts()) hash.add(part);
+  hash.add(credit.sequence_number.value());
+  hash.add(credit.amount.value());
   hash.add(arrival);
   return hash.finish();
 }
@@ -115,8 +118,8 @@ void Checker::read_requests(const Source& source, const books::Chapter& chapter)
 bool Checker::note(const Source& source, const Walk& walk, Told& told, std::uint64_t number,
                    std::uint64_t fingerprint) {
   if (number < told.from) {
-    if (number < told.restated_end || !told.fingerprints.empty()) restated_.reset();  // out of order
-    if (restated_) (*restated_)[walk.shard.value()] += fingerprint;
+    if (number < told.restated_end || !told.fingerprints.empty()) restated_.out_of_order.set(walk.shard.value());
+    restated_.sums[walk.shard.value()] += fingerprint;
     told.restated_end = number + 1;
   } else if (number - told.from < told.fingerprints.size()) {
     return told.fingerprints[number - told.from] == fingerprint;
@@ -140,7 +143,7 @@ void Checker::read_credits(const Source& source, const books::Chapter& chapter) 
     const ReceivedCredit& credit = chapter.received[i];
     const std::uint64_t number = chapter.received_from + i;
     const CreditKey key = accounts_.key_of(walk.account, credit);
-    if (!note(source, walk, walk.credits, number, fingerprint_of(fingerprint_key_, key, number)))
+    if (!note(source, walk, walk.credits, number, fingerprint_of(fingerprint_key_, chapter.account, credit, number)))
       return blame(source, walk, "credit", fmt::format("credit {} is told twice, and differently", number));
     if (number < account.received) continue;
     if (credit.amount.value() > supply_)
@@ -179,7 +182,11 @@ void Checker::flush() {
   if (!walks_.empty()) walks_.erase(walks_.begin(), walks_.end() - 1);
 }
 
-std::optional<ShardDigests> Checker::end_pass() { return std::exchange(restated_, ShardDigests(shard_count)); }
+std::optional<Checker::Restated> Checker::end_pass() {
+  Restated restated = std::exchange(restated_, {});
+  if (std::exchange(passed_a_row_, false)) return std::nullopt;
+  return restated;
+}
 
 // The one place where a certificate from a book becomes trusted.
 std::expected<VerifiedProof, std::string> Checker::take_proof(std::size_t place, const Uid& account) {
@@ -265,7 +272,10 @@ void Checker::check_state(const Walk& walk) {
     return wrong(fmt::format("it says {} requests, and {} are told", row.next.value(), account.next.value()));
   if (row.received > account.received)
     return wrong(fmt::format("it says {} credits, and {} are told", row.received, account.received));
-  if (!walk.executed || !walk.credited) return restated_.reset();  // an earlier pass has gone beyond the row
+  if (!walk.executed || !walk.credited) {
+    passed_a_row_ = true;
+    return;
+  }
   const Moment& then = *walk.executed;
   if (row.closed != then.closed) return wrong(row.closed ? "it was not closed" : "it was closed");
   if (auto problem = check_owner(walk, then)) return wrong(std::move(*problem));

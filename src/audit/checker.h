@@ -88,9 +88,16 @@ class Checker {
   [[nodiscard]] std::optional<protocol::VerifiedProof> verify(const std::string& file, const protocol::Uid& account,
                                                               const books::Certified& certified);
 
-  // After flush(): by shard, the sum of the fingerprints that this pass restated. Nothing: the pass met something that
-  // only a new checker can verify, such as a row of a moment that an earlier pass has gone beyond.
-  [[nodiscard]] std::optional<ShardDigests> end_pass();
+  // What a pass repeated of earlier passes.
+  struct Restated {
+    ShardDigests sums = ShardDigests(protocol::shard_count);  // of the fingerprints
+    ShardBits out_of_order;
+  };
+  // After flush(). Nothing: the pass met a row of a moment that an earlier pass has gone beyond, which only a new checker
+  // can verify.
+  [[nodiscard]] std::optional<Restated> end_pass();
+  // On a new checker: its digests become comparable with those of `other`.
+  void use_key_of(const Checker& other) { fingerprint_key_ = other.fingerprint_key_; }
   // What an earlier audit found; this one reports where the history differs from it. Must outlive its use.
   void compare_with(const Accounts* earlier) { earlier_ = earlier; }
 
@@ -225,7 +232,8 @@ class Checker {
   VotesByEpoch votes_;
   const Accounts* earlier_ = nullptr;
   HashKey fingerprint_key_;  // secret, so that a validator cannot find other history with the same sum
-  std::optional<ShardDigests> restated_{std::in_place, protocol::shard_count};
+  Restated restated_;
+  bool passed_a_row_ = false;
   Figures figures_;
   std::vector<Fault> faults_;
 

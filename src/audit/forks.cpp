@@ -47,6 +47,20 @@ std::vector<Comparison> comparisons_of(const std::vector<ForkFinder::Audited>& v
 
 }  // namespace
 
+Task<Result<std::optional<Fault>>> ForkFinder::find_forked_head(Auditor& auditor,
+                                                                const std::vector<Audited>& validators) {
+  const auto own = auditor.position();
+  if (!own || !auditor.faults().empty()) co_return std::nullopt;
+  std::vector<Auditor::Position> others = remembered_;
+  for (const Audited& other : validators)
+    if (auto position = other.auditor->position()) others.push_back(std::move(*position));
+  for (const Auditor::Position& other : others) {
+    if (other.head.validator != own->head.validator || other.head.number > own->head.number) continue;
+    if (auto fault = co_await auditor.find_fork(other); !fault || *fault) co_return fault;
+  }
+  co_return std::nullopt;
+}
+
 Task<Result<std::vector<std::vector<Fault>>>> ForkFinder::find(std::vector<Audited> validators) {
   std::vector<std::vector<Fault>> faults(validators.size());
   const auto blame = [&](std::size_t index, const Uid& account, std::string rule, std::string what) {
@@ -57,6 +71,13 @@ Task<Result<std::vector<std::vector<Fault>>>> ForkFinder::find(std::vector<Audit
                              .rule = std::move(rule),
                              .what = std::move(what)});
   };
+  for (std::size_t i = 0; i < validators.size(); ++i) {
+    auto fault = co_await find_forked_head(*validators[i].auditor, validators);
+    if (!fault) co_return fail(fault.error().kind, fmt::format("{}: {}", validators[i].name, fault.error().message));
+    if (*fault) faults[i].push_back(std::move(**fault));
+  }
+  // An auditor checks by itself that later heads follow this one.
+  remembered_.clear();
   const auto found_before = std::exchange(found_, {});
   for (const Comparison& it : comparisons_of(validators)) {
     Auditor& longest = *validators[it.longest].auditor;

@@ -37,6 +37,23 @@ ShardDigests Inventory::keep_only(const Catalogs& catalogs) {
   return dropped;
 }
 
+void Inventory::forget_books_of(const ShardBits& shards) {
+  for (auto& [key, file] : files_)
+    for (std::size_t i = 0; i < books::group_shards; ++i)
+      if (!key.is_table && shards[key.group * books::group_shards + i]) {
+        file.read &= ~(ShardMask{1} << i);
+        file.portions[i] = {};
+      }
+}
+
+ShardDigests Inventory::digests() const {
+  ShardDigests sums(protocol::shard_count);
+  for (const auto& [key, file] : files_)
+    for (std::size_t i = 0; i < books::group_shards; ++i)
+      sums[key.group * books::group_shards + i] += file.portions[i].digest;
+  return sums;
+}
+
 std::uint64_t Inventory::count(bool of_tables) const {
   std::uint64_t sum = 0;
   for (const auto& [key, file] : files_)

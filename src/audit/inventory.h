@@ -7,6 +7,7 @@
 // Pure; one thread.
 #pragma once
 
+#include <bitset>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -16,8 +17,9 @@
 
 namespace zef::audit {
 
-using ShardMask = std::uint64_t;                              // of the 64 shards of a group
-using ShardDigests = std::vector<std::uint64_t>;              // by shard
+using ShardMask = std::uint64_t;                  // of the 64 shards of a group
+using ShardDigests = std::vector<std::uint64_t>;  // by shard
+using ShardBits = std::bitset<protocol::shard_count>;
 using Catalogs = std::vector<std::optional<books::Catalog>>;  // by group
 
 [[nodiscard]] inline ShardMask bit_of(protocol::ShardId shard) {
@@ -72,6 +74,10 @@ class Inventory {
   // Forgets what these catalogs do not list, and returns its digests.
   [[nodiscard]] ShardDigests keep_only(const Catalogs& catalogs);
 
+  // Marks these shards as unread in every book.
+  void forget_books_of(const ShardBits& shards);
+
+  [[nodiscard]] ShardDigests digests() const;
   [[nodiscard]] std::uint64_t evidence() const { return count(false); }
   [[nodiscard]] std::uint64_t genesis_rows() const { return count(true); }
 

@@ -9,6 +9,7 @@
 #include "audit/mirror.h"
 #include "audit/testing/local_audit.h"
 #include "crypto/sha256.h"
+#include "protocol/epochs.h"
 #include "store/errors.h"
 #include "store/testing/forwarding_store.h"
 
@@ -258,6 +259,18 @@ TEST_F(VerdictTest, a_mirror_keeps_signed_heads_and_reports_a_fork) {
   EXPECT_EQ(mirror(foreign, copy).error().kind, ErrorKind::refused);
   EXPECT_EQ(copy.certified->get("head", std::nullopt).value()->bytes, head);
   EXPECT_EQ(audit(copy), "clean");
+}
+
+TEST_F(VerdictTest, a_web_page_in_place_of_a_file_is_never_a_fault) {
+  const Bytes page = to_bytes("\xEF\xBB\xBF\n<!DOCTYPE html><title>Not found</title>");
+  bucket_.publish();
+  for (const std::string& missing : {books::head_key(2), ledger::epoch_key(Epoch(1))})
+    Bucket::put(*bucket_.certified, missing, page);
+  EXPECT_EQ(audit(bucket_), "clean");
+  Bucket::put(*bucket_.certified, books::catalog_key(bucket_.head.catalogs[0].value()), page);
+  LocalAudit local(net_, bucket_.certified, bucket_.states);
+  EXPECT_EQ(local.advance().error().kind, ErrorKind::io);
+  EXPECT_EQ(local.faults(), "");
 }
 
 // Denies access to missing objects, as a bucket does that forbids listing, and to those below a prefix.

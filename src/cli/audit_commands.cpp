@@ -71,6 +71,8 @@ Result<Plan> plan_of(std::vector<std::string> urls, const std::filesystem::path&
 constexpr std::uint64_t saved_bytes_max = std::uint64_t{1} << 36U;
 using SavedAudits = std::vector<std::pair<std::string, Bytes>>;  // by URL
 
+std::string_view without_final_slashes(std::string_view url) { return url.substr(0, url.find_last_not_of('/') + 1); }
+
 // One validator, as long as the command runs.
 struct Audited {
   std::string url;
@@ -133,18 +135,25 @@ class Audit {
   Result<void> restore(const std::filesystem::path& file) {
     const auto bytes = files::read_file(file, saved_bytes_max);
     if (!bytes) return bytes.error().kind == ErrorKind::not_found ? Result<void>() : std::unexpected(bytes.error());
-    const auto saved = codec::decode<SavedAudits>(*bytes);
+    auto saved = codec::decode<SavedAudits>(*bytes);
     if (!saved) return fail(ErrorKind::invalid_input, file.string() + ": not a file of an audit");
-    for (Audited& validator : validators_)
-      for (const auto& [url, audit] : *saved)
-        if (url == validator.url)
-          if (auto done = validator.auditor->restore(audit); !done)
-            return fail(done.error().kind, fmt::format("{}: {}", file.string(), done.error().message));
+    for (auto& [url, audit] : *saved) {
+      bool is_named = false;
+      for (Audited& validator : validators_) {
+        if (without_final_slashes(url) != without_final_slashes(validator.url)) continue;
+        is_named = true;
+        if (auto done = validator.auditor->restore(audit); !done)
+          return fail(done.error().kind, fmt::format("{}: {}", file.string(), done.error().message));
+      }
+      if (is_named) continue;
+      if (auto position = audit::Auditor::position_in(audit, network_.id)) fork_finder_.remember(std::move(*position));
+      not_named_.emplace_back(std::move(url), std::move(audit));
+    }
     return {};
   }
   // After an audit without faults.
   Result<void> save(const std::filesystem::path& file) {
-    SavedAudits saved;
+    SavedAudits saved = not_named_;
     for (const Audited& validator : validators_) saved.emplace_back(validator.url, validator.auditor->save());
     return files::write_file(file, codec::encode(saved));
   }
@@ -178,6 +187,7 @@ class Audit {
   net::SystemRng rng_;
   MonotonicTime began_;
   std::vector<Audited> validators_;
+  SavedAudits not_named_;  // by this run; they stay in the file
   std::optional<AuditProgress> progress_;
   audit::ForkFinder fork_finder_;
   std::vector<std::vector<audit::Fault>> forks_;  // by validator

@@ -33,10 +33,11 @@ class AuditCommand : public ::testing::Test {
     write(genesis_, codec::encode(net_.genesis()));
     put_files();
   }
-  void put_files() {
-    for (const auto& [bucket, name] : {std::pair(validator_.certified(), "certified"), {validator_.states(), "states"}})
+  void put_files() { put_files(validator_, public_); }
+  static void put_files(PublicValidator& validator, const std::filesystem::path& to) {
+    for (const auto& [bucket, name] : {std::pair(validator.certified(), "certified"), {validator.states(), "states"}})
       for (const std::string& key : bucket->list("", "", 1'000'000).value())
-        write(std::filesystem::path(public_) / name / key, bucket->get(key, std::nullopt).value()->bytes);
+        write(to / name / key, bucket->get(key, std::nullopt).value()->bytes);
   }
   // The exit status; what was printed is in out_.
   int run(std::vector<std::string> words) {
@@ -83,7 +84,8 @@ TEST_F(AuditCommand, has_its_own_status_for_what_is_unproven_and_reports_who_vot
   EXPECT_EQ(votes[0]["votes"], votes[0]["certificates"]);
   EXPECT_EQ(votes[3]["votes"], 0);
   EXPECT_EQ(run({"export", folder_ / "past.sqlite", public_, "--genesis", genesis_}), 8);
-  EXPECT_NE(out_.find("not published as received: 1\nIncomplete"), std::string::npos) << out_;
+  for (const char* text : {"not published as received: 1\n", "\nIncomplete: "})
+    EXPECT_NE(out_.find(text), std::string::npos) << out_;
 }
 
 TEST_F(AuditCommand, goes_on_from_what_it_has_checked) {
@@ -96,6 +98,24 @@ TEST_F(AuditCommand, goes_on_from_what_it_has_checked) {
   ASSERT_EQ(run({public_, "--genesis", genesis_, "--json", "--resume", file}), 0) << err_;
   EXPECT_EQ(json()["validators"][0]["requests"], validator_.core().totals().executed);
   EXPECT_LT(json()["validators"][0]["bytes"], first);
+}
+
+TEST_F(AuditCommand, finds_two_histories_of_one_validator_at_any_url_and_forgets_none) {
+  const std::string file = folder_ / "checked", other = folder_ / "other", rewritten = folder_ / "rewritten";
+  ASSERT_EQ(run({public_, "--genesis", genesis_, "--resume", file}), 0) << err_;
+  PublicValidator second(net_, {.workers = 1, .seed = 8, .index = protocol::ValidatorIndex(1)});
+  second.settle();
+  put_files(second, other);
+  ASSERT_EQ(run({other, "--genesis", genesis_, "--resume", file}), 0) << err_;
+  PublicValidator twin(net_, {.workers = 1, .seed = 9});
+  for (int i = 0; i < 20; ++i) twin.settle();
+  put_files(twin, rewritten);
+  ASSERT_EQ(run({rewritten, "--genesis", genesis_}), 0) << "by itself it is consistent";
+  EXPECT_EQ(run({rewritten, "--genesis", genesis_, "--resume", file, "--json"}), 1);
+  EXPECT_EQ(json()["validators"][0]["faults"][0]["rule"], "fork") << out_;
+  EXPECT_EQ(run({public_, rewritten, "--genesis", genesis_}), 1);
+  EXPECT_EQ(run({public_, public_ + "/", "--genesis", genesis_, "--resume", file}), 0);
+  EXPECT_NE(out_.find("no independent source"), std::string::npos) << out_;
 }
 
 TEST_F(AuditCommand, proves_an_account) {

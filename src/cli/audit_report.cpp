@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <set>
+
 #include <algorithm>
 #include <array>
 
@@ -163,6 +165,12 @@ std::string to_text(const AuditReport& report) {
     for (const std::string& line : vote_lines(validator))
       text += visible(fmt::format("{}: {}", label_of(validator), line)) + "\n";
   for (const AuditedValidator& validator : report.validators) text += findings_text(validator);
+  std::set<std::string_view> names;
+  for (const AuditedValidator& validator : report.validators)
+    if (!validator.name.empty() && !names.insert(validator.name).second)
+      text += visible(fmt::format("{}: {} repeats this validator, so it is no independent source", validator.name,
+                                  validator.url)) +
+              "\n";
   return text + conclusion_of(report) + "\n" + rate_of(report) + "\n";
 }
 

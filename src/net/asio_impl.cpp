@@ -2,4 +2,3 @@
 #include "net/asio.h"
 // After the line that chooses separate compilation.
 #include <boost/asio/impl/src.hpp>
-#include <boost/asio/ssl/impl/src.hpp>

@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "net/http_request_parser.h"
 #include "net/http_socket.h"
-// Beast after Asio, which this room compiles once.
+// Beast after Asio, which this module compiles once.
 #include <boost/asio/write.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/core/read_size.hpp>
@@ -72,7 +72,7 @@ std::optional<Refusal> refusal_of(const ErrorCode& error) {
   return std::nullopt;
 }
 
-// Operations in progress keep it alive.
+// Operations in progress keep it alive, and so does its wait for a turn.
 class Visitor final : public HttpConnection, public std::enable_shared_from_this<Visitor> {
  public:
   Visitor(std::shared_ptr<HttpShared> shared, HttpSocket::Protocol::socket socket, std::string peer, bool admitted)
@@ -81,7 +81,7 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
         id_(++shared_->last_id),
         peer_(std::move(peer)),
         admitted_(admitted),
-        stream_(std::move(socket), options_.door.tls ? options_.door.tls->current()->new_server_session() : nullptr),
+        stream_(std::move(socket), options_.door.tls ? options_.door.tls->current().get() : nullptr),
         buffer_(std::max<std::size_t>(unparsed_bytes_max, options_.head_bytes_max)) {
     shared_->open.emplace(id_, this);
     if (admitted_) shared_->clients.add(id_, peer_);
@@ -93,14 +93,11 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
   Visitor(const Visitor&) = delete;
   Visitor& operator=(const Visitor&) = delete;
 
-  void begin() {
-    wait_for_client();
-    stream_.begin([self = shared_from_this()](const ErrorCode& error) {
-      if (error) return self->close();
-      self->read();
-    });
-  }
+  void begin() { read(); }
+  void take_turn() override;
   void close() override {
+    const auto self = std::exchange(queued_, nullptr);
+    if (self) shared_->turns.remove(turn_);
     closed_ = true;
     forget();
     stream_.plain().close();
@@ -167,10 +164,10 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
     shared_->held_bytes += bytes - std::exchange(held_, bytes);
     shared_->clients.set_bytes(id_, working_ ? 0 : bytes);
   }
-  // Counts the input buffer and so many bytes more, and closes others to make room. False: this one has to give way.
+  // Counts the input buffers and so many bytes more, and closes others to make room. False: this one has to give way.
   [[nodiscard]] bool hold(std::uint64_t bytes) {
     if (closed_) return false;
-    count(bytes + buffer_.capacity());
+    count(bytes + buffer_.capacity() + stream_.memory());
     while (shared_->held_bytes > options_.bodies_bytes_max) {
       const auto largest = shared_->clients.who_holds_most();
       if (!largest || *largest == id_) {
@@ -205,12 +202,11 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
     if (!hold(parser_->memory())) return refuse({503, "too many long requests are in progress: try again later"});
     const std::size_t room = beast::read_size(buffer_, long_read_bytes);
     if (room == 0) return refuse(http::error::buffer_overflow);
-    stream_.async_read_some(buffer_.prepare(room),
-                            [self = shared_from_this()](const ErrorCode& error, std::size_t size) {
-                              if (error) return self->close();
-                              self->buffer_.commit(size);
-                              self->parse();
-                            });
+    stream_.read(buffer_.prepare(room), [self = shared_from_this()](const ErrorCode& error, std::size_t size) {
+      if (error) return self->close();
+      self->buffer_.commit(size);
+      self->parse();
+    });
   }
   void on_head() {
     version_ = parser_->http_version();
@@ -240,10 +236,17 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
       if (error) return refuse(error);
       if (!had_head && parser_->is_header_done()) return on_head();
     }
-    if (parser_->is_done()) return handle();
+    if (parser_->is_done()) return wait_for_turn();
     read_more();
   }
-  void handle();
+  void wait_for_turn() {
+    if (!hold(parser_->memory())) return refuse({503, "too many long requests are in progress: try again later"});
+    shared_->clients.set_waiting(id_, false);
+    stream_.plain().expires_never();  // the handler bounds the time that it takes
+    turn_ = shared_->turns.add(id_, request_bytes_);
+    queued_ = shared_from_this();
+    serve_turns_soon(shared_);
+  }
   void refuse(const ErrorCode& error) {
     if (const auto refusal = refusal_of(error)) return refuse(*refusal);
     close();
@@ -270,7 +273,7 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
     count(0);
     shared_->clients.set_waiting(id_, true);
     stream_.plain().expires_after(linger_max);
-    stream_.end([self = shared_from_this()](const ErrorCode&) {
+    stream_.end([self = shared_from_this()](const ErrorCode&, std::size_t) {
       ErrorCode ignored;
       self->stream_.plain().socket().shutdown(Tcp::socket::shutdown_send, ignored);
       if (self->watching_) return self->close();
@@ -291,12 +294,12 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
   void watch() {
     if (closed_) return;
     if (!std::exchange(watching_, true)) request_bytes_ = 0;
-    stream_.async_read_some(asio::buffer(unread_),
-                            [self = shared_from_this()](const ErrorCode& error, std::size_t size) {
-                              self->request_bytes_ += size;
-                              if (error || self->request_bytes_ > short_request_bytes) return self->close();
-                              self->watch();
-                            });
+    if (!hold(waiting_.size() + sending_.size())) return close();
+    stream_.read(asio::buffer(unread_), [self = shared_from_this()](const ErrorCode& error, std::size_t size) {
+      self->request_bytes_ += size;
+      if (error || self->request_bytes_ > short_request_bytes) return self->close();
+      self->watch();
+    });
   }
   void queue(std::string_view text) {
     if (closed_ || finishing_ || text.empty()) return;
@@ -314,7 +317,7 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
                           std::string().swap(self->waiting_);
                           return self->close();
                         }
-                        self->count(self->waiting_.size() + self->buffer_.capacity());
+                        self->count(self->waiting_.size() + self->buffer_.capacity() + self->stream_.memory());
                         if (!self->waiting_.empty()) return self->send_waiting();
                         if (self->finishing_) self->finish();
                       });
@@ -330,6 +333,8 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
   std::optional<HttpRequestParser> parser_;
   std::optional<http::response<http::string_body>> response_;
   std::optional<http::response_serializer<http::string_body>> serializer_;
+  std::shared_ptr<Visitor> queued_;  // itself, while it waits for turn_
+  HttpTurns::Turn turn_;
   std::uint64_t held_ = 0;           // its part of HttpShared::held_bytes
   std::uint64_t request_bytes_ = 0;  // read of this request, as they were sent
   bool working_ = false;             // a handler has the request
@@ -374,8 +379,8 @@ class AnswerOf final : public HttpAnswer {
   std::shared_ptr<Visitor> visitor_;  // until it is answered
 };
 
-void Visitor::handle() {
-  if (!hold(parser_->memory())) return refuse({503, "too many long requests are in progress: try again later"});
+void Visitor::take_turn() {
+  const auto self = std::exchange(queued_, nullptr);
   HttpRequest request = std::move(parser_->request());
   request.peer = peer_;
   head_only_ = request.method == "HEAD";
@@ -383,10 +388,8 @@ void Visitor::handle() {
   parser_.reset();
   working_ = true;
   count(held_);
-  shared_->clients.set_waiting(id_, false);
-  stream_.plain().expires_never();  // the handler bounds the time that it takes
   try {
-    shared_->handler.on_request(std::move(request), std::make_unique<AnswerOf>(shared_from_this()));
+    shared_->handler.on_request(std::move(request), std::make_unique<AnswerOf>(self));
   } catch (const std::exception& problem) {  // of a library that the handler gave the request to
     log::error("net", "an HTTP request was dropped: {}", problem.what());
     close();

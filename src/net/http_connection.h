@@ -9,6 +9,7 @@
 #include "net/asio.h"
 #include "net/http_clients.h"
 #include "net/http_server.h"
+#include "net/http_turns.h"
 // After Asio, which this module compiles once.
 #include <boost/asio/generic/stream_protocol.hpp>
 
@@ -18,17 +19,27 @@ class HttpConnection {
  public:
   virtual ~HttpConnection() = default;
   virtual void close() = 0;
+  // Gives its request to the handler.
+  virtual void take_turn() = 0;
 };
 
 // Lives as long as the server or any of its connections.
 struct HttpShared {
+  Loop& loop;
   HttpServer::Handler handler;
   HttpServer::Options options;
   HttpClients clients{};                              // admitted and open
   std::map<HttpClients::Id, HttpConnection*> open{};  // admitted or not
+  HttpTurns turns{};
+  bool turns_posted = false;   // the loop will serve them at once
+  bool pause_timed = false;    // or at the end of the pause
+  MonotonicTime pause_ends{};  // long requests wait until then
   HttpClients::Id last_id = 0;
   std::uint64_t held_bytes = 0;  // of all, including closed ones whose request a handler still has
 };
+
+// Has the loop serve the waiting requests.
+void serve_turns_soon(const std::shared_ptr<HttpShared>& shared);
 
 // The connection keeps itself alive. One that is not `admitted` answers its first request with 503.
 void start_http_connection(std::shared_ptr<HttpShared> shared, asio::generic::stream_protocol::socket socket,

@@ -7,11 +7,16 @@
 #include "net/asio_acceptor.h"
 #include "net/http_connection.h"
 #include "net/loop_impl.h"
+// After Asio, which this module compiles once.
+#include <boost/asio/post.hpp>
 
 namespace zef::net {
 namespace {
 
 constexpr Duration accept_retry_delay = std::chrono::milliseconds(100);
+constexpr std::uint64_t cost_between_polls = 16U << 10;  // see HttpTurns; a request that costs more is long
+constexpr Duration pause_max = std::chrono::milliseconds(50);
+constexpr std::size_t accepts_at_once = 512;
 constexpr std::size_t refusals_max = 64;  // connections beyond the limit that wait for their 503
 
 // Pages for everybody who asks by GET or HEAD.
@@ -34,12 +39,41 @@ std::string peer_of(const Tcp::socket& socket) {
 }
 std::string peer_of(const Local::socket& /*socket*/) { return {}; }
 
+// Serves a few requests, and lets the loop accept, read and write before the next ones. After a long request, other long
+// ones pause for as long as it took: a short request needs several polls, and would wait for a long one at each.
+void serve_turns(const std::shared_ptr<HttpShared>& shared) {
+  std::uint64_t cost = 0;
+  while (cost < cost_between_polls && !shared->turns.empty()) {
+    const bool is_long = shared->turns.next().cost > cost_between_polls;
+    const MonotonicTime start = is_long ? shared->loop.now() : MonotonicTime();
+    if (is_long && start < shared->pause_ends) break;
+    const HttpTurns::Turn turn = shared->turns.take();
+    cost += turn.cost;
+    shared->open.at(turn.connection)->take_turn();
+    if (is_long) shared->pause_ends = shared->loop.now() + std::min<Duration>(shared->loop.now() - start, pause_max);
+  }
+  shared->turns_posted = false;
+  if (cost > 0 || shared->turns.empty()) return serve_turns_soon(shared);
+  if (std::exchange(shared->pause_timed, true)) return;
+  shared->loop.after(shared->pause_ends - shared->loop.now(), [weak = std::weak_ptr(shared)] {
+    const auto alive = weak.lock();
+    if (!alive) return;
+    alive->pause_timed = false;
+    serve_turns_soon(alive);
+  });
+}
+
 }  // namespace
+
+void serve_turns_soon(const std::shared_ptr<HttpShared>& shared) {
+  if (shared->turns.empty() || std::exchange(shared->turns_posted, true)) return;
+  asio::post(shared->loop.impl().io, [shared] { serve_turns(shared); });
+}
 
 struct HttpServer::State : std::enable_shared_from_this<State> {
   using Acceptor = std::variant<Tcp::acceptor, Local::acceptor>;
   State(Loop& l, Acceptor a, Handler h, const Options& o)
-      : loop(l), acceptor(std::move(a)), shared(std::make_shared<HttpShared>(HttpShared{std::move(h), o})) {}
+      : loop(l), acceptor(std::move(a)), shared(std::make_shared<HttpShared>(HttpShared{l, std::move(h), o})) {}
 
   void accept() {
     std::visit(
@@ -51,10 +85,22 @@ struct HttpServer::State : std::enable_shared_from_this<State> {
               if (error == asio::error::no_descriptors && self->make_room_for("unknown:0")) return self->accept();
               return self->accept_later();
             }
-            std::string peer = peer_of(socket);
-            self->take(asio::generic::stream_protocol::socket(std::move(socket)), std::move(peer));
+            self->take(std::move(socket));
+            self->accept_backlog();
             self->accept();
           });
+        },
+        acceptor);
+  }
+
+  // One connection for each turn of the loop would be too few while the turns are long.
+  void accept_backlog() {
+    std::visit(
+        [this](auto& from) {
+          ErrorCode error;
+          if (!from.non_blocking()) from.non_blocking(true, error);
+          for (std::size_t i = 0; i < accepts_at_once && !error; ++i)
+            if (auto socket = from.accept(error); !error) take(std::move(socket));
         },
         acceptor);
   }
@@ -65,11 +111,14 @@ struct HttpServer::State : std::enable_shared_from_this<State> {
     });
   }
 
-  void take(asio::generic::stream_protocol::socket socket, std::string peer) {
+  template <class Socket>
+  void take(Socket socket) {
+    std::string peer = peer_of(socket);
     const bool admitted = shared->clients.size() < shared->options.connections_max || make_room_for(peer);
     // With TLS, a refusal would cost more than it is worth.
     if (admitted || (!shared->options.door.tls && shared->open.size() - shared->clients.size() < refusals_max))
-      start_http_connection(shared, std::move(socket), std::move(peer), admitted);
+      start_http_connection(shared, asio::generic::stream_protocol::socket(std::move(socket)), std::move(peer),
+                            admitted);
   }
 
   [[nodiscard]] bool make_room_for(const std::string& peer) const {

@@ -11,12 +11,13 @@
 // After it, which says how Asio is compiled here.
 #include <boost/asio/write.hpp>
 
+#include "base/testing/temp_folder.h"
 #include "net/testing/loop_runner.h"
 
 namespace zef::net {
 namespace {
 
-using namespace std::chrono_literals;
+using namespace std::literals;
 using testing::turn_until;
 
 // What a server answers to these bytes, until it closes the connection or has said `enough`.
@@ -211,6 +212,8 @@ class HttpLimitsTest : public ::testing::Test {
   void serve(HttpServer::Options options) {
     options.body_bytes_max = 1U << 20;
     const auto on_request = [this](const HttpRequest& request, std::unique_ptr<HttpAnswer> answer) {
+      handled_.push_back(request.body.size());
+      if (auto once = std::exchange(on_first_request_, nullptr)) once();
       if (request.target == "/slow") return held_.push_back(std::move(answer));
       answer->send({.status = request.target == "/busy" ? 503U : 200U,
                     .body = std::string(request.target == "/long" ? 600'000 : 0, 'a') + "end"});
@@ -250,8 +253,104 @@ class HttpLimitsTest : public ::testing::Test {
   asio::io_context io_;
   std::deque<Tcp::socket> sockets_;
   std::vector<std::unique_ptr<HttpAnswer>> held_;
+  std::function<void()> on_first_request_;
+  std::vector<std::size_t> handled_;  // the sizes of the bodies
   std::unique_ptr<HttpServer> server_;
 };
+
+class HttpsLimitsTest : public HttpLimitsTest {
+ protected:
+  void serve_tls(std::uint64_t bytes_max) {
+    ASSERT_TRUE(make_internal_ca(folder_.path()));
+    const TlsFiles files = make_node_certificate(folder_.path(), "node").value();
+    client_ = TlsContext::load(files).value();
+    HttpServer::Options options{.bodies_bytes_max = bytes_max};
+    options.door.tls = TlsKeys::open(loop_, PublicTlsFiles{files.certificate, files.key}).value();
+    serve(options);
+  }
+  struct Client {
+    Tcp::socket& socket;
+    TlsSession session;
+  };
+  // Sends what the session has to say, and gives it what has arrived. False: the connection is closed.
+  bool exchange(Client& client) {
+    Bytes out;
+    client.session.take_output(out);
+    ErrorCode error;
+    for (ByteView rest = out; !rest.empty() && (!error || error == asio::error::would_block); loop_.turn(1ms))
+      rest = rest.subspan(client.socket.write_some(asio::buffer(rest.data(), rest.size()), error));
+    loop_.turn(1ms);
+    Bytes in(65536);
+    in.resize(client.socket.read_some(asio::buffer(in), error));
+    client.session.feed(in);
+    return !error || error == asio::error::would_block;
+  }
+  Client& connect(std::string_view from) {
+    Client& client = *clients_.emplace_back(new Client{send(from, ""), {*client_, TlsSession::Role::client}});
+    while (!client.session.handshake().value() && exchange(client)) {
+    }
+    exchange(client);
+    return client;
+  }
+  std::string ask(Client& client, std::string_view request) {
+    EXPECT_TRUE(client.session.write(as_bytes(request)));
+    std::string text;
+    for (Bytes part(65536); !text.ends_with("end") && exchange(client);)
+      while (const std::size_t size = client.session.read(part).value_or(0)) text += as_text(part).substr(0, size);
+    return text;
+  }
+  // How many of the connections from this one on the server has neither answered nor closed.
+  std::ptrdiff_t silent_from(std::ptrdiff_t first) {
+    return std::count_if(sockets_.begin() + first, sockets_.end(), [](Tcp::socket& socket) {
+      std::array<char, 1> byte{};
+      ErrorCode error;
+      socket.read_some(asio::buffer(byte), error);
+      return error == asio::error::would_block;
+    });
+  }
+
+  zef::testing::TempFolder folder_;
+  std::shared_ptr<TlsContext> client_;
+  std::vector<std::unique_ptr<Client>> clients_;
+};
+
+TEST_F(HttpsLimitsTest, long_and_pipelined_messages_pass_and_idle_connections_hold_no_buffers) {
+  serve_tls(1'000'000);
+  for (int i = 0; i < 20; ++i) {
+    Client& client = connect("127.0.0.1");
+    EXPECT_TRUE(ask(client, post(300'000, 300'000)).starts_with("HTTP/1.1 200"));
+    EXPECT_GT(ask(client, "GET /long HTTP/1.1\r\n\r\n").size(), 600'000U);
+  }
+  EXPECT_EQ(silent_from(0), 20);
+  ask(*clients_.front(), post(3000, 3000) + post(7, 7));
+  EXPECT_TRUE(turn_until(loop_, [&] { return handled_.back() == 7; }));
+}
+
+TEST_F(HttpsLimitsTest, unfinished_handshakes_and_records_count_as_memory) {
+  serve_tls(1'000'000);
+  Client& ordinary = connect("127.0.0.1");
+  // The start of a ClientHello that announces 131,000 bytes.
+  for (int i = 0; i < 10; ++i) send("127.0.0.2", "\x16\x03\x01\x00\x04\x01\x01\xff\xb8"sv);
+  EXPECT_TRUE(turn_until(loop_, [&] { return silent_from(1) <= 3; }));
+  // The header of a record of 16 KiB.
+  ErrorCode closed;
+  for (int i = 0; i < 70; ++i) asio::write(connect("127.0.0.2").socket, asio::buffer("\x17\x03\x03\x40\x00"sv), closed);
+  EXPECT_TRUE(turn_until(loop_, [&] { return silent_from(1) <= 55; }));
+  EXPECT_TRUE(ask(ordinary, "GET / HTTP/1.1\r\n\r\n").starts_with("HTTP/1.1 200"));
+}
+
+TEST_F(HttpLimitsTest, a_short_request_overtakes_a_backlog_of_long_ones) {
+  serve({});
+  const auto send_unseen = [&](const std::string& request) {
+    Tcp::socket& socket = sockets_.emplace_back(io_);
+    socket.connect({asio::ip::make_address("127.0.0.1"), server_->address().port});
+    asio::write(socket, asio::buffer(request));
+  };
+  for (int i = 0; i < 50; ++i) send_unseen(post(20'000, 20'000));
+  on_first_request_ = [&] { send_unseen(post(1, 1)); };
+  ASSERT_TRUE(turn_until(loop_, [&] { return handled_.size() == 51; }));
+  EXPECT_LT(std::ranges::find(handled_, 1U) - handled_.begin(), 10);
+}
 
 TEST_F(HttpLimitsTest, memory_is_counted_as_it_arrives_and_the_largest_holder_gives_way) {
   serve({.bodies_bytes_max = 1'000'000});

@@ -1,16 +1,19 @@
-// The socket of one HTTP connection: TCP or Unix, in clear or with TLS, as one stream for Beast. For this room only.
+// The socket of one HTTP connection: TCP or Unix, in clear or with TLS, as one stream for Beast. For this module only.
 //
-// Thread rule: the loop's thread.
+// Thread rule: the loop's thread. One read and one write at a time; their handlers keep the socket alive.
 #pragma once
 
-#include <optional>
+#include <functional>
+#include <memory>
+#include <span>
 #include <utility>
 
 #include "net/asio.h"
-// After it, which says how Asio is compiled here.
+#include "net/tls.h"
+// After Asio, which this module compiles once.
 #include <boost/asio/generic/stream_protocol.hpp>
-#include <boost/asio/ssl/stream.hpp>
 #include <boost/beast/core/basic_stream.hpp>
+#include <boost/beast/core/buffer_traits.hpp>
 
 namespace zef::net {
 
@@ -19,42 +22,41 @@ class HttpSocket {
   using Protocol = asio::generic::stream_protocol;
   using Plain = boost::beast::basic_stream<Protocol>;
   using executor_type = Plain::executor_type;
+  using Done = std::move_only_function<void(const ErrorCode&, std::size_t)>;
 
-  // `session`: of TLS, which it then owns; nullptr: in clear.
-  HttpSocket(Protocol::socket socket, SSL* session) : plain_(std::move(socket)) {
-    if (session != nullptr) tls_.emplace(plain_, session);
-  }
+  // `tls`: nullptr for a connection in clear.
+  HttpSocket(Protocol::socket socket, const TlsContext* tls);
 
   executor_type get_executor() { return plain_.get_executor(); }
+  // With TLS it also completes with no bytes, after a step of the handshake or a part of a record, so that the caller can
+  // count memory() again.
+  void read(asio::mutable_buffer into, Done done);
   template <class Buffers, class Handler>
-  auto async_read_some(const Buffers& buffers, Handler&& handler) {
-    return tls_ ? tls_->async_read_some(buffers, std::forward<Handler>(handler))
-                : plain_.async_read_some(buffers, std::forward<Handler>(handler));
+  void async_write_some(const Buffers& buffers, Handler&& handler) {
+    if (!tls_) return plain_.async_write_some(buffers, std::forward<Handler>(handler));
+    Bytes record(std::min(boost::beast::buffer_bytes(buffers), record_bytes_max));
+    asio::buffer_copy(asio::buffer(record), buffers);
+    encrypt(record, std::forward<Handler>(handler));
   }
-  template <class Buffers, class Handler>
-  auto async_write_some(const Buffers& buffers, Handler&& handler) {
-    return tls_ ? tls_->async_write_some(buffers, std::forward<Handler>(handler))
-                : plain_.async_write_some(buffers, std::forward<Handler>(handler));
-  }
+  // Says that nothing follows, if there is TLS.
+  void end(Done done);
 
-  // What is below TLS: time limits, and the end.
+  // What is below TLS: time limits, and closing.
   [[nodiscard]] Plain& plain() { return plain_; }
-  // Shakes hands, if there is TLS; then calls handler(error).
-  template <class Handler>
-  void begin(Handler handler) {
-    if (!tls_) return handler(ErrorCode());
-    tls_->async_handshake(asio::ssl::stream_base::server, std::move(handler));
-  }
-  // Says that nothing follows, if there is TLS; then calls handler(error).
-  template <class Handler>
-  void end(Handler handler) {
-    if (!tls_) return handler(ErrorCode());
-    tls_->async_shutdown(std::move(handler));
-  }
+  // What TLS holds beyond the state of an idle connection.
+  [[nodiscard]] std::size_t memory() const { return tls_ ? tls_->buffered_bytes_max() : 0; }
 
  private:
+  static constexpr std::size_t record_bytes_max = 16U << 10;
+
+  void decrypt(asio::mutable_buffer into, Done done);
+  void encrypt(ByteView record, Done done);
+  void send_output(ErrorCode outcome, std::size_t size, Done done);
+
   Plain plain_;
-  std::optional<asio::ssl::stream<Plain&>> tls_;
+  std::unique_ptr<TlsSession> tls_;
+  bool established_ = false;
+  bool may_have_more_ = false;  // the session has to be asked before the socket is
 };
 
 }  // namespace zef::net

@@ -2,12 +2,14 @@
 
 #include <fmt/core.h>
 #include <openssl/bio.h>
+#include <openssl/buffer.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <climits>
 #include <cstring>
@@ -16,6 +18,18 @@
 
 namespace zef::net {
 namespace {
+
+// What OpenSSL 3 allocates, rounded up.
+constexpr std::size_t record_buffer_bytes = 18U << 10;
+constexpr std::size_t handshake_bytes_max = 64U << 10;  // two record buffers and one for messages
+constexpr std::size_t hello_bytes_max = 192U << 10;  // a ClientHello may announce 128 KiB, and buffers grow by a third
+constexpr std::size_t kept_bytes_max = 1U << 10;     // of an empty memory BIO
+
+std::size_t capacity_of(BIO* bio) {
+  BUF_MEM* memory = nullptr;
+  BIO_get_mem_ptr(bio, &memory);
+  return memory == nullptr ? 0 : memory->max;
+}
 
 std::string last_openssl_reason() {
   const unsigned long code = ERR_peek_last_error();
@@ -170,6 +184,29 @@ void TlsSession::take_output(Bytes& out) {
   if (size <= 0) return;
   append(out, {reinterpret_cast<const std::uint8_t*>(data), static_cast<std::size_t>(size)});
   (void)BIO_reset(outgoing);
+}
+
+bool TlsSession::has_input() const { return SSL_has_pending(ssl_) == 1 || BIO_ctrl_pending(SSL_get_rbio(ssl_)) > 0; }
+
+void TlsSession::release_buffers() {
+  for (BIO* const bio : {SSL_get_rbio(ssl_), SSL_get_wbio(ssl_)}) {
+    if (BIO_ctrl_pending(bio) > 0 || capacity_of(bio) <= kept_bytes_max) continue;
+    BUF_MEM* const empty = BUF_MEM_new();
+    ZEF_CHECK(empty && BIO_set_mem_buf(bio, empty, BIO_CLOSE) == 1);
+  }
+}
+
+std::size_t TlsSession::buffered_bytes_max() const {
+  if (SSL_in_before(ssl_) == 1 && BIO_number_written(SSL_get_rbio(ssl_)) == 0) return 0;
+  const std::size_t queued = capacity_of(SSL_get_rbio(ssl_)) + capacity_of(SSL_get_wbio(ssl_));
+  if (SSL_in_init(ssl_) == 1) {
+    // Until it has answered, OpenSSL allocates what the peer's next message announces.
+    std::array<std::uint8_t, 1> unused{};
+    return queued + (SSL_get_finished(ssl_, unused.data(), 0) == 0 ? hello_bytes_max : 0) + handshake_bytes_max;
+  }
+  // The second condition: the header of a record has been read, and its body is awaited.
+  const bool in_record = SSL_has_pending(ssl_) == 1 || std::string_view(SSL_rstate_string(ssl_)) != "RH";
+  return queued + (in_record ? record_buffer_bytes : 0);
 }
 
 std::string TlsSession::peer_name() const {

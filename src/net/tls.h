@@ -56,8 +56,12 @@ class TlsSession {
   // the peer refuses us, or sent what is not TLS.
   [[nodiscard]] Result<std::size_t> read(std::span<std::uint8_t> out);
   [[nodiscard]] Result<void> write(ByteView plain);
-  void shutdown();               // says that nothing follows
-  void take_output(Bytes& out);  // appends
+  void shutdown();                       // says that nothing follows
+  void take_output(Bytes& out);          // appends
+  [[nodiscard]] bool has_input() const;  // that was fed and not read yet
+  void release_buffers();                // those that are empty
+  // An upper bound of the memory that the session holds now, beyond that of an idle one.
+  [[nodiscard]] std::size_t buffered_bytes_max() const;
   // The common name in the peer's certificate; known after the handshake.
   [[nodiscard]] std::string peer_name() const;
 

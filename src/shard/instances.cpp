@@ -342,7 +342,8 @@ Outcome Shard::handle(const VerifiedInstanceMessage& message, MonotonicTime now)
   if (instance != nullptr && turn.valid() && !instance->entered) instance->entered = now;
   if (std::holds_alternative<InstanceState>(outcome.answer)) outcome.answer = instance->state();
   if (auto* refusal = std::get_if<Refusal>(&outcome.answer))
-    if (auto* refused = std::get_if<InstanceRefused>(refusal); refused && instance) refused->state = instance->state();
+    if (auto* refused = std::get_if<InstanceRefused>(refusal))
+      refused->state = instance ? instance->state() : fresh->state();
   return outcome;
 }
 

@@ -138,6 +138,15 @@ TEST_F(ShardInstance, is_not_created_by_a_message_that_does_not_belong_to_it) {
   }
 }
 
+TEST_F(ShardInstance, that_was_not_created_is_refused_with_a_state_that_decodes) {
+  const SubmitProposal proposal = swap.propose(r0, aborted, 0);
+  const Outcome outcome =
+      tell(swap.with_start(EndInstance{proposal.proposal, proposal.delegate, proposal.signature, {}}));
+  ASSERT_TRUE(instance_refused(outcome, "only members"));
+  EXPECT_TRUE(codec::decode<Refusal>(codec::encode(std::get<Refusal>(outcome.answer))).has_value());
+  EXPECT_FALSE(validator.instance(swap.uid()).has_value());
+}
+
 // ---- proposals (L3)
 
 TEST_F(ShardInstance, takes_a_proposal_of_any_delegate_in_round_0) {

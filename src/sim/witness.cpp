@@ -76,7 +76,8 @@ void Witness::answered(const Watched& watched, ByteView body, const std::shared_
   const auto answer = codec::decode<Answer>(body);
   if (!answer)
     return journal_.violation("I5", fmt::format("validator {}", watched.validator),
-                              "a worker's answer does not decode");
+                              fmt::format("a worker's answer does not decode: {}: {}", codec::to_string(answer.error()),
+                                          to_hex(body.first(std::min<std::size_t>(body.size(), 200)))));
   if (const auto* voted = std::get_if<protocol::Voted>(&*answer)) return check_vote(watched, voted->vote, query);
   if (const auto* state = std::get_if<SignedAccountState>(&*answer)) {
     check_state(watched, state->state);
