@@ -212,7 +212,7 @@ void Witness::judge_again(const Voted& voted, ByteView body) {
   const auto is = [&]<class... T>(std::variant<T...>*) { return (std::holds_alternative<T>(refused->why) || ...); };
   // The house is busy, or the account has moved on: then its number is used.
   if (is(static_cast<std::variant<Overloaded, Unavailable, Moved>*>(nullptr))) return;
-  if (is(static_cast<std::variant<UnexpectedSequenceNumber, AccountClosed, InvalidOwner>*>(nullptr))) {
+  if (is(static_cast<std::variant<UnexpectedSequenceNumber, AccountClosed, InvalidOwner, WrongEpoch>*>(nullptr))) {
     for (const auto& [host, watched] : watched_)
       if (watched.validator == voted.validator && watched.chronicle->next_of(voted.account) > voted.at.value()) return;
   }
