@@ -17,7 +17,6 @@ namespace {
 using namespace protocol;
 using protocol::testing::TestNetwork;
 
-constexpr std::size_t accounts = 2000;
 constexpr std::size_t requests_of_each = 50;
 constexpr std::size_t signed_at_once = 25;
 
@@ -27,6 +26,7 @@ struct Public {
 };
 
 std::vector<books::Chapter> past_of(const TestNetwork& net, std::size_t chain_length) {
+  const std::size_t accounts = net.genesis().accounts.size();
   std::vector<books::Chapter> chapters(accounts);
   std::vector<Value> values;
   std::vector<std::pair<std::size_t, std::vector<Request>>> chains;
@@ -82,8 +82,9 @@ void publish(const TestNetwork& net, const std::vector<books::Chapter>& past, Ex
       publisher.publish(std::move(parts), [&](const books::PublicBook& book) { return give(written.at(book.hash)); })));
 }
 
+// Arguments: requests for each certificate; accounts.
 void audit_a_validator(benchmark::State& state) {
-  const TestNetwork net({.accounts = accounts});
+  const TestNetwork net({.accounts = static_cast<std::size_t>(state.range(1))});
   const auto past = past_of(net, static_cast<std::size_t>(state.range(0)));
   zef::testing::ManualExecutor executor;
   const Public buckets;
@@ -106,7 +107,7 @@ void audit_a_validator(benchmark::State& state) {
   }
   state.SetItemsProcessed(static_cast<std::int64_t>(requests));
 }
-BENCHMARK(audit_a_validator)->Arg(10)->Arg(1)->Unit(benchmark::kMillisecond);
+BENCHMARK(audit_a_validator)->Args({10, 2000})->Args({1, 2000})->Args({10, 20'000})->Unit(benchmark::kMillisecond);
 
 }  // namespace
 }  // namespace zef::audit
