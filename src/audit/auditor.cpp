@@ -128,9 +128,9 @@ Task<Result<void>> Auditor::read_shelves(Checker& checker) {
 
 // Reads what is new. False: that is not enough for a verdict, and a new checker has to read everything.
 Task<Result<bool>> Auditor::run_pass() {
-  const auto oldest = co_await dates_.learn(certified_, parts_.network, *head_, catalogs_, continues_);
-  if (!oldest) co_return std::unexpected(oldest.error());
-  if (continues_ == 0) oldest_ = *oldest;
+  const auto used = co_await dates_.learn(certified_, parts_.network, *head_, catalogs_, continues_);
+  if (!used) co_return std::unexpected(used.error());
+  if (continues_ == 0) oldest_ = used->heads.empty() ? head_->number : used->heads.begin()->first;
   checker_->set_oldest(oldest_);
   ShardDigests dropped = inventory_.keep_only(catalogs_);
   if (auto done = co_await read_shelves(*checker_); !done) co_return std::unexpected(std::move(done.error()));

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "audit/heads.h"
+#include "crypto/sha256.h"
 
 namespace zef::audit {
 
@@ -33,8 +34,8 @@ void FileDates::date(const books::Catalog& catalog, std::uint64_t head) {
 }
 
 // Old heads and catalogs are optional: a mirror may lack them, or deny access to what it lacks.
-Task<Result<std::uint64_t>> FileDates::learn(PublicReader& certified, const Network& network, books::Head head,
-                                             const Catalogs& catalogs, std::uint64_t after) {
+Task<Result<FileDates::Used>> FileDates::learn(PublicReader& certified, const Network& network, books::Head head,
+                                               const Catalogs& catalogs, std::uint64_t after) {
   std::set<std::uint64_t, std::greater<>> numbers;
   std::map<Hash, books::Catalog> known;
   for (const auto& catalog : catalogs) {
@@ -44,7 +45,7 @@ Task<Result<std::uint64_t>> FileDates::learn(PublicReader& certified, const Netw
     for (const books::Shelf& shelf : catalog->shelves)
       if (shelf.seen > after && shelf.seen < head.number) numbers.insert(shelf.seen);
   }
-  std::uint64_t oldest = head.number;
+  Used used;
   for (const std::uint64_t number : std::views::take(numbers, heads_asked)) {
     const auto bytes = co_await certified.get(books::head_key(number));
     if (!bytes && bytes.error().kind == ErrorKind::unavailable) co_return std::unexpected(bytes.error());
@@ -58,13 +59,14 @@ Task<Result<std::uint64_t>> FileDates::learn(PublicReader& certified, const Netw
         auto catalog = co_await read_catalog(certified, *old, group);
         if (!catalog && catalog.error().kind == ErrorKind::unavailable) co_return std::unexpected(catalog.error());
         if (!catalog) continue;
+        used.catalogs.push_back(*old->catalogs[group]);
         found = known.emplace(*old->catalogs[group], std::move(*catalog)).first;
       }
       date(found->second, number);
     }
-    oldest = number;
+    used.heads.emplace(number, crypto::sha256(*bytes));
   }
-  co_return oldest;
+  co_return used;
 }
 
 std::uint64_t FileDates::since(const Hash& file, const std::vector<Hash>& merged) const {

@@ -18,10 +18,14 @@ class FileDates {
   explicit FileDates(const Saved& saved) : first_head_(saved.begin(), saved.end()) {}
   [[nodiscard]] Saved save() const { return {first_head_.begin(), first_head_.end()}; }
 
-  // Dates the files of this head, by reading the heads later than `after` that its shelves name. Returns the number of
-  // the oldest head that it read.
-  Task<Result<std::uint64_t>> learn(PublicReader& certified, const protocol::Network& network, books::Head head,
-                                    const Catalogs& catalogs, std::uint64_t after);
+  // The earlier files that learn() has read.
+  struct Used {
+    std::map<std::uint64_t, protocol::Hash> heads;  // by number
+    std::vector<protocol::Hash> catalogs;
+  };
+  // Dates the files of this head, by reading the heads later than `after` that its shelves name.
+  Task<Result<Used>> learn(PublicReader& certified, const protocol::Network& network, books::Head head,
+                           const Catalogs& catalogs, std::uint64_t after);
   // Of a listed file. A compacted book is as old as the newest book that it was made from.
   [[nodiscard]] std::uint64_t since(const protocol::Hash& file, const std::vector<protocol::Hash>& merged) const;
   void keep_only(const Catalogs& catalogs);

@@ -6,6 +6,7 @@
 #include <ranges>
 #include <utility>
 
+#include "audit/file_dates.h"
 #include "books/book.h"
 #include "books/table.h"
 #include "crypto/sha256.h"
@@ -17,7 +18,7 @@ using namespace protocol;
 
 namespace {
 
-constexpr std::size_t heads_copied = 2 * links_checked;  // an audit also uses older ones, to date files
+constexpr std::size_t heads_copied = 2 * links_checked;
 constexpr int tries_max = 3;
 
 std::string evidence_key(const Hash& object) { return "forks/" + object.hex(); }
@@ -84,7 +85,24 @@ Task<Result<void>> Mirror::copy(File file) {
   co_return Result<void>();
 }
 
-Task<Result<void>> Mirror::copy_shelves(books::Head head) {
+// The earlier heads and catalogs by which an audit dates files. Without them, a fault of the source would only be unproven.
+Task<Result<void>> Mirror::copy_dates(books::Head head, const Catalogs& catalogs) {
+  FileDates dates;
+  const auto used = co_await dates.learn(certified_, parts_.network, std::move(head), catalogs, 0);
+  if (!used) co_return std::unexpected(used.error());
+  for (const Hash& catalog : used->catalogs)
+    if (auto done = co_await copy({Kind::catalog, books::catalog_key(catalog), catalog}); !done) co_return done;
+  for (const auto& [number, hash] : used->heads) {
+    const auto own = co_await own_head(books::head_key(number));
+    if (!own) co_return std::unexpected(own.error());
+    if (*own) continue;
+    if (auto done = co_await copy({Kind::head, books::head_key(number), hash}); !done) co_return done;
+  }
+  co_return Result<void>();
+}
+
+Task<Result<Catalogs>> Mirror::copy_shelves(books::Head head) {
+  Catalogs catalogs(head.catalogs.size());
   for (std::size_t group = 0; group < head.catalogs.size(); ++group) {
     if (!head.catalogs[group]) continue;
     // The catalog comes after what it names.
@@ -100,8 +118,9 @@ Task<Result<void>> Mirror::copy_shelves(books::Head head) {
         co_return std::unexpected(std::move(done.error()));
     }
     if (auto done = co_await copy(file); !done) co_return std::unexpected(std::move(done.error()));
+    catalogs[group] = *catalog;
   }
-  co_return Result<void>();
+  co_return catalogs;
 }
 
 // Nothing: it is missing or damaged, so it proves nothing and may be replaced.
@@ -168,9 +187,11 @@ Task<Result<void>> Mirror::copy_epochs() {
 
 Task<Result<void>> Mirror::copy_all(const std::vector<PublicHead>& chain) {
   if (auto done = co_await copy_epochs(); !done) co_return done;
-  if (auto done = co_await copy_shelves(chain.front().head); !done) co_return done;
+  const auto catalogs = co_await copy_shelves(chain.front().head);
+  if (!catalogs) co_return std::unexpected(catalogs.error());
   for (const PublicHead& head : std::views::reverse(chain))
     if (auto done = co_await copy({Kind::head, books::head_key(head.head.number), head.hash}); !done) co_return done;
+  if (auto done = co_await copy_dates(chain.front().head, *catalogs); !done) co_return done;
   co_return co_await put(parts_.to_certified, std::string(books::newest_head_key), store::content(chain.front().bytes));
 }
 

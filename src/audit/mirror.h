@@ -9,6 +9,7 @@
 #pragma once
 
 #include "audit/heads.h"
+#include "audit/inventory.h"
 
 namespace zef::audit {
 
@@ -52,7 +53,8 @@ class Mirror {
   [[nodiscard]] static bool is_whole(const File& file, const Bytes& bytes);
   Task<Result<void>> copy(File file);
   Task<Result<void>> put(store::ObjectStore& to, std::string key, store::Content bytes);
-  Task<Result<void>> copy_shelves(books::Head head);
+  Task<Result<Catalogs>> copy_shelves(books::Head head);
+  Task<Result<void>> copy_dates(books::Head head, const Catalogs& catalogs);
   Task<Result<std::optional<PublicHead>>> own_head(std::string key);
   Task<Result<std::optional<PublicHead>>> compare_heads(Heads& heads, const PublicHead& newest);
   Task<Result<std::vector<PublicHead>>> read_chain(PublicHead newest);

@@ -108,6 +108,8 @@ TEST_P(Forgeries, are_never_clean_and_the_truth_is_never_accused) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, Forgeries, ::testing::Range<std::uint64_t>(1, 1 + audit::testing::seeds_or(2)));
+// Its fault can only be proven with earlier catalogs, which a mirror has to copy.
+INSTANTIATE_TEST_SUITE_P(Regressions, Forgeries, ::testing::Values(std::uint64_t{7}));
 
 }  // namespace
 }  // namespace zef::sim
