@@ -35,7 +35,7 @@ class Drills(unittest.TestCase):
         # Other tests may have the processors meanwhile.
         report = self.drill("flood", "--rate", "40", "--accounts", "32", "--bearable-ms", "5000")
         self.assertEqual((report["workers_restarted"], report["servers_restarted"]), (0, 0))
-        self.assertEqual(len(report["http_p99_ms"]), 5)
+        self.assertEqual(len(report["http_p99_ms"]), 6)
 
     def test_zombie(self):
         # With latency, the zombie has time to act before it learns that it was sealed.

@@ -324,12 +324,17 @@ async function getsTestMoney() {
   await press(page, "Get test money");
   await appears(page, "#total", "70,000");
   await picture(page, "faucet");
-  await press(page, "Get test money");
-  await appears(page, ".note.good", "70,000 for account 3/");
-  await appears(page, "#total", "140,000");
-  await page.reload();
+  // The grant counts for the key and for the account that it opened.
   await press(page, "Get test money");
   await appears(page, "main", "for today already");
+  await appears(page, "#total", "70,000");
+
+  const withAccount = await newPage();
+  await restoresWallet(withAccount);
+  await appears(withAccount, "table", "Send");
+  await press(withAccount, "Get test money");
+  await appears(withAccount, ".note.good", "70,000 for account ");
+  await withAccount.context().close();
 
   const greedy = { challenge: "a1", bits: 60, gives: "70000" };
   await page.route(`${faucet}/v1/challenge`, async (route) =>
