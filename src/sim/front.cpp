@@ -47,8 +47,10 @@ void Front::forward(net::ConnectionId connection, std::uint64_t id, ByteView bod
   const Caller caller{connection, id, twist, query ? subject_of(shape_of<Query>(), body).value_or(Uid()) : Uid()};
   std::optional<Epoch> leaves;
   if (const auto* ask = query ? std::get_if<AskStanding>(&*query) : nullptr) leaves = ask->epoch;
-  inner_->call(body, std::chrono::seconds(20), [this, caller, leaves](Result<Bytes> answer) {
-    if (!answer) return server_->forget(caller.connection);
+  // A balancer takes longer to refuse a standing than clients wait. Owners rely on a true one now and then.
+  const Duration patience = leaves ? std::chrono::seconds(1) : std::chrono::seconds(20);
+  inner_->call(body, patience, [this, caller, leaves](Result<Bytes> answer) {
+    if (!answer) return leaves ? make_up_standing(caller, *leaves) : server_->forget(caller.connection);
     const auto said = leaves ? codec::decode<Answer>(*answer) : std::unexpected(codec::DecodeError::truncated);
     const auto* refused = said ? std::get_if<Refused>(&*said) : nullptr;
     if (refused && std::holds_alternative<Unavailable>(refused->why)) return make_up_standing(caller, *leaves);

@@ -309,26 +309,6 @@ Task<void> Judge::compare_answers(const std::vector<Uid>& accounts, std::size_t&
   --left;
 }
 
-bool Judge::is_left_to_liars(const Place& place) const {
-  for (Epoch epoch = first_epoch; epoch < world_.rules.newest().epoch; epoch = Epoch(epoch.value() + 1)) {
-    const Committee& committee = world_.rules.in(epoch).committee;
-    std::map<Hash, std::uint64_t> weights;
-    std::uint64_t byzantine = 0;
-    for (const std::size_t validator : world_.committees.members(epoch)) {
-      const std::uint64_t weight = committee.find(world_.validators[validator]->place())->weight;
-      if (!honest(validator))
-        byzantine += weight;
-      else if (const Hash* request = witness_.vote_of(validator, epoch, place))
-        weights[*request] += weight;
-    }
-    const auto may_be_certified = [&](const auto& entry) {
-      return entry.second + byzantine >= committee.quorum() - committee.faulty_max();
-    };
-    if (std::ranges::count_if(weights, may_be_certified) > 1) return true;
-  }
-  return false;
-}
-
 bool Judge::is_blocked_by_owner(const Place& place, const Hash& own) const {
   const protocol::Network& newest = world_.rules.newest();
   const Committee& committee = newest.committee;

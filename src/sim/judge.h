@@ -54,9 +54,6 @@ class Judge {
   // request that its wallet has now, can get no quorum of honest votes. Each other request either cannot either, or has at
   // most f weight, so that a wallet which has lost it cannot tell it from a liar's invention.
   [[nodiscard]] bool is_blocked_by_owner(const Place& place, const protocol::Hash& own) const;
-  // Whether two requests for this number got so many honest votes in an earlier epoch that its Byzantine members could have
-  // completed either certificate. Only their true standings would free the account.
-  [[nodiscard]] bool is_left_to_liars(const Place& place) const;
   // Runs the schedule until all honest validators agree, or says why they do not.
   void finish(const std::vector<protocol::Uid>& accounts);
 

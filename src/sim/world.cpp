@@ -258,9 +258,7 @@ void World::make_clients() {
   for (; account < first_generated() && genesis_.committees.size() > 1; ++account)
     careless_.push_back(std::make_unique<CarelessOwner>(
         user_world(), committees_, account, genesis_.account_seeds[account], rng_.fork(),
-        [this](const Place& place, const Hash& own) {
-          return judge_->is_blocked_by_owner(place, own) || judge_->is_left_to_liars(place);
-        }));
+        [this](const Place& place, const Hash& own) { return judge_->is_blocked_by_owner(place, own); }));
   shop_ = std::make_unique<Shop>(
       user_world(), std::vector(workload_.book.begin(), workload_.book.begin() + shop_accounts), rng_.fork());
 }
