@@ -13,15 +13,15 @@ PART ?= 1/1
 MINUTES ?= 60
 PREFIX ?= /usr/local
 
-.PHONY: help setup setup-build setup-package setup-test setup-lint build install package run test crash copies stores \
-  slow update model sim soak mutants forgeries bench format lint asan tsan fuzz thorough clean
+.PHONY: help setup setup-build setup-package setup-test setup-stores setup-lint setup-arm64 build install package run test \
+  long crash copies stores slow update model sim soak mutants forgeries bench format lint asan tsan fuzz arm64 graph thorough clean
 
 help: ## what can be made
-	@sed -n 's/^\([a-z]*\):.*## /  make \1|/p' $(MAKEFILE_LIST) | column -t -s '|'
+	@sed -n 's/^\([a-z0-9]*\):.*## /  make \1|/p' $(MAKEFILE_LIST) | column -t -s '|'
 
 setup: ## install all Debian packages that are missing, for whatever follows
 	@scripts/setup
-setup-build setup-package setup-test setup-lint: setup-%:
+setup-build setup-package setup-test setup-stores setup-lint setup-arm64: setup-%:
 	@scripts/setup $*
 
 build: setup-build ## the release program, build/zef
@@ -37,8 +37,13 @@ package: setup-package ## Debian packages: zef, and libzef-dev for programs in C
 run: build ## start a small network, move money through it, show what happens (zef demo)
 	@build/zef demo
 
-test: setup-test ## build and run all tests
-	@scripts/test release
+test: setup-test ## build and run the tests, except the long ones
+	@scripts/test release -LE long
+	@echo 'Left to make long: Ceph and Azurite, repeated crash rounds, wallet races, drills, the lying proxy.'
+	@echo 'Left to .ci/run and make thorough: models, simulation seeds, mutants, sanitizers, fuzzers, arm64.'
+
+long: setup-stores ## the long tests: real object stores, repeated crash rounds, wallet races, drills, the lying proxy
+	@scripts/test release -L long
 
 crash: setup-test ## kill and stop processes of a network under load, in ROUNDS=100 rounds
 	@scripts/build release zef_crash_rounds
@@ -48,7 +53,7 @@ copies: setup-test ## two copies of a wallet pay at one moment, ROUNDS=100 times
 	@scripts/build release zef_copy_races
 	@build/release/tests/networks/zef_copy_races --races $(ROUNDS)
 
-stores: setup-test ## real object stores: their tests, ROUNDS=100 rounds of crashes; with 100 or more, a power cut and all drills
+stores: setup-stores ## real object stores: their tests, ROUNDS=100 rounds of crashes; with 100 or more, a power cut and all drills
 	@scripts/build release zef zef_store_tests zef_real_store_tests zef_crash_rounds
 	@ZEF_SOURCE=$(CURDIR) ROUNDS=$(ROUNDS) tests/stores/run build/release/src/zef_store_tests \
 		build/release/tests/stores/zef_real_store_tests build/release/tests/networks/zef_crash_rounds build/release/zef
@@ -91,7 +96,7 @@ model: setup-build ## search all states of the instance protocol, of the fencing
 	@scripts/build release zef_model_search
 	@build/release/zef_model
 
-asan: setup-test ## tests with AddressSanitizer and UndefinedBehaviorSanitizer; THOROUGH=1: the long ones too
+asan: setup-stores ## tests with AddressSanitizer and UndefinedBehaviorSanitizer; THOROUGH=1: the long ones too
 	@scripts/test asan
 
 tsan: setup-test ## tests with ThreadSanitizer; THOROUGH=1: whole networks too
@@ -99,6 +104,12 @@ tsan: setup-test ## tests with ThreadSanitizer; THOROUGH=1: whole networks too
 
 fuzz: setup-test ## every fuzzer for SECONDS=60
 	@scripts/fuzz $(SECONDS)
+
+arm64: setup-arm64 ## cross-compile for arm64, and run the crypto, protocol and shard tests under qemu-user
+	@scripts/arm64 test
+
+graph: build ## regenerate the module graph in docs/architecture.md
+	@scripts/graph build/release/modules.mmd
 
 thorough: ## all that continuous integration does (.ci/run), unabridged: some hours
 	@.ci/run thorough

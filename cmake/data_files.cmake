@@ -1,7 +1,7 @@
-# Data files that are part of the program: what stands in src/<room>/data/, by file name, as <room>/data_files.h has it.
+# Embeds files in a module's library, as <module>/data_files.h declares them.
 #
-#   zef_data_files(<room>)               gives the room's library a source with their texts, written anew when one changes
-#   zef_data_files(<room> <file>...)     the same with further files; names keep their endings
+#   zef_data_files(<module> NAME <pattern>...)       each file under its name
+#   zef_data_files(<module> NAME_WE <pattern>...)    under its name without the extension
 
 if(CMAKE_SCRIPT_MODE_FILE)
   string(REPLACE "," ";" FILES "${FILES}")
@@ -12,11 +12,11 @@ if(CMAKE_SCRIPT_MODE_FILE)
     string(APPEND entries "    DataFile{\"${name}\", R\"data(${text})data\"},\n")
   endforeach()
   file(WRITE "${OUT}"
-"#include \"${ROOM}/data_files.h\"
+"#include \"${MODULE}/data_files.h\"
 
 #include <array>
 
-namespace zef::${ROOM} {
+namespace zef::${MODULE} {
 namespace {
 
 constexpr std::array files{
@@ -26,24 +26,19 @@ ${entries}};
 
 const std::span<const DataFile> data_files = files;
 
-}  // namespace zef::${ROOM}
+}  // namespace zef::${MODULE}
 ")
   return()
 endif()
 
-function(zef_data_files room)
-  file(GLOB files CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/${room}/data/*")
-  set(part NAME_WE)
-  if(ARGN)
-    list(APPEND files ${ARGN})
-    set(part NAME)
-  endif()
-  set(out "${PROJECT_BINARY_DIR}/generated/${room}_data_files.cpp")
+function(zef_data_files module part)
+  file(GLOB files CONFIGURE_DEPENDS ${ARGN})
+  set(out "${PROJECT_BINARY_DIR}/generated/${module}_data_files.cpp")
   list(JOIN files "," joined)
   add_custom_command(OUTPUT "${out}"
-    COMMAND "${CMAKE_COMMAND}" "-DROOM=${room}" "-DFILES=${joined}" "-DPART=${part}" "-DOUT=${out}" -P "${CMAKE_CURRENT_FUNCTION_LIST_FILE}"
+    COMMAND "${CMAKE_COMMAND}" "-DMODULE=${module}" "-DFILES=${joined}" "-DPART=${part}" "-DOUT=${out}" -P "${CMAKE_CURRENT_FUNCTION_LIST_FILE}"
     DEPENDS ${files} "${CMAKE_CURRENT_FUNCTION_LIST_FILE}"
-    COMMENT "Putting data files of ${room} into the program" VERBATIM)
-  target_sources(zef_${room} PRIVATE "${out}")
-  set_source_files_properties("${out}" PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
+    COMMENT "Putting data files of ${module} into the program" VERBATIM)
+  target_sources(zef_${module} PRIVATE "${out}")
+  set_source_files_properties("${out}" PROPERTIES SKIP_PRECOMPILE_HEADERS ON SKIP_UNITY_BUILD_INCLUSION ON)
 endfunction()

@@ -1,9 +1,12 @@
 # What `make install` puts where, and the Debian packages of `make package`:
 #
 #   zef         the program, its manual page, completion for shells, systemd units, and what it is made of (SPDX)
-#   libzef-dev  the rooms of `development` as libraries, for find_package(zef) (docs/cpp.md)
+#   libzef-dev  the modules of `development` as libraries, for find_package(zef) (docs/cpp.md)
 
 set(development base files codec crypto protocol net client wallet)
+# Headers of those modules that are not installed. Add every new internal header; a header that a release installed stays.
+set(internal_headers base/overload net/http_clients net/http_connection net/http_request_parser net/http_turns)
+list(JOIN internal_headers "|" internal_headers)
 
 # ---- the program
 
@@ -50,12 +53,13 @@ install(CODE [[
 # ---- libraries for programs in C++
 
 set(installed "")
-foreach(room IN LISTS development)
-  list(APPEND installed zef_${room})
-  set_target_properties(zef_${room} PROPERTIES EXPORT_NAME ${room})
-  add_library(zef::${room} ALIAS zef_${room})
-  install(DIRECTORY "${PROJECT_SOURCE_DIR}/src/${room}" DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}/zef"
-    COMPONENT development FILES_MATCHING PATTERN "*.h" PATTERN testing EXCLUDE)
+foreach(module IN LISTS development)
+  list(APPEND installed zef_${module})
+  set_target_properties(zef_${module} PROPERTIES EXPORT_NAME ${module})
+  add_library(zef::${module} ALIAS zef_${module})
+  get_target_property(dir zef_${module} ZEF_DIR)
+  install(DIRECTORY "${dir}" DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}/zef"
+    COMPONENT development FILES_MATCHING PATTERN "*.h" PATTERN testing EXCLUDE REGEX "/(${internal_headers})\\.h$" EXCLUDE)
 endforeach()
 install(FILES "${PROJECT_BINARY_DIR}/generated/zef_mutants.h" DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}/zef"
   COMPONENT development)

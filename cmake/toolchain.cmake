@@ -12,10 +12,6 @@ endif()
 # same commit built with CXXFLAGS=-gline-tables-only has the same code, and says what line an address is.
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG")
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g")
-# Tests themselves: compiled in half the time, and half of a clean build is tests.
-set(ZEF_TEST_OPTIONS "$<$<CONFIG:Release>:-O0>")
-# The commands, which are much code that runs once: the same with sanitizers.
-set(ZEF_CLI_OPTIONS "")
 # The same bytes from every checkout.
 add_compile_options("-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.")
 
@@ -23,11 +19,11 @@ add_compile_options("-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.")
 add_compile_options(-Wall -Wextra -Werror -Wshadow -Wnon-virtual-dtor -Wextra-semi -Wunused-result
   -Wno-missing-field-initializers -fno-omit-frame-pointer)
 
-# What every room needs, and whoever uses one.
+# What every module needs, and whoever uses one.
 add_library(zef_options INTERFACE)
 target_compile_features(zef_options INTERFACE cxx_std_23)
 target_include_directories(zef_options INTERFACE
-  "$<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/src;${PROJECT_BINARY_DIR}/generated>"
+  "$<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/generated>"
   "$<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}/zef>")
 
 find_program(LLD NAMES ld.lld-19 ld.lld)
@@ -38,7 +34,7 @@ endif()
 find_program(CCACHE ccache)
 if(CCACHE)
   # Paths relative to the project, so that all checkouts and build folders share what was compiled. The sloppiness is what
-  # precompiled headers need (cmake/precompiled.cmake).
+  # precompiled headers need (cmake/optimization.cmake).
   set(CMAKE_CXX_COMPILER_LAUNCHER "${CMAKE_COMMAND}" -E env
     "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_NOHASHDIR=1 CCACHE_PCH_EXTSUM=1
     CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime "${CCACHE}")
@@ -49,11 +45,7 @@ if(ZEF_SANITIZE)
   set(CMAKE_CXX_FLAGS_RELEASE "-O1 -DNDEBUG -gline-tables-only")
   add_compile_options("-fsanitize=${ZEF_SANITIZE}" -fno-sanitize-recover=all)
   add_link_options("-fsanitize=${ZEF_SANITIZE}")
-  set(ZEF_CLI_OPTIONS "$<$<CONFIG:Release>:-O0>")
 endif()
 if(ZEF_FUZZERS)
   add_compile_options(-fsanitize=fuzzer-no-link)
-  # What fuzzers follow is what they test.
-  list(APPEND ZEF_TEST_OPTIONS -fno-sanitize=fuzzer-no-link)
-  list(APPEND ZEF_CLI_OPTIONS -fno-sanitize=fuzzer-no-link)
 endif()

@@ -1,4 +1,4 @@
-# Which version the program is (src/cli/version.h): that of the project, and the commit that it is built from.
+# Which version the program is (src/app/daemon/version.h): that of the project, and the commit that it is built from.
 #
 #   zef_version(<target>)    gives it a source that says so, written anew when that has changed since the last build
 
@@ -13,13 +13,13 @@ if(CMAKE_SCRIPT_MODE_FILE)
   endif()
   string(REPLACE "," "\", \"" commit "${commit}")
   file(CONFIGURE OUTPUT "${FILE}" @ONLY CONTENT
-"#include \"cli/version.h\"
+"#include \"daemon/version.h\"
 
-namespace zef::cli {
+namespace zef::daemon {
 
 const Version version{\"${NUMBER}\", \"${commit}\"};
 
-}  // namespace zef::cli
+}  // namespace zef::daemon
 ")
   return()
 endif()
@@ -31,5 +31,5 @@ function(zef_version target)
       -P "${CMAKE_CURRENT_FUNCTION_LIST_FILE}"
     COMMENT "Looking which commit this is" VERBATIM)
   target_sources(${target} PRIVATE "${file}")
-  set_source_files_properties("${file}" PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
+  set_source_files_properties("${file}" PROPERTIES SKIP_PRECOMPILE_HEADERS ON SKIP_UNITY_BUILD_INCLUSION ON)
 endfunction()

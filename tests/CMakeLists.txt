@@ -1,5 +1,5 @@
-# Tests that are not beside the code: of the house itself (house/), and of whole programs and networks (each other
-# folder with a CMakeLists.txt of its own, such as e2e/).
+# Tests that are not beside the code: of the build (build/), and of whole programs and networks. Every directory with a
+# CMakeLists.txt is added.
 
 # A test that runs a script (bash or python3, standard library only) against the program of this build:
 #
@@ -11,7 +11,7 @@
 function(zef_script_test name script)
   cmake_parse_arguments(PARSE_ARGV 2 arg "SERIAL" "TIMEOUT" "ARGUMENTS;LABELS;ENVIRONMENT")
   if(NOT TARGET zef)
-    message(FATAL_ERROR "test ${name} needs the program zef (src/cli/main.cpp)")
+    message(FATAL_ERROR "test ${name} needs the program zef (src/app/cli/main.cpp)")
   endif()
   if(NOT arg_TIMEOUT)
     set(arg_TIMEOUT 120)
@@ -33,11 +33,8 @@ function(zef_script_test name script)
     ENVIRONMENT "ZEF=$<TARGET_FILE:zef>;ZEF_SOURCE=${PROJECT_SOURCE_DIR};${arg_ENVIRONMENT}")
 endfunction()
 
-add_subdirectory(house)
 file(GLOB folders CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*/CMakeLists.txt")
 foreach(file IN LISTS folders)
   get_filename_component(folder "${file}" DIRECTORY)
-  if(NOT folder STREQUAL "${CMAKE_CURRENT_SOURCE_DIR}/house")
-    add_subdirectory("${folder}")
-  endif()
+  add_subdirectory("${folder}")
 endforeach()

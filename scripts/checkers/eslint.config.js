@@ -5,6 +5,6 @@ import globals from "globals";
 export default [
   js.configs.recommended,
   { files: ["sdk/js/src/**"], languageOptions: { globals: globals["shared-node-browser"] } },
-  { files: ["src/gateway/data/**"], languageOptions: { globals: globals.browser } },
-  { ignores: ["sdk/js/src/**", "src/gateway/data/**"], languageOptions: { globals: globals.nodeBuiltin } },
+  { files: ["web/**"], languageOptions: { globals: globals.browser } },
+  { ignores: ["sdk/js/src/**", "web/**"], languageOptions: { globals: globals.nodeBuiltin } },
 ];

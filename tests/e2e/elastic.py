@@ -9,7 +9,8 @@ from support import Server, done, remove, run, temporary_folder, wait_until
 class Drills(unittest.TestCase):
     def drill(self, *arguments):
         """Runs a drill, whose own verdict is its exit status."""
-        outcome = run("drill", *arguments, "--json")
+        # The longest is scheduled for 70 s, and some disks take half a minute to delete its stores.
+        outcome = run("drill", *arguments, "--json", timeout=240)
         self.assertEqual(outcome.status, 0, str(outcome))
         report = outcome.json
         self.assertGreater(report["acknowledged"], 100)

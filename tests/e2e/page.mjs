@@ -88,7 +88,7 @@ async function looksUp() {
   await appears(page, "main", "does not fit into 64 bits");
 
   // The browser calls those signatures valid that validators do.
-  const vectors = await readFile(`${source}/src/crypto/verify_vectors.cpp`, "utf8");
+  const vectors = await readFile(`${source}/src/foundation/crypto/verify_vectors.cpp`, "utf8");
   const wrong = await page.evaluate(async (text) => {
     const [{ verify }, { fromHex }] = [await import("/sdk/verify.js"), await import("/sdk/bytes.js")];
     const answers = [...text.matchAll(/VerifyVector\{(true|false),([^}]*)\}/g)].map(async ([, valid, texts]) => {

@@ -31,10 +31,10 @@ class Outcome:
         return f"status {self.status}\nstdout: {self.out[-3000:]}\nstderr: {self.err[-3000:]}"
 
 
-def run(*arguments, **options):
+def run(*arguments, timeout=patience, **options):
     """Runs `zef ARGUMENTS` to its end."""
     command = [zef, *(str(argument) for argument in arguments)]
-    return Outcome(subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=patience,
+    return Outcome(subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=timeout,
                                   **options))
 
 

@@ -5,9 +5,9 @@
 add_executable(zef_real_store_tests real_stores_test.cpp)
 target_link_libraries(zef_real_store_tests PRIVATE zef_store zef_store_testing zef_net zef_net_testing
   GTest::gmock GTest::gtest_main)
-zef_precompile(zef_real_store_tests zef_test_pch)
+zef_compile_as(zef_real_store_tests store TEST)
 
 add_test(NAME stores COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/run" "$<TARGET_FILE:zef_store_tests>"
   "$<TARGET_FILE:zef_real_store_tests>" "$<TARGET_FILE:zef_crash_rounds>" "$<TARGET_FILE:zef>")
-set_tests_properties(stores PROPERTIES TIMEOUT 1200 LABELS stores COST 1000
+set_tests_properties(stores PROPERTIES TIMEOUT 1200 LABELS "stores;long" COST 1000
   ENVIRONMENT "ZEF_SOURCE=${PROJECT_SOURCE_DIR}")

@@ -89,7 +89,7 @@ class Committee extends Client {
 const pay = (/** @type {Client} */ client) => client.pay({ from: "0", key: alice, to: "1", amount: 5, save: () => {} });
 
 test("signatures are valid that are for validators, and no others", async () => {
-  const source = await readFile(new URL("../../../src/crypto/verify_vectors.cpp", import.meta.url), "utf8");
+  const source = await readFile(new URL("../../../src/foundation/crypto/verify_vectors.cpp", import.meta.url), "utf8");
   const vectors = [...source.matchAll(/VerifyVector\{(true|false),([^}]*)\}/g)];
   assert.ok(vectors.length > 90);
   for (const [, valid, texts] of vectors) {

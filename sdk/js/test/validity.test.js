@@ -73,7 +73,7 @@ test("requests at the limits are allowed, and no number beyond the last", async 
 });
 
 test("every key is usable for which a signature is valid", async () => {
-  const source = await readFile(new URL("../../../src/crypto/verify_vectors.cpp", import.meta.url), "utf8");
+  const source = await readFile(new URL("../../../src/foundation/crypto/verify_vectors.cpp", import.meta.url), "utf8");
   const valid = [...source.matchAll(/VerifyVector\{true,([^}]*)\}/g)];
   const signers = valid.map(([, texts]) => texts.split(/,\s*(?=")/)[1].replace(/[\s"]/g, ""));
   assert.ok(signers.length > 0);

@@ -109,7 +109,7 @@ test("phrases are those of BIP-39", async () => {
 });
 
 test("the words are the program's", async () => {
-  const source = await readFile(new URL("../../../src/crypto/recovery_words.cpp", import.meta.url), "utf8");
+  const source = await readFile(new URL("../../../src/foundation/crypto/recovery_words.cpp", import.meta.url), "utf8");
   assert.deepEqual(
     words,
     [...source.matchAll(/"([a-z ]+)"/g)]

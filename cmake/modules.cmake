@@ -1,0 +1,211 @@
+# Declares the layers and modules of src/. A layer is a directory src/<layer>/ and an include root. A module is one library
+# `zef_<module>` made of the files in src/<layer>/<module>/; x_test.cpp, x_bench.cpp and x_fuzz.cpp beside x.cpp become its
+# tests, benchmarks and fuzzers.
+#
+#   zef_layer(<name>)
+#   zef_module(<name> USES <modules that it includes> LIBRARIES <external libraries>
+#              TEST_USES <further modules that only its tests include, of any layer> TEST_LIBRARIES <...>
+#              OPTIMIZE <speed (default), size or none; cmake/optimization.cmake>
+#              HOT <regular expression: files that are optimised for speed all the same>
+#              APART <regular expression: files that are left out of the unity build>)
+#   zef_program(<target> NAME <file name> MODULE <module whose main.cpp it is>)
+#
+# Configuring and building fail when a file includes a module that is not in USES. USES may name only modules that were
+# declared earlier, so there can be no cycle and no edge to a higher layer.
+#
+# Each module is one unity build, and so are its tests: file-local names must be unique within a module.
+
+include(GoogleTest)
+include("${CMAKE_CURRENT_LIST_DIR}/edges.cmake")
+include("${CMAKE_CURRENT_LIST_DIR}/graph.cmake")
+
+option(ZEF_UNITY "Compile the files of each module as one translation unit" ON)
+
+set(ZEF_UNIT_TEST_SECONDS_MAX 300)
+if(ZEF_SANITIZE)
+  set(ZEF_UNIT_TEST_SECONDS_MAX 900)  # most modules are unoptimised then
+endif()
+set(ZEF_MODULES "" CACHE INTERNAL "")
+set(ZEF_CMAKE_DIR "${CMAKE_CURRENT_LIST_DIR}")
+add_custom_target(zef_benches)
+
+function(zef_layer layer)
+  set(ZEF_LAYER ${layer} PARENT_SCOPE)
+  set_property(GLOBAL APPEND PROPERTY ZEF_LAYERS ${layer})
+  target_include_directories(zef_options INTERFACE "$<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/${layer}>")
+endfunction()
+
+# Sorts the files of a module into `<prefix>_headers`, `_sources`, `_mains` (main.cpp), `_tests`, `_benches` and `_fuzzers`.
+# The helpers in testing/, which only tests, benchmarks and fuzzers may use, go into `_testing` and `_testing_headers`.
+function(zef_module_files prefix dir)
+  file(GLOB_RECURSE headers CONFIGURE_DEPENDS "${dir}/*.h")
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS "${dir}/*.cpp")
+  if(NOT CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64)$")
+    list(FILTER sources EXCLUDE REGEX "/(avx2|ifma)[a-z0-9_]*\\.cpp$")  # kernels for x86-64, with their tests
+  endif()
+  foreach(kind IN ITEMS test bench fuzz)
+    set(${kind}_files ${sources})
+    list(FILTER ${kind}_files INCLUDE REGEX "_${kind}\\.cpp$")
+  endforeach()
+  set(mains ${sources})
+  list(FILTER mains INCLUDE REGEX "/main\\.cpp$")
+  list(FILTER sources EXCLUDE REGEX "_(test|bench|fuzz)\\.cpp$|/main\\.cpp$")
+  set(testing ${sources})
+  list(FILTER testing INCLUDE REGEX "/testing/")
+  list(FILTER sources EXCLUDE REGEX "/testing/")
+  set(testing_headers ${headers})
+  list(FILTER testing_headers INCLUDE REGEX "/testing/")
+  list(FILTER headers EXCLUDE REGEX "/testing/")
+
+  set(${prefix}_headers ${headers} PARENT_SCOPE)
+  set(${prefix}_sources ${sources} PARENT_SCOPE)
+  set(${prefix}_mains ${mains} PARENT_SCOPE)
+  set(${prefix}_tests ${test_files} PARENT_SCOPE)
+  set(${prefix}_benches ${bench_files} PARENT_SCOPE)
+  set(${prefix}_fuzzers ${fuzz_files} PARENT_SCOPE)
+  set(${prefix}_testing ${testing} PARENT_SCOPE)
+  set(${prefix}_testing_headers ${testing_headers} PARENT_SCOPE)
+endfunction()
+
+# Checks the includes now, and again in each build after a file of the module has changed.
+function(zef_module_edges module allowed files test_allowed test_files)
+  file(GLOB all_modules LIST_DIRECTORIES true "${CMAKE_CURRENT_SOURCE_DIR}/*/*")
+  list(TRANSFORM all_modules REPLACE "^.*/" "")
+  zef_check_edges(${module} "${allowed}" "${files}" "${all_modules}" FALSE)
+  zef_check_edges(${module} "${test_allowed}" "${test_files}" "${all_modules}" TRUE)
+
+  set(stamp "${CMAKE_CURRENT_BINARY_DIR}/${module}.edges")
+  set(depends ${files} ${test_files})
+  foreach(list IN ITEMS allowed files test_allowed test_files all_modules)
+    list(JOIN ${list} "," ${list})
+  endforeach()
+  add_custom_command(OUTPUT "${stamp}"
+    COMMAND "${CMAKE_COMMAND}" "-DMODULE=${module}" "-DALLOWED=${allowed}" "-DFILES=${files}"
+      "-DTEST_ALLOWED=${test_allowed}" "-DTEST_FILES=${test_files}" "-DMODULES=${all_modules}" "-DSTAMP=${stamp}"
+      -P "${ZEF_CMAKE_DIR}/edges.cmake"
+    DEPENDS ${depends} "${ZEF_CMAKE_DIR}/edges.cmake"
+    COMMENT "Checking what module ${module} includes" VERBATIM)
+  add_custom_target(zef_${module}_edges ALL DEPENDS "${stamp}")
+endfunction()
+
+function(zef_unity target)
+  set_target_properties(${target} PROPERTIES UNITY_BUILD ${ZEF_UNITY} UNITY_BUILD_BATCH_SIZE 0)
+endfunction()
+
+function(zef_module module)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "OPTIMIZE;HOT;APART" "USES;LIBRARIES;TEST_USES;TEST_LIBRARIES")
+  foreach(other IN LISTS arg_USES)
+    if(NOT other IN_LIST ZEF_MODULES)
+      message(FATAL_ERROR "module '${module}' names '${other}', which is not declared below it")
+    endif()
+  endforeach()
+  set(ZEF_MODULES "${ZEF_MODULES};${module}" CACHE INTERNAL "")
+  set(dir "${CMAKE_CURRENT_SOURCE_DIR}/${ZEF_LAYER}/${module}")
+  zef_module_files(module "${dir}")
+  zef_module_edges(${module} "${module};${arg_USES}" "${module_headers};${module_sources};${module_mains}"
+    "${module};${arg_USES};${arg_TEST_USES}"
+    "${module_testing_headers};${module_testing};${module_tests};${module_benches};${module_fuzzers}")
+
+  set(hot "")
+  if(arg_HOT)
+    set(hot ${module_sources})
+    list(FILTER hot INCLUDE REGEX "${arg_HOT}")
+    list(FILTER module_sources EXCLUDE REGEX "${arg_HOT}")
+  endif()
+  set(together ${module_sources})
+  if(arg_APART)
+    list(FILTER together EXCLUDE REGEX "${arg_APART}")
+    set(apart ${module_sources} ${module_tests})
+    list(FILTER apart INCLUDE REGEX "${arg_APART}")
+    set_source_files_properties(${apart} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+  endif()
+  list(JOIN together "\n" together)
+  file(CONFIGURE OUTPUT "${PROJECT_BINARY_DIR}/units/${module}" CONTENT "${together}\n" @ONLY)  # for scripts/lint
+
+  list(TRANSFORM arg_USES PREPEND zef_ OUTPUT_VARIABLE below)
+  add_library(zef_${module} STATIC ${module_sources})
+  set_target_properties(zef_${module} PROPERTIES ZEF_LAYER ${ZEF_LAYER} ZEF_DIR "${dir}" ZEF_USES "${arg_USES}"
+    ZEF_OPTIMIZE "${arg_OPTIMIZE}")
+  target_link_libraries(zef_${module} PUBLIC zef_options ${below} ${arg_LIBRARIES})
+  add_dependencies(zef_${module} zef_${module}_edges)
+  zef_unity(zef_${module})
+  zef_compile_as(zef_${module} ${module} SHIPPED)
+  if(hot)
+    add_library(zef_${module}_hot OBJECT ${hot})
+    target_link_libraries(zef_${module}_hot PRIVATE zef_options ${below} ${arg_LIBRARIES})
+    zef_unity(zef_${module}_hot)
+    zef_compile_as(zef_${module}_hot ${module} SHIPPED OPTIMIZE speed)
+    target_sources(zef_${module} PRIVATE $<TARGET_OBJECTS:zef_${module}_hot>)
+  endif()
+  if(NOT ZEF_TESTS)
+    return()
+  endif()
+
+  list(TRANSFORM arg_TEST_USES PREPEND zef_ OUTPUT_VARIABLE test_libraries)
+  list(APPEND test_libraries ${arg_TEST_LIBRARIES})
+  foreach(other IN LISTS arg_USES arg_TEST_USES)
+    list(APPEND test_libraries $<TARGET_NAME_IF_EXISTS:zef_${other}_testing>)
+  endforeach()
+  if(module_testing)
+    add_library(zef_${module}_testing STATIC EXCLUDE_FROM_ALL ${module_testing})
+    target_link_libraries(zef_${module}_testing PUBLIC zef_${module} ${test_libraries} GTest::gtest)
+    zef_unity(zef_${module}_testing)
+    zef_compile_as(zef_${module}_testing ${module} OPTIMIZE size)
+    list(APPEND test_libraries zef_${module}_testing)
+  endif()
+
+  if(ZEF_FUZZERS)
+    zef_module_fuzzers(${module} "${module_fuzzers}" "${test_libraries}")
+  endif()
+  if(module_tests)
+    add_executable(zef_${module}_tests ${module_tests})
+    target_link_libraries(zef_${module}_tests PRIVATE zef_${module} ${test_libraries} GTest::gmock GTest::gtest_main)
+    zef_unity(zef_${module}_tests)
+    zef_compile_as(zef_${module}_tests ${module} TEST)
+    gtest_discover_tests(zef_${module}_tests TEST_PREFIX "${module}/" DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60
+      PROPERTIES TIMEOUT ${ZEF_UNIT_TEST_SECONDS_MAX} LABELS "${module}")
+  endif()
+  if(module_benches)
+    add_executable(zef_${module}_bench EXCLUDE_FROM_ALL ${module_benches})
+    target_link_libraries(zef_${module}_bench PRIVATE zef_${module} ${test_libraries} benchmark::benchmark_main)
+    zef_compile_as(zef_${module}_bench ${module} OPTIMIZE speed)
+    add_dependencies(zef_benches zef_${module}_bench)
+    set_property(GLOBAL APPEND_STRING PROPERTY ZEF_BENCH_LIST "$<TARGET_FILE:zef_${module}_bench>\n")
+  endif()
+endfunction()
+
+function(zef_program target)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "NAME;MODULE" "")
+  get_target_property(dir zef_${arg_MODULE} ZEF_DIR)
+  add_library(${target}_main OBJECT EXCLUDE_FROM_ALL "${dir}/main.cpp")
+  target_link_libraries(${target}_main PRIVATE zef_${arg_MODULE})
+  zef_compile_as(${target}_main ${arg_MODULE})
+  zef_optimized_objects(first ${arg_MODULE})
+  add_executable(${target} ${first} $<TARGET_OBJECTS:${target}_main>)
+  target_link_libraries(${target} PRIVATE zef_${arg_MODULE})
+  set_target_properties(${target} PROPERTIES OUTPUT_NAME ${arg_NAME} RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}")
+endfunction()
+
+function(zef_module_fuzzers module files libraries)
+  foreach(file IN LISTS files)
+    get_filename_component(name "${file}" NAME_WE)
+    set(target zef_${module}_${name})
+    add_executable(${target} EXCLUDE_FROM_ALL "${file}")
+    target_link_libraries(${target} PRIVATE zef_${module} ${libraries})
+    zef_compile_as(${target} ${module})
+    target_link_options(${target} PRIVATE -fsanitize=fuzzer)
+    if(NOT TARGET zef_fuzzers)
+      add_custom_target(zef_fuzzers)
+    endif()
+    add_dependencies(zef_fuzzers ${target})
+    set_property(GLOBAL APPEND_STRING PROPERTY ZEF_FUZZER_LIST "$<TARGET_FILE:${target}>\n")
+  endforeach()
+endfunction()
+
+# Writes the programs that scripts/fuzz and scripts/bench run, one path a line. Call it after the last module.
+function(zef_write_program_lists)
+  get_property(fuzzers GLOBAL PROPERTY ZEF_FUZZER_LIST)
+  get_property(benches GLOBAL PROPERTY ZEF_BENCH_LIST)
+  file(GENERATE OUTPUT "${PROJECT_BINARY_DIR}/fuzzers.txt" CONTENT "${fuzzers}")
+  file(GENERATE OUTPUT "${PROJECT_BINARY_DIR}/benches.txt" CONTENT "${benches}")
+endfunction()

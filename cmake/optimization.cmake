@@ -1,0 +1,124 @@
+# How much each module is optimised, and the precompiled header that goes with that level. Code generation is most of the
+# compile time, so only hot paths get -O2.
+#
+#            release   with sanitizers
+#   speed    -O2       -O1               every transfer passes through it
+#   size     -Oz       -O0               control plane, wallets, test helpers
+#   none     -O0       -O0               commands and tests
+#
+# The linker keeps the first copy of an inline function that it meets, so an unoptimised copy could replace an optimised one
+# in the whole program. Programs therefore link the most optimised objects first (zef_optimized_objects), and
+# tests/build/inline_copies.py checks the result.
+#
+# Files may not rely on a precompiled header: `make lint` compiles them without one, and so does ZEF_PCH=OFF.
+
+option(ZEF_PCH "Use precompiled headers" ON)
+
+set(ZEF_FLAGS_speed "")
+set(ZEF_FLAGS_none "$<$<CONFIG:Release>:-O0>")
+set(ZEF_FLAGS_size "$<$<CONFIG:Release>:-Oz>")
+if(ZEF_SANITIZE)
+  set(ZEF_FLAGS_size ${ZEF_FLAGS_none})
+endif()
+
+# Name every header relative to an include directory. CMake copies the name into the generated header, and an absolute path
+# there would give each checkout its own compiler cache entries (tests/build/precompiled_test.cmake).
+set(ZEF_HEADERS_common
+  <algorithm> <array> <bit> <chrono> <compare> <cstddef> <cstdint> <cstring> <deque> <expected> <filesystem>
+  <functional> <map> <memory> <optional> <set> <span> <string> <string_view> <tuple> <unordered_map> <utility>
+  <variant> <vector> <fmt/core.h>)
+set(ZEF_HEADERS_protocol ${ZEF_HEADERS_common} <protocol/messages.h> <protocol/verification.h>)
+set(ZEF_HEADERS_commands ${ZEF_HEADERS_protocol} <wallet/wallet.h> <CLI/CLI.hpp> <nlohmann/json.hpp>)
+
+if(ZEF_PCH AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  # clang finds x.hxx.pch for x.hxx by itself. CMake's own option names the header where ccache does not recognise a path,
+  # so other checkouts would miss the cache.
+  set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -include <PCH_HEADER>)
+else()
+  set(ZEF_PCH OFF)
+endif()
+
+# Creates the library that precompiles a set of headers, unless it exists.
+function(zef_pch_library target headers options)
+  if(TARGET ${target})
+    return()
+  endif()
+  file(GENERATE OUTPUT "${PROJECT_BINARY_DIR}/${target}.cpp" CONTENT "")
+  add_library(${target} STATIC EXCLUDE_FROM_ALL "${PROJECT_BINARY_DIR}/${target}.cpp")
+  target_link_libraries(${target} PUBLIC zef_options fmt::fmt spdlog::spdlog ${ARGN})
+  target_precompile_headers(${target} PRIVATE ${headers})
+  # Without a time stamp, the same header gives the same bytes, and ccache finds what was compiled with it.
+  target_compile_options(${target} PRIVATE ${options} "SHELL:-Xclang -fno-pch-timestamp")
+  set_target_properties(${target} PROPERTIES CXX_COMPILER_LAUNCHER
+    "${CMAKE_CURRENT_FUNCTION_LIST_DIR}/precompile.sh;${PROJECT_SOURCE_DIR}")
+endfunction()
+
+# Compiles a target like the module: with its level, unless OPTIMIZE names another, and with the headers that it needs.
+# TEST: unoptimised, with GoogleTest. SHIPPED: its objects are part of the module.
+function(zef_compile_as target module)
+  cmake_parse_arguments(PARSE_ARGV 2 arg "TEST;SHIPPED" "OPTIMIZE" "")
+  get_target_property(level zef_${module} ZEF_OPTIMIZE)
+  if(arg_TEST)
+    set(level none)
+  elseif(arg_OPTIMIZE)
+    set(level ${arg_OPTIMIZE})
+  elseif(NOT level)
+    set(level speed)
+  endif()
+  if(NOT DEFINED ZEF_FLAGS_${level})
+    message(FATAL_ERROR "module '${module}': OPTIMIZE is speed, size or none, not '${level}'")
+  endif()
+  if(arg_SHIPPED)
+    set_property(TARGET zef_${module} APPEND PROPERTY ZEF_OBJECTS_${level} $<TARGET_OBJECTS:${target}>)
+  endif()
+  set(options ${ZEF_FLAGS_${level}})
+  if(ZEF_FUZZERS AND level STREQUAL "none")
+    list(APPEND options -fno-sanitize=fuzzer-no-link)  # no fuzzer tests these
+  endif()
+  target_compile_options(${target} PRIVATE ${options})
+  if(NOT ZEF_PCH)
+    return()
+  endif()
+
+  get_target_property(uses zef_${module} ZEF_USES)
+  set(kind common)
+  set(libraries "")
+  if(level STREQUAL "none" AND (module STREQUAL "terminal" OR "terminal" IN_LIST uses))
+    set(kind commands)
+    set(libraries CLI11::CLI11 nlohmann_json::nlohmann_json)
+  elseif("protocol" IN_LIST uses)
+    set(kind protocol)
+  endif()
+  set(headers ${ZEF_HEADERS_${kind}})
+  if(arg_TEST)
+    set(level test)
+    list(APPEND headers <gmock/gmock.h> <gtest/gtest.h>)
+    list(APPEND libraries GTest::gmock)
+  endif()
+  zef_pch_library(zef_${kind}_${level}_pch "${headers}" "${options}" ${libraries})
+  target_precompile_headers(${target} REUSE_FROM zef_${kind}_${level}_pch)
+endfunction()
+
+# The optimised objects of a module and of all that it uses, those for speed first.
+function(zef_optimized_objects result module)
+  set(modules ${module})
+  set(order ${ZEF_MODULES})
+  list(REVERSE order)
+  foreach(one IN LISTS order)
+    if(one IN_LIST modules)
+      get_property(uses TARGET zef_${one} PROPERTY ZEF_USES)
+      list(APPEND modules ${uses})
+    endif()
+  endforeach()
+  list(REVERSE order)
+  set(objects "")
+  foreach(level IN ITEMS speed size)
+    foreach(one IN LISTS order)
+      if(one IN_LIST modules)
+        get_property(its TARGET zef_${one} PROPERTY ZEF_OBJECTS_${level})
+        list(APPEND objects ${its})
+      endif()
+    endforeach()
+  endforeach()
+  set(${result} ${objects} PARENT_SCOPE)
+endfunction()

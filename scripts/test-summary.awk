@@ -1,0 +1,37 @@
+# Condenses the output of ctest: a line of progress every 30 seconds, failed tests with their output, the slowest tests
+# and the totals.
+
+function now() { srand(); return srand() }
+BEGIN { started = printed = now() }
+
+/^ +Start +[0-9]+: |^Internal ctest|^Test project|^Label Time Summary|sec\*proc|^Total Test time/ { next }
+/^ *[0-9]+\/[0-9]+ Test +#[0-9]+: / {
+  name = $0
+  sub(/^[^:]*: /, "", name)
+  sub(/ ( +#|\.).*/, "", name)
+  seconds[name] = $(NF - 1) + 0
+  failing = !/ Passed +[0-9.]+ sec$/ && !/\*\*\*Skipped/
+  if (failing) {
+    outcome = $0
+    sub(/.*\*\*\*/, "", outcome)
+    printf "\nFAILED %s: %s\n", name, outcome
+  } else if (now() >= printed + 30) {
+    printed = now()
+    printf "  %s tests\n", $1
+  }
+  fflush()
+  next
+}
+/^[0-9]+% tests passed/ {
+  print "slowest:"
+  for (rank = 0; rank < 5; rank++) {
+    slowest = ""
+    for (name in seconds) if (slowest == "" || seconds[name] > seconds[slowest]) slowest = name
+    if (slowest != "") printf "%8.1f s  %s\n", seconds[slowest], slowest
+    delete seconds[slowest]
+  }
+  printf "%s, in %d s\n", $0, now() - started
+  failing = 0
+  next
+}
+failing || NF > 0 { print; fflush() }

@@ -1,0 +1,207 @@
+#include "cli/audit/books_commands.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <memory>
+
+#include "audit/follower.h"
+#include "client/epochs_file.h"
+#include "client/genesis_file.h"
+#include "client/network_file.h"
+#include "client/quorum_driver.h"
+#include "net/asio_transport.h"
+#include "net/system_rng.h"
+#include "store/public_store.h"
+#include "terminal/stop_signals.h"
+
+namespace zef::cli {
+
+using namespace terminal;
+
+namespace {
+
+constexpr Duration upload_time_max = std::chrono::seconds(30);
+
+struct FollowFlags {
+  std::vector<std::string> from;
+  std::string to;
+  std::filesystem::path dir;
+  std::filesystem::path genesis;
+  std::filesystem::path network;
+  bool watch = false;
+  std::uint64_t every = 60;
+  bool json = false;
+};
+
+// The validator that is meant: its name, its place in the committee, or the address of one that is to come in later.
+Result<client::Endpoint> endpoint_of(const client::NetworkFile& file, const std::string& wanted) {
+  const auto found = std::ranges::find_if(file.validators, [&](const client::Endpoint& it) {
+    return it.name == wanted || std::to_string(it.index.value()) == wanted;
+  });
+  if (found != file.validators.end()) return *found;
+  if (const auto address = net::parse_public_address(wanted); address && wanted.contains(':'))
+    return client::Endpoint{.index = protocol::ValidatorIndex(0), .name = wanted, .address = wanted};
+  return fail(ErrorKind::invalid_input,
+              fmt::format("--to {}: this network has no such validator; give a name, or a number below {}",
+                          visible(wanted), file.validators.size()));
+}
+
+// It hears of the epochs that a certificate depends on as soon as it asks, and likewise from today's committee.
+Task<Result<protocol::Answer>> submit(client::ValidatorConnection& validator, const protocol::Network& network,
+                                      client::QuorumDriver& committee, protocol::Proof proof) {
+  auto answer = co_await validator.ask(protocol::SubmitProof{proof}, upload_time_max);
+  const auto* refused = answer ? std::get_if<protocol::Refused>(&*answer) : nullptr;
+  if (const auto* needed = refused ? std::get_if<protocol::TestimonyNeeded>(&refused->why) : nullptr) {
+    auto testimonies = co_await committee.gather_testimonies(proof, needed->from);
+    if (!testimonies) co_return answer;
+    co_return co_await validator.ask(protocol::SubmitTestified{std::move(proof), std::move(*testimonies)},
+                                     upload_time_max);
+  }
+  const auto* epoch = refused ? std::get_if<protocol::WrongEpoch>(&refused->why) : nullptr;
+  if (epoch == nullptr || epoch->current >= network.newest().epoch) co_return answer;
+  protocol::ShowEpochs shown;
+  for (const protocol::Adoption& decision : network.epochs->decisions())
+    if (decision.what.next.number > epoch->current && shown.decisions.size() < shown.decisions.max_size_allowed)
+      shown.decisions.push_back(decision);
+  (void)co_await validator.ask(std::move(shown), upload_time_max);
+  co_return protocol::Answer(protocol::Refused{protocol::Unavailable{"it learns of an epoch"}});  // and is asked again
+}
+
+// A folder of a network has everything: files, and what the other validators publish.
+void complete_from_dir(FollowFlags& flags, const client::Endpoint* to) {
+  if (to == nullptr) {
+    std::error_code error;
+    if (flags.genesis.empty()) flags.genesis = flags.dir / "genesis.json";
+    if (!std::filesystem::exists(flags.genesis, error)) flags.genesis = flags.dir / "genesis.bcs";
+    if (flags.network.empty()) flags.network = flags.dir / "network.json";
+    return;
+  }
+  if (!flags.from.empty()) return;
+  std::error_code error;
+  for (std::size_t i = 0; std::filesystem::is_directory(flags.dir / fmt::format("validator-{}", i), error); ++i)
+    if (const auto its = flags.dir / fmt::format("validator-{}", i) / "public";
+        i != to->index.value() && std::filesystem::is_directory(its, error))
+      flags.from.push_back(its.string());
+}
+
+void print_figures(const audit::Follower::Figures& figures, bool json) {
+  if (json)
+    return print_json({{"books", figures.books},
+                       {"proofs", figures.proofs},
+                       {"accounts", figures.accounts},
+                       {"waiting", figures.waiting}});
+  print_out(
+      fmt::format("{} books read, {} certificates shown; {} accounts had something new{}\n", grouped(figures.books),
+                  grouped(figures.proofs), grouped(figures.accounts),
+                  figures.waiting == 0 ? "" : fmt::format(", {} wait for what is not public yet", figures.waiting)));
+}
+
+struct Source {
+  std::string url;
+  audit::Follower follower;
+  std::unique_ptr<store::ObjectStore> store;  // once it could be opened
+};
+
+Result<void> follow_source(net::Loop& loop, Rng& rng, Source& source) {
+  if (!source.store) {
+    ZEF_TRY_ASSIGN(auto& opened, store::open_public_store(loop, rng, source.url, "certified"));
+    source.store = std::move(opened);
+  }
+  return net::run_flow(loop, source.follower.follow(*source.store));
+}
+
+// A source that fails is reported, and the others are read all the same. Returns the first error.
+std::optional<Error> follow_all(net::Loop& loop, Rng& rng, std::vector<Source>& sources) {
+  std::optional<Error> first;
+  const auto follow_one = [&](Source& source) {
+    auto done = follow_source(loop, rng, source);
+    if (done) return true;
+    const std::string message = fmt::format("{}: {}", source.url, done.error().message);
+    print_err(fmt::format("warning: skipping the rest of {}\n", visible(message)));
+    if (!first) first = Error{done.error().kind, message};
+    return false;
+  };
+  std::vector<Source*> waiting;  // for openings that a later source may have
+  for (Source& source : sources)
+    if (follow_one(source) && source.follower.figures().waiting > 0 && &source != &sources.back())
+      waiting.push_back(&source);
+  for (Source* source : waiting) follow_one(*source);
+  return first;
+}
+
+audit::Follower::Figures sum_of(const std::vector<Source>& sources) {
+  audit::Follower::Figures sum;
+  for (const Source& source : sources) {
+    const audit::Follower::Figures& own = source.follower.figures();
+    sum.books += own.books;
+    sum.proofs += own.proofs;
+    sum.accounts += own.accounts;
+    sum.waiting = std::max(sum.waiting, own.waiting);
+  }
+  return sum;
+}
+
+Result<ExitCode> run_follow(FollowFlags flags) {
+  if (!flags.dir.empty()) complete_from_dir(flags, nullptr);
+  if (flags.genesis.empty() || flags.network.empty())
+    return fail(ErrorKind::invalid_input, "give --dir, or --genesis and --network");
+  ZEF_TRY_ASSIGN(const auto& genesis, client::read_genesis(flags.genesis));
+  const protocol::Network network(genesis);
+  ZEF_TRY_ASSIGN(const auto& file, client::read_network_file(flags.network, network));
+  ZEF_TRY(client::read_epochs_file(client::epochs_path(flags.network), network));
+  ZEF_TRY_ASSIGN(const auto& to, endpoint_of(file, flags.to));
+  if (!flags.dir.empty()) complete_from_dir(flags, &to);
+  if (flags.from.empty())
+    return fail(ErrorKind::invalid_input,
+                "name the public folder or bucket of another validator with --from; local networks publish with "
+                "'zef net up --public'");
+
+  net::Loop loop;
+  net::SystemRng rng;
+  StopSignals stop(loop);
+  const auto transport = net::make_tcp_transport(loop);
+  protocol::RootCaches caches = protocol::make_caches(network.committee, 16, 16, 0);
+  client::ValidatorConnection validator(loop, *transport, network, caches, to.index,
+                                        *net::parse_public_address(to.address));
+  client::QuorumDriver committee(loop, rng, *transport, network, client::addresses_of(file));
+  const audit::Follower::Parts parts{
+      loop, network, [&](protocol::Proof proof) { return submit(validator, network, committee, std::move(proof)); }};
+  std::vector<Source> sources;
+  for (const std::string& url : flags.from) sources.push_back({url, audit::Follower(parts), nullptr});
+  for (;;) {
+    const std::optional<Error> error = follow_all(loop, rng, sources);
+    const bool fails = error && !flags.watch;
+    if (!fails || !flags.json) print_figures(sum_of(sources), flags.json);
+    if (fails) return std::unexpected(*error);
+    if (!flags.watch) return ExitCode::ok;
+    (void)net::run_flow(loop, stop.asked().wait_for(std::chrono::seconds(flags.every)));
+    if (stop.asked().is_set()) return ExitCode::ok;
+  }
+}
+
+}  // namespace
+
+void add_books_commands(Program& program) {
+  CLI::App& group = add_group(program.app, "books", "Public books of validators");
+  const auto flags = std::make_shared<FollowFlags>();
+  CLI::App& app = add_command(program, group, "follow",
+                              "Brings a validator up to date that began late, or was away, from the books of others",
+                              [flags] { return run_follow(*flags); });
+  app.add_option("--to", flags->to,
+                 "The validator that lags: its name, its number, or HOST:PORT of one that comes in later")
+      ->required()
+      ->check(not_empty());
+  app.add_option("--from", flags->from, "The public folder or bucket of another validator; may be given several times")
+      ->check(not_empty());
+  app.add_option("--dir", flags->dir, "A local network, in the place of all other flags but --to")->check(not_empty());
+  app.add_option("--genesis", flags->genesis, "The network's genesis file")->check(not_empty());
+  app.add_option("--network", flags->network, "network.json: where the validators are")->check(not_empty());
+  app.add_flag("--watch", flags->watch, "Go on with what is new, until it is stopped");
+  app.add_option("--every", flags->every, "With --watch: seconds between looks")
+      ->check(CLI::Range(1, 86400))
+      ->capture_default_str();
+  add_json_flag(app, flags->json);
+}
+
+}  // namespace zef::cli

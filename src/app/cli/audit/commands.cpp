@@ -1,0 +1,410 @@
+#include "cli/audit/commands.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <memory>
+
+#include "audit/account_proof.h"
+#include "audit/forks.h"
+#include "audit/mirror.h"
+#include "cli/audit/export.h"
+#include "cli/audit/progress.h"
+#include "cli/audit/report.h"
+#include "client/genesis_file.h"
+#include "files/files.h"
+#include "net/system_rng.h"
+#include "store/open_store.h"
+#include "store/public_store.h"
+#include "store/retrying_store.h"
+#include "terminal/stop_signals.h"
+
+namespace zef::cli {
+
+using namespace terminal;
+
+namespace {
+
+struct AuditFlags {
+  std::vector<std::string> urls;
+  std::filesystem::path genesis;
+  std::filesystem::path dir;
+  std::filesystem::path html;
+  std::filesystem::path resume;
+  bool watch = false;
+  std::uint64_t every = 10;
+  bool json = false;
+};
+
+// Whom to ask, and the genesis.
+struct AuditPlan {
+  std::vector<std::string> urls;
+  protocol::Genesis genesis;
+};
+
+Result<AuditPlan> plan_of(std::vector<std::string> urls, const std::filesystem::path& dir,
+                          std::filesystem::path genesis) {
+  if (!dir.empty()) {
+    const std::size_t named = urls.size();
+    if (genesis.empty()) genesis = dir / "genesis.json";
+    std::error_code error;
+    if (genesis == dir / "genesis.json" && !std::filesystem::exists(genesis, error)) genesis = dir / "genesis.bcs";
+    for (std::size_t i = 0;; ++i) {
+      const auto validator = dir / fmt::format("validator-{}", i);
+      if (!std::filesystem::is_directory(validator, error)) break;
+      urls.push_back((validator / "public").string());
+    }
+    const auto exists = [&](const std::string& url) { return std::filesystem::exists(url, error); };
+    if (urls.size() > named && std::none_of(urls.begin() + static_cast<std::ptrdiff_t>(named), urls.end(), exists))
+      return fail(ErrorKind::not_found,
+                  fmt::format("{} has published nothing yet: start it with 'zef net up --public'", dir.string()));
+  }
+  if (urls.empty())
+    return fail(ErrorKind::invalid_input, "name the public folder or bucket of a validator, or a network with --dir");
+  if (genesis.empty())
+    return fail(ErrorKind::invalid_input, "--genesis FILE is missing: the audit believes nothing else");
+  ZEF_TRY_ASSIGN(auto& read, client::read_genesis(genesis));
+  return AuditPlan{std::move(urls), std::move(read)};
+}
+
+constexpr std::uint64_t saved_bytes_max = std::uint64_t{1} << 36U;
+using SavedAudits = std::vector<std::pair<std::string, Bytes>>;  // by URL
+
+std::string_view without_final_slashes(std::string_view url) { return url.substr(0, url.find_last_not_of('/') + 1); }
+
+// One validator, as long as the command runs.
+struct Audited {
+  std::string url;
+  std::unique_ptr<store::ObjectStore> certified;
+  std::unique_ptr<store::ObjectStore> states;
+  std::unique_ptr<audit::Auditor> auditor;
+};
+
+// Empty: no head could be read.
+std::string validator_name(const protocol::Network& network, std::optional<protocol::ValidatorIndex> index) {
+  const protocol::ValidatorInfo* validator = index ? network.newest().committee.find(*index) : nullptr;
+  return validator == nullptr ? std::string() : validator->name;
+}
+
+class Audit {
+ public:
+  static Result<std::unique_ptr<Audit>> open(AuditPlan plan, const audit::Checker::Options& options = {}) {
+    auto audit = std::make_unique<Audit>(std::move(plan));
+    for (const std::string& url : audit->plan_.urls) {
+      ZEF_TRY_ASSIGN(auto& certified, store::open_public_store(audit->loop, audit->rng_, url, "certified"));
+      ZEF_TRY_ASSIGN(auto& states, store::open_public_store(audit->loop, audit->rng_, url, "states"));
+      Audited& added = audit->validators_.emplace_back(url, std::move(certified), std::move(states), nullptr);
+      added.auditor = std::make_unique<audit::Auditor>(
+          audit::Auditor::Parts{.executor = audit->loop,
+                                .genesis = audit->plan_.genesis,
+                                .network = audit->network_,
+                                .certified = *added.certified,
+                                .states = *added.states},
+          audit::Auditor::Options{.checker = options,
+                                  .progress = [it = audit.get()](std::uint64_t done, std::uint64_t total) {
+                                    if (it->progress_) it->progress_->update(done, total);
+                                  }});
+    }
+    return audit;
+  }
+  explicit Audit(AuditPlan plan) : plan_(std::move(plan)), network_(plan_.genesis), began_(loop.now()) {}
+
+  // Nothing: somebody asked to stop.
+  Result<bool> advance(StopSignals& stop) {
+    for (Audited& validator : validators_) {
+      progress_.emplace(loop, visible(validator.url));
+      const auto done = run_unless_stopped(loop, stop, validator.auditor->advance());
+      if (!done) return false;
+      if (!*done) return fail(done->error().kind, fmt::format("{}: {}", validator.url, done->error().message));
+    }
+    progress_.reset();
+    std::vector<audit::ForkFinder::Audited> all;
+    for (const Audited& validator : validators_)
+      all.push_back({validator.auditor.get(), validator_name(network_, validator.auditor->validator())});
+    auto forks = run_unless_stopped(loop, stop, fork_finder_.find(std::move(all)));
+    if (!forks) return false;
+    if (!*forks) return std::unexpected(std::move(forks->error()));
+    forks_ = std::move(**forks);
+    return true;
+  }
+
+  // What was checked in an earlier run of the command; nothing, if there was none.
+  Result<void> restore(const std::filesystem::path& file) {
+    const auto bytes = files::read_file(file, saved_bytes_max);
+    if (!bytes) return bytes.error().kind == ErrorKind::not_found ? Result<void>() : std::unexpected(bytes.error());
+    auto saved = codec::decode<SavedAudits>(*bytes);
+    if (!saved) return fail(ErrorKind::invalid_input, file.string() + ": not a file of an audit");
+    for (auto& [url, audit] : *saved) {
+      bool is_named = false;
+      for (Audited& validator : validators_) {
+        if (without_final_slashes(url) != without_final_slashes(validator.url)) continue;
+        is_named = true;
+        if (auto done = validator.auditor->restore(audit); !done)
+          return fail(done.error().kind, fmt::format("{}: {}", file.string(), done.error().message));
+      }
+      if (is_named) continue;
+      if (auto position = audit::Auditor::position_in(audit, network_.id)) fork_finder_.remember(std::move(*position));
+      not_named_.emplace_back(std::move(url), std::move(audit));
+    }
+    return {};
+  }
+  // After an audit without faults.
+  Result<void> save(const std::filesystem::path& file) {
+    SavedAudits saved = not_named_;
+    for (const Audited& validator : validators_) saved.emplace_back(validator.url, validator.auditor->save());
+    return files::write_file(file, codec::encode(saved));
+  }
+
+  [[nodiscard]] const audit::Accounts& accounts() const { return validators_.front().auditor->accounts(); }
+  [[nodiscard]] AuditReport report() const {
+    AuditReport report{.network = network_.id.hex(),
+                       .network_name = plan_.genesis.network_name,
+                       .validators = {},
+                       .seconds = std::chrono::duration<double>(loop.now() - began_).count()};
+    for (const Audited& validator : validators_) {
+      const audit::Auditor& auditor = *validator.auditor;
+      const std::vector<audit::Fault>& forks = forks_.at(report.validators.size());
+      AuditedValidator& added =
+          report.validators.emplace_back(AuditedValidator{.url = validator.url,
+                                                          .name = validator_name(network_, auditor.validator()),
+                                                          .figures = auditor.figures(),
+                                                          .faults = auditor.faults(),
+                                                          .votes = shares_of(auditor.votes(), network_)});
+      added.figures.faults += forks.size();
+      added.faults.insert(added.faults.end(), forks.begin(), forks.end());
+    }
+    return report;
+  }
+
+  net::Loop loop;
+
+ private:
+  AuditPlan plan_;
+  protocol::Network network_;
+  net::SystemRng rng_;
+  MonotonicTime began_;
+  std::vector<Audited> validators_;
+  SavedAudits not_named_;  // by this run; they stay in the file
+  std::optional<AuditProgress> progress_;
+  audit::ForkFinder fork_finder_;
+  std::vector<std::vector<audit::Fault>> forks_;  // by validator
+};
+
+Result<void> show_report(const AuditFlags& flags, const AuditReport& report) {
+  if (flags.json)
+    print_json(to_json(report));
+  else
+    print_out(to_text(report));
+  if (flags.html.empty()) return {};
+  return files::write_file(flags.html, as_bytes(to_html(report)));
+}
+
+Result<ExitCode> run_audit(const AuditFlags& flags) {
+  ZEF_TRY_ASSIGN(auto& plan, plan_of(flags.urls, flags.dir, flags.genesis));
+  ZEF_TRY_ASSIGN(auto& audit, Audit::open(std::move(plan)));
+  if (!flags.resume.empty()) ZEF_TRY(audit->restore(flags.resume));
+  StopSignals stop(audit->loop);
+  std::uint64_t shown = 0;                // the sum of the heads in the last report
+  ExitCode last = ExitCode::unavailable;  // until there is a verdict
+  for (;;) {
+    ZEF_TRY_ASSIGN(const auto& done, audit->advance(stop));
+    if (!done) return last;
+    const AuditReport report = audit->report();
+    last = exit_code_for(report.verdict());
+    std::uint64_t heads = 0;
+    for (const AuditedValidator& validator : report.validators) heads += validator.figures.head;
+    if (std::exchange(shown, heads) != heads || report.faults() > 0) {
+      ZEF_TRY(show_report(flags, report));
+      if (report.faults() > 0) return last;
+      if (!flags.resume.empty()) ZEF_TRY(audit->save(flags.resume));
+    }
+    if (!flags.watch) return last;
+    (void)net::run_flow(audit->loop, stop.asked().wait_for(std::chrono::seconds(flags.every)));
+    if (stop.asked().is_set()) return last;
+  }
+}
+
+struct AccountFlags {
+  std::string account;
+  std::string url;
+  std::filesystem::path genesis;
+  bool json = false;
+};
+
+void print_proof(const audit::AccountProof& proof, const AuditedValidator& validator, bool json) {
+  const audit::AccountPast& past = proof.past;
+  const audit::Figures& figures = proof.figures;
+  const protocol::Balance fees = proof.row ? proof.row->fees : 0;
+  const protocol::Balance balance = past.closed || figures.faults > 0 ? 0 : past.credited + fees - past.spent;
+  const protocol::Hash last = past.next == protocol::SequenceNumber(0) ? protocol::Hash() : past.head;
+  if (json) {
+    codec::Json out{{"account", past.uid.text()},   {"validator", validator.name},
+                    {"head", figures.head},         {"certified_next", past.next.value()},
+                    {"certified_hash", last.hex()}, {"credits", past.received},
+                    {"gets", figures.gets},         {"bytes", figures.bytes}};
+    if (figures.faults == 0) out["balance"] = codec::to_decimal(balance);
+    if (proof.row) out["state"] = codec::to_json(*proof.row);
+    out.update(verdict_json(figures, proof.faults));
+    return print_json(out);
+  }
+  std::string text =
+      fmt::format("account {}, as {} published it (head {})\n", past.uid.text(), visible(validator.name), figures.head);
+  if (figures.faults == 0 && figures.unpublished == 0) {
+    const std::string_view state = past.closed ? ", closed" : past.opened || past.since > 0 ? "" : ", not opened yet";
+    text += fmt::format("balance {}{}\nafter {} requests and {} credits\n", grouped(balance), state,
+                        grouped(past.next.value()), grouped(past.received));
+    if (last != protocol::Hash()) text += fmt::format("the last request is {}\n", last.hex());
+  }
+  constexpr std::array conclusions{"No faults: a quorum certified each of these requests and credits.",
+                                   "Incomplete: nothing wrong was found, but the listed items are unproven.",
+                                   "What is published of this account cannot all be true."};
+  print_out(fmt::format("{}{}{}\n{} GETs, {} bytes\n", text, findings_text(validator),
+                        conclusions.at(static_cast<std::size_t>(audit::verdict_of(figures))), figures.gets,
+                        grouped(figures.bytes)));
+}
+
+Result<ExitCode> run_account(const AccountFlags& flags) {
+  const auto account = protocol::Uid::parse(flags.account);
+  if (!account)
+    return fail(ErrorKind::invalid_input,
+                fmt::format("\"{}\" is no account; one looks like 3 or 3/0/17", flags.account));
+  ZEF_TRY_ASSIGN(auto& plan, plan_of({flags.url}, {}, flags.genesis));
+  const protocol::Network network(plan.genesis);
+  net::Loop loop;
+  net::SystemRng rng;
+  ZEF_TRY_ASSIGN(auto& certified, store::open_public_store(loop, rng, flags.url, "certified"));
+  ZEF_TRY_ASSIGN(auto& states, store::open_public_store(loop, rng, flags.url, "states"));
+  audit::PublicReader certified_reader(*certified, "certified");
+  audit::PublicReader states_reader(*states, "states");
+  ZEF_TRY_ASSIGN(const auto& proof, net::run_flow(loop, audit::prove_account(certified_reader, states_reader,
+                                                                             plan.genesis, network, *account)));
+  print_proof(proof, {flags.url, validator_name(network, proof.validator), proof.figures, proof.faults}, flags.json);
+  return exit_code_for(audit::verdict_of(proof.figures));
+}
+
+struct MirrorFlags {
+  std::string from;
+  std::string to;
+  std::filesystem::path genesis;
+  bool json = false;
+};
+
+Result<std::unique_ptr<store::ObjectStore>> open_target(net::Loop& loop, Rng& rng, std::string url,
+                                                        std::string_view part) {
+  if (url.find("://") == std::string::npos) url = "file://" + std::filesystem::absolute(url).string();
+  auto opened = store::open_store(loop, store::part_of_store(url, part));
+  if (!opened) return opened;
+  return std::make_unique<store::RetryingStore>(std::move(*opened), loop, rng);
+}
+
+Result<ExitCode> run_mirror(const MirrorFlags& flags) {
+  ZEF_TRY_ASSIGN(auto& plan, plan_of({flags.from}, {}, flags.genesis));
+  const protocol::Network network(plan.genesis);
+  net::Loop loop;
+  net::SystemRng rng;
+  std::vector<std::unique_ptr<store::ObjectStore>> stores;
+  for (const char* part : {"certified", "states"}) {
+    ZEF_TRY_ASSIGN(auto& from, store::open_public_store(loop, rng, flags.from, part));
+    ZEF_TRY_ASSIGN(auto& to, open_target(loop, rng, flags.to, part));
+    stores.push_back(std::move(from));
+    stores.push_back(std::move(to));
+  }
+  audit::Mirror mirror({.network = network,
+                        .from_certified = *stores[0],
+                        .from_states = *stores[2],
+                        .to_certified = *stores[1],
+                        .to_states = *stores[3]});
+  ZEF_TRY_ASSIGN(const auto& done, net::run_flow(loop, mirror.run()));
+  if (flags.json) print_json(codec::to_json(done));
+  if (!done.fork.empty()) {
+    print_err(
+        fmt::format("zef: fork: the validator has signed two histories. The mirror keeps its own, and the "
+                    "source's head as {}; mirror the other history to a new place\n",
+                    done.fork));
+    return ExitCode::failed;
+  }
+  if (done.behind > 0) {
+    print_err(
+        fmt::format("zef: the source ends at head {}, and the mirror has {} more; nothing was changed. The source "
+                    "lags, or has removed heads\n",
+                    done.head, grouped(done.behind)));
+    return ExitCode::incomplete;
+  }
+  if (!flags.json)
+    print_out(fmt::format("head {}: {} files copied, {} repaired, {} were there; {} bytes read\n", done.head,
+                          grouped(done.copied), grouped(done.repaired), grouped(done.kept), grouped(done.bytes)));
+  return ExitCode::ok;
+}
+
+struct ExportFlags {
+  std::filesystem::path file;
+  std::string url;
+  std::filesystem::path genesis;
+};
+
+Result<ExitCode> run_export(const ExportFlags& flags) {
+  ZEF_TRY_ASSIGN(auto& plan, plan_of({flags.url}, {}, flags.genesis));
+  ZEF_TRY_ASSIGN(auto& created, AuditExport::create(flags.file));
+  AuditExport& file = *created;
+  audit::Checker::Options options;
+  options.on_request = [&](const protocol::Request& request, const protocol::Hash& hash) { file.add(request, hash); };
+  options.on_credit = [&](const protocol::Uid& recipient, std::uint64_t arrival,
+                          const protocol::ReceivedCredit& credit) { file.add(recipient, arrival, credit); };
+  ZEF_TRY_ASSIGN(auto& audit, Audit::open(std::move(plan), options));
+  StopSignals stop(audit->loop);
+  ZEF_TRY_ASSIGN(const auto& done, audit->advance(stop));
+  if (!done) return ExitCode::unavailable;
+  const AuditReport report = audit->report();
+  ZEF_TRY(file.finish(audit->accounts(), report.validators.front().figures));
+  print_out(to_text(report));
+  return exit_code_for(report.verdict());
+}
+
+}  // namespace
+
+void add_audit_commands(Program& program) {
+  const auto flags = std::make_shared<AuditFlags>();
+  CLI::App& app = add_command(program, program.app, "audit",
+                              "Checks the published past and states of validators, with the genesis alone",
+                              [flags] { return run_audit(*flags); });
+  app.add_option(
+      "url", flags->urls,
+      "The public folder or bucket of each validator, with certified/ and states/ below it: https://, s3://, "
+      "azure://, gcs:// or a folder");
+  app.add_option("--genesis", flags->genesis, "The genesis file of the network")->check(not_empty());
+  app.add_option("--dir", flags->dir, "All validators of a local network")->check(not_empty());
+  app.add_option("--html", flags->html, "Write the report to this file too, as a page")->check(not_empty());
+  app.add_option("--resume", flags->resume, "Keep what was checked in this file, and go on from it the next time")
+      ->check(not_empty());
+  app.add_flag("--watch", flags->watch, "Go on with what is new, until there is a fault");
+  app.add_option("--every", flags->every, "With --watch: seconds between looks")
+      ->check(CLI::Range(1, 86400))
+      ->capture_default_str();
+  add_json_flag(app, flags->json);
+
+  const auto account = std::make_shared<AccountFlags>();
+  CLI::App& one = add_command(program, app, "account", "Audits one account, without reading the others",
+                              [account] { return run_account(*account); });
+  one.add_option("account", account->account, "Its UID, like 3 or 3/0/17")->required();
+  one.add_option("url", account->url, "The public folder or bucket of a validator")->required();
+  one.add_option("--genesis", account->genesis, "The genesis file of the network")->required();
+  add_json_flag(one, account->json);
+
+  const auto database = std::make_shared<ExportFlags>();
+  CLI::App& out = add_command(program, app, "export", "Audits a validator and writes its past into an SQLite database",
+                              [database] { return run_export(*database); });
+  out.add_option("file", database->file, "The file to make")->required();
+  out.add_option("url", database->url, "The public folder or bucket of a validator")->required();
+  out.add_option("--genesis", database->genesis, "The genesis file of the network")->required();
+
+  const auto mirror = std::make_shared<MirrorFlags>();
+  CLI::App& copy = add_command(program, app, "mirror", "Copies what a validator publishes, and repairs a copy",
+                               [mirror] { return run_mirror(*mirror); });
+  copy.add_option("from", mirror->from, "The public folder or bucket of a validator, or a mirror")->required();
+  copy.add_option("to", mirror->to, "A folder, s3://, azure:// or gcs://")->required();
+  copy.add_option("--genesis", mirror->genesis, "The genesis file of the network")->required();
+  add_json_flag(copy, mirror->json);
+}
+
+}  // namespace zef::cli

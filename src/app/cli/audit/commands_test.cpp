@@ -1,0 +1,179 @@
+// `zef audit` as people and scripts run it, on the folders of a validator that lived at random.
+#include "cli/audit/commands.h"
+
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "base/testing/temp_folder.h"
+#include "books/testing/public_validator.h"
+#include "cli/audit/progress.h"
+#include "cli/audit/report.h"
+#include "cli/program.h"
+#include "wallet/database.h"
+
+namespace zef::cli {
+namespace {
+
+using books::testing::PublicValidator;
+using protocol::testing::TestNetwork;
+using zef::testing::TempFolder;
+
+void write_bytes(const std::filesystem::path& path, ByteView bytes) {
+  std::filesystem::create_directories(path.parent_path());
+  std::ofstream(path, std::ios::binary) << as_text(bytes);
+}
+
+class AuditCommand : public ::testing::Test {
+ protected:
+  AuditCommand() : validator_(net_, {.workers = 2, .seed = 8}) {
+    validator_.live(300);
+    validator_.settle();
+    write_bytes(genesis_, codec::encode(net_.genesis()));
+    put_files();
+  }
+  void put_files() { put_files(validator_, public_); }
+  static void put_files(PublicValidator& validator, const std::filesystem::path& to) {
+    for (const auto& [bucket, name] : {std::pair(validator.certified(), "certified"), {validator.states(), "states"}})
+      for (const std::string& key : bucket->list("", "", 1'000'000).value())
+        write_bytes(to / name / key, bucket->get(key, std::nullopt).value()->bytes);
+  }
+  // The exit status; what was printed is in out_.
+  int run(std::vector<std::string> words) {
+    words.insert(words.begin(), {"zef", "audit"});
+    std::vector<const char*> arguments;
+    for (const std::string& word : words) arguments.push_back(word.c_str());
+    ::testing::internal::CaptureStdout();
+    ::testing::internal::CaptureStderr();
+    const int status = run_program(static_cast<int>(arguments.size()), arguments.data());
+    out_ = ::testing::internal::GetCapturedStdout();
+    err_ = ::testing::internal::GetCapturedStderr();
+    return status;
+  }
+  codec::Json json() const { return codec::Json::parse(out_); }
+
+  TempFolder folder_;
+  std::string public_ = folder_ / "public";
+  std::string genesis_ = folder_ / "genesis.bcs";
+  TestNetwork net_{{.accounts = 12, .fees = protocol::testing::test_fees}};
+  PublicValidator validator_;
+  std::string out_;
+  std::string err_;
+};
+
+TEST_F(AuditCommand, says_that_all_is_well_and_with_damage_that_it_is_not) {
+  ASSERT_EQ(run({public_, "--genesis", genesis_, "--json", "--html", folder_ / "report.html"}), 0) << err_;
+  EXPECT_EQ(json()["ok"], true);
+  EXPECT_EQ(json()["validators"][0]["requests"], validator_.core().totals().executed);
+  EXPECT_TRUE(std::filesystem::file_size(folder_ / "report.html") > 1000);
+  const auto books = std::filesystem::directory_iterator(std::filesystem::path(public_) / "certified" / "catalogs");
+  for (const auto& catalog : books) std::ofstream(catalog.path(), std::ios::app) << "x";
+  EXPECT_EQ(run({public_, "--genesis", genesis_}), 1) << err_;
+  EXPECT_NE(out_.find("catalog"), std::string::npos) << out_;
+}
+
+TEST_F(AuditCommand, has_its_own_status_for_what_is_unproven_and_reports_who_voted) {
+  validator_.pay(5, net_.uid(6), 7);
+  for (const std::size_t worker : {0, 1}) validator_.publish(worker, false);
+  put_files();
+  EXPECT_EQ(run({public_, "--genesis", genesis_, "--json"}), 8) << err_;
+  EXPECT_EQ(json()["ok"], false);
+  EXPECT_EQ(json()["verdict"], "incomplete");
+  const codec::Json votes = json()["validators"][0]["votes"];
+  EXPECT_EQ(votes[0]["votes"], votes[0]["certificates"]);
+  EXPECT_EQ(votes[3]["votes"], 0);
+  EXPECT_EQ(run({"export", folder_ / "past.sqlite", public_, "--genesis", genesis_}), 8);
+  for (const char* text : {"not published as received: 1\n", "\nIncomplete: "})
+    EXPECT_NE(out_.find(text), std::string::npos) << out_;
+}
+
+TEST_F(AuditCommand, goes_on_from_what_it_has_checked) {
+  const std::string file = folder_ / "checked";
+  ASSERT_EQ(run({public_, "--genesis", genesis_, "--json", "--resume", file}), 0) << err_;
+  const std::uint64_t first = json()["validators"][0]["bytes"];
+  validator_.live(30);
+  validator_.settle();
+  put_files();
+  ASSERT_EQ(run({public_, "--genesis", genesis_, "--json", "--resume", file}), 0) << err_;
+  EXPECT_EQ(json()["validators"][0]["requests"], validator_.core().totals().executed);
+  EXPECT_LT(json()["validators"][0]["bytes"], first);
+}
+
+TEST_F(AuditCommand, finds_two_histories_of_one_validator_at_any_url_and_forgets_none) {
+  const std::string file = folder_ / "checked", other = folder_ / "other", rewritten = folder_ / "rewritten";
+  ASSERT_EQ(run({public_, "--genesis", genesis_, "--resume", file}), 0) << err_;
+  PublicValidator second(net_, {.workers = 1, .seed = 8, .index = protocol::ValidatorIndex(1)});
+  second.settle();
+  put_files(second, other);
+  ASSERT_EQ(run({other, "--genesis", genesis_, "--resume", file}), 0) << err_;
+  PublicValidator twin(net_, {.workers = 1, .seed = 9});
+  for (int i = 0; i < 20; ++i) twin.settle();
+  put_files(twin, rewritten);
+  ASSERT_EQ(run({rewritten, "--genesis", genesis_}), 0) << "by itself it is consistent";
+  EXPECT_EQ(run({rewritten, "--genesis", genesis_, "--resume", file, "--json"}), 1);
+  EXPECT_EQ(json()["validators"][0]["faults"][0]["rule"], "fork") << out_;
+  EXPECT_EQ(run({public_, rewritten, "--genesis", genesis_}), 1);
+  EXPECT_EQ(run({public_, public_ + "/", "--genesis", genesis_, "--resume", file}), 0);
+  EXPECT_NE(out_.find("no independent source"), std::string::npos) << out_;
+}
+
+TEST_F(AuditCommand, proves_an_account) {
+  ASSERT_EQ(run({"account", "5", public_, "--genesis", genesis_, "--json"}), 0) << err_;
+  const auto state = validator_.core().account(net_.uid(5)).value();
+  EXPECT_EQ(json()["state"]["balance"], codec::to_decimal(state.balance));
+  EXPECT_EQ(json()["certified_next"], state.next.value());
+  EXPECT_EQ(json()["certified_hash"], state.head.hex());
+  EXPECT_EQ(json()["balance"], codec::to_decimal(state.balance));
+  EXPECT_EQ(run({"account", "0", public_, "--genesis", genesis_}), 8) << "only a whole audit proves earned fees";
+  EXPECT_EQ(run({"account", "77", public_, "--genesis", genesis_}), 2) << "nobody has heard of it";
+  EXPECT_EQ(run({"account", "x", public_, "--genesis", genesis_}), 2);
+}
+
+TEST_F(AuditCommand, copies_to_a_folder_that_can_be_audited) {
+  ASSERT_EQ(run({"mirror", public_, folder_ / "mirror", "--genesis", genesis_, "--json"}), 0) << err_;
+  EXPECT_EQ(run({folder_ / "mirror", "--genesis", genesis_}), 0) << out_ << err_;
+}
+
+TEST_F(AuditCommand, exports_the_past_as_a_database) {
+  const std::string file = folder_ / "past.sqlite";
+  ASSERT_EQ(run({"export", file, public_, "--genesis", genesis_}), 0) << err_;
+  const auto database = wallet::Database::open(file).value();
+  const auto count = [&](std::string_view sql) {
+    auto statement = database->prepare(sql).value();
+    EXPECT_TRUE(statement.step().value());
+    return statement.integer(0);
+  };
+  const auto totals = validator_.core().totals();
+  EXPECT_EQ(count("SELECT COUNT(*) FROM request"), static_cast<std::int64_t>(totals.executed));
+  EXPECT_EQ(count("SELECT SUM(amount) FROM credit"), static_cast<std::int64_t>(totals.received));
+  EXPECT_EQ(count("SELECT SUM(balance) FROM account"), static_cast<std::int64_t>(totals.balances));
+  EXPECT_EQ(run({"export", file, public_, "--genesis", genesis_}), 4) << "it is there already";
+}
+
+TEST_F(AuditCommand, tells_what_it_cannot_audit) {
+  EXPECT_EQ(run({folder_ / "nothing", "--genesis", genesis_}), 2);
+  EXPECT_EQ(run({public_}), 2) << "no genesis";
+  const TestNetwork other({.accounts = 12, .seed = 2});
+  write_bytes(folder_ / "other.bcs", codec::encode(other.genesis()));
+  EXPECT_EQ(run({public_, "--genesis", folder_ / "other.bcs"}), 4);
+  EXPECT_NE(err_.find("network"), std::string::npos) << err_;
+}
+
+TEST(AuditReport, shows_what_others_wrote_as_text_only) {
+  AuditReport report{.network = "00", .network_name = "<b>", .validators = {}, .seconds = 1};
+  report.validators.push_back({.url = "\"><script>", .name = "a&b", .figures = {.faults = 1}, .faults = {{}}});
+  report.validators[0].faults[0].what = "<img src=x>";
+  const std::string page = to_html(report);
+  for (const char* text : {"<b>", "<script>", "<img", "a&b"}) EXPECT_EQ(page.find(text), std::string::npos) << text;
+  EXPECT_NE(page.find("&lt;img src=x&gt;"), std::string::npos);
+}
+
+TEST(AuditProgress, tells_rate_and_time_left) {
+  EXPECT_EQ(progress_line("alpha", 25'000'000, 100'000'000, 2),
+            "alpha  [#####---------------]  25 %  12.5 MB/s  0:06 left");
+  EXPECT_EQ(progress_line("alpha", 0, 0, 0), "alpha  [####################] 100 %  0.0 MB/s");
+}
+
+}  // namespace
+}  // namespace zef::cli

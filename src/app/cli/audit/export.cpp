@@ -1,0 +1,80 @@
+#include "cli/audit/export.h"
+
+#include <fmt/format.h>
+
+#include <variant>
+
+#include "codec/json.h"
+#include "files/files.h"
+#include "wallet/database.h"
+
+namespace zef::cli {
+namespace {
+
+using namespace protocol;
+
+constexpr const char* schema =
+    "CREATE TABLE account (uid TEXT PRIMARY KEY, owner TEXT, requests INTEGER, credits INTEGER, balance, "
+    "closed INTEGER, fees) WITHOUT ROWID;"
+    "CREATE TABLE audit (head INTEGER, verdict TEXT);"
+    "CREATE TABLE request (account TEXT, number INTEGER, hash TEXT, operation TEXT, PRIMARY KEY (account, number)) "
+    "WITHOUT ROWID;"
+    "CREATE TABLE credit (recipient TEXT, arrival INTEGER, sender TEXT, number INTEGER, amount, "
+    "PRIMARY KEY (recipient, arrival)) WITHOUT ROWID;"
+    "BEGIN;";
+
+// As SQLite can count it, if it can: a column without a type makes a number of it.
+std::string sql_number(Balance value) { return codec::to_decimal(value); }
+
+}  // namespace
+
+AuditExport::AuditExport(std::unique_ptr<wallet::Database> database, std::filesystem::path file)
+    : database_(std::move(database)), unfinished_(std::move(file)) {}
+
+AuditExport::~AuditExport() {
+  database_.reset();
+  std::error_code ignored;
+  if (!unfinished_.empty()) std::filesystem::remove(unfinished_, ignored);
+}
+
+Result<std::unique_ptr<AuditExport>> AuditExport::create(const std::filesystem::path& file) {
+  std::error_code error;
+  if (std::filesystem::exists(file, error))
+    return fail(ErrorKind::refused, file.string() + " is there already: name a new file");
+  ZEF_TRY(files::write_file(file, {}));
+  ZEF_TRY_ASSIGN(auto& database, wallet::Database::open(file));
+  // A crash leaves a file that is made again.
+  ZEF_TRY(database->run("PRAGMA synchronous = OFF;" + std::string(schema)));
+  return std::unique_ptr<AuditExport>(new AuditExport(std::move(database), file));
+}
+
+template <class... Values>
+void AuditExport::put(std::string_view sql, const Values&... values) {
+  if (outcome_) outcome_ = database_->run(sql, values...);
+}
+
+void AuditExport::add(const Request& request, const Hash& hash) {
+  put("INSERT OR REPLACE INTO request VALUES (?, ?, ?, ?)", request.account.text(), request.sequence_number.value(),
+      hash.hex(), codec::to_json(request.operation).dump(-1, ' ', false, codec::Json::error_handler_t::replace));
+}
+
+void AuditExport::add(const Uid& recipient, std::uint64_t arrival, const ReceivedCredit& credit) {
+  put("INSERT OR REPLACE INTO credit VALUES (?, ?, ?, ?, CAST(? AS NUMERIC))", recipient.text(), arrival,
+      credit.sender.text(), credit.sequence_number.value(), sql_number(credit.amount.value()));
+}
+
+Result<void> AuditExport::finish(const audit::Accounts& accounts, const audit::Figures& figures) {
+  for (audit::AccountNumber number = 0; number < accounts.size(); ++number) {
+    const audit::AccountPast& account = accounts[number];
+    put("INSERT OR REPLACE INTO account VALUES (?, ?, ?, ?, CAST(? AS NUMERIC), ?, CAST(? AS NUMERIC))",
+        account.uid.text(), account.owner ? account.owner->hex() : "", account.next.value(), account.received,
+        sql_number(account.closed ? 0 : accounts.settled_balance(account)), account.closed,
+        sql_number(accounts.fees_for(account.uid)));
+  }
+  put("INSERT INTO audit VALUES (?, ?)", figures.head, std::string(audit::name_of(audit::verdict_of(figures))));
+  if (outcome_) outcome_ = database_->run("COMMIT;");
+  if (outcome_) unfinished_.clear();
+  return outcome_;
+}
+
+}  // namespace zef::cli

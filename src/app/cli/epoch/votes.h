@@ -1,0 +1,42 @@
+// The votes of validators for the next epoch: each is kept in the validator's store before it leaves (E2 in docs/epochs.md).
+#pragma once
+
+#include "daemon/store_guard.h"
+#include "daemon/validator_key.h"
+#include "reconfig/proposal.h"
+
+namespace zef::cli {
+
+// Whose vote it is: of one validator, or of all validators of a local network.
+struct VoterFlags {
+  std::filesystem::path dir;
+  std::filesystem::path genesis;
+  std::filesystem::path network;  // optional: where validators are now
+  std::string store;
+  daemon::StoreGuard guard;
+  daemon::KeyFlags key;
+  void add_to(CLI::App& app);
+};
+
+struct Voter {
+  std::string store;
+  daemon::StoreGuard guard;
+  daemon::KeyFlags key;
+  bool may_have_left;  // one of a local network's folder, which keeps those that were replaced
+};
+
+// Who votes, and the newest epoch that their stores know.
+struct Ballots {
+  [[nodiscard]] static Result<Ballots> open(const VoterFlags& flags);
+  // Adds the vote of each to the proposal: for approving it, or for adopting what a quorum approved.
+  [[nodiscard]] Result<void> approve(reconfig::EpochProposal& proposal) const;
+  [[nodiscard]] Result<void> adopt(reconfig::EpochProposal& proposal) const;
+  // The newest epoch as a proposal would be that changes nothing.
+  [[nodiscard]] protocol::NewEpoch now() const;
+
+  protocol::Network network;
+  std::vector<std::string> addresses;  // "" where not known
+  std::vector<Voter> voters;
+};
+
+}  // namespace zef::cli

@@ -1,0 +1,131 @@
+#include "cli/server/signer_command.h"
+
+#include <fmt/core.h>
+#include <unistd.h>
+
+#include "base/log.h"
+#include "client/genesis_file.h"
+#include "daemon/process.h"
+#include "daemon/server_flags.h"
+#include "daemon/server_logs.h"
+#include "daemon/store_guard.h"
+#include "daemon/validator_key.h"
+#include "ledger/seat.h"
+#include "ledger/shard_map.h"
+#include "signer/gate.h"
+#include "signer/sandbox.h"
+#include "signer/vault.h"
+#include "store/server_store.h"
+
+namespace zef::cli {
+
+using namespace daemon;
+using namespace terminal;
+
+namespace {
+
+struct SignerFlags {
+  StoreFlags store;
+  StoreGuard guard;
+  LogFlags log;
+  KeyFlags key;
+  std::string listen = "127.0.0.1:0";
+  std::filesystem::path genesis;
+  std::filesystem::path tls;
+  std::string name = "signer";
+  std::uint64_t signatures_per_second_max = signer::Gate::Options().signatures_per_second_max;
+  bool newcomer = false;
+};
+
+struct SignerProcess : Process {
+  std::unique_ptr<signer::Vault> vault;  // needs the loop to its end
+  std::unique_ptr<crypto::Signer> key;   // unless it is in a vault
+};
+
+// The id that the store must keep while the signer runs, whether it was pinned or not; nothing if it has none.
+Task<Result<std::optional<ledger::StoreId>>> admit_store(SignerProcess& process, const SignerFlags& flags,
+                                                         const protocol::Network& network, protocol::PublicKey key) {
+  const StoreGuard& guard = flags.guard;
+  store::ObjectStore& store = process.store->store();
+  ZEF_CO_TRY(co_await guard.admit(process.loop, store));
+  ZEF_CO_TRY_ASSIGN(const auto& index, co_await ledger::find_seat(store, network, key, flags.newcomer));
+  ZEF_CO_TRY(co_await ledger::check_identity(store, {network.id, index}));
+  guard.warn_unless_pinned();
+  if (!guard.id.empty()) co_return guard.pinned();
+  co_return co_await ledger::read_store_id(store);
+}
+
+Task<Result<ExitCode>> serve_signer(SignerProcess& process, signer::Gate& gate, pid_t key_process) {
+  ZEF_CO_TRY_ASSIGN(const auto& address, gate.start());
+  process.stop.serving();
+  print_json({{"ready", true}, {"client", net::to_string(address)}, {"key_process", key_process}});
+  log::info("cli", "the signer serves at {}", net::to_string(address));
+  co_await process.stop.asked().wait();
+  print_json({{"stopped", true}, {"signatures", gate.signatures()}, {"refusals", gate.refusals()}});
+  co_return ExitCode::ok;
+}
+
+Result<ExitCode> run_signer(const SignerFlags& flags) {
+  LogFlags log = flags.log;
+  log.keep = "stderr";  // it may only read the store: its log is what it says on stderr
+  const auto logs = ServerLogs::open(log, {"signer", flags.name});
+  if (!logs) return std::unexpected(logs.error());
+  ZEF_TRY_ASSIGN(const auto& address, listen_address("--listen", flags.listen));
+  ZEF_TRY_ASSIGN(const auto& genesis, client::read_known_genesis(flags.genesis));
+  const protocol::Network network(genesis);
+
+  std::unique_ptr<signer::Vault> vault;  // first: nothing of this process is to be in the other one
+  if (flags.key.is_file()) {
+    auto started = signer::Vault::start(network.id, [&]() -> Result<crypto::SigningKey> {
+      ZEF_TRY_ASSIGN(const auto& secret, flags.key.read_secret());
+      return flags.key.open_file(secret);
+    });
+    if (!started) return std::unexpected(started.error());
+    vault = std::move(*started);
+  }
+  ZEF_TRY(signer::keep_to_itself());
+  ZEF_TRY_ASSIGN(auto& secret, vault ? Result<KeyFlags::Secret>() : flags.key.read_secret());
+
+  SignerProcess process;
+  if (vault) {
+    process.vault = std::move(vault);
+    process.vault->serve(process.loop, [] {
+      print_err("zef: the process with the key has ended: start the signer again\n");
+      ::_exit(static_cast<int>(ExitCode::io));
+    });
+  } else {
+    ZEF_TRY_ASSIGN(auto& opened, flags.key.open(process.loop, std::move(secret)));
+    process.key = std::move(opened);
+  }
+  const crypto::Signer& key = process.vault ? static_cast<const crypto::Signer&>(*process.vault) : *process.key;
+
+  ZEF_TRY(process.join_validator(flags.tls, flags.name));
+  ZEF_TRY(process.open_store(flags.store));
+  ZEF_TRY_ASSIGN(const auto& store_id, run_flow(process.loop, admit_store(process, flags, network, key.public_key())));
+  signer::Gate gate(
+      {process.loop, process.store->store(), *process.internal, network.id, key},
+      {.address = address, .signatures_per_second_max = flags.signatures_per_second_max, .store_id = store_id});
+  return run_flow(process.loop, serve_signer(process, gate, process.vault ? process.vault->pid() : 0));
+}
+
+}  // namespace
+
+void add_signer_command(Program& program) {
+  const auto flags = std::make_shared<SignerFlags>();
+  CLI::App& app = add_command(program, program.app, "signer", "Holds a validator's key, and signs for its workers",
+                              [flags] { return run_signer(*flags); });
+  app.add_option("--genesis", flags->genesis, "The network's genesis file")->required();
+  flags->key.add_to(app)->required();
+  app.add_flag("--newcomer", flags->newcomer, "Accept a key that gets its seat in a later epoch (docs/epochs.md)");
+  app.add_option("--tls", flags->tls, "Folder with ca.pem and this signer's NAME.pem and NAME.key")->required();
+  app.add_option("--name", flags->name, "Its name in that folder")->capture_default_str();
+  app.add_option("--listen", flags->listen, "For the workers, mutual TLS; port 0: any")->capture_default_str();
+  app.add_option("--signatures-per-second", flags->signatures_per_second_max, "Most for each worker; more have to wait")
+      ->check(CLI::Range(1, 1'000'000))
+      ->capture_default_str();
+  flags->store.add_to(app);
+  flags->guard.add_to(app);
+  flags->log.add_to(app);
+}
+
+}  // namespace zef::cli

@@ -1,0 +1,84 @@
+#include "cli/wallet/history_csv.h"
+
+#include <fmt/ranges.h>
+
+#include <string_view>
+
+#include "cli/wallet/text.h"
+#include "client/tags.h"
+
+namespace zef::cli {
+namespace {
+
+using namespace protocol;
+
+// A cell that stays what it is: in quotes, and behind an apostrophe where it would be taken for a formula.
+std::string cell(std::string_view text) {
+  std::string out = "\"";
+  if (!text.empty() && std::string_view("=+-@\t\r").find(text.front()) != std::string_view::npos) out += '\'';
+  for (const char c : text) {
+    if (c == '"') out += '"';
+    out += c;
+  }
+  return out + "\"";
+}
+
+struct Line {
+  std::string what;
+  std::string other;  // account; in words, as 3/1 would become a date
+  std::string in;
+  std::string out;
+  std::string memo;
+};
+
+std::string account_text(const Address& address) {
+  const auto* account = std::get_if<protocol::Account>(&address);
+  return account ? "account " + account->uid.text() : "nobody (destroyed)";
+}
+
+Line line_of(const Payment& payment, std::string what, std::string other, bool received) {
+  const std::string amount = std::to_string(payment.amount.value());
+  return {std::move(what), std::move(other), received ? amount : "", received ? "" : amount,
+          terminal::visible(as_text(payment.memo))};
+}
+
+std::vector<Line> lines_of(const wallet::HistoryEntry& entry) {
+  std::vector<Line> lines;
+  if (entry.kind == wallet::HistoryEntry::Kind::received) {
+    const std::string sender = "account " + entry.sender.text();
+    for (const Payment& payment : entry.payments) lines.push_back(line_of(payment, "received", sender, true));
+    if (lines.empty()) lines.push_back({"received", sender, std::to_string(entry.amount.value()), "", ""});
+    return lines;
+  }
+  if (!entry.request) return {{"?", "", "", "", ""}};
+  const std::string what(name_of(entry.request->operation));
+  const Operation operation = client::without_tag(entry.request->operation);
+  if (const auto* transfer = std::get_if<Transfer>(&operation)) {
+    for (const Payment& payment : transfer->payments)
+      lines.push_back(line_of(payment, what, account_text(payment.recipient), false));
+    return lines;
+  }
+  const auto* open = std::get_if<OpenAccount>(&entry.request->operation);
+  const bool funded = open != nullptr && open->funding.value() > 0;
+  return {{what, open ? "account " + open->new_id.text() : "", "", funded ? std::to_string(open->funding.value()) : "",
+           ""}};
+}
+
+}  // namespace
+
+std::string csv_heading() {
+  return "\xef\xbb\xbf\"time (UTC)\",\"what\",\"operation\",\"other "
+         "account\",\"in\",\"out\",\"fee\",\"memo\",\"state\"\r\n";
+}
+
+std::string csv_lines(const wallet::HistoryEntry& entry) {
+  std::string text;
+  std::string fee = entry.fee.value() > 0 ? std::to_string(entry.fee.value()) : "";
+  for (const Line& line : lines_of(entry))
+    text += fmt::format("{},{},{},{},{},{},{},{},{}\r\n", time_text(entry.at_ms), cell(line.what),
+                        entry.sequence_number.value(), cell(line.other), line.in, line.out, std::exchange(fee, ""),
+                        cell(line.memo), cell(entry.confirmed ? "confirmed" : "not confirmed yet"));
+  return text;
+}
+
+}  // namespace zef::cli

@@ -1,0 +1,41 @@
+#include "cli/wallet/history_csv.h"
+
+#include <gtest/gtest.h>
+
+namespace zef::cli {
+namespace {
+
+using namespace protocol;
+
+Payment payment(std::uint64_t to, std::uint64_t amount, std::string_view memo) {
+  Payment one{Account{Uid::genesis(to)}, Amount(amount), {}};
+  for (const char c : memo) one.memo.push_back(static_cast<std::uint8_t>(c));
+  return one;
+}
+
+TEST(HistoryCsv, has_a_line_for_each_payment_and_the_fee_once) {
+  Transfer transfer;
+  transfer.payments.push_back(payment(1, 1500, "rent"));
+  transfer.payments.push_back(payment(2, 7, ""));
+  wallet::HistoryEntry entry;
+  entry.at_ms = 1'798'000'000'000;
+  entry.sequence_number = SequenceNumber(12);
+  entry.fee = Amount(300);
+  entry.request = Request{first_epoch, Uid::genesis(0), SequenceNumber(12), {}, std::move(transfer)};
+  EXPECT_EQ(csv_lines(entry),
+            "2026-12-23 04:26:40,\"transfer\",12,\"account 1\",,1500,300,\"rent\",\"confirmed\"\r\n"
+            "2026-12-23 04:26:40,\"transfer\",12,\"account 2\",,7,,\"\",\"confirmed\"\r\n");
+}
+
+TEST(HistoryCsv, text_of_others_stays_text) {
+  wallet::HistoryEntry entry;
+  entry.kind = wallet::HistoryEntry::Kind::received;
+  entry.sender = Uid::genesis(3).child(SequenceNumber(1));
+  entry.payments = {payment(0, 5, "=1+2"), payment(0, 6, "say \"hi\", now\r\nyes")};
+  const std::string text = csv_lines(entry);
+  EXPECT_NE(text.find(",\"account 3/1\",5,,,\"'=1+2\","), std::string::npos) << text;
+  EXPECT_NE(text.find(",6,,,\"say \"\"hi\"\", now\\x0d\\x0ayes\","), std::string::npos) << text;
+}
+
+}  // namespace
+}  // namespace zef::cli

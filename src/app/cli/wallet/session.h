@@ -1,0 +1,78 @@
+// A wallet opened for one command, by its flags.
+//
+// Thread rule: the main thread; blocking.
+#pragma once
+
+#include "terminal/command.h"
+#include "wallet/session.h"
+
+namespace zef::cli {
+
+inline constexpr std::size_t queries_at_once = 16;  // about different accounts
+
+// Which wallet, and what opens it: --dir D stands for D/wallet.sqlite, D/genesis.json, D/network.json, D/passphrase.
+struct WalletFlags {
+  std::filesystem::path dir;
+  std::filesystem::path wallet;
+  std::filesystem::path genesis;
+  std::filesystem::path network;
+  terminal::PassphraseOptions passphrase;
+  bool json = false;
+
+  // The passphrase's flags too, where nothing is signed as well: a script gives all commands the same ones.
+  void add_to(CLI::App& app);
+  // Fills in what --dir stands for.
+  [[nodiscard]] WalletFlags with_folder() const;
+  // And says what is missing: invalid_input.
+  [[nodiscard]] Result<WalletFlags> complete() const;
+  [[nodiscard]] Result<crypto::Passphrase> read_passphrase() const;
+};
+
+// Tells of a failure once: on stderr in words, with --json on stdout too.
+terminal::ExitCode report(const client::Failure& failure, bool json);
+
+// Likewise of one before anything was signed, whose message says all that there is to do.
+terminal::ExitCode report_unsigned(const client::Failure& failure, bool json);
+
+enum class Reach { offline, online };
+// How the wallet is opened: to look, beside others that change it; to change what needs no key; to sign.
+enum class Keys { locked, none, unlocked };
+
+class WalletSession : public wallet::Session {
+ public:
+  [[nodiscard]] static Result<std::unique_ptr<WalletSession>> open(const WalletFlags& flags, Reach reach, Keys keys);
+  // The network alone, for a wallet that is still to be made.
+  [[nodiscard]] static Result<std::unique_ptr<WalletSession>> open_network(const WalletFlags& flags);
+  // The same, once the validators have been asked for epochs.
+  [[nodiscard]] static Result<std::unique_ptr<WalletSession>> open_newest(const WalletFlags& flags);
+  void learn_epochs();
+  // Whether a quorum of the newest committee that is known has answered: else there may be later ones.
+  [[nodiscard]] bool knows_newest() const { return knows_newest_; }
+
+  // Runs a flow; tells on stderr that it goes on if that takes longer than a second.
+  template <class T>
+  [[nodiscard]] T run(std::string what, Task<T> task) {
+    std::optional<T> result;
+    TaskScope scope;
+    scope.spawn(net::detail::keep_result(std::move(task), result));
+    terminal::Progress progress(loop, std::move(what) + ", seconds");
+    const MonotonicTime began = loop.now();
+    while (!result) {
+      loop.turn(std::chrono::milliseconds(200));
+      const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(loop.now() - began).count();
+      if (!result) progress.update(static_cast<std::uint64_t>(seconds), 0);
+    }
+    return std::move(*result);
+  }
+
+ private:
+  using Session::Session;
+  void tell_when_stopped(bool json);
+
+  bool knows_newest_ = false;
+};
+
+// Tells on stderr, in one line, if keys would be lost with the wallet's file.
+void tell_unsaved_keys(wallet::Wallet& wallet);
+
+}  // namespace zef::cli

@@ -1,0 +1,325 @@
+#include "cli/wallet/text.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <ctime>
+
+#include "base/overload.h"
+#include "client/tags.h"
+
+namespace zef::cli {
+
+using namespace terminal;
+
+namespace {
+
+using namespace protocol;
+
+std::string address_text(const Address& address) {
+  const auto* account = std::get_if<protocol::Account>(&address);
+  return account ? account->uid.text() : "burn";
+}
+
+Result<Payment> parse_payment(const std::string& to, const std::string& amount, const std::string& memo) {
+  Payment payment;
+  if (to != "burn") {
+    ZEF_TRY_ASSIGN(auto& uid, parse_account(to));
+    payment.recipient = protocol::Account{std::move(uid)};
+  }
+  ZEF_TRY_ASSIGN(const auto& parsed, parse_amount(amount));
+  if (parsed.value() == 0)
+    return fail(ErrorKind::invalid_input, "a payment of 0 is none: amounts are whole numbers of the smallest unit");
+  payment.amount = parsed;
+  for (const char c : memo) payment.memo.push_back(static_cast<std::uint8_t>(c));
+  return payment;
+}
+
+constexpr std::size_t shown_max = 3;  // of the payments of one transfer
+
+// ', memo "rent"', or nothing.
+template <class Payments>
+std::string memos_text(const Payments& payments) {
+  std::vector<std::string> memos;
+  for (const Payment& payment : payments) {
+    std::string memo = visible(as_text(payment.memo));
+    if (!memo.empty() && std::ranges::find(memos, memo) == memos.end()) memos.push_back(std::move(memo));
+  }
+  std::string text;
+  for (std::size_t i = 0; i < std::min(memos.size(), shown_max); ++i)
+    text += fmt::format("{}\"{}\"", i == 0 ? ", memo " : ", ", memos[i]);
+  if (memos.size() > shown_max) text += fmt::format(" and {} more", memos.size() - shown_max);
+  return text;
+}
+
+template <class Payments>
+codec::Json payments_json(const Payments& payments) {
+  codec::Json json = codec::Json::array();
+  for (const Payment& payment : payments) {
+    codec::Json one = {{"to", address_text(payment.recipient)}};
+    put_amount(one, "amount", payment.amount);
+    one["memo"] = to_hex(payment.memo);
+    one["memo_text"] = as_text(payment.memo);
+    json.push_back(std::move(one));
+  }
+  return json;
+}
+
+std::string paid_text(const Transfer& transfer) {
+  std::string text = "pays ";
+  for (std::size_t i = 0; i < std::min(transfer.payments.size(), shown_max); ++i) {
+    const Payment& payment = transfer.payments[i];
+    const bool burnt = std::holds_alternative<Burn>(payment.recipient);
+    text += fmt::format("{}{} {}", i == 0 ? "" : ", ", grouped(payment.amount.value()),
+                        burnt ? "to nobody (destroyed)" : "to account " + address_text(payment.recipient));
+  }
+  if (transfer.payments.size() > shown_max) text += fmt::format(" and {} more", transfer.payments.size() - shown_max);
+  return text;
+}
+
+}  // namespace
+
+Result<Uid> parse_account(const std::string& text) {
+  auto uid = Uid::parse(text);
+  if (!uid)
+    return fail(
+        ErrorKind::invalid_input,
+        fmt::format("'{}' is no account: write its number, like 3, or 3/0 for a child, or a name that this wallet "
+                    "knows ('zef wallet name')",
+                    text));
+  return std::move(*uid);
+}
+
+namespace {
+
+// "1,000" without its comma. Nothing if separators stand anywhere but between groups of three: in much of the world
+// 1,50 is one and a half.
+std::string without_separators(std::string_view text) {
+  const std::size_t first = text.find_first_of(",_ ");
+  if (first == std::string_view::npos) return std::string(text);
+  if (first == 0 || first > 3 || (text.size() - first) % 4 != 0) return "";
+  std::string digits(text.substr(0, first));
+  for (std::size_t at = first; at < text.size(); at += 4) {
+    if (text[at] != text[first]) return "";
+    digits += text.substr(at + 1, 3);
+  }
+  return digits;
+}
+
+}  // namespace
+
+Result<Amount> parse_amount(const std::string& text) {
+  const std::string digits = without_separators(text);
+  const bool good = !digits.empty() && std::ranges::all_of(digits, [](char c) { return c >= '0' && c <= '9'; });
+  const auto value = good ? codec::parse_decimal(digits) : std::nullopt;
+  if (!value || *value > static_cast<__int128>(Amount::max))
+    return fail(
+        ErrorKind::invalid_input,
+        fmt::format("'{}' is no amount: write a whole number of the smallest unit, such as 1500 or 1,500, at most "
+                    "{}",
+                    text, grouped(std::uint64_t{Amount::max})));
+  return Amount(static_cast<std::uint64_t>(*value));
+}
+
+Result<std::vector<client::Payment>> parse_payments(const std::vector<std::string>& words, const std::string& memo) {
+  constexpr std::size_t memo_max = decltype(Payment::memo)::max_size_allowed;
+  constexpr std::size_t payments_max = decltype(Transfer::payments)::max_size_allowed;
+  if (memo.size() > memo_max)
+    return fail(ErrorKind::invalid_input,
+                fmt::format("the memo has {} bytes; at most {} are possible", memo.size(), memo_max));
+  std::vector<client::Payment> payments;
+  const bool pair = words.size() == 2 && words[0].find(':') == std::string::npos;
+  if (pair) {
+    ZEF_TRY_ASSIGN(auto& payment, parse_payment(words[0], words[1], memo));
+    payments.push_back(std::move(payment));
+    return payments;
+  }
+  for (const std::string& word : words) {
+    const auto colon = word.find(':');
+    if (colon == std::string::npos)
+      return fail(ErrorKind::invalid_input,
+                  fmt::format("'{}': give TO AMOUNT, or several payments as TO:AMOUNT", word));
+    ZEF_TRY_ASSIGN(auto& payment, parse_payment(word.substr(0, colon), word.substr(colon + 1), memo));
+    payments.push_back(std::move(payment));
+  }
+  if (payments.empty() || payments.size() > payments_max)
+    return fail(ErrorKind::invalid_input,
+                fmt::format("one transfer carries 1 to {} payments, not {}", payments_max, payments.size()));
+  return payments;
+}
+
+std::string_view name_of(const Operation& operation) {
+  return std::visit(Overload{[](const Transfer&) -> std::string_view { return "transfer"; },
+                             [](const OpenAccount&) -> std::string_view { return "open"; },
+                             [](const ChangeOwner&) -> std::string_view { return "change owner"; },
+                             [](const CloseAccount&) -> std::string_view { return "close"; },
+                             [](const Skip&) -> std::string_view { return "skip"; },
+                             [](const StartInstance&) -> std::string_view { return "start"; },
+                             [](const LockInto&) -> std::string_view { return "lock"; }},
+                    operation);
+}
+
+std::string in_words(const Operation& operation) {
+  return std::visit(Overload{[](const Transfer& transfer) { return paid_text(transfer); },
+                             [](const OpenAccount& open) {
+                               return fmt::format("opens account {} with {} in it", open.new_id.text(),
+                                                  grouped(open.funding.value()));
+                             },
+                             [](const ChangeOwner& change) { return "goes to key " + change.new_owner.hex(); },
+                             [](const CloseAccount&) { return std::string("closes"); },
+                             [](const Skip&) { return std::string("does nothing"); },
+                             [](const StartInstance& start) { return "starts instance " + start.new_id.text(); },
+                             [](const LockInto& lock) { return "locks itself into instance " + lock.instance.text(); }},
+                    client::without_tag(operation));
+}
+
+std::string in_words(const client::Failure& failure) {
+  using client::FailureKind;
+  std::string_view advice;
+  switch (failure.kind) {
+    case FailureKind::unavailable:
+      advice =
+          "what was signed stays in the wallet, and the next operation on the account finishes it first: check "
+          "that the network runs, then try again";
+      break;
+    case FailureKind::insufficient_funds: advice = "'zef wallet show' tells what the account holds"; break;
+    case FailureKind::other_pending:
+      if (!failure.refusal) break;  // this wallet's own: a lock, which the message names
+      advice = "another copy of this key has signed an operation that is not finished: let that wallet finish it";
+      break;
+    case FailureKind::out_of_date: advice = "run 'zef wallet sync', look at the account, and decide again"; break;
+    case FailureKind::not_owner: advice = "only the key that owns the account now can do this"; break;
+    case FailureKind::closed: advice = "a closed account stays closed; use another one"; break;
+    case FailureKind::not_found: advice = "check the account's number"; break;
+    case FailureKind::invalid: break;
+    case FailureKind::storage: advice = "check the disk and the wallet's file; nothing unsaved was sent"; break;
+  }
+  return advice.empty() ? failure.message : fmt::format("{}: {}", failure.message, advice);
+}
+
+ExitCode exit_code_for(client::FailureKind kind) {
+  using client::FailureKind;
+  switch (kind) {
+    case FailureKind::unavailable: return ExitCode::unavailable;
+    case FailureKind::not_found:
+    case FailureKind::invalid: return ExitCode::usage;
+    case FailureKind::storage: return ExitCode::io;
+    case FailureKind::insufficient_funds:
+    case FailureKind::other_pending:
+    case FailureKind::out_of_date:
+    case FailureKind::not_owner:
+    case FailureKind::closed: return ExitCode::failed;
+  }
+  return ExitCode::failed;
+}
+
+void put_amount(codec::Json& json, const std::string& key, Amount amount) {
+  constexpr std::uint64_t exact_max = 1ULL << 53;
+  const std::string text = codec::to_decimal(amount.value());
+  json[key] = amount.value() <= exact_max ? codec::Json(amount.value()) : codec::Json(text);
+  json[key + "_text"] = text;
+}
+
+codec::Json request_json(const Request& request) {
+  codec::Json json = {{"account", request.account.text()},
+                      {"sequence_number", request.sequence_number.value()},
+                      {"operation", name_of(request.operation)}};
+  if (std::holds_alternative<Transfer>(request.operation)) {
+    json["payments"] = payments_json(std::get<Transfer>(client::without_tag(request.operation)).payments);
+    if (const Payment* tag = client::tag_of(request.operation)) json["tag"] = to_hex(tag->memo);
+  } else if (const auto* open = std::get_if<OpenAccount>(&request.operation)) {
+    json["new_account"] = open->new_id.text();
+    json["new_owner"] = open->new_owner.hex();
+    put_amount(json, "funding", open->funding);
+  } else if (const auto* change = std::get_if<ChangeOwner>(&request.operation)) {
+    json["new_owner"] = change->new_owner.hex();
+  } else if (const auto* start = std::get_if<StartInstance>(&request.operation)) {
+    codec::Json accounts = codec::Json::array();
+    for (const Participant& participant : start->accounts) accounts.push_back(participant.account.text());
+    json["instance"] = start->new_id.text();
+    json["accounts"] = std::move(accounts);
+  } else if (const auto* lock = std::get_if<LockInto>(&request.operation)) {
+    json["instance"] = lock->instance.text();
+  }
+  return json;
+}
+
+codec::Json account_json(const wallet::AccountView& account) {
+  return {{"account", account.uid.text()},
+          {"label", account.label},
+          {"balance", codec::to_decimal(account.chain.balance)},
+          {"next", account.chain.next.value()},
+          {"head", account.chain.head.hex()},
+          {"owner", account.chain.owner.hex()},
+          {"owned", account.owned},
+          {"closed", account.chain.closed},
+          {"announced", account.announced},
+          {"locked_into", account.locked_into ? codec::Json(account.locked_into->text()) : codec::Json(nullptr)},
+          {"pending", account.pending ? request_json(*account.pending) : codec::Json(nullptr)}};
+}
+
+std::string time_text(std::uint64_t at_ms) {
+  const auto seconds = static_cast<std::time_t>(at_ms / 1000);
+  std::tm parts{};
+  if (::gmtime_r(&seconds, &parts) == nullptr) return "?";
+  return fmt::format("{:04}-{:02}-{:02} {:02}:{:02}:{:02}", parts.tm_year + 1900, parts.tm_mon + 1, parts.tm_mday,
+                     parts.tm_hour, parts.tm_min, parts.tm_sec);
+}
+
+codec::Json history_json(const wallet::HistoryEntry& entry) {
+  const bool received = entry.kind == wallet::HistoryEntry::Kind::received;
+  codec::Json json = {{"kind", received ? "received" : "executed"}};
+  if (received) json["sender"] = entry.sender.text();
+  json["sequence_number"] = entry.sequence_number.value();
+  put_amount(json, "amount", entry.amount);
+  if (received) {
+    json["payments"] = payments_json(entry.payments);
+  } else {
+    put_amount(json, "fee", entry.fee);
+    json["confirmed"] = entry.confirmed;
+    json["request"] = entry.request ? request_json(*entry.request) : codec::Json(nullptr);
+  }
+  json["at_ms"] = entry.at_ms;
+  return json;
+}
+
+std::vector<std::string> history_row(const wallet::HistoryEntry& entry) {
+  if (entry.kind == wallet::HistoryEntry::Kind::received)
+    return {time_text(entry.at_ms),
+            "received",
+            grouped(entry.sequence_number.value()),
+            "+" + grouped(entry.amount.value()),
+            "",
+            "from account " + entry.sender.text() + memos_text(entry.payments)};
+  std::string what = entry.request ? in_words(entry.request->operation) : "?";
+  if (entry.request && std::holds_alternative<Transfer>(entry.request->operation))
+    what += memos_text(std::get<Transfer>(client::without_tag(entry.request->operation)).payments);
+  if (!entry.confirmed) what += " (not confirmed by a quorum yet)";
+  return {time_text(entry.at_ms),
+          std::string(entry.request ? name_of(entry.request->operation) : "?"),
+          grouped(entry.sequence_number.value()),
+          entry.request && entry.amount.value() > 0 ? "-" + grouped(entry.amount.value()) : "",
+          grouped(entry.fee.value()),
+          std::move(what)};
+}
+
+std::string status_text(const wallet::AccountView& account) {
+  std::string text = account.chain.closed ? "closed" : "open";
+  if (!account.announced)
+    text = "being opened";
+  else if (!account.owned && !account.chain.closed)
+    text = "given away";
+  if (account.locked_into)
+    text += fmt::format(", locked into {}", account.locked_into->text());
+  else if (account.pending)
+    text += fmt::format(", pending: {}", in_words(account.pending->operation));
+  return text;
+}
+
+codec::Json texts_of(const std::vector<Uid>& uids) {
+  codec::Json texts = codec::Json::array();
+  for (const Uid& uid : uids) texts.push_back(uid.text());
+  return texts;
+}
+
+}  // namespace zef::cli

@@ -1,0 +1,55 @@
+// What the commands of server processes share.
+//
+// A server prints one line of JSON on stdout when it serves, {"ready":true,"client":"127.0.0.1:40001",...}, and logs to
+// stderr. SIGTERM or SIGINT drains it; a second one ends it at once, which is always safe: nothing leaves a worker
+// before it is durable.
+#pragma once
+
+#include <filesystem>
+#include <string>
+
+#include "net/http_server.h"
+#include "terminal/command.h"
+
+namespace zef::daemon {
+
+struct StoreFlags {
+  std::string url;
+  std::size_t threads = 4;
+  void add_to(CLI::App& app);
+};
+
+struct LogFlags {
+  std::string level = "info";
+  std::string format = "text";
+  std::string keep = "store";
+  std::filesystem::path spool;
+  std::uint64_t days = 30;
+  void add_to(CLI::App& app);
+  void add_form_to(CLI::App& app);  // of these, what a process without a store has: level and format
+};
+
+// Where a server of HTTP listens: a port, with or without TLS, or a Unix socket.
+struct HttpFlags {
+  std::string listen = "127.0.0.1:0";
+  std::filesystem::path socket;
+  net::PublicTlsFiles certificate;
+  void add_to(CLI::App& app, const std::string& whom);
+
+  struct Place {
+    net::Address address;
+    net::HttpDoor door;
+    [[nodiscard]] std::string url(const net::Address& real) const;           // "https://127.0.0.1:8080"
+    [[nodiscard]] std::string address_text(const net::Address& real) const;  // "127.0.0.1:8080", or the socket's path
+    [[nodiscard]] bool in_clear_for_all() const;                             // who is on the way can read what is sent
+  };
+  [[nodiscard]] Result<Place> open(Executor& executor) const;
+};
+
+// The first line of a private file: a token, or another secret of a server. Errors: refused (others may read it), not_found.
+[[nodiscard]] Result<std::string> read_private_line(const std::filesystem::path& path);
+
+// Of a flag like --listen, which the error names.
+[[nodiscard]] Result<net::Address> listen_address(std::string_view flag, const std::string& text);
+
+}  // namespace zef::daemon

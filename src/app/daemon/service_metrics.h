@@ -1,0 +1,35 @@
+// The metrics port of the gateway, the shop and the faucet: /metrics and /healthz (docs/monitoring.md).
+//
+// Thread rule: the loop's thread.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "metrics/figures.h"
+#include "rest/router.h"
+#include "terminal/command.h"
+
+namespace zef::daemon {
+
+struct ServiceMetricsFlags {
+  std::string listen = "off";
+  void add_to(CLI::App& app);
+};
+
+class ServiceMetrics {
+ public:
+  // `role`: "gateway". The router outlives the result. `more` adds the service's own metrics.
+  // Errors: invalid_input, io (a busy port).
+  [[nodiscard]] static Result<ServiceMetrics> open(net::Loop& loop, const ServiceMetricsFlags& flags, std::string role,
+                                                   const rest::Router& router,
+                                                   std::function<void(metrics::Figures&)> more = {});
+  // "127.0.0.1:40001"; empty: it is off.
+  [[nodiscard]] std::string address() const { return server_ ? net::to_string(server_->address()) : std::string(); }
+
+ private:
+  std::unique_ptr<net::HttpServer> server_;
+};
+
+}  // namespace zef::daemon

@@ -1,0 +1,15 @@
+// Which version of the program this is; cmake/version.cmake writes what is said here.
+#pragma once
+
+#include <string_view>
+
+namespace zef::daemon {
+
+struct Version {
+  std::string_view number;  // 0.1.0
+  std::string_view commit;  // its first 12 digits; empty if it was not built from a clone
+  std::string_view date;    // of the commit
+};
+extern const Version version;
+
+}  // namespace zef::daemon

@@ -1,0 +1,96 @@
+#include "drills/acknowledged.h"
+
+#include <algorithm>
+#include <functional>
+#include <optional>
+#include <utility>
+
+namespace zef::drills {
+namespace {
+
+using namespace protocol;
+
+constexpr std::uint32_t page = 256;
+constexpr Duration recheck_time_max = std::chrono::seconds(40);
+constexpr Duration recheck_after = std::chrono::milliseconds(100);
+
+// As soon as the validator has time for it; nothing: it complained.
+template <class Page>
+Task<std::optional<Page>> read_page(Executor& executor, std::function<Task<client::Asked<Page>>()> ask,
+                                    std::vector<client::Complaint>& complaints) {
+  for (;;) {
+    auto got = co_await ask();
+    if (got) co_return std::move(*got);
+    if (!is_overload(got.error())) {
+      complaints.push_back(std::move(got.error()));
+      co_return std::nullopt;
+    }
+    co_await sleep_for(executor, recheck_after);
+  }
+}
+
+}  // namespace
+
+bool is_overload(const client::Complaint& complaint) {
+  const auto* refusal = std::get_if<Refusal>(&complaint);
+  return refusal != nullptr && std::holds_alternative<Overloaded>(*refusal);
+}
+
+void Acknowledged::add(const Request& request) {
+  accounts_[request.account].executed.push_back(hash_of(network_.id, request));
+  const Payment& payment = std::get<Transfer>(request.operation).payments.front();
+  accounts_[std::get<Account>(payment.recipient).uid].received[{request.account, request.sequence_number}] =
+      payment.amount;
+}
+
+Task<Acknowledged::Differences> Acknowledged::compare(Executor& executor, client::ValidatorConnection& validator,
+                                                      Uid account) const {
+  const auto known = accounts_.find(account);
+  const Past past = known == accounts_.end() ? Past() : known->second;
+  Differences found;
+  co_await compare_executed(executor, validator, account, past.executed, found);
+  co_await compare_received(executor, validator, account, past.received, found);
+  co_return found;
+}
+
+Task<void> Acknowledged::compare_executed(Executor& executor, client::ValidatorConnection& validator,
+                                          const Uid& account, const std::vector<Hash>& expected,
+                                          Differences& found) const {
+  std::vector<Hash> there;
+  for (std::optional<SequenceNumber> from = SequenceNumber(0); from;) {
+    const auto got = co_await read_page<ExecutedPage>(
+        executor, [&] { return validator.executed(account, *from, page, recheck_time_max); }, found.complaints);
+    if (!got) break;
+    for (const Proof& proof : got->proofs)
+      if (const auto requests = requests_of(network_, proof))
+        for (const auto& item : *requests)
+          if (item.request->sequence_number.value() == there.size()) there.push_back(item.hash);
+    from = got->more_from;
+  }
+  const std::size_t common = std::min(there.size(), expected.size());
+  std::size_t same = 0;
+  while (same < common && there[same] == expected[same]) ++same;
+  found.lost += expected.size() - same;
+  found.duplicated += there.size() - same;
+}
+
+Task<void> Acknowledged::compare_received(Executor& executor, client::ValidatorConnection& validator,
+                                          const Uid& account, Credits expected, Differences& found) {
+  for (std::uint64_t from = 0;;) {
+    const auto got = co_await read_page<ReceivedPage>(
+        executor, [&] { return validator.received(account, from, page, recheck_time_max); }, found.complaints);
+    if (!got) break;
+    for (const ReceivedCredit& credit : got->credits) {
+      const auto known = expected.find({credit.sender, credit.sequence_number});
+      if (known == expected.end() || known->second != credit.amount)
+        ++found.duplicated;
+      else
+        expected.erase(known);
+    }
+    if (got->credits.empty() || got->next >= got->total) break;
+    from = got->next;
+  }
+  found.lost += expected.size();
+}
+
+}  // namespace zef::drills

@@ -1,0 +1,249 @@
+// Thread rule: the main thread: the clients live in this process, the worker in another one, whose memory is measured.
+#include "drills/bench_past.h"
+
+#include <fmt/core.h>
+
+#include <csignal>
+
+#include "base/parallel.h"
+#include "crypto/sealed.h"
+#include "daemon/process_usage.h"
+#include "drills/made_transfers.h"
+#include "localnet/local_network.h"
+#include "localnet/scratch_folder.h"
+#include "net/asio_transport.h"
+#include "net/rpc.h"
+#include "protocol/messages.h"
+#include "terminal/stop_signals.h"
+
+namespace zef::drills {
+
+using namespace terminal;
+using namespace localnet;
+
+namespace {
+
+constexpr std::size_t past_validators = 4;
+constexpr std::size_t vote_batch = 64;
+constexpr std::size_t part_accounts = 256;  // that pay together
+constexpr std::size_t parts_at_a_time = 8;
+constexpr Duration call_time_max = std::chrono::seconds(60);
+constexpr Duration replay_time_max = std::chrono::minutes(5);
+
+struct PastFlags {
+  std::uint64_t operations = 200'000;
+  std::uint64_t accounts = 2048;
+  std::uint64_t steps = 5;
+  std::uint64_t chain = 1;
+  std::uint64_t checkpoint_every_ms = 30'000;
+  std::string store;
+  bool json = false;
+};
+
+// After so many operations.
+struct Step {
+  std::uint64_t operations = 0;
+  std::uint64_t busy_bytes = 0;     // memory of the worker while it was asked for more
+  std::uint64_t resting_bytes = 0;  // once everything is saved
+  double cpu_us = 0;                // of the worker, for each operation
+  std::optional<double> start_ms;   // after it was killed then
+};
+
+struct PastStage {
+  const PastFlags& flags;
+  net::Loop loop{};
+  StopSignals stop{loop};
+  std::unique_ptr<ScratchFolder> folder{};
+  std::unique_ptr<LocalNetwork> network{};
+  std::unique_ptr<net::Transport> transport{};
+  std::unique_ptr<MadeTransfers> transfers{};
+  std::unique_ptr<net::RpcClient> worker{};
+  std::uint64_t operations = 0;
+  std::optional<Error> failure{};
+};
+
+ProcessView worker_of(const PastStage& stage) { return stage.network->validators().front().workers.front(); }
+
+void connect(PastStage& stage) {
+  const auto address = net::parse_address(worker_of(stage).address);
+  ZEF_CHECK(address);
+  stage.worker = std::make_unique<net::RpcClient>(stage.loop, *stage.transport, *address);
+}
+
+Result<void> make_past_network(PastStage& stage) {
+  ZEF_TRY_ASSIGN(auto& folder, ScratchFolder::make("bench"));
+  stage.folder = std::move(folder);
+  LocalNetworkOptions options;
+  options.validators = past_validators;
+  options.workers = 1;
+  options.accounts = stage.flags.accounts;
+  options.store = stage.folder->store_url(stage.flags.store);
+  options.checkpoint_every_ms = stage.flags.checkpoint_every_ms;
+  options.wallet = false;
+  // What is no longer needed leaves the store soon: the log of millions of operations is long.
+  options.worker_flags = {"--garbage-grace-s", "60"};
+  Progress progress(stage.loop, "keys made");
+  ZEF_TRY_ASSIGN(auto& network, LocalNetwork::open(stage.loop, stage.folder->path() / "network", options,
+                                                   [&](std::string_view, std::uint64_t done, std::uint64_t all) {
+                                                     progress.update(done, all);
+                                                   }));
+  stage.network = std::move(network);
+  stage.network->on_news([](const std::string& line) { print_err(line + "\n"); });
+
+  ZEF_TRY_ASSIGN(const auto& passphrase, crypto::passphrase_from_file(stage.network->passphrase_path()));
+  MadeTransfers::Keys keys;
+  for (std::size_t i = 1; i < past_validators; ++i) {
+    ZEF_TRY_ASSIGN(auto& key,
+                   crypto::read_sealed_file(stage.network->dir() / fmt::format("validator-{}", i) / "key", passphrase));
+    keys.voters.push_back(std::move(key));
+  }
+  for (std::uint64_t i = 0; i < stage.flags.accounts; ++i) keys.accounts.push_back(stage.network->account_key(i));
+  stage.transfers = std::make_unique<MadeTransfers>(stage.network->network(), std::move(keys), vote_batch);
+  stage.transport = net::make_tcp_transport(stage.loop);
+  return {};
+}
+
+template <class Expected>
+Task<> ask(PastStage& stage, Bytes query) {
+  const auto answer = co_await stage.worker->call(std::move(query), call_time_max);
+  if (stage.failure) co_return;
+  if (!answer) {
+    stage.failure = answer.error();
+    co_return;
+  }
+  const auto decoded = codec::decode<protocol::Answer>(*answer);
+  if (decoded && std::holds_alternative<Expected>(*decoded)) co_return;
+  const auto* refused = decoded ? std::get_if<protocol::Refused>(&*decoded) : nullptr;
+  stage.failure = Error{ErrorKind::refused, "the worker refused a transfer: " +
+                                                (refused ? protocol::describe(refused->why) : "by an unknown answer")};
+}
+
+// Transfers of each account of this part: the votes first, then the certificates; of chains the certificates only.
+Task<> pay(PastStage& stage, std::size_t from) {
+  if (stage.failure) co_return;
+  const std::size_t count = std::min<std::size_t>(part_accounts, stage.flags.accounts - from);
+  MadeTransfers::Part part = stage.flags.chain == 1 ? stage.transfers->next(from, count)
+                                                    : stage.transfers->next_chains(from, count, stage.flags.chain);
+  co_await in_parallel(stage.loop, part.orders.size(), count,
+                       [&](std::size_t i) { return ask<protocol::Voted>(stage, std::move(part.orders[i])); });
+  co_await in_parallel(stage.loop, count, count, [&](std::size_t i) {
+    return ask<protocol::SignedAccountState>(stage, std::move(part.proofs[i]));
+  });
+  stage.operations += part.transfers;
+}
+
+// All accounts pay in turns, until so many operations were executed in all.
+Task<Result<Step>> run_step(PastStage& stage, std::uint64_t until, Progress& progress) {
+  const std::uint64_t before = stage.operations;
+  const std::uint64_t cpu = stage.network->processor_time(0).workers_us;
+  Step step;
+  while (stage.operations < until) {
+    const std::size_t parts = (stage.flags.accounts + part_accounts - 1) / part_accounts;
+    co_await in_parallel(stage.loop, parts, parts_at_a_time,
+                         [&](std::size_t i) { return pay(stage, i * part_accounts); });
+    if (stage.failure) co_return std::unexpected(*stage.failure);
+    step.busy_bytes = std::max(step.busy_bytes, daemon::memory_bytes(worker_of(stage).pid));
+    progress.update(stage.operations, stage.flags.operations);
+  }
+  step.operations = stage.operations;
+  step.cpu_us = static_cast<double>(stage.network->processor_time(0).workers_us - cpu) /
+                static_cast<double>(stage.operations - before);
+  // Each group is saved once in that time. The allocator gives back what was not needed for 10 s.
+  co_await sleep_for(stage.loop, std::chrono::milliseconds(stage.flags.checkpoint_every_ms) + std::chrono::seconds(15));
+  step.resting_bytes = daemon::memory_bytes(worker_of(stage).pid);
+  co_return step;
+}
+
+Task<Result<double>> restart(PastStage& stage) {
+  stage.worker.reset();
+  stage.network->kill_worker(0, 0, SIGKILL);
+  const pid_t before = worker_of(stage).pid;
+  while (worker_of(stage).pid == before || worker_of(stage).pid < 0)
+    co_await sleep_for(stage.loop, std::chrono::milliseconds(1));
+  const MonotonicTime began = stage.loop.now();
+  if (!co_await stage.network->wait_until_serving(replay_time_max))
+    co_return fail(ErrorKind::unavailable, "the worker does not start again: see its log");
+  const double ms = std::chrono::duration<double, std::milli>(stage.loop.now() - began).count();
+  connect(stage);
+  co_return ms;
+}
+
+Task<Result<std::vector<Step>>> measure_past(PastStage& stage) {
+  ZEF_CO_TRY(co_await stage.network->start_validator(0));
+  connect(stage);
+  std::vector<Step> steps;
+  Progress progress(stage.loop, "operations executed");
+  for (std::uint64_t i = 1; i <= stage.flags.steps; ++i) {
+    ZEF_CO_TRY_ASSIGN(auto& step, co_await run_step(stage, stage.flags.operations * i / stage.flags.steps, progress));
+    if (i == 1 || i == stage.flags.steps) {
+      ZEF_CO_TRY_ASSIGN(const auto& took, co_await restart(stage));
+      step.start_ms = took;
+    }
+    steps.push_back(step);
+  }
+  co_await stage.network->stop();
+  co_return steps;
+}
+
+void print_steps(const PastFlags& flags, const std::vector<Step>& steps) {
+  constexpr double mb = 1e6;
+  codec::Json rows = codec::Json::array();
+  Table table({{"operations", true},
+               {"memory at work, MB", true},
+               {"at rest", true},
+               {"CPU us an operation", true},
+               {"start after kill -9, ms", true}});
+  for (const Step& step : steps) {
+    rows.push_back({{"operations", step.operations},
+                    {"memory_busy_bytes", step.busy_bytes},
+                    {"memory_resting_bytes", step.resting_bytes},
+                    {"worker_cpu_us_per_operation", step.cpu_us}});
+    if (step.start_ms) rows.back()["start_ms"] = *step.start_ms;
+    table.add({grouped(step.operations), fmt::format("{:.0f}", static_cast<double>(step.busy_bytes) / mb),
+               fmt::format("{:.0f}", static_cast<double>(step.resting_bytes) / mb), fmt::format("{:.0f}", step.cpu_us),
+               step.start_ms ? fmt::format("{:.0f}", *step.start_ms) : ""});
+  }
+  if (flags.json) return print_json({{"accounts", flags.accounts}, {"steps", std::move(rows)}});
+  print_out(fmt::format("one worker with {} accounts\n\n{}", grouped(flags.accounts), table.text()));
+}
+
+Result<ExitCode> bench_past(const PastFlags& flags) {
+  PastStage stage{.flags = flags};
+  ZEF_TRY(make_past_network(stage));
+  const auto steps = run_unless_stopped(stage.loop, stage.stop, measure_past(stage));
+  if (!steps) return fail(ErrorKind::cancelled, "the measurement was interrupted");
+  if (!*steps) return std::unexpected(steps->error());
+  print_steps(flags, **steps);
+  return ExitCode::ok;
+}
+
+}  // namespace
+
+void add_bench_past_command(Program& program, CLI::App& bench) {
+  const auto flags = std::make_shared<PastFlags>();
+  CLI::App& app =
+      add_command(program, bench, "past", "What a worker keeps in memory of the operations that it executed",
+                  [flags] { return bench_past(*flags); });
+  app.add_option("--operations", flags->operations, "Transfers, at least")
+      ->check(CLI::Range(1, 1'000'000'000))
+      ->capture_default_str();
+  app.add_option("--accounts", flags->accounts, "That make them, in turns")
+      ->check(CLI::Range(16, 1'000'000))
+      ->capture_default_str();
+  app.add_option("--steps", flags->steps, "How often memory is measured")
+      ->check(CLI::Range(1, 1000))
+      ->capture_default_str();
+  app.add_option(
+         "--chain", flags->chain,
+         "Transfers of an account under one certificate; more than 1: without the votes before it, as a validator "
+         "gets them that was away, in a tenth of the time")
+      ->check(CLI::Range(1, 256))
+      ->capture_default_str();
+  app.add_option("--checkpoint-every-ms", flags->checkpoint_every_ms, "How often the worker saves each shard")
+      ->check(CLI::Range(100, 3'600'000))
+      ->capture_default_str();
+  app.add_option("--store", flags->store, "A store URL (without it: in a temporary folder)")->check(not_empty());
+  add_json_flag(app, flags->json);
+}
+
+}  // namespace zef::drills

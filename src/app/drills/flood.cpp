@@ -1,0 +1,134 @@
+#include "drills/flood.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "daemon/process_usage.h"
+#include "drills/http_attacks.h"
+#include "drills/strangers.h"
+#include "http/client.h"
+
+namespace zef::drills {
+
+using namespace localnet;
+using namespace std::chrono_literals;
+
+namespace {
+
+struct HttpSamples {
+  Latencies latencies;
+  std::uint64_t failed = 0;
+  std::uint64_t memory_max = 0;  // of the gateway
+};
+
+Task<> sample_request(DrillStage& stage, http::Client& client, std::string url, HttpSamples& samples) {
+  const MonotonicTime began = stage.loop.now();
+  const auto response = co_await client.send({.url = std::move(url), .headers = {}, .body = nullptr});
+  samples.latencies.add(stage.loop.now() - began);
+  if (!response || response->status != 200) ++samples.failed;
+}
+
+// Ordinary requests start at a steady rate, so that a stall counts for all that it delays.
+Task<HttpSamples> sample_http(DrillStage& stage, const ValidatorView& validator, Duration time) {
+  HttpSamples samples;
+  const auto client = http::Client::make(stage.loop, {.ca_file = {}, .total_timeout = 10s, .connections_max = 16});
+  ZEF_CHECK(client);  // it reads no file
+  TaskScope requests;
+  std::uint64_t started = 0;
+  for (const MonotonicTime until = stage.loop.now() + time; stage.loop.now() < until; ++started) {
+    const std::string url = started % 5 == 0 ? "http://" + validator.balancer.metrics + "/metrics"
+                                             : "http://" + validator.gateway.value().address + "/v1/accounts/0";
+    requests.spawn(sample_request(stage, **client, url, samples));
+    samples.memory_max = std::max(samples.memory_max, daemon::memory_bytes(validator.gateway.value().pid));
+    co_await sleep_for(stage.loop, 20ms);
+  }
+  while (samples.latencies.count() < started) co_await sleep_for(stage.loop, 20ms);
+  co_return samples;
+}
+
+// Each attack hits the gateway and the balancer's metrics port at once.
+Task<codec::Json> flood_http(DrillStage& stage, DrillResult& result) {
+  const ValidatorView before = stage.network->validators().front();
+  const ProcessView& gateway = before.gateway.value();
+  codec::Json latencies = codec::Json::object();
+  std::uint64_t memory = 0;
+  for (const HttpAttack& attack : http_attacks()) {
+    stage.note(fmt::format("strangers over HTTP: {}", attack.name));
+    const RawFlood on_gateway(net::parse_address(gateway.address).value(), attack.plan);
+    const RawFlood on_metrics(net::parse_address(before.balancer.metrics).value(), attack.plan);
+    const HttpSamples samples = co_await sample_http(stage, before, 3s);
+    const Duration p99 = samples.latencies.quantile(0.99);
+    latencies[attack.name] = std::chrono::duration<double, std::milli>(p99).count();
+    must(result, p99 < std::chrono::milliseconds(stage.flags.bearable_ms),
+         attack.name + ": HTTP requests wait too long");
+    must(result, samples.failed == 0, fmt::format("{}: {} ordinary HTTP requests failed", attack.name, samples.failed));
+    memory = std::max(memory, samples.memory_max);
+  }
+  const ValidatorView after = stage.network->validators().front();
+  const std::uint64_t restarts = after.gateway.value().restarts + after.balancer.restarts;
+  must(result, restarts == 0, "the gateway or the balancer was started again");
+  must(result, memory < 512U << 20, "the gateway took more than 512 MiB");
+  co_return codec::Json{{"http_p99_ms", latencies}, {"gateway_mib_max", memory >> 20}, {"servers_restarted", restarts}};
+}
+
+}  // namespace
+
+Task<DrillResult> flood(DrillStage& stage) {
+  const Duration bearable = std::chrono::milliseconds(stage.flags.bearable_ms);
+  constexpr Duration time_of_each = 8s;
+  constexpr Duration recovered_after = 2s;
+  DrillResult result;
+  codec::Json latencies = codec::Json::object();
+  const auto p99_of = [&](const std::string& what) {
+    const Latencies latencies_now = stage.load->take_latencies();
+    must(result, latencies_now.count() > 0, what + ": no payment was confirmed");
+    const Duration p99 = latencies_now.count() > 0 ? latencies_now.quantile(0.99) : Duration::max();
+    latencies[what] = std::chrono::duration<double, std::milli>(p99).count();
+    must(result, p99 < bearable, what + ": ordinary payments wait too long");
+  };
+  p99_of("nothing");
+
+  // The account with the longest past of those that are paid.
+  const protocol::Uid account = protocol::Uid::genesis(0);
+  const protocol::Query pages = protocol::QueryReceived{account, 0, 256};
+  const std::pair<const char*, std::function<void(Strangers&)>> floods[] = {
+      {"history questions", [&](Strangers& them) { them.keep_asking(pages, 4, 500); }},
+      {"answers that nobody reads", [&](Strangers& them) { them.ask_and_not_read(pages, 64, 2000); }},
+      {"half frames", [&](Strangers& them) { them.send_half_frames(300); }},
+      {"more questions than can be answered",
+       [&](Strangers& them) { them.keep_asking(protocol::QueryAccount{account, {}}, 50, 400); }}};
+  std::uint64_t memory = 0;
+  for (const auto& [what, begin] : floods) {
+    stage.note(fmt::format("strangers: {}", what));
+    Strangers strangers(stage.loop, *stage.tcp, stage.network->addresses().front());
+    begin(strangers);
+    for (const MonotonicTime until = stage.loop.now() + time_of_each; stage.loop.now() < until;) {
+      co_await sleep_for(stage.loop, 100ms);
+      memory = std::max(memory, daemon::memory_bytes(stage.network->validators().front().balancer.pid));
+    }
+    p99_of(what);
+    const Strangers::Answers& answers = strangers.answers();
+    if (answers.served + answers.overloaded + answers.failed > 0)
+      stage.note(fmt::format("they got {} answers, {} times \"come back later\" and {} times nothing", answers.served,
+                             answers.overloaded, answers.failed));
+    strangers.stop();
+    co_await sleep_for(stage.loop, recovered_after);
+    (void)stage.load->take_latencies();
+  }
+  codec::Json over_http = co_await flood_http(stage, result);
+  p99_of("HTTP floods");
+  co_await sleep_for(stage.loop, recovered_after);
+  p99_of("nothing any more");
+  constexpr std::uint64_t bounded = 600U << 20;
+  must(result, memory < bounded, "the balancer took more than 600 MiB");
+  std::uint64_t restarts = 0;
+  const std::vector<ValidatorView> validators = stage.network->validators();
+  for (const ProcessView& worker : validators.front().workers) restarts += worker.restarts;
+  must(result, restarts == 0, fmt::format("{} workers were started again", restarts));
+  result.figures = {{"p99_ms", latencies}, {"balancer_mib_max", memory >> 20}, {"workers_restarted", restarts}};
+  result.figures.update(over_http);
+  co_return result;
+}
+
+}  // namespace zef::drills

@@ -1,0 +1,62 @@
+#include "localnet/fleet_access.h"
+
+#include <fmt/core.h>
+
+#include "daemon/process.h"
+#include "localnet/network_folder.h"
+
+namespace zef::localnet {
+
+using namespace terminal;
+
+void FleetFlags::add_to(CLI::App& app) {
+  app.add_option("--dir", dir, "A local network's folder; or --store and --tls");
+  app.add_option("--validator", validator, "Of the local network, from 0 on")->capture_default_str();
+  app.add_option("--store", store, "The validator's object store")->check(not_empty());
+  app.add_option("--tls", tls, "Folder with ca.pem and a certificate of the validator");
+  app.add_option("--certificate", certificate, "Its name in that folder")->capture_default_str();
+}
+
+void FleetFlags::add_driver_to(CLI::App& app) {
+  app.add_option("--workers-file", workers_file, "File with the number of workers (a local network has one)");
+  app.add_option("--stateful-set", stateful_set, "Of the workers, in this pod's Kubernetes cluster");
+}
+
+namespace {
+
+// The folder's names in the place of what was left out.
+Result<FleetFlags> complete(FleetFlags flags) {
+  if (flags.dir.empty()) {
+    if (flags.store.empty() || flags.tls.empty())
+      return fail(ErrorKind::invalid_input, "name a local network with --dir, or give --store and --tls");
+    return flags;
+  }
+  ZEF_TRY_ASSIGN(const auto& folder, NetworkFolder::view(flags.dir));
+  if (flags.validator >= folder.settings.validators)
+    return fail(ErrorKind::invalid_input, fmt::format("--validator {}: this network has validators 0 to {}",
+                                                      flags.validator, folder.settings.validators - 1));
+  flags.store = folder.store_url(flags.validator);
+  flags.tls = folder.tls_path(flags.validator);
+  flags.workers_file = folder.worker_count_path(flags.validator);
+  return flags;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<FleetAccess>> FleetAccess::open(const FleetFlags& given) {
+  ZEF_TRY_ASSIGN(const auto& flags, complete(given));
+  auto access = std::make_unique<FleetAccess>();
+  access->title =
+      flags.dir.empty() ? flags.store : fmt::format("validator-{} of {}", flags.validator, flags.dir.string());
+  ZEF_TRY_ASSIGN(auto& internal, daemon::open_internal(access->loop, flags.tls, flags.certificate));
+  access->internal = std::move(internal);
+  ZEF_TRY_ASSIGN(auto& store, store::ServerStore::open(access->loop, access->rng, flags.store));
+  access->store = std::move(store);
+  ZEF_TRY_ASSIGN(auto& driver, daemon::open_driver(access->loop, flags.workers_file, flags.stateful_set));
+  access->driver = std::move(driver);
+  access->fleet =
+      std::make_unique<controller::Fleet>(access->loop, access->rng, access->store->store(), *access->internal);
+  return access;
+}
+
+}  // namespace zef::localnet

@@ -1,0 +1,174 @@
+#include "localnet/process_plan.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "codec/json.h"
+#include "files/files.h"
+#include "net/system_rng.h"
+
+namespace zef::localnet {
+namespace {
+
+using Words = std::vector<std::string>;
+
+Words joined(std::initializer_list<Words> parts) {
+  Words all;
+  for (const Words& part : parts) all.insert(all.end(), part.begin(), part.end());
+  return all;
+}
+
+using Ports = std::vector<std::uint16_t>;
+
+// Those in the file; nothing if there is none.
+Result<Ports> kept_ports(const std::filesystem::path& path, std::size_t count) {
+  std::error_code ignored;
+  if (!std::filesystem::exists(path, ignored)) return Ports();
+  constexpr std::uint64_t bytes_max = 4096;
+  ZEF_TRY_ASSIGN(const auto& text, files::read_file(path, bytes_max));
+  const codec::Json json = codec::Json::parse(as_text(text), nullptr, false);
+  const bool good = json.is_array() && json.size() == count && std::ranges::all_of(json, [](const auto& port) {
+                      return port.is_number_unsigned() && port.template get<std::uint64_t>() <= UINT16_MAX;
+                    });
+  if (good) return json.get<Ports>();
+  return fail(ErrorKind::corrupt,
+              fmt::format("{} is no list of {} ports: remove it, and others are chosen", path.string(), count));
+}
+
+std::string loopback(std::uint16_t port) { return fmt::format("127.0.0.1:{}", port); }
+
+// One validator, for one run.
+struct Planner {
+  const NetworkFolder& folder;
+  std::size_t index;
+  const LocalNetworkOptions& options;
+  const RunPorts& ports;
+  const LocalNetworkSettings& settings = folder.settings;
+
+  [[nodiscard]] ProcessPlan plan(const std::string& name, Words arguments) const {
+    return {.name = name, .log = folder.log_path(index, name), .arguments = std::move(arguments)};
+  }
+  [[nodiscard]] Words with_store() const {
+    return {"--store",         folder.store_url(index),
+            "--store-threads", std::to_string(settings.store_threads),
+            "--log-spool",     folder.log_spool_path(index).string(),
+            "--log-level",     options.log_level};
+  }
+  [[nodiscard]] Words with_key() const {
+    return {"--key", folder.key_path(index).string(), "--passphrase-file", folder.passphrase_path().string()};
+  }
+  [[nodiscard]] Words with_network() const {
+    return {"--genesis", folder.genesis_path().string(), "--tls", folder.tls_path(index).string()};
+  }
+  [[nodiscard]] std::string balancer_address() const { return folder.endpoints.validators[index].address; }
+
+  [[nodiscard]] ProcessPlan balancer() const {
+    return plan("balancer", joined({{"balancer", "--listen", balancer_address()}, with_store()}));
+  }
+
+  [[nodiscard]] ProcessPlan controller() const {
+    const Words workers = {
+        "--workers-file", folder.worker_count_path(index).string(), "--workers-min", std::to_string(settings.workers),
+        "--workers-max",  std::to_string(settings.workers_max),     "--network",     folder.network_path().string()};
+    // Nobody bills for reading a disk, and people who try something out want to see soon what it costs.
+    const Words costs = folder.store_url(index).starts_with("file:") ? Words{"--costs-ms", "10000"} : Words();
+    const Words pages = ports.controllers.empty() ? Words() : Words{"--metrics", loopback(ports.controllers[index])};
+    return plan(
+        "controller",
+        joined({{"controller"}, with_network(), workers, costs, pages, with_store(), options.controller_flags}));
+  }
+
+  [[nodiscard]] ProcessPlan signer() const {
+    const Words listen = {"--listen", loopback(ports.signers[index])};
+    return plan("signer", joined({{"signer"}, with_network(), listen, with_store(), with_key()}));
+  }
+
+  [[nodiscard]] ProcessPlan gateway() const {
+    Words words = {"gateway",
+                   "--listen",
+                   loopback(ports.gateways[index]),
+                   "--balancer",
+                   balancer_address(),
+                   "--controller",
+                   "http://" + loopback(ports.controllers[index]),
+                   "--operator-token-file",
+                   folder.operator_token_path().string(),
+                   "--log-level",
+                   options.log_level,
+                   "--genesis",
+                   folder.genesis_path().string()};
+    if (!options.faucet.empty()) words.insert(words.end(), {"--faucet", options.faucet});
+    words.emplace_back("--gateways");
+    for (std::size_t i = 0; i < ports.gateways.size(); ++i) words.push_back(ports.gateway_url(i));
+    return plan("gateway", std::move(words));
+  }
+
+  [[nodiscard]] ProcessPlan worker(std::size_t number) const {
+    const std::string name = folder.worker_name(number);
+    const Words own = {"--name",
+                       name,
+                       "--listen",
+                       "127.0.0.1:0",
+                       "--internal-listen",
+                       "127.0.0.1:0",
+                       "--fee-period-ms",
+                       std::to_string(settings.fee_period_ms),
+                       "--flush-delay-ms",
+                       std::to_string(settings.flush_delay_ms),
+                       "--checkpoint-every-ms",
+                       std::to_string(settings.checkpoint_every_ms)};
+    const Words publish = options.publish ? Words{"--publish-every-ms", "3000"} : Words();
+    const Words comes_later = folder.is_newcomer(index) ? Words{"--newcomer"} : Words();
+    const Words key = ports.signers.empty() ? with_key() : Words{"--signer", loopback(ports.signers[index])};
+    return plan(
+        name, joined({{"worker"}, with_network(), own, comes_later, publish, with_store(), key, options.worker_flags}));
+  }
+};
+
+}  // namespace
+
+Result<RunPorts> RunPorts::choose(const NetworkFolder& folder, const LocalNetworkOptions& options) {
+  const std::size_t validators = folder.settings.validators;
+  RunPorts ports;
+  if (!options.signer && !options.gateway) return ports;
+  ZEF_TRY_ASSIGN(auto& kept, options.gateway ? kept_ports(folder.gateways_path(), validators) : Ports());
+  // The network's own processes do not listen yet, so their ports look free.
+  net::SystemRng rng;
+  auto found = free_ports(5 * validators, rng);
+  if (!found) return std::unexpected(found.error());
+  std::erase_if(*found, [&](std::uint16_t port) {
+    return std::ranges::find(kept, port) != kept.end() ||
+           std::ranges::find(folder.endpoints.validators, loopback(port), &client::Endpoint::address) !=
+               folder.endpoints.validators.end();
+  });
+  const auto take = [&found, validators] {
+    std::vector<std::uint16_t> some(found->end() - static_cast<std::ptrdiff_t>(validators), found->end());
+    found->resize(found->size() - validators);
+    return some;
+  };
+  if (options.signer) ports.signers = take();
+  if (!options.gateway) return ports;
+  ports.controllers = take();
+  ports.gateways = kept.empty() ? take() : std::move(kept);
+  ZEF_TRY(files::write_file(folder.gateways_path(), as_bytes(codec::Json(ports.gateways).dump() + "\n")));
+  return ports;
+}
+
+std::string RunPorts::gateway_url(std::size_t validator) const { return "http://" + loopback(gateways[validator]); }
+
+ValidatorPlan plan_validator(const NetworkFolder& folder, std::size_t validator, const LocalNetworkOptions& options,
+                             const RunPorts& ports) {
+  const Planner planner{.folder = folder, .index = validator, .options = options, .ports = ports};
+  ValidatorPlan plan{.balancer = planner.balancer(),
+                     .controller = planner.controller(),
+                     .signer = std::nullopt,
+                     .gateway = std::nullopt,
+                     .workers = {}};
+  if (!ports.signers.empty()) plan.signer = planner.signer();
+  if (!ports.gateways.empty()) plan.gateway = planner.gateway();
+  for (std::size_t i = 0; i < folder.settings.workers_max; ++i) plan.workers.push_back(planner.worker(i));
+  return plan;
+}
+
+}  // namespace zef::localnet

@@ -1,0 +1,207 @@
+#include "client/arrivals.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "base/parallel.h"
+#include "codec/json.h"
+#include "protocol/votes.h"
+
+namespace zef::client {
+namespace {
+
+constexpr std::size_t accounts_at_once = 16;
+constexpr std::size_t reads_max = 100;                  // per account and next()
+constexpr Duration look_gap = std::chrono::seconds(5);  // for another committee
+constexpr std::string_view format_1 = "zefchain-arrivals-1";
+constexpr std::string_view format_2 = "zefchain-arrivals-2";
+constexpr std::string_view format_3 = "zefchain-arrivals-3";
+
+struct SavedAccount {
+  Uid account;
+  std::optional<StartingPoint> start;
+  std::vector<std::uint64_t> positions;
+  Bytes known;  // BCS(KnownCredits::Saved)
+  static constexpr auto fields =
+      codec::fields<&SavedAccount::account, &SavedAccount::start, &SavedAccount::positions, &SavedAccount::known>;
+};
+struct SavedState {
+  std::string format;
+  NetworkId network;
+  Epoch epoch;
+  std::vector<SavedAccount> accounts;
+  static constexpr auto fields =
+      codec::fields<&SavedState::format, &SavedState::network, &SavedState::epoch, &SavedState::accounts>;
+};
+
+// Formats 1 and 2 hold positions, and no record of the credits before them.
+struct OldAccount {
+  Uid account;
+  std::vector<std::optional<std::uint64_t>> places;
+  std::vector<ListedCredit> listed;
+  static constexpr auto fields = codec::fields<&OldAccount::account, &OldAccount::places, &OldAccount::listed>;
+};
+struct StateOfFormat1 {
+  std::string format;
+  NetworkId network;
+  std::vector<OldAccount> accounts;
+  static constexpr auto fields =
+      codec::fields<&StateOfFormat1::format, &StateOfFormat1::network, &StateOfFormat1::accounts>;
+};
+struct StateOfFormat2 {
+  std::string format;
+  NetworkId network;
+  Epoch epoch;
+  std::vector<OldAccount> accounts;
+  static constexpr auto fields = codec::fields<&StateOfFormat2::format, &StateOfFormat2::network,
+                                               &StateOfFormat2::epoch, &StateOfFormat2::accounts>;
+};
+
+SavedState upgraded(const NetworkId& network, Epoch epoch, std::vector<OldAccount> accounts) {
+  SavedState state{std::string(format_3), network, epoch, {}};
+  for (OldAccount& old : accounts) {
+    const bool never_answered = std::ranges::none_of(old.places, [](const auto& place) { return place.has_value(); });
+    state.accounts.push_back(
+        {std::move(old.account), StartingPoint{never_answered, std::move(old.places), std::move(old.listed)}, {}, {}});
+  }
+  return state;
+}
+
+std::unexpected<Error> unreadable(const std::string& why) {
+  return fail(ErrorKind::invalid_input, "it does not say up to where payments were told: " + why);
+}
+
+Result<SavedState> read_state(std::string_view text) {
+  if (auto state = codec::from_json<SavedState>(text); state && state->format == format_3) return std::move(*state);
+  if (auto state = codec::from_json<StateOfFormat2>(text); state && state->format == format_2)
+    return upgraded(state->network, state->epoch, std::move(state->accounts));
+  auto state = codec::from_json<StateOfFormat1>(text);
+  if (!state) return unreadable(state.error());
+  if (state->format != format_1)
+    return fail(ErrorKind::invalid_input,
+                fmt::format("it has the format '{}', this program reads {} to {}", state->format, format_1, format_3));
+  return upgraded(state->network, protocol::first_epoch, std::move(state->accounts));
+}
+
+std::vector<Payment> payments_of(const CertifiedCredit& certified, const Uid& recipient) {
+  std::vector<Payment> payments;
+  const Request* request = protocol::vouched_request(certified.proof, certified.credit.sequence_number);
+  const auto* transfer = request ? std::get_if<protocol::Transfer>(&request->operation) : nullptr;
+  if (!transfer) return payments;
+  for (const Payment& payment : transfer->payments)
+    if (payment.recipient == protocol::Address(protocol::Account{recipient})) payments.push_back(payment);
+  return payments;
+}
+
+}  // namespace
+
+Arrivals::Arrivals(QuorumDriver& quorum, std::vector<Uid> accounts) : quorum_(quorum), epoch_(quorum.network().epoch) {
+  for (Uid& account : accounts) followed_.push_back({std::move(account), StartingPoint{}, {}});
+}
+
+Result<void> Arrivals::resume(std::string_view text, Others others) {
+  ZEF_TRY_ASSIGN(const auto& state, read_state(text));
+  if (state.network != quorum_.network().id)
+    return fail(ErrorKind::refused, "it is of another network: name a new file");
+  if (others == Others::are_told_whole)
+    for (Followed& followed : followed_) followed.start.reset();  // unless the state says otherwise
+  const Network* then = quorum_.network().find(state.epoch);
+  for (const SavedAccount& saved : state.accounts) {
+    const std::size_t lists = saved.start ? saved.start->places.size() : saved.positions.size();
+    if (then != nullptr && lists != 0 && lists != then->committee.size())
+      return fail(ErrorKind::invalid_input, "it does not fit the committee of the network: name a new file");
+    const auto followed = std::ranges::find(followed_, saved.account, &Followed::account);
+    if (followed == followed_.end()) continue;
+    followed->start = saved.start;
+    if (saved.start) continue;
+    const auto known = codec::decode<KnownCredits::Saved>(saved.known);
+    if (!known) return unreadable(fmt::format("the known credits of account {} are damaged", saved.account.text()));
+    followed->progress = {saved.positions, KnownCredits(*known)};
+  }
+  epoch_ = state.epoch;
+  return {};
+}
+
+std::string Arrivals::state() const {
+  SavedState state{std::string(format_3), quorum_.network().id, epoch_, {}};
+  for (const Followed& followed : followed_)
+    state.accounts.push_back(
+        {followed.account, followed.start, followed.progress.positions, codec::encode(followed.progress.known.save())});
+  return codec::to_json(state).dump() + "\n";
+}
+
+Task<Outcome<std::vector<Arrival>>> Arrivals::next() {
+  if (!co_await meet_committee())
+    co_return failed(FailureKind::unavailable, "no validator tells of the newest epoch: check that the network runs");
+  std::vector<Arrival> arrivals;
+  bool answered = true;
+  CreditReader reader(quorum_, epoch_, quorum_.options().straggler_time);
+  const ItemFlow flow = [&](std::size_t i) { return follow(followed_[i], reader, arrivals, answered); };
+  co_await in_parallel(quorum_.executor(), followed_.size(), accounts_at_once, flow);
+  if (!answered) next_look_ = {};  // the committee may have been replaced
+  if (arrivals.empty() && !answered)
+    co_return failed(FailureKind::unavailable, "no quorum of validators answers: check that the network runs");
+  co_return arrivals;
+}
+
+Task<bool> Arrivals::meet_committee() {
+  if (quorum_.executor().now() >= next_look_ || quorum_.network().epoch < epoch_) {
+    (void)co_await quorum_.learn_epochs(credit_answer_time_max);
+    next_look_ = quorum_.executor().now() + look_gap;
+  }
+  const Network& now = quorum_.network();
+  if (now.epoch < epoch_) co_return false;
+  // A validator that was replaced and came back has a new store, and so another list.
+  const auto has_stayed = [&](std::size_t i) {
+    const ValidatorIndex index(static_cast<std::uint16_t>(i));
+    for (std::uint64_t epoch = epoch_.value(); epoch < now.epoch.value(); ++epoch) {
+      const ValidatorInfo* before = now.in(Epoch(epoch)).committee.find(index);
+      if (before == nullptr || before->public_key != now.committee.find(index)->public_key) return false;
+    }
+    return true;
+  };
+  for (Followed& followed : followed_) {
+    followed.progress.positions.resize(now.committee.size());
+    if (followed.start) followed.start->places.resize(now.committee.size());
+    if (now.epoch != epoch_) followed.progress.known.forget_validators();
+    for (std::size_t i = 0; i < now.committee.size(); ++i) {
+      if (has_stayed(i)) continue;
+      followed.progress.positions[i] = 0;
+      if (followed.start) followed.start->places[i].reset();
+    }
+  }
+  epoch_ = now.epoch;
+  co_return true;
+}
+
+Task<void> Arrivals::follow(Followed& followed, CreditReader& reader, std::vector<Arrival>& arrivals, bool& answered) {
+  ArrivalProgress& progress = followed.progress;
+  if (followed.start) {
+    auto started = co_await read_old_credits(quorum_, epoch_, followed.account, *followed.start);
+    if (!started) {
+      answered = false;
+      co_return;
+    }
+    progress = std::move(*started);
+    followed.start.reset();
+  }
+  const Committee& committee = quorum_.network().in(epoch_).committee;
+  const CreditReader::Known known = [&](const CreditId& id) { return progress.known.contains(id); };
+  for (std::size_t reads = 0; reads < reads_max; ++reads) {
+    const CreditsRead read = co_await reader.read(followed.account, progress.positions, known);
+    for (const auto& [id, certified] : read.found) {
+      progress.known.add(id);
+      arrivals.push_back({followed.account, certified.credit, payments_of(certified, followed.account)});
+    }
+    for (std::size_t i = 0; i < read.lists.size(); ++i) {
+      progress.positions[i] = read.lists[i].position;
+      for (const CreditId& id : read.lists[i].passed)
+        progress.known.passed(id, ValidatorIndex(static_cast<std::uint16_t>(i)), committee);
+    }
+    if (read.answered < committee.quorum()) answered = false;
+    if (!read.more) break;
+  }
+}
+
+}  // namespace zef::client

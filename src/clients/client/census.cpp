@@ -1,0 +1,118 @@
+#include "client/census.h"
+
+#include <algorithm>
+
+#include "base/parallel.h"
+
+namespace zef::client {
+namespace {
+
+constexpr std::size_t shards_at_once = 32;
+constexpr int attempts_max = 3;  // at one question: a single lost answer would hide a validator
+constexpr Duration census_pause = std::chrono::milliseconds(200);
+constexpr Duration look_period = std::chrono::milliseconds(50);
+constexpr Duration patience_min = std::chrono::seconds(10);  // with the others, after a quorum has finished
+
+struct Taking {
+  QuorumDriver& quorum;
+  Epoch epoch;
+  bool bound = false;  // lists accounts that are bound in the epoch, not those before it
+  MonotonicTime began;
+  Census census;
+  Weight finished = 0;
+  std::optional<MonotonicTime> end;
+};
+
+// Of one shard, and in their order: else there could be pages for ever.
+bool go_on(const Behind& page, ShardId shard, const std::optional<Uid>& after) {
+  const auto fits = [&](const Uid& account) { return shard_of(account) == shard && (!after || *after < account); };
+  return std::ranges::all_of(page.accounts, fits) && std::ranges::is_sorted(page.accounts, std::ranges::less_equal());
+}
+
+Task<void> list_shard(Taking& taking, ValidatorConnection& validator, ShardId shard, std::set<Uid>& its, bool& silent) {
+  Executor& executor = taking.quorum.executor();
+  std::optional<Uid> after;
+  for (int attempt = 0; !silent;) {
+    const Query query =
+        taking.bound ? Query(QueryBound{shard, taking.epoch, after}) : Query(QueryBehind{shard, taking.epoch, after});
+    const auto answer = co_await validator.ask(query, taking.quorum.options().query_time_max / attempts_max);
+    const auto* refused = answer ? std::get_if<Refused>(&*answer) : nullptr;
+    if (taking.bound && refused != nullptr && std::holds_alternative<Malformed>(refused->why))
+      co_return;  // a release that has no such list
+    const auto* page = answer ? std::get_if<Behind>(&*answer) : nullptr;
+    const bool late = taking.end && executor.now() > *taking.end;
+    if (late || (page != nullptr && !go_on(*page, shard, after))) silent = true;
+    if (silent) co_return;
+    if (page == nullptr) {
+      silent = ++attempt == attempts_max;
+      co_await sleep_for(executor, census_pause);
+      continue;
+    }
+    its.insert(page->accounts.begin(), page->accounts.end());
+    if (!page->more || page->accounts.empty()) co_return;
+    after = page->accounts.back();
+    attempt = 0;
+  }
+}
+
+Task<std::optional<std::set<Uid>>> list_shards(Taking& taking, ValidatorConnection& validator) {
+  std::set<Uid> its;
+  bool silent = false;
+  co_await in_parallel(taking.quorum.executor(), shard_count, shards_at_once, [&](std::size_t shard) {
+    return list_shard(taking, validator, ShardId(static_cast<std::uint16_t>(shard)), its, silent);
+  });
+  if (silent) co_return std::nullopt;
+  co_return its;
+}
+
+Task<void> list(Taking& taking, std::size_t place) {
+  ValidatorConnection& validator = taking.quorum.validator(place);
+  if (validator.weight() == 0) co_return;  // it has left
+  taking.census[place] = co_await list_shards(taking, validator);
+  if (!taking.census[place]) co_return;
+  taking.finished += validator.weight();
+  const MonotonicTime now = taking.quorum.executor().now();
+  if (!taking.end && taking.finished >= taking.quorum.network().committee.quorum())
+    taking.end = now + std::max<Duration>(now - taking.began, patience_min);
+}
+
+Task<Census> list_all(QuorumDriver& quorum, Epoch epoch, bool bound) {
+  Taking taking{.quorum = quorum,
+                .epoch = epoch,
+                .bound = bound,
+                .began = quorum.executor().now(),
+                .census = Census(quorum.size()),
+                .finished = 0,
+                .end = {}};
+  co_await in_parallel(quorum.executor(), taking.census.size(), taking.census.size(),
+                       [&](std::size_t place) { return list(taking, place); });
+  co_return std::move(taking.census);
+}
+
+}  // namespace
+
+Task<Census> take_census(QuorumDriver& quorum, Epoch before) { return list_all(quorum, before, false); }
+Task<Census> take_census_of_bound(QuorumDriver& quorum) { return list_all(quorum, quorum.network().epoch, true); }
+
+Task<std::optional<std::set<Uid>>> list_accounts(QuorumDriver& quorum, ValidatorConnection& validator, Epoch before) {
+  Taking taking{.quorum = quorum, .epoch = before, .began = {}, .census = {}, .finished = 0, .end = {}};
+  co_return co_await list_shards(taking, validator);
+}
+
+Task<void> wait_for_effects(QuorumDriver& quorum, ValidatorConnection& validator) {
+  const MonotonicTime give_up = quorum.executor().now() + quorum.options().effect_time_max;
+  while (validator.weight() > 0 && quorum.executor().now() < give_up) {
+    const auto totals = co_await validator.totals(quorum.options().query_time_max / attempts_max);
+    if (!totals || totals->effects_waiting == 0) co_return;
+    co_await sleep_for(quorum.executor(), look_period);
+  }
+}
+
+Weight weight_of(QuorumDriver& quorum, const Census& census, const Uid& account) {
+  Weight weight = 0;
+  for (std::size_t place = 0; place < census.size(); ++place)
+    if (census[place] && census[place]->contains(account)) weight += quorum.validator(place).weight();
+  return weight;
+}
+
+}  // namespace zef::client

@@ -1,0 +1,29 @@
+#include "client/foreign_proof.h"
+
+#include "protocol/verification.h"
+
+namespace zef::client {
+namespace {
+
+Ruled<VerifiedProof> verify(const Network& network, Proof proof) {
+  RootCaches caches = make_caches(network.committee, 1, 1, 0);
+  VerificationBatch batch(network, caches);
+  const std::size_t place = batch.add(std::move(proof));
+  batch.run();
+  return batch.take_proof(place);
+}
+
+}  // namespace
+
+Task<Outcome<ExecutionSummary>> execute_foreign(QuorumDriver& quorum, Proof proof) {
+  // The signers may have retired since this client last asked.
+  if (!co_await quorum.learn_epochs(quorum.options().query_time_max))
+    co_return failed(FailureKind::unavailable, "too few validators answered about the current epoch: try again");
+  if (const auto verified = verify(quorum.network(), proof); !verified)
+    co_return failed(FailureKind::invalid, "the certificate is not valid: " + describe(verified.error()),
+                     verified.error());
+  ZEF_CO_TRY(co_await quorum.bear_out(proof));
+  co_return co_await quorum.execute(std::move(proof));
+}
+
+}  // namespace zef::client

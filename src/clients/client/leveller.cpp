@@ -1,0 +1,102 @@
+#include "client/leveller.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <iterator>
+
+#include "base/parallel.h"
+#include "client/census.h"
+#include "client/pace.h"
+
+namespace zef::client {
+namespace {
+
+constexpr std::size_t catch_ups_at_once = 64;
+constexpr int catch_up_attempts_max = 3;
+constexpr std::size_t failures_max = 256;  // in a row: it is not about these accounts, then
+
+class Leveller {
+ public:
+  Leveller(QuorumDriver& quorum, ValidatorConnection& newcomer, double accounts_per_second)
+      : quorum_(quorum), newcomer_(newcomer), pace_(quorum.executor(), accounts_per_second) {}
+
+  Task<Outcome<LevelReport>> run() {
+    co_await quorum_.learn_epochs();
+    std::set<Uid> seen;
+    for (;;) {
+      co_await wait_for_effects(quorum_, newcomer_);
+      const auto open = co_await list_accounts(quorum_, newcomer_, Epoch(quorum_.network().epoch.value() + 1));
+      if (!open)
+        co_return failed(FailureKind::unavailable,
+                         fmt::format("{} does not say which accounts it has: start it, and see 'zef epoch ready'",
+                                     newcomer_.info().name));
+      std::vector<Uid> fresh;
+      std::ranges::set_difference(*open, seen, std::back_inserter(fresh));
+      if (fresh.empty()) co_return std::move(report_);
+      co_await in_parallel(quorum_.executor(), fresh.size(), catch_ups_at_once,
+                           [&](std::size_t i) { return level(fresh[i]); });
+      if (failures_ >= failures_max) co_return failed(FailureKind::unavailable, report_.left.back().why);
+      seen.insert(fresh.begin(), fresh.end());
+    }
+  }
+
+ private:
+  Task<void> level(Uid account) {
+    if (failures_ >= failures_max) co_return;
+    co_await pace_.turn();
+    ++report_.compared;
+    std::string why;
+    for (int attempt = 0; attempt < catch_up_attempts_max; ++attempt)
+      if (why = co_await compare(account); why.empty()) break;
+    failures_ = why.empty() && failures_ < failures_max ? 0 : failures_ + 1;
+    if (!why.empty()) report_.left.push_back({std::move(account), std::move(why)});
+  }
+
+  // What is wrong; empty: nothing, any more.
+  Task<std::string> compare(Uid account) {
+    const auto theirs = co_await quorum_.query_account(account);
+    if (!theirs) co_return theirs.error().message;
+    auto its = co_await newcomer_.account(account, {}, quorum_.options().query_time_max);
+    const bool lacks = its && its->next < theirs->next;
+    while (its && its->next < theirs->next) {  // a long past takes several times
+      const SequenceNumber before = its->next;
+      (void)co_await quorum_.bring_to(newcomer_, account, theirs->next);
+      its = co_await newcomer_.account(account, {}, quorum_.options().query_time_max);
+      if (its && its->next <= before)
+        co_return fmt::format("{} does not take its operation {}", newcomer_.info().name, before.value());
+    }
+    if (!its) co_return describe_complaint(its.error());
+    if (lacks) ++report_.brought;
+    if (!co_await has_executed_too(*its, *theirs))
+      co_return fmt::format("{} has executed something else than the committee: begin again with an empty store",
+                            newcomer_.info().name);
+    co_return "";
+  }
+
+  // Whether the committee has what the newcomer has, which may be more than it had a moment ago.
+  Task<bool> has_executed_too(AccountState its, AccountSummary theirs) {
+    if (its.next == theirs.next) co_return its.head == theirs.head;
+    const SequenceNumber last(its.next.value() - 1);
+    const auto proof = co_await quorum_.fetch_proof(its.account, last);
+    if (!proof) co_return false;
+    const auto requests = requests_of(quorum_.network(), *proof);
+    co_return requests&& std::ranges::any_of(*requests, [&](const auto& item) { return item.hash == its.head; });
+  }
+
+  QuorumDriver& quorum_;
+  ValidatorConnection& newcomer_;
+  Pace pace_;
+  LevelReport report_;
+  std::size_t failures_ = 0;
+};
+
+}  // namespace
+
+Task<Outcome<LevelReport>> bring_level(QuorumDriver& quorum, ValidatorConnection& newcomer,
+                                       double accounts_per_second) {
+  Leveller leveller(quorum, newcomer, accounts_per_second);
+  co_return co_await leveller.run();
+}
+
+}  // namespace zef::client

@@ -1,0 +1,449 @@
+#include "wallet/wallet.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <deque>
+
+#include "client/tags.h"
+#include "protocol/effects.h"
+#include "wallet/wallet_impl.h"
+
+namespace zef::wallet {
+namespace {
+
+constexpr std::size_t finish_concurrency = 64;
+
+std::uint64_t to_ms(WallTime time) {
+  const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(time.time_since_epoch());
+  return ms.count() > 0 ? static_cast<std::uint64_t>(ms.count()) : 0;
+}
+
+}  // namespace
+
+Error not_here(const Uid& uid) {
+  return {ErrorKind::not_found, fmt::format("account {} is not in this wallet; its list shows what is", uid.text())};
+}
+
+struct Finishing {
+  explicit Finishing(Executor& executor) : done(executor) {}
+  std::vector<Uid> accounts;
+  std::size_t next = 0;
+  std::size_t running = 0;
+  std::optional<Failure> first_failure;
+  Event done;
+};
+
+Outcome<AccountDriver*> Wallet::Impl::driver_of(const Uid& uid) {
+  if (!quorum) return failed(FailureKind::unavailable, "the wallet is not connected to a network");
+  if (const auto found = drivers.find(uid); found != drivers.end()) return found->second.get();
+  auto stored = file->account(uid);
+  if (!stored) return std::unexpected(storage(stored.error()));
+  if (!*stored) return std::unexpected(as_failure(not_here(uid)));
+  if (!(*stored)->announced)
+    return failed(FailureKind::not_found,
+                  fmt::format("account {} is not open yet: finish the operation that opens it first", uid.text()));
+  auto key = find_key((*stored)->chain.owner);
+  if (!key) return std::unexpected(storage(key.error()));
+  auto driver = std::make_unique<AccountDriver>(*quorum, (*stored)->chain, std::move(*key), file.get());
+  driver->share();
+  auto unfinished = file->unfinished(uid);
+  if (!unfinished) return std::unexpected(storage(unfinished.error()));
+  if (*unfinished) {
+    StoredRequest& pending = **unfinished;
+    std::optional<crypto::SigningKey> next_key;
+    if (const auto* change = std::get_if<ChangeOwner>(&pending.request.operation)) {
+      auto found = find_key(change->new_owner);
+      if (!found) return std::unexpected(storage(found.error()));
+      next_key = std::move(*found);
+    }
+    pending.order->request = pending.request;  // of a lock that is decided: the request in its place
+    driver->restore(std::move(*pending.order), std::move(pending.proof), std::move(next_key));
+    if (const auto* lock = std::get_if<LockInto>(&pending.request.operation)) {
+      auto kept = file->instance(lock->instance);
+      if (!kept) return std::unexpected(storage(kept.error()));
+      for (StoredLock& one : *kept ? (*kept)->locks : std::vector<StoredLock>{})
+        if (one.account == uid && one.certificate) driver->restore_lock(std::move(*one.certificate));
+    }
+  }
+  return drivers.emplace(uid, std::move(driver)).first->second.get();
+}
+
+Wallet::Wallet(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+Wallet::~Wallet() = default;
+
+Result<void> Wallet::create(const std::filesystem::path& path, const NetworkId& network,
+                            const crypto::SecretBytes& passphrase, std::vector<NewAccount> accounts, WallTime now,
+                            crypto::SealParameters parameters, const crypto::RecoveryPhrase& phrase, bool copy) {
+  WalletFile::First first{.phrase = phrase, .phrase_keys = {}, .accounts = {}, .copy = copy};
+  for (const NewAccount& account : accounts) {
+    if (account.chain.owner != account.key.public_key() || account.chain.account != account.uid)
+      return fail(ErrorKind::invalid_input,
+                  fmt::format("the key given for account {} is not its owner's", account.uid.text()));
+    first.accounts.push_back({account.chain, account.label, &account.key});
+    if (!account.number) continue;
+    if (*account.number >= first.phrase_keys.size()) first.phrase_keys.resize(*account.number + 1);
+    first.phrase_keys[*account.number] = &account.key;
+  }
+  // Those that own nothing any more, too: what was never taken is counted from the last one.
+  std::deque<crypto::SigningKey> others;
+  std::optional<PhraseKeys> keys;
+  for (KeyNumber number = 0; number < first.phrase_keys.size(); ++number) {
+    if (first.phrase_keys[number]) continue;
+    if (!keys) keys.emplace(phrase);
+    first.phrase_keys[number] = &others.emplace_back(keys->key(number));
+  }
+  return WalletFile::create(path, network, passphrase, first, to_ms(now), parameters);
+}
+
+Result<std::unique_ptr<Wallet>> Wallet::open(const std::filesystem::path& path, Executor& executor,
+                                             const Network& network, const WalletUse& use) {
+  ZEF_TRY_ASSIGN(auto& file, WalletFile::open(path, executor, network.id, use));
+  return std::unique_ptr<Wallet>(new Wallet(std::make_unique<Impl>(std::move(file), executor, network)));
+}
+
+Result<void> Wallet::unlock(const crypto::SecretBytes& passphrase) {
+  ZEF_TRY_ASSIGN(const auto& sealed, impl_->file->data_key());
+  ZEF_TRY_ASSIGN(auto& vault, KeyVault::open(sealed, passphrase));
+  impl_->vault = std::move(vault);
+  impl_->forget_phrase();
+  std::erase_if(impl_->drivers, [](const auto& one) { return !one.second->busy(); });  // made again, with their keys
+  return {};
+}
+
+void Wallet::connect(QuorumDriver& quorum) {
+  ZEF_CHECK(!impl_->quorum);
+  impl_->quorum = &quorum;
+  quorum.set_proof_source(impl_->file.get());
+  impl_->instances = std::make_unique<InstanceDriver>(quorum);
+}
+
+// ---- looking, keeping
+
+namespace {
+
+Result<AccountView> view_of(WalletFile& file, const StoredAccount& stored) {
+  AccountView view{.uid = stored.chain.account,
+                   .label = stored.label,
+                   .public_key = stored.chain.owner,
+                   .chain = stored.chain,
+                   .owned = stored.has_key && !stored.chain.closed,
+                   .announced = stored.announced,
+                   .pending = std::nullopt,
+                   .locked_into = std::nullopt,
+                   .by_phrase = stored.by_phrase};
+  ZEF_TRY_ASSIGN(auto& unfinished, file.unfinished(stored.chain.account));
+  if (unfinished) view.pending = std::move(unfinished->request);
+  if (view.pending)
+    if (const auto* lock = std::get_if<LockInto>(&view.pending->operation)) view.locked_into = lock->instance;
+  return view;
+}
+
+}  // namespace
+
+Result<std::vector<AccountView>> Wallet::accounts() {
+  ZEF_TRY_ASSIGN(const auto& stored, impl_->file->accounts());
+  std::vector<AccountView> views;
+  for (const StoredAccount& one : stored) {
+    ZEF_TRY_ASSIGN(auto& view, view_of(*impl_->file, one));
+    views.push_back(std::move(view));
+  }
+  return views;
+}
+
+Result<AccountView> Wallet::account(const Uid& uid) {
+  ZEF_TRY_ASSIGN(const auto& stored, impl_->file->account(uid));
+  if (!stored) return std::unexpected(not_here(uid));
+  return view_of(*impl_->file, *stored);
+}
+
+namespace {
+
+// What the sender paid to this account in that request.
+std::vector<Payment> payments_to(WalletFile& file, const Uid& recipient, const ReceivedCredit& credit) {
+  std::vector<Payment> payments;
+  const auto proof = file.find_proof(credit.sender, credit.sequence_number);
+  const Request* request = proof ? protocol::vouched_request(*proof, credit.sequence_number) : nullptr;
+  const auto* transfer = request ? std::get_if<Transfer>(&request->operation) : nullptr;
+  if (!transfer) return payments;
+  for (const Payment& payment : transfer->payments)
+    if (payment.recipient == protocol::Address(Account{recipient})) payments.push_back(payment);
+  return payments;
+}
+
+}  // namespace
+
+Result<std::vector<HistoryEntry>> Wallet::history(const Uid& uid, std::size_t limit, std::size_t skip) {
+  ZEF_TRY(account(uid));
+  ZEF_TRY_ASSIGN(auto& events, impl_->file->events(uid, skip, limit));
+  std::vector<HistoryEntry> entries;
+  for (StoredEvent& event : events) {
+    HistoryEntry& entry = entries.emplace_back();
+    if (auto* request = std::get_if<StoredRequest>(&event)) {
+      entry.kind = HistoryEntry::Kind::executed;
+      entry.at_ms = request->at_ms;
+      entry.sequence_number = request->request.sequence_number;
+      entry.confirmed = request->state == RequestState::executed;
+      entry.fee = fee_with_tag(fee_of(impl_->network, request->request), request->request.operation);
+      Request untagged = request->request;
+      untagged.operation = without_tag(std::move(untagged.operation));
+      entry.amount = amount_spent(untagged).value_or(Amount(0));
+      entry.request = std::move(request->request);
+    } else {
+      const StoredCredit& received = std::get<StoredCredit>(event);
+      entry.kind = HistoryEntry::Kind::received;
+      entry.at_ms = received.at_ms;
+      entry.sequence_number = received.credit.sequence_number;
+      entry.sender = received.credit.sender;
+      entry.amount = received.credit.amount;
+      entry.payments = payments_to(*impl_->file, uid, received.credit);
+    }
+  }
+  return entries;
+}
+
+std::optional<Proof> Wallet::find_proof(const Uid& uid, SequenceNumber at) { return impl_->file->find_proof(uid, at); }
+
+Result<bool> Wallet::has_key(const PublicKey& key) {
+  ZEF_TRY_ASSIGN(const auto& sealed, impl_->file->key(key));
+  return sealed.has_value();
+}
+
+Result<void> Wallet::add_account(NewAccount account) {
+  if (!impl_->vault) return fail(ErrorKind::refused, "the wallet is locked: unlock it with its passphrase first");
+  if (account.chain.owner != account.key.public_key() || account.chain.account != account.uid)
+    return fail(ErrorKind::invalid_input,
+                fmt::format("the key given for account {} is not its owner's", account.uid.text()));
+  ZEF_TRY(impl_->import_key(account.key));
+  account.chain.synced = false;  // the key comes from elsewhere: it may have signed already
+  return impl_->file->put_account(account.chain, account.label);
+}
+
+Result<void> Wallet::set_contact(const std::string& name, const std::optional<Uid>& account) {
+  return impl_->file->put_contact(name, account);
+}
+
+Result<std::vector<Contact>> Wallet::contacts() { return impl_->file->contacts(); }
+
+Result<std::optional<Uid>> Wallet::find_account(const std::string& name) {
+  ZEF_TRY_ASSIGN(const auto& accounts, impl_->file->accounts());
+  ZEF_TRY_ASSIGN(const auto& contacts, impl_->file->contacts());
+  std::vector<Uid> found;
+  for (const StoredAccount& one : accounts)
+    if (one.label == name) found.push_back(one.chain.account);
+  for (const Contact& one : contacts)
+    if (one.name == name) found.push_back(one.account);
+  if (found.size() > 1)
+    return fail(ErrorKind::invalid_input, fmt::format("accounts {} and {} are both called '{}': use the number",
+                                                      found[0].text(), found[1].text(), name));
+  if (found.empty()) return std::nullopt;
+  return std::move(found.front());
+}
+
+Result<void> Wallet::set_label(const Uid& uid, std::string label) { return impl_->file->set_label(uid, label); }
+
+Result<Bytes> Wallet::export_key(const Uid& uid, const crypto::SecretBytes& passphrase,
+                                 crypto::SealParameters parameters) {
+  if (!impl_->vault) return fail(ErrorKind::refused, "the wallet is locked: unlock it with its passphrase first");
+  ZEF_TRY_ASSIGN(const auto& stored, impl_->file->account(uid));
+  if (!stored) return std::unexpected(not_here(uid));
+  ZEF_TRY_ASSIGN(const auto& key, impl_->find_key(stored->chain.owner));
+  if (!key)
+    return fail(ErrorKind::not_found,
+                fmt::format("account {} belongs to a key that is not in this wallet", uid.text()));
+  return crypto::seal(*key, passphrase, parameters);
+}
+
+Result<void> Wallet::import_key(const crypto::SigningKey& key) {
+  if (!impl_->vault) return fail(ErrorKind::refused, "the wallet is locked: unlock it with its passphrase first");
+  return impl_->import_key(key);
+}
+
+// ---- operations
+
+Task<Outcome<Proof>> Wallet::transfer_unconfirmed(Uid from, std::vector<Payment> payments) {
+  ZEF_CO_TRY_ASSIGN(const auto& driver, impl_->signer_of(from));
+  if (payments.empty() || payments.size() > decltype(Transfer::payments)::max_size_allowed)
+    co_return failed(FailureKind::invalid, "one transfer carries 1 to 256 payments");
+  Transfer transfer;
+  for (Payment& payment : payments) transfer.payments.push_back(std::move(payment));
+  co_return co_await driver->certify(std::move(transfer));
+}
+
+Task<Outcome<Opened>> Wallet::open_account(Uid from, Amount funding, std::string label,
+                                           std::optional<PublicKey> owner) {
+  ZEF_CO_TRY_ASSIGN(const auto& driver, impl_->signer_of(from));
+  if (!owner) {  // in the file before anybody hears of it
+    const auto key = impl_->new_key();
+    if (!key) co_return std::unexpected(storage(key.error()));
+    owner = key->public_key();
+  }
+  ZEF_CO_TRY_ASSIGN(auto& completed, co_await driver->open(*owner, funding));
+  const Uid uid = std::get<OpenAccount>(completed.request.operation).new_id;
+  if (!label.empty())
+    if (const auto set = impl_->file->set_label(uid, label); !set && set.error().kind != ErrorKind::not_found)
+      co_return std::unexpected(storage(set.error()));
+  co_return Opened{uid, std::move(completed)};
+}
+
+Task<Outcome<Completed>> Wallet::rotate(Uid account) {
+  ZEF_CO_TRY_ASSIGN(const auto& driver, impl_->signer_of(account));
+  auto key = impl_->new_key();
+  if (!key) co_return std::unexpected(storage(key.error()));
+  co_return co_await driver->rotate(std::move(*key));
+}
+
+Task<Outcome<Completed>> Wallet::give(Uid account, PublicKey new_owner) {
+  ZEF_CO_TRY_ASSIGN(const auto& driver, impl_->signer_of(account));
+  auto completed = co_await driver->run(ChangeOwner{new_owner});
+  impl_->forget_idle(account);  // the new owner may be another key of this wallet
+  co_return completed;
+}
+
+Task<Outcome<Completed>> Wallet::close(Uid account, bool burn_balance) {
+  ZEF_CO_TRY_ASSIGN(const auto& driver, impl_->signer_of(account));
+  co_return co_await driver->close(burn_balance);
+}
+
+Task<Outcome<AccountView>> Wallet::adopt(Uid account_uid, std::string label) {
+  if (!impl_->quorum) co_return failed(FailureKind::unavailable, "the wallet is not connected to a network");
+  ZEF_CO_TRY_ASSIGN(const auto& summary, co_await impl_->quorum->query_account(account_uid));
+  if (summary.closed) co_return failed(FailureKind::closed, fmt::format("account {} is closed", account_uid.text()));
+  if (!summary.owner)
+    co_return failed(FailureKind::not_found, fmt::format("account {} has no owner yet", account_uid.text()));
+  const auto mine = impl_->recognise(*summary.owner);
+  if (!mine) co_return std::unexpected(storage(mine.error()));
+  if (!*mine)
+    co_return failed(FailureKind::not_owner,
+                     fmt::format("account {} belongs to a key that is not in this wallet", account_uid.text()));
+  const ChainState chain{.account = account_uid,
+                         .owner = *summary.owner,
+                         .next = summary.next,
+                         .head = summary.head,
+                         .balance = summary.proven_balance,
+                         .closed = false,
+                         .synced = false};  // an imported key may have signed already
+  if (const auto put = impl_->file->put_account(chain, label); !put) co_return std::unexpected(storage(put.error()));
+  impl_->forget_idle(account_uid);
+  auto view = account(account_uid);
+  if (!view) co_return std::unexpected(storage(view.error()));
+  co_return std::move(*view);
+}
+
+// ---- synchronising
+
+Task<Outcome<SyncReport>> Wallet::sync(Uid account_uid) { return impl_->sync(std::move(account_uid)); }
+
+Task<Outcome<SyncReport>> Wallet::Impl::sync(Uid account_uid) {
+  ZEF_CO_TRY_ASSIGN(const auto& driver, driver_of(account_uid));
+  SyncReport report;
+  const SequenceNumber before = driver->chain().next;
+  auto summary = co_await driver->refresh();
+  if (!summary && summary.error().kind == FailureKind::other_pending) {
+    ZEF_CO_TRY(co_await driver->finish_others());
+    summary = co_await driver->refresh();
+  }
+  if (!summary) co_return std::unexpected(summary.error());
+  report.balance = summary->balance;
+  const SequenceNumber now = driver->chain().next;             // the driver may be gone after the next wait
+  const auto missing = file->first_missing(account_uid, now);  // since an earlier time, if that was cut off
+  if (!missing) co_return std::unexpected(storage(missing.error()));
+  if (summary->owner) {
+    const auto mine = recognise(*summary->owner);
+    if (!mine) co_return std::unexpected(storage(mine.error()));
+    if (*mine) forget_idle(account_uid);  // it may lack this key
+  }
+  const auto history = co_await sync_history(account_uid, std::min(before, *missing), now, report);
+  ZEF_CO_TRY(co_await sync_credits(account_uid, report));
+  if (!history) co_return std::unexpected(history.error());
+  co_return report;
+}
+
+// What the account executed while this wallet did not know: made by a copy of it, or before it was imported. Saved part
+// by part, as a long history with its certificates may be larger than memory.
+Task<Outcome<void>> Wallet::Impl::sync_history(Uid uid, SequenceNumber from, SequenceNumber to, SyncReport& report) {
+  while (from < to) {
+    // No proof crosses a multiple of proof_requests_max.
+    const SequenceNumber end(std::min(to.value(), (from.value() | (protocol::proof_requests_max - 1)) + 1));
+    ZEF_CO_TRY_ASSIGN(auto& proofs, co_await quorum->fetch_executed(uid, from, end));
+    if (proofs.empty())
+      co_return failed(FailureKind::unavailable,
+                       fmt::format("nobody who answers has operation {} of account {}; synchronise again later",
+                                   from.value(), uid.text()));
+    const auto last = form_of(proofs.back());
+    ZEF_CHECK(last);  // verified by the driver
+    const SequenceNumber next(std::min(end.value(), last->back().request->sequence_number.value() + 1));
+    std::vector<Request> opening;
+    for (const Proof& proof : proofs)
+      for (const auto& item : *form_of(proof))
+        if (std::holds_alternative<OpenAccount>(item.request->operation)) opening.push_back(*item.request);
+    if (auto saved = co_await file->save_history(std::move(proofs), from, next); !saved)
+      co_return std::unexpected(storage(saved.error()));
+    report.executed += next.value() - from.value();
+    from = next;
+    ZEF_CO_TRY(take_children(opening, report));
+  }
+  co_return Outcome<void>{};
+}
+
+Outcome<void> Wallet::Impl::take_children(const std::vector<Request>& opening, SyncReport& report) {
+  for (const Request& request : opening) {
+    const auto& open = std::get<OpenAccount>(request.operation);
+    const auto known = file->account(open.new_id);
+    if (!known) return std::unexpected(storage(known.error()));
+    if (*known) continue;
+    const auto mine = recognise(open.new_owner);
+    if (!mine) return std::unexpected(storage(mine.error()));
+    if (!*mine) continue;
+    const ChainState chain{.account = open.new_id,
+                           .owner = open.new_owner,
+                           .next = SequenceNumber(0),
+                           .head = hash_of(network.id, request),
+                           .balance = 0,
+                           .closed = false,
+                           .synced = false};  // what it did since is still to be seen
+    if (const auto put = file->put_account(chain, ""); !put) return std::unexpected(storage(put.error()));
+    report.found.push_back(open.new_id);
+  }
+  return {};
+}
+
+// ---- what a crash left
+
+Task<void> Wallet::Impl::finish_some(std::shared_ptr<Finishing> finishing) {
+  while (finishing->next < finishing->accounts.size()) {
+    const Uid uid = finishing->accounts[finishing->next++];
+    const auto driver = driver_of(uid);
+    Outcome<void> finished;
+    if (driver)
+      finished = co_await (*driver)->finish_pending();
+    else
+      finished = std::unexpected(driver.error());
+    // "Never happened" is an end as well.
+    if (!finished && finished.error().kind != FailureKind::out_of_date && !finishing->first_failure)
+      finishing->first_failure = finished.error();
+  }
+  if (--finishing->running == 0) finishing->done.set();
+}
+
+Task<Outcome<std::size_t>> Wallet::finish_pending() {
+  if (!impl_->quorum) co_return failed(FailureKind::unavailable, "the wallet is not connected to a network");
+  auto accounts = impl_->file->unfinished_accounts();
+  if (!accounts) co_return std::unexpected(storage(accounts.error()));
+  // What is locked waits for its instance.
+  std::erase_if(*accounts, [&](const Uid& uid) {
+    const auto driver = impl_->driver_of(uid);
+    return driver && (*driver)->locked_into() && (*driver)->lock();
+  });
+  const std::size_t count = accounts->size();
+  if (count == 0) co_return count;
+  const auto finishing = std::make_shared<Finishing>(impl_->executor);
+  finishing->accounts = std::move(*accounts);
+  finishing->running = std::min(count, finish_concurrency);
+  for (std::size_t i = finishing->running; i > 0; --i) impl_->scope.spawn(impl_->finish_some(finishing));
+  co_await finishing->done.wait();
+  if (finishing->first_failure) co_return std::unexpected(*finishing->first_failure);
+  co_return count;
+}
+
+}  // namespace zef::wallet

@@ -1,0 +1,457 @@
+#include "wallet/wallet_file.h"
+
+#include <fmt/core.h>
+
+#include "client/tags.h"
+#include "codec/json.h"
+#include "wallet/wallet_rows.h"
+
+namespace zef::wallet {
+namespace {
+
+constexpr std::string_view account_columns = "uid, label, owner, next, head, balance, closed, synced, announced";
+constexpr std::string_view request_columns = "request, signed_order, proof, state, at_ms";
+
+Result<void> update_chain(Database& database, const ChainState& chain) {
+  return database.run(
+      "UPDATE accounts SET owner = ?, next = ?, head = ?, balance = ?, closed = ?, synced = ? WHERE uid = ?",
+      chain.owner.view(), chain.next.value(), chain.head.view(), codec::to_decimal(chain.balance), chain.closed,
+      chain.synced, chain.account.text());
+}
+
+Result<std::int64_t> read_integer(const Statement& row) { return row.integer(0); }
+
+Result<StoredAccount> read_account(const Statement& row) {
+  const auto uid = Uid::parse(row.text(0));
+  const auto owner = PublicKey::from(row.bytes(2));
+  const auto head = Hash::from(row.bytes(4));
+  const auto balance = codec::parse_decimal(row.text(5));
+  if (!uid || !owner || !head || !balance || row.integer(3) < 0) return std::unexpected(damaged("an account"));
+  return StoredAccount{.chain = {.account = *uid,
+                                 .owner = *owner,
+                                 .next = SequenceNumber(static_cast<std::uint64_t>(row.integer(3))),
+                                 .head = *head,
+                                 .balance = *balance,
+                                 .closed = row.integer(6) != 0,
+                                 .synced = row.integer(7) != 0},
+                       .label = row.text(1),
+                       .announced = row.integer(8) != 0,
+                       .has_key = row.integer(9) != 0,
+                       .by_phrase = row.integer(10) != 0};
+}
+
+Result<StoredRequest> read_request(const Statement& row) {
+  StoredRequest stored;
+  ZEF_TRY_ASSIGN(auto& request, decoded<Request>(row.bytes(0), "a request"));
+  stored.request = std::move(request);
+  if (!row.is_null(1)) {
+    ZEF_TRY_ASSIGN(auto& order, decoded<RequestOrder>(row.bytes(1), "a signed request"));
+    stored.order = std::move(order);
+  }
+  if (!row.is_null(2)) {
+    ZEF_TRY_ASSIGN(auto& proof, decoded<Proof>(row.bytes(2), "a certificate"));
+    stored.proof = std::move(proof);
+  }
+  stored.state = static_cast<RequestState>(row.integer(3));
+  stored.at_ms = static_cast<std::uint64_t>(row.integer(4));
+  return stored;
+}
+
+}  // namespace
+
+Result<void> insert_account(Database& database, const ChainState& chain, const std::string& label, bool announced) {
+  return database.run(fmt::format("INSERT INTO accounts ({}) VALUES (?,?,?,?,?,?,?,?,?)", account_columns),
+                      chain.account.text(), label, chain.owner.view(), chain.next.value(), chain.head.view(),
+                      codec::to_decimal(chain.balance), chain.closed, chain.synced, announced);
+}
+
+Result<void> insert_key(Database& database, const crypto::PublicKey& public_key, const SealedSecret& sealed) {
+  return database.run("INSERT OR IGNORE INTO keys (public_key, nonce, sealed) VALUES (?,?,?)", public_key.view(),
+                      sealed.nonce, sealed.ciphertext);
+}
+
+WalletFile::WalletFile(std::optional<files::FileLock> lock, std::unique_ptr<Database> database, Executor& executor,
+                       const NetworkId& network)
+    : lock_(std::move(lock)),
+      database_(std::move(database)),
+      executor_(executor),
+      network_(network),
+      self_(std::make_shared<WalletFile*>(this)) {}
+WalletFile::~WalletFile() { *self_ = nullptr; }
+
+std::uint64_t WalletFile::now_ms() const {
+  const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(executor_.wall_now().time_since_epoch());
+  return ms.count() > 0 ? static_cast<std::uint64_t>(ms.count()) : 0;
+}
+
+// ---- writes
+
+Task<Result<void>> WalletFile::write(Change change) {
+  co_return co_await from_callback<Result<void>>([this, change = std::move(change)](auto done) mutable {
+    if (queued_.empty())
+      executor_.at_turn_end([self = self_] {
+        if (*self) (*self)->commit();
+      });
+    queued_.push_back({std::move(change), std::move(done)});
+  });
+}
+
+void WalletFile::commit() {
+  auto queued = std::exchange(queued_, {});
+  std::vector<Result<void>> results;
+  results.reserve(queued.size());
+  auto whole = database_->run("BEGIN IMMEDIATE");
+  if (whole) {
+    for (Queued& one : queued) {
+      auto result = database_->run("SAVEPOINT one");
+      if (result) result = one.change();
+      if (!database_->in_transaction()) {  // nothing of this turn was kept
+        whole = result ? fail(ErrorKind::io, "the wallet's file gave up a transaction") : result;
+        break;
+      }
+      if (!result) static_cast<void>(database_->run("ROLLBACK TO one"));
+      static_cast<void>(database_->run("RELEASE one"));
+      results.push_back(std::move(result));
+    }
+    if (whole) whole = database_->run("COMMIT");
+    if (database_->in_transaction()) static_cast<void>(database_->run("ROLLBACK"));
+  }
+  const auto self = self_;  // a task that goes on may drop the wallet
+  for (std::size_t i = 0; i < queued.size() && *self; ++i) queued[i].done(whole ? std::move(results[i]) : whole);
+}
+
+Result<void> WalletFile::write_now(Change change) {
+  ZEF_TRY(database_->run("BEGIN IMMEDIATE"));
+  auto result = change();
+  if (result) result = database_->run("COMMIT");
+  if (database_->in_transaction()) static_cast<void>(database_->run("ROLLBACK"));
+  return result;
+}
+
+Task<Result<void>> WalletFile::save_order(RequestOrder order) {
+  return write([this, order = std::move(order)]() -> Result<void> {
+    const Request& request = order.request;
+    const std::string uid = request.account.text();
+    auto done = database_->run(
+        "INSERT INTO requests (uid, number, request, signed_order, state, at_ms) VALUES (?,?,?,?,0,?) "
+        "ON CONFLICT DO NOTHING",
+        uid, request.sequence_number.value(), codec::encode(request), codec::encode(order), now_ms());
+    if (!done) return done;
+    if (database_->changed_rows() != 1)
+      return fail(ErrorKind::refused, fmt::format("the wallet has signed operation {} of account {} already",
+                                                  request.sequence_number.value(), uid));
+    if (const auto reference = references_.find(request.account);
+        reference != references_.end() && is_signed_for(request.operation, reference->second.operation))
+      return insert_reference(reference->second.text, request);
+    if (std::holds_alternative<LockInto>(request.operation)) return keep_lock(order);
+    if (std::holds_alternative<StartInstance>(request.operation)) return keep_start(request);
+    // A child of this wallet: known, with its key, before the network hears of it.
+    const auto* open = std::get_if<OpenAccount>(&request.operation);
+    if (!open) return {};
+    ZEF_TRY_ASSIGN(const auto& sealed, key(open->new_owner));
+    if (!sealed) return {};
+    const ChainState child{.account = open->new_id,
+                           .owner = open->new_owner,
+                           .next = SequenceNumber(0),
+                           .head = hash_of(network_, request),
+                           .balance = static_cast<Balance>(open->funding.value()),
+                           .closed = false,
+                           .synced = true};  // nobody else has its key
+    return insert_account(*database_, child, "", false);
+  });
+}
+
+Task<Result<void>> WalletFile::save_certified(Proof proof, SequenceNumber at, ChainState after) {
+  return write([this, proof = std::move(proof), at, after = std::move(after)]() -> Result<void> {
+    // What was certified: the order's request, or the one in place of a lock.
+    const auto requests = form_of(proof);
+    ZEF_CHECK(requests);
+    const auto certified =
+        std::ranges::find_if(*requests, [&](const auto& item) { return item.request->sequence_number == at; });
+    ZEF_CHECK(certified != requests->end());
+    auto done =
+        database_->run("UPDATE requests SET request = ?, proof = ?, state = 1 WHERE uid = ? AND number = ?",
+                       codec::encode(*certified->request), codec::encode(proof), after.account.text(), at.value());
+    if (done && std::holds_alternative<StartInstance>(certified->request->operation))
+      done = keep_start_proof(after.account.child(at), proof);
+    if (done && after.account.depth() < Uid::depth_max)
+      done = database_->run("UPDATE accounts SET announced = 1 WHERE uid = ?", after.account.child(at).text());
+    return done ? update_chain(*database_, after) : done;
+  });
+}
+
+Task<Result<void>> WalletFile::save_executed(Uid account, SequenceNumber at) {
+  return write([this, account = std::move(account), at]() -> Result<void> {
+    return database_->run("UPDATE requests SET state = 2 WHERE uid = ? AND number = ? AND state = 1", account.text(),
+                          at.value());
+  });
+}
+
+Task<Result<void>> WalletFile::save_chain(ChainState chain) {
+  return write([this, chain = std::move(chain)]() -> Result<void> {
+    const std::string uid = chain.account.text();
+    // Requests below `next` that were not certified never will be (I1); a child that one of them was to open is gone.
+    ZEF_TRY_ASSIGN(const auto& lost,
+                   database_->all("SELECT number FROM requests WHERE uid = ? AND state = 0 AND number < ?",
+                                  read_integer, uid, chain.next.value()));
+    for (const std::int64_t number : lost) {
+      const std::string child = fmt::format("{}/{}", uid, number);
+      auto done = database_->run("DELETE FROM accounts WHERE uid = ? AND announced = 0", child);
+      if (done) done = database_->run("DELETE FROM instances WHERE instance = ? AND start IS NULL", child);
+      if (!done) return done;
+    }
+    if (!lost.empty())
+      ZEF_TRY(database_->run("UPDATE requests SET state = 3 WHERE uid = ? AND state = 0 AND number < ?", uid,
+                             chain.next.value()));
+    return update_chain(*database_, chain);
+  });
+}
+
+// Both queries read an index only, whatever the wallet holds.
+Result<SequenceNumber> WalletFile::first_missing(const Uid& account, SequenceNumber to) {
+  ZEF_TRY(database_->run("CREATE INDEX IF NOT EXISTS requests_over ON requests (uid, number) WHERE state = 3"));
+  const auto ask = [&](const char* query, std::uint64_t below) -> Result<std::uint64_t> {
+    ZEF_TRY_ASSIGN(const auto& number, database_->first(query, read_integer, account.text(), below));
+    return static_cast<std::uint64_t>(number.value_or(0));
+  };
+  const auto are_there = [&](std::uint64_t below) -> Result<bool> {
+    ZEF_TRY_ASSIGN(const auto& count, ask("SELECT COUNT(*) FROM requests WHERE uid = ? AND number < ?", below));
+    return count == below;
+  };
+  // Of another request at its number than the certified one.
+  ZEF_TRY_ASSIGN(
+      const auto& over,
+      ask("SELECT COALESCE(MIN(number), 9223372036854775807) FROM requests WHERE state = 3 AND uid = ? AND number < ?",
+          to.value()));
+  std::uint64_t whole = 0;  // all below it are there
+  std::uint64_t gap = std::min(to.value(), over);
+  ZEF_TRY_ASSIGN(const auto& all, are_there(gap));
+  if (all) return SequenceNumber(gap);
+  while (gap - whole > 1) {  // one below `gap` is not there
+    const std::uint64_t middle = whole + (gap - whole) / 2;
+    ZEF_TRY_ASSIGN(const auto& there, are_there(middle));
+    (there ? whole : gap) = middle;
+  }
+  return SequenceNumber(whole);
+}
+
+Task<Result<void>> WalletFile::save_history(std::vector<Proof> proofs, SequenceNumber from, SequenceNumber to) {
+  return write([this, proofs = std::move(proofs), from, to]() -> Result<void> {
+    for (const Proof& proof : proofs) {
+      const auto requests = form_of(proof);
+      ZEF_CHECK(requests);
+      const std::string uid = proof.account.text();
+      std::optional<SequenceNumber> newest;  // of those that are new here
+      for (const auto& item : *requests) {
+        const SequenceNumber number = item.request->sequence_number;
+        if (number < from || number >= to) continue;
+        auto done = database_->run(
+            "INSERT INTO requests (uid, number, request, state, at_ms) VALUES (?,?,?,2,?) "
+            "ON CONFLICT DO UPDATE SET request = excluded.request, state = 2 WHERE state = 3",
+            uid, number.value(), codec::encode(*item.request), now_ms());
+        if (!done) return done;
+        if (database_->changed_rows() == 1) newest = number;
+      }
+      if (!newest) continue;
+      ZEF_TRY(database_->run("UPDATE requests SET proof = ? WHERE uid = ? AND number = ?", codec::encode(proof), uid,
+                             newest->value()));
+    }
+    return {};
+  });
+}
+
+Task<Result<void>> WalletFile::save_credits(std::vector<StoredCredit> credits, Proof proof) {
+  return write([this, credits = std::move(credits), proof = std::move(proof)]() -> Result<void> {
+    const Bytes encoded = codec::encode(proof);
+    for (const StoredCredit& one : credits) {
+      auto done = database_->run("INSERT OR IGNORE INTO received VALUES (?,?,?,?,?,?)", one.recipient.text(),
+                                 one.credit.sender.text(), one.credit.sequence_number.value(),
+                                 std::to_string(one.credit.amount.value()), encoded, now_ms());
+      if (!done) return done;
+    }
+    return {};
+  });
+}
+
+Task<Result<void>> WalletFile::save_cursor(Uid account, ValidatorIndex validator, std::uint64_t position) {
+  return write([this, account = std::move(account), validator, position]() -> Result<void> {
+    return database_->run("INSERT OR REPLACE INTO cursors VALUES (?,?,?)", account.text(),
+                          std::int64_t{validator.value()}, position);
+  });
+}
+
+Result<void> WalletFile::put_account(const ChainState& chain, const std::string& label) {
+  return write_now([&]() -> Result<void> {
+    ZEF_TRY_ASSIGN(auto& known, account(chain.account));
+    if (!known) return insert_account(*database_, chain, label, true);
+    if (!label.empty())
+      ZEF_TRY(database_->run("UPDATE accounts SET label = ? WHERE uid = ?", label, chain.account.text()));
+    return chain.next >= known->chain.next ? update_chain(*database_, chain) : Result<void>{};
+  });
+}
+
+Result<void> WalletFile::set_label(const Uid& account, const std::string& label) {
+  return write_now([&]() -> Result<void> {
+    ZEF_TRY(database_->run("UPDATE accounts SET label = ? WHERE uid = ?", label, account.text()));
+    if (database_->changed_rows() == 0)
+      return fail(ErrorKind::not_found, fmt::format("account {} is not in this wallet", account.text()));
+    return {};
+  });
+}
+
+// ---- reads
+
+Result<SealedDataKey> WalletFile::data_key() {
+  auto stored = database_->first("SELECT ops_limit, memory_bytes, salt, nonce, data_key FROM wallet",
+                                 [](const Statement& row) -> Result<SealedDataKey> {
+                                   return SealedDataKey{.ops_limit = static_cast<std::uint64_t>(row.integer(0)),
+                                                        .memory_bytes = static_cast<std::uint64_t>(row.integer(1)),
+                                                        .salt = row.bytes(2),
+                                                        .nonce = row.bytes(3),
+                                                        .ciphertext = row.bytes(4)};
+                                 });
+  if (!stored) return std::unexpected(stored.error());
+  if (!*stored) return std::unexpected(damaged("a key"));
+  return std::move(**stored);
+}
+
+Result<std::optional<SealedSecret>> WalletFile::key(const crypto::PublicKey& public_key) {
+  return database_->first(
+      "SELECT nonce, sealed FROM keys WHERE public_key = ?",
+      [](const Statement& row) -> Result<SealedSecret> { return SealedSecret{row.bytes(0), row.bytes(1)}; },
+      public_key.view());
+}
+
+namespace {
+constexpr std::string_view has_key =
+    "EXISTS (SELECT 1 FROM keys WHERE public_key = owner), EXISTS (SELECT 1 FROM phrase_keys WHERE public_key = owner)";
+}
+
+Result<std::vector<StoredAccount>> WalletFile::accounts() {
+  auto accounts = database_->all(fmt::format("SELECT {}, {} FROM accounts", account_columns, has_key), read_account);
+  if (accounts)
+    std::ranges::sort(*accounts, {}, [](const StoredAccount& one) -> const Uid& { return one.chain.account; });
+  return accounts;
+}
+
+Result<std::optional<StoredAccount>> WalletFile::account(const Uid& uid) {
+  return database_->first(fmt::format("SELECT {}, {} FROM accounts WHERE uid = ?", account_columns, has_key),
+                          read_account, uid.text());
+}
+
+Result<std::optional<StoredRequest>> WalletFile::unfinished(const Uid& uid) {
+  auto request = database_->first(fmt::format("SELECT {} FROM requests WHERE uid = ? AND state < 2", request_columns),
+                                  read_request, uid.text());
+  if (request && *request && !(*request)->order) return std::unexpected(damaged("an unsigned request"));
+  return request;
+}
+
+Result<std::vector<Uid>> WalletFile::unfinished_accounts() {
+  return database_->all("SELECT uid FROM requests WHERE state < 2 ORDER BY at_ms",
+                        [](const Statement& row) -> Result<Uid> {
+                          auto uid = Uid::parse(row.text(0));
+                          if (!uid) return std::unexpected(damaged("an account number"));
+                          return std::move(*uid);
+                        });
+}
+
+Result<std::optional<StoredRequest>> WalletFile::request(const Uid& uid, SequenceNumber number) {
+  return database_->first("SELECT request, NULL, NULL, state, at_ms FROM requests WHERE uid = ? AND number = ?",
+                          read_request, uid.text(), number.value());
+}
+
+Result<StoredEvent> WalletFile::executed_event(const Uid& uid, SequenceNumber number) {
+  ZEF_TRY_ASSIGN(auto& request, this->request(uid, number));
+  if (!request) return std::unexpected(damaged("a request"));
+  return std::move(*request);
+}
+
+namespace {
+
+Result<StoredEvent> received_event(const Uid& uid, const Statement& row) {
+  const auto sender = Uid::parse(row.text(0));
+  const auto amount = codec::parse_decimal(row.text(2));
+  if (!sender || !amount) return std::unexpected(damaged("a received credit"));
+  return StoredCredit{.recipient = uid,
+                      .credit = {*sender, SequenceNumber(static_cast<std::uint64_t>(row.integer(1))),
+                                 Amount(static_cast<std::uint64_t>(*amount))},
+                      .at_ms = static_cast<std::uint64_t>(row.integer(3))};
+}
+
+}  // namespace
+
+// Two lists merged by time. Of what comes before the page, only the times are read.
+Result<std::vector<StoredEvent>> WalletFile::events(const Uid& uid, std::size_t skip, std::size_t limit) {
+  ZEF_TRY_ASSIGN(
+      auto& executed,
+      database_->prepare("SELECT number, at_ms FROM requests WHERE uid = ? AND state < 3 ORDER BY number DESC"));
+  ZEF_TRY_ASSIGN(auto& received, database_->prepare("SELECT sender, number, amount, at_ms FROM received WHERE uid = ? "
+                                                    "ORDER BY at_ms DESC, number DESC, sender DESC "
+                                                    "LIMIT ?"));
+  executed.bind(uid.text());
+  received.bind(uid.text()).bind(static_cast<std::uint64_t>(skip + limit));
+  auto next_executed = executed.step();
+  auto next_received = received.step();
+  std::vector<StoredEvent> events;
+  for (std::size_t place = 0; place < skip + limit; ++place) {
+    if (!next_executed) return std::unexpected(next_executed.error());
+    if (!next_received) return std::unexpected(next_received.error());
+    if (!*next_executed && !*next_received) break;
+    const bool is_executed = *next_executed && (!*next_received || executed.integer(1) >= received.integer(3));
+    if (place >= skip) {
+      ZEF_TRY_ASSIGN(auto& event,
+                     is_executed ? executed_event(uid, SequenceNumber(static_cast<std::uint64_t>(executed.integer(0))))
+                                 : received_event(uid, received));
+      events.push_back(std::move(event));
+    }
+    if (is_executed)
+      next_executed = executed.step();
+    else
+      next_received = received.step();
+  }
+  return events;
+}
+
+Result<bool> WalletFile::has_credit(const Uid& uid, const ReceivedCredit& credit) {
+  ZEF_TRY_ASSIGN(const auto& found,
+                 database_->first("SELECT 1 FROM received WHERE uid = ? AND sender = ? AND number = ?", read_integer,
+                                  uid.text(), credit.sender.text(), credit.sequence_number.value()));
+  return found.has_value();
+}
+
+Result<std::uint64_t> WalletFile::cursor(const Uid& uid, ValidatorIndex validator) {
+  ZEF_TRY_ASSIGN(const auto& position, database_->first("SELECT position FROM cursors WHERE uid = ? AND validator = ?",
+                                                        read_integer, uid.text(), std::int64_t{validator.value()}));
+  return static_cast<std::uint64_t>(position.value_or(0));
+}
+
+std::optional<Proof> WalletFile::find_proof(const Uid& account, SequenceNumber at) {
+  {
+    // It stands with this request or a later one, and no proof crosses a multiple of proof_requests_max.
+    auto select = database_->prepare(
+        "SELECT proof FROM requests WHERE uid = ? AND number BETWEEN ? AND ? AND proof IS NOT NULL ORDER BY number");
+    if (!select) return std::nullopt;
+    select->bind(account.text()).bind(at.value()).bind(at.value() | (protocol::proof_requests_max - 1));
+    for (auto row = select->step(); row && *row; row = select->step()) {
+      auto proof = codec::decode<Proof>(select->bytes(0));
+      if (!proof) continue;
+      const auto requests = form_of(*proof);
+      if (requests &&
+          std::ranges::any_of(*requests, [&](const auto& item) { return item.request->sequence_number == at; }))
+        return std::move(*proof);
+    }
+  }
+  {
+    auto select = database_->prepare("SELECT proof FROM received WHERE sender = ? AND number = ? LIMIT 1");
+    if (!select) return std::nullopt;
+    const auto row = select->bind(account.text()).bind(at.value()).step();
+    if (row && *row)
+      if (auto proof = codec::decode<Proof>(select->bytes(0))) return std::move(*proof);
+  }
+  if (account.depth() >= Uid::depth_max) return std::nullopt;
+  auto started = instance(account.child(at));
+  if (started && *started && (*started)->start) return std::move((*started)->start);
+  return std::nullopt;
+}
+
+}  // namespace zef::wallet

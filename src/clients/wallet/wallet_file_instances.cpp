@@ -1,0 +1,145 @@
+// Protocol instances in the wallet's file: everything that is needed to go on after a crash at any step is in it before
+// the network hears of that step.
+#include "wallet/wallet_file.h"
+#include "wallet/wallet_rows.h"
+
+namespace zef::wallet {
+
+Result<void> WalletFile::keep_start(const Request& start) {
+  return database_->run(
+      "INSERT INTO instances (instance, proposed, at_ms) VALUES (?,1,?) ON CONFLICT (instance) DO UPDATE SET "
+      "proposed = 1",
+      std::get<StartInstance>(start.operation).new_id.text(), now_ms());
+}
+
+Result<void> WalletFile::keep_start_proof(const Uid& instance, const Proof& proof) {
+  return database_->run("UPDATE instances SET start = ? WHERE instance = ? AND start IS NULL", codec::encode(proof),
+                        instance.text());
+}
+
+// The order carries the proof of the start; the delegate's secret key is in `keys` already.
+Result<void> WalletFile::keep_lock(const RequestOrder& order) {
+  const auto& lock = std::get<LockInto>(order.request.operation);
+  ZEF_CHECK(order.proof);
+  const std::string instance = lock.instance.text();
+  auto done = database_->run(
+      "INSERT INTO instances (instance, proposed, at_ms) VALUES (?,0,?) ON CONFLICT (instance) DO NOTHING", instance,
+      now_ms());
+  if (done) done = keep_start_proof(lock.instance, *order.proof);
+  if (!done) return done;
+  return database_->run("INSERT INTO locks (instance, uid, number, delegate, settled) VALUES (?,?,?,?,0)", instance,
+                        order.request.account.text(), order.request.sequence_number.value(), lock.delegate.view());
+}
+
+Task<Result<void>> WalletFile::save_lock(Certificate certificate) {
+  return write([this, certificate = std::move(certificate)]() -> Result<void> {
+    const Request& request = std::get<Lock>(certificate.value.kind).request;
+    return database_->run("UPDATE locks SET certificate = ? WHERE instance = ? AND uid = ?", codec::encode(certificate),
+                          std::get<LockInto>(request.operation).instance.text(), request.account.text());
+  });
+}
+
+Task<Result<void>> WalletFile::save_found_lock(Proof start, Certificate certificate) {
+  return write([this, start = std::move(start), certificate = std::move(certificate)]() -> Result<void> {
+    const Request& request = std::get<Lock>(certificate.value.kind).request;
+    const auto& lock = std::get<LockInto>(request.operation);
+    const std::string instance = lock.instance.text();
+    auto done = database_->run(
+        "INSERT INTO instances (instance, proposed, at_ms) VALUES (?,0,?) ON CONFLICT (instance) DO NOTHING", instance,
+        now_ms());
+    if (done) done = keep_start_proof(lock.instance, start);
+    if (!done) return done;
+    return database_->run(
+        "INSERT INTO locks (instance, uid, number, delegate, certificate, settled) VALUES (?,?,?,?,?,0) "
+        "ON CONFLICT DO NOTHING",
+        instance, request.account.text(), request.sequence_number.value(), lock.delegate.view(),
+        codec::encode(certificate));
+  });
+}
+
+Task<Result<void>> WalletFile::save_decided(Uid instance, Certificate commit) {
+  return write([this, instance = std::move(instance), commit = std::move(commit)]() -> Result<void> {
+    return database_->run("UPDATE instances SET decided = ? WHERE instance = ? AND decided IS NULL",
+                          codec::encode(commit), instance.text());
+  });
+}
+
+Task<Result<void>> WalletFile::save_settled(Uid instance, Uid account) {
+  return write([this, instance = std::move(instance), account = std::move(account)]() -> Result<void> {
+    return database_->run("UPDATE locks SET settled = 1 WHERE instance = ? AND uid = ?", instance.text(),
+                          account.text());
+  });
+}
+
+namespace {
+
+Result<StoredLock> read_lock(const Statement& row) {
+  const auto uid = Uid::parse(row.text(0));
+  const auto delegate = PublicKey::from(row.bytes(2));
+  if (!uid || !delegate || row.integer(1) < 0) return std::unexpected(damaged("a lock"));
+  StoredLock lock{.account = *uid,
+                  .number = SequenceNumber(static_cast<std::uint64_t>(row.integer(1))),
+                  .delegate = *delegate,
+                  .certificate = std::nullopt,
+                  .settled = row.integer(4) != 0};
+  if (!row.is_null(3)) {
+    ZEF_TRY_ASSIGN(auto& certificate, decoded<Certificate>(row.bytes(3), "a lock's certificate"));
+    lock.certificate = std::move(certificate);
+  }
+  return lock;
+}
+
+}  // namespace
+
+Result<std::vector<StoredLock>> WalletFile::locks_of(const Uid& instance) {
+  return database_->all("SELECT uid, number, delegate, certificate, settled FROM locks WHERE instance = ? ORDER BY uid",
+                        read_lock, instance.text());
+}
+
+namespace {
+
+constexpr std::string_view columns = "instance, start, proposed, decided, at_ms";
+
+Result<StoredInstance> read_instance(const Statement& row) {
+  const auto uid = Uid::parse(row.text(0));
+  if (!uid) return std::unexpected(damaged("an instance"));
+  StoredInstance stored{.instance = *uid,
+                        .start = std::nullopt,
+                        .proposed = row.integer(2) != 0,
+                        .decided = std::nullopt,
+                        .locks = {},
+                        .at_ms = static_cast<std::uint64_t>(row.integer(4))};
+  if (!row.is_null(1)) {
+    ZEF_TRY_ASSIGN(auto& start, decoded<Proof>(row.bytes(1), "the start of an instance"));
+    stored.start = std::move(start);
+  }
+  if (!row.is_null(3)) {
+    ZEF_TRY_ASSIGN(auto& decided, decoded<Certificate>(row.bytes(3), "a decision"));
+    stored.decided = std::move(decided);
+  }
+  return stored;
+}
+
+}  // namespace
+
+Result<std::vector<StoredInstance>> WalletFile::instances() {
+  auto instances =
+      database_->all(fmt::format("SELECT {} FROM instances ORDER BY at_ms DESC, rowid DESC", columns), read_instance);
+  if (!instances) return instances;
+  for (StoredInstance& one : *instances) {
+    ZEF_TRY_ASSIGN(auto& locks, locks_of(one.instance));
+    one.locks = std::move(locks);
+  }
+  return instances;
+}
+
+Result<std::optional<StoredInstance>> WalletFile::instance(const Uid& uid) {
+  auto stored =
+      database_->first(fmt::format("SELECT {} FROM instances WHERE instance = ?", columns), read_instance, uid.text());
+  if (!stored || !*stored) return stored;
+  ZEF_TRY_ASSIGN(auto& locks, locks_of(uid));
+  (*stored)->locks = std::move(locks);
+  return stored;
+}
+
+}  // namespace zef::wallet

@@ -1,0 +1,65 @@
+// Names that people give in the wallet's file: to accounts of others, and to payments that are to happen once.
+#include "wallet/wallet_file.h"
+#include "wallet/wallet_rows.h"
+
+namespace zef::wallet {
+namespace {
+
+Result<Uid> uid_in(const std::string& text) {
+  auto uid = Uid::parse(text);
+  if (!uid) return std::unexpected(damaged("an account number"));
+  return std::move(*uid);
+}
+
+}  // namespace
+
+Result<void> WalletFile::put_contact(const std::string& name, const std::optional<Uid>& account) {
+  return write_now([&] {
+    return account ? database_->run("INSERT OR REPLACE INTO contacts VALUES (?,?)", name, account->text())
+                   : database_->run("DELETE FROM contacts WHERE name = ?", name);
+  });
+}
+
+Result<std::vector<Contact>> WalletFile::contacts() {
+  return database_->all("SELECT name, uid FROM contacts ORDER BY name", [](const Statement& row) -> Result<Contact> {
+    ZEF_TRY_ASSIGN(auto& uid, uid_in(row.text(1)));
+    return Contact{row.text(0), std::move(uid)};
+  });
+}
+
+Result<std::optional<ReferencedRequest>> WalletFile::referenced(const std::string& reference) {
+  return database_->first(
+      "SELECT uid, number FROM payment_references WHERE reference = ?",
+      [](const Statement& row) -> Result<ReferencedRequest> {
+        ZEF_TRY_ASSIGN(auto& uid, uid_in(row.text(0)));
+        return ReferencedRequest{std::move(uid), SequenceNumber(static_cast<std::uint64_t>(row.integer(1)))};
+      },
+      reference);
+}
+
+Result<bool> WalletFile::has_reference(const Request& request) {
+  const auto found = database_->first(
+      "SELECT reference FROM payment_references WHERE uid = ? AND number = ?",
+      [](const Statement& row) -> Result<std::string> { return row.text(0); }, request.account.text(),
+      request.sequence_number.value());
+  if (!found) return std::unexpected(found.error());
+  return found->has_value();
+}
+
+Result<void> WalletFile::put_reference(const std::string& reference, const Request& request) {
+  return write_now([&] { return insert_reference(reference, request); });
+}
+
+void WalletFile::refer(const Uid& account, std::optional<Reference> reference) {
+  if (reference)
+    references_.insert_or_assign(account, std::move(*reference));
+  else
+    references_.erase(account);
+}
+
+Result<void> WalletFile::insert_reference(const std::string& reference, const Request& request) {
+  return database_->run("INSERT OR REPLACE INTO payment_references VALUES (?,?,?)", reference, request.account.text(),
+                        request.sequence_number.value());
+}
+
+}  // namespace zef::wallet

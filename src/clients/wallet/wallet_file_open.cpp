@@ -1,0 +1,211 @@
+// How the file of a wallet is made, opened and brought up to date: its tables, its lock, its format's number.
+#include <fcntl.h>
+#include <fmt/core.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <thread>
+
+#include "files/files.h"
+#include "wallet/wallet_file.h"
+#include "wallet/wallet_rows.h"
+
+namespace zef::wallet {
+namespace {
+
+constexpr std::int64_t application_id = 0x5a454657;  // "ZEFW"
+constexpr std::int64_t format_version = 2;           // without a recovery phrase
+constexpr Duration lock_pause = std::chrono::milliseconds(50);
+
+constexpr const char* schema = R"sql(
+CREATE TABLE wallet (
+  one INTEGER PRIMARY KEY CHECK (one = 1), network BLOB NOT NULL, created_ms INTEGER NOT NULL,
+  ops_limit INTEGER NOT NULL, memory_bytes INTEGER NOT NULL, salt BLOB NOT NULL, nonce BLOB NOT NULL,
+  data_key BLOB NOT NULL) STRICT;
+CREATE TABLE keys (
+  public_key BLOB PRIMARY KEY, nonce BLOB NOT NULL, sealed BLOB NOT NULL) STRICT, WITHOUT ROWID;
+CREATE TABLE accounts (
+  uid TEXT PRIMARY KEY, label TEXT NOT NULL, owner BLOB NOT NULL, next INTEGER NOT NULL, head BLOB NOT NULL,
+  balance TEXT NOT NULL, closed INTEGER NOT NULL, synced INTEGER NOT NULL, announced INTEGER NOT NULL) STRICT;
+CREATE TABLE requests (
+  uid TEXT NOT NULL REFERENCES accounts (uid), number INTEGER NOT NULL, request BLOB NOT NULL, signed_order BLOB,
+  proof BLOB, state INTEGER NOT NULL CHECK (state BETWEEN 0 AND 3), at_ms INTEGER NOT NULL,
+  PRIMARY KEY (uid, number)) STRICT;
+CREATE UNIQUE INDEX one_unfinished ON requests (uid) WHERE state < 2;
+CREATE TABLE received (
+  uid TEXT NOT NULL REFERENCES accounts (uid), sender TEXT NOT NULL, number INTEGER NOT NULL, amount TEXT NOT NULL,
+  proof BLOB NOT NULL, at_ms INTEGER NOT NULL, PRIMARY KEY (uid, sender, number)) STRICT;
+CREATE INDEX received_from ON received (sender, number);
+CREATE TABLE cursors (
+  uid TEXT NOT NULL REFERENCES accounts (uid), validator INTEGER NOT NULL, position INTEGER NOT NULL,
+  PRIMARY KEY (uid, validator)) STRICT, WITHOUT ROWID;
+)sql";
+
+// What format 2 adds.
+constexpr const char* instances_schema = R"sql(
+CREATE TABLE instances (
+  instance TEXT PRIMARY KEY, start BLOB, proposed INTEGER NOT NULL, decided BLOB, at_ms INTEGER NOT NULL) STRICT;
+CREATE TABLE locks (
+  instance TEXT NOT NULL REFERENCES instances (instance), uid TEXT NOT NULL REFERENCES accounts (uid),
+  number INTEGER NOT NULL, delegate BLOB NOT NULL, certificate BLOB, settled INTEGER NOT NULL,
+  PRIMARY KEY (instance, uid)) STRICT;
+)sql";
+
+// Programs that know nothing of these tables do no harm to them: see put_phrase().
+constexpr const char* phrase_schema = R"sql(
+CREATE TABLE phrase (
+  one INTEGER PRIMARY KEY CHECK (one = 1), nonce BLOB NOT NULL, sealed BLOB NOT NULL) STRICT;
+CREATE TABLE phrase_keys (number INTEGER PRIMARY KEY, public_key BLOB NOT NULL UNIQUE) STRICT;
+CREATE TABLE contacts (name TEXT PRIMARY KEY, uid TEXT NOT NULL) STRICT, WITHOUT ROWID;
+CREATE TABLE payment_references (
+  reference TEXT PRIMARY KEY, uid TEXT NOT NULL, number INTEGER NOT NULL) STRICT, WITHOUT ROWID;
+CREATE TABLE unsaved_keys (public_key BLOB PRIMARY KEY) STRICT, WITHOUT ROWID;
+)sql";
+
+std::string machine_says() { return std::strerror(errno); }
+
+Result<void> check_private(const std::filesystem::path& path) {
+  struct stat info{};
+  if (::lstat(path.c_str(), &info) != 0) {
+    if (errno == ENOENT)
+      return fail(ErrorKind::not_found,
+                  fmt::format("there is no wallet at {}: name another path, or make one", path.string()));
+    return fail(ErrorKind::io, fmt::format("cannot read {}: {}", path.string(), machine_says()));
+  }
+  if (!S_ISREG(info.st_mode))
+    return fail(ErrorKind::invalid_input, fmt::format("{} is no regular file, so no wallet", path.string()));
+  if ((info.st_mode & 077) != 0)
+    return fail(ErrorKind::refused, fmt::format("others may read {}: run chmod 600 on it first", path.string()));
+  return {};
+}
+
+// Held while a process uses the wallet; the file beside it stays.
+Result<files::FileLock> lock_wallet(const std::filesystem::path& wallet) {
+  const std::string path = wallet.string() + ".lock";
+  auto lock = files::FileLock::take(path);
+  if (!lock && lock.error().kind == ErrorKind::refused)
+    return fail(ErrorKind::refused, fmt::format("the wallet {} is in use by process {}: wait until that is done",
+                                                wallet.string(), files::holder_of(path)));
+  if (!lock) return fail(ErrorKind::io, lock.error().message);
+  ZEF_TRY(lock->sign());
+  return lock;
+}
+
+Result<void> fill(Database& database, const NetworkId& network, const KeyVault& vault, const SealedDataKey& sealed,
+                  const WalletFile::First& first, std::uint64_t now_ms, const std::filesystem::path& path) {
+  auto done = database.run(fmt::format("PRAGMA application_id = {}; BEGIN; {} {} {}", application_id, schema,
+                                       instances_schema, phrase_schema));
+  if (done)
+    done = database.run("INSERT INTO wallet VALUES (1,?,?,?,?,?,?,?)", network.view(), now_ms, sealed.ops_limit,
+                        sealed.memory_bytes, sealed.salt, sealed.nonce, sealed.ciphertext);
+  if (done) done = put_mark(database, {first.copy, location_of(path)});
+  if (done) done = insert_phrase(database, vault.seal(first.phrase));
+  for (KeyNumber number = 0; done && number < first.phrase_keys.size(); ++number) {
+    const crypto::SigningKey& key = *first.phrase_keys[number];
+    done = insert_phrase_key(database, {number, key.public_key(), vault.seal(key)});
+  }
+  for (const auto& account : first.accounts) {
+    if (done) done = insert_key(database, account.key->public_key(), vault.seal(*account.key));
+    if (done) done = insert_account(database, account.chain, account.label, true);
+  }
+  return done ? database.run("COMMIT") : done;
+}
+
+}  // namespace
+
+Result<void> WalletFile::create(const std::filesystem::path& path, const NetworkId& network,
+                                const crypto::SecretBytes& passphrase, const First& first, std::uint64_t now_ms,
+                                crypto::SealParameters parameters) {
+  const auto lock = lock_wallet(path);
+  if (!lock) return std::unexpected(lock.error());
+  std::error_code ignored;
+  if (std::filesystem::exists(std::filesystem::symlink_status(path, ignored)))
+    return fail(ErrorKind::refused, fmt::format("{} exists already: a wallet never replaces a file", path.string()));
+  // SQLite would take what is in there for changes of the new wallet, old keys included.
+  const std::filesystem::path left = path.string() + "-wal";
+  if (std::filesystem::exists(std::filesystem::symlink_status(left, ignored)))
+    return fail(
+        ErrorKind::refused,
+        fmt::format("{} is the newest part of a wallet that stood here: move it to where that wallet is now, or "
+                    "remove it if that is gone",
+                    left.string()));
+  ZEF_TRY_ASSIGN(const auto& vault, KeyVault::create(passphrase, parameters));
+  // Under another name first: what stands at `path` is whole. What a crash left there is of no use to anybody.
+  const std::filesystem::path fresh = path.string() + ".new";
+  std::filesystem::remove(fresh, ignored);
+  std::filesystem::remove(fresh.string() + "-journal", ignored);
+  if (!files::Descriptor(::open(fresh.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600)).valid())
+    return fail(ErrorKind::io, fmt::format("cannot create {}: {}", fresh.string(), machine_says()));
+  {
+    ZEF_TRY_ASSIGN(auto& database, Database::open(fresh));
+    ZEF_TRY(database->run("PRAGMA synchronous = FULL"));
+    if (auto filled = fill(*database, network, vault.vault, vault.sealed, first, now_ms, fresh); !filled) {
+      database.reset();
+      std::filesystem::remove(fresh, ignored);
+      return filled;
+    }
+  }
+  if (::rename(fresh.c_str(), path.c_str()) != 0)
+    return fail(ErrorKind::io, fmt::format("cannot create {}: {}", path.string(), machine_says()));
+  return files::sync_folder_of(path);
+}
+
+Result<std::unique_ptr<WalletFile>> WalletFile::open(const std::filesystem::path& path, Executor& executor,
+                                                     const NetworkId& network, const WalletUse& use) {
+  ZEF_TRY(check_private(path));
+  auto lock = lock_wallet(path);
+  for (Duration waited{}; !lock && lock.error().kind == ErrorKind::refused && waited < use.wait_max;
+       waited += lock_pause) {
+    std::this_thread::sleep_for(lock_pause);
+    lock = lock_wallet(path);
+  }
+  const bool only_look = !lock && lock.error().kind == ErrorKind::refused && use.only_look;
+  if (!lock && !only_look) return std::unexpected(lock.error());
+  ZEF_TRY_ASSIGN(auto& opened, Database::open(path));
+  Database& database = *opened;
+  ZEF_TRY_ASSIGN(const auto& id, database.pragma("application_id"));
+  ZEF_TRY_ASSIGN(const auto& version, database.pragma("user_version"));
+  if (id != application_id)
+    return fail(ErrorKind::invalid_input, fmt::format("{} is a database, but no wallet", path.string()));
+  if (version < 1 || version > phrase_format_version)
+    return fail(ErrorKind::invalid_input,
+                fmt::format("{} has wallet format {}, this program reads {}: use the program that fits", path.string(),
+                            version, phrase_format_version));
+  const auto knows_phrases = database.first("SELECT 1 FROM sqlite_master WHERE name = 'unsaved_keys'",
+                                            [](const Statement&) -> Result<bool> { return true; });
+  if (!knows_phrases) return std::unexpected(knows_phrases.error());
+  if (only_look) {
+    if (version == 1 || !*knows_phrases) return std::unexpected(lock.error());  // it is being brought up to date
+    ZEF_TRY(database.run("PRAGMA query_only = ON"));
+  }
+  // Each page is checked when it is read, not the whole file at every start.
+  for (const char* setting : {"PRAGMA cell_size_check = ON", "PRAGMA journal_mode = WAL", "PRAGMA synchronous = FULL",
+                              "PRAGMA foreign_keys = ON", "PRAGMA trusted_schema = OFF"})
+    ZEF_TRY(database.run(setting));
+  const auto stored =
+      database.first("SELECT network FROM wallet", [](const Statement& row) -> Result<Bytes> { return row.bytes(0); });
+  if (!stored) return std::unexpected(stored.error());
+  const auto mine = *stored ? NetworkId::from(**stored) : std::nullopt;
+  if (!mine) return std::unexpected(damaged("a network"));
+  if (*mine != network)
+    return fail(ErrorKind::refused,
+                fmt::format("the wallet {} is of network {}, but the genesis file makes {}: use the wallet and the "
+                            "genesis file of one network",
+                            path.string(), mine->hex(), network.hex()));
+  if (version == 1 || !*knows_phrases) {
+    const auto made = database.run(fmt::format("BEGIN IMMEDIATE; {} {} PRAGMA user_version = {}; COMMIT",
+                                               version == 1 ? instances_schema : "",
+                                               *knows_phrases ? "" : phrase_schema, std::max(version, format_version)));
+    if (!made) return std::unexpected(made.error());
+  }
+  std::optional<files::FileLock> held;
+  if (lock) held = std::move(*lock);
+  std::unique_ptr<WalletFile> file(new WalletFile(std::move(held), std::move(opened), executor, network));
+  ZEF_TRY(file->load_mark(path));
+  return file;
+}
+
+}  // namespace zef::wallet

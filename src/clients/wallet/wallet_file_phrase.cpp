@@ -1,0 +1,60 @@
+// The recovery phrase in the wallet's file, and which keys it covers.
+#include "wallet/wallet_file.h"
+#include "wallet/wallet_rows.h"
+
+namespace zef::wallet {
+
+// From here on a program that knows no phrases refuses the file: the keys that it makes would be missing on paper.
+Result<void> insert_phrase(Database& database, const SealedSecret& sealed) {
+  const auto done = database.run("INSERT INTO phrase VALUES (1,?,?)", sealed.nonce, sealed.ciphertext);
+  return done ? database.run(fmt::format("PRAGMA user_version = {}", phrase_format_version)) : done;
+}
+
+Result<void> insert_phrase_key(Database& database, const PhraseKey& key) {
+  const auto done = insert_key(database, key.public_key, key.sealed);
+  return done ? database.run("INSERT OR IGNORE INTO phrase_keys VALUES (?,?)", std::int64_t{key.number},
+                             key.public_key.view())
+              : done;
+}
+
+Result<void> WalletFile::put_key(const crypto::PublicKey& public_key, const SealedSecret& sealed) {
+  return write_now([&]() -> Result<void> {
+    if (const auto done = insert_key(*database_, public_key, sealed); !done || database_->changed_rows() == 0)
+      return done;  // or it was here
+    return database_->run("INSERT OR IGNORE INTO unsaved_keys VALUES (?)", public_key.view());
+  });
+}
+
+Result<void> WalletFile::put_phrase(const SealedSecret& sealed) {
+  return write_now([&] { return insert_phrase(*database_, sealed); });
+}
+
+Result<void> WalletFile::put_phrase_keys(const std::vector<PhraseKey>& keys) {
+  return write_now([&]() -> Result<void> {
+    for (const PhraseKey& key : keys) ZEF_TRY(insert_phrase_key(*database_, key));
+    return {};
+  });
+}
+
+Result<std::optional<SealedSecret>> WalletFile::phrase() {
+  return database_->first("SELECT nonce, sealed FROM phrase", [](const Statement& row) -> Result<SealedSecret> {
+    return SealedSecret{row.bytes(0), row.bytes(1)};
+  });
+}
+
+Result<KeyNumber> WalletFile::next_phrase_key() {
+  const auto last = database_->first("SELECT COALESCE(MAX(number), -1) FROM phrase_keys",
+                                     [](const Statement& row) -> Result<std::int64_t> { return row.integer(0); });
+  if (!last) return std::unexpected(last.error());
+  return static_cast<KeyNumber>(**last + 1);
+}
+
+Result<std::uint64_t> WalletFile::count_unsaved_keys() {
+  const auto count = database_->first(
+      "SELECT COUNT(*) FROM unsaved_keys",
+      [](const Statement& row) -> Result<std::uint64_t> { return static_cast<std::uint64_t>(row.integer(0)); });
+  if (!count) return std::unexpected(count.error());
+  return **count;
+}
+
+}  // namespace zef::wallet

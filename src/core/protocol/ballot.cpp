@@ -1,0 +1,69 @@
+#include "protocol/ballot.h"
+
+#include <fmt/format.h>
+
+#include "base/mutant.h"
+#include "base/result.h"
+
+namespace zef::protocol {
+namespace {
+
+std::unexpected<std::string> no(std::string why) { return std::unexpected(std::move(why)); }
+
+std::expected<void, std::string> check(const Network& newest, Ballot& ballot, const NewEpoch& next) {
+  ZEF_TRY(check_next(newest, next));
+  // A vote on an earlier number would replace the ballot, and with it the record of the votes on the later one.
+  if (next.number < ballot.number && !mutant("earlier_number_resets_ballot"))
+    return no(
+        fmt::format("this validator has voted on epoch {} already, so epoch {} is decided: run 'zef epoch announce' "
+                    "and use the newest proposal",
+                    ballot.number.value(), next.number.value()));
+  if (ballot.number != next.number) ballot = Ballot{.number = next.number, .round = {}, .approved = {}, .lock = {}};
+  return {};
+}
+
+std::expected<void, std::string> enter(Ballot& ballot, Round round) {
+  if (round < ballot.round)
+    return no(
+        fmt::format("this validator is in round {} of the vote already: gather votes of that round, or go on with "
+                    "a later one",
+                    ballot.round.value()));
+  if (round > ballot.round) ballot.approved.reset();
+  ballot.round = round;
+  return {};
+}
+
+}  // namespace
+
+std::expected<Ballot, std::string> approve(const Network& newest, Ballot ballot, Approve vote,
+                                           const std::optional<Approval>& carried) {
+  if (auto ok = check(newest, ballot, vote.next); !ok) return no(std::move(ok.error()));
+  if (auto ok = enter(ballot, vote.round); !ok) return no(std::move(ok.error()));
+  if (ballot.approved && *ballot.approved != vote.next)
+    return no(
+        fmt::format("this validator approved another epoch {} in round {}: if no quorum did, all go on with "
+                    "--round {}",
+                    vote.next.number.value(), vote.round.value(), vote.round.value() + 1));
+  if (carried) {  // L4 (a)
+    if (carried->what.next != vote.next || carried->what.round >= vote.round)
+      return no("the votes that were carried are not of an earlier round for this epoch");
+    if (auto ok = check_signed(newest, *carried); !ok) return no(describe(ok.error()));
+    if (!ballot.lock || ballot.lock->what.round < carried->what.round) ballot.lock = carried;
+  }
+  if (ballot.lock && ballot.lock->what.next != vote.next && !mutant("ignore_ballot_lock"))  // L4 (b)
+    return no(
+        "this validator adopted another epoch, which a quorum had approved: propose that one again, or carry a "
+        "later approval for this one");
+  ballot.approved = std::move(vote.next);
+  return ballot;
+}
+
+std::expected<Ballot, std::string> adopt(const Network& newest, Ballot ballot, const Approval& approval) {
+  if (auto ok = check(newest, ballot, approval.what.next); !ok) return no(std::move(ok.error()));
+  if (auto ok = check_signed(newest, approval); !ok) return no(describe(ok.error()));
+  if (auto ok = enter(ballot, approval.what.round); !ok) return no(std::move(ok.error()));  // L4 (d)
+  ballot.lock = approval;                                                                   // L4 (c)
+  return ballot;
+}
+
+}  // namespace zef::protocol

@@ -1,0 +1,147 @@
+#include "protocol/proof_reader.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/mutant.h"
+#include "base/result.h"
+#include "protocol/effects.h"
+#include "protocol/instance_rules.h"
+#include "protocol/votes.h"
+
+namespace zef::protocol {
+namespace {
+
+// One request of a proof, apart from its place in the chain.
+Ruled<> check_certified(const Proof& proof, const Request& request, Epoch certified) {
+  if (request.account != proof.account) return invalid("a request of another account");
+  if (request.epoch > certified) return invalid("a request of a later epoch than its certificate");
+  if (request.sequence_number > sequence_number_last) return invalid("a sequence number beyond the last");
+  if (encoded_size(request) > request_bytes_max) return invalid("a request that is too long");
+  if (std::holds_alternative<LockInto>(request.operation) && !mutant("execute_a_lock"))
+    return invalid("a lock is not executed itself");
+  if (!amount_spent(request)) return invalid("a request that spends more than 64 bits can count");
+  return {};
+}
+
+}  // namespace
+
+Ruled<> ProofReader::add_certified(const Confirm& confirm) {
+  if (proof->lock) return invalid("a lock certificate belongs to an aborted instance only");
+  add(confirm.request);
+  return {};
+}
+
+Ruled<> ProofReader::add_certified(const Lock& lock) {
+  if (mutant("execute_a_lock")) return add(lock.request), Ruled<>{};
+  if (proof->lock) return invalid("a lock certificate belongs to an aborted instance only");
+  if (proof->earlier.empty()) return invalid("a lock vouches for the requests before it, and there are none");
+  if (!std::holds_alternative<LockInto>(lock.request.operation)) return invalid("a Lock value of another operation");
+  if (lock.request.account != proof->account) return invalid("a request of another account");
+  follows = &lock.request;
+  return {};
+}
+
+Ruled<> ProofReader::add_certified(const Late& late) {
+  if (proof->lock) return invalid("a lock certificate belongs to an aborted instance only");
+  if (late.request.epoch >= late.epoch) return invalid("a request of this epoch is not late");
+  if (std::holds_alternative<LockInto>(late.request.operation)) {
+    result.derived_ = std::make_shared<const Request>(aborted_request(late.request));
+    add(*result.derived_);
+  } else {
+    add(late.request);
+  }
+  return {};
+}
+
+Ruled<> ProofReader::add_certified(const Commit& commit) {
+  ZEF_TRY(check_agreement(commit));
+  if (std::holds_alternative<Aborted>(commit.proposal.decision)) return add_aborted(commit);
+  if (proof->lock) return invalid("a lock certificate belongs to an aborted instance only");
+  const auto own = std::ranges::find(commit.requests, proof->account, &Request::account);
+  if (own == commit.requests.end()) return invalid("the instance decided nothing about this account");
+  add(*own);
+  return {};
+}
+
+Ruled<> ProofReader::add_aborted(const Commit& commit) {
+  const auto* lock = proof->lock ? std::get_if<Lock>(&proof->lock->value.kind) : nullptr;
+  if (lock == nullptr) return invalid("an aborted instance needs the account's Lock certificate");
+  const auto* into = std::get_if<LockInto>(&lock->request.operation);
+  if (into == nullptr || into->instance != commit.proposal.instance)
+    return invalid("the Lock certificate is of another instance");
+  if (lock->request.epoch != commit.epoch) return invalid("the Lock certificate is of another epoch");
+  result.derived_ = std::make_shared<const Request>(aborted_request(lock->request));
+  add(*result.derived_);
+  return {};
+}
+
+Ruled<> ProofReader::check_form() {
+  if (!proof->earlier.in_bounds() || !proof->certificate.votes.in_bounds())
+    return invalid("too many requests or votes");
+  result.items_.reserve(proof->earlier.size() + 1);
+  for (const Request& request : proof->earlier) add(request);
+  if (auto ok = std::visit([this](const auto& kind) { return add_certified(kind); }, proof->certificate.value.kind);
+      !ok)
+    return ok;
+
+  const Epoch certified = epoch_of(proof->certificate.value);
+  const std::uint64_t first = result.front().request->sequence_number.value();
+  for (std::size_t i = 0; i < result.size(); ++i) {
+    ZEF_TRY(check_certified(*proof, *result[i].request, certified));
+    if (result[i].request->sequence_number.value() != first + i) return invalid("requests that are not consecutive");
+  }
+  if (follows && follows->sequence_number.value() != first + result.size())
+    return invalid("requests that are not consecutive");
+  if (first / proof_requests_max != result.back().request->sequence_number.value() / proof_requests_max)
+    return invalid(fmt::format("a proof across a multiple of {} operations", proof_requests_max));
+  return {};
+}
+
+Ruled<> ProofReader::link(std::span<const Hash> hashes) {
+  auto& items = result.items_;
+  ZEF_CHECK(hashes.size() == items.size());
+  for (std::size_t i = 0; i < items.size(); ++i) {
+    if (i > 0 && items[i].request->previous != items[i - 1].hash) return invalid("requests that are not linked");
+    items[i].hash = hashes[i];
+  }
+  if (follows && follows->previous != items.back().hash) return invalid("requests that are not linked");
+  return {};
+}
+
+const Request* vouched_request(const Proof& proof, SequenceNumber at) {
+  const auto is_it = [&](const Request& request) {
+    return request.sequence_number == at && request.account == proof.account;
+  };
+  const auto& kind = proof.certificate.value.kind;
+  if (const auto* confirm = std::get_if<Confirm>(&kind); confirm != nullptr && is_it(confirm->request))
+    return &confirm->request;
+  if (const auto* late = std::get_if<Late>(&kind);
+      late != nullptr && is_it(late->request) && !std::holds_alternative<LockInto>(late->request.operation))
+    return &late->request;
+  if (const auto* commit = std::get_if<Commit>(&kind)) {
+    const auto found = std::ranges::find_if(commit->requests, is_it);
+    if (found != commit->requests.end()) return &*found;
+  }
+  const auto found = std::ranges::lower_bound(proof.earlier, at, {}, &Request::sequence_number);
+  return found != proof.earlier.end() && is_it(*found) ? &*found : nullptr;
+}
+
+Ruled<ProvenRequests> form_of(const Proof& proof) {
+  ProofReader reader{&proof};
+  ZEF_TRY(reader.check_form());
+  return std::move(reader.result);
+}
+
+Ruled<ProvenRequests> requests_of(const Network& network, const Proof& proof) {
+  ProofReader reader{&proof};
+  ZEF_TRY(reader.check_form());
+  std::vector<Hash> hashes;
+  hashes.reserve(reader.result.size());
+  for (const auto& item : reader.result) hashes.push_back(hash_of(network.id, *item.request));
+  ZEF_TRY(reader.link(hashes));
+  return std::move(reader.result);
+}
+
+}  // namespace zef::protocol

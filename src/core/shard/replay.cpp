@@ -1,0 +1,225 @@
+// Replay of the log: every record is checked against the state as if it were new, then goes through the same apply_...
+// as in live handling. Signatures are not verified again: the log is the worker's own. A record that this state
+// excludes means that the log is not what was written, or belongs to another state.
+#include <fmt/format.h>
+
+#include "base/mutant.h"
+#include "protocol/votes.h"
+#include "shard/state.h"
+
+namespace zef::shard {
+
+namespace {
+
+std::unexpected<Error> corrupt_log(std::string_view what) {
+  return fail(ErrorKind::corrupt, fmt::format("the log holds a record that cannot follow: {}", what));
+}
+
+template <class Agreement>
+bool is_of(const Certificate& certificate, const Uid& instance) {
+  const auto* value = std::get_if<Agreement>(&certificate.value.kind);
+  return value != nullptr && value->proposal.instance == instance;
+}
+
+const Decision& committed_decision(const Certificate& commit) {
+  return std::get<Commit>(commit.value.kind).proposal.decision;
+}
+
+}  // namespace
+
+// One overload for each kind of record.
+struct Shard::Replay {
+  State& state;
+
+  // Whose certificates were believed then (E7, E11) depends on which epochs were known, and is not asked again.
+  [[nodiscard]] Verdict judge(const Uid& account, std::span<const VerifiedProof::Item> items) const {
+    return state.judge(account, items, state.network->newest().epoch);
+  }
+
+  // Says who wrote what follows, and changes nothing else.
+  Result<void> operator()(const Adopted&) const {
+    state.handed_off = false;
+    return {};
+  }
+
+  Result<void> operator()(const HandedOff&) const { return {}; }  // checked in Shard::replay
+  Result<void> operator()(const NewestHandedOff&) const { return {}; }
+
+  Result<void> operator()(const VoteMade& record) const { return vote(record.request, {}); }
+  Result<void> operator()(const OrderVoted& record) const { return vote(record.request, record.signature); }
+  Result<void> vote(const Request& request, std::optional<BatchSignature> by_owner) const {
+    if (mutant("forget_votes")) return {};
+    AccountRecord* account = state.find(request.account);
+    if (account == nullptr || !account->owner) return corrupt_log("a vote of an account that is not active");
+    if (account->pending && account->pending->request == request && !account->pending->by_owner && by_owner) {
+      state.touch(request.account, *account);
+      account->pending->by_owner = std::move(by_owner);
+      return {};
+    }
+    if (account->pending) return corrupt_log("a second vote for one sequence number");
+    const AccountFacts facts = account->facts();
+    if (!check_shape(request) || !check_position(facts, request) || !state.check_epoch(*account, request) ||
+        !check_operation(*state.network, facts, request))
+      return corrupt_log("a vote that the rules refuse");
+    state.apply_vote(*account, request, hash_of(state.network->id, request), std::move(by_owner));
+    return {};
+  }
+
+  Result<void> operator()(const Left& record) const {
+    AccountRecord* account = state.find(record.account);
+    if (account == nullptr || !account->owner || account->left)
+      return corrupt_log("an account that left an epoch twice");
+    state.apply_leaving(record.account, *account);
+    return {};
+  }
+
+  Result<void> operator()(const Entered& record) const {
+    AccountRecord* account = state.find(record.account);
+    if (account == nullptr || !account->owner || record.epoch.value() <= account->epoch ||
+        state.network->find(record.epoch) == nullptr)
+      return corrupt_log("an account that entered an epoch which it could not");
+    state.apply_entrance(record.account, *account, record.epoch, {record.bound.begin(), record.bound.end()});
+    return {};
+  }
+
+  Result<void> operator()(const RulesRevised&) const {
+    if (state.revised) return corrupt_log("rules that were revised twice");
+    state.apply_revision();
+    return {};
+  }
+
+  Result<void> operator()(const Narrowed& record) const {
+    AccountRecord* account = state.find(record.account);
+    if (!state.revised || account == nullptr || record.bound.size() >= account->bound().size())
+      return corrupt_log("a bound that does not become narrower");
+    state.apply_narrowing(record, *account);
+    return {};
+  }
+
+  Result<void> operator()(const StartKept& record) const {
+    if (mutant("forget_votes")) return {};
+    AccountRecord* account = state.find(record.account);
+    if (!state.revised || account == nullptr || !account->pending ||
+        !certifies_start_of(record.start, account->pending->request))
+      return corrupt_log("the start of an instance into which the account is not locked");
+    state.apply_kept_start(record, *account);
+    return {};
+  }
+
+  Result<void> operator()(const Executed& record) const {
+    const std::shared_ptr<const Proof>& proof = record.proof.pointer();
+    const auto items = requests_of(*state.network, *proof);
+    if (!items) return corrupt_log("the execution of an invalid proof");
+    if (state.network->find(epoch_of(proof->certificate.value)) == nullptr)
+      return corrupt_log("an execution in an epoch that is not known");
+    const Verdict verdict = judge(proof->account, *items);
+    const auto* executable = std::get_if<Executable>(&verdict);
+    if (executable == nullptr) return corrupt_log("the execution of a proof that does not follow");
+    state.apply_execution(*executable->account, proof, std::span(*items).subspan(executable->from));
+    return {};
+  }
+
+  Result<void> operator()(const EffectsReceived& record) const {
+    if (record.first != state.marks[record.source] || record.effects.empty() ||
+        record.first > UINT64_MAX - record.effects.size())
+      return corrupt_log("effects that do not follow those before");
+    for (const Effect& effect : record.effects) {
+      if (const auto problem = effect_problem(*state.network, state.id, effect)) return corrupt_log(*problem);
+    }
+    state.apply_effects(record.source, record.first, record.effects);
+    return {};
+  }
+
+  Result<void> operator()(const EffectsAcknowledged& record) const {
+    const Outbox& outbox = state.outboxes.to(record.destination);
+    if (record.up_to <= outbox.first() || record.up_to > outbox.end())
+      return corrupt_log("an acknowledgement of what is not waiting");
+    state.apply_acknowledgement(record.destination, record.up_to);
+    return {};
+  }
+
+  Result<void> operator()(const FeeTotalsQueued&) const {
+    if (state.totals.fees == state.fees_queued) return corrupt_log("fee totals that did not change");
+    state.apply_fee_totals();
+    return {};
+  }
+
+  Result<void> operator()(const InstanceShown& record) const {
+    if (const auto problem = effect_problem(*state.network, state.id, Start{record.start}))
+      return corrupt_log(*problem);
+    if (state.find_instance(started_by(record.start).new_id)) return corrupt_log("an instance that was started before");
+    state.apply_start(record.start);
+    return {};
+  }
+
+  Result<void> operator()(const InstanceChanged& record) const {
+    const InstanceRecord* instance = state.find_instance(record.instance);
+    if (instance == nullptr) return corrupt_log("a change of an unknown instance");
+    if (record.round < instance->round || instance->decided) return corrupt_log("an instance that goes back");
+    if (record.round == instance->round && instance->voted && record.voted != instance->voted)
+      return corrupt_log("two decisions in one round of an instance");
+    if (record.lock && !is_of<PreCommit>(*record.lock, record.instance))
+      return corrupt_log("an instance locked by what is no PreCommit certificate of it");
+    if (record.decided && !is_of<Commit>(*record.decided, record.instance))
+      return corrupt_log("an instance decided by what is no Commit certificate of it");
+    for (const Certificate& shown : record.shown) {
+      const auto* lock = std::get_if<Lock>(&shown.value.kind);
+      if (lock == nullptr || !place_of_lock(instance->terms(), lock->request))
+        return corrupt_log("a Lock certificate that does not belong to the instance");
+    }
+    state.apply_instance_change(record);
+    return {};
+  }
+
+  Result<void> operator()(const InstanceConflictSeen& record) const {
+    const InstanceRecord* instance = state.find_instance(record.instance);
+    if (instance == nullptr || !instance->decided || instance->conflicted ||
+        !is_of<Commit>(record.certificate, record.instance) ||
+        committed_decision(record.certificate) == committed_decision(*instance->decided))
+      return corrupt_log("evidence of a conflict that is none");
+    state.apply_instance_conflict(record.instance);
+    return {};
+  }
+
+  Result<void> operator()(const ConflictSeen& record) const {
+    const auto items = requests_of(*state.network, record.proof);
+    if (!items) return corrupt_log("an invalid proof as evidence");
+    const Verdict verdict = judge(record.proof.account, *items);
+    const auto* conflict = std::get_if<Conflict>(&verdict);
+    if (conflict == nullptr || state.conflicts.contains({record.proof.account, conflict->at}))
+      return corrupt_log("evidence of a conflict that is none");
+    state.apply_conflict(record.proof.account, conflict->at);
+    return {};
+  }
+
+  // What it contradicts stands in a book.
+  Result<void> operator()(const OldConflictSeen& record) const {
+    const AccountRecord* account = state.find(record.proof.account);
+    const auto items = requests_of(*state.network, record.proof);
+    if (account == nullptr || !items || record.at >= account->next ||
+        record.at < items->front().request->sequence_number)
+      return corrupt_log("evidence about a request that was never executed");
+    if (state.conflicts.contains({record.proof.account, record.at}))
+      return corrupt_log("evidence of a conflict that was seen before");
+    state.apply_conflict(record.proof.account, record.at);
+    return {};
+  }
+};
+
+Result<void> Shard::replay(const Record& record) {
+  const auto* handed = std::get_if<HandedOff>(&record);
+  const auto* newest = std::get_if<NewestHandedOff>(&record);
+  if (handed != nullptr || newest != nullptr) {
+    if (state_->handed_off) return corrupt_log("a second hand-over");
+    if (newest != nullptr) forget_old_requests();
+    if ((handed != nullptr ? handed->digest : newest->digest) != digest())
+      return corrupt_log("a hand-over of another state");
+    state_->handed_off = true;
+    return {};
+  }
+  if (state_->handed_off && !std::holds_alternative<Adopted>(record))
+    return corrupt_log("a record after the hand-over");
+  return std::visit(Replay{*state_}, record);
+}
+
+}  // namespace zef::shard

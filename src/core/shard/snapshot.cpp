@@ -1,0 +1,459 @@
+// Taking a snapshot costs one pass over what it holds. Loading checks everything before it changes anything: the bytes
+// are the validator's own, but a state that no history could have made must not be served.
+#include "shard/snapshot.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/mutant.h"
+#include "shard/caused_effects.h"
+
+namespace zef::shard {
+
+namespace {
+
+std::unexpected<Error> corrupt_snapshot(std::string_view what) {
+  return fail(ErrorKind::corrupt, fmt::format("a snapshot that cannot be: {}", what));
+}
+
+AccountSnapshot snapshot_of(const Uid& uid, const AccountRecord& account, std::uint64_t executed_before) {
+  AccountSnapshot result;
+  result.uid = uid;
+  result.owner = account.owner;
+  result.closed = account.closed;
+  result.balance = account.balance;
+  result.next = account.next;
+  result.head = account.head;
+  result.received = account.received;
+  if (account.pending && !mutant("checkpoint_without_votes")) result.pending = account.pending->request;
+  result.executed_before = std::max(executed_before, account.next.value() - account.executed.size());
+  result.fingerprints.assign(
+      account.executed.end() - static_cast<std::ptrdiff_t>(account.next.value() - result.executed_before),
+      account.executed.end());
+  return result;
+}
+
+// The queues of these destinations; each proof once.
+void add_outboxes(ShardSnapshot& snapshot, const Outboxes& outboxes, const std::vector<ShardId>& destinations) {
+  std::unordered_map<const Proof*, std::uint32_t> places;
+  for (const ShardId destination : destinations) {
+    const Outbox& box = outboxes.to(destination);
+    OutboxSnapshot& added = snapshot.outboxes.emplace_back(OutboxSnapshot{destination, box.first(), {}});
+    added.effects.reserve(box.waiting());
+    for (std::uint64_t index = box.first(); index < box.end(); ++index) {
+      const WaitingEffect& waiting = box.at(index);
+      if (const auto* total = std::get_if<FeeTotal>(&waiting.effect)) {
+        added.effects.emplace_back(*total);
+        continue;
+      }
+      const auto [place, fresh] =
+          places.try_emplace(waiting.proof.get(), static_cast<std::uint32_t>(snapshot.proofs.size()));
+      if (fresh) snapshot.proofs.push_back(*waiting.proof);
+      CertifiedEffect effect = std::get<CertifiedEffect>(waiting.effect);
+      effect.proof = place->second;
+      added.effects.push_back(sent(effect, waiting.place));
+    }
+  }
+}
+
+std::optional<AccountInEpoch> in_epoch(std::uint32_t place, const AccountRecord& account) {
+  AccountInEpoch result{.account = place, .place = account.place(), .pending = {}, .entrance = {}};
+  if (account.pending && !mutant("checkpoint_without_votes")) result.pending = account.pending->by_owner;
+  if (account.entrance) result.entrance.emplace(account.entrance->at, account.entrance->bound);
+  if (result.place == OpeningPlace{} && !result.pending && !result.entrance) return std::nullopt;
+  return result;
+}
+
+void add_account(RevisedSnapshot& snapshot, const Uid& uid, const AccountRecord& account,
+                 std::uint64_t executed_before) {
+  const auto index = static_cast<std::uint32_t>(snapshot.shard.accounts.size());
+  snapshot.shard.accounts.push_back(snapshot_of(uid, account, executed_before));
+  if (auto its = in_epoch(index, account)) snapshot.epochs.accounts.push_back(std::move(*its));
+  RevisedAccount revised{.account = index, .named = {}, .start = {}};
+  if (account.entrance && account.entrance->named)
+    revised.named.emplace().assign(account.entrance->named->begin(), account.entrance->named->end());
+  if (snapshot.shard.accounts.back().pending) revised.start = account.pending->start;
+  if (revised.named || revised.start) snapshot.revised.push_back(std::move(revised));
+}
+
+// In the oldest version that can hold it.
+Bytes encode(RevisedSnapshot snapshot, bool revised) {
+  if (!revised && snapshot.epochs.fees.empty() && snapshot.epochs.accounts.empty())
+    return codec::encode(snapshot.shard);
+  snapshot.epochs.of_newest = snapshot.shard.version == snapshot_version_of_newest;
+  snapshot.shard.version = revised ? snapshot_version_of_revised_rules : snapshot_version_of_epochs;
+  if (revised) return codec::encode(snapshot);
+  return codec::encode(SnapshotInEpochs{std::move(snapshot.shard), std::move(snapshot.epochs)});
+}
+
+// Parts that its version lacks are empty.
+std::expected<RevisedSnapshot, codec::DecodeError> decode(ByteView bytes) {
+  const auto version = codec::Reader(bytes).fixed<std::uint16_t>();
+  if (version == snapshot_version_of_revised_rules) return codec::decode<RevisedSnapshot>(bytes);
+  if (version == snapshot_version_of_epochs) {
+    ZEF_TRY_ASSIGN(auto& decoded, codec::decode<SnapshotInEpochs>(bytes));
+    return RevisedSnapshot{std::move(decoded.shard), std::move(decoded.epochs), {}};
+  }
+  ZEF_TRY_ASSIGN(auto& decoded, codec::decode<ShardSnapshot>(bytes));
+  return RevisedSnapshot{std::move(decoded), {}, {}};
+}
+
+template <class Agreement>
+bool is_absent_or_of(const std::optional<Certificate>& certificate, const Uid& instance) {
+  if (!certificate) return true;
+  const auto* value = std::get_if<Agreement>(&certificate->value.kind);
+  return value != nullptr && value->proposal.instance == instance;
+}
+
+// An instance as it would be in memory; nothing if there can be no such one.
+std::optional<InstanceRecord> instance_from(const InstanceSnapshot& snapshot) {
+  const InstanceState& state = snapshot.state;
+  if (!std::holds_alternative<StartInstance>(state.start.operation)) return std::nullopt;
+  InstanceRecord result(state.start);
+  const Uid& uid = result.terms().new_id;
+  if (!is_absent_or_of<PreCommit>(state.lock, uid) || !is_absent_or_of<Commit>(state.decided, uid)) return std::nullopt;
+  std::size_t next_place = 0;
+  for (const Certificate& shown : state.locks) {
+    const auto* lock = std::get_if<Lock>(&shown.value.kind);
+    const auto place = lock ? place_of_lock(result.terms(), lock->request) : std::nullopt;
+    if (!place || *place < next_place) return std::nullopt;
+    result.shown[*place] = shown;
+    next_place = *place + 1;
+  }
+  if (snapshot.conflicted && !state.decided) return std::nullopt;
+  result.round = state.round;
+  result.voted = state.voted;
+  result.lock = state.lock;
+  result.decided = state.decided;
+  result.conflicted = snapshot.conflicted;
+  return result;
+}
+
+template <class List, class Key>
+bool ascends(const List& list, Key key) {
+  return std::ranges::adjacent_find(list, [&](const auto& a, const auto& b) { return !(key(a) < key(b)); }) ==
+         list.end();
+}
+
+}  // namespace
+
+bool Shard::changed() const { return state_->changes.any; }
+
+Shard::Snapshot Shard::take_whole() {
+  State& state = *state_;
+  for (const auto& [uid, before] : state.changes.accounts) state.find(uid)->changed = false;
+  for (const Uid& uid : state.changes.instances) state.find_instance(uid)->changed = false;
+  state.changes = {};
+  static_cast<void>(state.outboxes.take_changed());
+
+  Snapshot result;
+  result.accounts = accounts();
+  RevisedSnapshot parts;
+  ShardSnapshot& snapshot = parts.shard;
+  if (state.forgets) snapshot.version = snapshot_version_of_newest;
+  snapshot.network = state.network->id;
+  snapshot.shard = state.id;
+  snapshot.totals = totals();
+  snapshot.fees_queued = state.fees_queued;
+  snapshot.accounts.reserve(result.accounts.size());
+  parts.epochs.fees = state.later_fees;
+  for (const Uid& uid : result.accounts) add_account(parts, uid, *state.find(uid), 0);
+  for (const Uid& uid : instances()) {
+    const InstanceRecord& instance = *state.find_instance(uid);
+    snapshot.instances.push_back({instance.state(), instance.conflicted});
+  }
+  std::vector<ShardId> destinations;
+  for (const auto& [destination, box] : state.outboxes.all()) destinations.push_back(destination);
+  add_outboxes(snapshot, state.outboxes, destinations);
+  snapshot.marks = state.marks.list();
+  snapshot.fee_totals.assign(state.fee_totals.begin(), state.fee_totals.end());
+  snapshot.conflicts.assign(state.conflicts.begin(), state.conflicts.end());
+  result.bytes = encode(std::move(parts), state.revised);
+  return result;
+}
+
+Shard::Snapshot Shard::take_changes() {
+  State& state = *state_;
+  Changes changes = std::exchange(state.changes, {});
+  std::ranges::sort(changes.accounts);
+  std::ranges::sort(changes.instances);
+
+  Snapshot result;
+  RevisedSnapshot parts;
+  ShardSnapshot& snapshot = parts.shard;
+  if (state.forgets) snapshot.version = snapshot_version_of_newest;
+  snapshot.whole = false;
+  snapshot.network = state.network->id;
+  snapshot.shard = state.id;
+  snapshot.totals = totals();
+  snapshot.fees_queued = state.fees_queued;
+  parts.epochs.fees = state.later_fees;
+  for (auto& [uid, executed_before] : changes.accounts) {
+    AccountRecord& account = *state.find(uid);
+    account.changed = false;
+    add_account(parts, uid, account, executed_before);
+    result.accounts.push_back(std::move(uid));
+  }
+  for (const Uid& uid : changes.instances) {
+    InstanceRecord& instance = *state.find_instance(uid);
+    instance.changed = false;
+    snapshot.instances.push_back({instance.state(), instance.conflicted});
+  }
+  add_outboxes(snapshot, state.outboxes, state.outboxes.take_changed());
+  changes.marks.for_each([&](ShardId source) {
+    if (!mutant("checkpoint_without_marks")) snapshot.marks.emplace_back(source, state.marks[source]);
+  });
+  snapshot.fee_totals.assign(state.fee_totals.begin(), state.fee_totals.end());
+  snapshot.conflicts.assign(state.conflicts.begin(), state.conflicts.end());
+  result.bytes = encode(std::move(parts), state.revised);
+  return result;
+}
+
+// Checks a snapshot against the state, and then makes it the state.
+struct Shard::Loader {
+  State& state;
+  ShardSnapshot& snapshot;
+  EpochPart& epochs;
+  RevisedPart& revised;
+  bool of_newest = false;
+  std::vector<InstanceRecord> instances{};
+  std::uint64_t accounts_after = 0;
+  Balance balances_after = 0;
+
+  [[nodiscard]] Result<void> check() {
+    if (snapshot.version < snapshot_version || snapshot.version > snapshot_version_of_revised_rules)
+      return corrupt_snapshot("a version that this program does not read");
+    of_newest = snapshot.version == snapshot_version_of_newest || epochs.of_newest;
+    if (!of_newest && state.forgets) return corrupt_snapshot("changes of a state that is remembered whole");
+    if (snapshot.network != state.network->id || snapshot.shard != state.id)
+      return corrupt_snapshot("of another network or shard");
+    const bool fresh = state.accounts.empty() && state.instances.empty() && state.marks.list().empty() &&
+                       state.outboxes.all().empty() && state.fee_totals.empty() && state.conflicts.empty();
+    if (snapshot.whole && !fresh) return corrupt_snapshot("a whole state on top of another one");
+    for (auto step : {&Loader::check_accounts, &Loader::check_instances, &Loader::check_outboxes, &Loader::check_rest,
+                      &Loader::check_epochs, &Loader::check_revised})
+      ZEF_TRY((this->*step)());
+    return {};
+  }
+
+  // Whether all that must be remembered is there, if so many requests were executed before.
+  [[nodiscard]] bool follows(const AccountSnapshot& it, std::uint64_t known) const {
+    if (!of_newest) return it.executed_before == known;
+    const std::uint64_t next = it.next.value();
+    const std::uint64_t newest = next == 0 ? 0 : next - 1 - (next - 1) % proof_requests_max;
+    return it.executed_before >= known && it.executed_before <= std::max(known, newest);
+  }
+
+  Result<void> check_accounts() {
+    if (!ascends(snapshot.accounts, [](const auto& it) -> const Uid& { return it.uid; }))
+      return corrupt_snapshot("accounts that do not ascend");
+    accounts_after = state.accounts.size();
+    balances_after = state.totals.balances;
+    for (const AccountSnapshot& it : snapshot.accounts) {
+      const AccountRecord* known = state.find(it.uid);
+      if (known == nullptr) ++accounts_after;
+      if (shard_of(it.uid) != state.id) return corrupt_snapshot("an account of another shard");
+      if (!follows(it, known != nullptr ? known->next.value() : 0))
+        return corrupt_snapshot("executed requests that do not follow those before");
+      if (it.next.value() != it.executed_before + it.fingerprints.size())
+        return corrupt_snapshot("an account with another number of executed requests than it says");
+      if (!it.owner && !it.closed && it.next.value() != 0)
+        return corrupt_snapshot("an account that acted before it was opened");
+      if (it.closed && (it.owner || it.balance != 0)) return corrupt_snapshot("a tombstone that owns something");
+      if (it.pending && (!it.owner || it.pending->account != it.uid || it.pending->sequence_number != it.next))
+        return corrupt_snapshot("a vote of an account that could not make it");
+      // A balance has no bounds of its own: who is only shown the requests of an account that receives and spends the
+      // same money again and again ends far below zero (C3), and the other account far above.
+      Balance grown = 0;
+      if (__builtin_sub_overflow(it.balance, known != nullptr ? known->balance : 0, &grown) ||
+          __builtin_add_overflow(balances_after, grown, &balances_after))
+        return corrupt_snapshot("balances beyond what can be counted");
+    }
+    if (snapshot.totals.accounts != accounts_after || snapshot.totals.balances != balances_after)
+      return corrupt_snapshot("totals that are not those of the accounts");
+    return {};
+  }
+
+  Result<void> check_instances() {
+    for (const InstanceSnapshot& it : snapshot.instances) {
+      auto instance = instance_from(it);
+      if (!instance || instance->terms().new_id.depth() == 1 || shard_of(instance->terms().new_id) != state.id)
+        return corrupt_snapshot("an instance that cannot be here");
+      instances.push_back(std::move(*instance));
+    }
+    if (!ascends(instances, [](const auto& it) -> const Uid& { return it.terms().new_id; }))
+      return corrupt_snapshot("instances that do not ascend");
+    return {};
+  }
+
+  Result<void> check_outboxes() {
+    std::vector<std::pair<SequenceNumber, std::size_t>> vouched;  // by each proof: first request, how many
+    for (const Proof& proof : snapshot.proofs) {
+      const auto requests = form_of(proof);
+      if (!requests || requests->empty() || shard_of(proof.account) != state.id)
+        return corrupt_snapshot("a proof that could not be waiting here");
+      vouched.emplace_back(requests->front().request->sequence_number, requests->size());
+    }
+    if (!ascends(snapshot.outboxes, [](const auto& it) { return it.destination; }))
+      return corrupt_snapshot("outboxes that do not ascend");
+    std::uint64_t waiting = state.outboxes.waiting();
+    std::optional<CausedEffects> caused(std::in_place, state.network->id);
+    for (const OutboxSnapshot& it : snapshot.outboxes) {
+      const Outbox& known = state.outboxes.to(it.destination);
+      if (it.first > UINT64_MAX - it.effects.size() || it.first < known.first() ||
+          it.first + it.effects.size() < known.end())
+        return corrupt_snapshot("an outbox that goes back");
+      waiting += it.effects.size() - known.waiting();
+      for (const SentEffect& sent : it.effects) {
+        if (const auto* total = std::get_if<FeeTotal>(&sent)) {
+          if (effect_problem(*state.network, it.destination, *total))
+            return corrupt_snapshot("a fee total that cannot be");
+          continue;
+        }
+        const CertifiedEffect effect = certified(sent)->effect;
+        if (effect.proof >= vouched.size()) return corrupt_snapshot("an effect without a proof");
+        const auto [first, count] = vouched[effect.proof];
+        if (effect.sequence_number < first || effect.sequence_number.value() - first.value() >= count)
+          return corrupt_snapshot("an effect that its proof does not vouch for");
+        // It will be applied without another look, if its target is a shard of the same worker.
+        const Request* request = vouched_request(snapshot.proofs[effect.proof], effect.sequence_number);
+        const Effect* derived = request != nullptr ? caused->at(*request, effect.ordinal) : nullptr;
+        if (derived == nullptr || effect_problem(*state.network, it.destination, *derived))
+          return corrupt_snapshot("an effect that its request does not cause");
+        if (caused->derived() >= VerifiedEffects::derived_at_once_max) caused.emplace(state.network->id);
+      }
+    }
+    if (snapshot.totals.effects_waiting != waiting)
+      return corrupt_snapshot("totals that are not those of the outboxes");
+    return {};
+  }
+
+  Result<void> check_rest() {
+    if (!ascends(snapshot.marks, [](const auto& it) { return it.first; }))
+      return corrupt_snapshot("marks that do not ascend");
+    for (const auto& [source, mark] : snapshot.marks) {
+      if (mark < state.marks[source]) return corrupt_snapshot("a mark that goes back");
+    }
+    const auto itself = [](const auto& it) -> const auto& { return it; };
+    if (!ascends(snapshot.fee_totals, [](const auto& it) -> const auto& { return it.first; }) ||
+        snapshot.fee_totals.size() < state.fee_totals.size())
+      return corrupt_snapshot("fee totals that do not ascend");
+    if (!ascends(snapshot.conflicts, itself) || snapshot.conflicts.size() < state.conflicts.size())
+      return corrupt_snapshot("evidence that does not ascend");
+    return {};
+  }
+
+  Result<void> check_epochs() {
+    if (!ascends(epochs.accounts, [](const auto& it) { return it.account; }) ||
+        (!epochs.accounts.empty() && epochs.accounts.back().account >= snapshot.accounts.size()))
+      return corrupt_snapshot("accounts in epochs that do not ascend");
+    const std::uint64_t newest = state.network->newest().epoch.value();
+    if (epochs.fees.size() > newest || epochs.fees.size() < state.later_fees.size())
+      return corrupt_snapshot("fees of an epoch that is not known");
+    for (const AccountInEpoch& it : epochs.accounts) {
+      if (it.place.epoch.value() > newest) return corrupt_snapshot("an account in an epoch that is not known");
+      if (it.pending && !snapshot.accounts[it.account].pending) return corrupt_snapshot("a signature of no request");
+    }
+    return {};
+  }
+
+  Result<void> check_revised() {
+    if (state.revised && snapshot.version != snapshot_version_of_revised_rules)
+      return corrupt_snapshot("changes under earlier rules than those of the state");
+    if (!ascends(revised, [](const auto& it) { return it.account; }))
+      return corrupt_snapshot("accounts under the revised rules that do not ascend");
+    for (const RevisedAccount& it : revised) {
+      if (it.account >= snapshot.accounts.size()) return corrupt_snapshot("an account that is not listed");
+      const auto its = std::ranges::lower_bound(epochs.accounts, it.account, {}, &AccountInEpoch::account);
+      if (it.named && (its == epochs.accounts.end() || its->account != it.account || !its->entrance))
+        return corrupt_snapshot("a kept standing of an account that has entered no epoch");
+      const auto& pending = snapshot.accounts[it.account].pending;
+      if (it.start && (!pending || !certifies_start_of(*it.start, *pending)))
+        return corrupt_snapshot("the start of an instance into which the account is not locked");
+    }
+    return {};
+  }
+
+  void apply_revised() {
+    state.revised = snapshot.version == snapshot_version_of_revised_rules;
+    for (RevisedAccount& it : revised) {
+      AccountRecord& account = state.accounts[snapshot.accounts[it.account].uid];
+      if (it.named) account.entrance->named.emplace(it.named->begin(), it.named->end());
+      if (it.start) account.pending->start = std::move(it.start);
+    }
+  }
+
+  void apply() {
+    if (of_newest && !std::exchange(state.forgets, true))
+      for (auto& [uid, account] : state.accounts) account.forget_old_requests();
+    for (AccountSnapshot& it : snapshot.accounts) {
+      AccountRecord& account = state.accounts[it.uid];
+      account.owner = it.owner;
+      account.closed = it.closed;
+      account.balance = it.balance;
+      if (it.executed_before > account.next.value()) account.executed.clear();  // those between are forgotten
+      account.next = it.next;
+      account.head = it.head;
+      account.received = it.received;
+      account.pending.reset();
+      if (it.pending) {
+        const Hash hash = hash_of(state.network->id, *it.pending);
+        account.pending = std::make_unique<Pending>(Pending{std::move(*it.pending), hash, std::nullopt});
+      }
+      account.executed.insert(account.executed.end(), it.fingerprints.begin(), it.fingerprints.end());
+      if (state.forgets) account.forget_old_requests();
+      account.epoch = 0;
+      account.left = false;
+      account.entrance.reset();
+    }
+    for (AccountInEpoch& it : epochs.accounts) {
+      AccountRecord& account = state.accounts[snapshot.accounts[it.account].uid];
+      account.epoch = static_cast<std::uint32_t>(it.place.epoch.value());
+      account.left = it.place.left;
+      if (it.pending) account.pending->by_owner = std::move(it.pending);
+      if (it.entrance)
+        account.entrance = std::make_unique<Entrance>(Entrance{it.entrance->first, std::move(it.entrance->second)});
+    }
+    apply_revised();
+    state.later_fees = epochs.fees;
+    for (InstanceRecord& instance : instances) {
+      const Uid uid = instance.terms().new_id;
+      state.instances.insert_or_assign(uid, std::move(instance));
+    }
+    std::vector<std::shared_ptr<const Proof>> proofs;
+    for (Proof& proof : snapshot.proofs) proofs.push_back(std::make_shared<const Proof>(std::move(proof)));
+    for (const OutboxSnapshot& it : snapshot.outboxes) {
+      std::vector<WaitingEffect> items;
+      items.reserve(it.effects.size());
+      for (const SentEffect& sent : it.effects) {
+        if (const auto* total = std::get_if<FeeTotal>(&sent)) {
+          items.push_back({.effect = *total, .proof = {}});
+          continue;
+        }
+        CertifiedOpening one = *certified(sent);
+        const auto& proof = proofs[std::exchange(one.effect.proof, 0)];
+        items.push_back({.effect = one.effect, .proof = proof, .place = one.place});
+      }
+      state.outboxes.restore(it.destination, Outbox(it.first, std::move(items)));
+    }
+    for (const auto& [source, mark] : snapshot.marks) state.marks.set(source, mark);
+    state.fee_totals = {snapshot.fee_totals.begin(), snapshot.fee_totals.end()};
+    state.conflicts = {snapshot.conflicts.begin(), snapshot.conflicts.end()};
+    state.fees_queued = snapshot.fees_queued;
+    state.totals = snapshot.totals;
+    state.totals.effects_waiting = 0;
+  }
+};
+
+Result<void> Shard::load(ByteView bytes) {
+  auto snapshot = decode(bytes);
+  if (!snapshot) return corrupt_snapshot(codec::to_string(snapshot.error()));
+  if (state_->changes.any) return corrupt_snapshot("a state that has changed since takes no snapshot");
+  Loader loader{*state_, snapshot->shard, snapshot->epochs, snapshot->revised};
+  ZEF_TRY(loader.check());
+  loader.apply();
+  return {};
+}
+
+}  // namespace zef::shard

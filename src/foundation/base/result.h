@@ -1,0 +1,60 @@
+// Results and the error that the shell modules (store, net, ledger, worker, balancer, client, cli) share. The pure
+// modules have error types of their own (codec::DecodeError, protocol::Refusal).
+#pragma once
+
+#include <expected>
+#include <string>
+#include <utility>
+
+namespace zef {
+
+// A kind exists only where somebody reacts differently to it.
+enum class ErrorKind {
+  invalid_input,  // the caller's flags, file or message: fix it and call again
+  not_found,      // what was named does not exist
+  refused,        // a rule says no (wrong network, foreign store, file mode too wide)
+  corrupt,        // stored bytes are not what was written
+  unavailable,    // somebody else does not answer now: try again later
+  fenced,         // another process owns what this one believed to own: stop at once
+  io,             // the machine does not allow it: disk full, port busy, permission
+  cancelled,      // this process is stopping
+};
+
+struct Error {
+  ErrorKind kind = ErrorKind::invalid_input;
+  std::string message;  // what happened and, for people, what to do about it; one line, no trailing period needed
+};
+
+template <class T, class E = Error>
+using Result = std::expected<T, E>;
+
+[[nodiscard]] inline std::unexpected<Error> fail(ErrorKind kind, std::string message) {
+  return std::unexpected(Error{kind, std::move(message)});
+}
+
+}  // namespace zef
+
+// Error propagation for any std::expected. If the expression has an error, the enclosing function returns it.
+//
+//   ZEF_TRY(write_file(path, bytes));
+//   ZEF_TRY_ASSIGN(const auto& bytes, read_file(path));   // refers to the value, which lives to the end of the block
+//
+// Coroutines use ZEF_CO_TRY and ZEF_CO_TRY_ASSIGN. The _ASSIGN forms expand to several statements.
+#define ZEF_TRY(...) ZEF_DETAIL_TRY(return, ZEF_DETAIL_UNIQUE(__COUNTER__), __VA_ARGS__)
+#define ZEF_CO_TRY(...) ZEF_DETAIL_TRY(co_return, ZEF_DETAIL_UNIQUE(__COUNTER__), __VA_ARGS__)
+#define ZEF_TRY_ASSIGN(target, ...) ZEF_DETAIL_TRY_ASSIGN(return, ZEF_DETAIL_UNIQUE(__COUNTER__), target, __VA_ARGS__)
+#define ZEF_CO_TRY_ASSIGN(target, ...) \
+  ZEF_DETAIL_TRY_ASSIGN(co_return, ZEF_DETAIL_UNIQUE(__COUNTER__), target, __VA_ARGS__)
+
+// NOLINTBEGIN(bugprone-macro-parentheses): the parameters are keywords, names and declarations
+#define ZEF_DETAIL_JOIN(prefix, number) prefix##number
+#define ZEF_DETAIL_UNIQUE(number) ZEF_DETAIL_JOIN(zef_result_, number)
+#define ZEF_DETAIL_TRY(leave, result, ...)                                                      \
+  do {                                                                                          \
+    if (auto result = (__VA_ARGS__); !result) leave std::unexpected(std::move(result).error()); \
+  } while (false)
+#define ZEF_DETAIL_TRY_ASSIGN(leave, result, target, ...)        \
+  auto result = (__VA_ARGS__);                                   \
+  if (!result) leave std::unexpected(std::move(result).error()); \
+  target = *result
+// NOLINTEND(bugprone-macro-parentheses)

@@ -1,0 +1,37 @@
+#include "codec/json.h"
+
+#include <algorithm>
+
+namespace zef::codec {
+
+std::string to_decimal(__int128 value) {
+  // The magnitude of the smallest value does not fit a signed type.
+  auto rest = value < 0 ? -static_cast<unsigned __int128>(value) : static_cast<unsigned __int128>(value);
+  std::string text;
+  do {
+    text.push_back(static_cast<char>('0' + static_cast<int>(rest % 10)));
+    rest /= 10;
+  } while (rest != 0);
+  if (value < 0) text.push_back('-');
+  std::reverse(text.begin(), text.end());
+  return text;
+}
+
+std::optional<__int128> parse_decimal(std::string_view text) {
+  const bool negative = text.starts_with('-');
+  if (negative) text.remove_prefix(1);
+  if (text.empty()) return std::nullopt;
+  const unsigned __int128 limit = (static_cast<unsigned __int128>(1) << 127) - (negative ? 0 : 1);
+  unsigned __int128 value = 0;
+  for (const char c : text) {
+    if (c < '0' || c > '9') return std::nullopt;
+    const auto digit = static_cast<unsigned>(c - '0');
+    if (value > (limit - digit) / 10) return std::nullopt;
+    value = value * 10 + digit;
+  }
+  return static_cast<__int128>(negative ? -value : value);
+}
+
+}  // namespace zef::codec
+
+template class nlohmann::basic_json<nlohmann::ordered_map>;

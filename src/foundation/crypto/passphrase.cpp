@@ -1,0 +1,386 @@
+#include "crypto/passphrase.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <termios.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <atomic>
+#include <cerrno>
+#include <cstring>
+#include <string>
+
+#include "crypto/private_file.h"
+#include "crypto/secret_text.h"
+#include "files/descriptor.h"
+
+namespace zef::crypto {
+namespace {
+
+Result<SecretBytes> checked_line(ByteView line) {
+  if (!line.empty() && line.back() == '\r') line = line.first(line.size() - 1);
+  if (line.empty()) return fail(ErrorKind::invalid_input, "the passphrase is empty");
+  if (line.size() > passphrase_size_max)
+    return fail(ErrorKind::invalid_input, "the passphrase is longer than 1024 bytes");
+  SecretBytes passphrase(line.size());
+  std::ranges::copy(line, passphrase.data());
+  return passphrase;
+}
+
+// The line end may be "\r\n" and not counted, hence two bytes more than a passphrase may have.
+constexpr std::size_t line_size_max = passphrase_size_max + 2;
+// Of a text with its mark, in UTF-16 perhaps.
+constexpr std::size_t text_size_max = 2 * line_size_max + 3;
+constexpr std::size_t long_text_size_max = 4096;
+
+enum class Mark { none, utf8, utf16_little, utf16_big };
+
+Mark mark_of(ByteView text) {
+  const auto begins = [&](std::initializer_list<std::uint8_t> mark) {
+    return text.size() >= mark.size() && std::ranges::equal(text.first(mark.size()), mark);
+  };
+  if (begins({0xef, 0xbb, 0xbf})) return Mark::utf8;
+  if (begins({0xff, 0xfe})) return Mark::utf16_little;
+  if (begins({0xfe, 0xff})) return Mark::utf16_big;
+  return Mark::none;
+}
+
+// Whether the last character is a line feed.
+bool at_line_end(ByteView text) {
+  const std::size_t size = text.size();
+  switch (mark_of(text)) {
+    case Mark::utf16_little: return size % 2 == 0 && text[size - 2] == '\n' && text[size - 1] == 0;
+    case Mark::utf16_big: return size % 2 == 0 && text[size - 2] == 0 && text[size - 1] == '\n';
+    case Mark::none:
+    case Mark::utf8: break;
+  }
+  return size > 0 && text.back() == '\n';
+}
+
+// Writes a character's UTF-8; how many bytes that were.
+std::size_t put_utf8(std::uint8_t* out, std::uint32_t character) {
+  const auto part = [&](unsigned shift) { return static_cast<std::uint8_t>(0x80U | ((character >> shift) & 0x3fU)); };
+  if (character < 0x80) {
+    out[0] = static_cast<std::uint8_t>(character);
+    return 1;
+  }
+  if (character < 0x800) {
+    out[0] = static_cast<std::uint8_t>(0xc0U | (character >> 6U));
+    out[1] = part(0);
+    return 2;
+  }
+  if (character < 0x10000) {
+    out[0] = static_cast<std::uint8_t>(0xe0U | (character >> 12U));
+    out[1] = part(6);
+    out[2] = part(0);
+    return 3;
+  }
+  out[0] = static_cast<std::uint8_t>(0xf0U | (character >> 18U));
+  out[1] = part(12);
+  out[2] = part(6);
+  out[3] = part(0);
+  return 4;
+}
+
+SecretBytes copy_of(ByteView bytes) {
+  SecretBytes copy(bytes.size());
+  std::ranges::copy(bytes, copy.data());
+  return copy;
+}
+
+Result<SecretBytes> from_utf16(ByteView text, bool little) {
+  const auto broken =
+      fail(ErrorKind::invalid_input, "the text begins as UTF-16 and goes on as something else: save it as UTF-8");
+  if (text.size() % 2 != 0) return broken;
+  const auto unit = [&](std::size_t at) {
+    const std::uint32_t first = text[at], second = text[at + 1];
+    return little ? first | (second << 8U) : (first << 8U) | second;
+  };
+  const auto is_low = [](std::uint32_t value) { return value >= 0xdc00 && value < 0xe000; };
+  SecretBytes buffer(text.size() * 2);
+  std::size_t size = 0;
+  for (std::size_t at = 0; at < text.size(); at += 2) {
+    std::uint32_t character = unit(at);
+    if (character == 0 || is_low(character)) return broken;
+    if (character >= 0xd800 && character < 0xdc00) {  // the first half of a pair
+      at += 2;
+      if (at >= text.size() || !is_low(unit(at))) return broken;
+      character = 0x10000 + ((character - 0xd800) << 10U) + (unit(at) - 0xdc00);
+    }
+    size += put_utf8(buffer.data() + size, character);
+  }
+  return copy_of(buffer.view().first(size));
+}
+
+// The text as UTF-8, without a mark.
+Result<SecretBytes> plain_text(ByteView text) {
+  switch (mark_of(text)) {
+    case Mark::utf8: return copy_of(text.subspan(3));
+    case Mark::utf16_little: return from_utf16(text.subspan(2), true);
+    case Mark::utf16_big: return from_utf16(text.subspan(2), false);
+    case Mark::none: break;
+  }
+  return copy_of(text);
+}
+
+bool is_blank(std::uint8_t character) {
+  return character == ' ' || character == '\t' || character == '\r' || character == '\n';
+}
+
+Result<Passphrase> passphrase_of(ByteView text) {
+  ZEF_TRY_ASSIGN(const auto& plain, plain_text(text));
+  const ByteView whole = plain.view();
+  const ByteView line = whole.first(static_cast<std::size_t>(std::ranges::find(whole, '\n') - whole.begin()));
+  if (!std::ranges::all_of(whole.subspan(line.size()), is_blank))
+    return fail(ErrorKind::invalid_input, "more than one line; a passphrase is one line");
+  ZEF_TRY_ASSIGN(auto& checked, checked_line(line));
+  Passphrase passphrase(std::move(checked));
+  const ByteView text_of_line = passphrase.view();
+  std::size_t seen = text_of_line.size();
+  while (seen > 0 && is_blank(text_of_line[seen - 1])) --seen;
+  if (seen > 0 && seen < text_of_line.size()) passphrase.without_spaces = copy_of(text_of_line.first(seen));
+  if (mark_of(text) != Mark::none) {
+    auto marked = checked_line(text.first(static_cast<std::size_t>(std::ranges::find(text, '\n') - text.begin())));
+    if (marked) passphrase.with_mark = std::move(*marked);
+  }
+  return passphrase;
+}
+
+// The signals that end or stop a program that waits at a prompt.
+constexpr std::array caught_signals{SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGTSTP, SIGTTIN, SIGTTOU};
+
+std::atomic<int> wake_up_pipe = -1;
+static_assert(std::atomic<int>::is_always_lock_free);  // used in a signal handler
+
+extern "C" void remember_signal(int number) {
+  const int saved = errno;
+  const auto byte = static_cast<unsigned char>(number);
+  [[maybe_unused]] const ssize_t written = ::write(wake_up_pipe.load(), &byte, 1);
+  errno = saved;
+}
+
+// While it lives, the caught signals are written to a pipe instead of taking their effect: whichever thread the system
+// hands them to, the reader of the prompt wakes up.
+class SignalsHeld {
+ public:
+  SignalsHeld() {
+    if (::pipe2(pipe_, O_CLOEXEC | O_NONBLOCK) != 0) return;
+    wake_up_pipe = pipe_[1];
+    struct sigaction action{};
+    action.sa_handler = remember_signal;
+    sigemptyset(&action.sa_mask);
+    for (std::size_t i = 0; i < caught_signals.size(); ++i) {
+      ::sigaction(caught_signals[i], nullptr, &old_[i]);
+      // What is ignored (nohup) stays ignored.
+      if (old_[i].sa_handler != SIG_IGN) ::sigaction(caught_signals[i], &action, nullptr);
+    }
+  }
+  SignalsHeld(const SignalsHeld&) = delete;
+  SignalsHeld& operator=(const SignalsHeld&) = delete;
+  ~SignalsHeld() {
+    if (!ok()) return;
+    for (std::size_t i = 0; i < caught_signals.size(); ++i) ::sigaction(caught_signals[i], &old_[i], nullptr);
+    wake_up_pipe = -1;
+    ::close(pipe_[0]);
+    ::close(pipe_[1]);
+  }
+  [[nodiscard]] bool ok() const { return pipe_[0] >= 0; }
+  [[nodiscard]] int wake_up() const { return pipe_[0]; }
+  // The next signal that arrived, or 0.
+  [[nodiscard]] int arrived() const {
+    unsigned char number = 0;
+    return ::read(pipe_[0], &number, 1) == 1 ? number : 0;
+  }
+
+ private:
+  int pipe_[2] = {-1, -1};
+  std::array<struct sigaction, caught_signals.size()> old_{};
+};
+
+class EchoOff {
+ public:
+  explicit EchoOff(int terminal) : terminal_(terminal) {
+    if (::tcgetattr(terminal_, &old_) != 0) return;
+    termios quiet = old_;
+    quiet.c_lflag &= ~static_cast<tcflag_t>(ECHO | ECHONL);
+    quiet.c_lflag |= ICANON | ISIG;
+    ok_ = ::tcsetattr(terminal_, TCSAFLUSH, &quiet) == 0;
+  }
+  EchoOff(const EchoOff&) = delete;
+  EchoOff& operator=(const EchoOff&) = delete;
+  ~EchoOff() {
+    if (ok_) ::tcsetattr(terminal_, TCSAFLUSH, &old_);
+  }
+  [[nodiscard]] bool ok() const { return ok_; }
+
+ private:
+  int terminal_;
+  termios old_{};
+  bool ok_ = false;
+};
+
+void show(int terminal, std::string_view text) {
+  [[maybe_unused]] const ssize_t written = ::write(terminal, text.data(), text.size());
+}
+
+// One line, or as many as these words take: what is pasted together is one text, and an empty line ends it too.
+struct Wanted {
+  std::size_t words = 0;  // 0: one line
+};
+
+struct Line {
+  Result<SecretBytes> passphrase;
+  int signal = 0;  // arrived meanwhile; to be raised once everything is as it was
+};
+
+std::size_t count_words(ByteView text) {
+  std::size_t words = 0;
+  for (std::size_t i = 0; i < text.size(); ++i) words += text[i] > ' ' && (i == 0 || text[i - 1] <= ' ');
+  return words;
+}
+
+// Whether a line is there already: people do not type so fast.
+bool is_pasting(int terminal) {
+  constexpr int patience_ms = 100;
+  pollfd waiting{terminal, POLLIN, 0};
+  return ::poll(&waiting, 1, patience_ms) > 0;
+}
+
+// Waits for a line of the terminal or for a signal.
+Line read_line(int terminal, const SignalsHeld& signals, Wanted wanted) {
+  SecretBytes buffer(wanted.words == 0 ? line_size_max : long_text_size_max);
+  std::size_t size = 0;
+  while (true) {
+    std::array<pollfd, 2> waiting{{{terminal, POLLIN, 0}, {signals.wake_up(), POLLIN, 0}}};
+    if (::poll(waiting.data(), waiting.size(), -1) < 0 && errno != EINTR)
+      return {fail(ErrorKind::io, std::string("cannot wait for the terminal: ") + std::strerror(errno))};
+    if (const int signal = signals.arrived())
+      return {fail(ErrorKind::cancelled, "interrupted while asking for the passphrase"), signal};
+    if (waiting[0].revents == 0) continue;
+    std::uint8_t byte = 0;
+    const ssize_t got = ::read(terminal, &byte, 1);
+    if (got < 0 && (errno == EINTR || errno == EAGAIN)) continue;
+    if (got < 0) return {fail(ErrorKind::io, std::string("cannot read the terminal: ") + std::strerror(errno))};
+    const ByteView text = buffer.view().first(size);
+    if (wanted.words == 0 && (got == 0 || byte == '\n')) return {checked_line(text)};
+    if (got == 0) return {copy_of(text)};
+    if (byte == '\n' && !is_pasting(terminal)) {
+      const bool is_empty = text.empty() || text.back() == '\n';
+      if (is_empty || count_words(text) >= wanted.words) return {copy_of(text)};
+      show(terminal, "\nand the words after these: ");
+    }
+    if (size < buffer.size()) buffer.data()[size++] = byte;  // the rest of a line that is too long is dropped
+  }
+}
+
+Line ask_quietly(int terminal, std::string_view prompt, Wanted wanted, const SignalsHeld& signals) {
+  const EchoOff quiet(terminal);
+  if (!quiet.ok())
+    return {fail(ErrorKind::io, std::string("cannot switch off the terminal's echo: ") + std::strerror(errno))};
+  show(terminal, prompt);
+  Line line = read_line(terminal, signals, wanted);
+  show(terminal, "\n");
+  return line;
+}
+
+Line ask_once(int terminal, std::string_view prompt, Wanted wanted) {
+  const SignalsHeld signals;
+  if (!signals.ok()) return {fail(ErrorKind::io, std::string("cannot make a pipe: ") + std::strerror(errno))};
+  Line line = ask_quietly(terminal, prompt, wanted, signals);
+  // One that came after the line must not get lost.
+  if (line.signal == 0) line.signal = signals.arrived();
+  return line;
+}
+
+// Asks until a line came; a signal takes its effect in between, and after a stop (Ctrl-Z, fg) the prompt returns.
+Result<SecretBytes> ask(int terminal, std::string_view prompt, Wanted wanted = {}) {
+  while (true) {
+    Line line = ask_once(terminal, prompt, wanted);
+    if (line.signal == 0) return std::move(line.passphrase);
+    ::kill(::getpid(), line.signal);
+    const bool stops = line.signal == SIGTSTP || line.signal == SIGTTIN || line.signal == SIGTTOU;
+    if (!stops) return std::move(line.passphrase);
+  }
+}
+
+}  // namespace
+
+std::string doubts_about(const SecretBytes& passphrase) {
+  const bool plain = std::ranges::all_of(passphrase.view(), [](std::uint8_t byte) { return byte < 0x80; });
+  return plain ? ""
+               : "; it has characters beyond ASCII, such as accents or no-break spaces, which programs save in several "
+                 "ways: save the file as UTF-8, or type the passphrase anew";
+}
+
+Result<SecretBytes> passphrase_from_prompt(std::string_view prompt, Confirm confirm,
+                                           const std::filesystem::path& terminal) {
+  const files::Descriptor opened(::open(terminal.c_str(), O_RDWR | O_CLOEXEC | O_NOCTTY));
+  if (!opened.valid())
+    return fail(ErrorKind::unavailable,
+                "no terminal to ask for the passphrase: give it by a file descriptor or a file of mode 0600");
+  auto passphrase = ask(opened.get(), prompt);
+  if (passphrase && confirm == Confirm::yes) {
+    const auto again = ask(opened.get(), "Again: ");
+    if (!again) {
+      passphrase = std::unexpected(again.error());
+    } else if (!std::ranges::equal(passphrase->view(), again->view())) {
+      passphrase = fail(ErrorKind::invalid_input, "the two passphrases differ");
+    }
+  }
+  return passphrase;
+}
+
+Result<Passphrase> passphrase_from_descriptor(int descriptor) {
+  SecretBytes buffer(text_size_max);
+  std::size_t size = 0;
+  while (size < buffer.size() && !at_line_end(buffer.view().first(size))) {
+    // Byte by byte: what follows the line is somebody else's.
+    const ssize_t got = ::read(descriptor, buffer.data() + size, 1);
+    if (got < 0 && errno == EINTR) continue;
+    if (got < 0)
+      return fail(ErrorKind::io, "cannot read the passphrase from file descriptor " + std::to_string(descriptor) +
+                                     ": " + std::strerror(errno));
+    if (got == 0) break;
+    ++size;
+  }
+  return passphrase_of(buffer.view().first(size));
+}
+
+Result<Passphrase> passphrase_from_file(const std::filesystem::path& path) {
+  ZEF_TRY_ASSIGN(const auto& content, read_private_file(path, text_size_max));
+  auto passphrase = passphrase_of(content.view());
+  if (!passphrase) return fail(passphrase.error().kind, path.string() + ": " + passphrase.error().message);
+  return passphrase;
+}
+
+Result<SecretBytes> secret_text_from_prompt(std::string_view prompt, std::size_t words,
+                                            const std::filesystem::path& terminal) {
+  const files::Descriptor opened(::open(terminal.c_str(), O_RDWR | O_CLOEXEC | O_NOCTTY));
+  if (!opened.valid()) return fail(ErrorKind::unavailable, "no terminal to ask on");
+  return ask(opened.get(), prompt, {.words = words});
+}
+
+Result<SecretBytes> secret_text_from_descriptor(int descriptor) {
+  SecretBytes buffer(long_text_size_max + 1);
+  std::size_t size = 0;
+  while (size < buffer.size()) {
+    const ssize_t got = ::read(descriptor, buffer.data() + size, buffer.size() - size);
+    if (got < 0 && errno == EINTR) continue;
+    if (got < 0)
+      return fail(ErrorKind::io,
+                  "cannot read file descriptor " + std::to_string(descriptor) + ": " + std::strerror(errno));
+    if (got == 0) return plain_text(buffer.view().first(size));
+    size += static_cast<std::size_t>(got);
+  }
+  return fail(ErrorKind::invalid_input, "what file descriptor " + std::to_string(descriptor) + " gives is too long");
+}
+
+Result<SecretBytes> secret_text_from_file(const std::filesystem::path& path) {
+  ZEF_TRY_ASSIGN(const auto& content, read_private_file(path, long_text_size_max));
+  return plain_text(content.view());
+}
+
+}  // namespace zef::crypto

@@ -1,0 +1,220 @@
+#include "crypto/recovery_phrase.h"
+
+#include <openssl/evp.h>
+#include <sodium.h>
+
+#include <algorithm>
+#include <array>
+#include <string>
+
+#include "base/check.h"
+#include "crypto/recovery_words.h"
+#include "crypto/sha256.h"
+
+namespace zef::crypto {
+namespace {
+
+constexpr std::size_t word_bits = 11;
+constexpr std::size_t words_max = 24;
+constexpr std::size_t new_entropy_size = 16;
+constexpr std::size_t seed_size = 64;
+constexpr int seed_rounds = 2048;
+
+// Of n bytes n / 4 bits are the checksum.
+constexpr bool is_entropy_size(std::size_t size) { return size >= 16 && size <= 32 && size % 4 == 0; }
+constexpr bool is_words_count(std::size_t count) { return count >= 12 && count <= words_max && count % 3 == 0; }
+
+SecretBytes secret_of(ByteView bytes) {
+  SecretBytes copy(bytes.size());
+  std::ranges::copy(bytes, copy.data());
+  return copy;
+}
+
+// The places of a phrase's words in the list, two bytes each.
+class Places {
+ public:
+  void add(std::uint16_t place) { set(count_++, place); }
+  void set(std::size_t word, std::uint16_t place) {
+    bytes_.data()[2 * word] = static_cast<std::uint8_t>(place >> 8U);
+    bytes_.data()[2 * word + 1] = static_cast<std::uint8_t>(place);
+  }
+  [[nodiscard]] std::uint16_t operator[](std::size_t word) const {
+    const ByteView bytes = bytes_.view();
+    return static_cast<std::uint16_t>((bytes[2 * word] << 8U) | bytes[2 * word + 1]);
+  }
+  [[nodiscard]] std::size_t size() const { return count_; }
+
+ private:
+  SecretBytes bytes_{2 * words_max};
+  std::size_t count_ = 0;
+};
+
+Places places_of(ByteView entropy) {
+  SecretBytes bits(entropy.size() + 1);
+  std::ranges::copy(entropy, bits.data());
+  bits.data()[entropy.size()] = sha256(entropy).bytes[0];
+  Places places;
+  for (std::size_t word = 0; word < entropy.size() * 3 / 4; ++word) {
+    std::uint16_t place = 0;
+    for (std::size_t bit = word * word_bits; bit < (word + 1) * word_bits; ++bit)
+      place = static_cast<std::uint16_t>((place << 1U) | ((bits.view()[bit / 8] >> (7 - bit % 8)) & 1U));
+    places.add(place);
+  }
+  return places;
+}
+
+// Nothing if the checksum is another.
+std::optional<SecretBytes> entropy_of(const Places& places) {
+  SecretBytes bits(places.size() * word_bits / 8 + 1);
+  for (std::size_t bit = 0; bit < places.size() * word_bits; ++bit) {
+    const unsigned set = (places[bit / word_bits] >> (word_bits - 1 - bit % word_bits)) & 1U;
+    bits.data()[bit / 8] |= static_cast<std::uint8_t>(set << (7 - bit % 8));
+  }
+  SecretBytes entropy = secret_of(bits.view().first(places.size() / 3 * 4));
+  const std::size_t checked = places.size() / 3;  // bits
+  const std::uint8_t difference = bits.view()[entropy.size()] ^ sha256(entropy.view()).bytes[0];
+  if (difference >> (8 - checked) != 0) return std::nullopt;
+  return entropy;
+}
+
+// ---- text as people write it
+
+struct Character {
+  std::uint32_t code = 0;
+  std::size_t size = 1;  // bytes
+};
+
+// Of what is no UTF-8, one byte that stands for no letter.
+Character first_character(ByteView text) {
+  const std::uint8_t lead = text[0];
+  const std::size_t size = lead < 0x80 ? 1 : lead >= 0xf0 ? 4 : lead >= 0xe0 ? 3 : 2;
+  if (size == 1) return {lead, 1};
+  constexpr std::uint32_t no_letter = 0xfffd;
+  if (lead < 0xc0 || size > text.size()) return {no_letter, 1};
+  std::uint32_t code = lead & (0x7fU >> size);
+  for (std::size_t i = 1; i < size; ++i) {
+    if ((text[i] & 0xc0U) != 0x80) return {no_letter, 1};
+    code = (code << 6U) | (text[i] & 0x3fU);
+  }
+  return {code, size};
+}
+
+constexpr char nothing = 0;
+
+// A small letter, a space between words, nothing, or '?' for what no word of the list has.
+char plain(std::uint32_t code) {
+  constexpr std::uint32_t full_width = 0xff01 - 0x21;
+  if (code >= 0xff01 && code <= 0xff5e) code -= full_width;
+  if (code >= 'A' && code <= 'Z') return static_cast<char>(code - 'A' + 'a');
+  if (code >= 'a' && code <= 'z') return static_cast<char>(code);
+  if (code < 0x80 || code == 0xa0 || (code >= 0x2000 && code <= 0x200a) || code == 0x2028 || code == 0x2029 ||
+      code == 0x202f || code == 0x205f || code == 0x3000)
+    return ' ';
+  if (code == 0xfeff || code == 0xad || (code >= 0x200b && code <= 0x200d) || code == 0x2060) return nothing;
+  return '?';
+}
+
+// Not longer than the text.
+SecretBytes plain_words(ByteView text) {
+  SecretBytes buffer(text.size());
+  std::size_t size = 0;
+  while (!text.empty()) {
+    const Character character = first_character(text);
+    text = text.subspan(character.size);
+    if (const char letter = plain(character.code); letter != nothing)
+      buffer.data()[size++] = static_cast<std::uint8_t>(letter);
+  }
+  return secret_of(buffer.view().first(size));
+}
+
+Error unknown_word(std::size_t number, std::string_view word) {
+  constexpr std::size_t shown_max = 20;
+  const std::string shown(word.substr(0, shown_max));
+  return {ErrorKind::invalid_input, "word " + std::to_string(number) + " of the recovery phrase, '" + shown +
+                                        "', is none of the list; the nearest is '" +
+                                        std::string(nearest_recovery_word(shown)) + "'"};
+}
+
+// All are words of the list. The likely mistake is a word one letter away from the right one; with 12 words, one in
+// sixteen of the others fits by chance.
+Error wrong_checksum(Places places) {
+  constexpr std::size_t named_max = 3;
+  std::string message = "these words are no recovery phrase: one of them is wrong, or their order is";
+  std::size_t named = 0;
+  const auto& words = recovery_words();
+  for (std::size_t i = 0; i < places.size(); ++i) {
+    const std::uint16_t given = places[i];
+    for (std::uint16_t other = 0; other < words.size() && named < named_max; ++other) {
+      if (other == given || letters_between(words[given], words[other]) != 1) continue;
+      places.set(i, other);
+      if (!entropy_of(places)) continue;
+      message += named++ == 0 ? "; perhaps " : ", or ";
+      message += "word " + std::to_string(i + 1) + " is '" + std::string(words[other]) + "' and not '" +
+                 std::string(words[given]) + "'";
+    }
+    places.set(i, given);
+  }
+  return {ErrorKind::invalid_input, std::move(message)};
+}
+
+}  // namespace
+
+RecoveryPhrase RecoveryPhrase::generate() {
+  SecretBytes entropy(new_entropy_size);
+  randombytes_buf(entropy.data(), entropy.size());
+  return RecoveryPhrase(std::move(entropy));
+}
+
+Result<RecoveryPhrase> RecoveryPhrase::from_entropy(ByteView entropy) {
+  if (!is_entropy_size(entropy.size()))
+    return fail(ErrorKind::invalid_input, "a recovery phrase stands for 16, 20, 24, 28 or 32 bytes");
+  return RecoveryPhrase(secret_of(entropy));
+}
+
+Result<RecoveryPhrase> RecoveryPhrase::parse(ByteView text) {
+  if (text.size() > recovery_text_size_max)
+    return fail(ErrorKind::invalid_input, "this is too long for a recovery phrase");
+  const SecretBytes letters = plain_words(text);
+  std::string_view rest = as_text(letters.view());
+  Places places;
+  std::size_t count = 0;
+  while (true) {
+    rest.remove_prefix(std::min(rest.find_first_not_of(' '), rest.size()));
+    if (rest.empty()) break;
+    const std::string_view word = rest.substr(0, rest.find(' '));
+    rest.remove_prefix(word.size());
+    const auto place = find_recovery_word(word);
+    if (!place) return std::unexpected(unknown_word(count + 1, word));
+    if (count++ < words_max) places.add(*place);
+  }
+  if (!is_words_count(count))
+    return fail(ErrorKind::invalid_input,
+                "a recovery phrase has 12, 15, 18, 21 or 24 words, and this has " + std::to_string(count));
+  auto entropy = entropy_of(places);
+  if (!entropy) return std::unexpected(wrong_checksum(std::move(places)));
+  return RecoveryPhrase(std::move(*entropy));
+}
+
+SecretBytes RecoveryPhrase::text() const {
+  const Places places = places_of(entropy());
+  SecretBytes buffer(places.size() * (recovery_word_size_max + 1));
+  std::size_t size = 0;
+  for (std::size_t i = 0; i < places.size(); ++i) {
+    if (i > 0) buffer.data()[size++] = ' ';
+    for (const char letter : recovery_words()[places[i]]) buffer.data()[size++] = static_cast<std::uint8_t>(letter);
+  }
+  return secret_of(buffer.view().first(size));
+}
+
+SecretBytes RecoveryPhrase::seed(ByteView password) const {
+  const SecretBytes words = text();
+  Bytes salt = to_bytes(std::string_view("mnemonic"));
+  append(salt, password);
+  SecretBytes seed(seed_size);
+  ZEF_CHECK(PKCS5_PBKDF2_HMAC(as_text(words.view()).data(), static_cast<int>(words.size()), salt.data(),
+                              static_cast<int>(salt.size()), seed_rounds, EVP_sha512(), static_cast<int>(seed.size()),
+                              seed.data()) == 1);
+  return seed;
+}
+
+}  // namespace zef::crypto

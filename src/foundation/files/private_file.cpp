@@ -1,0 +1,57 @@
+#include "files/private_file.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <string>
+
+#include "files/files.h"
+
+namespace zef::files {
+namespace {
+
+std::unexpected<Error> private_file_error(const std::filesystem::path& path, const char* action, int error) {
+  return fail(error == ENOENT ? ErrorKind::not_found : ErrorKind::io,
+              path.string() + ": cannot " + action + ": " + std::strerror(error));
+}
+
+}  // namespace
+
+Result<Descriptor> open_private_file(const std::filesystem::path& path) {
+  // Not blocking, so that a pipe in the file's place cannot hang us before it is refused.
+  Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
+  if (!file.valid() && errno == ELOOP)
+    return fail(ErrorKind::refused, path.string() + ": is a symbolic link; name the file itself");
+  if (!file.valid()) return private_file_error(path, "open", errno);
+  // Of the open file, not of the name, so nobody can swap the file between check and use.
+  struct stat status{};
+  if (::fstat(file.get(), &status) != 0) return private_file_error(path, "examine", errno);
+  if (!S_ISREG(status.st_mode)) return fail(ErrorKind::refused, path.string() + ": is not a regular file");
+  if ((status.st_mode & 07777 & ~0600U) != 0)
+    return fail(ErrorKind::refused, path.string() + ": others may use this file; run: chmod 600 " + path.string());
+  return file;
+}
+
+// Written beside its place, synced, then linked there: link() never replaces, and a crash leaves either nothing or the
+// whole file (and perhaps a hidden temporary file).
+Result<void> write_private_file(const std::filesystem::path& path, ByteView content) {
+  const std::filesystem::path folder = path.has_parent_path() ? path.parent_path() : std::filesystem::path(".");
+  std::string temporary = (folder / ("." + path.filename().string() + ".XXXXXX")).string();
+  const Descriptor file(::mkostemp(temporary.data(), O_CLOEXEC));  // mode 0600
+  if (!file.valid()) return private_file_error(path, "create", errno);
+  const auto abandon = [&](const char* action) {
+    const int error = errno;
+    ::unlink(temporary.c_str());
+    if (error == EEXIST) return fail(ErrorKind::refused, path.string() + ": exists already and is not overwritten");
+    return private_file_error(path, action, error);
+  };
+  if (!write_all(file, content) || ::fsync(file.get()) != 0) return abandon("write");
+  if (::link(temporary.c_str(), path.c_str()) != 0) return abandon("create");
+  if (::unlink(temporary.c_str()) != 0) return private_file_error(path, "remove the temporary file of", errno);
+  return sync_folder_of(path);
+}
+
+}  // namespace zef::files

@@ -1,0 +1,327 @@
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <functional>
+#include <tuple>
+#include <unordered_map>
+#include <vector>
+
+#include "base/check.h"
+#include "base/log.h"
+#include "base/log_digest.h"
+#include "net/crowds.h"
+#include "net/rpc.h"
+#include "net/rpc_frame.h"
+
+namespace zef::net {
+
+struct RpcServer::Impl {
+  struct Peer {
+    std::unique_ptr<Connection> connection;
+    std::size_t unanswered = 0;
+    bool full = false;       // calls_per_connection_max reached: reading pauses until half are answered
+    bool congested = false;  // queued_bytes_pause reached: reading pauses until on_drained
+    bool finishing = false;
+    bool refused = false;  // was never opened for the handlers
+    MonotonicTime last_active{};
+    std::uint64_t held_before = 0;  // bytes, at the last look at all of them
+    int looks_unchanged = 0;
+  };
+
+  Impl(Executor& e, Transport& t, Handlers h, RpcServerOptions o)
+      : executor(e), transport(t), handlers(std::move(h)), options(o) {}
+
+  void accept(std::unique_ptr<Connection> connection);
+  void refuse(std::unique_ptr<Connection> connection);
+  void make_way(ConnectionId id);
+  void on_frame(ConnectionId id, ByteView frame);
+  void on_protocol_error(ConnectionId id, const Error& why);
+  void on_closed(ConnectionId id, const Error& why);
+  void on_drained(ConnectionId id);
+  void answered(Peer& peer);
+  void send_refusal(Connection& connection, const Error& why);
+  void finish_peer(Peer& peer);
+  void check_drained();
+  void sweep_idle();
+  void bound_memory();
+  [[nodiscard]] bool may_read(const Peer& peer) const { return !paused && !draining && !peer.full && !peer.congested; }
+
+  Executor& executor;
+  Transport& transport;
+  Handlers handlers;
+  RpcServerOptions options;
+  std::vector<std::unique_ptr<Listener>> listeners;
+  std::unordered_map<ConnectionId, Peer> peers;
+  std::uint64_t last_id = 0;
+  Crowds crowds;  // of those that are open
+  std::size_t opened = 0;
+  std::size_t unanswered = 0;
+  std::uint64_t refused_count = 0;
+  std::uint64_t answered_bytes = 0;
+  bool paused = false;
+  bool draining = false;
+  Callback on_all_drained;
+  TimerId idle_timer = TimerId::none;
+  TimerId memory_timer = TimerId::none;
+  TimerId drained_timer = TimerId::none;
+  log::Digest digest{executor, "net"};  // what strangers can cause at will
+};
+
+RpcServer::RpcServer(Executor& executor, Transport& transport, Handlers handlers, RpcServerOptions options)
+    : impl_(std::make_unique<Impl>(executor, transport, std::move(handlers), options)) {
+  ZEF_CHECK(impl_->handlers.on_call);
+  if (impl_->options.idle_time_max > Duration::zero()) impl_->sweep_idle();
+  if (impl_->options.held_bytes_max > 0) impl_->bound_memory();
+}
+
+RpcServer::~RpcServer() {
+  impl_->executor.cancel(impl_->idle_timer);
+  impl_->executor.cancel(impl_->memory_timer);
+  impl_->executor.cancel(impl_->drained_timer);
+}
+
+Result<Address> RpcServer::listen(const Address& address) {
+  ZEF_TRY_ASSIGN(auto& listener, impl_->transport.listen(address, impl_->options.limits,
+                                                         [impl = impl_.get()](std::unique_ptr<Connection> connection) {
+                                                           impl->accept(std::move(connection));
+                                                         }));
+  impl_->listeners.push_back(std::move(listener));
+  return impl_->listeners.back()->address();
+}
+
+void RpcServer::Impl::accept(std::unique_ptr<Connection> connection) {
+  if (draining) return;  // destroying it closes it
+  if (opened >= options.connections_max) {
+    const auto other = crowds.who_gives_way_to(connection->peer());
+    if (!other) return refuse(std::move(connection));
+    make_way(*other);
+  }
+  const auto id = static_cast<ConnectionId>(++last_id);
+  Peer& peer = peers[id];
+  peer.connection = std::move(connection);
+  peer.last_active = executor.now();
+  crowds.add(peer.connection->peer(), id);
+  ++opened;
+
+  Connection::Handlers calls;
+  calls.on_frame = [this, id](ByteView frame) { on_frame(id, frame); };
+  if (handlers.on_batch_end) calls.on_batch_end = [this, id] { handlers.on_batch_end(id); };
+  calls.on_drained = [this, id] { on_drained(id); };
+  calls.on_protocol_error = [this, id](const Error& why) { on_protocol_error(id, why); };
+  calls.on_closed = [this, id](const Error& why) { on_closed(id, why); };
+  peer.connection->start(std::move(calls));
+  if (paused) peer.connection->pause_reading();
+  if (log::enabled(log::Level::debug)) log::debug("net", "connection opened", {{"peer", peer.connection->peer()}});
+  // Last: it may finish this connection.
+  if (handlers.on_opened) handlers.on_opened(id, peer.connection->peer());
+}
+
+// Closed at once, so that its place is free: who has the most connections may not read what is said.
+void RpcServer::Impl::make_way(ConnectionId id) {
+  ++refused_count;
+  digest.warning("too many connections, one of the address with the most is closed",
+                 {{"peer", peers.at(id).connection->peer()}, {"open", opened}, {"refused_so_far", refused_count}});
+  on_closed(id, {ErrorKind::unavailable, "others have fewer connections"});
+}
+
+void RpcServer::Impl::refuse(std::unique_ptr<Connection> connection) {
+  ++refused_count;
+  digest.warning("too many connections, peer refused",
+                 {{"peer", connection->peer()}, {"open", opened}, {"refused_so_far", refused_count}});
+  if (peers.size() - opened >= options.refusals_max) return;
+  const auto id = static_cast<ConnectionId>(++last_id);
+  Peer& peer = peers[id];
+  peer.connection = std::move(connection);
+  peer.refused = true;
+  peer.finishing = true;
+  Connection::Handlers calls;
+  calls.on_closed = [this, id](const Error& why) { on_closed(id, why); };
+  peer.connection->start(std::move(calls));
+  send_refusal(*peer.connection,
+               {ErrorKind::unavailable, fmt::format("{} connections are open, no more are accepted: try again later",
+                                                    options.connections_max)});
+  peer.connection->finish();
+}
+
+void RpcServer::Impl::send_refusal(Connection& connection, const Error& why) {
+  if (!handlers.refusal_body) return;
+  Bytes frame;
+  write_rpc_frame(frame, refusal_request_id, handlers.refusal_body(why));
+  connection.send(frame);
+}
+
+void RpcServer::Impl::on_frame(ConnectionId id, ByteView frame) {
+  const auto found = peers.find(id);
+  ZEF_CHECK(found != peers.end());
+  Peer& peer = found->second;
+  if (peer.finishing) return;
+  const auto parsed = read_rpc_frame(frame);
+  if (!parsed || parsed->request_id == refusal_request_id) {
+    const Error why{ErrorKind::invalid_input, "a frame without a request id"};
+    on_protocol_error(id, why);
+    return finish_peer(peer);
+  }
+  peer.last_active = executor.now();
+  ++unanswered;
+  if (++peer.unanswered >= options.calls_per_connection_max && !peer.full) {
+    peer.full = true;
+    peer.connection->pause_reading();
+  }
+  // Last: it may answer at once, or finish this connection.
+  handlers.on_call(id, parsed->request_id, parsed->body);
+}
+
+void RpcServer::Impl::on_protocol_error(ConnectionId id, const Error& why) {
+  Peer& peer = peers.at(id);
+  digest.warning("peer broke the protocol", {{"peer", peer.connection->peer()}, {"why", why.message}});
+  send_refusal(*peer.connection, why);
+}
+
+void RpcServer::Impl::on_closed(ConnectionId id, const Error& why) {
+  auto gone = peers.extract(id);
+  ZEF_CHECK(!gone.empty());
+  const Peer& peer = gone.mapped();
+  if (log::enabled(log::Level::debug))
+    log::debug("net", "connection closed", {{"peer", peer.connection->peer()}, {"why", why.message}});
+  unanswered -= peer.unanswered;
+  if (!peer.refused) {
+    crowds.remove(peer.connection->peer(), id);
+    --opened;
+    if (handlers.on_closed) handlers.on_closed(id);
+  }
+  check_drained();
+}
+
+void RpcServer::Impl::on_drained(ConnectionId id) {
+  Peer& peer = peers.at(id);
+  if (std::exchange(peer.congested, false) && may_read(peer)) peer.connection->resume_reading();
+  if (handlers.on_drained) handlers.on_drained(id);
+}
+
+void RpcServer::respond(ConnectionId connection, std::uint64_t request_id, ByteView body) {
+  const auto found = impl_->peers.find(connection);
+  if (found == impl_->peers.end()) return;
+  Impl::Peer& peer = found->second;
+  Bytes frame;
+  write_rpc_frame(frame, request_id, body);
+  impl_->answered_bytes += frame.size();
+  peer.connection->send(frame);
+  if (!peer.congested && peer.connection->queued_bytes() > impl_->options.queued_bytes_pause) {
+    peer.congested = true;
+    peer.connection->pause_reading();
+  }
+  impl_->answered(peer);
+}
+
+std::uint64_t RpcServer::unsent_bytes(ConnectionId connection) const {
+  const auto found = impl_->peers.find(connection);
+  return found == impl_->peers.end() ? 0 : found->second.connection->queued_bytes();
+}
+
+void RpcServer::forget(ConnectionId connection) {
+  const auto found = impl_->peers.find(connection);
+  if (found != impl_->peers.end()) impl_->answered(found->second);
+}
+
+void RpcServer::Impl::answered(Peer& peer) {
+  ZEF_CHECK(peer.unanswered > 0 && unanswered > 0);  // each call is answered once
+  --peer.unanswered;
+  --unanswered;
+  peer.last_active = executor.now();
+  if (peer.full && peer.unanswered <= options.calls_per_connection_max / 2) {
+    peer.full = false;
+    if (may_read(peer)) peer.connection->resume_reading();
+  }
+  if (draining && peer.unanswered == 0) finish_peer(peer);
+}
+
+void RpcServer::finish(ConnectionId connection) {
+  const auto found = impl_->peers.find(connection);
+  if (found != impl_->peers.end()) impl_->finish_peer(found->second);
+}
+
+void RpcServer::Impl::finish_peer(Peer& peer) {
+  if (peer.finishing) return;
+  peer.finishing = true;
+  peer.connection->finish();
+}
+
+void RpcServer::pause_all() {
+  if (impl_->paused) return;
+  impl_->paused = true;
+  for (auto& [id, peer] : impl_->peers) peer.connection->pause_reading();
+}
+
+void RpcServer::resume_all() {
+  if (!impl_->paused) return;
+  impl_->paused = false;
+  for (auto& [id, peer] : impl_->peers) {
+    if (impl_->may_read(peer)) peer.connection->resume_reading();
+  }
+}
+
+void RpcServer::drain(Callback done) {
+  ZEF_CHECK(!impl_->draining);
+  impl_->draining = true;
+  impl_->on_all_drained = std::move(done);
+  impl_->listeners.clear();
+  for (auto& [id, peer] : impl_->peers) {
+    peer.connection->pause_reading();
+    if (peer.unanswered == 0) impl_->finish_peer(peer);
+  }
+  // Not inside this call.
+  impl_->drained_timer = impl_->executor.after(Duration::zero(), [impl = impl_.get()] { impl->check_drained(); });
+}
+
+void RpcServer::Impl::check_drained() {
+  if (!draining || !peers.empty()) return;
+  // By a post: it may destroy the server.
+  if (Callback done = std::exchange(on_all_drained, nullptr)) executor.post(std::move(done));
+}
+
+void RpcServer::Impl::sweep_idle() {
+  const MonotonicTime now = executor.now();
+  for (auto& [id, peer] : peers) {
+    if (peer.unanswered == 0 && now - peer.last_active >= options.idle_time_max) finish_peer(peer);
+  }
+  idle_timer = executor.after(options.idle_time_max / 4, [this] { sweep_idle(); });
+}
+
+void RpcServer::Impl::bound_memory() {
+  constexpr int stuck = 10;
+  std::uint64_t held = 0;
+  for (auto& [id, peer] : peers) {
+    const std::uint64_t bytes = peer.connection->held_bytes();
+    const bool unchanged = bytes == std::exchange(peer.held_before, bytes);
+    peer.looks_unchanged = unchanged && bytes > 0 ? peer.looks_unchanged + 1 : 0;  // who holds nothing is not stuck
+    held += bytes;
+  }
+  if (held > options.held_bytes_max) {
+    std::vector<std::tuple<bool, std::uint64_t, ConnectionId>> holders;
+    for (const auto& [id, peer] : peers) holders.emplace_back(peer.looks_unchanged >= stuck, peer.held_before, id);
+    std::ranges::sort(holders, std::greater());
+    for (const auto& [is_stuck, bytes, id] : holders) {
+      if (held <= options.held_bytes_max) break;
+      digest.warning("all connections hold too much; one is closed",
+                     {{"peer", peers.at(id).connection->peer()}, {"held_bytes", bytes}});
+      held -= bytes;
+      on_closed(id, {ErrorKind::unavailable, "it held too much memory"});
+    }
+  }
+  memory_timer = executor.after(std::chrono::milliseconds(100), [this] { bound_memory(); });
+}
+
+std::string RpcServer::peer_name(ConnectionId connection) const {
+  const auto found = impl_->peers.find(connection);
+  return found == impl_->peers.end() ? std::string() : found->second.connection->peer_name();
+}
+std::size_t RpcServer::connections() const { return impl_->opened; }
+std::size_t RpcServer::outstanding() const { return impl_->unanswered; }
+std::size_t RpcServer::outstanding(ConnectionId connection) const {
+  const auto found = impl_->peers.find(connection);
+  return found == impl_->peers.end() ? 0 : found->second.unanswered;
+}
+std::uint64_t RpcServer::refused_connections() const { return impl_->refused_count; }
+std::uint64_t RpcServer::answered_bytes() const { return impl_->answered_bytes; }
+
+}  // namespace zef::net

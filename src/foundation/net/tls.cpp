@@ -1,0 +1,231 @@
+#include "net/tls.h"
+
+#include <fmt/core.h>
+#include <openssl/bio.h>
+#include <openssl/buffer.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <climits>
+#include <cstring>
+
+#include "base/check.h"
+
+namespace zef::net {
+namespace {
+
+// What OpenSSL 3 allocates, rounded up.
+constexpr std::size_t record_buffer_bytes = 18U << 10;
+constexpr std::size_t handshake_bytes_max = 64U << 10;  // two record buffers and one for messages
+constexpr std::size_t hello_bytes_max = 192U << 10;  // a ClientHello may announce 128 KiB, and buffers grow by a third
+constexpr std::size_t kept_bytes_max = 1U << 10;     // of an empty memory BIO
+
+std::size_t capacity_of(BIO* bio) {
+  BUF_MEM* memory = nullptr;
+  BIO_get_mem_ptr(bio, &memory);
+  return memory == nullptr ? 0 : memory->max;
+}
+
+std::string last_openssl_reason() {
+  const unsigned long code = ERR_peek_last_error();
+  const char* const reason = ERR_reason_error_string(code);
+  return reason ? reason : "unknown reason";
+}
+
+Result<void> check_key_mode(const std::filesystem::path& path) {
+  struct stat status{};
+  if (::stat(path.c_str(), &status) != 0)
+    return fail(ErrorKind::not_found, fmt::format("cannot read the key {}: {}", path.string(), std::strerror(errno)));
+  if ((status.st_mode & 077) != 0) {
+    return fail(ErrorKind::refused, fmt::format("others may read the key {} (mode {:o}): run chmod 600 on it",
+                                                path.string(), status.st_mode & 0777));
+  }
+  return {};
+}
+
+Result<void> load_own(SSL_CTX* context, const std::filesystem::path& certificate, const std::filesystem::path& key) {
+  ERR_clear_error();
+  if (SSL_CTX_use_certificate_chain_file(context, certificate.c_str()) != 1) {
+    return fail(ErrorKind::not_found,
+                fmt::format("cannot read the certificate {}: {}", certificate.string(), last_openssl_reason()));
+  }
+  if (SSL_CTX_use_PrivateKey_file(context, key.c_str(), SSL_FILETYPE_PEM) != 1 ||
+      SSL_CTX_check_private_key(context) != 1) {
+    return fail(ErrorKind::invalid_input, fmt::format("the key {} cannot be used with the certificate {}: {}",
+                                                      key.string(), certificate.string(), last_openssl_reason()));
+  }
+  return {};
+}
+
+SSL_CTX* new_context(int oldest_version) {
+  SSL_CTX* const raw = SSL_CTX_new(TLS_method());
+  ZEF_CHECK(raw);
+  ZEF_CHECK(SSL_CTX_set_min_proto_version(raw, oldest_version) == 1);
+  // Connections are few and long: no resumption, hence no tickets to keep secret.
+  SSL_CTX_set_session_cache_mode(raw, SSL_SESS_CACHE_OFF);
+  SSL_CTX_set_num_tickets(raw, 0);
+  SSL_CTX_set_mode(raw, SSL_MODE_RELEASE_BUFFERS);
+  // An encrypted key must not make OpenSSL ask the terminal.
+  SSL_CTX_set_default_passwd_cb(raw, [](char*, int, int, void*) { return -1; });
+  return raw;
+}
+
+}  // namespace
+
+Result<std::shared_ptr<TlsContext>> TlsContext::load(const TlsFiles& files) {
+  ZEF_TRY(check_key_mode(files.key));
+  std::shared_ptr<TlsContext> context(new TlsContext(new_context(TLS1_3_VERSION)));
+  SSL_CTX_set_verify(context->context_, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+  SSL_CTX_set_verify_depth(context->context_, 1);
+  ERR_clear_error();
+  if (SSL_CTX_load_verify_locations(context->context_, files.ca.c_str(), nullptr) != 1) {
+    return fail(ErrorKind::not_found, fmt::format("cannot read the authority's certificate {}: {}", files.ca.string(),
+                                                  last_openssl_reason()));
+  }
+  ZEF_TRY(load_own(context->context_, files.certificate, files.key));
+  return context;
+}
+
+Result<std::shared_ptr<TlsContext>> TlsContext::load(const PublicTlsFiles& files) {
+  ZEF_TRY(check_key_mode(files.key));
+  std::shared_ptr<TlsContext> context(new TlsContext(new_context(TLS1_3_VERSION)));
+  ZEF_TRY(load_own(context->context_, files.certificate, files.key));
+  return context;
+}
+
+std::shared_ptr<TlsContext> TlsContext::for_clients() {
+  std::shared_ptr<TlsContext> context(new TlsContext(new_context(TLS1_2_VERSION)));  // load balancers may end at 1.2
+  SSL_CTX_set_verify(context->context_, SSL_VERIFY_PEER, nullptr);
+  SSL_CTX_set_default_verify_paths(context->context_);
+  return context;
+}
+
+TlsContext::~TlsContext() { SSL_CTX_free(context_); }
+
+ssl_st* TlsContext::new_server_session() const {
+  SSL* const session = SSL_new(context_);
+  ZEF_CHECK(session);
+  return session;
+}
+
+TlsSession::TlsSession(const TlsContext& context, Role role, const std::string& host)
+    : ssl_(SSL_new(context.context_)), wants_host_(!host.empty()) {
+  ZEF_CHECK(ssl_);
+  if (wants_host_ && X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl_), host.c_str()) != 1) {  // no IP address
+    ZEF_CHECK(SSL_set1_host(ssl_, host.c_str()) == 1 && SSL_set_tlsext_host_name(ssl_, host.c_str()) == 1);
+  }
+  BIO* const incoming = BIO_new(BIO_s_mem());
+  BIO* const outgoing = BIO_new(BIO_s_mem());
+  ZEF_CHECK(incoming && outgoing);
+  BIO_set_mem_eof_return(incoming, -1);  // an empty BIO means "later", not "end"
+  SSL_set_bio(ssl_, incoming, outgoing);
+  if (role == Role::client)
+    SSL_set_connect_state(ssl_);
+  else
+    SSL_set_accept_state(ssl_);
+}
+
+TlsSession::~TlsSession() { SSL_free(ssl_); }
+
+void TlsSession::feed(ByteView cipher) {
+  if (cipher.empty()) return;
+  ZEF_CHECK(cipher.size() <= INT_MAX);
+  const int size = static_cast<int>(cipher.size());
+  ZEF_CHECK(BIO_write(SSL_get_rbio(ssl_), cipher.data(), size) == size);
+}
+
+Result<bool> TlsSession::handshake() {
+  ERR_clear_error();
+  const int result = SSL_do_handshake(ssl_);
+  if (result == 1) return true;
+  if (SSL_get_error(ssl_, result) == SSL_ERROR_WANT_READ) return false;
+  return std::unexpected(explain());
+}
+
+Result<std::size_t> TlsSession::read(std::span<std::uint8_t> out) {
+  ERR_clear_error();
+  std::size_t got = 0;
+  const int result = SSL_read_ex(ssl_, out.data(), out.size(), &got);
+  if (result == 1) return got;
+  switch (SSL_get_error(ssl_, result)) {
+    case SSL_ERROR_WANT_READ: return 0;
+    case SSL_ERROR_ZERO_RETURN: return fail(ErrorKind::unavailable, "closed by the peer");
+    default: return std::unexpected(explain());
+  }
+}
+
+Result<void> TlsSession::write(ByteView plain) {
+  while (!plain.empty()) {
+    ERR_clear_error();
+    std::size_t wrote = 0;
+    if (SSL_write_ex(ssl_, plain.data(), std::min<std::size_t>(plain.size(), INT_MAX), &wrote) != 1)
+      return std::unexpected(explain());
+    plain = plain.subspan(wrote);
+  }
+  return {};
+}
+
+void TlsSession::shutdown() {
+  ERR_clear_error();
+  SSL_shutdown(ssl_);
+}
+
+void TlsSession::take_output(Bytes& out) {
+  BIO* const outgoing = SSL_get_wbio(ssl_);
+  char* data = nullptr;
+  const long size = BIO_get_mem_data(outgoing, &data);
+  if (size <= 0) return;
+  append(out, {reinterpret_cast<const std::uint8_t*>(data), static_cast<std::size_t>(size)});
+  (void)BIO_reset(outgoing);
+}
+
+bool TlsSession::has_input() const { return SSL_has_pending(ssl_) == 1 || BIO_ctrl_pending(SSL_get_rbio(ssl_)) > 0; }
+
+void TlsSession::release_buffers() {
+  for (BIO* const bio : {SSL_get_rbio(ssl_), SSL_get_wbio(ssl_)}) {
+    if (BIO_ctrl_pending(bio) > 0 || capacity_of(bio) <= kept_bytes_max) continue;
+    BUF_MEM* const empty = BUF_MEM_new();
+    ZEF_CHECK(empty && BIO_set_mem_buf(bio, empty, BIO_CLOSE) == 1);
+  }
+}
+
+std::size_t TlsSession::buffered_bytes_max() const {
+  if (SSL_in_before(ssl_) == 1 && BIO_number_written(SSL_get_rbio(ssl_)) == 0) return 0;
+  const std::size_t queued = capacity_of(SSL_get_rbio(ssl_)) + capacity_of(SSL_get_wbio(ssl_));
+  if (SSL_in_init(ssl_) == 1) {
+    // Until it has answered, OpenSSL allocates what the peer's next message announces.
+    std::array<std::uint8_t, 1> unused{};
+    return queued + (SSL_get_finished(ssl_, unused.data(), 0) == 0 ? hello_bytes_max : 0) + handshake_bytes_max;
+  }
+  // The second condition: the header of a record has been read, and its body is awaited.
+  const bool in_record = SSL_has_pending(ssl_) == 1 || std::string_view(SSL_rstate_string(ssl_)) != "RH";
+  return queued + (in_record ? record_buffer_bytes : 0);
+}
+
+std::string TlsSession::peer_name() const {
+  X509* const certificate = SSL_get0_peer_certificate(ssl_);
+  if (!certificate) return {};
+  char name[256];
+  const int size = X509_NAME_get_text_by_NID(X509_get_subject_name(certificate), NID_commonName, name, sizeof name);
+  return size > 0 ? std::string(name, static_cast<std::size_t>(size)) : std::string();
+}
+
+Error TlsSession::explain() const {
+  std::string message = "TLS: " + last_openssl_reason();
+  const long verified = SSL_get_verify_result(ssl_);
+  if (verified != X509_V_OK)
+    message += fmt::format(" (the peer's certificate: {})", X509_verify_cert_error_string(verified));
+  const bool unknown = verified == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY ||
+                       verified == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN ||
+                       verified == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT;
+  if (unknown && wants_host_)
+    message += "; SSL_CERT_FILE names a file of authorities to trust instead of this machine's";
+  return {ErrorKind::refused, message};
+}
+
+}  // namespace zef::net

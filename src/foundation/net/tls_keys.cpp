@@ -1,0 +1,64 @@
+#include "net/tls_keys.h"
+
+#include <sys/stat.h>
+
+#include <utility>
+
+#include "base/log.h"
+
+namespace zef::net {
+namespace {
+
+constexpr Duration look_every = std::chrono::seconds(10);
+
+}  // namespace
+
+TlsKeys::TlsKeys(Executor& executor, std::vector<std::filesystem::path> files, Load load)
+    : executor_(executor), files_(std::move(files)), load_(std::move(load)) {}
+
+Result<std::shared_ptr<TlsKeys>> TlsKeys::open(Executor& executor, const TlsFiles& files) {
+  return open(executor, {files.ca, files.certificate, files.key}, [files] { return TlsContext::load(files); });
+}
+
+Result<std::shared_ptr<TlsKeys>> TlsKeys::open(Executor& executor, const PublicTlsFiles& files) {
+  return open(executor, {files.certificate, files.key}, [files] { return TlsContext::load(files); });
+}
+
+Result<std::shared_ptr<TlsKeys>> TlsKeys::open(Executor& executor, std::vector<std::filesystem::path> files,
+                                               Load load) {
+  std::shared_ptr<TlsKeys> keys(new TlsKeys(executor, std::move(files), std::move(load)));
+  keys->loaded_ = keys->stamps();  // before they are read: what is written meanwhile is read again
+  ZEF_TRY_ASSIGN(auto& context, keys->load_());
+  keys->context_ = std::move(context);
+  keys->look_again_ = executor.now() + look_every;
+  return keys;
+}
+
+std::shared_ptr<TlsContext> TlsKeys::current() {
+  if (executor_.now() < look_again_) return context_;
+  look_again_ = executor_.now() + look_every;
+  std::vector<Stamp> stamps = this->stamps();
+  if (stamps == loaded_) return context_;
+  if (auto context = load_()) {
+    context_ = std::move(*context);
+    loaded_ = std::move(stamps);
+    log::info("net", "new connections use the new certificate {}", files_[files_.size() - 2].string());
+  } else if (stamps != refused_) {
+    log::warning("net", "the certificate of before stays in use: {}", context.error().message);
+    refused_ = std::move(stamps);
+  }
+  return context_;
+}
+
+std::vector<TlsKeys::Stamp> TlsKeys::stamps() const {
+  std::vector<Stamp> result;
+  for (const std::filesystem::path& file : files_) {
+    struct stat status{};
+    result.push_back(::stat(file.c_str(), &status) != 0
+                         ? Stamp{}
+                         : Stamp{status.st_ino, status.st_size, status.st_mtim.tv_sec, status.st_mtim.tv_nsec});
+  }
+  return result;
+}
+
+}  // namespace zef::net

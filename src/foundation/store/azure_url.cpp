@@ -1,0 +1,62 @@
+// From URLs, the environment and files to the options of the Azure provider.
+
+#include <fmt/core.h>
+
+#include <array>
+
+#include "store/azure_store.h"
+#include "store/signing.h"
+
+namespace zef::store {
+namespace {
+
+constexpr std::array<std::string_view, 4> azure_settings{"account", "endpoint", "ca", "key_file"};
+
+}  // namespace
+
+Result<AzureOptions> parse_azure_place(std::string_view url) {
+  ZEF_TRY_ASSIGN(const auto& parsed, parse_store_url(url, azure_settings));
+  AzureOptions out;
+  out.container = parsed.bucket;
+  out.prefix = parsed.prefix;
+  out.account = parsed.value("account");
+  if (out.account.empty() || out.account.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789") != std::string::npos)
+    return fail(ErrorKind::invalid_input,
+                "store URL: account=... names the storage account, of small letters and digits");
+  out.endpoint = parsed.value("endpoint");
+  if (out.endpoint.empty()) {
+    out.endpoint = fmt::format("https://{}.blob.core.windows.net", out.account);
+  } else if (auto good = check_endpoint(out.endpoint, true); !good) {
+    return std::unexpected(std::move(good.error()));
+  }
+  out.ca_file = parsed.value("ca");
+  out.key_file = parsed.value("key_file");
+  return out;
+}
+
+ObjectPlace place_of(const AzureOptions& options, std::string_view key) {
+  const std::size_t slash = options.endpoint.find('/', options.endpoint.find("://") + 3);
+  ObjectPlace place{.server = options.endpoint.substr(0, slash), .path = {}};
+  if (slash != std::string::npos) place.path = options.endpoint.substr(slash);
+  while (place.path.ends_with('/')) place.path.pop_back();
+  place.path += "/" + options.container;
+  if (!key.empty()) place.path += "/" + percent_encoded(fmt::format("{}{}", options.prefix, key), true);
+  return place;
+}
+
+Result<AzureOptions> parse_azure_url(std::string_view url, const Environment& environment) {
+  auto out = parse_azure_place(url);
+  if (!out) return std::unexpected(std::move(out.error()));
+  ZEF_TRY_ASSIGN(auto& keys, read_azure_keys(out->key_file, environment));
+  if (keys == AzureKeys{} && !has_workload_identity(environment))
+    return fail(ErrorKind::invalid_input,
+                fmt::format("no credentials for storage account {}: set AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN, "
+                            "name a file with the key by key_file=... in the URL, or give this workload an identity "
+                            "(AZURE_FEDERATED_TOKEN_FILE, AZURE_CLIENT_ID and AZURE_TENANT_ID)",
+                            out->account));
+  out->keys = std::move(keys);
+  out->environment = environment;
+  return out;
+}
+
+}  // namespace zef::store

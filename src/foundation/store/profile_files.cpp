@@ -1,0 +1,84 @@
+#include "store/profile_files.h"
+
+#include <algorithm>
+#include <fstream>
+#include <iterator>
+
+#include "store/text.h"
+
+namespace zef::store {
+namespace {
+
+constexpr std::string_view blanks = " \t";
+constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
+
+// A remark begins a line, or stands behind a space.
+std::string_view without_remark(std::string_view line) {
+  for (std::size_t i = 0; i < line.size(); ++i)
+    if ((line[i] == '#' || line[i] == ';') && (i == 0 || blanks.contains(line[i - 1]))) return line.substr(0, i);
+  return line;
+}
+
+// "[profile  a]" is named "profile a", and "[ b ]" "b"; names may stand in quotes.
+std::string name_of_section(std::string_view line) {
+  std::string name;
+  for (const char c : trimmed(line.substr(1, line.find(']') - 1), blanks)) {
+    if (c == '"' || c == '\'') continue;
+    const bool space = blanks.contains(c);
+    if (!space || !name.ends_with(' ')) name.push_back(space ? ' ' : c);
+  }
+  return name;
+}
+
+std::string in_home(const Environment& environment, std::string path) {
+  return path.starts_with("~/") ? environment("HOME") + path.substr(1) : path;
+}
+
+std::string text_of(const std::string& path) {
+  std::ifstream file(path, std::ios::binary);
+  return {std::istreambuf_iterator<char>(file), {}};
+}
+
+}  // namespace
+
+ProfileFiles profile_files(const Environment& environment, const std::string& variable_prefix) {
+  const auto path = [&](const char* variable, const char* usual) {
+    std::string named = environment(variable_prefix + variable);
+    return in_home(environment, named.empty() ? usual : std::move(named));
+  };
+  return {.credentials = path("SHARED_CREDENTIALS_FILE", "~/.aws/credentials"),
+          .config = path("CONFIG_FILE", "~/.aws/config")};
+}
+
+std::optional<ProfileSettings> settings_of(std::string_view text, std::string_view section) {
+  if (text.starts_with(byte_order_mark)) text.remove_prefix(byte_order_mark.size());
+  std::optional<ProfileSettings> settings;
+  bool inside = false;
+  while (!text.empty()) {
+    const std::size_t end = std::min(text.find_first_of("\r\n"), text.size());
+    const std::string_view line = trimmed(without_remark(text.substr(0, end)), blanks);
+    text.remove_prefix(std::min(text.size(), end + 1));
+    if (line.starts_with('[')) {
+      inside = line.contains(']') && name_of_section(line) == section;
+      if (inside && !settings) settings.emplace();
+    } else if (const auto equals = line.find('='); inside && equals != std::string_view::npos) {
+      std::string name(trimmed(line.substr(0, equals), blanks));
+      std::ranges::transform(name, name.begin(),
+                             [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
+      (*settings)[std::move(name)] = trimmed(line.substr(equals + 1), blanks);
+    }
+  }
+  return settings;
+}
+
+std::optional<ProfileSettings> read_profile(const ProfileFiles& files, std::string_view profile) {
+  auto settings = settings_of(text_of(files.credentials), profile);
+  const std::string config = text_of(files.config);
+  auto more = settings_of(config, "profile " + std::string(profile));
+  if (!more && profile == "default") more = settings_of(config, profile);
+  if (!settings) return more;
+  if (more) settings->merge(*more);
+  return settings;
+}
+
+}  // namespace zef::store

@@ -1,0 +1,175 @@
+#include "store/public_store.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+#include <utility>
+
+#include "files/descriptor.h"
+#include "http/client.h"
+#include "store/errors.h"
+#include "store/file_layout.h"
+#include "store/http_errors.h"
+#include "store/http_range.h"
+#include "store/open_store.h"
+#include "store/retrying_store.h"
+
+namespace zef::store {
+namespace {
+
+constexpr Duration patience = std::chrono::minutes(1);
+
+template <class T>
+Task<StoreResult<T>> read_only() {
+  co_return store_fail(StoreErrorKind::denied, "this store is only read");
+}
+
+class ReadOnlyStore : public ObjectStore {
+ public:
+  Task<StoreResult<PutIfAbsent>> put_if_absent(std::string /*key*/, Content /*bytes*/) override {
+    return read_only<PutIfAbsent>();
+  }
+  Task<StoreResult<PutIfMatch>> put_if_match(std::string /*key*/, Content /*bytes*/, Tag /*tag*/) override {
+    return read_only<PutIfMatch>();
+  }
+  Task<StoreResult<std::monostate>> del(std::string /*key*/) override { return read_only<std::monostate>(); }
+  Task<StoreResult<std::vector<std::string>>> list(std::string /*prefix*/, std::string /*start_after*/,
+                                                   std::size_t /*limit*/) override {
+    return read_only<std::vector<std::string>>();
+  }
+};
+
+// Its own path first, as buckets have it.
+std::vector<std::string> places(const std::string& key) {
+  auto all = places_of(FolderLayout::grouped, key);
+  std::ranges::reverse(all);
+  return all;
+}
+
+using Read = StoreResult<std::optional<Object>>;
+
+// ---- folders
+
+class ReadFolder final : public ReadOnlyStore {
+ public:
+  explicit ReadFolder(std::filesystem::path root) : root_(std::move(root)) {}
+
+  Task<Read> get(std::string key, std::optional<Range> range) override {
+    for (const std::string& place : places(key)) {
+      auto object = read(root_ / place, range);
+      if (!object || *object) co_return object;
+    }
+    co_return std::nullopt;
+  }
+
+ private:
+  static std::unexpected<StoreError> failed(const std::filesystem::path& path) {
+    const int error = errno;
+    return store_fail(StoreErrorKind::denied, fmt::format("{}: {}", path.string(), std::strerror(error)));
+  }
+  static Read read(const std::filesystem::path& path, const std::optional<Range>& range) {
+    const files::Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    if (!file.valid()) {
+      if (errno == ENOENT || errno == ENOTDIR) return std::nullopt;
+      return failed(path);
+    }
+    struct ::stat about{};
+    if (::fstat(file.get(), &about) != 0) return failed(path);
+    if (!S_ISREG(about.st_mode)) return std::nullopt;
+    const auto size = static_cast<std::uint64_t>(about.st_size);
+    const std::uint64_t from = std::min(range ? range->from : 0, size);
+    const std::uint64_t length = std::min(range ? range->length : size, size - from);
+    if (length > object_size_max) return store_fail(StoreErrorKind::corrupt, path.string() + ": it is too long");
+    Object object{.bytes = Bytes(length), .tag = {}};
+    for (std::uint64_t done = 0; done < length;) {
+      const ::ssize_t count =
+          ::pread(file.get(), object.bytes.data() + done, length - done, static_cast<::off_t>(from + done));
+      if (count < 0 && errno == EINTR) continue;
+      if (count < 0) return failed(path);
+      if (count == 0) return store_fail(StoreErrorKind::corrupt, path.string() + ": it became shorter");
+      done += static_cast<std::uint64_t>(count);
+    }
+    return object;
+  }
+
+  std::filesystem::path root_;
+};
+
+// ---- web servers
+
+class WebStore final : public ReadOnlyStore {
+ public:
+  WebStore(std::unique_ptr<http::Client> client, std::string url) : client_(std::move(client)), url_(std::move(url)) {}
+
+  Task<Read> get(std::string key, std::optional<Range> range) override {
+    for (const std::string& place : places(key)) {
+      auto object = co_await get_place(place, range);
+      if (!object || *object) co_return object;
+    }
+    co_return std::nullopt;
+  }
+
+ private:
+  Task<Read> get_place(std::string place, std::optional<Range> range) {
+    http::Request request{.url = url_ + place, .headers = {}, .body = {}, .total_timeout = {}};
+    if (range) request.headers.push_back({"Range", range_header(*range)});
+    auto answer = co_await client_->send(std::move(request));
+    if (!answer) co_return std::unexpected(to_store_error(answer.error()));
+    const int status = answer->status;
+    if (status == 200 || status == 206) {
+      if (range && status == 200) cut_to_range(*range, answer->body);
+      co_return Object{.bytes = std::move(answer->body), .tag = {}};
+    }
+    if (status == 404 || status == 410) co_return std::nullopt;
+    if (status == 416) co_return Object{};  // the range begins beyond its end
+    std::string message = fmt::format("{}{}: the server answers {}", url_, place, shown(refusal_of(*answer)));
+    if (status == 429) co_return store_fail(StoreErrorKind::throttled, std::move(message));
+    if (status >= 500 || status == 408 || status == 425)
+      co_return store_fail(StoreErrorKind::unavailable, std::move(message));
+    if (status / 100 == 3) message += "; redirects are not followed, so give the final URL";
+    co_return store_fail(StoreErrorKind::denied, std::move(message));
+  }
+
+  std::unique_ptr<http::Client> client_;
+  std::string url_;  // ends with '/'
+};
+
+Result<std::unique_ptr<ObjectStore>> open_plain(Executor& executor, std::string_view url, std::string_view part) {
+  if (url.starts_with("https://") || url.starts_with("http://")) {
+    if (url.find_first_of("?# ") != std::string_view::npos)
+      return fail(ErrorKind::invalid_input, fmt::format("\"{}\": '?', '#' and spaces are not taken in URLs", url));
+    ZEF_TRY_ASSIGN(auto& client, http::Client::make(executor, {.ca_file = {}, .body_max = object_size_max}));
+    return std::make_unique<WebStore>(std::move(client),
+                                      fmt::format("{}{}{}/", url, url.ends_with('/') ? "" : "/", part));
+  }
+  if (is_remote_store(url)) return open_store(executor, part_of_store(url, part));
+  if (url.starts_with("file://")) url.remove_prefix(std::string_view("file://").size());
+  if (url.find("://") != std::string_view::npos)
+    return fail(
+        ErrorKind::invalid_input,
+        fmt::format("\"{}\": not a place to read from; use a folder, https://, s3://, azure:// or gcs://", url));
+  const std::filesystem::path folder = std::filesystem::path(url) / part;
+  std::error_code error;
+  if (!std::filesystem::is_directory(folder, error))
+    return fail(ErrorKind::not_found, fmt::format("{}: there is no such folder", folder.string()));
+  return std::make_unique<ReadFolder>(folder);
+}
+
+}  // namespace
+
+Result<std::unique_ptr<ObjectStore>> open_public_store(Executor& executor, Rng& rng, std::string_view url,
+                                                       std::string_view part) {
+  auto opened = open_plain(executor, url, part);
+  if (!opened) return opened;
+  RetryOptions options;
+  options.get.deadline = patience;
+  return std::make_unique<RetryingStore>(std::move(*opened), executor, rng, options);
+}
+
+}  // namespace zef::store

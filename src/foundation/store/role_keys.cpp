@@ -1,0 +1,183 @@
+#include "store/role_keys.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+#include <fstream>
+#include <iterator>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <pugixml.hpp>
+
+#include "base/result.h"
+#include "store/errors.h"
+#include "store/http_errors.h"
+#include "store/text.h"
+
+namespace zef::store {
+namespace {
+
+// `who` begins the lines for people.
+Task<StoreResult<std::string>> ask(http::Client& client, http::Request request, std::string who) {
+  const auto answer = co_await client.send(std::move(request));
+  if (!answer)
+    co_return store_fail(StoreErrorKind::unavailable,
+                         fmt::format("no credentials: {} does not answer ({})", who, answer.error().message));
+  if (answer->status != 200)
+    co_return store_fail(
+        answer->status >= 500 || answer->status == 429 ? StoreErrorKind::unavailable : StoreErrorKind::denied,
+        fmt::format("no credentials: {} answers {}", who, answer->status));
+  co_return std::string(as_text(answer->body));
+}
+
+// What both services that speak JSON answer.
+LentKeys keys_in_json(const std::string& text, std::string_view who) {
+  const auto json = nlohmann::json::parse(text, nullptr, false);
+  const auto value = [&json](const char* name) {
+    return json.is_object() && json.contains(name) && json[name].is_string() ? json[name].get<std::string>()
+                                                                             : std::string();
+  };
+  Lent<SigningCredentials> lent{{value("AccessKeyId"), value("SecretAccessKey"), value("Token")},
+                                parse_time(value("Expiration"))};
+  if (lent.keys.access_key.empty() || lent.keys.secret_key.empty())
+    return store_fail(StoreErrorKind::unavailable, fmt::format("{} answers without credentials", who));
+  return lent;
+}
+
+// Keys go over plain http only from this machine, or from the addresses that Amazon's agents have.
+bool is_trusted_without_tls(std::string_view url) {
+  if (url.starts_with("https://")) return true;
+  constexpr std::string_view scheme = "http://";
+  if (!url.starts_with(scheme)) return false;
+  const std::string_view place = url.substr(scheme.size(), url.find_first_of("/?#", scheme.size()) - scheme.size());
+  const std::string_view host =
+      place.starts_with('[') ? place.substr(0, place.find(']') + 1) : place.substr(0, place.find(':'));
+  constexpr std::array<std::string_view, 6> agents{"169.254.170.2", "169.254.170.23", "[fd00:ec2::23]",
+                                                   "[::1]",         "localhost",      "127.0.0.1"};
+  return std::ranges::find(agents, host) != agents.end();
+}
+
+}  // namespace
+
+StoreResult<std::string> read_token(const std::string& path, std::string_view variable) {
+  std::ifstream file(path, std::ios::binary);
+  const std::string text{std::istreambuf_iterator<char>(file), {}};
+  const std::string_view token = trimmed(text);
+  if (token.empty())
+    return store_fail(StoreErrorKind::denied,
+                      fmt::format("the token file {} ({}) cannot be read, or is empty", path, variable));
+  return std::string(token);
+}
+
+// ---- beside a container
+
+bool container_lends_keys(const Environment& environment) {
+  return !environment("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI").empty() ||
+         !environment("AWS_CONTAINER_CREDENTIALS_FULL_URI").empty();
+}
+
+Task<LentKeys> keys_of_container(http::Client& client, const CredentialOptions& options) {
+  const std::string relative = options.environment("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
+  const std::string url = relative.empty() ? options.environment("AWS_CONTAINER_CREDENTIALS_FULL_URI")
+                                           : options.container_endpoint + relative;
+  if (relative.empty() && !is_trusted_without_tls(url))
+    co_return store_fail(StoreErrorKind::denied,
+                         "AWS_CONTAINER_CREDENTIALS_FULL_URI: over http only this machine and the container's agent "
+                         "are asked for credentials; use https");
+  std::string token = options.environment("AWS_CONTAINER_AUTHORIZATION_TOKEN");
+  if (const std::string file = options.environment("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"); !file.empty()) {
+    ZEF_CO_TRY_ASSIGN(auto& read, read_token(file, "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"));
+    token = std::move(read);
+  }
+  http::Request request{.url = url, .headers = {}, .body = nullptr, .total_timeout = std::nullopt};
+  if (!token.empty()) request.headers.push_back({"Authorization", token});
+  ZEF_CO_TRY_ASSIGN(const auto& text, co_await ask(client, std::move(request), "the container's credential service"));
+  co_return keys_in_json(text, "the container's credential service");
+}
+
+// ---- of a machine
+
+Task<LentKeys> keys_of_machine(http::Client& client, const CredentialOptions& options) {
+  constexpr std::string_view roles = "/latest/meta-data/iam/security-credentials/";
+  const std::string who =
+      fmt::format("neither the environment ({}ACCESS_KEY_ID) nor a file has any, and the machine's metadata service",
+                  options.variable_prefix);
+  std::string base = options.environment("AWS_EC2_METADATA_SERVICE_ENDPOINT");
+  if (base.empty()) base = options.metadata_endpoint;
+  while (base.ends_with('/')) base.pop_back();
+  const auto request = [&base](http::Method method, std::string_view path, http::Header header) {
+    return http::Request{.method = method,
+                         .url = fmt::format("{}{}", base, path),
+                         .headers = {std::move(header)},
+                         .body = nullptr,
+                         .total_timeout = std::nullopt};
+  };
+  ZEF_CO_TRY_ASSIGN(const auto& token, co_await ask(client,
+                                                    request(http::Method::put, "/latest/api/token",
+                                                            {"X-aws-ec2-metadata-token-ttl-seconds", "300"}),
+                                                    who));
+  const http::Header proof{"X-aws-ec2-metadata-token", token};
+  ZEF_CO_TRY_ASSIGN(const auto& listed,
+                    co_await ask(client, request(http::Method::get, roles, proof), who + ", asked for a role,"));
+  const std::string role(trimmed(std::string_view(listed).substr(0, listed.find('\n'))));
+  ZEF_CO_TRY_ASSIGN(
+      const auto& text,
+      co_await ask(client, request(http::Method::get, fmt::format("{}{}", roles, percent_encoded(role)), proof), who));
+  co_return keys_in_json(text, fmt::format("the metadata service, asked for the role \"{}\",", role));
+}
+
+// ---- of a web identity
+
+namespace {
+
+std::string token_service(const CredentialOptions& options) {
+  for (const char* variable : {"AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"}) {
+    std::string endpoint = options.environment(variable);
+    while (endpoint.ends_with('/')) endpoint.pop_back();
+    if (!endpoint.empty()) return endpoint;
+  }
+  return fmt::format("https://sts.{}.amazonaws.com{}", options.region, options.region.starts_with("cn-") ? ".cn" : "");
+}
+
+LentKeys keys_in_xml(const Bytes& body) {
+  pugi::xml_document document;
+  document.load_buffer(body.data(), body.size());
+  const pugi::xml_node keys =
+      document.child("AssumeRoleWithWebIdentityResponse").child("AssumeRoleWithWebIdentityResult").child("Credentials");
+  Lent<SigningCredentials> lent{
+      {keys.child_value("AccessKeyId"), keys.child_value("SecretAccessKey"), keys.child_value("SessionToken")},
+      parse_time(keys.child_value("Expiration"))};
+  if (lent.keys.access_key.empty() || lent.keys.secret_key.empty())
+    return store_fail(StoreErrorKind::unavailable, "the token service (STS) answers without credentials");
+  return lent;
+}
+
+}  // namespace
+
+Task<LentKeys> keys_of_web_identity(http::Client& client, const CredentialOptions& options, WebIdentity identity) {
+  ZEF_CO_TRY_ASSIGN(const auto& token, read_token(identity.token_file, "AWS_WEB_IDENTITY_TOKEN_FILE"));
+  const Query form{{"Action", "AssumeRoleWithWebIdentity"},
+                   {"Version", "2011-06-15"},
+                   {"RoleArn", identity.role},
+                   {"RoleSessionName", identity.session.empty() ? "zef" : identity.session},
+                   {"WebIdentityToken", token}};
+  const std::string endpoint = token_service(options);
+  const auto answer = co_await client.send({.method = http::Method::post,
+                                            .url = endpoint + "/",
+                                            .headers = {{"Content-Type", "application/x-www-form-urlencoded"}},
+                                            .body = content(to_bytes(canonical_query(form))),
+                                            .total_timeout = std::chrono::seconds(10)});
+  if (!answer)
+    co_return store_fail(StoreErrorKind::unavailable, fmt::format("no credentials: the token service (STS) does not "
+                                                                  "answer ({})",
+                                                                  answer.error().message));
+  if (answer->status == 200) co_return keys_in_xml(answer->body);
+  const Refusal refusal = refusal_of(*answer);
+  const bool passes = answer->status >= 500 || answer->status == 429 || refusal.code == "IDPCommunicationError";
+  co_return store_fail(passes ? StoreErrorKind::unavailable : StoreErrorKind::denied,
+                       fmt::format("the token service (STS) lends no keys of the role {} for the token in {} ({})",
+                                   identity.role, identity.token_file, shown(refusal)));
+}
+
+}  // namespace zef::store

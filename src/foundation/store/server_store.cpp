@@ -1,0 +1,77 @@
+#include "store/server_store.h"
+
+#include "base/log.h"
+#include "store/errors.h"
+#include "store/faulty_store.h"
+#include "store/open_store.h"
+#include "store/retrying_store.h"
+
+namespace zef::store {
+
+Result<std::unique_ptr<ServerStore>> ServerStore::open(Executor& executor, Rng& rng, const std::string& url,
+                                                       std::size_t threads) {
+  OpenOptions options;
+  options.file.threads = threads;
+  ZEF_TRY_ASSIGN(auto& opened, open_store(executor, url, options));
+  auto made = std::make_unique<ServerStore>();
+  made->keys_ = dynamic_cast<const KeyHolder*>(opened.get());
+  if (is_slow_store(url)) {
+    const FaultPlan latency{.delay_min = std::chrono::milliseconds(20), .delay_max = std::chrono::milliseconds(40)};
+    opened = std::make_unique<FaultyStore>(std::move(opened), executor, rng, latency);
+  }
+  auto metered = std::make_unique<MeteredStore>(std::move(opened), executor);
+  made->url_ = url;
+  made->executor_ = &executor;
+  made->metered_ = metered.get();
+  auto watched = std::make_unique<WatchedStore>(std::move(metered), executor, rng);
+  made->watched_ = watched.get();
+  std::unique_ptr<ObjectStore> below = std::move(watched);
+  if (has_latency(url)) {
+    auto hedging = std::make_unique<HedgingStore>(std::move(below), executor);
+    made->hedging_ = hedging.get();
+    below = std::move(hedging);
+  }
+  // Writes are tried until their outcome is known; whoever reads for somebody else's sake must answer in time.
+  const RetryPolicy reads{.deadline = std::chrono::seconds(30)};
+  made->top_ = std::make_unique<RetryingStore>(std::move(below), executor, rng,
+                                               RetryOptions{.put = {}, .get = reads, .list = reads});
+  return made;
+}
+
+void ServerStore::log_trouble() {
+  watched_->on_trouble([](bool over, const std::string& line) {
+    log::write(over ? log::Level::info : log::Level::error, "store", line);
+  });
+  watched_->look_now_and_then();
+}
+
+namespace {
+
+Task<> try_to_read(ObjectStore& store, Executor& executor, Duration time_max, Result<void>& outcome, Event& done) {
+  const MonotonicTime give_up = executor.now() + time_max;
+  for (;;) {
+    const auto read = co_await store.get("network");
+    if (read) outcome = {};
+    if (!read) outcome = std::unexpected(to_error(read.error()));
+    if (read || executor.now() >= give_up) break;
+    co_await sleep_for(executor, std::chrono::seconds(1));
+  }
+  done.set();
+}
+
+}  // namespace
+
+Task<Result<void>> ServerStore::reach() {
+  constexpr Duration time_max = std::chrono::seconds(4);  // no try begins after it
+  constexpr Duration one_try = std::chrono::seconds(1);
+  Result<void> outcome = fail(ErrorKind::unavailable, "it does not answer");
+  Event done(*executor_);
+  TaskScope scope;
+  scope.spawn(try_to_read(*watched_, *executor_, time_max, outcome, done));
+  co_await done.wait_for(time_max + one_try);
+  if (!outcome)
+    outcome.error().message = "the store cannot be used; check --store and its credentials: " + outcome.error().message;
+  co_return outcome;
+}
+
+}  // namespace zef::store

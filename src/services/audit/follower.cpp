@@ -1,0 +1,164 @@
+#include "audit/follower.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "audit/heads.h"
+#include "base/parallel.h"
+
+namespace zef::audit {
+namespace {
+
+using namespace protocol;
+
+constexpr std::size_t accounts_at_a_time = 64;
+constexpr std::size_t accounts_max = 4096;  // in memory, but for those that wait
+constexpr int follow_tries_max = 40;
+constexpr Duration pause = std::chrono::milliseconds(250);
+
+}  // namespace
+
+Task<Result<void>> Follower::follow(store::ObjectStore& certified) {
+  PublicReader reader(certified, "certified");
+  Heads heads(reader, parts_.network);
+  ZEF_CO_TRY_ASSIGN(const auto& newest, co_await heads.newest(1));
+  if (newest == nullptr) co_return nothing_published();
+  for (;;) {
+    const std::uint64_t accounts = figures_.accounts;
+    left_out_ = 0;
+    ZEF_CO_TRY(co_await read_all(reader, newest->head));
+    ZEF_CO_TRY(co_await bring_waiting());
+    if (left_out_ == 0 || figures_.accounts == accounts) break;
+    co_await sleep_for(parts_.executor, 4 * pause);  // some may be open then
+  }
+  figures_.waiting = waiting_.size() + left_out_;
+  co_return Result<void>{};
+}
+
+Task<Result<void>> Follower::read_all(PublicReader& reader, books::Head head) {
+  for (std::size_t group = 0; group < head.catalogs.size(); ++group) {
+    if (!head.catalogs[group]) continue;
+    ZEF_CO_TRY_ASSIGN(const auto& catalog, co_await read_catalog(reader, head, group));
+    for (const books::Shelf& shelf : catalog.shelves)
+      for (const books::PublicBook& book : shelf.books) ZEF_CO_TRY(co_await read_book(reader, book));
+  }
+  co_return Result<void>{};
+}
+
+// What was executed before opens accounts, a little later.
+Task<Result<void>> Follower::bring_waiting() {
+  for (int i = 0; i < follow_tries_max && !waiting_.empty(); ++i) {
+    const std::size_t before = waiting_.size();
+    co_await sleep_for(parts_.executor, pause);
+    std::map<Uid, Executed> all;
+    for (auto& [uid, waiting] : std::exchange(waiting_, {})) all.emplace(uid, std::move(waiting.executed));
+    waiting_bytes_ = 0;
+    ZEF_CO_TRY(co_await bring_all(std::move(all)));
+    if (waiting_.size() == before && i > 3) break;
+  }
+  co_return Result<void>{};
+}
+
+Task<Result<void>> Follower::read_book(PublicReader& reader, books::PublicBook book) {
+  if (read_.contains(book.hash)) co_return Result<void>{};
+  BlockReader<books::Index> blocks(reader, books::book_key(book.hash), book.index_bytes, book.bytes);
+  ZEF_CO_TRY(co_await blocks.open(book.hash, 0));
+  const auto& merged = blocks.index().title().merged;
+  const bool known = !merged.empty() && std::ranges::all_of(merged, [&](const Hash& it) { return read_.contains(it); });
+  const std::uint64_t left_out = left_out_;
+  std::map<Uid, Executed> accounts;
+  while (!known) {
+    ZEF_CO_TRY_ASSIGN(auto& chapters, co_await blocks.next());
+    for (books::Chapter& chapter : chapters)
+      if (!chapter.executed.empty()) std::ranges::move(chapter.executed, std::back_inserter(accounts[chapter.account]));
+    if (!chapters.empty() && accounts.size() < accounts_max) continue;
+    ZEF_CO_TRY(co_await bring_all(std::exchange(accounts, {})));
+    if (chapters.empty()) break;
+  }
+  if (left_out_ == left_out) read_.insert(book.hash);
+  ++figures_.books;
+  co_return Result<void>{};
+}
+
+Task<Result<void>> Follower::bring_all(std::map<Uid, Executed> accounts) {
+  std::vector<std::pair<Uid, Executed>> all;
+  for (auto& [uid, executed] : accounts) {
+    auto waiting = waiting_.extract(uid);
+    if (!waiting.empty()) {
+      waiting_bytes_ -= waiting.mapped().bytes;
+      std::ranges::move(executed, std::back_inserter(waiting.mapped().executed));
+      executed = std::move(waiting.mapped().executed);
+    }
+    all.emplace_back(uid, std::move(executed));
+  }
+  Result<void> outcome;
+  co_await in_parallel(parts_.executor, all.size(), accounts_at_a_time,
+                       [&](std::size_t i) { return bring_one(all[i].first, std::move(all[i].second), outcome); });
+  co_return outcome;
+}
+
+Task<void> Follower::bring_one(Uid account, Executed executed, Result<void>& outcome) {
+  if (!outcome) co_return;
+  const auto step = co_await bring(account, executed);
+  if (!step)
+    outcome = std::unexpected(step.error());
+  else if (*step == Step::waits)
+    keep(std::move(account), std::move(executed));
+}
+
+void Follower::keep(Uid account, Executed executed) {
+  const std::size_t bytes = codec::encode(executed).size();
+  if (waiting_bytes_ + bytes > waiting_bytes_max_) {
+    ++left_out_;
+    return;
+  }
+  waiting_bytes_ += bytes;
+  waiting_.emplace(std::move(account), Waiting{std::move(executed), bytes});
+}
+
+// The newest first: the answer says how far the validator is, and so what comes next.
+Task<Result<Follower::Step>> Follower::bring(const Uid& account, const Executed& executed) {
+  const auto end_of = [](const books::Certified& it) {
+    const auto numbers = books::numbers_of(it);
+    return numbers ? numbers->end : SequenceNumber();
+  };
+  const books::Certified* next = &*std::ranges::max_element(executed, {}, end_of);
+  const SequenceNumber end = end_of(*next);
+  bool is_new = false;
+  std::optional<SequenceNumber> before;
+  for (int tries = 0; tries < follow_tries_max;) {
+    ++figures_.proofs;
+    ZEF_CO_TRY_ASSIGN(const auto& answer, co_await parts_.submit(books::proof_of(parts_.network.id, account, *next)));
+    const auto* state = std::get_if<SignedAccountState>(&answer);
+    const auto* refused = std::get_if<Refused>(&answer);
+    if (state == nullptr && refused == nullptr) co_return fail(ErrorKind::corrupt, "an answer to another question");
+    const auto* missing = refused != nullptr ? std::get_if<MissingOperations>(&refused->why) : nullptr;
+    if (state != nullptr || missing != nullptr) {
+      const SequenceNumber has = state != nullptr ? state->state.next : missing->next;
+      if (has >= end) {
+        if (is_new) ++figures_.accounts;
+        co_return Step::done;
+      }
+      is_new = true;
+      if (std::exchange(before, has) == has) ++tries;  // it does not go on
+      const auto found = std::ranges::find_if(executed, [&](const books::Certified& it) {
+        const auto numbers = books::numbers_of(it);
+        return numbers && numbers->first <= has && has < numbers->end;
+      });
+      if (found == executed.end()) co_return Step::waits;  // another book has it
+      next = &*found;
+    } else if (std::holds_alternative<InactiveAccount>(refused->why) ||
+               std::holds_alternative<TestimonyNeeded>(refused->why)) {
+      co_return Step::waits;
+    } else if (std::holds_alternative<Overloaded>(refused->why) || std::holds_alternative<Unavailable>(refused->why)) {
+      ++tries;
+      co_await sleep_for(parts_.executor, pause);
+    } else {
+      co_return fail(ErrorKind::refused, "account " + account.text() + ": " + protocol::describe(refused->why));
+    }
+  }
+  co_return fail(ErrorKind::unavailable, "the validator is too busy to take what it lacks; try again later");
+}
+
+}  // namespace zef::audit

@@ -1,0 +1,353 @@
+// Whatever a mirror damages, and whatever a validator says falsely with its own key, is found.
+#include <gtest/gtest.h>
+
+#include <random>
+
+#include "audit/testing/local_audit.h"
+#include "books/testing/public_validator.h"
+#include "crypto/sha256.h"
+
+namespace zef::audit {
+namespace {
+
+using namespace protocol;
+using books::AccountRow;
+using books::Chapter;
+using books::testing::PublicValidator;
+using protocol::testing::TestNetwork;
+using testing::LocalAudit;
+
+constexpr std::uint64_t tries = 25;  // for each life
+
+const TestNetwork& tampered_network() {
+  static const TestNetwork net({.accounts = 12, .fees = protocol::testing::test_fees});
+  return net;
+}
+
+struct Buckets {
+  std::shared_ptr<store::MemoryState> certified = std::make_shared<store::MemoryState>();
+  std::shared_ptr<store::MemoryState> states = std::make_shared<store::MemoryState>();
+};
+
+std::optional<Bytes> get(const store::MemoryState& bucket, const std::string& key) {
+  const auto object = bucket.get(key, std::nullopt).value();
+  return object ? std::optional(object->bytes) : std::nullopt;
+}
+
+// ---- mirrors
+
+// What a reader of the newest head meets.
+std::vector<std::pair<bool, std::string>> files_of_newest(const Buckets& buckets) {
+  std::uint64_t number = 0;
+  while (get(*buckets.certified, books::head_key(number + 1))) ++number;
+  const auto head =
+      books::open_head(tampered_network().network(), get(*buckets.certified, books::head_key(number)).value()).value();
+  std::vector<std::pair<bool, std::string>> files{{true, "head"}, {true, books::head_key(number)}};
+  for (std::size_t group = 0; group < ledger::group_count; ++group) {
+    files.emplace_back(true, books::catalog_key(head.catalogs[group].value()));
+    const auto catalog = books::open_catalog(head, group, get(*buckets.certified, files.back().second).value()).value();
+    for (const books::Shelf& shelf : catalog.shelves) {
+      for (const auto& book : shelf.books) files.emplace_back(true, books::book_key(book.hash));
+      if (shelf.table) files.emplace_back(false, books::table_key(shelf.table->hash));
+    }
+  }
+  return files;
+}
+
+Buckets copy_of(const Buckets& from) {
+  Buckets copy;
+  for (const auto& [source, target] : {std::pair(from.certified, copy.certified), std::pair(from.states, copy.states)})
+    for (const std::string& key : source->list("", "", 1'000'000).value())
+      EXPECT_TRUE(target->put_if_absent(key, store::content(get(*source, key).value())));
+  return copy;
+}
+
+class Mirrors : public ::testing::TestWithParam<std::uint64_t> {};
+
+TEST_P(Mirrors, that_damage_anything_are_found) {
+  PublicValidator validator(tampered_network(), {.workers = 2, .seed = GetParam()});
+  validator.live(400);
+  validator.settle();
+  const Buckets whole{validator.certified(), validator.states()};
+  const auto files = files_of_newest(whole);
+  std::mt19937_64 random(GetParam());
+  for (std::uint64_t i = 0; i < tries; ++i) {
+    const Buckets mirror = copy_of(whole);
+    const auto& [is_certified, key] = files[i < 2 ? i : random() % files.size()];
+    store::MemoryState& bucket = is_certified ? *mirror.certified : *mirror.states;
+    Bytes bytes = get(bucket, key).value();
+    const auto kind = random() % 4;
+    if (kind == 0 && key != "head") {  // without its copy of the newest head, a reader begins with the first one
+      ASSERT_TRUE(bucket.del(key));
+    } else if (kind == 1) {
+      bytes.resize(random() % bytes.size());
+      bucket.damage(key, bytes);
+    } else if (const auto& [other_is_certified, other] = files[random() % files.size()];
+               kind == 2 && is_certified == other_is_certified && get(bucket, other) != bytes) {
+      bucket.damage(key, get(bucket, other).value());
+    } else {
+      bytes[random() % bytes.size()] ^= static_cast<std::uint8_t>(1U << random() % 8);
+      bucket.damage(key, bytes);
+    }
+    LocalAudit audit(tampered_network(), mirror.certified, mirror.states);
+    const auto done = audit.advance();
+    EXPECT_TRUE(!done || audit.faults() != "") << "kind " << kind << " of " << key << ", try " << i;
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, Mirrors, ::testing::Range<std::uint64_t>(1, 1 + testing::seeds_or(4)));
+
+// ---- validators
+
+// A past that somebody has changed, with the states that follow from it.
+class FalsePast {
+ public:
+  FalsePast(PublicValidator& validator, std::uint64_t seed)
+      : chapters_(validator.past()), rows_(validator.rows()), random_(seed) {}
+
+  // Signed by the validator, and seen by all its workers, so that nothing is open.
+  [[nodiscard]] Buckets publish() const {
+    Buckets buckets;
+    zef::testing::ManualExecutor executor;
+    const auto certified = store::make_memory_store(executor, buckets.certified);
+    const auto states = store::make_memory_store(executor, buckets.states);
+    books::Publisher publisher({.executor = executor,
+                                .certified = *certified,
+                                .states = *states,
+                                .network = tampered_network().network(),
+                                .validator = {},
+                                .key = tampered_network().validator_key(0)});
+    for (std::uint64_t seen = 0; seen < 2; ++seen) {
+      std::map<Hash, store::Content> written;
+      std::vector<books::Publisher::Part> parts;
+      for (std::uint32_t group = 0; group < ledger::group_count; ++group)
+        parts.push_back(part_of(group, seen, written));
+      const auto read = [&](const books::PublicBook& book) { return give(written.at(book.hash)); };
+      EXPECT_TRUE(executor.run_until(publisher.publish(std::move(parts), read)));
+    }
+    return buckets;
+  }
+
+  // One false thing, and nothing that gives it away at once. False: there was no place for it.
+  bool lie(std::size_t kind) {
+    switch (kind) {
+      case 0: return credit_nobody_paid(true);
+      case 1: return credit_nobody_paid(false);
+      case 2: return other_amount();
+      case 3: return credit_twice();
+      case 4: return hide_credit();
+      case 5: return other_state();
+      case 6: return other_request();
+      case 7: return take_request_back();
+      case 8: return other_votes();
+      case 9: return skip_requests();
+      default: return account_from_nowhere();
+    }
+  }
+  static constexpr std::size_t kinds = 11;
+
+ private:
+  static Task<Result<store::Content>> give(store::Content bytes) { co_return bytes; }
+
+  books::Publisher::Part part_of(std::uint32_t group, std::uint64_t seen,
+                                 std::map<Hash, store::Content>& written) const {
+    const auto is_here = [&](const Uid& account) { return shard_of(account).value() / books::group_shards == group; };
+    books::Publisher::Part part{.group = group, .shelf = {.shards = {}, .seen = seen, .books = {}, .table = {}}};
+    for (std::size_t i = 0; i < books::group_shards; ++i)
+      part.shelf.shards.emplace_back(static_cast<std::uint16_t>(group * books::group_shards + i));
+    books::BookWriter book(
+        {.network = tampered_network().id(), .validator = {}, .group = group, .tier = 0, .merged = {}});
+    books::TableWriter table({.network = tampered_network().id(), .validator = {}, .group = group});
+    for (const Chapter& chapter : in_order(chapters_))
+      if (is_here(chapter.account)) book.add(chapter);
+    for (const AccountRow& row : in_order(rows_))
+      if (is_here(row.account)) table.add(row);
+    part.table = std::move(table).finish();
+    if (book.empty()) return part;
+    books::WrittenBook done = std::move(book).finish();
+    part.shelf.books.push_back({done.hash, done.index_bytes, done.bytes.size(), 0});
+    written.emplace(done.hash, store::content(std::move(done.bytes)));
+    return part;
+  }
+  template <class Entry>
+  static std::vector<Entry> in_order(std::vector<Entry> entries) {
+    std::ranges::sort(entries, {}, [](const Entry& it) { return std::pair(shard_of(it.account), it.account); });
+    return entries;
+  }
+
+  std::size_t below(std::size_t bound) { return random_() % bound; }
+  Chapter& some_chapter() { return chapters_[below(chapters_.size())]; }
+  AccountRow& row_of(const Uid& account) { return *std::ranges::find(rows_, account, &AccountRow::account); }
+  // By value: the credit may be one of the chapter's own, which moves when the list grows.
+  void add_credit(Chapter& chapter, ReceivedCredit credit) {
+    chapter.received.push_back(credit);
+    change(chapter.account, credit.amount.value(), 1);
+  }
+  // So that the state still follows from what the account is said to have received.
+  void change(const Uid& account, Balance balance, int received = 0) {
+    AccountRow& row = row_of(account);
+    if (!row.closed) row.balance += balance;
+    row.received += static_cast<std::uint64_t>(received);
+  }
+
+  bool credit_nobody_paid(bool from_a_request) {
+    const Uid sender = some_chapter().account;
+    const std::uint64_t next = row_of(sender).next.value();
+    if (from_a_request && next == 0) return false;
+    const std::uint64_t number = from_a_request ? below(next) : next + below(9);
+    add_credit(some_chapter(), {sender, SequenceNumber(number), Amount(1'000'000 + below(9))});
+    return true;
+  }
+  bool other_amount() {
+    Chapter& chapter = some_chapter();
+    if (chapter.received.empty()) return false;
+    Amount& amount = chapter.received[below(chapter.received.size())].amount;
+    amount = Amount(amount.value() + 1);
+    change(chapter.account, 1);
+    return true;
+  }
+  bool credit_twice() {
+    Chapter& chapter = some_chapter();
+    if (chapter.received.empty()) return false;
+    add_credit(chapter, chapter.received[below(chapter.received.size())]);
+    return true;
+  }
+  // Not the last one that its sender paid into the shard: that one might still be under way.
+  bool hide_credit() {
+    Chapter& chapter = some_chapter();
+    if (chapter.received.empty()) return false;
+    const auto at = chapter.received.begin() + static_cast<std::ptrdiff_t>(below(chapter.received.size()));
+    const ReceivedCredit hidden = *at;
+    const bool is_last = std::ranges::none_of(chapters_, [&](const Chapter& other) {
+      return shard_of(other.account) == shard_of(chapter.account) &&
+             std::ranges::any_of(other.received, [&](const ReceivedCredit& credit) {
+               return credit.sender == hidden.sender && credit.sequence_number > hidden.sequence_number;
+             });
+    });
+    if (is_last) return false;
+    chapter.received.erase(at);
+    change(chapter.account, -Balance{hidden.amount.value()}, -1);
+    return true;
+  }
+  bool other_state() {
+    AccountRow& row = rows_[below(rows_.size())];
+    switch (below(6)) {
+      case 0: row.balance += 1; break;
+      case 1: row.next = SequenceNumber(row.next.value() + 1); break;
+      case 2: ++row.received; break;
+      case 3:
+        if (!row.owner) return false;
+        row.owner->bytes[3] ^= 1;
+        break;
+      case 4:
+        if (!row.owner && !row.closed) return false;
+        row.head.bytes[5] ^= 1;
+        break;
+      default: row.closed = !row.closed; break;
+    }
+    return true;
+  }
+  // The newest request of some account, if it is one that a quorum certified by itself.
+  books::Chain* newest_chain(Chapter& chapter) {
+    return chapter.executed.empty() ? nullptr : std::get_if<books::Chain>(&chapter.executed.back());
+  }
+  // Only with the keys of a quorum.
+  bool other_request() {
+    Chapter& chapter = some_chapter();
+    books::Chain* chain = newest_chain(chapter);
+    if (chain == nullptr) return false;
+    const Operation old = chain->operations.back();
+    const auto* transfer = std::get_if<Transfer>(&old);
+    if (transfer == nullptr || std::holds_alternative<Burn>(transfer->payments[0].recipient)) return false;
+    Transfer other = *transfer;
+    other.payments[0].amount = Amount(other.payments[0].amount.value() + 1);
+    chain->operations.back() = std::move(other);
+    certify(chapter);
+    AccountRow& row = row_of(chapter.account);
+    if (!row.closed) row.balance -= 1;
+    return true;
+  }
+  void certify(Chapter& chapter) {
+    const Proof proof = books::proof_of(tampered_network().id(), chapter.account, chapter.executed.back());
+    const Request& last = std::get<Confirm>(proof.certificate.value.kind).request;
+    std::get<books::Chain>(chapter.executed.back()).votes = tampered_network().proof(last).certificate.votes;
+    AccountRow& row = row_of(chapter.account);
+    row.head = hash_of(tampered_network().id(), last);
+    row.next = SequenceNumber(last.sequence_number.value() + 1);
+  }
+  bool take_request_back() {
+    Chapter& chapter = some_chapter();
+    books::Chain* chain = newest_chain(chapter);
+    if (chain == nullptr || chain->operations.size() < 2 || row_of(chapter.account).closed) return false;
+    const Proof proof = books::proof_of(tampered_network().id(), chapter.account, *chain);
+    const Request last = std::get<Confirm>(proof.certificate.value.kind).request;
+    const auto* transfer = std::get_if<Transfer>(&last.operation);
+    if (transfer == nullptr || std::holds_alternative<Burn>(transfer->payments[0].recipient)) return false;
+    chain->operations.pop_back();
+    certify(chapter);
+    change(chapter.account, Balance{amount_spent(last)->value()} + fee_of(tampered_network().network(), last).value());
+    return true;
+  }
+  bool other_votes() {
+    Chapter& chapter = some_chapter();
+    if (chapter.executed.empty()) return false;
+    auto* chain = std::get_if<books::Chain>(&chapter.executed[below(chapter.executed.size())]);
+    if (chain == nullptr) return false;
+    switch (below(3)) {
+      case 0: chain->votes.pop_back(); break;
+      case 1: chain->votes[below(chain->votes.size())].second.signature.bytes[9] ^= 1; break;
+      default: chain->operations[below(chain->operations.size())] = protocol::testing::burn(77); break;
+    }
+    return true;
+  }
+  bool skip_requests() {
+    Chapter& chapter = some_chapter();
+    if (chapter.executed.size() < 2) return false;
+    chapter.executed.erase(chapter.executed.begin() + static_cast<std::ptrdiff_t>(below(chapter.executed.size() - 1)));
+    return true;
+  }
+  bool account_from_nowhere() {
+    const Uid parent = some_chapter().account;
+    const Uid uid = parent.child(SequenceNumber(below(2 * row_of(parent).next.value() + 2)));
+    if (std::ranges::find(chapters_, uid, &Chapter::account) != chapters_.end()) return false;
+    if (std::ranges::find(rows_, uid, &AccountRow::account) != rows_.end()) return false;
+    protocol::testing::Chain chain(tampered_network(), uid, crypto::sha256(codec::encode(uid)),
+                                   tampered_network().account_key(1));
+    Chapter& chapter = chapters_.emplace_back();
+    chapter.account = uid;
+    chapter.executed.push_back(books::certified_of(chain.proof(protocol::testing::skip()), {}));
+    return true;
+  }
+
+  std::vector<Chapter> chapters_;
+  std::vector<AccountRow> rows_;
+  std::mt19937_64 random_;
+};
+
+class Liars : public ::testing::TestWithParam<std::uint64_t> {};
+
+TEST_P(Liars, are_found_whatever_they_sign) {
+  PublicValidator validator(tampered_network(), {.workers = 2, .seed = GetParam()});
+  validator.live(400);
+  validator.settle();
+  const auto audit_of = [](const FalsePast& past) {
+    const Buckets buckets = past.publish();
+    LocalAudit audit(tampered_network(), buckets.certified, buckets.states);
+    EXPECT_TRUE(audit.advance());
+    return audit.faults();
+  };
+  ASSERT_EQ(audit_of(FalsePast(validator, 0)), "") << "what is tried first is the truth";
+  for (std::uint64_t i = 0; i < tries * 2; ++i) {
+    FalsePast past(validator, GetParam() * 1000 + i);
+    const std::size_t kind = i % FalsePast::kinds;
+    bool lied = false;
+    for (int attempt = 0; attempt < 200 && !lied; ++attempt) lied = past.lie(kind);
+    ASSERT_TRUE(lied) << "kind " << kind;
+    EXPECT_NE(audit_of(past), "") << "kind " << kind << ", try " << i;
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, Liars, ::testing::Range<std::uint64_t>(1, 1 + testing::seeds_or(4)));
+
+}  // namespace
+}  // namespace zef::audit

@@ -1,0 +1,56 @@
+// A door for programs: HTTP and JSON before the balancers of one validator. It keeps nothing, so any number of gateways
+// may stand side by side, and it is trusted with nothing: what matters in its answers is signed.
+//
+// Thread rule: the loop's thread.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/latency_summary.h"
+#include "gateway/operator_view.h"
+#include "gateway/page.h"
+#include "net/loop.h"
+#include "net/transport.h"
+#include "rest/router.h"
+
+namespace zef::gateway {
+
+struct Options {
+  net::Address address;
+  net::HttpDoor door{};
+  std::vector<net::Address> balancers;  // of the validator; one that does not answer is left for another
+  std::string version;                  // of the program
+  PageOptions page;
+  OperatorOptions operator_view{};
+  Duration answer_time_max = std::chrono::seconds(20);  // a balancer holds a question for 15 while a worker is replaced
+  std::size_t connections_max = 8192;
+  std::size_t questions_max = 4096;  // under way; beyond, programs are told to come back
+  std::size_t events_max = 5000;     // streams of events
+  Duration events_period = std::chrono::seconds(1);
+};
+
+class Gateway {
+ public:
+  // All must outlive it.
+  Gateway(net::Loop& loop, net::Transport& transport, Options options);
+  ~Gateway();
+
+  // Errors: io (a busy port).
+  [[nodiscard]] Result<net::Address> start();
+  [[nodiscard]] rest::Router& router();
+
+  struct Metrics {
+    std::uint64_t unanswered = 0;  // requests that no balancer answered
+    LatencySummary latency;
+    std::size_t under_way = 0, event_streams = 0;  // now
+  };
+  [[nodiscard]] Metrics metrics() const;
+
+ private:
+  struct State;
+  std::unique_ptr<State> state_;
+};
+
+}  // namespace zef::gateway

@@ -1,0 +1,47 @@
+#include "gateway/operator_view.h"
+
+#include "base/check.h"
+#include "crypto/sha256.h"
+
+namespace zef::gateway {
+namespace {
+
+constexpr std::string_view scheme = "Bearer ";
+constexpr std::size_t answer_bytes_max = 16U << 20;
+
+}  // namespace
+
+OperatorView::OperatorView(Executor& executor, const OperatorOptions& options)
+    : controller_(options.controller), token_(crypto::sha256(as_bytes(options.token))) {
+  if (controller_.ends_with('/')) controller_.pop_back();
+  if (controller_.empty()) return;
+  auto client = http::Client::make(
+      executor, {.total_timeout = std::chrono::seconds(5), .connections_max = 4, .body_max = answer_bytes_max});
+  ZEF_CHECK(client);  // it reads no file
+  client_ = std::move(*client);
+}
+
+Task<rest::Response> OperatorView::look(std::string authorization) {
+  if (!open())
+    co_return std::unexpected(
+        rest::Problem{.status = 404, .kind = "NoSuchPath", .detail = "this gateway has no operator's view"});
+  const bool known =
+      authorization.starts_with(scheme) && crypto::sha256(as_bytes(authorization).subspan(scheme.size())) == token_;
+  if (!known)
+    co_return std::unexpected(rest::Problem{.status = 401,
+                                            .kind = "Unauthorized",
+                                            .detail =
+                                                "send the header 'Authorization: Bearer <token>' with the token that "
+                                                "the gateway was started with"});
+  const auto answer = co_await client_->send({.url = controller_ + "/status.json", .headers = {}, .body = nullptr});
+  if (!answer || answer->status != 200)
+    co_return std::unexpected(
+        rest::Problem{.status = 504,
+                      .kind = "NoAnswer",
+                      .detail = "the validator's controller does not answer: " +
+                                (answer ? "status " + std::to_string(answer->status) : answer.error().message),
+                      .retry_after = 5});
+  co_return net::Page{.content_type = "application/json", .body = std::string(as_text(answer->body))};
+}
+
+}  // namespace zef::gateway

@@ -1,0 +1,284 @@
+#include "gateway/routes.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+#include "base/result.h"
+#include "codec/json_text.h"
+#include "crypto/sha256.h"
+
+namespace zef::gateway {
+
+using namespace protocol;
+using codec::Json;
+using rest::bad_request;
+using rest::Parameter;
+using rest::schema_of;
+
+namespace {
+
+constexpr std::string_view bcs_type = "application/octet-stream";
+constexpr std::string_view json_type = "application/json";
+constexpr std::uint32_t page_length = 100;
+
+// ---- what a request says
+
+// The media type without its parameters, in lower case; and whether these name another charset than UTF-8.
+struct MediaType {
+  std::string name;
+  bool other_charset = false;
+};
+MediaType media_type(std::string text) {
+  std::ranges::transform(text, text.begin(),
+                         [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
+  std::erase_if(text, [](char c) { return c == ' ' || c == '\t' || c == '"'; });
+  const std::size_t end = std::min(text.find(';'), text.size());
+  const std::size_t charset = text.find("charset=", end);
+  const bool other = charset != std::string::npos && !text.substr(charset).starts_with("charset=utf-8");
+  return {text.substr(0, end), other};
+}
+
+template <class T>
+std::expected<T, Problem> body_as(const rest::Request& asked) {
+  const MediaType type = media_type(asked.header("content-type"));
+  if (type.name == bcs_type) {
+    auto value = codec::decode<T>(as_bytes(asked.body));
+    if (value) return std::move(*value);
+    return bad_request(
+        fmt::format("the body is not BCS({}): {}", codec::type_name<T>, codec::to_string(value.error())));
+  }
+  if ((type.name != json_type && !type.name.ends_with("+json")) || type.other_charset) {
+    return rest::problem(415, "UnsupportedMediaType",
+                         fmt::format("the body is said to be '{}': send {} in UTF-8, or {}",
+                                     asked.header("content-type"), json_type, bcs_type));
+  }
+  ZEF_TRY(rest::check_json_size(asked.body));
+  auto value = codec::from_json<T>(asked.body);
+  if (value) return std::move(*value);
+  return bad_request("the body: " + value.error());
+}
+
+template <class Whole, class Part>
+Understood submit(const rest::Request& asked) {
+  ZEF_TRY_ASSIGN(auto& part, body_as<Part>(asked));
+  return Query(Whole{std::move(part)});
+}
+
+Understood ask_account(const rest::Request& asked) {
+  ZEF_TRY_ASSIGN(auto& account, account_in(asked));
+  QueryAccount query{std::move(account), {}};
+  if (const auto nonce = asked.parameters.find("nonce"); nonce != asked.parameters.end()) {
+    const auto parsed = decltype(query.nonce)::parse_hex(nonce->second);
+    if (!parsed) return bad_request("nonce: give 32 hexadecimal digits");
+    query.nonce = *parsed;
+  }
+  return Query(std::move(query));
+}
+
+template <class Page>
+Understood ask_page(const rest::Request& asked) {
+  ZEF_TRY_ASSIGN(auto& account, account_in(asked));
+  ZEF_TRY_ASSIGN(const auto& from, rest::number_in(asked, "from", 0, SequenceNumber::max));
+  ZEF_TRY_ASSIGN(const auto& limit,
+                 rest::number_in(asked, "limit", page_length, std::numeric_limits<std::uint32_t>::max()));
+  return Query(Page{std::move(account), decltype(Page::from)(from), static_cast<std::uint32_t>(limit)});
+}
+
+Understood ask_instance(const rest::Request& asked) {
+  ZEF_TRY_ASSIGN(auto& instance, account_in(asked));
+  return Query(QueryInstance{std::move(instance)});
+}
+
+template <class T>
+Understood ask(const rest::Request& /*asked*/) {
+  return Query(T());
+}
+
+Understood pass_on(const rest::Request& asked) { return body_as<Query>(asked); }
+
+Parameter account_parameter() {
+  return {"account",
+          "Its UID, for example 3/0/17; each '/' may be written as it is",
+          {{"type", "string"}, {"pattern", "^[0-9]+(/[0-9]+){0,31}$"}},
+          "path"};
+}
+
+rest::Endpoint get(std::string_view path, std::string_view summary, rest::SchemaOf response,
+                   std::vector<Parameter> parameters = {}) {
+  if (path.contains('{')) parameters.insert(parameters.begin(), account_parameter());
+  return {.method = "GET",
+          .path = path,
+          .summary = summary,
+          .parameters = std::move(parameters),
+          .response = response,
+          .bcs = true,
+          .strict = true};
+}
+
+rest::Endpoint post(std::string_view path, std::string_view summary, rest::SchemaOf body, rest::SchemaOf response) {
+  return {.method = "POST",
+          .path = path,
+          .summary = summary,
+          .body = body,
+          .response = response,
+          .bcs = true,
+          .strict = true};
+}
+
+std::vector<Parameter> page_parameters(std::string_view from) {
+  return {{"from", from, {{"type", "integer"}, {"minimum", 0}, {"default", 0}}},
+          {"limit",
+           "How many at most; the validator may give fewer",
+           {{"type", "integer"}, {"minimum", 0}, {"default", page_length}}}};
+}
+
+// ---- what is answered
+
+// The state of an account but for what differs from answer to answer.
+std::string tag_of(const SignedAccountState& answer) {
+  AccountState state = answer.state;
+  state.nonce = {};
+  return fmt::format("W/\"{}\"", crypto::sha256(codec::encode(state)).hex().substr(0, 32));
+}
+
+struct StatusOf {
+  unsigned operator()(const Malformed&) const { return 400; }
+  unsigned operator()(const InactiveAccount&) const { return 404; }
+  unsigned operator()(const NotFound&) const { return 404; }
+  unsigned operator()(const AccountClosed&) const { return 410; }
+  unsigned operator()(const InvalidOwner&) const { return 403; }
+  unsigned operator()(const InvalidSignature&) const { return 403; }
+  unsigned operator()(const InvalidOperation&) const { return 422; }
+  unsigned operator()(const InvalidCertificate&) const { return 422; }
+  unsigned operator()(const NotSupportedYet&) const { return 501; }
+  unsigned operator()(const Overloaded&) const { return 503; }
+  unsigned operator()(const Unavailable&) const { return 503; }
+  unsigned operator()(const Moved&) const { return 503; }
+  unsigned operator()(const auto&) const { return 409; }  // it does not fit the state of the account or instance
+};
+
+// Where the next page of a list is.
+std::optional<std::string> next_page(const Question& question, const Answer& answer) {
+  const auto link = [&](std::uint64_t from, std::uint32_t limit) {
+    return fmt::format("<{}?from={}&limit={}>; rel=\"next\"", question.path, from, limit);
+  };
+  const auto* executed = std::get_if<ExecutedPage>(&answer);
+  const auto* asked_executed = std::get_if<QueryExecuted>(&question.query);
+  if (executed != nullptr && asked_executed != nullptr && executed->more_from)
+    return link(executed->more_from->value(), asked_executed->limit);
+  const auto* received = std::get_if<ReceivedPage>(&answer);
+  const auto* asked_received = std::get_if<QueryReceived>(&question.query);
+  if (received != nullptr && asked_received != nullptr && received->next < received->total)
+    return link(received->next, asked_received->limit);
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::span<const Route> routes() {
+  static const std::array table{
+      Route{get("/v1/network", "The network that this validator belongs to", schema_of<NetworkInfo>),
+            ask<QueryNetwork>},
+      Route{get("/v1/totals", "Sums over all accounts, as this validator has them", schema_of<Totals>),
+            ask<QueryTotals>},
+      Route{get("/v1/accounts/{account}",
+                "An account's state, signed by this validator. Ask several validators: what a quorum says is true",
+                schema_of<SignedAccountState>,
+                {{"nonce",
+                  "Comes back in the signed answer, which is then no old one",
+                  {{"type", "string"}, {"pattern", "^[0-9a-f]{32}$"}}}}),
+            ask_account},
+      Route{get("/v1/accounts/{account}/history", "What the account has executed, with a quorum's certificates",
+                schema_of<ExecutedPage>, page_parameters("The first sequence number")),
+            ask_page<QueryExecuted>},
+      Route{get("/v1/accounts/{account}/credits",
+                "What the account has received, in the order in which this validator learned of it",
+                schema_of<ReceivedPage>, page_parameters("The first credit")),
+            ask_page<QueryReceived>},
+      Route{get("/v1/instances/{account}", "A swap or settlement", schema_of<InstanceState>), ask_instance},
+      Route{post("/v1/orders", "A request with its owner's signature; the answer is this validator's vote",
+                 schema_of<RequestOrder>, schema_of<Voted>),
+            submit<SubmitOrder, RequestOrder>},
+      Route{post("/v1/proofs", "A request with a quorum's votes, which is executed", schema_of<Proof>,
+                 schema_of<SignedAccountState>),
+            submit<SubmitProof, Proof>},
+      Route{
+          post("/v1/queries", "Any question of the protocol, instances included", schema_of<Query>, schema_of<Answer>),
+          pass_on, true}};
+  return table;
+}
+
+rest::Endpoint events_endpoint() {
+  std::vector<Parameter> parameters = rest::cursor_parameters();
+  parameters.insert(parameters.begin(), account_parameter());
+  return {.method = "GET",
+          .path = "/v1/accounts/{account}/events",
+          .summary = "Server-sent events: each `credit` of the account once, and its `state` when it has changed",
+          .parameters = std::move(parameters),
+          .event = [](codec::Schemas& schemas) {
+            return Json{{"oneOf", Json::array({schemas.of<ReceivedCredit>(), schemas.of<SignedAccountState>()})}};
+          }};
+}
+
+std::expected<Uid, Problem> account_in(const rest::Request& request) {
+  if (auto account = Uid::parse(request.argument)) return std::move(*account);
+  return bad_request(fmt::format("'{}' is no account: accounts are written like 3 or 3/0/17", request.argument));
+}
+
+std::expected<Question, Problem> understand(const Route& route, const rest::Request& request) {
+  ZEF_TRY_ASSIGN(auto& understood, route.understand(request));
+  return Question{.query = std::move(understood),
+                  .route = &route,
+                  .path = request.target.substr(0, request.target.find('?')),
+                  .form = request.header("accept").contains(bcs_type) ? Form::bcs : Form::json,
+                  .known_tag = request.header("if-none-match")};
+}
+
+Problem problem_of(const Refusal& refusal) {
+  Problem problem{.status = std::visit(StatusOf(), refusal), .kind = {}, .detail = describe(refusal)};
+  problem.refusal = codec::to_json(refusal);
+  problem.kind = problem.refusal.begin().key();
+  const auto* overloaded = std::get_if<Overloaded>(&refusal);
+  if (overloaded != nullptr) problem.retry_after = std::max(1U, (overloaded->retry_after_ms + 999) / 1000);
+  if (problem.status == 503 && overloaded == nullptr) problem.retry_after = 1;
+  return problem;
+}
+
+net::Page page_of(const Question& question, ByteView bytes) {
+  const auto answer = codec::decode<Answer>(bytes);
+  if (!answer)
+    return rest::page_of(
+        Problem{.status = 502, .kind = "UnknownAnswer", .detail = "the validator gave an unknown answer"});
+  if (const auto* refused = std::get_if<Refused>(&*answer)) {
+    net::Page page = rest::page_of(problem_of(refused->why));
+    if (question.form == Form::json) return page;
+    page.content_type = bcs_type;
+    page.body = std::string(as_text(bytes));
+    return page;
+  }
+
+  net::Page page{.content_type = std::string(question.form == Form::bcs ? bcs_type : json_type), .body = {}};
+  if (const auto next = next_page(question, *answer)) page.headers.emplace_back("Link", *next);
+  if (const auto* state = std::get_if<SignedAccountState>(&*answer)) {
+    const std::string tag = tag_of(*state);
+    page.headers.emplace_back("ETag", tag);
+    if (std::holds_alternative<QueryAccount>(question.query) && question.known_tag.contains(tag)) {
+      page.status = 304;
+      return page;
+    }
+  }
+  if (question.form == Form::bcs) {
+    page.body = std::string(as_text(bytes));
+    return page;
+  }
+  if (question.route->any_answer)
+    codec::write_json(page.body, *answer);
+  else
+    std::visit([&page](const auto& it) { codec::write_json(page.body, it); }, *answer);
+  page.body += '\n';
+  return page;
+}
+
+}  // namespace zef::gateway

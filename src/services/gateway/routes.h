@@ -1,0 +1,47 @@
+// The HTTP endpoints that stand for a query of the protocol (docs/gateway.md), and the translation in both directions.
+//
+// Bodies are JSON, or the protocol's own bytes (BCS) for who verifies signatures: `application/octet-stream` as
+// Content-Type for what is sent, as Accept for what comes back.
+//
+// Pure; any thread.
+#pragma once
+
+#include <expected>
+#include <span>
+
+#include "protocol/messages.h"
+#include "rest/endpoint.h"
+#include "rest/request.h"
+
+namespace zef::gateway {
+
+using rest::Problem;
+using Understood = std::expected<protocol::Query, Problem>;
+
+struct Route {
+  rest::Endpoint endpoint;
+  Understood (*understand)(const rest::Request&);
+  bool any_answer = false;  // as {"AccountState": ...}, as it may be of any kind
+};
+[[nodiscard]] std::span<const Route> routes();
+[[nodiscard]] rest::Endpoint events_endpoint();
+
+enum class Form { json, bcs };
+
+struct Question {
+  protocol::Query query;
+  const Route* route;
+  std::string path;  // without its query
+  Form form = Form::json;
+  std::string known_tag;  // If-None-Match
+};
+[[nodiscard]] std::expected<Question, Problem> understand(const Route& route, const rest::Request& request);
+
+// `answer`: BCS(Answer).
+[[nodiscard]] net::Page page_of(const Question& question, ByteView answer);
+[[nodiscard]] Problem problem_of(const protocol::Refusal& refusal);
+
+// The account in the request's path.
+[[nodiscard]] std::expected<protocol::Uid, Problem> account_in(const rest::Request& request);
+
+}  // namespace zef::gateway

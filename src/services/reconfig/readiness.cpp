@@ -1,0 +1,76 @@
+#include "reconfig/readiness.h"
+
+#include <fmt/core.h>
+
+#include "base/parallel.h"
+#include "net/rpc.h"
+#include "protocol/verification.h"
+
+namespace zef::reconfig {
+namespace {
+
+constexpr Duration answer_time = std::chrono::seconds(2);
+
+// The answer, if it is of this type; otherwise why not.
+template <class T>
+Task<std::expected<T, std::string>> ask(net::RpcClient& validator, protocol::Query query) {
+  const auto bytes = co_await validator.call(codec::encode(query), answer_time);
+  if (!bytes) co_return std::unexpected("does not answer: " + bytes.error().message);
+  auto answer = codec::decode<protocol::Answer>(*bytes);
+  if (auto* wanted = answer ? std::get_if<T>(&*answer) : nullptr) co_return std::move(*wanted);
+  const auto* refused = answer ? std::get_if<protocol::Refused>(&*answer) : nullptr;
+  co_return std::unexpected(refused != nullptr ? "refuses to answer: " + protocol::describe(refused->why)
+                                               : "does not answer as a validator of this release");
+}
+
+Task<std::string> find_trouble(Executor& executor, net::Transport& transport, const protocol::Network& newest,
+                               protocol::ValidatorIndex place, protocol::Seat seat, std::uint64_t& executed) {
+  const auto address = net::parse_public_address(seat.address);
+  if (!address) co_return "cannot be reached: " + address.error().message;
+  net::RpcClient validator(executor, transport, *address);
+  const auto info = co_await ask<protocol::NetworkInfo>(validator, protocol::QueryNetwork{});
+  if (!info) co_return info.error();
+  if (info->network != newest.id) co_return fmt::format("is of another network, {}", info->network.hex());
+  if (info->validator != place)
+    co_return fmt::format("has the store of place {}, and the proposal gives it place {}", info->validator.value(),
+                          place.value());
+  // Any account will do: what is said of it is signed.
+  const auto state = co_await ask<protocol::SignedAccountState>(
+      validator, protocol::QueryAccount{.account = protocol::Uid::genesis(0), .nonce = {}});
+  if (!state) co_return state.error();
+  crypto::RootCache roots(1);
+  if (!protocol::verify_signed(newest, roots, seat.validator.public_key, state->state, state->signature))
+    co_return "signs with another key than the proposal says";
+  if (const auto totals = co_await ask<protocol::Totals>(validator, protocol::QueryTotals{}))
+    executed = totals->executed;
+  if (newest.epoch == protocol::first_epoch) co_return "";
+  const auto known = co_await ask<protocol::KnownEpochs>(validator, protocol::AskEpochs{newest.epoch});
+  if (!known) co_return known.error();
+  if (known->decisions.empty())
+    co_return fmt::format("has not heard of epoch {}: 'zef epoch announce' tells it", newest.epoch.value());
+  const bool same = hash_of(known->decisions.front().what.next) == previous_for_next(newest);
+  co_return same ? "" : "was told of other epochs than this network has: set it up again with an empty store";
+}
+
+Task<void> look_at_seat(Executor& executor, net::Transport& transport, const protocol::Network& newest,
+                        protocol::ValidatorIndex place, SeatReadiness& seat) {
+  seat.trouble = co_await find_trouble(executor, transport, newest, place, seat.seat, seat.executed);
+}
+
+}  // namespace
+
+Task<std::vector<SeatReadiness>> ask_if_ready(Executor& executor, net::Transport& transport,
+                                              const protocol::Network& newest, protocol::NewEpoch next) {
+  std::vector<SeatReadiness> all;
+  std::vector<protocol::ValidatorIndex> places;
+  for (std::size_t i = 0; i < next.seats.size(); ++i) {
+    if (next.seats[i].validator.weight == 0) continue;
+    all.push_back({.seat = next.seats[i], .trouble = {}, .executed = 0});
+    places.emplace_back(static_cast<std::uint16_t>(i));
+  }
+  co_await in_parallel(executor, all.size(), all.size(),
+                       [&](std::size_t i) { return look_at_seat(executor, transport, newest, places[i], all[i]); });
+  co_return all;
+}
+
+}  // namespace zef::reconfig

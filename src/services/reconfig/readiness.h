@@ -1,0 +1,25 @@
+// Whether the validators of a proposed epoch are there: each is asked at its address, before anybody adopts the proposal.
+//
+// Thread rule: the executor's thread.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/task.h"
+#include "net/transport.h"
+#include "protocol/epochs.h"
+
+namespace zef::reconfig {
+
+struct SeatReadiness {
+  protocol::Seat seat;
+  std::string trouble;         // empty: it is ready
+  std::uint64_t executed = 0;  // operations, as it says
+};
+
+// Of all seats with weight, in their order; some seconds at most. `newest`: the epoch before the proposed one.
+[[nodiscard]] Task<std::vector<SeatReadiness>> ask_if_ready(Executor& executor, net::Transport& transport,
+                                                            const protocol::Network& newest, protocol::NewEpoch next);
+
+}  // namespace zef::reconfig

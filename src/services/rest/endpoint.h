@@ -1,0 +1,54 @@
+// What a service offers at one method and path. The router dispatches by it, and the OpenAPI document is made from it.
+// Values only.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "codec/json_schema.h"
+
+namespace zef::rest {
+
+struct Parameter {
+  std::string_view name;
+  std::string_view text;
+  codec::Json schema;
+  std::string_view in = "query";  // or "path", "header"
+  bool required = false;          // one in the path always is
+};
+
+// Returns a JSON Schema, and adds the structs that it refers to.
+using SchemaOf = codec::Json (*)(codec::Schemas&);
+template <class T>
+[[nodiscard]] codec::Json schema_of(codec::Schemas& schemas) {
+  return schemas.of<T>();
+}
+
+struct Endpoint {
+  std::string_view method;  // GET also answers HEAD
+  std::string_view path;    // at most one "{placeholder}", which may span several segments
+  std::string_view summary;
+  std::vector<Parameter> parameters{};
+  SchemaOf body = nullptr;      // of a JSON request
+  SchemaOf response = nullptr;  // of a JSON response
+  SchemaOf event = nullptr;     // of the data of server-sent events
+  bool bcs = false;             // request and response may also be BCS
+  bool strict = false;          // an unknown query parameter is an error
+  bool needs_token = false;     // "Authorization: Bearer", which the handler checks; never for pages of other origins
+};
+
+// `after` and Last-Event-ID, as cursor_in() reads them.
+[[nodiscard]] inline std::vector<Parameter> cursor_parameters() {
+  return {{"after", "The id of the last event that the client has", {{"type", "integer"}, {"minimum", 0}}},
+          {"Last-Event-ID", "The same, as an EventSource sends it when it reconnects", {{"type", "string"}}, "header"}};
+}
+
+struct Service {
+  std::string title;
+  std::string version;
+  std::string description;
+  bool any_origin = false;  // pages of any origin may use it (CORS)
+};
+
+}  // namespace zef::rest

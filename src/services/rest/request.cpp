@@ -1,0 +1,90 @@
+#include "rest/request.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+
+namespace zef::rest {
+namespace {
+
+// Nothing: a '%' is not followed by two hexadecimal digits.
+std::optional<std::string> percent_decode(std::string_view text) {
+  std::string out;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (text[i] != '%') {
+      out += text[i];
+      continue;
+    }
+    const auto byte = i + 2 < text.size() ? from_hex(text.substr(i + 1, 2)) : std::nullopt;
+    if (!byte) return std::nullopt;
+    out += static_cast<char>(byte->front());
+    i += 2;
+  }
+  return out;
+}
+
+std::optional<std::uint64_t> parse_number(std::string_view text) {
+  std::uint64_t value = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
+  return value;
+}
+
+}  // namespace
+
+std::expected<Request, Problem> decode_target(net::HttpRequest request) {
+  Request decoded{std::move(request)};
+  std::string_view query = decoded.target;
+  const std::size_t end = std::min(query.find('?'), query.size());
+  auto path = percent_decode(query.substr(0, end));
+  if (!path) return bad_request("a '%' in the path is not followed by two hexadecimal digits");
+  decoded.path = std::move(*path);
+  query.remove_prefix(std::min(end + 1, query.size()));
+  while (!query.empty()) {
+    const std::string_view one = query.substr(0, query.find('&'));
+    query.remove_prefix(std::min(query.size(), one.size() + 1));
+    if (one.empty()) continue;
+    constexpr std::size_t parameters_max = 100;
+    if (decoded.parameters.size() == parameters_max)
+      return bad_request(fmt::format("the query has more than {} parameters", parameters_max));
+    const std::size_t equals = std::min(one.find('='), one.size());
+    auto value = percent_decode(one.substr(std::min(one.size(), equals + 1)));
+    if (!value)
+      return bad_request(fmt::format("{}: a '%' is not followed by two hexadecimal digits", one.substr(0, equals)));
+    decoded.parameters[std::string(one.substr(0, equals))] = std::move(*value);
+  }
+  return decoded;
+}
+
+std::expected<std::uint64_t, Problem> number_in(const Request& request, const std::string& name,
+                                                std::uint64_t otherwise, std::uint64_t largest) {
+  const auto found = request.parameters.find(name);
+  if (found == request.parameters.end()) return otherwise;
+  if (const auto value = parse_number(found->second); value && *value <= largest) return *value;
+  return bad_request(fmt::format("{} is '{}': give a whole number up to {}", name, found->second, largest));
+}
+
+std::expected<std::optional<std::uint64_t>, Problem> cursor_in(const Request& request, bool is_stream) {
+  std::string text = is_stream ? request.header("last-event-id") : "";
+  if (const auto after = request.parameters.find("after"); text.empty() && after != request.parameters.end())
+    text = after->second;
+  if (text.empty()) return std::nullopt;
+  if (const auto id = parse_number(text)) return id;
+  return bad_request("after: give the id of the last event that is known, a whole number");
+}
+
+std::expected<void, Problem> check_json_size(std::string_view body) {
+  std::size_t values = 0;
+  bool in_text = false;
+  for (std::size_t i = 0; i < body.size(); ++i) {
+    const char c = body[i];
+    if (c == '"') in_text = !in_text;
+    if (in_text && c == '\\') ++i;
+    if (!in_text && (c == ',' || c == '[' || c == '{') && ++values > json_values_max)
+      return bad_request(fmt::format("the body has more than {} JSON values", json_values_max));
+  }
+  return {};
+}
+
+}  // namespace zef::rest

@@ -1,0 +1,20 @@
+// The HTTP interfaces of the shop (docs/shop.md) and the faucet (docs/faucet.md). Pure; any thread.
+#pragma once
+
+#include "rest/endpoint.h"
+
+namespace zef::shop {
+
+struct ShopEndpoints {
+  rest::Endpoint pay, payment, accounts, add_invoice, invoice, events;
+};
+[[nodiscard]] ShopEndpoints shop_endpoints();
+[[nodiscard]] rest::Service shop_service(std::string version);
+
+struct FaucetEndpoints {
+  rest::Endpoint challenge, grant;
+};
+[[nodiscard]] FaucetEndpoints faucet_endpoints();
+[[nodiscard]] rest::Service faucet_service(std::string version);
+
+}  // namespace zef::shop

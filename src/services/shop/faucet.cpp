@@ -1,0 +1,229 @@
+#include "shop/faucet.h"
+
+#include <fmt/format.h>
+
+#include <ranges>
+#include <set>
+
+#include "base/log_digest.h"
+#include "client/tags.h"
+#include "protocol/effects.h"
+#include "shop/endpoints.h"
+#include "shop/grants.h"
+#include "shop/puzzles.h"
+#include "shop/requests.h"
+
+namespace zef::shop {
+
+using codec::Json;
+using protocol::Balance;
+using rest::json_page;
+using rest::problem;
+using rest::Reply;
+using rest::Response;
+
+namespace {
+
+constexpr std::uint64_t grant_body_bytes_max = 4096;
+constexpr std::size_t grants_a_day_max = 100'000;
+constexpr std::size_t history_max = 2 * grants_a_day_max;  // entries that are read back after a restart
+
+// What the faucet did with one operation; nothing: something else than giving money.
+std::optional<Grant> grant_of(const protocol::Request& request, protocol::Amount fee, WallTime at) {
+  Grant grant{.target = {}, .account = {}, .number = request.sequence_number, .amount = {}, .at = at, .fee = fee};
+  if (const auto* opens = std::get_if<protocol::OpenAccount>(&request.operation)) {
+    grant.target = opens->new_owner.hex();
+    grant.account = opens->new_id;
+    grant.amount = opens->funding;
+    return grant;
+  }
+  const protocol::Operation operation = client::without_tag(request.operation);
+  const auto* transfer = std::get_if<protocol::Transfer>(&operation);
+  if (transfer == nullptr || transfer->payments.size() != 1) return std::nullopt;
+  const auto* account = std::get_if<protocol::Account>(&transfer->payments.front().recipient);
+  if (account == nullptr) return std::nullopt;
+  grant.target = account->uid.text();
+  grant.account = account->uid;
+  grant.amount = transfer->payments.front().amount;
+  return grant;
+}
+
+Json json_of_grant(const Grant& grant, bool repeated) {
+  return {{"account", grant.account.text()},
+          {"amount", std::to_string(grant.amount.value())},
+          {"sequence_number", std::to_string(grant.number.value())},
+          {"repeated", repeated}};
+}
+
+}  // namespace
+
+struct Faucet::State {
+  State(wallet::Session& s, FaucetOptions o)
+      : session(s),
+        options(std::move(o)),
+        router(faucet_service(options.version)),
+        puzzles(s.rng, {.bits = options.bits}) {
+    const FaucetEndpoints endpoints = faucet_endpoints();
+    router.add(endpoints.challenge, [this](const rest::Request&, Reply reply) {
+      reply.send(json_page({{"challenge", puzzles.make(session.loop.wall_now())},
+                            {"bits", options.bits},
+                            {"gives", std::to_string(options.gives.value())}}));
+    });
+    router.add(endpoints.grant, std::bind_front(&State::on_grant, this));
+  }
+
+  wallet::Session& session;
+  FaucetOptions options;
+  rest::Router router;
+  Puzzles puzzles;
+  Grants grants;
+  std::set<std::string> under_way;  // targets
+  Balance reserved = 0;             // by those that are being paid, fees included
+  std::size_t opening = 0;          // of those, the ones that open an account
+  bool unsure = true;               // something may have been given that `grants` does not have
+  log::Digest digest{session.loop, "faucet"};
+  std::unique_ptr<net::HttpServer> server;
+  TaskScope scope;  // last: what runs in it uses all of the above
+
+  // Reads from the wallet what was given in the last day.
+  Task<Result<void>> recall() {
+    const auto finished = co_await session.wallet->finish_pending();
+    ZEF_CO_TRY_ASSIGN(const auto& own, session.wallet->account(options.account));
+    if (!finished && own.pending) co_return fail(ErrorKind::unavailable, finished.error().message);
+    ZEF_CO_TRY_ASSIGN(const auto& history, session.wallet->history(options.account, history_max));
+    std::deque<Grant> given;
+    for (const wallet::HistoryEntry& entry : std::views::reverse(history)) {
+      const WallTime at{std::chrono::milliseconds(entry.at_ms)};
+      if (!entry.request || at + Grants::period <= session.loop.wall_now()) continue;
+      if (auto grant = grant_of(*entry.request, entry.fee, at)) given.push_back(std::move(*grant));
+    }
+    grants.replace(std::move(given));
+    unsure = false;
+    co_return Result<void>();
+  }
+
+  void on_grant(const rest::Request& request, Reply reply) {
+    auto ask = grant_request_in(request);
+    if (!ask) return reply.send(std::unexpected(std::move(ask.error())));
+    if (auto admitted = admit(*ask); !admitted) return reply.send(std::unexpected(std::move(admitted.error())));
+    scope.spawn(serve(std::move(*ask), client_address_of(request, options.behind_proxy), std::move(reply)));
+  }
+
+  Task<> serve(GrantRequest ask, std::string address, Reply reply) {
+    under_way.insert(ask.target());
+    Response response = co_await give(ask, address);
+    under_way.erase(ask.target());
+    reply.send(std::move(response));
+  }
+
+  std::expected<void, Problem> admit(const GrantRequest& ask) {
+    const std::string target = ask.target();
+    switch (puzzles.judge(ask.puzzle, target, ask.solution, session.loop.wall_now())) {
+      case Puzzles::Verdict::expired:
+        return problem(409, "Expired", "this challenge is too old: get a new one from /v1/challenge");
+      case Puzzles::Verdict::wrong:
+        return problem(
+            403, "NotSolved",
+            fmt::format("SHA-256 of '<challenge>:{}:<solution>' must begin with {} zero bits", target, options.bits));
+      case Puzzles::Verdict::solved: break;
+    }
+    if (under_way.contains(target))
+      return problem(503, "UnderWay", "this is under way: ask for the same again in a moment", 1);
+    if (under_way.size() >= options.waiting_max)
+      return problem(503, "Overloaded", "many people want money now: ask for the same again in a moment", 2);
+    return {};
+  }
+
+  // What a grant takes from the faucet's account. The fee depends on the size of the request, not on its numbers.
+  Balance cost_of(const GrantRequest& ask) {
+    protocol::Request request{session.network.newest().epoch, options.account, {}, {}, protocol::Transfer()};
+    if (ask.account)
+      std::get<protocol::Transfer>(request.operation).payments.push_back(payment_to(*ask.account));
+    else if (options.account.depth() < protocol::Uid::depth_max)
+      request.operation = protocol::OpenAccount{options.account.child({}), {}, options.gives};
+    if (session.wallet->is_copy()) static_cast<void>(client::add_tag(request.operation, session.rng));
+    return Balance{options.gives.value()} +
+           client::fee_with_tag(protocol::fee_of(session.network, request), request.operation).value();
+  }
+  [[nodiscard]] protocol::Payment payment_to(const protocol::Uid& account) const {
+    return {.recipient = protocol::Account{account}, .amount = options.gives, .memo = {}};
+  }
+
+  Task<Response> give(const GrantRequest& ask, const std::string& address) {
+    if (unsure)
+      if (const auto recalled = co_await recall(); !recalled)
+        co_return problem(503, "NoAnswer", "the validators do not answer now: ask for the same again in a moment", 2);
+    const auto earlier = [&] { return grants.find(ask.target(), session.loop.wall_now()); };
+    if (ask.account && earlier() == nullptr) {
+      ZEF_CO_TRY(co_await check_recipient(*session.quorum, *ask.account, false));
+      // It may be an account that a grant in progress has just opened.
+      if (earlier() == nullptr && (opening > 0 || unsure) && ask.account->parent() == options.account)
+        co_return problem(503, "UnderWay", "a new account is being opened: ask for the same again in a moment", 1);
+    }
+    if (const Grant* before = earlier()) co_return json_page(json_of_grant(*before, true));
+    const WallTime now = session.loop.wall_now();
+    const Balance cost = cost_of(ask);
+    if (grants.sum(now) + reserved + cost > options.a_day.value() || grants.size() >= grants_a_day_max)
+      co_return problem(429, "EmptyForToday", "this faucet has given all that it may in a day, fees included", 3600);
+    if (const auto wait = grants.count(address, options.an_address, now))
+      co_return problem(429, "LimitReached", "too many accounts got money from your address today",
+                        static_cast<unsigned>(std::chrono::duration_cast<std::chrono::seconds>(*wait).count() + 1));
+    reserved += cost;
+    opening += ask.key ? 1 : 0;
+    auto page = co_await pay(ask);
+    opening -= ask.key ? 1 : 0;
+    reserved -= cost;
+    if (!page && !unsure) grants.take_back(address);
+    co_return page;
+  }
+
+  Task<Response> pay(const GrantRequest& target) {
+    client::Outcome<client::Completed> done = std::unexpected(client::Failure{});
+    if (target.account) {
+      const protocol::Payment payment = payment_to(*target.account);
+      done = co_await session.wallet->transfer(options.account, {payment});
+    } else {
+      auto opened = co_await session.wallet->open_account(options.account, options.gives, {}, target.key);
+      if (opened)
+        done = std::move(opened->completed);
+      else
+        done = std::unexpected(std::move(opened.error()));
+    }
+    if (!done) {
+      unsure |=
+          done.error().kind == client::FailureKind::unavailable || done.error().kind == client::FailureKind::storage;
+      digest.warning("money was not given, or not yet", {{"why", done.error().message}});
+      if (done.error().kind == client::FailureKind::insufficient_funds)
+        co_return problem(409, "Empty", "the faucet's account is empty");
+      if (done.error().kind == client::FailureKind::unavailable)
+        co_return problem(503, "NotConfirmedYet",
+                          "a quorum has not confirmed it yet: ask for the same again in a moment", 2);
+      co_return problem_of(done.error());
+    }
+    auto grant =
+        grant_of(done->request, client::fee_with_tag(done->fee, done->request.operation), session.loop.wall_now());
+    ZEF_CHECK(grant);
+    auto page = json_page(json_of_grant(*grant, false));
+    grants.add(std::move(*grant));
+    co_return page;
+  }
+};
+
+Faucet::Faucet(wallet::Session& session, FaucetOptions options)
+    : state_(std::make_unique<State>(session, std::move(options))) {}
+Faucet::~Faucet() = default;
+
+rest::Router& Faucet::router() { return state_->router; }
+
+Task<Result<net::Address>> Faucet::start() {
+  ZEF_CO_TRY(co_await state_->recall());
+  ZEF_CO_TRY_ASSIGN(
+      auto& server,
+      net::HttpServer::serve(
+          state_->session.loop, state_->options.address, state_->router.handler(),
+          {.connections_max = 1024, .body_bytes_max = grant_body_bytes_max, .door = state_->options.door}));
+  state_->server = std::move(server);
+  co_return state_->server->address();
+}
+
+}  // namespace zef::shop

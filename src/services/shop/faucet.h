@@ -1,0 +1,42 @@
+// Gives money of a test network to whoever asks, over HTTP and JSON (docs/faucet.md): once a day to each account or key, for a
+// small proof of work. What it gave stands in its account's history, so a crash changes nothing.
+//
+// Thread rule: the loop's thread; its writes block it. The session is unlocked and connected, and outlives the faucet.
+#pragma once
+
+#include <memory>
+
+#include "net/http_server.h"
+#include "rest/router.h"
+#include "wallet/session.h"
+
+namespace zef::shop {
+
+struct FaucetOptions {
+  net::Address address;
+  net::HttpDoor door{};
+  std::string version{};         // of the program
+  protocol::Uid account;         // that pays
+  protocol::Amount gives;        // to each
+  protocol::Amount a_day;        // in all, fees included
+  std::size_t an_address = 10;   // grants in a day
+  bool behind_proxy = false;     // addresses are those in X-Forwarded-For
+  unsigned bits = 16;            // of the proof of work
+  std::size_t waiting_max = 64;  // grants under way; more are told to come back
+};
+
+class Faucet {
+ public:
+  Faucet(wallet::Session& session, FaucetOptions options);
+  ~Faucet();
+
+  // Finishes what was signed before. Errors: io (a busy port), those of the wallet, unavailable.
+  [[nodiscard]] Task<Result<net::Address>> start();
+  [[nodiscard]] rest::Router& router();
+
+ private:
+  struct State;
+  std::unique_ptr<State> state_;
+};
+
+}  // namespace zef::shop

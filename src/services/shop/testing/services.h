@@ -1,0 +1,32 @@
+// A shop and a faucet over one wallet with accounts 0 and 1, on a network in memory. They listen at Unix sockets.
+#pragma once
+
+#include "base/testing/temp_folder.h"
+#include "client/testing/local_network.h"
+#include "rest/testing/recorded.h"
+#include "shop/faucet.h"
+#include "shop/shop.h"
+
+namespace zef::shop::testing {
+
+class Services {
+ public:
+  static constexpr std::string_view authorization = "Bearer 0123456789abcdef0123456789abcdef";
+
+  // The faucet pays 1,000 from account 1, and asks for no work.
+  explicit Services(protocol::Amount faucet_a_day);
+
+  // Runs whatever is ready, on the network and in the servers.
+  void turn();
+  // Waits for the response.
+  rest::testing::Recorded ask(rest::Router& router, net::HttpRequest request);
+
+  zef::testing::TempFolder folder;
+  client::testing::LocalNetwork net{{.fees = protocol::testing::test_fees}};
+  std::unique_ptr<wallet::Session> session;
+  std::unique_ptr<ShopFile> file;
+  std::unique_ptr<Shop> shop;
+  std::unique_ptr<Faucet> faucet;
+};
+
+}  // namespace zef::shop::testing

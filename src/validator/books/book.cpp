@@ -1,0 +1,309 @@
+#include "books/book.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstring>
+#include <utility>
+
+#include "base/check.h"
+#include "crypto/sha256.h"
+#include "ledger/corrupt.h"
+
+namespace zef::books {
+namespace {
+
+using namespace protocol;
+
+constexpr std::string_view book_magic("ZEFBOOK\0", 8);
+constexpr std::uint16_t book_version = 1;
+constexpr std::size_t block_unpacked_max = 16U << 20;  // one proof may be larger than a block is meant to be
+constexpr std::size_t filter_bytes_max = 16U << 20;
+
+constexpr std::size_t bits_per_account = 10;
+constexpr std::uint32_t bits_set = 7;
+
+std::uint64_t trace_of(const Uid& account) {
+  const Hash hash = crypto::sha256(codec::encode(account));
+  std::uint64_t trace;
+  std::memcpy(&trace, hash.bytes.data() + sizeof trace, sizeof trace);  // the first bytes say the shard
+  return trace;
+}
+
+// Calls `visit` with the place of each bit of the account, until it says false.
+template <class Visitor>
+bool all_bits(std::uint64_t trace, std::size_t filter_bytes, Visitor visit) {
+  const std::uint64_t bits = std::uint64_t{filter_bytes} * 8;
+  std::uint64_t at = trace & UINT32_MAX;
+  const std::uint64_t step = trace >> 32 | 1;
+  for (std::uint32_t i = 0; i < bits_set; ++i, at += step)
+    if (!visit(at % bits)) return false;
+  return true;
+}
+
+Bytes filter_of(const std::vector<std::uint64_t>& traces) {
+  Bytes filter(traces.size() * bits_per_account / 8 + 1);
+  for (const std::uint64_t trace : traces)
+    all_bits(trace, filter.size(), [&](std::uint64_t bit) {
+      filter[bit / 8] |= static_cast<std::uint8_t>(1U << bit % 8);
+      return true;
+    });
+  return filter;
+}
+
+using ledger::corrupt;
+
+Place place_of(const Chapter& chapter) {
+  return {shard_of(chapter.account), chapter.account, chapter.executed_from, chapter.received_from};
+}
+
+}  // namespace
+
+struct Index::Header {
+  std::uint16_t version = book_version;
+  Title title;
+  Counts counts;
+  ledger::Section filter;
+  std::vector<Block> blocks;
+  static constexpr auto fields =
+      codec::fields<&Header::version, &Header::title, &Header::counts, &Header::filter, &Header::blocks>;
+};
+
+void BookWriter::add(const Chapter& chapter) {
+  begin(chapter.account);
+  part_.place = place_of(chapter);
+  for (const Bytes& record : chapter.evidence) put_evidence(record);
+  for (const Certified& certified : chapter.executed) put(certified);
+  for (std::size_t i = 0; i < chapter.received.size(); ++i) put(chapter.received_from + i, chapter.received[i]);
+  end();
+}
+
+void BookWriter::begin(const Uid& account) {
+  part_ = {.place = {shard_of(account), account, {}, 0}, .executed = {}, .received = {}, .evidence = {}};
+  wrote_ = false;
+}
+
+void BookWriter::put(const Certified& certified) {
+  const auto numbers = numbers_of(certified);
+  if (numbers && part_.executed.count == 0) part_.place.executed_from = numbers->first;
+  put_into(&Part::executed, certified);
+  if (!numbers) return;
+  counts_.executed += numbers->end.value() - numbers->first.value();
+  executed_end_ = numbers->end;
+}
+
+void BookWriter::put(std::uint64_t number, const ReceivedCredit& credit) {
+  if (part_.received.count == 0) part_.place.received_from = number;
+  put_into(&Part::received, credit);
+  ++counts_.received;
+}
+
+void BookWriter::put_evidence(const Bytes& record) { put_into(&Part::evidence, record); }
+
+void BookWriter::end() {
+  end_part();
+  if (wrote_) ++counts_.accounts;
+}
+
+template <class Entry>
+void BookWriter::put_into(Entries Part::* list, const Entry& entry) {
+  entry_.clear();
+  codec::encode_into(entry_, entry);
+  if (block_.bytes.size() + part_.bytes() + entry_.size() > block_bytes && block_.count + part_.bytes() > 0) {
+    // The rest goes into the next block.
+    Place rest = part_.place;
+    if (part_.executed.count > 0) rest.executed_from = executed_end_;
+    rest.received_from += part_.received.count;
+    end_part();
+    end_block();
+    part_.place = std::move(rest);
+  }
+  if (!std::exchange(wrote_, true)) accounts_.push_back(trace_of(part_.place.account));
+  append((part_.*list).bytes, entry_);
+  ++(part_.*list).count;
+}
+
+void BookWriter::end_part() {
+  if (part_.bytes() > 0) {
+    if (block_.count == 0) first_ = part_.place;
+    ++block_.count;
+    codec::Writer writer(block_.bytes);
+    const auto write = [&writer](const Entries& entries) {
+      writer.length(entries.count);
+      writer.raw(entries.bytes);
+    };
+    codec::write(writer, part_.place.account);
+    codec::write(writer, part_.place.executed_from);
+    write(part_.executed);
+    codec::write(writer, part_.place.received_from);
+    write(part_.received);
+    write(part_.evidence);
+  }
+  part_ = {};
+}
+
+void BookWriter::end_block() {
+  if (block_.count == 0) return;
+  Bytes bytes;
+  bytes.reserve(block_.bytes.size() + sizeof block_.count);
+  codec::Writer(bytes).length(block_.count);
+  append(bytes, block_.bytes);
+  firsts_.push_back(std::move(*first_));
+  blocks_.push_back(ledger::pack(std::move(bytes)));
+  blocks_bytes_ += blocks_.back().bytes.size();
+  block_ = {};
+}
+
+WrittenBook BookWriter::finish() && {
+  end_block();
+  const ledger::PackedSection filter = ledger::pack(filter_of(accounts_));
+  Index::Header header{book_version, std::move(title_), counts_, filter.section, {}};
+  for (std::size_t i = 0; i < blocks_.size(); ++i) header.blocks.push_back({firsts_[i], blocks_[i].section});
+  WrittenBook book{.bytes = ledger::packed_begin(book_magic, codec::encode(header)), .hash = {}, .counts = counts_};
+  std::memcpy(book.hash.bytes.data(), book.bytes.data() + book.bytes.size() - Hash::size, Hash::size);
+  append(book.bytes, filter.bytes);
+  book.index_bytes = static_cast<std::uint32_t>(book.bytes.size());
+  book.bytes.reserve(book.bytes.size() + blocks_bytes_);
+  for (const ledger::PackedSection& block : blocks_) append(book.bytes, block.bytes);
+  return book;
+}
+
+Result<Index> Index::decode(ByteView beginning, const Hash& hash) {
+  ZEF_TRY_ASSIGN(const auto& opened, ledger::packed_open(book_magic, beginning));
+  const std::size_t sections_at = beginning.size() - opened.sections.size();
+  if (!std::ranges::equal(beginning.subspan(sections_at - Hash::size, Hash::size), hash.bytes))
+    return corrupt("another book than the one that was named");
+  auto header = codec::decode<Header>(opened.header);
+  if (!header) return corrupt(std::string(codec::to_string(header.error())));
+  if (header->version != book_version)
+    return corrupt(fmt::format("version {}, this program reads {}", header->version, book_version));
+  if (header->filter.unpacked > filter_bytes_max || header->filter.length > opened.sections.size())
+    return corrupt("truncated: shorter than its header says");
+  ZEF_TRY_ASSIGN(auto& filter, ledger::unpack(header->filter, opened.sections.first(header->filter.length)));
+  if (filter.empty() || header->blocks.empty()) return corrupt("a book without anything in it");
+  Index index;
+  index.hash_ = hash;
+  index.title_ = std::move(header->title);
+  index.counts_ = header->counts;
+  index.filter_ = std::move(filter);
+  index.blocks_ = std::move(header->blocks);
+  std::uint64_t at = sections_at + header->filter.length;
+  for (std::size_t i = 0; i < index.blocks_.size(); ++i) {
+    const Block& block = index.blocks_[i];
+    // Evidence may fill a block before the account moves on.
+    if (i > 0 && block.first < index.blocks_[i - 1].first) return corrupt("blocks that do not ascend");
+    if (block.section.unpacked > block_unpacked_max) return corrupt("a block that is too long");
+    index.begins_.push_back(at);
+    at += block.section.length;
+  }
+  return index;
+}
+
+bool Index::may_tell_of(const Uid& account) const {
+  return all_bits(trace_of(account), filter_.size(),
+                  [this](std::uint64_t bit) { return (filter_[bit / 8] >> bit % 8 & 1) != 0; });
+}
+
+store::Range Index::range_of(std::size_t block) const {
+  return {.from = begins_.at(block), .length = blocks_.at(block).section.length};
+}
+
+namespace {
+
+template <class Blocks, class Before>
+std::size_t last_before(const Blocks& blocks, Before before) {
+  const auto after = std::ranges::partition_point(blocks, before);
+  return after == blocks.begin() ? 0 : static_cast<std::size_t>(after - blocks.begin()) - 1;
+}
+
+}  // namespace
+
+std::size_t Index::block_of_executed(const Uid& account, SequenceNumber number) const {
+  const std::pair key(shard_of(account), account);
+  return last_before(blocks_, [&](const Block& block) {
+    const std::pair first(block.first.shard, block.first.account);
+    return first < key || (first == key && block.first.executed_from <= number);
+  });
+}
+
+Index::Blocks Index::blocks_of(ShardId first, ShardId last) const {
+  const auto begin = last_before(blocks_, [first](const Block& block) { return block.first.shard < first; });
+  const auto end =
+      std::ranges::partition_point(blocks_, [last](const Block& block) { return block.first.shard <= last; });
+  return {.first = begin, .end = std::max(begin + 1, static_cast<std::size_t>(end - blocks_.begin()))};
+}
+
+store::Range Index::range_of(Blocks blocks) const {
+  const store::Range last = range_of(blocks.end - 1);
+  const std::uint64_t from = range_of(blocks.first).from;
+  return {.from = from, .length = last.from + last.length - from};
+}
+
+std::size_t Index::block_of_received(const Uid& account, std::uint64_t number) const {
+  const std::pair key(shard_of(account), account);
+  return last_before(blocks_, [&](const Block& block) {
+    const std::pair first(block.first.shard, block.first.account);
+    return first < key || (first == key && block.first.received_from <= number);
+  });
+}
+
+Result<std::vector<Chapter>> Index::read_block(std::size_t block, ByteView bytes) const {
+  ZEF_TRY_ASSIGN(const auto& unpacked, ledger::unpack(blocks_.at(block).section, bytes));
+  auto chapters = codec::decode<std::vector<Chapter>>(unpacked);
+  if (!chapters) return corrupt(std::string(codec::to_string(chapters.error())));
+  if (chapters->empty() || place_of(chapters->front()) != blocks_[block].first)
+    return corrupt("a block that begins with another account than the header says");
+  for (std::size_t i = 1; i < chapters->size(); ++i)
+    if (place_of((*chapters)[i]) <= place_of((*chapters)[i - 1])) return corrupt("accounts that do not ascend");
+  return std::move(*chapters);
+}
+
+Result<BookReader> BookReader::open(Bytes book, const Hash& hash) {
+  ZEF_TRY_ASSIGN(auto& index, Index::decode(book, hash));
+  const store::Range last = index.range_of(index.block_count() - 1);
+  if (last.from + last.length != book.size()) return corrupt("another length than its header says");
+  const Index::Blocks all{.first = 0, .end = index.block_count()};
+  return BookReader(std::move(index), all, 0, std::move(book));
+}
+
+Result<BookReader> BookReader::open(Index index, Index::Blocks blocks, Bytes bytes) {
+  const store::Range range = index.range_of(blocks);
+  if (range.length != bytes.size()) return corrupt("shorter than its header says");
+  return BookReader(std::move(index), blocks, range.from, std::move(bytes));
+}
+
+// The next chapter as it stands in its block; nullptr at the end.
+Result<Chapter*> BookReader::front() {
+  if (chapter_ < chapters_.size()) return &chapters_[chapter_];
+  if (block_ == end_) return nullptr;
+  const store::Range range = index_.range_of(block_);
+  ZEF_TRY_ASSIGN(auto& chapters, index_.read_block(block_, ByteView(bytes_).subspan(range.from - from_, range.length)));
+  ++block_;
+  chapters_ = std::move(chapters);
+  chapter_ = 0;
+  return chapters_.data();
+}
+
+Result<std::optional<Chapter>> BookReader::next_part() {
+  ZEF_TRY_ASSIGN(const auto& part, front());
+  if (part == nullptr) return std::optional<Chapter>();
+  ++chapter_;
+  return std::optional<Chapter>(std::move(*part));
+}
+
+Result<std::optional<Chapter>> BookReader::next() {
+  std::optional<Chapter> result;
+  for (;;) {
+    ZEF_TRY_ASSIGN(const auto& more, front());
+    if (more == nullptr || (result && more->account != result->account)) return result;
+    if (result) {
+      if (!continue_with(index_.title().network, *result, std::move(*more)))
+        return corrupt("chapters of an account with something missing between them");
+    } else {
+      result = std::move(*more);
+    }
+    ++chapter_;
+  }
+}
+
+}  // namespace zef::books

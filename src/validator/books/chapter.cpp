@@ -1,0 +1,144 @@
+#include "books/chapter.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "base/check.h"
+#include "protocol/signing.h"
+#include "protocol/verification.h"
+
+namespace zef::books {
+namespace {
+
+using namespace protocol;
+
+// Requests of one certificate, as a client gets them in one message.
+constexpr std::size_t chain_bytes_max = 256U << 10;
+
+// At most. Only payments in large numbers and instances make a request long.
+std::size_t operation_bytes(const Operation& operation) {
+  constexpr std::size_t short_bytes = 400;  // with the deepest UID, an amount and a memo
+  if (std::holds_alternative<StartInstance>(operation)) return request_bytes_max;
+  const auto* transfer = std::get_if<Transfer>(&operation);
+  return transfer == nullptr ? short_bytes : std::min(transfer->payments.size() * short_bytes, request_bytes_max);
+}
+
+std::size_t operation_bytes(const Chain& chain) {
+  std::size_t bytes = 0;
+  for (const Operation& operation : chain.operations) bytes += operation_bytes(operation);
+  return bytes;
+}
+
+bool fits(const Chain& chain, const Chain& next) {
+  const std::uint64_t first = chain.first.value();
+  const std::uint64_t last = next.first.value() + next.operations.size() - 1;
+  return chain.epoch == next.epoch && first + chain.operations.size() == next.first.value() &&
+         first / proof_requests_max == last / proof_requests_max &&
+         operation_bytes(chain) + operation_bytes(next) <= chain_bytes_max;
+}
+
+}  // namespace
+
+Proof proof_from(const Proof& proof, SequenceNumber from) {
+  Proof result{.account = proof.account, .earlier = {}, .certificate = proof.certificate, .lock = proof.lock};
+  const auto first = std::ranges::lower_bound(proof.earlier, from, {}, &Request::sequence_number);
+  result.earlier.assign(first, proof.earlier.end());
+  return result;
+}
+
+Certified certified_of(const Proof& proof, SequenceNumber from) {
+  const auto* confirm = std::get_if<Confirm>(&proof.certificate.value.kind);
+  if (confirm == nullptr) return proof_from(proof, from);
+  const Request& last = confirm->request;
+  const auto first = std::ranges::lower_bound(proof.earlier, from, {}, &Request::sequence_number);
+  const bool same_epoch =
+      std::all_of(first, proof.earlier.end(), [&](const Request& request) { return request.epoch == last.epoch; });
+  if (!same_epoch) return proof_from(proof, from);
+  Chain chain;
+  chain.epoch = last.epoch;
+  chain.first = first == proof.earlier.end() ? last.sequence_number : first->sequence_number;
+  chain.previous = first == proof.earlier.end() ? last.previous : first->previous;
+  for (auto request = first; request != proof.earlier.end(); ++request) chain.operations.push_back(request->operation);
+  chain.operations.push_back(last.operation);
+  chain.votes = proof.certificate.votes;
+  return chain;
+}
+
+Proof proof_of(const NetworkId& network, const Uid& account, const Certified& certified) {
+  if (const auto* proof = std::get_if<Proof>(&certified)) return *proof;
+  const auto& chain = std::get<Chain>(certified);
+  Proof proof{.account = account, .earlier = {}, .certificate = {.value = {}, .votes = chain.votes}, .lock = {}};
+  Request request{.epoch = chain.epoch,
+                  .account = account,
+                  .sequence_number = chain.first,
+                  .previous = chain.previous,
+                  .operation = chain.operations.front()};
+  proof.earlier.reserve(chain.operations.size() - 1);
+  for (std::size_t i = 1; i < chain.operations.size(); ++i) {
+    Request next{.epoch = chain.epoch,
+                 .account = account,
+                 .sequence_number = SequenceNumber(std::min(request.sequence_number.value() + 1, SequenceNumber::max)),
+                 .previous = hash_of(network, request),
+                 .operation = chain.operations[i]};
+    proof.earlier.push_back(std::exchange(request, std::move(next)));
+  }
+  proof.certificate.value.kind = Confirm{std::move(request)};
+  return proof;
+}
+
+std::optional<Numbers> numbers_of(const Certified& certified) {
+  if (const auto* chain = std::get_if<Chain>(&certified)) {
+    const auto end = chain->first.checked_add(std::uint64_t{chain->operations.size()});
+    if (!end) return std::nullopt;
+    return Numbers{chain->first, *end};
+  }
+  const auto form = form_of(std::get<Proof>(certified));
+  if (!form) return std::nullopt;
+  return Numbers{form->front().request->sequence_number,
+                 SequenceNumber(form->back().request->sequence_number.value() + 1)};
+}
+
+void add(std::vector<Certified>& executed, Certified next) {
+  auto* chain = executed.empty() ? nullptr : std::get_if<Chain>(&executed.back());
+  auto* more = std::get_if<Chain>(&next);
+  if (chain == nullptr || more == nullptr || !fits(*chain, *more)) {
+    executed.push_back(std::move(next));
+    return;
+  }
+  std::ranges::move(more->operations, std::back_inserter(chain->operations));
+  chain->votes = std::move(more->votes);
+}
+
+SequenceNumber Chapter::executed_end() const {
+  if (executed.empty()) return executed_from;
+  const auto numbers = numbers_of(executed.back());
+  return numbers ? numbers->end : executed_from;
+}
+
+bool continue_with(const NetworkId& network, Chapter& chapter, Chapter next) {
+  ZEF_CHECK(chapter.account == next.account);
+  if (!chapter.executed.empty() && !next.executed.empty() && next.executed_from > chapter.executed_end()) return false;
+  if (!chapter.received.empty() && !next.received.empty() && next.received_from > chapter.received_end()) return false;
+  if (chapter.executed.empty()) chapter.executed_from = next.executed_from;
+  for (Certified& certified : next.executed) {
+    const SequenceNumber end = chapter.executed_end();
+    const auto numbers = numbers_of(certified);
+    if (!chapter.executed.empty() && numbers && numbers->first < end) {
+      if (numbers->end <= end) continue;
+      certified = certified_of(proof_of(network, chapter.account, certified), end);
+    }
+    add(chapter.executed, std::move(certified));
+  }
+  if (chapter.received.empty()) chapter.received_from = next.received_from;
+  const std::uint64_t known = chapter.received_end() - std::min(chapter.received_end(), next.received_from);
+  if (known < next.received.size())
+    std::move(next.received.begin() + static_cast<std::ptrdiff_t>(known), next.received.end(),
+              std::back_inserter(chapter.received));
+  for (Bytes& record : next.evidence)
+    if (std::ranges::find(chapter.evidence, record) == chapter.evidence.end())
+      chapter.evidence.push_back(std::move(record));
+  return true;
+}
+
+}  // namespace zef::books

@@ -1,0 +1,97 @@
+#include "books/library.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/parallel.h"
+#include "ledger/objects.h"
+
+namespace zef::books {
+namespace {
+
+using namespace protocol;
+using ledger::BookList;
+using ledger::BookName;
+
+constexpr std::size_t reads_in_flight = 16;
+constexpr std::size_t silent_max = 4;
+
+std::string key_of(std::size_t group, const BookName& name) {
+  return ledger::book_key(group, name.worker, name.number);
+}
+
+}  // namespace
+
+Library::Library(Executor& executor, store::ObjectStore& store, std::size_t bytes_max)
+    : executor_(executor),
+      store_(store),
+      indexes_(
+          bytes_max / 2, [](const Index& index) { return index.memory(); },
+          [this](BookKey key) { return read_index(key); }),
+      blocks_(
+          bytes_max / 2, [](const Block& block) { return block.bytes; },
+          [this](BookKey key) { return read_block(key); }) {}
+
+Task<Library::Indexes::Shared> Library::read_index(BookKey key) {
+  const std::string name = key_of(key.group, key.name);
+  auto got = co_await store_.get(name, store::Range{0, key.name.index_bytes});
+  if (!got) co_return ledger::store_error(name, std::move(got.error()));
+  if (!*got) co_return ledger::corrupt_object(name, "missing, although a checkpoint names it");
+  auto index = Index::decode((*got)->bytes, key.name.hash);
+  if (!index) co_return ledger::corrupt_object(name, index.error().message);
+  co_return std::make_shared<const Index>(std::move(*index));
+}
+
+Task<Library::Blocks::Shared> Library::read_block(BookKey key) {
+  const std::string name = key_of(key.group, key.name);
+  ZEF_CO_TRY_ASSIGN(const auto& index, co_await indexes_.get({key.group, key.name, 0}));
+  auto got = co_await store_.get(name, index->range_of(key.block));
+  if (!got) co_return ledger::store_error(name, std::move(got.error()));
+  if (!*got) co_return ledger::corrupt_object(name, "missing, although a checkpoint names it");
+  auto chapters = index->read_block(key.block, (*got)->bytes);
+  if (!chapters) co_return ledger::corrupt_object(name, chapters.error().message);
+  constexpr std::size_t bytes_in_memory = 3;  // for each that was packed
+  co_return std::make_shared<const Block>(Block{std::move(*chapters), BookWriter::block_bytes * bytes_in_memory});
+}
+
+Task<> Library::get_index(BookKey key) { (void)co_await indexes_.get(key); }
+
+Task<Result<std::optional<Chapter>>> Library::find_executed(std::size_t group, BookList books, Uid account,
+                                                            SequenceNumber number) {
+  return find(group, std::move(books), {std::move(account), true, number.value()});
+}
+
+Task<Result<std::optional<Chapter>>> Library::find_received(std::size_t group, BookList books, Uid account,
+                                                            std::uint64_t number) {
+  return find(group, std::move(books), {std::move(account), false, number});
+}
+
+// Beginnings are read when it is their turn: those of all books of a long past would take more memory than there is.
+Task<Result<std::optional<Chapter>>> Library::find(std::size_t group, BookList books, Wanted wanted) {
+  std::vector<std::uint64_t> lengths;
+  for (const BookName& book : books) lengths.push_back(book.bytes);
+  Search search(lengths);
+  std::size_t blocks = 0;
+  for (std::size_t silent = 0; const auto place = search.next(); ++silent) {
+    if (silent == silent_max) {  // few tell of this account: the others side by side
+      const std::vector<std::size_t> left = search.left();
+      co_await in_parallel(executor_, left.size(), reads_in_flight,
+                           [&](std::size_t i) { return get_index({group, books[left[i]], 0}); });
+    }
+    const BookName& book = books[*place];
+    ZEF_CO_TRY_ASSIGN(const auto& index, co_await indexes_.get({group, book, 0}));
+    std::optional<std::strong_ordering> direction;
+    if (index->may_tell_of(wanted.account)) {
+      if (blocks++ == blocks_max) co_return fail(ErrorKind::unavailable, "this account's past is in too many books");
+      ZEF_CO_TRY_ASSIGN(const auto& block, co_await blocks_.get({group, book, wanted.block_in(*index)}));
+      const Wanted::Found found = wanted.find_in(block->chapters);
+      if (found.chapter != nullptr) co_return *found.chapter;
+      direction = found.direction;
+      silent = 0;
+    }
+    search.is_not_there(direction);
+  }
+  co_return std::nullopt;
+}
+
+}  // namespace zef::books

@@ -1,0 +1,95 @@
+#include "books/public_files.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "crypto/sha256.h"
+#include "crypto/verify.h"
+#include "ledger/corrupt.h"
+
+namespace zef::books {
+namespace {
+
+using namespace protocol;
+
+using ledger::corrupt;
+
+// Both kinds of files begin with it. Nothing: this version.
+Result<void> check_version(ByteView bytes) {
+  codec::Reader reader(bytes);
+  const auto version = reader.fixed<std::uint16_t>();
+  if (!reader.error() && version != public_version)
+    return fail(ErrorKind::invalid_input,
+                fmt::format("version {}, and this program reads {}: use a program of the validator's version", version,
+                            public_version));
+  return {};
+}
+
+Result<void> check_shelves(const Catalog& catalog) {
+  std::vector<ShardId> all;
+  for (const Shelf& shelf : catalog.shelves) {
+    if (shelf.shards.empty()) return corrupt("a shelf of no shards");
+    if (!std::ranges::is_sorted(shelf.shards)) return corrupt("shards that do not ascend");
+    all.insert(all.end(), shelf.shards.begin(), shelf.shards.end());
+  }
+  std::ranges::sort(all);
+  if (std::ranges::adjacent_find(all) != all.end()) return corrupt("a shard that stands in two shelves");
+  if (std::ranges::any_of(all, [&](ShardId shard) { return shard.value() / group_shards != catalog.group; }))
+    return corrupt("a shard of another group");
+  return {};
+}
+
+bool is_signed(const Network& network, const SignedHead& signed_head) {
+  const Bytes message = signed_message(network.id, signed_head.head);
+  for (std::uint64_t epoch = network.newest().epoch.value() + 1; epoch-- > 0;) {
+    const ValidatorInfo* info = network.in(Epoch(epoch)).committee.find(signed_head.head.validator);
+    if (info != nullptr && crypto::verify(info->public_key, message, signed_head.signature)) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+std::string head_key(std::uint64_t number) { return fmt::format("heads/{:016x}", number); }
+std::string catalog_key(const Hash& catalog) { return "catalogs/" + catalog.hex(); }
+std::string book_key(const Hash& book) { return "books/" + book.hex(); }
+std::string table_key(const Hash& table) { return "tables/" + table.hex(); }
+
+SignedHead sign_head(Head head, const crypto::SigningKey& key) {
+  const Signature signature = key.sign(signed_message(head.network, head));
+  return {std::move(head), signature};
+}
+
+Result<Head> open_head(const Network& network, ByteView bytes, std::optional<ValidatorIndex> validator) {
+  ZEF_TRY(check_version(bytes));
+  auto decoded = codec::decode<SignedHead>(bytes);
+  if (!decoded) return corrupt(std::string(codec::to_string(decoded.error())));
+  Head& head = decoded->head;
+  if (head.network != network.id)
+    return fail(ErrorKind::refused,
+                fmt::format("it is of network {}, and the genesis file says {}", head.network.hex(), network.id.hex()));
+  const bool exists =
+      network.newest().committee.find(head.validator) != nullptr || network.committee.find(head.validator) != nullptr;
+  if (!exists) return corrupt(fmt::format("validator {} does not exist", head.validator.value()));
+  if (validator && head.validator != *validator)
+    return corrupt(fmt::format("it is of validator {}, not of {}", head.validator.value(), validator->value()));
+  if (!is_signed(network, *decoded))
+    return corrupt(fmt::format("the signature of validator {} is not valid", head.validator.value()));
+  if (head.number == 0) return corrupt("a head with the number 0");
+  return std::move(head);
+}
+
+Result<Catalog> open_catalog(const Head& head, std::size_t group, ByteView bytes) {
+  if (crypto::sha256(bytes) != head.catalogs.at(group)) return corrupt("wrong SHA-256");
+  ZEF_TRY(check_version(bytes));
+  auto catalog = codec::decode<Catalog>(bytes);
+  if (!catalog) return corrupt(std::string(codec::to_string(catalog.error())));
+  if (catalog->network != head.network || catalog->validator != head.validator || catalog->group != group)
+    return corrupt("it is of another network, validator or group");
+  ZEF_TRY(check_shelves(*catalog));
+  return std::move(*catalog);
+}
+
+}  // namespace zef::books

@@ -1,0 +1,122 @@
+#include "books/table.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstring>
+#include <utility>
+
+#include "ledger/corrupt.h"
+
+namespace zef::books {
+namespace {
+
+using namespace protocol;
+
+constexpr std::string_view table_magic("ZEFTABLE");
+constexpr std::uint16_t table_version = 1;
+constexpr std::size_t table_block_unpacked_max = 1U << 20;
+
+using ledger::corrupt;
+
+std::pair<ShardId, const Uid&> table_key_of(const Uid& account) { return {shard_of(account), account}; }
+
+}  // namespace
+
+struct TableIndex::Header {
+  std::uint16_t version = table_version;
+  TableTitle title;
+  std::uint64_t accounts = 0;
+  std::vector<Block> blocks;
+  static constexpr auto fields = codec::fields<&Header::version, &Header::title, &Header::accounts, &Header::blocks>;
+};
+
+AccountRow row_of(const AccountState& state, Balance fees) {
+  return {.account = state.account,
+          .owner = state.owner,
+          .closed = state.closed,
+          .balance = state.balance,
+          .next = state.next,
+          .head = state.head,
+          .received = state.received,
+          .fees = fees};
+}
+
+void TableWriter::add(AccountRow row) {
+  ++accounts_;
+  block_size_ += codec::encode(row).size();
+  block_.push_back(std::move(row));
+  if (block_size_ >= block_bytes) end_block();
+}
+
+void TableWriter::end_block() {
+  firsts_.push_back(block_.front().account);
+  blocks_.push_back(ledger::pack(codec::encode(block_)));
+  block_.clear();
+  block_size_ = 0;
+}
+
+WrittenTable TableWriter::finish() && {
+  if (!block_.empty()) end_block();
+  TableIndex::Header header{table_version, title_, accounts_, {}};
+  std::size_t bytes = 0;
+  for (std::size_t i = 0; i < blocks_.size(); ++i) {
+    header.blocks.push_back({firsts_[i], blocks_[i].section});
+    bytes += blocks_[i].bytes.size();
+  }
+  WrittenTable table{.bytes = ledger::packed_begin(table_magic, codec::encode(header)), .hash = {}};
+  std::memcpy(table.hash.bytes.data(), table.bytes.data() + table.bytes.size() - Hash::size, Hash::size);
+  table.index_bytes = static_cast<std::uint32_t>(table.bytes.size());
+  table.bytes.reserve(table.bytes.size() + bytes);
+  for (const ledger::PackedSection& block : blocks_) append(table.bytes, block.bytes);
+  return table;
+}
+
+Result<TableIndex> TableIndex::decode(ByteView beginning, const Hash& hash) {
+  ZEF_TRY_ASSIGN(const auto& opened, ledger::packed_open(table_magic, beginning));
+  const std::size_t sections_at = beginning.size() - opened.sections.size();
+  if (!std::ranges::equal(beginning.subspan(sections_at - Hash::size, Hash::size), hash.bytes))
+    return corrupt("another table than the one that was named");
+  auto header = codec::decode<Header>(opened.header);
+  if (!header) return corrupt(std::string(codec::to_string(header.error())));
+  if (header->version != table_version)
+    return corrupt(fmt::format("version {}, this program reads {}", header->version, table_version));
+  TableIndex index;
+  index.title_ = header->title;
+  index.accounts_ = header->accounts;
+  index.blocks_ = std::move(header->blocks);
+  std::uint64_t at = sections_at;
+  for (std::size_t i = 0; i < index.blocks_.size(); ++i) {
+    const Block& block = index.blocks_[i];
+    if (i > 0 && table_key_of(block.first) <= table_key_of(index.blocks_[i - 1].first))
+      return corrupt("blocks that do not ascend");
+    if (block.section.unpacked > table_block_unpacked_max) return corrupt("a block that is too long");
+    index.begins_.push_back(at);
+    at += block.section.length;
+  }
+  return index;
+}
+
+store::Range TableIndex::range_of(std::size_t block) const {
+  return {.from = begins_.at(block), .length = blocks_.at(block).section.length};
+}
+
+std::size_t TableIndex::block_of(const Uid& account) const {
+  const auto after = std::ranges::partition_point(
+      blocks_, [place = table_key_of(account)](const Block& block) { return table_key_of(block.first) <= place; });
+  return after == blocks_.begin() ? 0 : static_cast<std::size_t>(after - blocks_.begin()) - 1;
+}
+
+Result<std::vector<AccountRow>> TableIndex::read_block(std::size_t block, ByteView bytes) const {
+  ZEF_TRY_ASSIGN(const auto& unpacked, ledger::unpack(blocks_.at(block).section, bytes));
+  auto rows = codec::decode<std::vector<AccountRow>>(unpacked);
+  if (!rows) return corrupt(std::string(codec::to_string(rows.error())));
+  if (rows->empty() || rows->front().account != blocks_[block].first)
+    return corrupt("a block that begins with another account than the header says");
+  for (std::size_t i = 1; i < rows->size(); ++i)
+    if (table_key_of((*rows)[i].account) <= table_key_of((*rows)[i - 1].account))
+      return corrupt("accounts that do not ascend");
+  return std::move(*rows);
+}
+
+}  // namespace zef::books

@@ -1,0 +1,445 @@
+// Why a checkpoint loses nothing. It holds all records of earlier epochs (its owner has replayed them) and, of its own
+// epoch, those before a position that is confirmed: what is cut from the lineage is in it, and what is behind it is in
+// the lineage that stays. The map names it only after it is in the store, by compare-and-set of an entry that names its
+// worker as the owner at that epoch: a worker that was replaced cannot change the entry of its successor, which read
+// the lineage as it was.
+#include "ledger/checkpoint.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "base/check.h"
+#include "base/mutant.h"
+#include "ledger/objects.h"
+#include "ledger/read_ahead.h"
+
+namespace zef::ledger {
+namespace {
+
+constexpr std::string_view checkpoint_magic("ZEFCKPT\0", 8);
+// Version 1 has one section of state and one of history for each shard, and no pieces. It is written where that is all
+// there is: until a shard has a long past.
+constexpr std::uint16_t version_of_single_sections = 1;
+constexpr std::uint16_t version_of_many_sections = 2;
+constexpr std::uint16_t version_of_books = 3;  // the same with their list
+constexpr std::size_t checkpoint_reads_in_flight = 4;
+constexpr std::size_t pieces_in_flight = 32;  // small ones, and a takeover waits for them
+
+struct SingleSections {
+  protocol::ShardId shard;
+  std::uint64_t epoch = 0;
+  LogPosition at;
+  bool whole = false;
+  Section state;
+  Section history;
+  static constexpr auto fields =
+      codec::fields<&SingleSections::shard, &SingleSections::epoch, &SingleSections::at, &SingleSections::whole,
+                    &SingleSections::state, &SingleSections::history>;
+};
+struct ManySections {
+  protocol::ShardId shard;
+  std::uint64_t epoch = 0;
+  LogPosition at;
+  bool whole = false;
+  std::vector<Section> state;
+  std::vector<Section> history;
+  std::vector<Section> pieces;  // their list: BCS of vector<Section>, cut anywhere
+  static constexpr auto fields =
+      codec::fields<&ManySections::shard, &ManySections::epoch, &ManySections::at, &ManySections::whole,
+                    &ManySections::state, &ManySections::history, &ManySections::pieces>;
+};
+template <class Part>
+struct HeaderOf {
+  std::uint16_t version = 0;
+  std::uint32_t group = 0;
+  CheckpointName name;
+  std::vector<Part> parts;
+  static constexpr auto fields = codec::fields<&HeaderOf::version, &HeaderOf::group, &HeaderOf::name, &HeaderOf::parts>;
+};
+using Header = HeaderOf<ManySections>;
+// Most shards of a worker have the same list, so each stands once.
+struct HeaderWithBooks {
+  Header header;  // of version_of_books
+  std::vector<BookList> lists;
+  std::vector<std::pair<protocol::ShardId, std::uint16_t>> shards;  // ascending; index into lists
+  static constexpr auto fields =
+      codec::fields<&HeaderWithBooks::header, &HeaderWithBooks::lists, &HeaderWithBooks::shards>;
+};
+
+Bytes encode_header(Header header, const BookLists& books) {
+  header.version = version_of_books;
+  HeaderWithBooks all{std::move(header), {}, {}};
+  for (const auto& [shard, list] : books) {
+    const auto known = std::ranges::find(all.lists, list);
+    all.shards.emplace_back(shard, static_cast<std::uint16_t>(known - all.lists.begin()));
+    if (known == all.lists.end()) all.lists.push_back(list);
+  }
+  return codec::encode(all);
+}
+
+Bytes encode_header(const Header& header) {
+  HeaderOf<SingleSections> single{version_of_single_sections, header.group, header.name, {}};
+  for (const ManySections& part : header.parts) {
+    if (part.state.size() != 1 || part.history.size() != 1 || !part.pieces.empty()) return codec::encode(header);
+    single.parts.push_back({part.shard, part.epoch, part.at, part.whole, part.state[0], part.history[0]});
+  }
+  return codec::encode(single);
+}
+
+// The errors say what is wrong, not where.
+Result<Header> decode_header(ByteView bytes, BookLists& books) {
+  const auto version = codec::Reader(bytes).fixed<std::uint16_t>();
+  if (version == version_of_books) {
+    auto all = codec::decode<HeaderWithBooks>(bytes);
+    if (!all) return fail(ErrorKind::corrupt, std::string(codec::to_string(all.error())));
+    for (const auto& [shard, list] : all->shards) {
+      if (list >= all->lists.size()) return fail(ErrorKind::corrupt, "a shard without its list of books");
+      books[shard] = all->lists[list];
+    }
+    return std::move(all->header);
+  }
+  if (version == version_of_many_sections) {
+    auto header = codec::decode<Header>(bytes);
+    if (!header) return fail(ErrorKind::corrupt, std::string(codec::to_string(header.error())));
+    return std::move(*header);
+  }
+  if (version != version_of_single_sections)
+    return fail(ErrorKind::corrupt, fmt::format("version {}, this program reads up to {}", version, version_of_books));
+  const auto single = codec::decode<HeaderOf<SingleSections>>(bytes);
+  if (!single) return fail(ErrorKind::corrupt, std::string(codec::to_string(single.error())));
+  Header header{version_of_many_sections, single->group, single->name, {}};
+  for (const SingleSections& part : single->parts)
+    header.parts.push_back({part.shard, part.epoch, part.at, part.whole, {part.state}, {part.history}, {}});
+  return header;
+}
+
+std::size_t length_of(const std::vector<Section>& sections) {
+  std::size_t length = 0;
+  for (const Section& section : sections) length += section.length;
+  return length;
+}
+
+}  // namespace
+
+Bytes encode_checkpoint(std::size_t group, const CheckpointName& name, const std::vector<CheckpointPart>& parts,
+                        const std::optional<BookLists>& books) {
+  Header header{version_of_many_sections, static_cast<std::uint32_t>(group), name, {}};
+  std::vector<ByteView> all;
+  std::vector<PackedSection> lists;  // of pieces
+  lists.reserve(parts.size());       // as `all` names their bytes
+  std::size_t size = 0;
+  for (const CheckpointPart& part : parts) {
+    ManySections& added =
+        header.parts.emplace_back(ManySections{part.shard, part.epoch, part.at, part.whole, {}, {}, {}});
+    const auto add = [&](std::vector<Section>& sections, const PackedSection& packed) {
+      sections.push_back(packed.section);
+      all.emplace_back(packed.bytes);
+      size += packed.bytes.size();
+    };
+    for (const PackedSection& packed : part.state) add(added.state, packed);
+    for (const PackedSection& packed : part.history) add(added.history, packed);
+    if (!part.pieces.empty()) add(added.pieces, lists.emplace_back(pack(codec::encode(part.pieces))));
+  }
+  Bytes out = packed_begin(checkpoint_magic, books ? encode_header(std::move(header), *books) : encode_header(header));
+  out.reserve(out.size() + size);
+  for (const ByteView bytes : all) append(out, bytes);
+  return out;
+}
+
+Result<Checkpoint> Checkpoint::decode(std::size_t group, const CheckpointName& name, Bytes bytes) {
+  Checkpoint result;
+  result.key_ = checkpoint_key(group, name.worker, name.number);
+  const auto opened = packed_open(checkpoint_magic, bytes);
+  if (!opened) return corrupt_object(result.key_, opened.error().message);
+  auto header = decode_header(opened->header, result.books_);
+  if (!header) return corrupt_object(result.key_, header.error().message);
+  if (header->group != group || header->name != name) return corrupt_object(result.key_, "another checkpoint");
+  std::size_t at = bytes.size() - opened->sections.size();
+  for (ManySections& part : header->parts) {
+    if (!result.places_.empty() && part.shard <= result.places_.back().shard)
+      return corrupt_object(result.key_, "shards that do not ascend");
+    if (group_of(part.shard) != group) return corrupt_object(result.key_, "a shard of another group");
+    if (!part.whole && !part.pieces.empty()) return corrupt_object(result.key_, "changes that name pieces");
+    const std::size_t length = length_of(part.state) + length_of(part.history) + length_of(part.pieces);
+    result.places_.push_back(
+        {part.shard, part.whole, std::move(part.state), std::move(part.history), std::move(part.pieces), at});
+    at += length;
+  }
+  if (at != bytes.size()) return corrupt_object(result.key_, "another length than its header says");
+  result.bytes_ = std::move(bytes);
+  return result;
+}
+
+Result<Checkpoint::Part> Checkpoint::part(protocol::ShardId shard) const {
+  const auto place = std::ranges::find(places_, shard, &Place::shard);
+  if (place == places_.end())
+    return corrupt_object(key_, fmt::format("holds nothing of shard {}, although the map says so", shard.value()));
+  Part part{.whole = place->whole, .state = {}, .history = {}, .pieces = {}};
+  std::size_t at = place->begin;
+  for (const Section& section : place->state) {
+    ZEF_TRY_ASSIGN(auto& bytes, unpack_next(section, at));
+    if (part.state.empty()) {
+      part.state = std::move(bytes);
+    } else {
+      append(part.state, bytes);
+    }
+  }
+  for (const Section& section : place->history) {
+    ZEF_TRY_ASSIGN(auto& bytes, unpack_next(section, at));
+    part.history.push_back(std::move(bytes));
+  }
+  if (place->pieces.empty()) return part;
+  Bytes list;
+  for (const Section& section : place->pieces) {
+    ZEF_TRY_ASSIGN(const auto& bytes, unpack_next(section, at));
+    append(list, bytes);
+  }
+  auto pieces = codec::decode<std::vector<Section>>(list);
+  if (!pieces) return corrupt_object(key_, codec::to_string(pieces.error()));
+  part.pieces = std::move(*pieces);
+  return part;
+}
+
+Result<Bytes> Checkpoint::unpack_next(const Section& section, std::size_t& at) const {
+  auto bytes = unpack(section, ByteView(bytes_).subspan(std::exchange(at, at + section.length), section.length));
+  if (!bytes) return corrupt_object(key_, bytes.error().message);
+  return bytes;
+}
+
+bool Checkpoint::holds(protocol::ShardId shard) const {
+  return std::ranges::find(places_, shard, &Place::shard) != places_.end();
+}
+
+std::vector<protocol::ShardId> Checkpoint::shards() const {
+  std::vector<protocol::ShardId> result;
+  for (const Place& place : places_) result.push_back(place.shard);
+  return result;
+}
+
+namespace {
+
+// Whatever is there already are these bytes.
+Task<Result<void>> put_only(Executor& executor, store::ObjectStore& store, std::string key, store::Content bytes) {
+  Patience patience(&executor);
+  for (;;) {
+    auto put = co_await store.put_if_absent(key, bytes);
+    if (put) co_return Result<void>{};
+    auto trouble = store_error(key, std::move(put.error()));
+    if (!co_await patience.again(trouble.error().kind)) co_return trouble;
+  }
+}
+
+}  // namespace
+
+// Only this worker writes under its id, and each number once.
+Task<Result<void>> put_checkpoint(Executor& executor, store::ObjectStore& store, std::size_t group, CheckpointName name,
+                                  store::Content bytes) {
+  return put_only(executor, store, checkpoint_key(group, name.worker, name.number), std::move(bytes));
+}
+
+Task<Result<void>> put_book(Executor& executor, store::ObjectStore& store, std::size_t group, BookName name,
+                            store::Content bytes) {
+  return put_only(executor, store, book_key(group, name.worker, name.number), std::move(bytes));
+}
+
+Task<Result<void>> put_piece(Executor& executor, store::ObjectStore& store, std::size_t group, PackedSection piece) {
+  return put_only(executor, store, piece_key(group, piece.section.hash), store::content(std::move(piece.bytes)));
+}
+
+namespace {
+
+// For a mutant: a worker that does not own the shard any more names its checkpoint, as if it did.
+bool publish_stale(ShardEntry& entry, const Publication& publication) {
+  const ShardCheckpoint next{publication.epoch, publication.at.slot, publication.at.record, publication.objects};
+  if (publication.objects.empty() || entry.owner == WorkerId{} || entry.checkpoint == next) return false;
+  entry.checkpoint = next;
+  entry.lineage = {LineageEntry(entry.lineage.back())};
+  return true;
+}
+
+// Says in the entry what the publication says; whether the entry says so (also if it did before).
+bool publish_in(ShardEntry& entry, const WorkerId& self, const Publication& publication, bool& changed, Rng& rng) {
+  const bool stale = entry.owner != self || entry.epoch != publication.epoch;
+  if (stale && mutant("stale_checkpoint")) changed |= publish_stale(entry, publication);
+  if (stale) return false;
+  LineageEntry& open = entry.lineage.back();
+  ZEF_CHECK(open.worker == self && !open.to);  // decode_group has checked it
+  LogPosition at = publication.at;
+  if (at.slot < open.from) at = {open.from, 0};  // nothing of this epoch is before its lineage
+  if (!publication.objects.empty()) {
+    ShardCheckpoint next{publication.epoch, at.slot, at.record, publication.objects};
+    if (entry.checkpoint == next) return true;
+    if (entry.checkpoint && std::tuple(entry.checkpoint->epoch, entry.checkpoint->slot, entry.checkpoint->record) >
+                                std::tuple(next.epoch, next.slot, next.record))
+      return false;  // never lowered
+    entry.checkpoint = std::move(next);
+  } else if (entry.checkpoint) {
+    return false;
+  } else if (open.from == at.slot && entry.lineage.size() == 1) {
+    return true;
+  }
+  entry.lineage = {LineageEntry{self, publication.epoch, at.slot, std::nullopt}};
+  entry.nonce = random_id<decltype(entry.nonce)>(rng);
+  changed = true;
+  return true;
+}
+
+}  // namespace
+
+Task<Result<std::vector<protocol::ShardId>>> publish_checkpoint(Executor& executor, store::ObjectStore& store, Rng& rng,
+                                                                WorkerId self, std::size_t group,
+                                                                std::vector<Publication> publications) {
+  Patience patience(&executor);
+  for (;;) {
+    auto got = co_await read_group(store, group);
+    if (got) {
+      std::vector<protocol::ShardId> done;
+      bool changed = false;
+      for (const Publication& publication : publications) {
+        ZEF_CHECK(group_of(publication.shard) == group);
+        ShardEntry& entry = got->value.entries[publication.shard.value() % got->value.entries.size()];
+        if (publish_in(entry, self, publication, changed, rng)) done.push_back(publication.shard);
+      }
+      if (!changed) co_return done;
+      got->value.nonce = random_id<decltype(got->value.nonce)>(rng);
+      auto put =
+          co_await store.put_if_match(group_key(group), store::content(codec::encode(got->value)), std::move(got->tag));
+      if (put && std::holds_alternative<store::Updated>(*put)) co_return done;
+      // Mismatch: others have changed their entries, or ours. No answer: it may have happened. The entries tell.
+      if (put) continue;
+      got = store_error(group_key(group), std::move(put.error()));
+    }
+    if (!co_await patience.again(got.error().kind)) co_return std::unexpected(std::move(got.error()));
+  }
+}
+
+namespace {
+
+using Got = store::StoreResult<std::optional<store::Object>>;
+
+// The bytes of an object that must be there, of which a first answer has come.
+Task<Result<Bytes>> get_patiently(Executor& executor, store::ObjectStore& store, std::string key, Got got,
+                                  std::string_view named_by) {
+  for (Patience patience(&executor); !got; got = co_await store.get(key)) {
+    auto trouble = store_error(key, got.error());
+    if (!co_await patience.again(trouble.error().kind)) co_return trouble;
+  }
+  if (!*got) co_return corrupt_object(key, fmt::format("missing, although {} names it", named_by));
+  co_return std::move((*got)->bytes);
+}
+
+Task<Result<void>> load_pieces(Executor& executor, store::ObjectStore& store, protocol::ShardId shard,
+                               const std::vector<Section>& pieces, const LoadPiece& load) {
+  const auto key_of = [group = group_of(shard), &pieces](std::uint64_t i) {
+    return piece_key(group, pieces[static_cast<std::size_t>(i)].hash);
+  };
+  ReadAhead objects(executor, store, key_of, 0, pieces.size(), pieces_in_flight);
+  for (std::size_t i = 0; i < pieces.size(); ++i) {
+    const std::string key = key_of(i);
+    ZEF_CO_TRY_ASSIGN(const auto& bytes,
+                      co_await get_patiently(executor, store, key, co_await objects.next(), "a checkpoint"));
+    auto history = unpack(pieces[i], bytes);
+    if (!history) co_return corrupt_object(key, history.error().message);
+    if (auto loaded = load(shard, pieces[i], std::move(*history)); !loaded)
+      co_return fail(loaded.error().kind, fmt::format("{}, shard {}: {}", key, shard.value(), loaded.error().message));
+    co_await sleep_for(executor, Duration::zero());
+  }
+  co_return Result<void>{};
+}
+
+}  // namespace
+
+Task<Result<void>> load_checkpoints(Executor& executor, store::ObjectStore& store,
+                                    const std::vector<OwnedShard>& shards, LoadPart load, LoadPiece load_piece,
+                                    LoadBooks load_books) {
+  // Group by group, and in it whatever any of its shards needs, so that each object is read once.
+  std::vector<std::pair<std::size_t, CheckpointName>> names;
+  std::map<std::size_t, std::vector<const OwnedShard*>> by_group;
+  for (const OwnedShard& owned : shards)
+    if (owned.entry.checkpoint) by_group[group_of(owned.shard)].push_back(&owned);
+  for (const auto& [group, its] : by_group) {
+    std::set<CheckpointName> distinct;
+    for (const OwnedShard* owned : its)
+      distinct.insert(owned->entry.checkpoint->objects.begin(), owned->entry.checkpoint->objects.end());
+    for (const CheckpointName& name : distinct) names.emplace_back(group, name);
+  }
+  const auto key_of = [&names](std::uint64_t i) {
+    const auto& [group, name] = names[static_cast<std::size_t>(i)];
+    return checkpoint_key(group, name.worker, name.number);
+  };
+  ReadAhead objects(executor, store, key_of, 0, names.size(), checkpoint_reads_in_flight);
+  std::map<CheckpointName, Checkpoint> read;
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    const std::size_t group = names[i].first;
+    const CheckpointName name = names[i].second;
+    const std::string key = key_of(i);
+    ZEF_CO_TRY_ASSIGN(auto& bytes,
+                      co_await get_patiently(executor, store, key, co_await objects.next(), "the shard map"));
+    ZEF_CO_TRY_ASSIGN(auto& decoded, Checkpoint::decode(group, name, std::move(bytes)));
+    read.emplace(name, std::move(decoded));
+    if (i + 1 < names.size() && names[i + 1].first == group) continue;
+    for (const OwnedShard* owned : by_group.at(group)) {
+      const std::vector<CheckpointName>& chain = owned->entry.checkpoint->objects;
+      for (const CheckpointName& wanted : chain) {
+        const Checkpoint& object = read.at(wanted);
+        const auto books = object.books().find(owned->shard);
+        if (wanted == chain.back() && books != object.books().end()) {
+          if (load_books) load_books(owned->shard, books->second);
+          if (chain.size() > 1 && !object.holds(owned->shard)) break;  // nothing has changed this shard since
+        }
+        ZEF_CO_TRY_ASSIGN(auto& part, object.part(owned->shard));
+        if (part.whole != (wanted == chain.front()))
+          co_return corrupt_object(
+              checkpoint_key(group, wanted.worker, wanted.number),
+              fmt::format("shard {} does not follow the checkpoint before it", owned->shard.value()));
+        ZEF_CO_TRY(co_await load_pieces(executor, store, owned->shard, part.pieces, load_piece));
+        if (auto loaded = load(owned->shard, std::move(part)); !loaded)
+          co_return fail(loaded.error().kind,
+                         fmt::format("{}, shard {}: {}", checkpoint_key(group, wanted.worker, wanted.number),
+                                     owned->shard.value(), loaded.error().message));
+      }
+    }
+    read.clear();
+  }
+  co_return Result<void>{};
+}
+
+Task<Result<BookLists>> read_book_lists(store::ObjectStore& store, std::size_t group, CheckpointName name) {
+  const std::string key = checkpoint_key(group, name.worker, name.number);
+  constexpr std::uint64_t first_bytes = 64U << 10;  // mostly the whole header
+  auto got = co_await store.get(key, store::Range{0, first_bytes});
+  if (got && *got && packed_beginning((*got)->bytes) > first_bytes)
+    got = co_await store.get(key, store::Range{0, packed_beginning((*got)->bytes)});
+  if (!got) co_return store_error(key, std::move(got.error()));
+  if (!*got) co_return corrupt_object(key, "missing, although the shard map names it");
+  const auto opened = packed_open(checkpoint_magic, (*got)->bytes);
+  if (!opened) co_return corrupt_object(key, opened.error().message);
+  BookLists books;
+  if (const auto header = decode_header(opened->header, books); !header)
+    co_return corrupt_object(key, header.error().message);
+  co_return books;
+}
+
+Task<Result<std::uint64_t>> measure_books(store::ObjectStore& store) {
+  std::uint64_t bytes = 0;
+  for (std::size_t group = 0; group < group_count; ++group) {
+    ZEF_CO_TRY_ASSIGN(const auto& entries, co_await read_group(store, group));
+    std::set<CheckpointName> newest;
+    for (const ShardEntry& entry : entries.value.entries)
+      if (entry.checkpoint) newest.insert(entry.checkpoint->objects.back());
+    std::map<CheckpointName, std::uint64_t> books;  // books have names of the same form
+    for (const CheckpointName& name : newest) {
+      ZEF_CO_TRY_ASSIGN(const auto& lists, co_await read_book_lists(store, group, name));
+      for (const auto& [shard, list] : lists)
+        for (const BookName& book : list) books[{book.worker, book.number}] = book.bytes;
+    }
+    for (const auto& [name, size] : books) bytes += size;
+  }
+  co_return bytes;
+}
+
+}  // namespace zef::ledger

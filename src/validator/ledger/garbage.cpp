@@ -1,0 +1,334 @@
+// Why nothing that is needed is deleted.
+//
+// Slots. A live log: all slots below the lowest one that any lineage entry covers in the map are in checkpoints, as an
+// owner cuts lineage only when it publishes one. Entries made later begin with records that are not written yet. `trim`
+// is raised by compare-and-set of our Active head before the first deletion, so a rescuer never probes a deleted slot,
+// and a worker that is being sealed trims nothing more. A sealed log: its head is read before the map, so every entry
+// under which it has confirmed anything was made before, and is in the map we read or has been cut since. The SEAL and
+// the head stay for ever: they are what fences the worker when it wakes up.
+//
+// Checkpoints. One is deleted when the map does not name it and nobody can name it any more: its worker has named a
+// newer one of this group (its compare-and-sets come one after the other, and each was made of the version that the one
+// before left), or it is sealed and owns nothing in this group's object, so that all it may still have under way fails.
+//
+// Books: the same, with the lists in the newest checkpoint of each shard in the place of the map. Books and checkpoints
+// of a worker share their numbers, and a checkpoint lists only books that its shards' checkpoints before it listed, or
+// that were put for it.
+#include "ledger/garbage.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/log.h"
+#include "base/mutant.h"
+#include "base/parallel.h"
+#include "ledger/checkpoint.h"
+#include "ledger/formats.h"
+#include "ledger/objects.h"
+#include "ledger/ownership.h"
+#include "ledger/seal.h"
+
+namespace zef::ledger {
+namespace {
+
+constexpr std::size_t garbage_keys_per_list = 1000;
+constexpr std::size_t keys_per_list_max = 100'000;  // some providers read all keys of a log for each page
+constexpr std::size_t deletions_in_flight = 16;
+
+// The part of a key that names a worker, if it does.
+std::optional<WorkerId> worker_in(std::string_view text) {
+  const auto bytes = from_hex(text.substr(0, WorkerId::size * 2));
+  if (!bytes || bytes->size() != WorkerId::size) return std::nullopt;
+  return WorkerId::from(*bytes);
+}
+
+// The last part of the key of a checkpoint or book.
+std::optional<CheckpointName> name_in(std::string_view key) {
+  const std::string_view name = key.substr(key.rfind('/') + 1);
+  const auto worker = worker_in(name);
+  constexpr std::size_t number_at = WorkerId::size * 2 + 1;
+  if (!worker || name.size() != number_at + 8) return std::nullopt;
+  const auto number = from_hex(name.substr(number_at));
+  if (!number) return std::nullopt;
+  std::uint32_t value = 0;
+  for (const std::uint8_t byte : *number) value = value << 8 | byte;
+  if (checkpoint_key(0, *worker, value).substr(checkpoint_key(0, *worker, value).rfind('/') + 1) != name)
+    return std::nullopt;
+  return CheckpointName{*worker, value};
+}
+
+struct Deletions {
+  store::ObjectStore& store;
+  const std::vector<std::string>& keys;
+  std::uint64_t done = 0;
+  Result<void> outcome;  // the first trouble, after which nothing more is begun
+};
+
+Task<void> delete_one(Deletions& all, std::size_t i) {
+  if (!all.outcome) co_return;
+  auto gone = co_await all.store.del(all.keys[i]);
+  if (gone)
+    ++all.done;
+  else
+    all.outcome = store_error(all.keys[i], std::move(gone.error()));
+}
+
+// Deletes the objects, many at a time, and counts those that went.
+Task<Result<void>> delete_all(Executor& executor, store::ObjectStore& store, const std::vector<std::string>& keys,
+                              std::uint64_t& count) {
+  Deletions all{.store = store, .keys = keys};
+  co_await in_parallel(executor, keys.size(), deletions_in_flight,
+                       [&all](std::size_t i) { return delete_one(all, i); });
+  count += all.done;
+  co_return std::move(all.outcome);
+}
+
+}  // namespace
+
+// What was garbage a grace period ago.
+Slot GarbageCollector::old_enough(const WorkerId& worker, Slot garbage_end) {
+  auto& since = garbage_since_[worker];
+  const MonotonicTime now = parts_.executor.now();
+  if (since.empty() || since.back().second < garbage_end) since.emplace_back(now, garbage_end);
+  Slot result = 0;
+  while (!since.empty() && since.front().first + grace_ <= now) {
+    result = since.front().second;
+    if (since.size() == 1) break;
+    if (since[1].first + grace_ > now) break;
+    since.pop_front();
+  }
+  return result;
+}
+
+Task<Result<void>> GarbageCollector::read_view() {
+  for (std::size_t group = 0; group < group_count; ++group) {
+    ZEF_CO_TRY_ASSIGN(auto& got, co_await read_group_unless(parts_.store, group, groups_[group].tag));
+    if (!got) continue;
+    groups_[group] = std::move(*got);
+    needed_from_.clear();  // also if a later group cannot be read
+  }
+  if (!needed_from_.empty()) co_return Result<void>{};
+  for (const auto& group : groups_) {
+    for (const ShardEntry& entry : group.value.entries) {
+      for (const LineageEntry& line : entry.lineage) {
+        const auto [at, added] = needed_from_.emplace(line.worker, line.from);
+        if (!added) at->second = std::min(at->second, line.from);
+      }
+    }
+  }
+  co_return Result<void>{};
+}
+
+Task<Result<std::vector<GarbageCollector::SealedLog>>> GarbageCollector::sealed_logs() {
+  ZEF_CO_TRY_ASSIGN(const auto& workers, co_await list_workers(parts_.store));
+  std::vector<SealedLog> result;
+  for (const WorkerId& worker : workers) {
+    if (finished_.contains(worker)) continue;
+    ZEF_CO_TRY_ASSIGN(const auto& head, co_await read_head(parts_.store, worker));
+    if (const auto* sealed = std::get_if<Sealed>(&head.value.state)) result.push_back({worker, sealed->at});
+  }
+  co_return result;
+}
+
+Task<Result<void>> GarbageCollector::collect(Slot confirmed) {
+  std::vector<SealedLog> sealed;
+  if (all_logs_) {  // before the map
+    ZEF_CO_TRY_ASSIGN(auto& logs, co_await sealed_logs());
+    sealed = std::move(logs);
+  }
+  ZEF_CO_TRY(co_await read_view());
+  all_logs_ = groups_.front().value.entries.front().owner == parts_.self;
+  ZEF_CO_TRY(co_await look_at_formats());
+
+  const auto own = needed_from_.find(parts_.self);
+  if (own != needed_from_.end())
+    ZEF_CO_TRY(co_await trim(parts_.self, std::min(mutant("delete_covered") ? confirmed : own->second, confirmed),
+                             std::nullopt));
+  for (const SealedLog& log : sealed) {
+    const auto needed = needed_from_.find(log.worker);
+    const Slot garbage_end = needed == needed_from_.end() ? log.end : std::min(needed->second, log.end);
+    ZEF_CO_TRY(co_await trim(log.worker, garbage_end, log.end));
+  }
+  std::uint64_t book_bytes = 0;
+  for (std::size_t group = 0; group < group_count; ++group) {
+    const Versioned<ShardGroup>& now = groups_[group];
+    Swept& swept = swept_[group];
+    if (now.value.entries.front().owner != parts_.self) {
+      swept = {};
+      continue;
+    }
+    // Lists are billed, and an idle validator's would always say the same.
+    if (!swept.clean || swept.tag != now.tag) {
+      swept = {.tag = now.tag, .clean = true};
+      if (auto done = co_await delete_checkpoints(now.value, swept); !done) {
+        swept = {};
+        co_return done;
+      }
+    }
+    book_bytes += swept.book_bytes;
+  }
+  metrics_.book_bytes = book_bytes;
+  co_return Result<void>{};
+}
+
+Task<Result<void>> GarbageCollector::trim(WorkerId worker, Slot garbage_end, std::optional<Slot> sealed_at) {
+  const Slot ripe = std::min(old_enough(worker, garbage_end), garbage_end);
+  const bool whole_log = sealed_at && ripe == *sealed_at;
+  const Slot end = whole_log ? ripe : ripe - ripe % archive_slots;
+  ZEF_CO_TRY_ASSIGN(auto& head, co_await read_head(parts_.store, worker));
+  if (!sealed_at && !std::holds_alternative<Active>(head.value.state))
+    co_return fail(ErrorKind::fenced, "this worker was sealed by another process");
+  const Slot begin = head.value.trim;
+  if (end > begin) {
+    ZEF_CO_TRY_ASSIGN(const auto& archived, co_await needs_archives(worker));
+    for (std::uint64_t block = begin / archive_slots; archived && block * archive_slots < end; ++block) {
+      if (mutant("delete_without_archive")) break;
+      const Slot block_end = std::min(end, (block + 1) * archive_slots);
+      ZEF_CO_TRY(co_await archive_slots_of(parts_.executor, parts_.store, worker, block, block_end, parts_.keep));
+      ++metrics_.archives;
+    }
+    head.value.trim = end;
+    head.value.nonce = random_id<decltype(head.value.nonce)>(parts_.rng);
+    auto put = co_await parts_.store.put_if_match(head_key(worker), store::content(codec::encode(head.value)),
+                                                  std::move(head.tag));
+    if (!put) co_return store_error(head_key(worker), std::move(put.error()));
+    if (std::holds_alternative<store::Mismatch>(*put)) co_return Result<void>{};  // somebody else's turn; see next time
+  }
+  const Slot deletable = std::max(begin, end);
+  if (deletable > 0) ZEF_CO_TRY(co_await delete_slots(worker, deletable));
+  if (whole_log) {
+    finished_.insert(worker);
+    garbage_since_.erase(worker);
+  }
+  co_return Result<void>{};
+}
+
+// All slots below `end` that are there, also what a killed pass or a late PUT of the same bytes has left. The log is
+// listed once, in pages that grow, so that a long arrears costs few of them and a usual pass one small one.
+Task<Result<void>> GarbageCollector::delete_slots(WorkerId worker, Slot end) {
+  const std::string prefix = folder_of(slot_key(worker, 0));
+  const std::string stop = slot_key(worker, end);
+  std::string after;
+  for (std::size_t limit = garbage_keys_per_list;; limit = std::min(limit * 10, keys_per_list_max)) {
+    auto keys = co_await parts_.store.list(prefix, after, limit);
+    if (!keys) co_return store_error(prefix, std::move(keys.error()));
+    const bool last = keys->size() < limit || keys->back() >= stop;
+    std::erase_if(*keys, [&](const std::string& key) { return key >= stop; });
+    ZEF_CO_TRY(co_await delete_all(parts_.executor, parts_.store, *keys, metrics_.slots));
+    if (last) co_return Result<void>{};
+    after = std::move(keys->back());
+  }
+}
+
+Task<Result<bool>> GarbageCollector::is_sealed(WorkerId worker) {
+  ZEF_CO_TRY_ASSIGN(const auto& head, co_await read_head(parts_.store, worker));
+  co_return std::holds_alternative<Sealed>(head.value.state);
+}
+
+// Whether a checkpoint may say that records stand in this log. Not if its worker found a store with books: whoever has
+// saved any of them did so later.
+Task<Result<bool>> GarbageCollector::needs_archives(WorkerId worker) {
+  ZEF_CO_TRY_ASSIGN(const auto& format, co_await read_worker_format(parts_.store, worker));
+  co_return !format || format->began < static_cast<std::uint32_t>(StoreFormat::books);
+}
+
+Task<Result<void>> GarbageCollector::look_at_formats() {
+  if (newest_format_) co_return Result<void>{};
+  ZEF_CO_TRY_ASSIGN(const auto& format, co_await read_format(parts_.store));
+  has_books_ = format >= StoreFormat::books;
+  newest_format_ = format == newest_format;
+  if (newest_format_) co_return Result<void>{};
+  std::uint32_t all_read = static_cast<std::uint32_t>(newest_format);
+  std::set<WorkerId> owners;
+  for (const auto& group : groups_)
+    for (const ShardEntry& entry : group.value.entries) owners.insert(entry.owner);
+  for (const WorkerId& owner : owners) {
+    ZEF_CO_TRY_ASSIGN(const auto& its, co_await read_worker_format(parts_.store, owner));
+    all_read = std::min(all_read, its ? its->reads : static_cast<std::uint32_t>(StoreFormat::places));
+  }
+  if (all_read <= static_cast<std::uint32_t>(format)) {
+    all_read_it_since_.reset();
+    co_return Result<void>{};
+  }
+  if (!all_read_it_since_) all_read_it_since_ = parts_.executor.now();
+  if (*all_read_it_since_ + grace_ > parts_.executor.now()) co_return Result<void>{};
+  // The grace period may have passed in a pause, during which an earlier release replaced this worker (Z3).
+  ZEF_CO_TRY(co_await check_active(parts_.store, parts_.self));
+  log::info("ledger", "every worker reads format {} of the store: from now on it is written", all_read);
+  co_return co_await raise_format(parts_.store, static_cast<StoreFormat>(all_read));
+}
+
+struct GarbageCollector::Named {
+  std::set<CheckpointName> objects;
+  std::map<WorkerId, std::uint32_t> newest;  // checkpoint that is named, of each worker
+  std::set<WorkerId> owners;
+};
+
+Task<Result<void>> GarbageCollector::delete_checkpoints(const ShardGroup& group, Swept& swept) {
+  Named checkpoints;
+  std::set<CheckpointName> last;  // they list the books
+  for (const ShardEntry& entry : group.entries) {
+    checkpoints.owners.insert(entry.owner);
+    if (!entry.checkpoint) continue;
+    checkpoints.objects.insert(entry.checkpoint->objects.begin(), entry.checkpoint->objects.end());
+    last.insert(entry.checkpoint->objects.back());
+  }
+  for (const CheckpointName& name : checkpoints.objects)
+    checkpoints.newest[name.worker] = std::max(checkpoints.newest[name.worker], name.number);
+  if (has_books_) {
+    Named books{{}, checkpoints.newest, checkpoints.owners};
+    for (const CheckpointName& name : last) {
+      ZEF_CO_TRY_ASSIGN(const auto& lists, co_await read_book_lists(parts_.store, group.group, name));
+      for (const auto& [shard, list] : lists)
+        for (const BookName& book : list)
+          if (books.objects.insert({book.worker, book.number}).second) swept.book_bytes += book.bytes;
+    }
+    if (mutant("delete_listed_books")) books.objects.clear();
+    const std::string prefix = folder_of(book_key(group.group, WorkerId{}, 0));
+    ZEF_CO_TRY(co_await delete_unnamed(prefix, books, metrics_.books, swept.clean));
+  }
+  const std::string prefix = folder_of(checkpoint_key(group.group, WorkerId{}, 0));
+  co_return co_await delete_unnamed(prefix, checkpoints, metrics_.checkpoints, swept.clean);
+}
+
+Task<Result<void>> GarbageCollector::delete_unnamed(std::string prefix, const Named& named, std::uint64_t& count,
+                                                    bool& clean) {
+  std::map<WorkerId, bool> sealed;
+  std::string after;
+  for (;;) {
+    auto keys = co_await parts_.store.list(prefix, after, garbage_keys_per_list);
+    if (!keys) co_return store_error(prefix, std::move(keys.error()));
+    std::vector<std::string> ripe;
+    std::size_t unnamed = 0;
+    for (const std::string& key : *keys) {
+      const auto name = name_in(key);
+      if (!name) continue;
+      if (named.objects.contains(*name)) {
+        unnamed_since_.erase(key);
+        continue;
+      }
+      ++unnamed;
+      bool over = named.newest.contains(name->worker) && name->number < named.newest.at(name->worker);
+      if (!over && !named.owners.contains(name->worker)) {
+        if (!sealed.contains(name->worker)) {
+          ZEF_CO_TRY_ASSIGN(const auto& is, co_await is_sealed(name->worker));
+          sealed[name->worker] = is;
+        }
+        over = sealed.at(name->worker);
+      }
+      if (!over) continue;
+      const auto [since, first_seen] = unnamed_since_.emplace(key, parts_.executor.now());
+      if (since->second + grace_ > parts_.executor.now()) continue;
+      ripe.push_back(key);
+    }
+    ZEF_CO_TRY(co_await delete_all(parts_.executor, parts_.store, ripe, count));
+    for (const std::string& key : ripe) unnamed_since_.erase(key);
+    if (unnamed > ripe.size()) clean = false;
+    if (keys->size() < garbage_keys_per_list) co_return Result<void>{};
+    after = std::move(keys->back());
+  }
+}
+
+}  // namespace zef::ledger

@@ -1,0 +1,13 @@
+#pragma once
+
+#include "ledger/ids.h"
+
+namespace zef::ledger::testing {
+
+inline WorkerId worker_id(std::uint8_t fill) {
+  WorkerId id;
+  id.bytes.fill(fill);
+  return id;
+}
+
+}  // namespace zef::ledger::testing

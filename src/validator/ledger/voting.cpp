@@ -1,0 +1,52 @@
+#include "ledger/voting.h"
+
+#include <fmt/core.h>
+
+#include "crypto/batch_signer.h"
+#include "ledger/epochs.h"
+#include "ledger/seat.h"
+#include "ledger/shard_map.h"
+
+namespace zef::ledger {
+namespace {
+
+Task<Result<EpochVote>> store_and_sign(EpochVoter voter, CastVote cast, protocol::Hash leaf) {
+  const protocol::Network& newest = voter.newest;
+  if (!has_vote(newest, voter.key.public_key()))
+    co_return fail(ErrorKind::refused,
+                   fmt::format("the key {} has no vote in epoch {}: give the one that the validator signs with now",
+                               voter.key.public_key().hex(), newest.epoch.value()));
+  const protocol::ValidatorIndex place = *newest.committee.index_of(voter.key.public_key());
+  const StoreIdentity identity{newest.id, place};
+  ZEF_CO_TRY(co_await check_identity(voter.store, identity));
+  ZEF_CO_TRY(co_await check_key_is_not_older(voter.store, newest, voter.key.public_key()));
+  if (auto kept = co_await cast_vote(voter.store, std::move(cast)); !kept)
+    co_return fail(kept.error().kind, fmt::format("{}: {}", newest.committee.find(place)->name, kept.error().message));
+  const Bytes message = crypto::root_message(protocol::batch_root_prefix(newest.id), leaf);
+  ZEF_CO_TRY_ASSIGN(const auto& signature, co_await from_callback<Result<crypto::Signature>>(
+                                               [&](auto done) { voter.key.request(message, std::move(done)); }));
+  co_return EpochVote{place, {.signature = signature, .index = 0, .size = 1, .path = {}}};
+}
+
+}  // namespace
+
+bool has_vote(const protocol::Network& newest, const protocol::PublicKey& key) {
+  const auto place = newest.committee.index_of(key);
+  return place && newest.committee.find(*place)->weight > 0;
+}
+
+Task<Result<EpochVote>> approve_epoch(EpochVoter voter, protocol::Approve what,
+                                      std::optional<protocol::Approval> carried) {
+  const auto cast = [&](protocol::Ballot ballot) {
+    return protocol::approve(voter.newest, std::move(ballot), what, carried);
+  };
+  co_return co_await store_and_sign(voter, cast, protocol::signing_leaf(voter.newest.id, what));
+}
+
+Task<Result<EpochVote>> adopt_epoch(EpochVoter voter, protocol::Approval approval) {
+  const auto cast = [&](protocol::Ballot ballot) { return protocol::adopt(voter.newest, std::move(ballot), approval); };
+  const protocol::Adopt what{approval.what.round, approval.what.next};
+  co_return co_await store_and_sign(voter, cast, protocol::signing_leaf(voter.newest.id, what));
+}
+
+}  // namespace zef::ledger

@@ -1,0 +1,125 @@
+#include "signer/google_token.h"
+
+#include <fmt/core.h>
+#include <openssl/evp.h>
+#include <openssl/pem.h>
+
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "files/files.h"
+#include "signer/json_text.h"
+#include "store/errors.h"
+
+namespace zef::signer {
+namespace {
+
+using store::StoreErrorKind;
+
+constexpr std::size_t account_bytes_max = 64U << 10;
+constexpr std::chrono::seconds token_life(3600);
+
+// RFC 4648, section 5, without padding.
+std::string base64url(ByteView bytes) {
+  std::string text = store::base64(bytes);
+  for (char& c : text) {
+    if (c == '+') c = '-';
+    if (c == '/') c = '_';
+  }
+  while (text.ends_with('=')) text.pop_back();
+  return text;
+}
+
+// RS256; nothing if the key is none for it.
+std::optional<Bytes> sign_rsa(const std::string& pem, std::string_view text) {
+  const std::unique_ptr<BIO, decltype(&BIO_free)> in(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())),
+                                                     BIO_free);
+  const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> key(
+      PEM_read_bio_PrivateKey(in.get(), nullptr, nullptr, nullptr), EVP_PKEY_free);
+  const std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)> context(EVP_MD_CTX_new(), EVP_MD_CTX_free);
+  std::size_t size = 0;
+  const auto* data = reinterpret_cast<const unsigned char*>(text.data());
+  if (!key || EVP_PKEY_get_id(key.get()) != EVP_PKEY_RSA ||
+      EVP_DigestSignInit(context.get(), nullptr, EVP_sha256(), nullptr, key.get()) != 1 ||
+      EVP_DigestSign(context.get(), nullptr, &size, data, text.size()) != 1)
+    return std::nullopt;
+  Bytes signature(size);
+  if (EVP_DigestSign(context.get(), signature.data(), &size, data, text.size()) != 1) return std::nullopt;
+  signature.resize(size);
+  return signature;
+}
+
+}  // namespace
+
+GoogleToken::GoogleToken(Executor& executor, http::Client& client, std::string scope, store::Environment environment)
+    : executor_(executor),
+      client_(client),
+      scope_(std::move(scope)),
+      environment_(std::move(environment)),
+      tokens_(executor, [this] { return find(); }) {}
+
+Task<GoogleToken::Found> GoogleToken::find() {
+  if (const std::string file = environment_("GOOGLE_APPLICATION_CREDENTIALS"); !file.empty())
+    co_return co_await of_account(file);
+  std::string host = environment_("GCE_METADATA_HOST");
+  if (host.empty()) host = "metadata.google.internal";
+  http::Request request;
+  request.url = fmt::format("http://{}/computeMetadata/v1/instance/service-accounts/default/token?scopes={}", host,
+                            store::percent_encoded(scope_));
+  request.headers = {{"Metadata-Flavor", "Google"}};
+  co_return co_await ask(std::move(request),
+                         "GOOGLE_APPLICATION_CREDENTIALS names no file, and the machine's metadata service");
+}
+
+Task<GoogleToken::Found> GoogleToken::of_account(std::string file) {
+  const auto bad = [&](std::string_view what) {
+    return store::store_fail(StoreErrorKind::denied, fmt::format("{} (GOOGLE_APPLICATION_CREDENTIALS) {}", file, what));
+  };
+  const auto content = files::read_file(file, account_bytes_max);
+  if (!content) co_return bad("cannot be read: " + content.error().message);
+  const auto account = nlohmann::json::parse(as_text(*content), nullptr, false);
+  if (text_of(account, "type") != "service_account")
+    co_return bad("is not the key file of a service account: only such files are taken");
+  const std::string address = text_of(account, "token_uri");
+  if (!address.starts_with("https://") && !address.starts_with("http://127.0.0.1:"))
+    co_return bad("names no https address that gives tokens (token_uri)");
+
+  const auto now = std::chrono::duration_cast<std::chrono::seconds>(executor_.wall_now().time_since_epoch());
+  const nlohmann::json header{{"alg", "RS256"}, {"typ", "JWT"}, {"kid", text_of(account, "private_key_id")}};
+  const nlohmann::json claim{{"iss", text_of(account, "client_email")},
+                             {"scope", scope_},
+                             {"aud", address},
+                             {"iat", now.count()},
+                             {"exp", (now + token_life).count()}};
+  const std::string text = base64url(as_bytes(header.dump())) + "." + base64url(as_bytes(claim.dump()));
+  const auto signature = sign_rsa(text_of(account, "private_key"), text);
+  if (!signature) co_return bad("has no RSA key");
+  const std::string body =
+      fmt::format("grant_type={}&assertion={}.{}",
+                  store::percent_encoded("urn:ietf:params:oauth:grant-type:jwt-bearer"), text, base64url(*signature));
+  http::Request request;
+  request.method = http::Method::post;
+  request.url = address;
+  request.headers = {{"Content-Type", "application/x-www-form-urlencoded"}};
+  request.body = std::make_shared<const Bytes>(to_bytes(std::string_view(body)));
+  co_return co_await ask(std::move(request), address);
+}
+
+Task<GoogleToken::Found> GoogleToken::ask(http::Request request, std::string who) {
+  const auto response = co_await client_.send(std::move(request));
+  if (!response)
+    co_return store::store_fail(StoreErrorKind::unavailable,
+                                fmt::format("no access token: {} does not answer ({})", who, response.error().message));
+  const auto answer = nlohmann::json::parse(as_text(response->body), nullptr, false);
+  std::string token = text_of(answer, "access_token");
+  if (response->status != 200 || token.empty())
+    co_return store::store_fail(
+        response->status >= 500 || response->status == 429 ? StoreErrorKind::unavailable : StoreErrorKind::denied,
+        fmt::format("no access token: {} answers {} {}", who, response->status, text_of(answer, "error")));
+  const std::int64_t seconds = answer.contains("expires_in") && answer["expires_in"].is_number_integer()
+                                   ? answer["expires_in"].get<std::int64_t>()
+                                   : 0;
+  co_return store::Lent<std::string>{std::move(token), executor_.wall_now() + std::chrono::seconds(seconds)};
+}
+
+}  // namespace zef::signer

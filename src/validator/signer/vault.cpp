@@ -1,0 +1,193 @@
+#include "signer/vault.h"
+
+#include <fmt/core.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <csignal>
+#include <cstring>
+#include <unordered_map>
+
+#include "codec/bcs.h"
+#include "net/asio_transport.h"
+#include "net/frame_parser.h"
+#include "net/rpc.h"
+#include "net/rpc_frame.h"
+#include "signer/allowed.h"
+#include "signer/sandbox.h"
+
+namespace zef::signer {
+namespace {
+
+using crypto::PublicKey;
+using crypto::Signature;
+
+// The first frame of the child.
+struct KeyOpened {
+  PublicKey key;
+  std::uint32_t trouble = 0;  // 0: none; else one more than the ErrorKind
+  std::string message;        // of the trouble
+  static constexpr auto fields = codec::fields<&KeyOpened::key, &KeyOpened::trouble, &KeyOpened::message>;
+};
+
+// ---- in the child
+
+constexpr std::size_t id_bytes = net::request_id_bytes;
+constexpr std::size_t request_bytes_max = id_bytes + message_bytes_max;
+
+bool write_frame(const files::Descriptor& socket, ByteView payload) {
+  Bytes frame;
+  net::append_frame(frame, payload);
+  return files::write_all(socket, frame);
+}
+
+// From here on it has no memory but what it has, so everything stands in fixed places.
+[[noreturn]] void sign_for_ever(int socket, const Allowed& allowed, const crypto::SigningKey& key) {
+  std::array<std::uint8_t, 4 * (net::frame_header_bytes + request_bytes_max)> in{};
+  std::array<std::uint8_t, net::frame_header_bytes + id_bytes + Signature::size> out{};
+  std::size_t held = 0;
+  for (;;) {
+    const ssize_t got = ::read(socket, in.data() + held, in.size() - held);
+    if (got < 0 && errno == EINTR) continue;
+    if (got <= 0) ::_exit(0);  // the parent has ended
+    held += static_cast<std::size_t>(got);
+    std::size_t at = 0;
+    while (held - at >= net::frame_header_bytes) {
+      std::uint32_t length = 0;
+      std::memcpy(&length, in.data() + at, sizeof length);
+      if (length < id_bytes || length > request_bytes_max) ::_exit(1);
+      if (held - at - net::frame_header_bytes < length) break;
+      const ByteView request = ByteView(in).subspan(at + net::frame_header_bytes, length);
+      at += net::frame_header_bytes + length;
+
+      std::uint32_t answer = id_bytes;
+      std::ranges::copy(request.first(id_bytes), out.begin() + net::frame_header_bytes);
+      if (allowed.contains(request.subspan(id_bytes))) {
+        const Signature signature = key.sign(request.subspan(id_bytes));
+        std::ranges::copy(signature.bytes, out.begin() + net::frame_header_bytes + id_bytes);
+        answer += Signature::size;
+      }
+      std::memcpy(out.data(), &answer, sizeof answer);
+      for (std::size_t sent = 0; sent < net::frame_header_bytes + answer;) {
+        const ssize_t wrote = ::write(socket, out.data() + sent, net::frame_header_bytes + answer - sent);
+        if (wrote < 0 && errno != EINTR) ::_exit(0);
+        if (wrote > 0) sent += static_cast<std::size_t>(wrote);
+      }
+    }
+    std::memmove(in.data(), in.data() + at, held - at);
+    held -= at;
+  }
+}
+
+[[noreturn]] void run_child(const files::Descriptor& socket, pid_t parent, const protocol::NetworkId& network,
+                            const Vault::Open& open) {
+  const auto give_up = [&](const Error& why) {
+    const KeyOpened trouble{.key = {}, .trouble = 1 + static_cast<std::uint32_t>(why.kind), .message = why.message};
+    (void)write_frame(socket, codec::encode(trouble));
+    ::_exit(1);
+  };
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  if (::getppid() != parent) ::_exit(0);
+  // Locks on memory are not inherited, nor is it certain that this one may have any.
+  if (const auto hidden = crypto::protect_process(); !hidden) give_up(hidden.error());
+  const auto key = open();
+  if (!key) give_up(key.error());
+  // Workers still want signatures while the parent ends, whoever asked both to.
+  for (const int signal : {SIGINT, SIGTERM, SIGHUP}) std::signal(signal, SIG_IGN);
+  const Allowed allowed(network);
+  Bytes opened;  // made now: afterwards there may be no memory for it
+  net::append_frame(opened, codec::encode(KeyOpened{.key = key->public_key(), .trouble = 0, .message = {}}));
+  // The terminal, the log and whatever the parent had open: only this socket stays.
+  const auto kept = static_cast<unsigned>(socket.get());
+  if ((kept > 0 && ::close_range(0, kept - 1, 0) != 0) || ::close_range(kept + 1, ~0U, 0) != 0)
+    give_up({ErrorKind::io, fmt::format("cannot close what it does not need: {}", std::strerror(errno))});
+  if (const auto bound = allow_only(socket.get()); !bound) give_up(bound.error());
+  if (!files::write_all(socket, opened)) ::_exit(0);
+  sign_for_ever(socket.get(), allowed, *key);
+}
+
+// ---- in the parent
+
+Result<KeyOpened> first_answer(const files::Descriptor& socket) {
+  const auto silent = [] { return fail(ErrorKind::io, "the process that was to hold the key ended without a word"); };
+  std::array<std::uint8_t, net::frame_header_bytes> header{};
+  if (files::read_up_to(socket, header) != header.size()) return silent();
+  std::uint32_t length = 0;
+  std::memcpy(&length, header.data(), sizeof length);
+  Bytes body(std::min<std::size_t>(length, 1U << 16));
+  if (files::read_up_to(socket, body) != body.size()) return silent();
+  auto opened = codec::decode<KeyOpened>(body);
+  if (!opened) return silent();
+  if (opened->trouble != 0) return fail(static_cast<ErrorKind>(opened->trouble - 1), opened->message);
+  return std::move(*opened);
+}
+
+}  // namespace
+
+struct Vault::Calls {
+  std::uint64_t last = 0;
+  std::unordered_map<std::uint64_t, Signed> waiting;
+  Bytes scratch;
+};
+
+Vault::Vault(pid_t child, files::Descriptor socket, const PublicKey& key)
+    : child_(child), socket_(std::move(socket)), key_(key), calls_(std::make_unique<Calls>()) {}
+
+Vault::~Vault() {
+  connection_.reset();
+  ::kill(child_, SIGKILL);
+  while (::waitpid(child_, nullptr, 0) < 0 && errno == EINTR) {
+  }
+}
+
+Result<std::unique_ptr<Vault>> Vault::start(const protocol::NetworkId& network, const Open& open) {
+  std::array<int, 2> ends{};
+  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0)
+    return fail(ErrorKind::io, fmt::format("cannot make a pair of sockets: {}", std::strerror(errno)));
+  files::Descriptor ours(ends[0]);
+  files::Descriptor its(ends[1]);
+  const pid_t self = ::getpid();
+  const pid_t child = ::fork();
+  if (child < 0) return fail(ErrorKind::io, fmt::format("cannot begin a process: {}", std::strerror(errno)));
+  if (child == 0) {
+    ours = files::Descriptor();
+    run_child(its, self, network, open);
+  }
+  its = files::Descriptor();
+  std::unique_ptr<Vault> vault(new Vault(child, std::move(ours), {}));
+  ZEF_TRY_ASSIGN(const auto& opened, first_answer(vault->socket_));
+  vault->key_ = opened.key;
+  return vault;
+}
+
+void Vault::serve(net::Loop& loop, std::move_only_function<void()> on_gone) {
+  connection_ = net::adopt_socket(loop, socket_.release(), "the process with the key");
+  net::Connection::Handlers handlers;
+  handlers.on_frame = [this](ByteView frame) { on_frame(frame); };
+  handlers.on_closed = [on_gone = std::move(on_gone)](const Error&) mutable { on_gone(); };
+  connection_->start(std::move(handlers));
+}
+
+void Vault::request(ByteView message, Signed then) const {
+  ZEF_CHECK(connection_);
+  const std::uint64_t id = ++calls_->last;
+  calls_->waiting.emplace(id, std::move(then));
+  net::write_rpc_frame(calls_->scratch, id, message);
+  connection_->send(calls_->scratch);
+}
+
+void Vault::on_frame(ByteView frame) {
+  const auto answer = net::read_rpc_frame(frame);
+  ZEF_CHECK(answer);
+  auto call = calls_->waiting.extract(answer->request_id);
+  ZEF_CHECK(!call.empty());
+  const auto signature = Signature::from(answer->body);
+  if (signature) return call.mapped()(*signature);
+  call.mapped()(fail(ErrorKind::refused, "this is nothing that the key of a validator signs"));
+}
+
+}  // namespace zef::signer

@@ -1,0 +1,288 @@
+#include "worker/bookkeeper.h"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include "base/log.h"
+#include "base/mutant.h"
+#include "base/parallel.h"
+#include "books/merger.h"
+#include "ledger/objects.h"
+#include "worker/slices.h"
+
+namespace zef::worker {
+namespace {
+
+using namespace protocol;
+using ledger::BookList;
+using ledger::BookLists;
+using ledger::BookName;
+
+constexpr std::size_t merges_max = 4;         // with one checkpoint
+constexpr std::size_t unpublished_max = 128;  // books of a list, until nobody waits for the public bucket any more
+constexpr std::size_t reads_in_flight = 8;
+constexpr std::size_t entries_per_turn = 256;  // about as much work
+
+std::uint64_t bytes_of(const BookList& books) {
+  std::uint64_t bytes = 0;
+  for (const BookName& book : books) bytes += book.bytes;
+  return bytes;
+}
+
+// Where these books stand in a list: all of them one after the other, or the last ones at its beginning, as the shard
+// had no past before. An empty part: neither.
+std::span<const BookName> part_in(const BookList& books, const BookList& run) {
+  const auto found = std::ranges::search(books, run);
+  if (!found.empty()) return {found.begin(), found.end()};
+  for (std::size_t count = std::min(run.size() - 1, books.size()); count > 0; --count)
+    if (std::equal(run.end() - static_cast<std::ptrdiff_t>(count), run.end(), books.begin()))
+      return {books.data(), count};
+  return {};
+}
+
+void replace(BookList& books, std::span<const BookName> part, const std::optional<BookName>& merged) {
+  const auto from = books.begin() + (part.data() - books.data());
+  const auto at = books.erase(from, from + static_cast<std::ptrdiff_t>(part.size()));
+  if (merged) books.insert(at, *merged);
+}
+
+}  // namespace
+
+Bookkeeper::Bookkeeper(Parts parts, Options options)
+    : parts_(parts), options_(options), library_(parts.executor, parts.store, options.memory_bytes) {}
+
+Task<Result<void>> Bookkeeper::declare_format(ValidatorIndex validator) {
+  validator_ = validator;
+  ZEF_CO_TRY_ASSIGN(const auto& format, co_await ledger::declare_format(parts_.store, parts_.self));
+  format_ = format;
+  co_return Result<void>{};
+}
+
+Task<Result<void>> Bookkeeper::look_at_format() {
+  if (format_ == ledger::newest_format) co_return Result<void>{};
+  ZEF_CO_TRY_ASSIGN(const auto& format, co_await ledger::read_format(parts_.store));
+  if (format <= format_) co_return Result<void>{};
+  format_ = format;
+  parts_.shards.for_each([this](ShardId /*id*/, OwnedShard& owned) { allow_records(owned.shard); });
+  co_return Result<void>{};
+}
+
+Task<Result<void>> Bookkeeper::find_list(ShardId shard) {
+  for (;;) {
+    const OwnedShard* owned = parts_.shards.find(shard);
+    if (owned == nullptr || !owned->listed_in) co_return Result<void>{};
+    const ledger::CheckpointName from = *owned->listed_in;
+    ZEF_CO_TRY_ASSIGN(auto& lists, co_await ledger::read_book_lists(parts_.store, ledger::group_of(shard), from));
+    OwnedShard* now = parts_.shards.find(shard);
+    if (now == nullptr || now->listed_in != from) continue;
+    now->books = std::move(lists[shard]);
+    now->listed_in.reset();
+  }
+}
+
+Task<Result<BookName>> Bookkeeper::put(std::size_t group, books::WrittenBook book, std::uint32_t tier,
+                                       std::uint32_t number) {
+  const BookName name{.worker = parts_.self,
+                      .number = number,
+                      .tier = tier,
+                      .bytes = book.bytes.size(),
+                      .index_bytes = book.index_bytes,
+                      .hash = book.hash};
+  metrics_.bytes += name.bytes;
+  ZEF_CO_TRY(
+      co_await ledger::put_book(parts_.executor, parts_.store, group, name, store::content(std::move(book.bytes))));
+  co_return name;
+}
+
+Task<Result<std::optional<BookName>>> Bookkeeper::write_journals(std::size_t group, const std::vector<Saved>& saved,
+                                                                 BookLists& lists, std::uint32_t& next_number) {
+  books::BookWriter writer = writer_for(group, 0);
+  std::size_t in_turn = 0;
+  for (const Saved& one : saved) {
+    const OwnedShard* owned = parts_.shards.find(one.shard);
+    if (owned == nullptr) continue;  // it has left with all that it knows
+    lists[one.shard] = owned->books;
+    if (mutant("book_without_journal")) continue;
+    for (const books::Chapter& chapter : owned->journal.chapters(one.end)) {
+      writer.add(chapter);
+      in_turn += chapter.executed.size() + chapter.received.size();
+    }
+    if (in_turn < entries_per_turn) continue;
+    in_turn = 0;
+    co_await next_turn(parts_.executor);
+  }
+  if (writer.empty()) co_return std::nullopt;
+  ++metrics_.written;
+  ZEF_CO_TRY_ASSIGN(auto& name, co_await put(group, std::move(writer).finish(), 0, next_number++));
+  co_return name;
+}
+
+books::BookWriter Bookkeeper::writer_for(std::size_t group, std::uint32_t tier) const {
+  return books::BookWriter({.network = parts_.network,
+                            .validator = validator_,
+                            .group = static_cast<std::uint32_t>(group),
+                            .tier = tier,
+                            .merged = {}});
+}
+
+Task<Result<std::optional<BookName>>> Bookkeeper::write_converted(std::size_t group,
+                                                                  std::vector<books::Chapter> chapters,
+                                                                  std::uint32_t& next_number) {
+  std::ranges::sort(chapters, {}, [](const books::Chapter& it) { return std::pair(shard_of(it.account), it.account); });
+  books::BookWriter writer = writer_for(group, converted_tier);
+  for (std::size_t done = 0; const books::Chapter& chapter : chapters) {
+    writer.add(chapter);
+    if (writer.bytes() < done + work_per_turn) continue;
+    done = writer.bytes();
+    co_await next_turn(parts_.executor);
+  }
+  if (writer.empty()) co_return std::nullopt;
+  ++metrics_.written;
+  ZEF_CO_TRY_ASSIGN(auto& name, co_await put(group, std::move(writer).finish(), converted_tier, next_number++));
+  co_return name;
+}
+
+// `listed`: how many books their list has.
+bool Bookkeeper::may_merge(std::span<const BookName> run, std::size_t listed) const {
+  if (!std::ranges::all_of(run, [&](const BookName& book) { return book.tier == run.front().tier; })) return false;
+  return !public_ || listed > unpublished_max || is_converted(run.front()) ||
+         std::ranges::all_of(run, [this](const BookName& book) { return public_->contains(book.hash); });
+}
+
+// The oldest of so many neighbours of one tier, the lowest tier first.
+std::optional<Bookkeeper::Run> Bookkeeper::run_to_merge(const BookLists& lists) const {
+  const auto count = static_cast<std::ptrdiff_t>(options_.merge_from);
+  std::optional<Run> result;
+  for (const auto& [shard, list] : lists) {
+    for (auto begin = list.begin(); list.end() - begin >= count; ++begin) {
+      if (!may_merge({begin, begin + count}, list.size())) continue;
+      if (too_long_.contains({shard, begin->hash})) {
+        begin += count - 1;
+      } else if (!result || begin->tier < result->books.front().tier) {
+        result.emplace(BookList(begin, begin + count));
+      }
+    }
+    if (result) break;
+  }
+  if (!result) return result;
+  for (const auto& [shard, list] : lists)
+    if (!part_in(list, result->books).empty() && !too_long_.contains({shard, result->books.front().hash}))
+      result->shards.push_back(shard);
+  return result;
+}
+
+// Of how many of the shards, from the first one on, all that these books tell fits into memory.
+Task<Result<std::size_t>> Bookkeeper::count_fitting(std::size_t group, const Run& run) {
+  std::vector<std::shared_ptr<const books::Index>> indexes;
+  for (const BookName& book : run.books) {
+    ZEF_CO_TRY_ASSIGN(auto& index, co_await library_.index(group, book));
+    indexes.push_back(std::move(index));
+  }
+  std::size_t count = 0;
+  for (; count < run.shards.size(); ++count) {
+    std::uint64_t bytes = 0;
+    for (const auto& index : indexes)
+      bytes += index->range_of(index->blocks_of(run.shards.front(), run.shards[count])).length;
+    if (bytes > options_.merged_bytes_max) break;
+  }
+  co_return count;
+}
+
+// Not `whole`: what it tells of the shards of the run.
+Task<> Bookkeeper::open_book(std::size_t group, BookName name, const Run& run, bool whole, Opened& out) {
+  const std::string key = ledger::book_key(group, name.worker, name.number);
+  std::shared_ptr<const books::Index> index;
+  books::Index::Blocks blocks;
+  if (!whole) {
+    auto read = co_await library_.index(group, name);
+    if (!read) {
+      out = std::unexpected(std::move(read.error()));
+      co_return;
+    }
+    index = std::move(*read);
+    blocks = index->blocks_of(run.shards.front(), run.shards.back());
+  }
+  auto got = co_await parts_.store.get(key, whole ? std::nullopt : std::optional(index->range_of(blocks)));
+  if (!got) {
+    out = ledger::store_error(key, std::move(got.error()));
+  } else if (!*got) {
+    out = ledger::corrupt_object(key, "missing, although a checkpoint names it");
+  } else {
+    out = whole ? books::BookReader::open(std::move((*got)->bytes), name.hash)
+                : books::BookReader::open(*index, blocks, std::move((*got)->bytes));
+    if (!*out) out = ledger::corrupt_object(key, out->error().message);
+  }
+}
+
+Task<Result<void>> Bookkeeper::merge(std::size_t group, Run run, BookLists& lists, std::uint32_t& next_number) {
+  const bool whole = bytes_of(run.books) <= options_.merged_bytes_max;
+  if (!whole) {
+    ZEF_CO_TRY_ASSIGN(const auto& count, co_await count_fitting(group, run));
+    if (count == 0) too_long_.emplace(run.shards.front(), run.books.front().hash);
+    if (count == 0) co_return Result<void>{};
+    run.shards.resize(count);
+  }
+  // Of each book, the shards whose past it tells: others in it belong to somebody else's list.
+  std::vector<shard::ShardSet> told(run.books.size());
+  for (const ShardId shard : run.shards)
+    for (std::size_t count = part_in(lists.at(shard), run.books).size(); count > 0; --count)
+      told[run.books.size() - count].insert(shard);
+  std::vector<Opened> opened(run.books.size());
+  co_await in_parallel(parts_.executor, opened.size(), reads_in_flight,
+                       [&](std::size_t i) { return open_book(group, run.books[i], run, whole, opened[i]); });
+  std::vector<books::BookReader> readers;
+  for (Opened& reader : opened) {
+    if (!*reader) co_return std::unexpected(std::move(reader->error()));
+    readers.push_back(std::move(**reader));
+  }
+  books::Merger merger(std::move(readers), std::move(told));
+  for (std::size_t done = 0;;) {
+    ZEF_CO_TRY_ASSIGN(const auto& more, merger.step());
+    if (!more) break;
+    if (merger.bytes() < done + work_per_turn) continue;
+    done = merger.bytes();
+    co_await next_turn(parts_.executor);
+  }
+  std::optional<BookName> merged;
+  if (!merger.empty()) {
+    ++metrics_.merged;
+    if (!whole) ++metrics_.parts;
+    ZEF_CO_TRY_ASSIGN(auto& name,
+                      co_await put(group, std::move(merger).finish(), run.books.front().tier + 1, next_number++));
+    merged = name;
+  }
+  for (const ShardId shard : run.shards) {
+    BookList& list = lists.at(shard);
+    replace(list, part_in(list, run.books), merged);
+  }
+  co_return Result<void>{};
+}
+
+Task<Result<BookLists>> Bookkeeper::write(std::size_t group, std::vector<Saved> saved, std::uint32_t& next_number) {
+  for (const Saved& one : saved) ZEF_CO_TRY(co_await find_list(one.shard));
+  BookLists lists;
+  ZEF_CO_TRY_ASSIGN(const auto& fresh, co_await write_journals(group, saved, lists, next_number));
+  if (!fresh) co_return lists;
+  for (auto& [shard, list] : lists) list.push_back(*fresh);
+  for (std::size_t merges = 0; merges < merges_max; ++merges) {
+    auto run = run_to_merge(lists);
+    if (!run) break;
+    if (const auto merged = co_await merge(group, std::move(*run), lists, next_number); !merged) {
+      // What is not merged takes longer to search, no more.
+      log::warning("worker", "books of group {} are not merged: {}", group, merged.error().message);
+      break;
+    }
+  }
+  co_return lists;
+}
+
+void Bookkeeper::published(OwnedShard& owned, const Saved& saved, const BookLists& lists) {
+  const auto list = lists.find(saved.shard);
+  if (list == lists.end()) return;
+  owned.journal.forget(saved.end);
+  owned.books = list->second;
+  owned.listed_in.reset();
+}
+
+}  // namespace zef::worker

@@ -1,0 +1,102 @@
+#include "worker/history_desk.h"
+
+#include "protocol/verification.h"
+
+namespace zef::worker {
+namespace {
+
+using namespace protocol;
+
+constexpr std::uint32_t history_retry_after_ms = 500;
+
+ShardId shard_of(const HistoryRead& read) {
+  return std::visit([](const auto& query) { return protocol::shard_of(query.account); }, read.query);
+}
+
+// The hash of the request with this number, in the page's first proof.
+std::optional<Hash> hash_at(const NetworkId& network, const ExecutedPage& page, SequenceNumber number) {
+  if (page.proofs.empty()) return std::nullopt;
+  if (const auto requests = form_of(page.proofs.front()))
+    for (const auto& item : *requests)
+      if (item.request->sequence_number == number) return hash_of(network, *item.request);
+  return std::nullopt;
+}
+
+}  // namespace
+
+HistoryDesk::HistoryDesk(Executor& executor, ledger::SegmentCache& segments, Bookkeeper& books,
+                         const NetworkId& network, Worker worker, HistoryOptions options)
+    : executor_(executor),
+      segments_(segments),
+      books_(books),
+      network_(network),
+      worker_(std::move(worker)),
+      options_(options),
+      work_(executor, options.bytes_per_turn),
+      drained_(executor) {}
+
+void HistoryDesk::ask(HistoryRead question) {
+  if (waiting_.size() >= options_.questions_max)
+    return worker_.answer(question.caller, Refused{Overloaded{history_retry_after_ms}});
+  waiting_.push_back({std::move(question), executor_.now()});
+  begin_next();
+}
+
+void HistoryDesk::begin_next() {
+  if (std::exchange(beginning_, true)) return;  // a page that had nothing to wait for has ended inside the loop below
+  while (reading_ < options_.reads_max && !waiting_.empty()) {
+    Question next = std::move(waiting_.front());
+    waiting_.pop_front();
+    ++reading_;
+    scope_.spawn(serve(std::move(next), ++last_number_));
+  }
+  beginning_ = false;
+}
+
+Task<> HistoryDesk::serve(Question question, std::uint64_t number) {
+  const Caller caller = question.read.caller;
+  const ShardId shard = shard_of(question.read);
+  Answer answer = Refused{Overloaded{history_retry_after_ms}};
+  const auto found = co_await books_.find_list(shard);
+  if (const OwnedShard* owned = worker_.shard(shard); owned == nullptr) {
+    answer = Refused{Moved{shard}};
+  } else if (!found) {
+    answer = Refused{Unavailable{"the history cannot be read from the store now; try again"}};
+  } else if (executor_.now() - question.asked < options_.wait_max) {  // else nobody waits for it much longer
+    const HistoryRead& read = question.read;
+    const PageReader reader{*owned, segments_, books_.library(), network_, work_, number, read.end, read.count};
+    answer = co_await std::visit([&](const auto& query) { return reader.read(query); }, question.read.query);
+    if (!co_await room_on(caller.connection)) answer = Refused{Overloaded{history_retry_after_ms}};
+  }
+  const auto* page = std::get_if<ExecutedPage>(&answer);
+  if (page != nullptr && (question.read.testifies || question.read.acknowledges))
+    confirm(question.read, *page);
+  else
+    worker_.answer(caller, answer);
+  --reading_;
+  begin_next();
+}
+
+void HistoryDesk::confirm(const HistoryRead& read, const ExecutedPage& page) {
+  const auto& asked = std::get<QueryExecuted>(read.query);
+  const auto executed = hash_at(network_, page, asked.from);
+  if (!executed) return worker_.answer(read.caller, Refused{NotFound{}});
+  if (read.testifies) return worker_.sign(read.caller, Testimony{asked.account, asked.from, *executed});
+  if (*executed == read.acknowledges->request) return worker_.sign(read.caller, read.acknowledges->state);
+  // No evidence (C5): retired keys may have signed it.
+  worker_.answer(read.caller, Refused{InvalidCertificate{"the account executed another request at this number"}});
+}
+
+// Waits until a page may leave on this connection; false if it should not any more.
+Task<bool> HistoryDesk::room_on(net::ConnectionId connection) {
+  const MonotonicTime give_up = executor_.now() + options_.wait_max;
+  while (worker_.unsent_bytes(connection) > options_.unsent_bytes_max) {
+    const MonotonicTime now = executor_.now();
+    if (now >= give_up) co_return false;
+    drained_.reset();
+    co_await drained_.wait_for(give_up - now);
+  }
+  co_return true;
+}
+
+}  // namespace zef::worker

@@ -1,0 +1,14 @@
+// Long background work runs in slices, so that queries are served in between. Thread rule: the executor's thread.
+#pragma once
+
+#include <cstddef>
+
+#include "base/task.h"
+
+namespace zef::worker {
+
+inline constexpr std::size_t work_per_turn = 64U << 10;
+
+inline Task<> next_turn(Executor& executor) { co_await sleep_for(executor, Duration::zero()); }
+
+}  // namespace zef::worker

@@ -1,0 +1,461 @@
+#include "worker/tick.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+#include "base/mutant.h"
+#include "base/overload.h"
+#include "protocol/votes.h"
+
+namespace zef::worker {
+namespace {
+
+using namespace protocol;
+
+Refused refused(Refusal why) { return Refused{std::move(why)}; }
+
+template <class Q>
+concept ToInstance = OneOf<Q, SubmitProposal, SubmitInstanceCertificate, AskTimeout, ShowLocks, EndInstance>;
+
+// Nothing for queries about the whole validator.
+std::optional<ShardId> shard_asked(const Query& query) {
+  using Shard = std::optional<ShardId>;
+  return std::visit(
+      Overload{
+          [](const SubmitOrder& q) -> Shard { return shard_of(q.order.request.account); },
+          [](const OneOf<SubmitProof, SubmitTestified> auto& q) -> Shard { return shard_of(q.proof.account); },
+          [](const OneOf<QueryAccount, QueryExecuted, QueryReceived, AskStanding, ShowStandings, AskTestimony> auto& q)
+              -> Shard { return shard_of(q.account); },
+          [](const OneOf<SubmitProposal, EndInstance> auto& q) -> Shard { return shard_of(q.proposal.instance); },
+          [](const OneOf<SubmitInstanceCertificate, AskTimeout, QueryInstance, ShowLocks> auto& q) -> Shard {
+            return shard_of(q.instance);
+          },
+          [](const OneOf<QueryBehind, QueryBound> auto& q) -> Shard { return q.shard; },
+          [](const OneOf<QueryNetwork, QueryTotals, AskEpochs, ShowEpochs> auto&) -> Shard { return std::nullopt; }},
+      query);
+}
+
+// Whether the response depends on the validator's earlier votes.
+bool asks_for_vote(const Query& query) {
+  return std::visit(
+      Overload{[](const OneOf<SubmitOrder, SubmitProposal, SubmitInstanceCertificate, AskTimeout, AskStanding,
+                              EndInstance> auto&) { return true; },
+               [](const OneOf<SubmitProof, SubmitTestified, QueryAccount, QueryExecuted, QueryReceived, QueryNetwork,
+                              QueryTotals, QueryInstance, ShowLocks, AskEpochs, ShowEpochs, ShowStandings, QueryBehind,
+                              QueryBound, AskTestimony> auto&) { return false; }},
+      query);
+}
+
+constexpr std::size_t listed_accounts_max = 1024;  // in one page
+Behind page_of(std::vector<Uid> accounts) {
+  const bool more = accounts.size() == listed_accounts_max;
+  return {.accounts = std::move(accounts), .more = more};
+}
+
+}  // namespace
+
+Tick::Tick(Parts parts)
+    : parts_(parts),
+      batch_(parts.network, parts.caches),
+      signing_({parts.executor, parts.network, parts.validator, parts.key, parts.shards, parts.releases, parts.stages,
+                parts.on_signed_late, parts.signing_period}) {}
+
+void Tick::add(Caller caller, Query query) { messages_.emplace_back(FromClient{caller, std::move(query)}); }
+void Tick::add(Caller caller, DeliverEffects effects) { messages_.emplace_back(FromPeer{caller, std::move(effects)}); }
+void Tick::add(Caller caller, ConfirmedAnswer confirmed) {
+  messages_.emplace_back(FromHistory{caller, std::move(confirmed)});
+}
+void Tick::add_result(DeliveryResult result) { messages_.emplace_back(Result{std::move(result)}); }
+void Tick::add_fee_totals() { messages_.emplace_back(FeeTime{}); }
+void Tick::add_accusation(std::shared_ptr<const Proof> proof, SequenceNumber at) {
+  messages_.emplace_back(Accusation{std::move(proof), at});
+}
+
+void Tick::run(MonotonicTime now) {
+  now_ = now;
+  ++metrics_.turns;
+  StageClock& stages = parts_.stages;
+  stages.begin_turn();
+  stages.enter(Stage::verify);
+  std::swap(turn_, messages_);
+  for (shard::VerifiedEffects& effects : parts_.delivery.take_own()) turn_.emplace_back(FromSelf{std::move(effects)});
+  batch_.clear();
+  for (Message& message : turn_) prepared_.push_back(prepare(message));
+  batch_.run();
+  stages.enter(Stage::execute);
+  for (std::size_t i = 0; i < turn_.size(); ++i) handle(turn_[i], prepared_[i]);
+  turn_.clear();
+  prepared_.clear();
+  stages.enter(Stage::sign);
+  signing_.end_turn(parts_.log.appended());
+  stages.enter(Stage::execute);
+  parts_.delivery.queue(parts_.log.appended());
+  stages.enter(Stage::rest);
+  stages.end_turn();
+}
+
+Tick::Prepared Tick::prepare(Message& message) {
+  if (auto* client = std::get_if<FromClient>(&message)) return prepare_query(client->query);
+  Prepared prepared;
+  if (const auto* peer = std::get_if<FromPeer>(&message)) {
+    for (const shard::EffectBatch& effects : peer->effects.batches) {
+      std::vector<std::size_t>& places = prepared.batches.emplace_back();
+      for (const codec::Shared<Proof>& proof : effects.proofs) places.push_back(batch_.add(proof.pointer()));
+    }
+  }
+  return prepared;
+}
+
+// For a mutant: L2 lets a lock be made whatever is known of its instance here, as others know less.
+bool Tick::decided_here(const RequestOrder& order) const {
+  const auto* lock = std::get_if<LockInto>(&order.request.operation);
+  const OwnedShard* owned = lock ? parts_.shards.find(shard_of(lock->instance)) : nullptr;
+  const auto state = owned ? owned->shard.instance(lock->instance) : std::nullopt;
+  return state && state->decided;
+}
+
+Tick::Prepared Tick::prepare_query(Query& query) {
+  Prepared prepared;
+  const auto shard = shard_asked(query);
+  if (!shard) return prepared;
+  prepared.shard = *shard;
+  OwnedShard* owned = parts_.shards.find(prepared.shard);
+  if (!owned) {
+    misled_ = true;
+    prepared.early = std::make_unique<Early>(refused(Moved{prepared.shard}));
+    return prepared;
+  }
+  ++owned->work;  // questions and what is refused cost time too
+  if (asks_for_vote(query) && parts_.lost_votes.any()) {
+    prepared.early = std::make_unique<Early>(refused(Unavailable{"this validator has lost votes, and votes no more"}));
+    return prepared;
+  }
+  if (auto problem = seat_problem(query, owned->shard)) {
+    prepared.early = std::make_unique<Early>(refused(std::move(*problem)));
+    return prepared;
+  }
+  std::visit(
+      Overload{[&](SubmitOrder& q) { prepare_order(prepared, q.order, *owned); },
+               [&](OneOf<SubmitProof, SubmitTestified> auto& q) { prepare_proof(prepared, q.proof, *owned); },
+               [&](ToInstance auto& q) { prepare_instance_message(prepared, std::move(q), *owned); },
+               // Nothing of these is verified in the batch.
+               [](OneOf<QueryAccount, QueryExecuted, QueryReceived, QueryNetwork, QueryTotals, QueryInstance, AskEpochs,
+                        ShowEpochs, AskStanding, ShowStandings, QueryBehind, QueryBound, AskTestimony> auto&) {}},
+      query);
+  return prepared;
+}
+
+void Tick::prepare_proof(Prepared& prepared, Proof& proof, const OwnedShard& owned) {
+  auto early = owned.shard.look_up(proof);  // C1, C2
+  if (!early) {
+    prepared.place = batch_.add(std::move(proof));
+  } else if (auto* refusal = std::get_if<Refusal>(&*early)) {
+    prepared.early = std::make_unique<Early>(refused(std::move(*refusal)));
+  } else {
+    prepared.early = std::make_unique<Early>(std::get<AccountState>(std::move(*early)));
+  }
+}
+
+void Tick::prepare_instance_message(Prepared& prepared, InstanceMessage message, const OwnedShard& owned) {
+  if (auto refusal = owned.shard.look_up(message))
+    prepared.early = std::make_unique<Early>(refused(std::move(*refusal)));
+  else
+    prepared.place = batch_.add(std::move(message));
+}
+
+bool Tick::has_seat(Epoch epoch) const {
+  const Network* network = parts_.network.find(epoch);
+  return network != nullptr && network->committee.index_of(parts_.key.public_key()) == parts_.validator;
+}
+
+std::optional<Refusal> Tick::seat_problem(const Query& query, const shard::Shard& shard) const {
+  std::optional<Epoch> epoch;
+  if (const auto* submit = std::get_if<SubmitOrder>(&query)) {
+    const auto account = shard.account(submit->order.request.account);
+    if (!account || !account->owner) return std::nullopt;  // the rules say what it lacks
+    epoch = shard.votes_in(submit->order.request.account);
+  }
+  if (const auto* ask = std::get_if<AskStanding>(&query)) epoch = ask->epoch;
+  if (const auto* shown = std::get_if<ShowStandings>(&query))
+    epoch = Epoch(shown->standings.front().standing.epoch.value() + 1);
+  if (!epoch || has_seat(*epoch)) return std::nullopt;
+  // Whoever wants its vote brings the account into an epoch in which it has one.
+  return WrongEpoch{parts_.network.newest().epoch};
+}
+
+void Tick::prepare_order(Prepared& prepared, RequestOrder& order, const OwnedShard& owned) {
+  auto early = owned.shard.look_up(order);  // R1 to R5, no signature needed
+  if (mutant("lock_looks_at_instance") && decided_here(order)) {
+    prepared.early = std::make_unique<Early>(refused(InvalidOperation{"the instance is decided"}));
+  } else if (!early) {
+    const bool proof_too = owned.shard.affordable(order);
+    prepared.place = batch_.add(std::move(order), proof_too);
+  } else if (auto* refusal = std::get_if<Refusal>(&*early)) {
+    prepared.early = std::make_unique<Early>(refused(std::move(*refusal)));
+  } else if (auto* vote = std::get_if<Vote>(&*early)) {
+    prepared.early = std::make_unique<Early>(Voted{std::move(*vote)});
+  } else {
+    prepared.early = std::make_unique<Early>(std::get<shard::VoteToSign>(std::move(*early)));
+  }
+}
+
+void Tick::handle(Message& message, Prepared& prepared) {
+  if (auto* client = std::get_if<FromClient>(&message)) {
+    handle_query(*client, prepared);
+  } else if (auto* peer = std::get_if<FromPeer>(&message)) {
+    DeliveryResults results;
+    for (std::size_t i = 0; i < peer->effects.batches.size(); ++i)
+      results.results.push_back(apply_batch(peer->effects.batches[i], prepared.batches[i]));
+    parts_.releases.push(parts_.log.appended(), PeerAnswer{peer->caller, codec::encode(results)});
+  } else if (auto* own = std::get_if<FromSelf>(&message)) {
+    // The acknowledgement's record follows the effects' record in the same log: it can never be durable alone.
+    apply_result(apply_effects(own->effects));
+  } else if (auto* result = std::get_if<Result>(&message)) {
+    apply_result(result->result);
+  } else if (const auto* accusation = std::get_if<Accusation>(&message)) {
+    const ShardId id = shard_of(accusation->proof->account);
+    if (OwnedShard* owned = parts_.shards.find(id))
+      log_records(id, *owned, owned->shard.accuse(*accusation->proof, accusation->at).records);
+  } else if (auto* read = std::get_if<FromHistory>(&message)) {
+    std::visit([&](const auto& what) { signing_.add(read->caller, shard_of(what.account), what); }, read->confirmed);
+  } else {
+    parts_.shards.for_each([&](ShardId id, OwnedShard& owned) {
+      if (!owned.shard.fee_totals_changed()) return;
+      log_records(id, owned, owned.shard.queue_fee_totals().records);
+      parts_.delivery.touch(id);
+    });
+  }
+}
+
+void Tick::handle_query(FromClient& message, Prepared& prepared) {
+  ++metrics_.queries;
+  const Caller caller = message.caller;
+  const ShardId id = prepared.shard;
+  if (prepared.early) {
+    if (const auto* known = std::get_if<Answer>(&*prepared.early)) return answer(caller, *known, false);
+    if (auto* repeat = std::get_if<shard::VoteToSign>(&*prepared.early))
+      return signing_.add(caller, id, std::move(*repeat));
+    return signing_.add(caller, id, std::get<AccountState>(std::move(*prepared.early)));
+  }
+
+  const auto shard = [&]() -> shard::Shard& { return parts_.shards.find(id)->shard; };
+  const auto read_history = [&](auto& query, std::uint64_t count) {
+    parts_.releases.push(parts_.log.appended(), HistoryRead{caller, std::move(query), parts_.log.appended(), count});
+  };
+  std::visit(
+      Overload{[&](SubmitOrder&) {
+                 const auto order = batch_.take_order(*prepared.place);
+                 if (!order) return answer(caller, refused(order.error()));
+                 finish_client(caller, id, shard().handle(*order));
+               },
+               [&](OneOf<SubmitProof, SubmitTestified> auto&) { handle_proof(message, prepared); },
+               [&](ToInstance auto&) {
+                 const auto verified = batch_.take_instance_message(*prepared.place);
+                 if (!verified) return answer(caller, refused(verified.error()));
+                 finish_client(caller, id, shard().handle(*verified, now_));
+               },
+               [&](AskTestimony& ask) { testify(caller, id, ask); },
+               [&](AskStanding& ask) {
+                 const auto* aborted = ask.aborted ? std::get_if<Commit>(&ask.aborted->value.kind) : nullptr;
+                 if (aborted != nullptr && !verify_certificate(parts_.network, parts_.caches, *ask.aborted))
+                   return answer(caller, refused(InvalidCertificate{"no quorum decided that"}));
+                 finish_client(caller, id, shard().leave(ask.account, ask.epoch, aborted));
+               },
+               [&](ShowStandings& shown) {
+                 const auto verified =
+                     VerifiedStandings::check(parts_.network, parts_.caches, shown.account, shown.standings);
+                 if (!verified) return answer(caller, refused(verified.error()));
+                 finish_client(caller, id, shard().enter(*verified));
+               },
+               [&](QueryBehind& query) {
+                 const Epoch epoch = std::min(query.epoch, Epoch(parts_.network.newest().epoch.value() + 1));
+                 answer(caller, page_of(shard().behind(epoch, query.after, listed_accounts_max)));
+               },
+               [&](QueryBound& query) {
+                 answer(caller, page_of(shard().bound_in(query.epoch, query.after, listed_accounts_max)));
+               },
+               [&](QueryInstance& query) {
+                 auto state = shard().instance(query.instance);
+                 if (!state) return answer(caller, refused(NotFound{}));
+                 answer(caller, std::move(*state));
+               },
+               [&](QueryAccount& query) {
+                 auto state = shard().account(query.account);
+                 if (!state) return answer(caller, refused(NotFound{}));
+                 state->nonce = query.nonce;
+                 signing_.add(caller, id, std::move(*state));
+               },
+               [&](QueryExecuted& query) { read_history(query, shard().next(query.account).value()); },
+               [&](QueryReceived& query) { read_history(query, shard().received_count(query.account)); },
+               [&](QueryNetwork&) { answer(caller, NetworkInfo{parts_.network.id, parts_.validator, "zef/0.1"}); },
+               [&](QueryTotals&) { answer(caller, totals()); },
+               [&](AskEpochs& query) { answer(caller, parts_.epochs.known(query.from)); },
+               [](ShowEpochs&) { ZEF_CHECK(false); }},  // the worker passes it to the EpochKeeper
+      message.query);
+}
+
+void Tick::handle_proof(const FromClient& message, const Prepared& prepared) {
+  const auto proof = batch_.take_proof(*prepared.place);
+  if (!proof) return answer(message.caller, refused(proof.error()));
+  OwnedShard& owned = *parts_.shards.find(prepared.shard);
+  look_for_lost_vote(*proof, owned);
+  const auto* testified = std::get_if<SubmitTestified>(&message.query);
+  const Reliance reliance = reliance_on(parts_.network, parts_.caches, parts_.key.public_key(), *proof,
+                                        testified != nullptr ? &testified->testimonies : nullptr);
+  shard::Outcome outcome = owned.shard.execute(*proof, reliance);
+  if (outcome.unconfirmed) {  // C1
+    const auto& last = proof->requests().back();
+    const auto& state = std::get<AccountState>(outcome.answer);
+    return parts_.releases.push(parts_.log.appended(),
+                                HistoryRead{.caller = message.caller,
+                                            .query = QueryExecuted{state.account, last.request->sequence_number, 1},
+                                            .end = parts_.log.appended(),
+                                            .count = state.next.value(),
+                                            .acknowledges = std::make_shared<const HistoryRead::Acknowledgement>(
+                                                HistoryRead::Acknowledgement{last.hash, state})});
+  }
+  if (outcome.forgotten) parts_.on_forgotten(proof->shared_proof());
+  finish_client(message.caller, prepared.shard, std::move(outcome));
+}
+
+// The shard knows the hash of the newest request; the others are read.
+void Tick::testify(Caller caller, ShardId id, const AskTestimony& query) {
+  const auto state = parts_.shards.find(id)->shard.account(query.account);
+  if (!state || query.sequence_number >= state->next) return answer(caller, refused(NotFound{}));
+  if (query.sequence_number.value() + 1 == state->next.value())
+    return signing_.add(caller, id, Testimony{query.account, query.sequence_number, state->head});
+  parts_.releases.push(parts_.log.appended(),
+                       HistoryRead{.caller = caller,
+                                   .query = QueryExecuted{query.account, query.sequence_number, 1},
+                                   .end = parts_.log.appended(),
+                                   .count = state->next.value(),
+                                   .testifies = true});
+}
+
+void Tick::finish_client(Caller caller, ShardId id, shard::Outcome outcome) {
+  OwnedShard& owned = *parts_.shards.find(id);
+  const bool executed = !outcome.records.empty() && std::holds_alternative<AccountState>(outcome.answer);
+  log_records(id, owned, std::move(outcome.records), outcome.executed_from);
+  if (executed) {
+    ++metrics_.executions;
+    parts_.delivery.touch(id);
+  }
+  if (auto* refusal = std::get_if<Refusal>(&outcome.answer)) {
+    answer(caller, refused(std::move(*refusal)));
+  } else if (auto* vote = std::get_if<Vote>(&outcome.answer)) {
+    answer(caller, Voted{std::move(*vote)});
+  } else if (auto* fresh = std::get_if<shard::VoteToSign>(&outcome.answer)) {
+    if (const Epoch epoch = epoch_of(fresh->value); !has_seat(epoch))
+      return answer(caller, refused(InvalidOperation{"this validator has no seat in the committee of that epoch"}));
+    ++metrics_.votes;
+    signing_.add(caller, id, std::move(*fresh));
+  } else if (auto* instance = std::get_if<InstanceState>(&outcome.answer)) {
+    answer(caller, std::move(*instance));
+  } else if (auto* standing = std::get_if<Standing>(&outcome.answer)) {
+    signing_.add(caller, id, std::move(*standing));
+  } else {
+    signing_.add(caller, id, std::get<AccountState>(std::move(outcome.answer)));
+  }
+}
+
+void Tick::look_for_lost_vote(const VerifiedProof& proof, const OwnedShard& owned) {
+  const Certificate& certificate = proof.proof().certificate;
+  const auto* confirm = std::get_if<Confirm>(&certificate.value.kind);
+  if (confirm == nullptr || parts_.lost_votes.any()) return;
+  // Of an epoch that the account has left, votes are forgotten, and the key may be anybody's by now.
+  const Epoch certified = confirm->request.epoch;
+  if (!has_seat(certified) || certified < owned.shard.votes_in(confirm->request.account)) return;
+  const auto own =
+      std::ranges::lower_bound(certificate.votes, parts_.validator, {}, [](const auto& vote) { return vote.first; });
+  if (own == certificate.votes.end() || own->first != parts_.validator) return;
+  const Request& request = confirm->request;
+  if (!owned.shard.may_have_voted(request.account, request.sequence_number, proof.requests().back().hash))
+    parts_.lost_votes.report(request.account, request.sequence_number);
+}
+
+DeliveryResult Tick::apply_batch(const shard::EffectBatch& effects, std::span<const std::size_t> places) {
+  const auto rejected = [&](const Refusal& why) {
+    if (std::holds_alternative<WrongEpoch>(why)) {  // it comes again, and is known by then
+      parts_.epochs.look_soon();
+      return DeliveryResult{effects.source, effects.destination, Rejected{describe(why)}};
+    }
+    ++metrics_.rejected;
+    log::error("worker", "effects of shard {} for shard {} do not verify: {}", effects.source.value(),
+               effects.destination.value(), describe(why));
+    return DeliveryResult{effects.source, effects.destination, Rejected{describe(why)}};
+  };
+  std::vector<VerifiedProof> proofs;
+  proofs.reserve(places.size());
+  for (const std::size_t place : places) {
+    auto proof = batch_.take_proof(place);
+    if (!proof) return rejected(proof.error());
+    proofs.push_back(std::move(*proof));
+  }
+  if (!parts_.shards.find(effects.destination)) return not_mine(effects.source, effects.destination);
+  const auto verified = shard::VerifiedEffects::derive(parts_.network, effects, proofs);
+  if (!verified) return rejected(verified.error());
+  return apply_effects(*verified);
+}
+
+DeliveryResult Tick::not_mine(ShardId source, ShardId destination) {
+  misled_ = true;
+  return {source, destination, NotMine{}};
+}
+
+DeliveryResult Tick::apply_effects(const shard::VerifiedEffects& effects) {
+  OwnedShard* owned = parts_.shards.find(effects.destination());
+  if (!owned) return not_mine(effects.source(), effects.destination());
+  shard::Outcome outcome = owned->shard.receive(effects);
+  if (!outcome.records.empty()) metrics_.effects_applied += effects.effects().size();
+  log_records(effects.destination(), *owned, std::move(outcome.records));
+  return {effects.source(), effects.destination(), Accepted{owned->shard.mark(effects.source())}};
+}
+
+void Tick::apply_result(const DeliveryResult& result) {
+  std::vector<shard::Record> records = parts_.delivery.settle(result);
+  if (!records.empty()) log_records(result.source, *parts_.shards.find(result.source), std::move(records));
+}
+
+Totals Tick::totals() const {
+  Totals sum;
+  parts_.shards.for_each([&](ShardId, const OwnedShard& owned) { add_to(sum, owned.shard.totals()); });
+  return sum;
+}
+
+void Tick::log_records(ShardId id, OwnedShard& owned, std::vector<shard::Record> records,
+                       SequenceNumber executed_from) {
+  ++owned.work;
+  if (records.empty()) return;
+  const Stage before = parts_.stages.enter(Stage::log);
+  for (shard::Record& record : records) {
+    record_.clear();
+    codec::encode_into(record_, record);
+    const auto number = parts_.log.append(id, owned.epoch, record_);
+    note(id, owned, number, std::move(record), executed_from);
+  }
+  parts_.stages.enter(before);
+}
+
+void Tick::note(ShardId id, OwnedShard& owned, ledger::RecordNumber number, shard::Record record,
+                SequenceNumber executed_from) {
+  if (parts_.books.writes_books()) {
+    owned.journal.note(number, record, executed_from, owned.shard);
+  } else if (std::holds_alternative<shard::Executed>(record) ||
+             std::holds_alternative<shard::EffectsReceived>(record)) {
+    parts_.releases.push(number + 1, HistoryNote{id, number, std::move(record)});
+  }
+}
+
+void Tick::answer(Caller caller, const Answer& answer, bool made_record) {
+  if (const auto* refusal = std::get_if<Refused>(&answer)) {
+    ++metrics_.refusals;
+    const auto* epoch = std::get_if<WrongEpoch>(&refusal->why);
+    if (epoch != nullptr && epoch->current == parts_.network.newest().epoch) parts_.epochs.look_soon();
+  }
+  const bool early = !made_record && mutant("repeat_before_durable");
+  const Stage before = parts_.stages.enter(Stage::send);
+  parts_.releases.push(early ? 0 : parts_.log.appended(), ClientAnswer{caller, codec::encode(answer)});
+  parts_.stages.enter(before);
+}
+
+}  // namespace zef::worker

@@ -1,0 +1,156 @@
+// The tick: what a worker does with all messages of one turn of the event loop.
+//
+//   add(...) for each message  ->  run():  1. look up what needs no signature check
+//                                          2. verify all signatures of the turn together
+//                                          3. hand each message to its shard, in the order of arrival; log the records
+//                                          4. have all new votes and account states signed (worker/signing.h)
+//                                          5. put everything that leaves into the release queue (output commit)
+//
+// Thread rule: one thread. The tick reads no socket and no store, and time is the caller's; only signatures have a
+// timer.
+#pragma once
+
+#include <vector>
+
+#include "base/mutant.h"
+#include "crypto/signer.h"
+#include "ledger/worker_log.h"
+#include "protocol/messages.h"
+#include "protocol/verification.h"
+#include "worker/bookkeeper.h"
+#include "worker/delivery.h"
+#include "worker/epoch_keeper.h"
+#include "worker/lost_votes.h"
+#include "worker/release.h"
+#include "worker/shard_table.h"
+#include "worker/signing.h"
+#include "worker/stages.h"
+
+namespace zef::worker {
+
+class Tick {
+ public:
+  // All must outlive the tick.
+  struct Parts {
+    Executor& executor;
+    const protocol::Network& network;
+    protocol::ValidatorIndex validator;
+    const crypto::Signer& key;
+    protocol::RootCaches& caches;
+    ShardTable& shards;
+    ledger::WorkerLog& log;
+    ReleaseQueue& releases;
+    Delivery& delivery;
+    StageClock& stages;
+    const Bookkeeper& books;
+    LostVotes& lost_votes;
+    EpochKeeper& epochs;
+    // A valid proof of requests that its shard has forgotten: somebody compares it with the books (C5).
+    std::function<void(std::shared_ptr<const protocol::Proof>)> on_forgotten;
+    std::function<void()> on_signed_late;  // the release queue may have something, without a turn
+    Duration signing_period;               // zero: each turn is signed at its end
+  };
+  explicit Tick(Parts parts);
+
+  // The messages of this turn.
+  void add(Caller caller, protocol::Query query);
+  void add(Caller caller, DeliverEffects effects);     // from another worker
+  void add(Caller caller, ConfirmedAnswer confirmed);  // by the history, to be signed
+  void add_result(DeliveryResult result);              // another worker's answer to effects of ours
+  void add_fee_totals();                               // the time for fee totals has come
+  // Books show another request at this number than the proof (C5).
+  void add_accusation(std::shared_ptr<const protocol::Proof> proof, protocol::SequenceNumber at);
+
+  [[nodiscard]] bool empty() const { return messages_.empty() && !parts_.delivery.has_work(); }
+  // What may be left afterwards (not empty()): effects between shards of this worker, so many that they take more
+  // turns.
+  void run(MonotonicTime now);  // `now` times rounds of instances (L5)
+
+  // Whether somebody asked, since the last call, for a shard that is not here: the map may say that it is.
+  [[nodiscard]] bool take_misled() { return std::exchange(misled_, false); }
+
+  struct Metrics {
+    std::uint64_t turns = 0, queries = 0, votes = 0, executions = 0, refusals = 0, effects_applied = 0, rejected = 0;
+  };
+  [[nodiscard]] const Metrics& metrics() const { return metrics_; }
+
+ private:
+  struct FromClient {
+    Caller caller;
+    protocol::Query query;
+  };
+  struct FromPeer {
+    Caller caller;
+    DeliverEffects effects;
+  };
+  struct FromSelf {
+    shard::VerifiedEffects effects;
+  };
+  struct Result {
+    DeliveryResult result;
+  };
+  struct FeeTime {};
+  struct Accusation {
+    std::shared_ptr<const protocol::Proof> proof;
+    protocol::SequenceNumber at;
+  };
+  struct FromHistory {
+    Caller caller;
+    ConfirmedAnswer confirmed;
+  };
+  using Message = std::variant<FromClient, FromPeer, FromSelf, Result, FeeTime, Accusation, FromHistory>;
+
+  // What needs no verification: an answer, a vote to sign again, an account to sign.
+  using Early = std::variant<protocol::Answer, shard::VoteToSign, protocol::AccountState>;
+  struct Prepared {
+    protocol::ShardId shard;           // that a client's message is about
+    std::optional<std::size_t> place;  // of the order, proof or message to an instance to verify
+    std::unique_ptr<Early> early;
+    std::vector<std::vector<std::size_t>> batches;  // of each effect batch: where its proofs are to be verified
+  };
+
+  // What goes into the verification batch is moved there.
+  Prepared prepare(Message& message);
+  [[nodiscard]] bool decided_here(const protocol::RequestOrder& order) const;
+  Prepared prepare_query(protocol::Query& query);
+  void prepare_order(Prepared& prepared, protocol::RequestOrder& order, const OwnedShard& owned);
+  void prepare_proof(Prepared& prepared, protocol::Proof& proof, const OwnedShard& owned);
+  void prepare_instance_message(Prepared& prepared, protocol::InstanceMessage message, const OwnedShard& owned);
+  void handle(Message& message, Prepared& prepared);
+  void handle_query(FromClient& message, Prepared& prepared);
+  void handle_proof(const FromClient& message, const Prepared& prepared);
+  void testify(Caller caller, protocol::ShardId id, const protocol::AskTestimony& query);
+  void finish_client(Caller caller, protocol::ShardId id, shard::Outcome outcome);
+  [[nodiscard]] DeliveryResult apply_batch(const shard::EffectBatch& effects, std::span<const std::size_t> places);
+  [[nodiscard]] DeliveryResult not_mine(protocol::ShardId source, protocol::ShardId destination);
+  [[nodiscard]] DeliveryResult apply_effects(const shard::VerifiedEffects& effects);
+  void apply_result(const DeliveryResult& result);
+  [[nodiscard]] protocol::Totals totals() const;
+  // Whether this validator's key is in the committee of that epoch.
+  [[nodiscard]] bool has_seat(protocol::Epoch epoch) const;
+  // Of what asks for a vote or a standing, or shows some: why this validator can give none there.
+  [[nodiscard]] std::optional<protocol::Refusal> seat_problem(const protocol::Query& query,
+                                                              const shard::Shard& shard) const;
+  // Whether the certificate has a vote of ours that our store has forgotten.
+  void look_for_lost_vote(const protocol::VerifiedProof& proof, const OwnedShard& owned);
+  // `executed_from`: of an execution, the first request that was new.
+  void log_records(protocol::ShardId id, OwnedShard& owned, std::vector<shard::Record> records,
+                   protocol::SequenceNumber executed_from = {});
+  void note(protocol::ShardId id, OwnedShard& owned, ledger::RecordNumber number, shard::Record record,
+            protocol::SequenceNumber executed_from);
+  void answer(Caller caller, const protocol::Answer& answer, bool made_record = true);
+
+  Parts parts_;
+  protocol::VerificationBatch batch_;  // of this turn
+  Signing signing_;
+  std::vector<Message> messages_;
+  // Of the turn that runs; they keep their room.
+  std::vector<Message> turn_;
+  std::vector<Prepared> prepared_;
+  Bytes record_;       // of log_records, which keeps its room
+  MonotonicTime now_;  // of this turn
+  bool misled_ = false;
+  Metrics metrics_;
+};
+
+}  // namespace zef::worker
