@@ -40,11 +40,20 @@ Task<> EpochKeeper::look_once() {
 }
 
 Task<Answer> EpochKeeper::take(ShowEpochs shown) {
+  while (taking_) {
+    co_await taken_.wait();
+    if (outage_) co_return Refused{Unavailable{*outage_}};
+  }
+  taking_ = true;
+  taken_.reset();
   const auto kept = co_await ledger::keep_epochs(store_, network_, {shown.decisions.begin(), shown.decisions.end()});
+  const bool store_failed = !kept && kept.error().kind != ErrorKind::invalid_input;
+  outage_ = store_failed ? std::optional(kept.error().message) : std::nullopt;
+  taking_ = false;
+  taken_.set();
   tell();
-  if (!kept && kept.error().kind == ErrorKind::invalid_input)
-    co_return Refused{InvalidCertificate{kept.error().message}};
-  if (!kept) co_return Refused{Unavailable{kept.error().message}};
+  if (store_failed) co_return Refused{Unavailable{kept.error().message}};
+  if (!kept) co_return Refused{InvalidCertificate{kept.error().message}};
   co_return known(Epoch(shown.decisions.back().what.next.number.value() + 1));
 }
 

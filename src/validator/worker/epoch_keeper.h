@@ -5,6 +5,8 @@
 #pragma once
 
 #include <functional>
+#include <optional>
+#include <string>
 
 #include "base/executor.h"
 #include "ledger/epochs.h"
@@ -22,7 +24,8 @@ class EpochKeeper {
   Task<Result<void>> look();
   // Five times a second at most: anybody can speak of epochs that nobody knows.
   void look_soon();
-  // The answer for who shows decisions.
+  // Stores and learns the decisions of a query. One query at a time: a sweep shows the same decision for hundreds of
+  // accounts at once, and only the first needs a verification and a write.
   Task<protocol::Answer> take(protocol::ShowEpochs shown);
   [[nodiscard]] protocol::KnownEpochs known(protocol::Epoch from) const;
 
@@ -37,7 +40,10 @@ class EpochKeeper {
   protocol::Epoch told_ = protocol::first_epoch;
   MonotonicTime next_look_{};
   bool looking_ = false;
-  TaskScope scope_;  // last: its task uses everything above
+  bool taking_ = false;
+  Event taken_{executor_};
+  std::optional<std::string> outage_;  // why the last take() could not use the store
+  TaskScope scope_;                    // last: its task uses everything above
 };
 
 }  // namespace zef::worker

@@ -1,6 +1,9 @@
 // A validator's workers learn of an epoch through its store, and accounts move into it (docs/epochs.md).
 #include <gtest/gtest.h>
 
+#include "store/memory_store.h"
+#include "store/metered_store.h"
+#include "worker/epoch_keeper.h"
 #include "worker/testing/test_validator.h"
 
 namespace zef::worker {
@@ -41,6 +44,27 @@ TEST_F(WorkerEpochs, what_one_worker_is_shown_all_know_and_no_restart_forgets) {
   EXPECT_EQ(known("w0") + known("w1"), 2U);
   validator.start_all();
   EXPECT_EQ(known("w0") + known("w1"), 2U);
+}
+
+Task<> count_if_taken(EpochKeeper& keeper, ShowEpochs shown, int& taken) {
+  if (std::holds_alternative<KnownEpochs>(co_await keeper.take(std::move(shown)))) ++taken;
+}
+
+TEST_F(WorkerEpochs, a_decision_that_many_show_at_once_is_written_once) {
+  auto& executor = validator.executor();
+  store::MeteredStore bucket(store::make_memory_store(executor), executor);
+  const Network network(net.genesis());
+  EpochKeeper keeper(executor, bucket, network, [] {});
+  const Adoption decision = net.next_epoch({1});
+  Adoption forged = decision;
+  forged.votes.pop_back();
+  int taken = 0;
+  TaskScope queries;
+  queries.spawn(count_if_taken(keeper, show(forged), taken));
+  for (int i = 0; i < 500; ++i) queries.spawn(count_if_taken(keeper, show(decision), taken));
+  executor.advance(std::chrono::seconds(1));
+  EXPECT_EQ(taken, 500);
+  EXPECT_EQ(bucket.metrics().put.requests, 1U);
 }
 
 TEST_F(WorkerEpochs, an_account_leaves_and_enters_and_a_restart_keeps_it_there) {
