@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include <fstream>
-#include <thread>
 
 #include "base/testing/temp_folder.h"
 #include "client/testing/local_network.h"
@@ -490,11 +489,24 @@ TEST_F(Wallets, who_only_looks_goes_on_beside_another_process) {
 TEST_F(Wallets, changes_wait_for_another_process) {
   create("w", 0, 1);
   auto wallet = open("w", quorum.get());
-  std::jthread other([&] {
-    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+  std::vector<Error> waited_for;
+  const auto release = [&](const Error& in_use) {
+    waited_for.push_back(in_use);
     wallet.reset();
-  });
-  EXPECT_TRUE(Wallet::open(folder / "w", net.executor, net.network.network(), {.wait_max = std::chrono::seconds(60)}));
+  };
+  const auto open_waiting = [&](const WalletUse& use) {
+    return Wallet::open(folder / "w", net.executor, net.network.network(), use);
+  };
+
+  const auto impatient = open_waiting({.wait_max = std::chrono::milliseconds(1)});
+  ASSERT_FALSE(impatient) << "the lock is still held when the wait ends";
+  EXPECT_EQ(impatient.error().kind, ErrorKind::refused);
+
+  const auto patient = open_waiting({.wait_max = std::chrono::seconds(60), .on_wait = release});
+  ASSERT_TRUE(patient);
+  ASSERT_EQ(waited_for.size(), 1U);
+  EXPECT_EQ(waited_for.front().kind, ErrorKind::refused);
+  EXPECT_EQ(open_error("w").kind, ErrorKind::refused) << "the wait ends with the lock taken";
 }
 
 TEST_F(Wallets, a_new_one_does_not_take_what_an_old_one_left) {
