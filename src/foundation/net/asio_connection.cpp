@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "net/loop_probe.h"
 
 namespace zef::net {
 namespace {

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "net/loop_impl.h"
+#include "net/loop_probe.h"
 
 namespace zef::net {
 namespace {

@@ -3,7 +3,9 @@
 
 #include <algorithm>
 #include <atomic>
+#include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -16,9 +18,10 @@
 #include "net/asio.h"
 #include "net/clock_shift.h"
 #include "net/loop.h"
-#include "net/loop_probe.h"
 
 namespace zef::net {
+
+enum class Activity : std::uint8_t;  // net/loop_probe.h, which is not installed
 
 // Something that has work to do after a turn: a connection with frames to write or reading to arm again.
 class TurnWork {
