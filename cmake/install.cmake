@@ -4,15 +4,6 @@
 #   libzef-dev  the modules of `development` as libraries, for find_package(zef) (docs/develop/cpp.md)
 
 set(development base files codec crypto protocol net http client wallet)
-# Headers of those modules that are not installed. Add every new internal header; a header that a release installed stays.
-set(internal_headers base/overload net/http_clients net/http_connection net/http_request_parser net/http_turns
-  net/call_table codec/json_parser)
-list(APPEND internal_headers wallet/at_exit wallet/spending http/client http/transfer codec/text net/memory_network)
-list(APPEND internal_headers net/loop_probe wallet/discovery wallet/running_balance protocol/owned_pages)
-list(APPEND internal_headers protocol/approval_checks)
-list(APPEND internal_headers client/standings)
-list(APPEND internal_headers wallet/cheque_file wallet/openings)
-list(JOIN internal_headers "|" internal_headers)
 
 # ---- the program
 
@@ -63,9 +54,17 @@ foreach(module IN LISTS development)
   list(APPEND installed zef_${module})
   set_target_properties(zef_${module} PROPERTIES EXPORT_NAME ${module})
   add_library(zef::${module} ALIAS zef_${module})
-  get_target_property(dir zef_${module} ZEF_DIR)
-  install(DIRECTORY "${dir}" DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}/zef"
-    COMPONENT development FILES_MATCHING PATTERN "*.h" PATTERN testing EXCLUDE REGEX "/(${internal_headers})\\.h$" EXCLUDE)
+endforeach()
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${CMAKE_CURRENT_LIST_DIR}/installed_headers.txt")
+file(STRINGS "${CMAKE_CURRENT_LIST_DIR}/installed_headers.txt" headers REGEX "^[^#]")
+foreach(header IN LISTS headers)
+  string(REGEX MATCH "^[^/]*" module "${header}")
+  file(GLOB path "${PROJECT_SOURCE_DIR}/src/*/${header}")
+  if(NOT module IN_LIST development OR NOT path)
+    message(FATAL_ERROR "cmake/installed_headers.txt lists '${header}', which is not a header of an installed module")
+  endif()
+  get_filename_component(directory "${header}" DIRECTORY)
+  install(FILES "${path}" DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}/zef/${directory}" COMPONENT development)
 endforeach()
 install(FILES "${PROJECT_BINARY_DIR}/generated/zef_mutants.h" DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}/zef"
   COMPONENT development)

@@ -62,6 +62,15 @@ class Packages(unittest.TestCase):
             self.assertEqual((packages[name]["versionInfo"], kinds[packages[name]["SPDXID"]]), (version, kind), name)
         self.assertNotIn("libsodium-dev", packages)
 
+    def test_the_listed_headers_are_installed_with_all_that_they_include(self):
+        with open(os.path.join(source, "cmake", "installed_headers.txt")) as file:
+            listed = {line.strip() for line in file if not line.startswith("#")}
+        root = self.path("usr/include/zef")
+        self.assertEqual(set(glob.glob("**/*.*", root_dir=root, recursive=True)), listed | {"zef_mutants.h"})
+        for header in listed:
+            with open(os.path.join(root, header)) as file:
+                self.assertLessEqual(set(re.findall(r'^#include "([^"]+)"', file.read(), re.M)), listed, header)
+
     def test_a_program_in_cpp_pays(self):
         build = self.path("pay")
         shutil.copytree(os.path.join(source, "examples", "pay"), self.path("project"))
