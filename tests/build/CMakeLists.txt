@@ -24,3 +24,4 @@ zef_script_test(build/architecture_page_has_the_module_graph ../../scripts/graph
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT ZEF_SANITIZE AND LLD)
   zef_script_test(build/hot_paths_keep_their_optimized_inline_functions inline_copies.py ARGUMENTS "${PROJECT_BINARY_DIR}" LABELS build)
 endif()
+zef_script_test(build/everything_carries_one_version ../../scripts/version ARGUMENTS --check LABELS build)

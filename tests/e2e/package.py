@@ -29,6 +29,10 @@ class Packages(unittest.TestCase):
     def test_the_program_runs_and_says_what_it_needs(self):
         version = subprocess.run([self.path("usr/bin/zef"), "--version"], capture_output=True, text=True, check=True).stdout
         self.assertRegex(version, r"^zef \d+\.\d+\.\d+")
+        for path in self.packages.values():
+            packaged = subprocess.run(["dpkg-deb", "--field", os.path.join(source, path), "Version"],
+                                      capture_output=True, text=True, check=True).stdout
+            self.assertEqual(packaged.strip().partition("+")[0], version.split()[1], path)
         needs = subprocess.run(["dpkg-deb", "--field", os.path.join(source, self.packages["zef"]), "Depends"],
                                capture_output=True, text=True, check=True).stdout
         for library in ("libsodium23", "libsqlite3-0", "libstdc++6", "adduser"):

@@ -81,7 +81,7 @@ int usage_error(const CLI::App& app, const std::string& what, bool json) {
   return tell_error({ErrorKind::invalid_input, fmt::format("{} ({})", what, hint)}, json);
 }
 
-// "zef 0.1.0 (commit 0123456789ab of 2026-01-31)"
+// "zef 1.2.3 (commit 0123456789ab of 2026-01-31)"
 std::string version_text() {
   if (version.commit.empty()) return fmt::format("zef {}", version.number);
   return fmt::format("zef {} (commit {} of {})", version.number, version.commit, version.date);

@@ -6,7 +6,7 @@
 namespace zef::daemon {
 
 struct Version {
-  std::string_view number;  // 0.1.0
+  std::string_view number;  // MAJOR.MINOR.PATCH
   std::string_view commit;  // its first 12 digits; empty if it was not built from a clone
   std::string_view date;    // of the commit
 };
