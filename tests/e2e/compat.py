@@ -48,7 +48,7 @@ class Stored(unittest.TestCase):
         before = self.balance("1")
         paid = done("wallet", "transfer", "0/2", "1:7", "--dir", self.dir, "--json").json
         wait_until(lambda: self.balance("1") == before + 7, f"account 1 has {before + 7}")
-        return paid["fee"]
+        return paid["fee"] - ("tag" in paid)  # a wallet that notices the move tags its payments, which burns one unit
 
     def compare_history(self):
         self.assertIn("pays 1,000 to account 1", done("wallet", "history", "0", "--dir", self.dir).out)
@@ -133,7 +133,11 @@ class Version1(Stored):
         self.compare_with_old_wallet()
 
 
-class Version3(Stored):
+class WithShop(Stored):
+    """What the networks of formats 3 and 4 have in common."""
+
+    flags = ("--public", "--no-gateway", "--garbage-grace-s", "1")
+
     def compare_with_expected(self):
         with open(self.file("expected.json")) as file:
             expected = {account["account"]: account for account in json.load(file)["accounts"]}
@@ -171,8 +175,7 @@ class Version3(Stored):
         self.assertEqual(pay(8), 1)
         wait_until(lambda: ask("/v1/invoices/order%208")["settled"], "the new invoice is settled")
         events = ask("/v1/events?after=0")["events"]
-        self.assertEqual([(event["id"], event["data"]["payments"][0]["memo"]) for event in events],
-                         [(1, "order 7"), (2, "order 8")])
+        self.compare_events([event["id"] for event in events], [event["data"]["payments"][0] for event in events])
         self.assertEqual(shop.stop(), 0)
 
     def published_requests(self):
@@ -181,11 +184,14 @@ class Version3(Stored):
         self.assertIn(audit.status, (0, 8), audit)
         return min(validator["requests"] for validator in audit.json["validators"]) if audit.status == 0 else None
 
-    def open_and_continue(self, name):
-        self.unpack(3, name)
-        flags = ("--public", "--no-gateway", "--garbage-grace-s", "1")
-        server = self.serve(*flags)
+    def open(self, version, name):
+        self.unpack(version, name)
+        server = self.serve(*self.flags)
         self.compare_with_expected()
+        return server
+
+    def go_on(self, server, other_requests=0):
+        """`other_requests` were executed for accounts that the wallet does not list."""
         self.assertIn("valid: account 0 pays 1,000", done("wallet", "verify", self.file("receipt.json"), "--dir", self.dir).out)
         self.assertEqual(self.arrivals(), [])
         self.continue_shop()
@@ -198,26 +204,87 @@ class Version3(Stored):
         self.sweep()
         self.assertEqual(server.stop(), 0)
 
-        self.serve(*flags)  # this version opens what it stored itself
+        self.serve(*self.flags)  # this version opens what it stored itself
         self.assertEqual(self.pay(), 2 * fee)
         self.compare_history()
         self.compare_with_old_wallet()
-        executed = sum(account["next"] for account in self.accounts().values())
+        executed = other_requests + sum(account["next"] for account in self.accounts().values())
         wait_until(lambda: self.published_requests() == executed, "the old public books are continued")
 
-    def test_an_audit_resumes_from_the_file_of_that_release(self):
-        self.unpack(3, "clean")
-        shutil.copy(os.path.join(stored, "version-3-clean.audit"), self.file("audit"))
+    def resume_audit(self, version):
+        """Returns the bytes read by a fresh audit, by one from that release's state, and by the next."""
+        self.unpack(version, "clean")
+        shutil.copy(os.path.join(stored, f"version-{version}-clean.audit"), self.file("audit"))
         audit = ("audit", "validator-0/public", "--genesis", "genesis.json", "--json")
         fresh, first, second = (done(*audit, *flags, cwd=self.dir).json["validators"][0]
                                 for flags in ((), ("--resume", "audit"), ("--resume", "audit")))
         self.assertEqual([first["requests"], second["requests"]], [fresh["requests"]] * 2)
-        self.assertLess(second["bytes"], first["bytes"])
+        return fresh["bytes"], first["bytes"], second["bytes"]
+
+
+class Version3(WithShop):
+    def compare_events(self, ids, payments):
+        self.assertEqual((ids, [payment["memo"] for payment in payments]), ([1, 2], ["order 7", "order 8"]))
+
+    def test_an_audit_resumes_from_the_file_of_that_release(self):
+        _, first, second = self.resume_audit(3)
+        self.assertLess(second, first)
 
     def test_version_3_that_was_stopped(self):
-        self.open_and_continue("clean")
+        self.go_on(self.open(3, "clean"))
 
     def test_version_3_that_was_killed(self):
+        self.go_on(self.open(3, "killed"))
+
+
+class Version4(WithShop):
+    stored_event_ids = {"clean": 1798362478124046, "killed": 1798362500567248}
+
+    def compare_events(self, ids, payments):
+        """The shop also reports the shared account's payment, which arrived while the shop was stopped."""
+        self.assertEqual([(int(payment["amount"]), payment["memo"]) for payment in payments],
+                         [(1000, "order 7"), (321, ""), (1000, "order 8")])
+        self.assertEqual(ids[0], self.stored_event_ids[os.path.basename(self.dir)])
+        self.assertEqual(ids, sorted(set(ids)))
+
+    def as_bob(self, *words):
+        return ("wallet", *words, "--wallet", self.file("bob.sqlite"), "--genesis", self.file("genesis.json"), "--network",
+                self.file("network.json"), "--passphrase-file", self.file("passphrase"), "--json")
+
+    def finish_order(self):
+        """The stored order has one of the two approvals that account 11 needs."""
+        before = self.balance("4")
+        paid = done(*self.as_bob("approve", self.file("order.json"), "--yes")).json
+        self.assertEqual((paid["account"], paid["sequence_number"]), ("11", 2))
+        wait_until(lambda: self.balance("4") == before + 321, "account 4 receives the order's payment")
+
+    def claim_cheque(self):
+        """Returns the number of requests of the cheque's account, which Bob owns afterwards."""
+        def states():
+            cheques = done("wallet", "cheque", "list", "--dir", self.dir, "--json").json["cheques"]
+            return {cheque["cheque"]: cheque["state"] for cheque in cheques}
+
+        self.assertEqual(states(), {"4/0": "open"})
+        claimed = done(*self.as_bob("cheque", "claim", "--file", self.file("cheque.txt"))).json
+        self.assertEqual((claimed["account"], claimed["amount"]), ("4/0", 2500))
+        shown = done(*self.as_bob("show", "4/0")).json["accounts"][0]
+        self.assertEqual((shown["owned"], shown["balance"]), (True, "2500"))
+        return shown["next"]
+        self.assertEqual(states(), {"4/0": "claimed"})
+
+    def open_and_continue(self, name):
+        server = self.open(4, name)
+        self.finish_order()
+        self.go_on(server, other_requests=self.claim_cheque())
+
+    def test_an_audit_resumes_from_the_file_of_that_release(self):
+        fresh, first, _ = self.resume_audit(4)
+        self.assertLess(first, fresh)
+
+    def test_version_4_that_was_stopped(self):
+        self.open_and_continue("clean")
+
+    def test_version_4_that_was_killed(self):
         self.open_and_continue("killed")
 
 
