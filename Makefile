@@ -80,10 +80,12 @@ slow: setup-test ## ROUNDS=100 rounds of crashes and the drills, on a store with
 	@scripts/build release zef zef_crash_rounds
 	@scripts/slow-store build/release/zef build/release/tests/networks/zef_crash_rounds $(ROUNDS)
 
-update: setup-test ## replace the release FROM=588fdfa (or cdf6ad7) by this one, process by process, while people pay
+update: setup-test ## replace the release FROM=588fdfa (or cdf6ad7, 1c4121e) by this one, process by process, while people pay
 	@scripts/build release zef
 	@earlier=$$(scripts/earlier $(FROM)) && export ZEF="$(CURDIR)/build/release/zef" ZEF_EARLIER="$$earlier" && \
-		python3 -B tests/e2e/update.py $(if $(filter cdf6ad7,$(FROM)),&& python3 -B tests/e2e/update_shared.py)
+		export ZEF_SOURCE="$(CURDIR)" && python3 -B tests/e2e/update.py Update \
+		$(if $(filter cdf6ad7,$(FROM)),&& python3 -B tests/e2e/update_shared.py) \
+		$(if $(filter cdf6ad7 1c4121e,$(FROM)),&& python3 -B tests/e2e/cheques.py -k stay_usable)
 
 sim: setup-test ## test the simulation, then simulate SEEDS=100 networks with faults and Byzantine participants, from seed FIRST=1
 	@scripts/test mutants

@@ -195,7 +195,9 @@ class OtherPrograms(Wallets):
         states = [self.sdk("inspect", one["link"])["state"] for one in (claimed, cancelled)]
         self.assertEqual(states, ["claimed", "cancelled"])
 
-    def test_an_earlier_release_uses_wallets_that_have_cheques(self):
+    def test_wallets_with_cheques_stay_usable(self):
+        """`make update` sets $ZEF_EARLIER to a release. Without it, this program takes the release's place."""
+
         def earlier(name, *words):
             passphrase = ("--passphrase-file", self.file("none", b"none"))  # of a wallet that has none
             command = [os.environ.get("ZEF_EARLIER") or zef, *self.command(name, *words, *passphrase)[1:]]

@@ -1,9 +1,11 @@
 """A validator is updated while people pay: its processes are replaced one after the other, as docs/operate/upgrading.md says, by
-those of this release. $ZEF_EARLIER is the program of the release that served before; without it, this one is restarted.
+those of this release. In `Update`, $ZEF_EARLIER is the program of the release that served before (`make update`). `Restart`
+takes the same steps with this program alone, so it shows nothing about compatibility.
 
 The processes are started as deploy/systemd does it. Workers of both releases serve side by side, and each takes over
 what the other has saved.
 """
+import filecmp
 import json
 import os
 import re
@@ -14,14 +16,13 @@ import unittest
 
 from support import done, remove, run, temporary_folder, wait_until, zef
 
-earlier = os.environ.get("ZEF_EARLIER") or zef
-
 
 class Validator:
     """One that makes up a whole network, with a wallet."""
 
-    def __init__(self, folder):
+    def __init__(self, folder, earlier):
         self.folder = folder
+        self.earlier_program = earlier
         self.processes = {}
         store = f"file://{folder}/store"
         file = lambda name: os.path.join(folder, name)
@@ -50,9 +51,8 @@ class Validator:
             json.dump({"network": network, "validators": [
                 {"index": 0, "name": "validator-0", "address": f"127.0.0.1:{port}"}]}, out)
 
-    @staticmethod
-    def earlier(*arguments):
-        subprocess.run([earlier, *arguments], check=True, capture_output=True, stdin=subprocess.DEVNULL)
+    def earlier(self, *arguments):
+        subprocess.run([self.earlier_program, *arguments], check=True, capture_output=True, stdin=subprocess.DEVNULL)
 
     def log(self, name):
         with open(os.path.join(self.folder, name + ".log")) as log:
@@ -84,11 +84,15 @@ class Validator:
                               stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=90)
 
 
-class Update(unittest.TestCase):
+class Restart(unittest.TestCase):
+    def first_program(self):
+        print("restarting the same program; `make update` replaces a release", flush=True)
+        return zef
+
     def setUp(self):
         folder = temporary_folder()
         self.addCleanup(remove, folder)
-        self.validator = Validator(folder)
+        self.validator = Validator(folder, self.first_program())
         self.addCleanup(self.validator.close)
         self.paid = 0
 
@@ -142,6 +146,14 @@ class Update(unittest.TestCase):
         shown = done("wallet", "show", "1", "--dir", validator.folder, "--json").json["accounts"][0]
         self.assertEqual(int(shown["balance"]), 1_000_000_000 + self.paid)
         self.assertGreater(self.paid, 10)
+
+
+class Update(Restart):
+    def first_program(self):
+        earlier = os.environ["ZEF_EARLIER"]
+        self.assertFalse(filecmp.cmp(earlier, zef, shallow=False), "$ZEF_EARLIER is the same program")
+        print(f"replacing {earlier} with {zef}", flush=True)
+        return earlier
 
 
 if __name__ == "__main__":
