@@ -96,8 +96,8 @@ soak: setup-build ## the same for MINUTES=60, with new seeds all the time
 	@scripts/build mutants zef_simulate
 	@build/mutants/zef_sim --minutes $(MINUTES) --first $$(date +%s)
 
-mutants: setup-build ## break one rule after the other: the simulation has to notice each; PART=3/8: a part of them
-	@scripts/mutants $(PART)
+mutants: setup-test ## break each rule in turn: its pinned seed or unit test must detect the fault
+	@scripts/mutants
 
 forgeries: setup-test ## audit 100 forged publications for each of SEEDS=100 validators: no lie may pass as clean
 	@scripts/build mutants zef_sim_tests

@@ -139,8 +139,10 @@ zef_module(model USES base APART "/(epochs_(accounts_[a-z]+|bounds|history|linea
 zef_program(zef_model_search NAME zef_model MODULE model)
 
 # Seeded simulation of whole networks: network, clock, faulty stores, Byzantine participants, oracles. Its programs link
-# simulated signatures (sim/signatures.cpp) in place of libsodium's.
-zef_module(sim APART "/signatures\\.cpp$" USES base codec crypto protocol shard net store ledger books audit worker balancer controller client
+# simulated signatures (sim/signatures.cpp) in place of libsodium's. The list of mutants is compiled apart, so that
+# changing a pinned seed takes seconds.
+zef_module(sim APART "/(signatures|mutants)\\.cpp$"
+  USES base codec crypto protocol shard net store ledger books audit worker balancer controller client
   LIBRARIES CLI11::CLI11 nlohmann_json::nlohmann_json)
 target_link_options(zef_sim INTERFACE
   "LINKER:--wrap=zef_verify_path,--wrap=crypto_sign_detached,--wrap=crypto_sign_verify_detached"

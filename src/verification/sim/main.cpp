@@ -5,10 +5,11 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <iterator>
 
 #include "base/keyed_hash.h"
 #include "base/log.h"
-#include "sim/mutants.h"
+#include "sim/mutant_check.h"
 #include "sim/runner.h"
 
 // Read by jemalloc when it starts: what a world gives back stays mapped for the next one. A page fault costs as much as
@@ -27,19 +28,24 @@ struct Flags {
   bool json = false;
   bool all_mutants = false;
   bool list_mutants = false;
-  std::string mutant;
   std::optional<std::uint64_t> hash_key;
 };
+
+std::string replay_command(const WorldOptions& world) {
+  return fmt::format("replay: zef_sim --first {} --operations {}{}{}{} --trace", world.seed, world.operations,
+                     world.validators ? fmt::format(" --validators {}", world.validators) : "",
+                     world.scenario.empty() ? "" : " --scenario " + world.scenario,
+                     world.mutant.empty() ? "" : " --mutant " + world.mutant);
+}
 
 void print_violations(const WorldResult& result, const Flags& flags) {
   for (const std::string& line : result.trace) fmt::print("  {}\n", line);
   for (const Violation& violation : result.violations)
     fmt::print("VIOLATION of {} at {:.3f} s: {}\n", violation.invariant,
                std::chrono::duration<double>(violation.at).count(), violation.what);
-  fmt::print("replay: zef_sim --first {} --operations {}{}{}{} --trace\n", result.seed, flags.run.world.operations,
-             flags.run.world.validators ? fmt::format(" --validators {}", flags.run.world.validators) : "",
-             flags.run.world.scenario.empty() ? "" : " --scenario " + flags.run.world.scenario,
-             flags.mutant.empty() ? "" : " --mutant " + flags.mutant);
+  WorldOptions world = flags.run.world;
+  world.seed = result.seed;
+  fmt::print("{}\n", replay_command(world));
 }
 
 int run_plain(const Flags& flags) {
@@ -66,38 +72,63 @@ int run_plain(const Flags& flags) {
   return summary.violations == 0 ? 0 : 1;
 }
 
-// How many seeds until something was noticed, and what; nothing if nothing was.
-std::optional<std::pair<std::uint64_t, std::string>> hunt(const Mutant& mutant, Flags flags) {
-  select_mutant(mutant);
-  if (!mutant.scenario.empty()) flags.run.world.scenario = mutant.scenario;
-  flags.run.stop_at_violation = true;
-  std::optional<std::pair<std::uint64_t, std::string>> caught;
-  (void)run_seeds(flags.run, [&](const WorldResult& result) {
-    if (!caught && !result.violations.empty())
-      caught = {result.seed - flags.run.world.seed + 1,
-                result.violations.front().invariant + ": " + result.violations.front().what};
-  });
-  return caught;
+void list_mutants() {
+  for (const Mutant& mutant : mutants())
+    fmt::print(
+        "{}\t{}\t{}\n", mutant.name,
+        mutant.unit_test.empty() ? std::string(mutant.world.invariant) : fmt::format("test {}", mutant.unit_test),
+        mutant.fault);
+}
+
+void print_mutant(const MutantResult& result) {
+  const Mutant& mutant = result.mutant;
+  const PinnedWorld& world = mutant.world;
+  switch (result.outcome) {
+    case MutantResult::Outcome::caught:
+      fmt::print("caught  {:<30} seed {:<3}  {}\n", mutant.name, result.seed, result.violation);
+      if (result.seed != world.seed)
+        fmt::print("STALE   {}: replace seed {} with {} in src/verification/sim/mutants.cpp\n", mutant.name, world.seed,
+                   result.seed);
+      return;
+    case MutantResult::Outcome::missed:
+      fmt::print("MISSED  {}: no seed from 1 to {} violates {} with \"{}\"{}\n", mutant.name, mutant_seeds_max,
+                 world.invariant, world.message, result.violation.empty() ? "" : "; also seen: " + result.violation);
+      return;
+    case MutantResult::Outcome::not_searched:
+      fmt::print("MISSED  {}: seed {} does not violate {} with \"{}\"; no other seed was tried\n", mutant.name,
+                 world.seed, world.invariant, world.message);
+      return;
+    case MutantResult::Outcome::control_failed:
+      fmt::print("FAILED  {}: its seed has a violation without the mutant: {}\n{}\n", mutant.name, result.violation,
+                 replay_command(pinned_world(world, result.seed)));
+      return;
+  }
 }
 
 int run_mutants(const Flags& flags) {
-  if (!mutants_built()) {
-    fmt::print(stderr, "zef_sim: this build has no mutants: use `make mutants`\n");
+  std::vector<Mutant> selected;
+  std::ranges::copy_if(mutants(), std::back_inserter(selected), [&](const Mutant& mutant) {
+    return mutant.unit_test.empty() && (flags.run.world.mutant.empty() || mutant.name == flags.run.world.mutant);
+  });
+  if (selected.empty()) {
+    fmt::print(stderr, "zef_sim: a unit test catches '{}': use `make mutants`\n", flags.run.world.mutant);
     return 2;
   }
-  std::size_t caught = 0;
-  std::size_t count = 0;
-  for (const Mutant& mutant : mutants()) {
-    if (flags.mutant.empty() ? mutant.rare : mutant.name != flags.mutant) continue;
-    ++count;
-    const auto found = hunt(mutant, flags);
-    caught += found ? 1 : 0;
-    fmt::print("{:<24} {:>5}  {:<60} {}\n", mutant.name, found ? std::to_string(found->first) : "-", mutant.what,
-               found ? found->second : "NOT CAUGHT");
+  const auto run = [&](std::span<const WorldOptions> worlds) { return run_worlds(worlds, flags.run.jobs); };
+  const auto announce = [](const Mutant& mutant) {
+    fmt::print("seed {} misses {}; searching seeds 1 to {}\n", mutant.world.seed, mutant.name, mutant_seeds_max);
     std::fflush(stdout);
+  };
+  std::size_t caught = 0;
+  std::size_t stale = 0;
+  for (const MutantResult& result : check_mutants(selected, run, announce)) {
+    print_mutant(result);
+    if (result.outcome != MutantResult::Outcome::caught) continue;
+    ++caught;
+    stale += result.seed != result.mutant.world.seed ? 1 : 0;
   }
-  fmt::print("{{\"mutants\":{},\"caught\":{}}}\n", count, caught);
-  return caught == count ? 0 : 1;
+  fmt::print("{{\"mutants\":{},\"caught\":{},\"stale_seeds\":{}}}\n", selected.size(), caught, stale);
+  return caught == selected.size() ? 0 : 1;
 }
 
 }  // namespace
@@ -122,31 +153,33 @@ int main(int argc, char** argv) {
   app.add_option("--about", flags.run.world.about,
                  "Of the trace, only the lines with this, as in --about 'account 7 '");
   app.add_flag("--json", flags.json, "Print the last line only");
-  app.add_option("--mutant", flags.mutant, "Break this rule");
-  app.add_flag("--mutants", flags.all_mutants, "Break one rule after the other: all have to be noticed");
-  app.add_flag("--list-mutants", flags.list_mutants, "Print the names of the mutants that --mutants runs");
+  app.add_option("--mutant", flags.run.world.mutant, "Break this rule; with --mutants, check only this mutant");
+  app.add_flag("--mutants", flags.all_mutants, "Check that each mutant's pinned seed catches it and passes without it");
+  app.add_flag("--list-mutants", flags.list_mutants, "Print each mutant with the invariant or test that catches it");
   app.add_option("--hash-key", flags.hash_key, "Of hash tables: a seed is the same run with any");
   CLI11_PARSE(app, argc, argv);
   if (flags.hash_key) zef::set_hash_key({*flags.hash_key, 0});
   zef::log::set_level(zef::log::Level::none);
   if (flags.list_mutants) {
-    for (const Mutant& mutant : mutants())
-      if (!mutant.rare) fmt::print("{:<24} {}\n", mutant.name, mutant.what);
+    list_mutants();
     return 0;
   }
   if (flags.minutes > 0) {
     flags.run.time_max = std::chrono::minutes(flags.minutes);
     flags.run.seeds = ~std::uint64_t{0};
   }
-  if (flags.all_mutants) return run_mutants(flags);
-  if (!flags.mutant.empty()) {
-    const Mutant* mutant = find_mutant(flags.mutant);
-    if (!mutant || !mutants_built()) {
-      fmt::print(stderr, "zef_sim: there is no mutant '{}' in this build\n", flags.mutant);
+  WorldOptions& world = flags.run.world;
+  if (!mutants_built() && (flags.all_mutants || !world.mutant.empty())) {
+    fmt::print(stderr, "zef_sim: this build has no mutants: use `make mutants`\n");
+    return 2;
+  }
+  if (!world.mutant.empty()) {
+    const Mutant* mutant = find_mutant(world.mutant);
+    if (!mutant) {
+      fmt::print(stderr, "zef_sim: there is no mutant '{}': see --list-mutants\n", world.mutant);
       return 2;
     }
-    select_mutant(*mutant);
-    if (!mutant->scenario.empty()) flags.run.world.scenario = mutant->scenario;
+    if (world.scenario.empty()) world.scenario = mutant->world.scenario;
   }
-  return run_plain(flags);
+  return flags.all_mutants ? run_mutants(flags) : run_plain(flags);
 }

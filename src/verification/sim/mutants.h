@@ -1,24 +1,36 @@
-// The mutants (base/mutant.h): each breaks one rule by its name, and the simulation has to notice. Values only; they do
-// something only in a build with ZEF_MUTANTS.
+// The list of mutants (base/mutant.h). Each breaks one rule and names the check that must detect the fault. Plain
+// values; a mutant takes effect only in a build with ZEF_MUTANTS.
 #pragma once
 
+#include <cstdint>
 #include <span>
 #include <string_view>
 
 namespace zef::sim {
 
+// A short world, and the violation that a mutant causes in it.
+struct PinnedWorld {
+  std::string_view scenario;  // empty: the default scenario
+  std::uint64_t seed = 0;
+  std::string_view invariant;
+  std::string_view message;  // a part of the violation's text, which tells the oracles of one invariant apart
+  std::uint64_t operations = 60;
+  std::size_t validators = 4;  // 0: chosen by the seed
+};
+
 struct Mutant {
   std::string_view name;
-  std::string_view what;      // the rule that it breaks
-  std::string_view scenario;  // of the world; empty: the usual one
-  bool rare = false;          // too few seeds catch it: it runs only when it is named
+  std::string_view fault;
+  PinnedWorld world;
+  // Replaces `world` for a fault that the simulation does not reach: MODULE/SUITE.TEST, which scripts/mutants runs.
+  std::string_view unit_test;
 };
 
 [[nodiscard]] std::span<const Mutant> mutants();
 [[nodiscard]] const Mutant* find_mutant(std::string_view name);
-// Whether this build has them.
+// Whether this build has mutants.
 [[nodiscard]] bool mutants_built();
-// For the whole process, before anything runs.
-void select_mutant(const Mutant& mutant);
+// Activates a mutant for the whole process; an empty or unknown name activates none.
+void select_mutant(std::string_view name);
 
 }  // namespace zef::sim

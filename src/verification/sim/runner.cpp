@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <csignal>
 #include <cstdio>
 #include <deque>
 #include <map>
@@ -14,6 +13,7 @@
 #include <thread>
 
 #include "base/check.h"
+#include "sim/mutants.h"
 
 namespace zef::sim {
 
@@ -48,12 +48,20 @@ WorldResult from_json(const std::string& text) {
   return result;
 }
 
-// A process and the seeds whose results it writes, a line each, in their order.
+// The worlds of a run, by index.
+struct Batch {
+  std::uint64_t count = 0;
+  std::function<WorldOptions(std::uint64_t index)> world;
+  bool trace_violations = false;  // by running the world again
+  std::size_t jobs = 0;
+  Duration time_max{};
+};
+
+// A process and the indexes of the worlds whose results it writes, a line each, in their order.
 struct Child {
   std::uint64_t first = 0;
   std::uint64_t count = 0;
   int pipe = -1;
-  pid_t process = -1;
 };
 
 constexpr std::uint64_t seeds_of_a_child_max = 8;
@@ -69,12 +77,12 @@ void write_line(int out, std::string text) {
 }
 
 // In the child: never returns.
-[[noreturn]] void run_child(WorldOptions options, std::uint64_t seeds, bool with_trace, int out) {
-  const bool traced = options.traced;
-  for (; seeds > 0; --seeds, ++options.seed) {
-    options.traced = traced;
+[[noreturn]] void run_child(const Batch& batch, std::uint64_t first, std::uint64_t count, int out) {
+  for (std::uint64_t index = first; index < first + count; ++index) {
+    WorldOptions options = batch.world(index);
+    select_mutant(options.mutant);
     WorldResult result = run_world(options);
-    if (!result.violations.empty() && !traced && with_trace) {
+    if (!result.violations.empty() && !options.traced && batch.trace_violations) {
       options.traced = true;
       result = run_world(options);
     }
@@ -83,9 +91,7 @@ void write_line(int out, std::string text) {
   ::_exit(0);
 }
 
-Child start_child(const RunOptions& run, std::uint64_t first, std::uint64_t count) {
-  WorldOptions options = run.world;
-  options.seed = first;
+Child start_child(const Batch& batch, std::uint64_t first, std::uint64_t count) {
   int ends[2];
   ZEF_CHECK(::pipe(ends) == 0);
   std::fflush(stdout);
@@ -93,10 +99,10 @@ Child start_child(const RunOptions& run, std::uint64_t first, std::uint64_t coun
   ZEF_CHECK(pid >= 0);
   if (pid == 0) {
     ::close(ends[0]);
-    run_child(options, count, !run.stop_at_violation, ends[1]);
+    run_child(batch, first, count, ends[1]);
   }
   ::close(ends[1]);
-  return {first, count, ends[0], pid};
+  return {first, count, ends[0]};
 }
 
 // The next whole line; nothing when the child has closed its end.
@@ -125,34 +131,21 @@ double cpu_of_children() {
   return seconds(usage.ru_utime) + seconds(usage.ru_stime);
 }
 
-}  // namespace
-
-RunSummary run_seeds(const RunOptions& options, const std::function<void(const WorldResult&)>& on_result) {
-  const std::size_t jobs = options.jobs ? options.jobs : std::max(1U, std::thread::hardware_concurrency());
+void run_batch(const Batch& batch, const std::function<void(const WorldResult&)>& on_result) {
+  const std::size_t jobs = batch.jobs ? batch.jobs : std::max(1U, std::thread::hardware_concurrency());
   const auto begin = std::chrono::steady_clock::now();
-  const double cpu_before = cpu_of_children();
-  const auto passed = [&] { return std::chrono::steady_clock::now() - begin; };
-  RunSummary summary;
-  const auto take = [&](const WorldResult& result) {
-    ++summary.seeds;
-    summary.operations += result.operations;
-    summary.faults += result.faults;
-    summary.violations += result.violations.empty() ? 0 : 1;
-    on_result(result);
-    return result.violations.empty() || !options.stop_at_violation;
+  const auto in_time = [&] {
+    return batch.time_max == Duration::zero() || std::chrono::steady_clock::now() - begin < batch.time_max;
   };
-  // Who stops at the first violation expects it soon. Several at a time should end at about one time.
-  const std::uint64_t share = options.seeds / (jobs == 1 ? 1 : 2 * jobs);
-  const std::uint64_t seeds_each =
-      options.stop_at_violation ? 1 : std::clamp<std::uint64_t>(share, 1, seeds_of_a_child_max);
+  // Small enough shares for the processes to end at about the same time.
+  const std::uint64_t share = batch.count / (jobs == 1 ? 1 : 2 * jobs);
+  const std::uint64_t seeds_each = std::clamp<std::uint64_t>(share, 1, seeds_of_a_child_max);
   std::deque<Child> children;  // in the order of their starts: results are read in this order
   std::uint64_t begun = 0;
-  bool stopping = false;
-  while (!stopping) {
-    while (children.size() < jobs && begun < options.seeds &&
-           (options.time_max == Duration::zero() || passed() < options.time_max)) {
-      const std::uint64_t count = std::min(seeds_each, options.seeds - begun);
-      children.push_back(start_child(options, options.world.seed + begun, count));
+  for (;;) {
+    while (children.size() < jobs && begun < batch.count && in_time()) {
+      const std::uint64_t count = std::min(seeds_each, batch.count - begun);
+      children.push_back(start_child(batch, begun, count));
       begun += count;
     }
     if (children.empty()) break;
@@ -160,29 +153,52 @@ RunSummary run_seeds(const RunOptions& options, const std::function<void(const W
     children.pop_front();
     std::string buffer;
     std::uint64_t ended = 0;
-    for (; ended < child.count && !stopping; ++ended) {
+    for (; ended < child.count; ++ended) {
       const auto line = read_line(child.pipe, buffer);
       if (!line) break;
-      stopping |= !take(from_json(*line));
+      on_result(from_json(*line));
     }
     ::close(child.pipe);
-    if (stopping || ended == child.count) continue;
+    if (ended == child.count) continue;
     WorldResult failed;
-    failed.seed = child.first + ended;
+    failed.seed = batch.world(child.first + ended).seed;
     failed.violations.push_back({"check", "the process ended at a failed check", "", {}});
-    stopping |= !take(failed);
+    on_result(failed);
     const std::uint64_t left = child.count - ended - 1;
-    if (left > 0 && !stopping) children.push_front(start_child(options, failed.seed + 1, left));
-  }
-  for (const Child& child : children) {
-    ::close(child.pipe);
-    ::kill(child.process, SIGKILL);
+    if (left > 0) children.push_front(start_child(batch, child.first + ended + 1, left));
   }
   while (::waitpid(-1, nullptr, 0) > 0) {
   }
-  summary.seconds = std::chrono::duration<double>(passed()).count();
+}
+
+}  // namespace
+
+RunSummary run_seeds(const RunOptions& options, const std::function<void(const WorldResult&)>& on_result) {
+  const auto begin = std::chrono::steady_clock::now();
+  const double cpu_before = cpu_of_children();
+  const auto world_at = [&](std::uint64_t index) {
+    WorldOptions world = options.world;
+    world.seed += index;
+    return world;
+  };
+  RunSummary summary;
+  run_batch({options.seeds, world_at, true, options.jobs, options.time_max}, [&](const WorldResult& result) {
+    ++summary.seeds;
+    summary.operations += result.operations;
+    summary.faults += result.faults;
+    summary.violations += result.violations.empty() ? 0 : 1;
+    on_result(result);
+  });
+  summary.seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - begin).count();
   summary.cpu_seconds = cpu_of_children() - cpu_before;
   return summary;
+}
+
+std::vector<WorldResult> run_worlds(std::span<const WorldOptions> worlds, std::size_t jobs) {
+  std::vector<WorldResult> results;
+  run_batch({.count = worlds.size(), .world = [&](std::uint64_t index) { return worlds[index]; }, .jobs = jobs},
+            [&](const WorldResult& result) { results.push_back(result); });
+  return results;
 }
 
 }  // namespace zef::sim

@@ -5,6 +5,8 @@
 #pragma once
 
 #include <functional>
+#include <span>
+#include <vector>
 
 #include "sim/world.h"
 
@@ -13,9 +15,8 @@ namespace zef::sim {
 struct RunOptions {
   WorldOptions world;  // its seed is the first
   std::uint64_t seeds = 1;
-  std::size_t jobs = 0;            // at a time; 0: as many as there are cores
-  Duration time_max{};             // no new seed is begun after that; zero: no limit
-  bool stop_at_violation = false;  // nothing is known of the seeds after the first that has one
+  std::size_t jobs = 0;  // at a time; 0: as many as there are cores
+  Duration time_max{};   // no new seed is begun after that; zero: no limit
 };
 
 struct RunSummary {
@@ -28,7 +29,10 @@ struct RunSummary {
 };
 
 // `on_result` gets every seed's outcome, in the order of the seeds. A seed with a violation was run a second time with
-// its trace, unless the run stops at it.
+// its trace.
 [[nodiscard]] RunSummary run_seeds(const RunOptions& options, const std::function<void(const WorldResult&)>& on_result);
+
+// Runs each world once, `jobs` at a time as in RunOptions, and returns their results in order.
+[[nodiscard]] std::vector<WorldResult> run_worlds(std::span<const WorldOptions> worlds, std::size_t jobs);
 
 }  // namespace zef::sim

@@ -26,21 +26,19 @@ TEST(SimRunner, a_seed_is_the_same_run_after_others_in_one_process) {
   }
 }
 
-TEST(SimRunner, stops_at_the_first_violation_if_told_so) {
-  RunOptions options;
-  options.world.validators = 1000;  // no committee is as large: the process of each seed ends at a check
-  options.seeds = 12;
-  options.jobs = 2;
-  std::vector<WorldResult> results;
-  const auto take = [&](const WorldResult& result) { results.push_back(result); };
-  EXPECT_EQ(run_seeds(options, take).violations, 12U);
-  EXPECT_EQ(results.size(), 12U);
-  results.clear();
-  options.stop_at_violation = true;
-  EXPECT_EQ(run_seeds(options, take).violations, 1U);
-  ASSERT_EQ(results.size(), 1U);
-  EXPECT_EQ(results.front().seed, 1U);
-  EXPECT_EQ(results.front().violations.front().invariant, "check");
+TEST(SimRunner, reports_a_failed_check_and_continues_with_the_next_world) {
+  const WorldOptions calm{.seed = 5, .operations = 10, .validators = 4, .scenario = "calm"};
+  const WorldOptions impossible{.seed = 9, .validators = 1000};  // no committee is as large: the process aborts
+  const std::vector<WorldResult> results = run_worlds(std::vector{calm, impossible, impossible, calm}, 1);
+  ASSERT_EQ(results.size(), 4U);
+  for (const std::size_t index : {1U, 2U}) {
+    EXPECT_EQ(results[index].seed, 9U);
+    ASSERT_EQ(results[index].violations.size(), 1U);
+    EXPECT_EQ(results[index].violations.front().invariant, "check");
+  }
+  EXPECT_TRUE(results[3].violations.empty());
+  EXPECT_EQ(results[3].seed, 5U);
+  EXPECT_EQ(results[3].digest, results[0].digest);
 }
 
 }  // namespace

@@ -28,7 +28,10 @@ struct WorldOptions {
   // start in format 1; "groups": a small network with shared accounts, whose committee changes (shared_accounts.h).
   std::string scenario;
   bool traced = false;
-  std::string about;  // of the trace: only lines with this
+  std::string about;   // of the trace: only lines with this
+  std::string mutant;  // the runner activates it in the world's process (sim/runner.h)
+
+  bool operator==(const WorldOptions&) const = default;
 };
 
 struct WorldResult {
