@@ -28,6 +28,7 @@ endif()
 set(ZEF_MODULES "" CACHE INTERNAL "")
 set(ZEF_CMAKE_DIR "${CMAKE_CURRENT_LIST_DIR}")
 add_custom_target(zef_benches)
+add_custom_target(zef_shipped_tests)  # the unit tests of all modules outside the verification layer
 
 function(zef_layer layer)
   set(ZEF_LAYER ${layer} PARENT_SCOPE)
@@ -168,8 +169,11 @@ function(zef_module module)
     target_link_libraries(zef_${module}_tests PRIVATE zef_${module} ${test_libraries} GTest::gmock GTest::gtest_main)
     zef_unity(zef_${module}_tests)
     zef_compile_as(zef_${module}_tests ${module} TEST)
+    if(NOT ZEF_LAYER STREQUAL "verification")
+      add_dependencies(zef_shipped_tests zef_${module}_tests)
+    endif()
     gtest_discover_tests(zef_${module}_tests TEST_PREFIX "${module}/" DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60
-      TEST_FILTER "-*.DISABLED_*"
+      TEST_FILTER "-Addresses.DISABLED_*"  # runs as protocol/typing_errors; any other disabled test is an unexpected skip
       PROPERTIES TIMEOUT ${ZEF_UNIT_TEST_SECONDS_MAX} LABELS "${module}")
   endif()
   if(module_benches)

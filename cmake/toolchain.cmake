@@ -41,8 +41,8 @@ if(CCACHE)
 endif()
 
 if(ZEF_SANITIZE)
-  # -Oz compiles nearly as quickly as -O0, and runs much faster. Line tables are for stack traces.
-  set(CMAKE_CXX_FLAGS_RELEASE "-Oz -DNDEBUG -gline-tables-only")
+  # -Oz compiles nearly as quickly as -O0, and runs much faster. Stack traces name functions; for lines, see above.
+  set(CMAKE_CXX_FLAGS_RELEASE "-Oz -DNDEBUG")
   add_compile_options("-fsanitize=${ZEF_SANITIZE}" -fno-sanitize-recover=all)
   add_link_options("-fsanitize=${ZEF_SANITIZE}")
 endif()

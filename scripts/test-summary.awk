@@ -34,4 +34,5 @@ BEGIN { started = printed = now() }
   failing = 0
   next
 }
+/^The following tests did not run:|^\t *[0-9]+ - .* \((Skipped|Disabled)\)$/ { next }  # scripts/check-skips lists them
 failing || NF > 0 { print; fflush() }

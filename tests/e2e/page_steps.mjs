@@ -1,5 +1,4 @@
 // What the web wallet's browser tests share: the network of page.py, a client of it, and the user's common steps.
-// PART=NAME runs one part of a script.
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
@@ -21,7 +20,7 @@ const [funder] = await keysOf(process.env.ZEF_PHRASE, 1);
 export async function run(parts, otherUrls = []) {
   const browser = await openBrowser([...gateways, ...otherUrls]);
   try {
-    for (const part of parts.filter(({ name }) => (process.env.PART ?? name).split(",").includes(name))) {
+    for (const part of parts) {
       const pages = [];
       const started = Date.now();
       await part(async () => pages[pages.push(await browser.newPage()) - 1]).catch(async (error) => {
