@@ -9,7 +9,6 @@ ROUNDS ?= 100
 SEEDS ?= 100
 FIRST ?= 1
 FROM ?= 588fdfa
-PART ?= 1/1
 MINUTES ?= 60
 PREFIX ?= /usr/local
 
@@ -85,12 +84,13 @@ update: setup-test ## replace the release FROM=588fdfa (or cdf6ad7, 1c4121e) by 
 	@earlier=$$(scripts/earlier $(FROM)) && export ZEF="$(CURDIR)/build/release/zef" ZEF_EARLIER="$$earlier" && \
 		export ZEF_SOURCE="$(CURDIR)" && python3 -B tests/e2e/update.py Update \
 		$(if $(filter cdf6ad7,$(FROM)),&& python3 -B tests/e2e/update_shared.py) \
-		$(if $(filter cdf6ad7 1c4121e,$(FROM)),&& python3 -B tests/e2e/cheques.py -k stay_usable)
+		$(if $(filter cdf6ad7 1c4121e,$(FROM)),&& python3 -B tests/e2e/cheques.py \
+		OtherPrograms.test_wallets_with_cheques_stay_usable)
 
 sim: setup-test ## test the simulation, then simulate SEEDS=100 networks with faults and Byzantine participants, from seed FIRST=1
 	@scripts/test mutants
-	@build/mutants/zef_sim --seeds $(SEEDS) --first $(FIRST) --scenario groups
-	@build/mutants/zef_sim --seeds $(SEEDS) --first $(FIRST)
+	@scripts/cached build/mutants/zef_sim --seeds $(SEEDS) --first $(FIRST) --scenario groups
+	@scripts/cached build/mutants/zef_sim --seeds $(SEEDS) --first $(FIRST)
 
 soak: setup-build ## the same for MINUTES=60, with new seeds all the time
 	@scripts/build mutants zef_simulate
@@ -109,16 +109,16 @@ bench: setup-test build ## micro-benchmarks, and the cost of a transfer (zef ben
 format: setup-lint ## format the sources
 	@scripts/format
 
-lint: setup-lint ## check format, and run the linters and type checkers
+lint: setup-lint ## check format, and run the linters and type checkers; THOROUGH=1: compile each file alone too
 	@scripts/format --check
 	@scripts/lint
 
 model: setup-build ## search all states of the instance protocol, of the fencing of logs, and of changes of the committee
 	@scripts/build release zef_model_search
-	@build/release/zef_model
+	@scripts/cached build/release/zef_model
 
-asan: setup-stores ## tests with AddressSanitizer and UndefinedBehaviorSanitizer; THOROUGH=1: the long ones too
-	@PART=$(PART) scripts/test asan
+asan: setup-stores ## tests with AddressSanitizer and UndefinedBehaviorSanitizer; THOROUGH=1: all that can run there
+	@scripts/test asan
 
 tsan: setup-test ## tests with ThreadSanitizer; THOROUGH=1: whole networks too
 	@scripts/test tsan
@@ -136,7 +136,7 @@ reference: setup-test ## regenerate the references for commands, metrics and exi
 	@scripts/build release zef_reference
 	@build/release/tests/e2e/zef_reference write docs/reference
 
-thorough: ## all that continuous integration does (.ci/run), unabridged: some hours
+thorough: ## the checks of .ci/run, and those that do not fit its time: some hours
 	@.ci/run thorough
 
 clean: ## remove all that was built

@@ -10,7 +10,7 @@
 # in the whole program. Programs therefore link the most optimised objects first (zef_optimized_objects), and
 # tests/build/inline_copies.py checks the result.
 #
-# Files may not rely on a precompiled header: `make lint` compiles them without one, and so does ZEF_PCH=OFF.
+# Files may not rely on a precompiled header: `make lint THOROUGH=1` compiles them without one, and so does ZEF_PCH=OFF.
 
 option(ZEF_PCH "Use precompiled headers" ON)
 
