@@ -1,6 +1,10 @@
 # Tests that are not beside the code: of the build (build/), and of whole programs and networks. Every directory with a
 # CMakeLists.txt is added.
 
+# The registered Python scripts with their arguments, for build/registered_tests.py.
+set(ZEF_SCRIPT_TESTS "${CMAKE_CURRENT_BINARY_DIR}/script_tests.txt")
+file(WRITE "${ZEF_SCRIPT_TESTS}" "")
+
 # A test that runs a script (bash or python3, standard library only) against the program of this build:
 #
 #   zef_script_test(<name> <script> [ARGUMENTS ...] [LABELS ...] [TIMEOUT seconds] [ENVIRONMENT VAR=value ...] [SERIAL])
@@ -19,6 +23,9 @@ function(zef_script_test name script)
   set(path "${CMAKE_CURRENT_SOURCE_DIR}/${script}")
   if(script MATCHES "\\.py$")
     set(interpreter python3 -B)
+    file(RELATIVE_PATH command "${PROJECT_SOURCE_DIR}/tests" "${path}")
+    string(JOIN " " command "${command}" ${arg_ARGUMENTS})
+    file(APPEND "${ZEF_SCRIPT_TESTS}" "${command}\n")
     file(STRINGS "${path}" uses_unittest REGEX "unittest\\.main\\(")
     if(uses_unittest)
       list(PREPEND arg_ARGUMENTS --verbose)  # prints the reason for each skip, which scripts/check-skips reads

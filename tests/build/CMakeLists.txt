@@ -26,3 +26,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT ZEF_SANITIZE AND LLD)
 endif()
 zef_script_test(build/everything_carries_one_version ../../scripts/version ARGUMENTS --check LABELS build)
 zef_script_test(build/ci_reports_skips_and_caches_only_equal_inputs ci_scripts.py LABELS build)
+if(NOT ZEF_SANITIZE)  # those builds leave out e2e/package
+  zef_script_test(build/every_python_test_is_registered registered_tests.py LABELS build
+    ENVIRONMENT "ZEF_SCRIPT_TESTS=${ZEF_SCRIPT_TESTS}")
+endif()
