@@ -29,7 +29,7 @@ class SdkTest(unittest.TestCase):
                      "account": "0", "zef": os.path.abspath(shutil.which(zef)), "dir": net.dir,
                      "gateways": [validator["gateway"] for validator in net.line["validators"]]}
         said = self.call("node", "--test", *files, cwd=tests, env={**os.environ, "ZEF_NETWORK": json.dumps(described)})
-        self.assertNotIn("# SKIP", said)
+        self.assertNotRegex(said, r"(?m)^.* # (SKIP|TODO)\b")
 
 
 class Sdk(SdkTest):

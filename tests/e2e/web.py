@@ -46,7 +46,7 @@ class WebTest(unittest.TestCase):
             ["node", *arguments], capture_output=True, text=True, timeout=500, env={**os.environ, **environment}
         )
         self.assertEqual(outcome.returncode, 0, outcome.stdout + outcome.stderr)
-        self.assertNotIn("# SKIP", outcome.stdout)
+        self.assertNotRegex(outcome.stdout, r"(?m)^.* # (SKIP|TODO)\b")
 
     def browse(self, net, *flows, **environment):
         chromium = shutil.which("chromium")
