@@ -205,8 +205,7 @@ TEST_F(RealStores, azure_takes_shared_access_signatures) {
   const std::string token = fmt::format("sv={}&ss=b&srt=co&sp=rwdlac&se={}&sig={}", version, percent_encoded(expiry),
                                         percent_encoded(base64(hmac_sha256(key, text))));
   const auto with_token = [token](const std::string& name) {
-    if (name == "AZURE_STORAGE_SAS_TOKEN") return token;
-    return std::string();
+    return name == "AZURE_STORAGE_SAS_TOKEN" ? token : std::string();
   };
   EXPECT_EQ(azure_refusal(azure_url(), with_token), "not refused");
   const auto with_wrong = [token](const std::string& name) {

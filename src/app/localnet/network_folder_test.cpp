@@ -122,7 +122,7 @@ TEST(NetworkFolder, an_interrupted_making_begins_again) {
   const TempFolder temp;
   const auto id = open(temp.path(), small())->settings.network;
   fs::remove(temp.path() / "net.json");  // as if it had been killed before its last step
-  std::ofstream(temp / "making");
+  std::ofstream(temp / "making").close();
   const auto again = open(temp.path(), small());
   ASSERT_TRUE(again) << again.error().message;
   EXPECT_TRUE(again->is_new);
@@ -131,8 +131,8 @@ TEST(NetworkFolder, an_interrupted_making_begins_again) {
 
 TEST(NetworkFolder, a_making_interrupted_at_its_first_step_begins_again) {
   const TempFolder temp;
-  std::ofstream(temp / "lock");
-  std::ofstream(temp / "making.new");
+  std::ofstream(temp / "lock").close();
+  std::ofstream(temp / "making.new").close();
   EXPECT_TRUE(open(temp.path(), small()));
 }
 

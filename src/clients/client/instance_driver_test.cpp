@@ -15,7 +15,7 @@ using std::chrono::seconds;
 using ::testing::HasSubstr;
 
 // A locked account whose owner sends what it likes.
-struct Participant_ {
+struct LockedParticipant {
   std::unique_ptr<AccountDriver> account;
   std::unique_ptr<crypto::SigningKey> delegate;
   Certificate lock;
@@ -119,7 +119,7 @@ class Instances : public ::testing::Test {
   StartInstance terms;
   Uid instance;
   Proof start_proof;
-  std::map<std::size_t, Participant_> participants;
+  std::map<std::size_t, LockedParticipant> participants;
   const Decision confirmed = Confirmed{};
   const Decision aborted = Aborted{};
 };

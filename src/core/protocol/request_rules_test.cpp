@@ -195,7 +195,7 @@ TEST_F(Rules, rejects_children_deeper_than_32) {
     std::vector<std::uint64_t> parts(std::min(depth + 1, Uid::depth_max), 0);
     const Chain deep(net, parent, account.head, net.account_key(0));
     return check_operation(net.network(), account,
-                           deep.peek(open_account(Uid(std::move(parts)), net.account_key(1).public_key())));
+                           deep.peek(open_account(Uid(parts), net.account_key(1).public_key())));
   };
   EXPECT_TRUE(opens(31).has_value());
   expect_refusal(opens(32), InvalidOperation{"an account of depth 32 cannot have children"});

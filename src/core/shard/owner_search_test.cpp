@@ -61,7 +61,7 @@ TEST_F(OwnerSearch, lists_a_funded_account_before_any_number_of_poorer_ones) {
   const auto has_neighbour = [&](const Uid& uid) { return std::ranges::count(expected, shard_of(uid), shard_of) > 1; };
   const auto last = std::ranges::find_if(expected.rbegin(), expected.rend(), has_neighbour);
   ASSERT_NE(last, expected.rend());
-  const Uid funded = *last;
+  const Uid funded = *last;  // NOLINT(performance-unnecessary-copy-initialization): rotate moves the original
   const std::vector<Uid> by_uid = expected;
   std::rotate(expected.begin(), last.base() - 1, last.base());
 

@@ -137,8 +137,8 @@ BENCHMARK(large_log_list_1000)->Arg(0)->Arg(1)->Iterations(5)->UseRealTime()->Un
 void large_log_delete_1000(benchmark::State& state) {
   LargeLog& log = LargeLog::of(state);
   for (auto _ : state) {
-    for (std::uint64_t i = 0; i < 1000; ++i)
-      ZEF_CHECK(log.executor.run_until(log.store->del(slot_key(log.begin++))).has_value());
+    for (std::uint64_t i = 0; i < 1000; ++i, ++log.begin)
+      ZEF_CHECK(log.executor.run_until(log.store->del(slot_key(log.begin))).has_value());
   }
 }
 BENCHMARK(large_log_delete_1000)->Arg(0)->Arg(1)->Iterations(1)->UseRealTime()->Unit(benchmark::kMillisecond);

@@ -217,7 +217,7 @@ class FalsePast {
     Chapter& chapter = some_chapter();
     if (chapter.received.empty()) return false;
     const auto at = chapter.received.begin() + static_cast<std::ptrdiff_t>(below(chapter.received.size()));
-    const ReceivedCredit hidden = *at;
+    const ReceivedCredit hidden = *at;  // NOLINT(performance-unnecessary-copy-initialization): used after the erase
     const bool is_last = std::ranges::none_of(chapters_, [&](const Chapter& other) {
       return shard_of(other.account) == shard_of(chapter.account) &&
              std::ranges::any_of(other.received, [&](const ReceivedCredit& credit) {

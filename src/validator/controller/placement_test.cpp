@@ -65,7 +65,8 @@ struct World {
 
 TEST(Placement, balanced_workers_keep_what_they_have) {
   World world(2);
-  for (std::size_t i = 0; i < 10; ++i) world.add(i % 2, 0.1 * static_cast<double>(1 + i / 2));
+  for (int tenths = 1; tenths <= 5; ++tenths)
+    for (const std::size_t worker : {0U, 1U}) world.add(worker, 0.1 * tenths);
   const Plan plan = world.plan();
   EXPECT_TRUE(plan.moves.empty());
   EXPECT_TRUE(plan.rescues.empty());

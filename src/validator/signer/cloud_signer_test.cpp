@@ -35,6 +35,13 @@ Bytes der_of(const crypto::PublicKey& key) {
   return der;
 }
 
+// Uses up one injected failure, if any is left.
+bool consume_failure(auto& left) {
+  if (left <= 0) return false;
+  --left;
+  return true;
+}
+
 struct CloudSignerTest : ::testing::Test {
   net::Loop loop;
   crypto::SigningKey key = crypto::SigningKey::generate();
@@ -94,14 +101,14 @@ struct AwsKeyTest : CloudSignerTest {
     if (!authorization.contains("Credential=AKID/") || !authorization.contains("/eu-west-1/kms/aws4_request"))
       return {.status = 400, .headers = {}, .body = R"({"__type":"UnrecognizedClientException","message":"who?"})"};
     EXPECT_THAT(authorization, HasSubstr("x-amz-target"));
-    if (to_throttle_at_start > 0 && to_throttle_at_start-- > 0)
+    if (consume_failure(to_throttle_at_start))
       return {.status = 400, .headers = {}, .body = R"({"__type":"ThrottlingException","message":"slower"})"};
     if (request.header("x-amz-target") == "TrentService.GetPublicKey")
       return {.headers = {}, .body = json{{"PublicKey", store::base64(der_of(key.public_key()))}}.dump()};
     EXPECT_EQ(request.header("x-amz-target"), "TrentService.Sign");
     EXPECT_EQ(body.at("MessageType"), "RAW");
     EXPECT_EQ(body.at("SigningAlgorithm"), algorithm);
-    if (to_fail > 0 && to_fail-- > 0)
+    if (consume_failure(to_fail))
       return {.status = 400, .headers = {}, .body = R"({"__type":"ThrottlingException","message":"slower"})"};
     const Bytes message = *store::from_base64(body.at("Message").get<std::string>());
     return {.headers = {}, .body = json{{"Signature", store::base64(signs->sign(message).view())}}.dump()};
@@ -186,7 +193,7 @@ struct GoogleKeyTest : CloudSignerTest {
     }
     EXPECT_EQ(request.method, "POST");
     EXPECT_EQ(request.path(), of_key + ":asymmetricSign");
-    if (to_fail > 0 && to_fail-- > 0) return {.status = 503, .headers = {}, .body = "{}"};
+    if (consume_failure(to_fail)) return {.status = 503, .headers = {}, .body = "{}"};
     const Bytes message = *store::from_base64(json::parse(request.body).at("data").get<std::string>());
     return {.headers = {}, .body = json{{"signature", store::base64(key.sign(message).view())}, {"name", name}}.dump()};
   }

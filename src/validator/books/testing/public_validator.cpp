@@ -181,7 +181,7 @@ void PublicValidator::write_book(std::size_t worker, std::size_t group) {
   const bool forgets = below(6) != 0;  // else nobody knows that it was written
   for (auto& [shard, journal] : journals_) {
     if (shard.value() / group_shards != group || owners_[shard.value()] != worker) continue;
-    for (Chapter& chapter : journal.chapters(noted_)) writer.add(std::move(chapter));
+    for (const Chapter& chapter : journal.chapters(noted_)) writer.add(chapter);
     if (forgets) journal.forget(noted_);
   }
   if (!writer.empty()) workers_[worker].books[group].push_back(keep(std::move(writer).finish(), 0));
