@@ -109,7 +109,7 @@ bench: setup-test build ## micro-benchmarks, and the cost of a transfer (zef ben
 format: setup-lint ## format the sources
 	@scripts/format
 
-lint: setup-lint ## check format, and run the linters and type checkers; THOROUGH=1: compile each file alone too
+lint: setup-lint ## check format, and run the linters and type checkers; THOROUGH=1: all C++ tests, and each file alone
 	@scripts/format --check
 	@scripts/lint
 

@@ -51,6 +51,6 @@ if(ZEF_SANITIZE MATCHES "address")
   add_compile_options(-D_GLIBCXX_ASSERTIONS -fsanitize-address-outline-instrumentation
     "-fsanitize-ignorelist=${lists}/sanitizer_ignore.txt")
 endif()
-if(ZEF_FUZZERS)
+if(ZEF_FUZZERS AND ZEF_SANITIZE)  # the lint preset needs only the fuzzers' compile commands
   add_compile_options(-fsanitize=fuzzer-no-link "-fsanitize-coverage-ignorelist=${lists}/coverage_ignore.txt")
 endif()
