@@ -29,17 +29,26 @@ def classes_with_tests(source):
     return names
 
 
+def visible_to_main(script, source):
+    """Returns (file, name) for each class that the script defines or imports before it calls unittest.main."""
+    visible = []
+    for node in ast.parse(source).body:
+        if isinstance(node, ast.ClassDef):
+            visible.append((script, node.name))
+        elif isinstance(node, ast.ImportFrom):
+            visible += [(os.path.join(os.path.dirname(script), f"{node.module}.py"), it.name) for it in node.names]
+        elif isinstance(node, (ast.If, ast.Expr)) and "unittest.main(" in ast.unparse(node):
+            return visible
+    return []
+
+
 def never_run(sources, commands):
-    """Returns "SCRIPT CLASS" for each class of tests that no command runs. Without arguments, a script runs all."""
-    selections = [(script, classes) for script, *classes in map(str.split, commands)]
-    return [
-        f"{path} {name}"
-        for path, source in sorted(sources.items())
-        for name in classes_with_tests(source)
-        # unittest.main() exits, so it does not see the classes below it.
-        if f"class {name}(" not in source.rpartition("unittest.main(")[0]
-        or not any(script == path and (not classes or name in classes) for script, classes in selections)
-    ]
+    """Returns "FILE CLASS" for each class of tests that no command runs. Without arguments, a script runs all."""
+    left = {(path, name) for path, source in sources.items() for name in classes_with_tests(source)}
+    for script, *selected in map(str.split, commands):
+        visible = visible_to_main(script, sources.get(script, ""))
+        left -= {(path, name) for path, name in visible if not selected or name in selected}
+    return sorted(map(" ".join, left))
 
 
 class Registration(unittest.TestCase):
@@ -60,6 +69,10 @@ class Registration(unittest.TestCase):
         self.assertEqual(never_run(sources, ["x.py A", "y.py B"]), ["x.py B"])
         self.assertEqual(never_run(sources, ["x.py A.test_x B"]), ["x.py A"])
         self.assertEqual(never_run(sources, ["y.py"]), ["x.py A", "x.py B"])
+
+    def test_an_imported_class_runs_with_its_importer(self):
+        sources = {"e2e/x.py": self.CLASSES, "e2e/y.py": "from x import A\n" + self.MAIN}
+        self.assertEqual(never_run(sources, ["e2e/y.py"]), ["e2e/x.py B"])
 
     def test_reports_classes_that_their_script_does_not_run(self):
         for source in (self.CLASSES, self.MAIN + self.CLASSES):
