@@ -43,6 +43,13 @@ class Skips(InDirectory):
         quiet = self.python_test("e2e/x", "slow", flags="")
         self.assertEqual(self.check(quiet), (1, ["UNEXPECTED SKIP e2e/x: no reason given"]))
 
+    def test_an_expected_failure_fails(self):
+        (self.directory / "test.py").write_text(
+            "from unittest import *\nclass T(TestCase):\n @expectedFailure\n def test(self): self.fail()\nmain()"
+        )
+        tests = f"add_test(x {sys.executable} test.py T)"
+        self.assertEqual(self.check(tests), (1, ["UNEXPECTED SKIP x: marked as an expected failure"]))
+
     def test_a_skip_of_googletest_fails(self):
         (self.directory / "output").write_text("x_test.cpp:7: Skipped\nflaky\n[  SKIPPED ] 1 test.\n")
         self.assertEqual(self.check("add_test(stores cat output)"), (1, ["UNEXPECTED SKIP stores: flaky"]))
