@@ -118,6 +118,22 @@ export class Instance {
     };
   }
 
+  /**
+   * The highest valid Timeout certificate that a validator holds, of round `from` or later; otherwise null.
+   * @param {number} from @param {number} grace @returns {Promise<any>}
+   */
+  async lastTimeout(from, grace) {
+    const query = { QueryTimeout: { instance: this.uid } };
+    let highest = null;
+    for (const answer of await this.members.survey((validator) => this.members.askNewer(validator, query), { grace })) {
+      const certificate = answer?.LastTimeout?.certificate;
+      const timeout = certificate?.value.kind.Timeout;
+      const fits = timeout?.instance === this.uid && timeout.epoch === this.epoch && timeout.round >= from;
+      if (fits && (await this.client.network.certifies(certificate))) [highest, from] = [certificate, timeout.round + 1];
+    }
+    return highest;
+  }
+
   /** @param {number} validator @param {any} value @param {any} vote */
   async #vote(validator, value, vote) {
     const signature = await this.client.network.signatureOf(vote, value, validator);

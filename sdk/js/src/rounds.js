@@ -3,7 +3,7 @@
 // of these that may help:
 //
 //   a PreCommit certificate that a quorum can still vote for  -> to all; Commit votes make the decision
-//   a quorum has not reached the round of the others          -> the Timeout certificate of the round it is in
+//   validators are in different rounds                        -> the highest Timeout certificate that can be had
 //   it is our turn to propose                                 -> the highest PreCommit certificate seen, carried; else what was
 //                                                                voted for in this round; else our wish
 //   nothing of it moved                                       -> the Timeout certificate of this round
@@ -41,8 +41,6 @@ export async function lead(instance, delegates, wish, until) {
 
 class Leader {
   missing = "no quorum of validators responded";
-  /** The last turn ended this round for those that were behind the others. */
-  broughtAlong = -1;
   grace = 250;
 
   /** @param {import("./instance.js").Instance} instance @param {Delegate[]} delegates @param {Decision} wish */
@@ -75,16 +73,9 @@ class Leader {
   async step(answered) {
     if (answered < this.quorum) return poll;
     if (await this.commit()) return 0;
+    await this.synchronise();
+    if (this.it.commit) return 0;
     const { round } = this;
-    let pause = 1000;
-    // Some went on without the others. Not twice in a row: who says that it is still there may lie, or have lost it.
-    const behind = this.it.reachedBy(this.quorum);
-    if (behind < round && this.broughtAlong !== behind) {
-      pause = await this.endRound(behind);
-      if (pause === 0) this.broughtAlong = behind;
-      if (pause === 0 || this.it.commit) return 0;
-    }
-    this.broughtAlong = -1;
     if (this.onlyWaits(round)) return poll;
     const proposer = this.proposerOf(round);
     const decision = this.choose(round);
@@ -94,7 +85,22 @@ class Leader {
     }
     if (this.it.commit) return 0;
     if (!proposer) this.missing = `round ${round} is led by account ${this.leaderOf(round)}`;
-    return Math.min(pause, await this.endRound(round));
+    return this.endRound(round);
+  }
+
+  /**
+   * L5. Every validator that lags matters, because one that reports the current round may withhold its vote. Timeouts alone
+   * never close a gap while the others keep advancing, so the certificate that they hold comes first.
+   */
+  async synchronise() {
+    const { it } = this;
+    const reported = () => [...new Set(it.positions.flatMap((one) => one?.round ?? []))].sort((a, b) => b - a);
+    if (reported().length < 2) return;
+    const certificate = await it.lastTimeout(Math.min(...reported()), this.grace);
+    if (certificate) await it.tell("SubmitInstanceCertificate", { certificate }, { grace: leaderGrace });
+    // Validators lose that certificate in a restart, and earlier releases do not keep it.
+    const ended = certificate?.value.kind.Timeout.round ?? -1;
+    for (const round of reported()) if (round > ended && round < this.round && (await this.endRound(round)) === 0) return;
   }
 
   /** @param {number} round */

@@ -185,6 +185,7 @@ export const Query = variant({
   QueryBound: struct({ shard: u16, epoch: u64, after: option(Uid) }),
   QueryOwned: struct({ owners: list(struct({ owner: PublicKey, after: option(OwnedAccount) }), 1, 32) }),
   AskPending: struct({ asking: Asking, member: u8, signature: fixed(64) }),
+  QueryTimeout: struct({ instance: Uid }),
 });
 
 const why = struct({ why: text });
@@ -243,6 +244,7 @@ export const Answer = variant({
   SignedTestimony: struct({ testimony: Testimony, validator: u16, signature: BatchSignature }),
   OwnedPages: struct({ pages: list(struct({ accounts: list(OwnedAccount, 0, 1024), more: bool }), 1, 32), shards: u16 }),
   PendingOrder: struct({ order: RequestOrder }),
+  LastTimeout: struct({ certificate: Certificate }),
 });
 
 export const Genesis = struct({

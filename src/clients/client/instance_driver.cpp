@@ -92,9 +92,9 @@ BatchSignature InstanceDriver::Impl::sign(const crypto::SigningKey& key, const T
 template BatchSignature InstanceDriver::Impl::sign(const crypto::SigningKey&, const Proposal&) const;
 template BatchSignature InstanceDriver::Impl::sign(const crypto::SigningKey&, const AskedTimeout&) const;
 
-std::shared_ptr<Asking> InstanceDriver::Impl::ask_all(QueryInstance question, MonotonicTime deadline) {
+std::shared_ptr<Asking> InstanceDriver::Impl::ask_all(const Query& query, MonotonicTime deadline) {
   auto asking = std::make_shared<Asking>(executor);
-  asking->query = std::make_shared<const Bytes>(codec::encode(Query(std::move(question))));
+  asking->query = std::make_shared<const Bytes>(codec::encode(query));
   asking->deadline = deadline;
   spawn_all(asking);
   return asking;
@@ -147,6 +147,10 @@ bool InstanceDriver::Impl::take_answer(Asking& asking, ValidatorConnection& vali
   }
   if (auto* state = std::get_if<InstanceState>(&answer)) {
     asking.states.emplace_back(validator.index(), std::move(*state));
+    return true;
+  }
+  if (auto* timeout = std::get_if<LastTimeout>(&answer)) {
+    asking.timeouts.push_back(std::move(timeout->certificate));
     return true;
   }
   auto* refused = std::get_if<Refused>(&answer);

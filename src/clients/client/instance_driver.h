@@ -82,7 +82,8 @@ class InstanceDriver {
                                                   std::vector<Certificate> locks, Wish wish, Duration time);
 
   // Ends an instance of an epoch that is over, which nobody else decides, with the key of a validator of that epoch or the
-  // newest one: by aborting it, unless a quorum may have confirmed it (docs/reference/epoch-rules.md).
+  // newest one: by aborting it, unless a quorum may have confirmed it (docs/reference/epoch-rules.md). While rounds
+  // advance, it continues until the member has had a round of its own; `time` is how long one round may be overdue.
   [[nodiscard]] Task<Outcome<InstanceView>> end(Uid instance, const crypto::SigningKey& member, Duration time);
 
   // Executes the decision on all accounts whose locks are known, for those whose owners are gone; waits at most `time`.

@@ -22,6 +22,7 @@ struct Asking : Broadcast {
   std::map<ValidatorIndex, BatchSignature> votes;  // valid ones for `wanted`
   Weight vote_weight = 0;
   std::vector<std::pair<ValidatorIndex, InstanceState>> states;
+  std::vector<Certificate> timeouts;     // responses to QueryTimeout, not verified
   std::vector<ValidatorIndex> ignorant;  // do not know the instance
   Duration retry_after = Duration::zero();
   std::string last_complaint;
@@ -36,9 +37,8 @@ struct Drive {
   MonotonicTime deadline;
   Duration grace;  // how long to wait for more answers than a quorum's
   Weight answered = 0;
-  std::optional<Round> brought_along;  // the last turn ended this round for those that were behind the others
-  std::string missing;                 // why there is no decision yet
-  bool ends = false;                   // with the key of a validator, which leads every round (E9)
+  std::string missing;  // why there is no decision yet
+  bool ends = false;    // by a member, which proposes in every round: earlier releases accept it in each (E9)
 };
 
 struct InstanceDriver::Impl {
@@ -55,7 +55,7 @@ struct InstanceDriver::Impl {
   template <class Message>
   std::shared_ptr<Asking> ask_all(Message message, const Proof& start, std::optional<Value> wanted,
                                   MonotonicTime deadline);
-  std::shared_ptr<Asking> ask_all(QueryInstance question, MonotonicTime deadline);
+  std::shared_ptr<Asking> ask_all(const Query& query, MonotonicTime deadline);
   void spawn_all(const std::shared_ptr<Asking>& asking);
   Task<bool> ask_one(Asking& asking, ValidatorConnection& validator);
   bool take_answer(Asking& asking, ValidatorConnection& validator, Answer answer);
@@ -88,12 +88,13 @@ struct InstanceDriver::Impl {
   Task<bool> propose(std::shared_ptr<Drive> drive, Round round, Decision decision, const Delegate& proposer);
   // Zero: the round is over everywhere that was reached; else how long to wait.
   Task<Duration> end_round(std::shared_ptr<Drive> drive, Round round);
+  Task<void> synchronise_rounds(std::shared_ptr<Drive> drive);
+  Task<void> spread_timeout(std::shared_ptr<Drive> drive, Certificate timeout);
   Task<void> spread_decision(std::shared_ptr<Drive> drive);
   [[nodiscard]] std::optional<Decision> choose(const Drive& drive, Round round) const;
   [[nodiscard]] const Delegate* proposer_of(const Drive& drive, Round round) const;
   [[nodiscard]] bool only_waits(Drive& drive, Round round) const;
   [[nodiscard]] Weight voted(const InstanceView& view, Round round, const Decision& decision) const;
-  [[nodiscard]] Round reached_by(const InstanceView& view, Weight weight) const;
   [[nodiscard]] Weight quorum_weight() const { return network.committee.quorum(); }
   [[nodiscard]] Duration until(MonotonicTime deadline) const {
     return std::max(deadline - executor.now(), Duration::zero());

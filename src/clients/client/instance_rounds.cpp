@@ -2,7 +2,7 @@
 // first of these that may help:
 //
 //   a PreCommit certificate that a quorum can still vote for  -> to all; Commit votes make the decision
-//   a quorum has not reached the round of the others          -> the Timeout certificate of the round it is in
+//   validators are in different rounds                        -> the highest Timeout certificate that can be had
 //   it is our turn to propose                                 -> the highest PreCommit certificate seen, carried; else
 //                                                                what was voted for in this round; else our wish
 //   nothing of it moved                                       -> the Timeout certificate of this round
@@ -11,7 +11,9 @@
 // against the value asked for, and the next turn looks again.
 #include <fmt/core.h>
 
+#include "base/mutant.h"
 #include "client/instance_impl.h"
+#include "protocol/rounds.h"
 
 namespace zef::client {
 namespace {
@@ -21,6 +23,31 @@ constexpr Duration pause_min = std::chrono::milliseconds(50);
 constexpr Duration pause_max = std::chrono::seconds(1);
 constexpr Duration poll = std::chrono::milliseconds(250);  // while others have to act
 
+// The distinct rounds that validators report, highest first.
+std::set<Round, std::greater<>> reported_rounds(const InstanceView& view) {
+  std::set<Round, std::greater<>> rounds;
+  for (const auto& [index, position] : view.positions) rounds.insert(position.round);
+  return rounds;
+}
+
+// Extends a member's deadline with each new round, until the member has had a round of its own (E9).
+class EndingDeadline {
+ public:
+  EndingDeadline(std::size_t rounds, Duration overdue_max) : rounds_left_(rounds), overdue_max_(overdue_max) {}
+
+  void extend(MonotonicTime& deadline, Round round, MonotonicTime now) {
+    if (rounds_left_ == 0 || (seen_ && round <= *seen_)) return;
+    if (seen_) --rounds_left_;  // the first round may be nearly over
+    seen_ = round;
+    deadline = now + round_duration(round) + overdue_max_;
+  }
+
+ private:
+  std::size_t rounds_left_;
+  Duration overdue_max_;
+  std::optional<Round> seen_;
+};
+
 }  // namespace
 
 Weight InstanceDriver::Impl::voted(const InstanceView& view, Round round, const Decision& decision) const {
@@ -28,18 +55,6 @@ Weight InstanceDriver::Impl::voted(const InstanceView& view, Round round, const 
   for (const auto& [index, position] : view.positions)
     if (position.round == round && position.voted == decision) weight += network.committee.find(index)->weight;
   return weight;
-}
-
-// The highest round that so much weight has reached, those that did not answer left out.
-Round InstanceDriver::Impl::reached_by(const InstanceView& view, Weight needed) const {
-  std::vector<std::pair<Round, Weight>> rounds;
-  for (const auto& [index, position] : view.positions)
-    rounds.emplace_back(position.round, network.committee.find(index)->weight);
-  std::ranges::sort(rounds, std::greater<>{});
-  Weight sum = 0;
-  for (const auto& [round, weight] : rounds)
-    if ((sum += weight) >= needed) return round;
-  return Round(0);
 }
 
 // L3.
@@ -94,7 +109,6 @@ Task<Outcome<InstanceView>> InstanceDriver::Impl::drive(Uid instance, std::vecto
                                              .deadline = executor.now() + time,
                                              .grace = quorum.options().straggler_time,
                                              .answered = 0,
-                                             .brought_along = std::nullopt,
                                              .missing = "no quorum of validators responded",
                                              .ends = ends});
   absorb_locks(drive->view, locks);
@@ -105,6 +119,8 @@ Task<Outcome<InstanceView>> InstanceDriver::Impl::drive(Uid instance, std::vecto
       co_return failed(FailureKind::invalid, fmt::format("account {} is not locked into instance {}",
                                                          delegate.account.text(), instance.text()));
   }
+  EndingDeadline ending(rounds_until_own(drive->view.locks.size(), ending_members(network, network.epoch).size()),
+                        time);
   while (true) {
     co_await look(drive);
     Duration pause = Duration::zero();
@@ -113,6 +129,7 @@ Task<Outcome<InstanceView>> InstanceDriver::Impl::drive(Uid instance, std::vecto
       co_await spread_decision(drive);
       co_return drive->view;
     }
+    if (ends) ending.extend(drive->deadline, drive->view.round(network), executor.now());
     if (past(drive->deadline))
       co_return failed(FailureKind::unavailable,
                        fmt::format("instance {} is not decided yet: {}", instance.text(), drive->missing));
@@ -124,6 +141,11 @@ Task<Outcome<InstanceView>> InstanceDriver::Impl::drive(Uid instance, std::vecto
 Task<Outcome<InstanceView>> InstanceDriver::Impl::end(Uid instance, const crypto::SigningKey& member, Duration time) {
   auto view = co_await query(instance);
   if (!view || view->decided) co_return view;
+  if (std::ranges::count(ending_members(network, network.epoch), member.public_key()) == 0)
+    co_return failed(FailureKind::invalid,
+                     fmt::format("instance {} can be ended only after its epoch {}, with the key of a member of that "
+                                 "committee or the newest one",
+                                 instance.text(), network.epoch.value()));
   // Members begin no instance of their old epoch because they are shown its start: they have to execute that.
   if (const auto creator = instance.parent()) (void)co_await quorum.bring_up_to_date(*creator);
   for (std::size_t place = 0; place < view->locks.size(); ++place)
@@ -151,7 +173,6 @@ Task<Outcome<InstanceView>> InstanceDriver::Impl::end(Uid instance, const crypto
                                                    .deadline = deadline,
                                                    .grace = quorum.options().straggler_time,
                                                    .answered = 0,
-                                                   .brought_along = std::nullopt,
                                                    .missing = {}});
   drive->view.precommit = certificate_of(*asking);
   drive->view.positions.clear();
@@ -179,20 +200,9 @@ Task<void> InstanceDriver::Impl::look(std::shared_ptr<Drive> drive) {
 Task<Duration> InstanceDriver::Impl::step(std::shared_ptr<Drive> drive) {
   if (drive->answered < quorum_weight()) co_return poll;
   if (co_await try_commit(drive)) co_return Duration::zero();
+  co_await synchronise_rounds(drive);
+  if (drive->view.decided) co_return Duration::zero();
   const Round round = drive->view.round(network);
-  Duration pause = pause_max;
-  // Some went on without the others: a Timeout certificate of the round before brings those along. Not twice in a row:
-  // who says that it is still there may lie, or have lost it.
-  const Round behind = reached_by(drive->view, quorum_weight());
-  if (behind < round && drive->brought_along != behind) {
-    pause = co_await end_round(drive, behind);
-    if (drive->view.decided) co_return Duration::zero();
-    if (pause == Duration::zero()) {
-      drive->brought_along = behind;
-      co_return pause;
-    }
-  }
-  drive->brought_along.reset();
   if (only_waits(*drive, round)) co_return poll;
   const Delegate* proposer = proposer_of(*drive, round);
   const auto decision = choose(*drive, round);
@@ -204,7 +214,34 @@ Task<Duration> InstanceDriver::Impl::step(std::shared_ptr<Drive> drive) {
   if (!proposer)
     drive->missing = fmt::format("round {} is led by account {}", round.value(),
                                  drive->view.terms.accounts[leader_of(drive->view.terms, round)].account.text());
-  co_return std::min(pause, co_await end_round(drive, round));
+  co_return co_await end_round(drive, round);
+}
+
+// L5. Every validator that lags matters, because one that reports the current round may withhold its vote. Timeouts alone
+// never close a gap while the others keep advancing, so the certificate that they hold comes first.
+Task<void> InstanceDriver::Impl::synchronise_rounds(std::shared_ptr<Drive> drive) {
+  const InstanceView& view = drive->view;
+  const auto rounds = reported_rounds(view);
+  if (rounds.size() < 2 || mutant("rounds_not_synchronised")) co_return;
+  const auto asking = ask_all(QueryTimeout{view.instance}, executor.now() + quorum.options().query_time_max);
+  co_await gather(asking, drive->grace);
+  asking->closed = true;
+  std::optional<Certificate> highest;
+  std::uint64_t first_open = rounds.rbegin()->value();
+  for (const Certificate& certificate : asking->timeouts) {
+    const auto* timeout = std::get_if<Timeout>(&certificate.value.kind);
+    if (timeout == nullptr || timeout->instance != view.instance || timeout->epoch != network.epoch ||
+        timeout->round.value() < first_open || !verify_certificate(network, caches, certificate))
+      continue;
+    highest = certificate;
+    first_open = std::uint64_t{timeout->round.value()} + 1;
+  }
+  if (highest) co_await spread_timeout(drive, std::move(*highest));
+  // Validators lose that certificate in a restart, and earlier releases do not keep it.
+  for (const Round round : reported_rounds(view))
+    if (round.value() >= first_open && round < view.round(network) &&
+        co_await end_round(drive, round) == Duration::zero())
+      break;
 }
 
 Task<bool> InstanceDriver::Impl::try_commit(std::shared_ptr<Drive> drive) {
@@ -278,11 +315,16 @@ Task<Duration> InstanceDriver::Impl::end_round(std::shared_ptr<Drive> drive, Rou
   absorb(drive->view, *asking);
   if (asking->vote_weight < quorum_weight())
     co_return std::clamp(asking->retry_after > Duration::zero() ? asking->retry_after : poll, pause_min, pause_max);
-  auto telling = ask_all(SubmitInstanceCertificate{view.instance, certificate_of(*asking), std::nullopt}, view.start,
+  co_await spread_timeout(drive, certificate_of(*asking));
+  co_return Duration::zero();
+}
+
+Task<void> InstanceDriver::Impl::spread_timeout(std::shared_ptr<Drive> drive, Certificate timeout) {
+  const InstanceView& view = drive->view;
+  auto telling = ask_all(SubmitInstanceCertificate{view.instance, std::move(timeout), std::nullopt}, view.start,
                          std::nullopt, executor.now() + quorum.options().query_time_max);
   co_await gather(telling, leader_grace);
   absorb(drive->view, *telling);  // stays open: whoever is slow hears of it too
-  co_return Duration::zero();
 }
 
 // L6. A quorum has it when this returns, unless time is over.

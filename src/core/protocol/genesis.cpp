@@ -114,6 +114,11 @@ const ValidatorInfo* Committee::find(ValidatorIndex index) const {
   return index.value() < validators_.size() ? &validators_[index.value()] : nullptr;
 }
 
+bool Committee::is_member(const PublicKey& key) const {
+  const auto index = index_of(key);
+  return index && find(*index)->weight > 0;
+}
+
 std::optional<ValidatorIndex> Committee::index_of(const PublicKey& key) const {
   const auto found = std::ranges::find(validators_, key, &ValidatorInfo::public_key);
   if (found == validators_.end()) return std::nullopt;

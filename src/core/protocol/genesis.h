@@ -70,7 +70,10 @@ class Committee {
   explicit Committee(std::vector<ValidatorInfo> validators);
   [[nodiscard]] std::size_t size() const { return validators_.size(); }
   [[nodiscard]] const ValidatorInfo* find(ValidatorIndex index) const;  // nullptr if there is no such validator
+  // The key's seat, which a removed validator keeps. A seat alone confers no authority: see is_member().
   [[nodiscard]] std::optional<ValidatorIndex> index_of(const PublicKey& key) const;
+  // Whether the key has a seat with weight.
+  [[nodiscard]] bool is_member(const PublicKey& key) const;
   [[nodiscard]] unsigned __int128 total_weight() const { return total_weight_; }
   [[nodiscard]] unsigned __int128 quorum() const { return total_weight_ * 2 / 3 + 1; }
   [[nodiscard]] unsigned __int128 faulty_max() const { return (total_weight_ - 1) / 3; }

@@ -177,8 +177,20 @@ std::optional<AskPending> ask_pending(const NetworkId& network, const Group& gro
                                       const crypto::SigningKey& key) {
   const auto member = member_index(group, key.public_key());
   if (!member) return std::nullopt;
-  const Signature signature = sign_single_leaf(network, key, signing_leaf(network, asking));
-  return AskPending{std::move(asking), *member, signature};
+  AskPending query = ask_pending(network, std::move(asking), key);
+  query.member = *member;
+  return query;
+}
+
+AskPending ask_pending(const NetworkId& network, Asking asking, const crypto::SigningKey& owner) {
+  const Signature signature = sign_single_leaf(network, owner, signing_leaf(network, asking));
+  return {std::move(asking), 0, signature};
+}
+
+bool is_from_owner(const NetworkId& network, crypto::RootCache& cache, const PublicKey& owner,
+                   const AskPending& query) {
+  return query.member == 0 &&
+         verify_single_leaf(network, cache, owner, signing_leaf(network, query.asking), query.signature);
 }
 
 bool is_from_member(const NetworkId& network, crypto::RootCache& cache, const Group& group, const AskPending& query) {

@@ -60,6 +60,10 @@ namespace zef::protocol {
                                                     const crypto::SigningKey& key);
 [[nodiscard]] bool is_from_member(const NetworkId& network, crypto::RootCache& cache, const Group& group,
                                   const AskPending& query);
+// The same for a single owner, which counts as member 0.
+[[nodiscard]] AskPending ask_pending(const NetworkId& network, Asking asking, const crypto::SigningKey& owner);
+[[nodiscard]] bool is_from_owner(const NetworkId& network, crypto::RootCache& cache, const PublicKey& owner,
+                                 const AskPending& query);
 
 // ---- descriptions in memos
 

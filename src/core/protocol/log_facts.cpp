@@ -46,7 +46,8 @@ struct Facts {
   bool operator()(const OneOf<SubmitProposal, EndInstance> auto& query) {
     return about("instance", query.proposal.instance);
   }
-  bool operator()(const OneOf<SubmitInstanceCertificate, AskTimeout, QueryInstance, ShowLocks> auto& query) {
+  bool operator()(
+      const OneOf<SubmitInstanceCertificate, AskTimeout, QueryInstance, QueryTimeout, ShowLocks> auto& query) {
     return about("instance", query.instance);
   }
   template <OneOf<QueryAccount, QueryExecuted, QueryReceived, AskStanding, ShowStandings, AskTestimony> T>

@@ -155,7 +155,7 @@ struct QueryOwned {  // -> OwnedPages, merged over all workers of the validator
   static constexpr auto fields = codec::fields<&QueryOwned::owners>;
 };
 
-// S4: a member of a shared account asks for the order that the validator voted for or is bound to.
+// S4: the owner, or a member of a shared account, asks for the order that the validator voted for or is bound to.
 struct AskPending {  // -> PendingOrder
   Asking asking;
   std::uint8_t member = 0;
@@ -163,10 +163,16 @@ struct AskPending {  // -> PendingOrder
   static constexpr auto fields = codec::fields<&AskPending::asking, &AskPending::member, &AskPending::signature>;
 };
 
+// L5: asks for the Timeout certificate with which the validator entered its round.
+struct QueryTimeout {  // -> LastTimeout
+  Uid instance;
+  static constexpr auto fields = codec::fields<&QueryTimeout::instance>;
+};
+
 using Query = std::variant<SubmitOrder, SubmitProof, QueryAccount, QueryExecuted, QueryReceived, QueryNetwork,
                            QueryTotals, SubmitProposal, SubmitInstanceCertificate, AskTimeout, QueryInstance, ShowLocks,
                            AskEpochs, ShowEpochs, AskStanding, ShowStandings, QueryBehind, EndInstance, AskTestimony,
-                           SubmitTestified, QueryBound, QueryOwned, AskPending>;
+                           SubmitTestified, QueryBound, QueryOwned, AskPending, QueryTimeout>;
 
 // Those that change an instance.
 using InstanceMessage = std::variant<SubmitProposal, SubmitInstanceCertificate, AskTimeout, ShowLocks, EndInstance>;
@@ -291,9 +297,14 @@ struct PendingOrder {
   static constexpr auto fields = codec::fields<&PendingOrder::order>;
 };
 
+struct LastTimeout {
+  Certificate certificate;
+  static constexpr auto fields = codec::fields<&LastTimeout::certificate>;
+};
+
 using Answer =
     std::variant<Refused, Voted, SignedAccountState, ExecutedPage, ReceivedPage, NetworkInfo, Totals, InstanceState,
-                 KnownEpochs, SignedStanding, Behind, SignedTestimony, OwnedPages, PendingOrder>;
+                 KnownEpochs, SignedStanding, Behind, SignedTestimony, OwnedPages, PendingOrder, LastTimeout>;
 
 }  // namespace zef::protocol
 

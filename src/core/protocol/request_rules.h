@@ -28,6 +28,12 @@ struct AccountFacts {
 [[nodiscard]] Ruled<> check_lock(const Network& network, const AccountFacts& account, const Request& request,
                                  const Request* start);
 
+// Whether a sweep or a restored wallet completes this request although few validators have voted for it. Any other
+// operation may name a key that was lost with the wallet.
+[[nodiscard]] inline bool completes_when_abandoned(const Request& request) {
+  return std::holds_alternative<Transfer>(request.operation) || std::holds_alternative<Skip>(request.operation);
+}
+
 // Parts of R6 that rules L share: an amount that may be credited, a UID that the request creates.
 [[nodiscard]] Ruled<> check_credit(const Network& network, const Uid& recipient, Amount amount);
 [[nodiscard]] Ruled<> check_child(const Request& request, const Uid& new_id);

@@ -29,11 +29,7 @@ Epoch relied_on_from(const Network& network, const PublicKey& validator) {
   const Network& newest = network.newest();
   if (newest.epoch == first_epoch) return first_epoch;
   const Network& before = network.in(Epoch(newest.epoch.value() - 1));
-  const auto sits = [&](const Committee& committee) {
-    const auto place = committee.index_of(validator);
-    return place && committee.find(*place)->weight > 0;
-  };
-  return sits(newest.committee) || sits(before.committee) ? before.epoch : newest.epoch;
+  return newest.committee.is_member(validator) || before.committee.is_member(validator) ? before.epoch : newest.epoch;
 }
 
 bool speaks_for_itself(const Network& network, Epoch from, const Certificate& certificate) {

@@ -17,7 +17,9 @@ struct ShardBounds : ::testing::Test, FourValidators {
   [[nodiscard]] bool votes_for(std::size_t at, const Request& request) {
     return std::holds_alternative<VoteToSign>(order(at, request).answer);
   }
-  [[nodiscard]] bool is_bound(std::size_t at) const { return !shards[at].bound_in(Epoch(1), {}, 10).empty(); }
+  [[nodiscard]] bool is_bound(std::size_t at) const {
+    return !shards[at].bound_in(Epoch(1), {}, 10).empty() && shards[at].account(alice.account())->pending;
+  }
   // Validators 0 and 1 are honest, 2 is not heard, and 3 lies.
   Outcome enter_with_lie(std::size_t at, const std::vector<Request>& named) {
     return show(at, {leave(0, 0).value(), leave(1, 0).value(), lie(3, named)});
@@ -35,6 +37,28 @@ TEST_F(ShardBounds, a_late_lock_needs_the_fee_of_its_skip) {
   EXPECT_EQ(shards[0].digest(), before);
   // The log of an earlier release may hold that vote.
   EXPECT_TRUE(shards[0].replay(OrderVoted{lock, net.sign(lock, alice.key())}));
+}
+
+TEST_F(ShardBounds, a_signature_that_arrives_after_the_move_is_not_attached_to_the_late_vote) {
+  order(0, first);
+  net.begin_epoch();
+  enter(0, {0, 1, 2, 3});
+  ASSERT_TRUE(votes_for(0, first));
+  const Vote confirm = net.vote(value_of(first), 0);
+  shards[0].attach_signature(first.account, hash_of(net.id(), first), first_epoch, confirm.validator,
+                             confirm.signature);
+  EXPECT_TRUE(votes_for(0, first)) << "the Late vote still needs a signature of its own";
+}
+
+TEST_F(ShardBounds, a_past_standing_that_is_no_longer_kept_names_the_bound) {
+  for (const std::size_t at : {0, 1}) order(at, first);
+  net.begin_epoch();
+  for (const std::size_t at : {0, 1, 2, 3}) enter(at, {0, 1, 2, 3});
+  net.begin_epoch();
+  show(0, {leave(0, 1).value(), leave(1, 1).value(), leave(2, 1).value()});
+  const Standing past = leave(0, 0).value().standing;
+  ASSERT_EQ(past.pending.size(), 1U);
+  EXPECT_EQ(past.pending[0].request, first);
 }
 
 TEST_F(ShardBounds, a_request_that_no_validator_votes_for_binds_nothing) {

@@ -38,6 +38,31 @@ RequestOrder with_kept_start(RequestOrder order, const Pending& pending) {
   return order;
 }
 
+// E3: the standing that a member gave for the epoch before the account's, until that sequence number is executed.
+const std::vector<RequestOrder>* kept_standing(const AccountRecord& account) {
+  const Entrance* entrance = account.entrance.get();
+  return entrance != nullptr && entrance->named && entrance->at == account.next ? &*entrance->named : nullptr;
+}
+
+// E3. Any client may ask for a standing, so a past one never discloses the vote of a later epoch.
+std::optional<std::vector<RequestOrder>> named_for(const AccountRecord& account, Epoch epoch) {
+  if (account.epoch == epoch.value()) return account.named();
+  if (mutant("past_standing_empty")) return std::vector<RequestOrder>();
+  if (const auto* kept = kept_standing(account); kept != nullptr && account.epoch == epoch.value() + 1) return *kept;
+  if (mutant("past_standing_names_vote")) return account.named();
+  return std::vector(account.bound().begin(), account.bound().end());
+}
+
+// Whether this validator's standing for the epoch before `epoch` discloses an order that a sweep completes. At a
+// validator that has lost its seat, the account leaves its epoch but never enters the next.
+bool has_disclosed_order(const AccountRecord& account, Epoch epoch) {
+  if (account.left && account.epoch + 1 == epoch.value())
+    return account.pending && completes_when_abandoned(account.pending->request);
+  const auto* kept = kept_standing(account);
+  return account.epoch == epoch.value() && kept != nullptr &&
+         std::ranges::any_of(*kept, completes_when_abandoned, &RequestOrder::request);
+}
+
 // The first open accounts after that one which are wanted, ascending.
 template <class Wanted>
 std::vector<Uid> page_of(const AccountTable& accounts, const std::optional<Uid>& after, std::size_t limit,
@@ -68,10 +93,12 @@ Ruled<RequestOrder> Shard::pending_order(const AskPending& query, crypto::RootCa
   const AccountRecord* account = state_->find(query.asking.account);
   if (account == nullptr || account->next != query.asking.sequence_number) return refuse(NotFound{});
   auto named = account->named();
-  if (!named || named->empty() || !named->front().approved) return refuse(NotFound{});
+  if (!named || named->empty()) return refuse(NotFound{});
   RequestOrder& order = named->front();
-  if (!is_from_member(state_->network->id, cache, order.approved->group, query) && !mutant("pending_to_strangers"))
-    return refuse(NotFound{});
+  const NetworkId& network = state_->network->id;
+  const bool authorised = order.approved ? is_from_member(network, cache, order.approved->group, query)
+                                         : is_from_owner(network, cache, order.owner, query);
+  if (!authorised && !mutant("pending_to_strangers")) return refuse(NotFound{});
   if (account->pending) return with_kept_start(std::move(order), *account->pending);
   return std::move(order);
 }
@@ -83,11 +110,7 @@ Outcome Shard::leave(const Uid& uid, Epoch epoch, const Commit* aborted) {
   if (account == nullptr || !account->owner) return {.answer = Refusal(InactiveAccount{uid})};
   if (account->epoch < epoch.value()) return {.answer = Refusal(WrongEpoch{Epoch(account->epoch)})};
 
-  // E3: a member that has entered the next epoch still reports its own vote, not the bound that it concluded from others.
-  const Entrance* entrance = account->entrance.get();
-  const bool kept =
-      entrance != nullptr && entrance->named && entrance->at == account->next && account->epoch == epoch.value() + 1;
-  auto named = kept ? entrance->named : account->named();
+  auto named = named_for(*account, epoch);
   // Without the signature the next committee would have to believe this validator.
   if (!named) return {.answer = Refusal(PreviousRequestPending{account->pending->request})};
   if (const Pending* pending = account->pending.get(); pending != nullptr && !named->empty() &&
@@ -189,7 +212,7 @@ std::vector<Uid> Shard::behind(Epoch epoch, const std::optional<Uid>& after, std
 
 std::vector<Uid> Shard::bound_in(Epoch epoch, const std::optional<Uid>& after, std::size_t limit) const {
   return page_of(state_->accounts, after, limit, [&](const AccountRecord& account) {
-    return account.epoch == epoch.value() && !account.bound().empty();
+    return (account.epoch == epoch.value() && !account.bound().empty()) || has_disclosed_order(account, epoch);
   });
 }
 

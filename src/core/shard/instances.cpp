@@ -7,21 +7,13 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
+#include "protocol/rounds.h"
 #include "protocol/votes.h"
 #include "shard/state.h"
 
 namespace zef::shard {
 
 namespace {
-
-constexpr Duration timeout_unit = std::chrono::seconds(1);
-constexpr Duration timeout_max = std::chrono::seconds(60);
-constexpr std::uint32_t timeout_doublings_max = 6;
-
-// L5: how long a round must have lasted before its Timeout vote.
-Duration patience_in(Round round) {
-  return std::min(timeout_unit * (1U << std::min(round.value(), timeout_doublings_max)), timeout_max);
-}
 
 template <class Agreement>
 const Decision& decision_of(const Agreement& value) {
@@ -35,7 +27,7 @@ const Request& lock_request(const Certificate& certificate) { return std::get<Lo
 class Turn {
  public:
   Turn(const InstanceRecord& instance, const Network& network, MonotonicTime now)
-      : instance_(instance), network_(network), now_(now) {
+      : instance_(instance), members_(ending_members(network, instance.start.epoch)), now_(now) {
     change_.instance = instance.terms().new_id;
     change_.round = instance.round;
     change_.voted = instance.voted;
@@ -69,11 +61,8 @@ class Turn {
   [[nodiscard]] bool belongs(const Request& lock) const {
     return lock.epoch == epoch() && place_of_lock(instance_.terms(), lock).has_value();
   }
-  // E9: once there is a next epoch, members of either committee may end what nobody else does.
-  [[nodiscard]] bool may_end(const PublicKey& key) const {
-    if (network_.newest().epoch <= epoch()) return false;
-    return network_.in(epoch()).committee.index_of(key) || network_.newest().committee.index_of(key);
-  }
+  [[nodiscard]] bool may_end(const PublicKey& key) const { return std::ranges::count(members_, key) > 0; }
+  [[nodiscard]] std::optional<std::string> proposer_problem(const SubmitProposal& message, bool certified) const;
   void show(const Certificate& lock);
   // The lock request at a place, from what was shown now or before.
   [[nodiscard]] const Request* lock_at(std::size_t place) const;
@@ -94,7 +83,7 @@ class Turn {
   }
 
   const InstanceRecord& instance_;
-  const Network& network_;
+  std::vector<PublicKey> members_;  // that may end the instance (E9)
   MonotonicTime now_;
   InstanceChanged change_;
   bool changed_ = false;
@@ -133,7 +122,34 @@ Turn::Answer Turn::on(const ShowLocks& message) {
   return InstanceState{};
 }
 
-// L3, L4 (a), (b).
+// L3, E9. `certified`: the proposal carries a PreCommit certificate for its decision.
+std::optional<std::string> Turn::proposer_problem(const SubmitProposal& message, bool certified) const {
+  const StartInstance& terms = instance_.terms();
+  const Proposal& proposal = message.proposal;
+  const bool is_delegate = place_of_delegate(message.delegate).has_value();
+  if (!is_delegate && !may_end(message.delegate)) return "the proposer is not the delegate of any submitted lock";
+
+  const Proposers proposers = proposers_of(proposal.round, terms.accounts.size(), members_);
+  const std::size_t leader = leader_of(terms, proposal.round);
+  const Request* leading = lock_at(leader);  // one key may be the delegate of several accounts
+  const bool leads = proposal.round == Round(0)
+                         ? is_delegate
+                         : leading != nullptr && std::get<LockInto>(leading->operation).delegate == message.delegate;
+  if (proposers.delegate && leads) {
+    if (members_.empty() || !mutant("confirm_needs_certificate")) return std::nullopt;
+  } else if (std::ranges::count(proposers.members, message.delegate) == 0) {
+    if (!proposers.delegate)
+      return is_delegate ? "this round is reserved for committee members, as the instance's epoch is ending"
+                         : "this round is reserved for another committee member";
+    return "only the delegate of account " + terms.accounts[leader].account.text() + " may propose in this round";
+  }
+  if (std::holds_alternative<Aborted>(proposal.decision) || certified || change_.voted == proposal.decision ||
+      mutant("member_confirms"))
+    return std::nullopt;
+  return "a committee member may propose to confirm only with a PreCommit certificate for that decision";
+}
+
+// L4 (a), (b).
 Turn::Answer Turn::on(const SubmitProposal& message) {
   const StartInstance& terms = instance_.terms();
   const Proposal& proposal = message.proposal;
@@ -146,16 +162,8 @@ Turn::Answer Turn::on(const SubmitProposal& message) {
   valid_ = true;
   for (const Certificate& lock : message.locks) show(lock);  // certified, whoever sends them
 
-  // One key may be the delegate of several accounts.
-  const std::size_t leader = leader_of(terms, proposal.round);
-  const Request* leading = lock_at(leader);
-  const bool leads = may_end(message.delegate) ||
-                     (leading != nullptr && std::get<LockInto>(leading->operation).delegate == message.delegate);
-  if (!leads && !place_of_delegate(message.delegate))
-    return refused("the proposer is not the delegate of any submitted lock");
-  if (proposal.round > Round(0) && !leads)
-    return refused("only the delegate of account " + terms.accounts[leader].account.text() +
-                   " may propose in this round");
+  const bool certified = carried != nullptr && carried->proposal.decision == proposal.decision;
+  if (auto problem = proposer_problem(message, certified)) return refused(std::move(*problem));
   if (proposal.round != change_.round) return refused("the proposal is for a different round");
 
   PreCommit value{epoch(), proposal, {}};
@@ -222,6 +230,10 @@ Turn::Answer Turn::on_precommit(const Certificate& certificate) {
   valid_ = true;
   const PreCommit& value = precommit_of(certificate);
   const Round round = value.proposal.round;
+  if (mutant("adopt_newer_certificate") && (!lock() || precommit_of(*lock()).proposal.round < round)) {
+    change_.lock = certificate;
+    changed_ = true;
+  }
   if (round < change_.round && !mutant("commit_past_round"))
     return refused("the PreCommit certificate is from a past round");
   const bool known = instance_.lock && precommit_of(*instance_.lock).proposal.round == round;
@@ -263,7 +275,7 @@ Turn::Answer Turn::on(const AskTimeout& message) {
   // again.
   if (message.round < change_.round) return VoteToSign{Value{Timeout{epoch(), change_.instance, message.round}}};
   const Duration passed = instance_.entered ? now_ - *instance_.entered : Duration::zero();
-  const Duration patience = patience_in(change_.round);
+  const Duration patience = round_duration(change_.round);
   if (passed < patience && !mutant("timeout_without_its_time")) {
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(patience - passed);
     return refused("the round has not timed out yet", static_cast<std::uint32_t>(left.count()));
@@ -339,6 +351,10 @@ Outcome Shard::handle(const VerifiedInstanceMessage& message, MonotonicTime now)
     const Round before = instance->round;
     state_->apply_instance_change(turn.change());
     if (instance->round != before) instance->entered = now;
+    const auto* shown = std::get_if<SubmitInstanceCertificate>(&message.message());
+    if (shown != nullptr && std::holds_alternative<Timeout>(shown->certificate.value.kind))
+      instance->timeout = shown->certificate;
+    if (instance->decided) instance->timeout.reset();
     outcome.records.emplace_back(turn.change());
   }
   if (instance != nullptr && turn.valid() && !instance->entered) instance->entered = now;
@@ -353,6 +369,12 @@ std::optional<InstanceState> Shard::instance(const Uid& uid) const {
   const InstanceRecord* instance = state_->find_instance(uid);
   if (instance == nullptr) return std::nullopt;
   return instance->state();
+}
+
+protocol::Answer Shard::last_timeout(const Uid& uid) const {
+  const InstanceRecord* instance = state_->find_instance(uid);
+  if (instance == nullptr || !instance->timeout || mutant("timeout_certificate_not_kept")) return Refused{NotFound{}};
+  return LastTimeout{*instance->timeout};
 }
 
 const InstanceRecord* Shard::State::find_instance(const Uid& uid) const {

@@ -118,10 +118,11 @@ Outcome Shard::handle(const VerifiedOrder& order) {
   return outcome;
 }
 
-void Shard::attach_signature(const Uid& uid, const Hash& request, ValidatorIndex validator,
+void Shard::attach_signature(const Uid& uid, const Hash& request, Epoch epoch, ValidatorIndex validator,
                              const BatchSignature& signature) {
   AccountRecord* account = state_->find(uid);
   if (account == nullptr || !account->pending || account->pending->hash != request) return;
+  if (account->epoch != epoch.value() && !mutant("signature_of_any_epoch")) return;
   account->pending->vote.emplace(Pending::Signed{validator, signature});
 }
 
@@ -129,7 +130,7 @@ void Shard::attach_signature(const Uid& uid, SequenceNumber at, const Vote& vote
   const AccountRecord* account = state_->find(uid);
   if (account == nullptr || !account->pending || account->next != at) return;
   if (vote.value == value_of(account->pending->request, Epoch(account->epoch)))
-    attach_signature(uid, account->pending->hash, vote.validator, vote.signature);
+    attach_signature(uid, account->pending->hash, epoch_of(vote.value), vote.validator, vote.signature);
 }
 
 void Shard::State::apply_vote(AccountRecord& account, const Request& request, const Hash& hash,

@@ -118,15 +118,15 @@ class Shard {
   // E4, E5: the account stands in the epoch after that of the standings, or in a later one already. E12: if it is there
   // with a bound, the standings narrow that.
   [[nodiscard]] Outcome enter(const VerifiedStandings& standings);
-  // S4: the group order that the account's vote or bound is for, with the start of its instance if that was kept.
-  // NotFound: there is none at that number, or the query is not signed by a member. Verifies at most one signature.
+  // S4: the order that the account's vote or bound is for, with the start of its instance if that was kept.
+  // NotFound: there is none at that number, or the query is not signed by the owner or a member.
   [[nodiscard]] Ruled<RequestOrder> pending_order(const AskPending& query, crypto::RootCache& cache) const;
   // S5: false below store format 4, where group orders and standings that name one get NotSupportedYet.
   [[nodiscard]] bool supports_groups() const;
   [[nodiscard]] Epoch votes_in(const Uid& account) const;  // in which it gives votes; 0: never heard of
   // Open accounts that stand in an earlier epoch, ascending, at most so many.
   [[nodiscard]] std::vector<Uid> behind(Epoch epoch, const std::optional<Uid>& after, std::size_t limit) const;
-  // Accounts that are in this epoch with a bound, ascending, at most so many.
+  // Accounts that are in this epoch with a bound, or whose standing disclosed an abandoned order; ascending, at most so many.
   [[nodiscard]] std::vector<Uid> bound_in(Epoch epoch, const std::optional<Uid>& after, std::size_t limit) const;
   // Votes are logged with the owner's signature from now on, which earlier releases do not read.
   void keep_signatures();
@@ -147,8 +147,9 @@ class Shard {
   // The shard goes to another worker: the last record of this epoch. Afterwards only replay(Adopted) may follow, when
   // the move was cancelled.
   [[nodiscard]] Outcome hand_off();
-  // The signature of the vote for the request with this hash, if that is still pending at the account.
-  void attach_signature(const Uid& account, const Hash& request, ValidatorIndex validator,
+  // Keeps the signature of the vote in `epoch` for the request with this hash, if that vote is still pending. While a
+  // remote signer works, the account may enter the next epoch and get a Late vote for the same request.
+  void attach_signature(const Uid& account, const Hash& request, Epoch epoch, ValidatorIndex validator,
                         const BatchSignature& signature);
   // The same with a whole vote, for the request at this sequence number.
   void attach_signature(const Uid& account, SequenceNumber at, const Vote& vote);
@@ -183,6 +184,7 @@ class Shard {
   [[nodiscard]] Balance fee_share() const;                                    // of one validator in all fees so far
   [[nodiscard]] Balance fees_received(const Uid& account) const;              // by fee totals; of reward accounts
   [[nodiscard]] std::optional<InstanceState> instance(const Uid& uid) const;  // nothing: never heard of
+  [[nodiscard]] protocol::Answer last_timeout(const Uid& uid) const;          // the response to QueryTimeout
   [[nodiscard]] std::uint64_t mark(ShardId source) const;                     // next effect index expected from there
   [[nodiscard]] std::vector<ShardId> destinations() const;                    // with effects not acknowledged
   [[nodiscard]] const ShardSet& destination_set() const;

@@ -32,6 +32,8 @@ struct InstanceRecord {
   bool changed = false;     // since the last checkpoint: it stands in Changes
   // When the round was entered; nothing before the first message to this process: timers restart (L5).
   std::optional<MonotonicTime> entered;
+  // The last Timeout certificate that advanced `round`. Not stored: it only helps validators that lag (L5).
+  codec::Rare<Certificate> timeout;
 
   explicit InstanceRecord(Request request);
   [[nodiscard]] const StartInstance& terms() const { return started_by(start); }

@@ -246,7 +246,8 @@ std::span<const Route> routes() {
                  schema_of<Proof>, schema_of<SignedAccountState>),
             submit<SubmitProof, Proof>},
       Route{post("/v1/pending",
-                 "The group order that this validator voted for or is bound to, for a member of the shared account",
+                 "The order that this validator voted for or is bound to, for the account's owner or a member of its "
+                 "group",
                  schema_of<AskPending>, schema_of<PendingOrder>),
             submit<AskPending, AskPending>},
       Route{post("/v1/queries", "Sends any query of the protocol, including those for instances", schema_of<Query>,

@@ -17,14 +17,9 @@ std::string in_percent(double before, double after) {
 
 // Whether the key had weight in an earlier epoch, and has none in the newest.
 bool is_retired(const protocol::Network& newest, const protocol::PublicKey& key) {
-  const auto votes_in = [&](std::uint64_t epoch) {
-    const protocol::Committee& committee = newest.in(protocol::Epoch(epoch)).committee;
-    const auto index = committee.index_of(key);
-    return index && committee.find(*index)->weight > 0;
-  };
-  if (votes_in(newest.epoch.value())) return false;
+  if (newest.committee.is_member(key)) return false;
   for (std::uint64_t epoch = 0; epoch < newest.epoch.value(); ++epoch)
-    if (votes_in(epoch)) return true;
+    if (newest.in(protocol::Epoch(epoch)).committee.is_member(key)) return true;
   return false;
 }
 
@@ -98,7 +93,7 @@ std::vector<std::string> hazards_of(const protocol::Network& newest, const proto
   unsigned __int128 staying = 0;
   for (const protocol::Seat& seat : next.seats) {
     const protocol::ValidatorInfo& validator = seat.validator;
-    if (newest.committee.index_of(validator.public_key)) staying += validator.weight;
+    if (newest.committee.is_member(validator.public_key)) staying += validator.weight;
     if (protocol::earns_without_weight(next, seat))
       lines.push_back(
           fmt::format("{} has no weight, but its account {} would receive a share of every fee; draft the proposal "

@@ -12,7 +12,7 @@ namespace {
 
 Task<Result<EpochVote>> store_and_sign(EpochVoter voter, CastVote cast, protocol::Hash leaf) {
   const protocol::Network& newest = voter.newest;
-  if (!has_vote(newest, voter.key.public_key()))
+  if (!newest.committee.is_member(voter.key.public_key()))
     co_return fail(ErrorKind::refused,
                    fmt::format("the key {} has no vote in epoch {}: specify the validator's current signing key",
                                voter.key.public_key().hex(), newest.epoch.value()));
@@ -29,11 +29,6 @@ Task<Result<EpochVote>> store_and_sign(EpochVoter voter, CastVote cast, protocol
 }
 
 }  // namespace
-
-bool has_vote(const protocol::Network& newest, const protocol::PublicKey& key) {
-  const auto place = newest.committee.index_of(key);
-  return place && newest.committee.find(*place)->weight > 0;
-}
 
 Task<Result<EpochVote>> approve_epoch(EpochVoter voter, protocol::Approve what,
                                       std::optional<protocol::Approval> carried) {

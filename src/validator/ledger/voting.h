@@ -21,9 +21,6 @@ struct EpochVoter {
 };
 using EpochVote = std::pair<protocol::ValidatorIndex, protocol::BatchSignature>;
 
-// Whether the key has a seat with weight in that committee.
-[[nodiscard]] bool has_vote(const protocol::Network& newest, const protocol::PublicKey& key);
-
 // refused: the key has no vote, the store belongs to another validator, or the ballot does not allow this vote.
 Task<Result<EpochVote>> approve_epoch(EpochVoter voter, protocol::Approve what,
                                       std::optional<protocol::Approval> carried);

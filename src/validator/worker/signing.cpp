@@ -183,7 +183,8 @@ ClientAnswer Signing::answer(Item& item, crypto::BatchSignature signature) {
   // Votes of instances are signed afresh each time: what is signed is the same.
   const Request* request = request_in(vote.value);
   OwnedShard* owned = request != nullptr ? parts_.shards.find(item.shard) : nullptr;
-  if (owned != nullptr) owned->shard.attach_signature(request->account, vote.request, parts_.validator, signature);
+  if (owned != nullptr)
+    owned->shard.attach_signature(request->account, vote.request, epoch_of(vote.value), parts_.validator, signature);
   return encode(Voted{{std::move(vote.value), parts_.validator, std::move(signature)}});
 }
 

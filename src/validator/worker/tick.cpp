@@ -28,9 +28,8 @@ std::optional<ShardId> shard_asked(const Query& query) {
               -> Shard { return shard_of(q.account); },
           [](const AskPending& q) -> Shard { return shard_of(q.asking.account); },
           [](const OneOf<SubmitProposal, EndInstance> auto& q) -> Shard { return shard_of(q.proposal.instance); },
-          [](const OneOf<SubmitInstanceCertificate, AskTimeout, QueryInstance, ShowLocks> auto& q) -> Shard {
-            return shard_of(q.instance);
-          },
+          [](const OneOf<SubmitInstanceCertificate, AskTimeout, QueryInstance, QueryTimeout, ShowLocks> auto& q)
+              -> Shard { return shard_of(q.instance); },
           [](const OneOf<QueryBehind, QueryBound> auto& q) -> Shard { return q.shard; },
           [](const OneOf<QueryNetwork, QueryTotals, AskEpochs, ShowEpochs, QueryOwned> auto&) -> Shard {
             return std::nullopt;
@@ -45,7 +44,7 @@ bool asks_for_vote(const Query& query) {
                               EndInstance> auto&) { return true; },
                [](const OneOf<SubmitProof, SubmitTestified, QueryAccount, QueryExecuted, QueryReceived, QueryNetwork,
                               QueryTotals, QueryInstance, ShowLocks, AskEpochs, ShowEpochs, ShowStandings, QueryBehind,
-                              QueryBound, AskTestimony, QueryOwned, AskPending> auto&) { return false; }},
+                              QueryBound, AskTestimony, QueryOwned, AskPending, QueryTimeout> auto&) { return false; }},
       query);
 }
 
@@ -148,7 +147,7 @@ Tick::Prepared Tick::prepare_query(Query& query) {
                       // Nothing of these is verified in the batch.
                       [](OneOf<QueryAccount, QueryExecuted, QueryReceived, QueryNetwork, QueryTotals, QueryInstance,
                                AskEpochs, ShowEpochs, AskStanding, ShowStandings, QueryBehind, QueryBound, AskTestimony,
-                               QueryOwned, AskPending> auto&) {}},
+                               QueryOwned, AskPending, QueryTimeout> auto&) {}},
              query);
   return prepared;
 }
@@ -287,6 +286,7 @@ void Tick::handle_query(FromClient& message, Prepared& prepared) {
                  if (!state) return answer(caller, refused(NotFound{}));
                  answer(caller, std::move(*state));
                },
+               [&](QueryTimeout& query) { answer(caller, shard().last_timeout(query.instance)); },
                [&](QueryAccount& query) {
                  auto state = shard().account(query.account);
                  if (!state) return answer(caller, refused(NotFound{}));

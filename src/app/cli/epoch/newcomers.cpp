@@ -51,7 +51,7 @@ Result<ExitCode> follow_epochs(const EpochFlags& flags) {
   bool level = true;
   for (std::size_t place = 0; place < next.seats.size(); ++place) {
     const protocol::Seat& seat = next.seats[place];
-    if (seat.validator.weight == 0 || newest.committee.index_of(seat.validator.public_key)) continue;
+    if (seat.validator.weight == 0 || newest.committee.is_member(seat.validator.public_key)) continue;
     ZEF_TRY_ASSIGN(const auto& address, net::parse_public_address(seat.address));
     client::ValidatorConnection newcomer(session->loop, *session->transport, proposed, caches,
                                          protocol::ValidatorIndex(static_cast<std::uint16_t>(place)), address);
@@ -132,7 +132,7 @@ Result<ExitCode> ready(const EpochFlags& flags) {
   }
   const std::uint64_t most = std::ranges::max(seats, {}, &reconfig::SeatReadiness::executed).executed;
   const bool some_lag = std::ranges::any_of(seats, [&](const reconfig::SeatReadiness& one) {
-    return !newest.committee.index_of(one.seat.validator.public_key) && most - one.executed > most / 10;
+    return !newest.committee.is_member(one.seat.validator.public_key) && most - one.executed > most / 10;
   });
   const std::string then = some_lag ? "run 'zef epoch follow' so that payments do not wait for the new validators to "
                                       "catch up, then adopt the proposal"

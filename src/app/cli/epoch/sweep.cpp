@@ -19,11 +19,19 @@ struct SweepFlags : EpochFlags {
   KeyFlags key;
 };
 
-// Of a validator, to end instances that nobody decides; a local network's is at hand.
-Result<std::optional<crypto::SigningKey>> member_key(SweepFlags flags) {
+// The first validator of the genesis that is still a member; otherwise 0.
+std::size_t remaining_founder(const protocol::Network& network) {
+  const auto& founders = network.in(protocol::first_epoch).committee.validators();
+  for (std::size_t i = 0; i < founders.size(); ++i)
+    if (network.newest().committee.is_member(founders[i].public_key)) return i;
+  return 0;
+}
+
+// The key that ends abandoned instances. A local network supplies one by default.
+Result<std::optional<crypto::SigningKey>> member_key(SweepFlags flags, const protocol::Network& network) {
   if (flags.key.key.empty() && !flags.network.dir.empty()) {
     ZEF_TRY_ASSIGN(const auto& folder, localnet::NetworkFolder::view(flags.network.dir));
-    flags.key.key = folder.key_path(0).string();
+    flags.key.key = folder.key_path(remaining_founder(network)).string();
     flags.key.passphrase.file = folder.passphrase_path();
   }
   if (flags.key.key.empty()) return std::nullopt;
@@ -47,8 +55,8 @@ codec::Json json_of_left(const std::vector<client::SweepReport::Left>& accounts)
 }
 
 Result<ExitCode> sweep(const SweepFlags& flags) {
-  ZEF_TRY_ASSIGN(const auto& key, member_key(flags));
   ZEF_TRY_ASSIGN(const auto& session, WalletSession::open_newest(flags.network.files()));
+  ZEF_TRY_ASSIGN(const auto& key, member_key(flags, session->network));
   client::Sweeper::Options options;
   options.accounts_per_second = flags.rate;
   options.at_once = 512;  // the more of them share a write and a signature, the less each costs

@@ -61,7 +61,7 @@ Result<void> vote(const protocol::Network& network, const Voter& voter, const Ca
   const auto& key = voting.key;
   ZEF_TRY(access.open(voter.store));
   ZEF_TRY(access.run(voter.guard.check_pin(*access.server)));
-  if (voter.may_have_left && !ledger::has_vote(newest, key->public_key())) return {};
+  if (voter.may_have_left && !newest.committee.is_member(key->public_key())) return {};
   ZEF_TRY_ASSIGN(const bool lost, access.run(worker::has_lost_votes(access.store(), network, key->public_key())));
   if (lost) {
     const std::string why = fmt::format(

@@ -55,6 +55,9 @@ class TestValidator {
   // Changes every page of received credits before it is sent; nullptr: none.
   using PageForger = std::function<void(const QueryReceived&, ReceivedPage&)>;
   void forge_pages(PageForger forger) { forger_ = std::move(forger); }
+  // Responds in the validator's place to each query for which it returns an answer; nullptr: none.
+  using Interceptor = std::function<std::optional<Answer>(const Query&)>;
+  void intercept(Interceptor interceptor) { interceptor_ = std::move(interceptor); }
   // Effects stay in the outboxes until told otherwise.
   void hold_effects(bool hold);
   // From now on it shows this proof as one that it has executed, and bears it out.
@@ -62,7 +65,7 @@ class TestValidator {
   // From now on it tells this decision of the instance, and none of its locks.
   void pretend(const Certificate& decision) { decision_ = decision; }
   // As an earlier release, until told otherwise: it does not keep the signatures of the requests that it votes for,
-  // and does not know QueryOwned.
+  // and does not know QueryOwned or QueryTimeout.
   void set_early(bool early);
 
   [[nodiscard]] std::optional<AccountState> account(const Uid& uid);
@@ -95,6 +98,10 @@ class TestValidator {
   Answer on(const QueryNetwork& query);
   Answer on(const QueryTotals& query);
   Answer on(const QueryInstance& query);
+  Answer on(const QueryTimeout& query) {
+    if (early_) return Refused{Malformed{"unknown variant"}};
+    return shard_of_account(query.instance).last_timeout(query.instance);
+  }
   Answer on(const AskEpochs& query);
   Answer on(const ShowEpochs& query);
   Answer on(const AskStanding& query);
@@ -133,6 +140,7 @@ class TestValidator {
   bool early_ = false;
   std::function<Duration()> delays_;
   PageForger forger_;
+  Interceptor interceptor_;
   RootCaches caches_;
   std::vector<std::vector<std::uint64_t>> genesis_;
   std::map<ShardId, shard::Shard> shards_;

@@ -1,0 +1,103 @@
+// A sweep or an owner ends an instance of the previous epoch against a party that spoils every round that it can.
+#include <gtest/gtest.h>
+
+#include "client/instance_driver.h"
+#include "client/testing/local_network.h"
+#include "protocol/testing/agreement.h"
+
+namespace zef::client::testing {
+namespace {
+
+struct InstanceEnding : ::testing::Test {
+  LocalNetwork net;
+  std::unique_ptr<QuorumDriver> driver = net.driver();
+  InstanceDriver instances{*driver};
+  protocol::testing::Chain starter{net.network, 7}, first{net.network, 0}, second{net.network, 1};
+  protocol::testing::Agreement swap{net.network, starter, {&first, &second}};
+
+  InstanceEnding() {
+    const ShowEpochs shown{{net.change({})}};
+    for (const auto& validator : net.validators)
+      for (const Query& query : std::vector<Query>{SubmitProof{swap.start_proof()}, swap.show_locks({0, 1}), shown})
+        (void)validator->answer(query);
+  }
+
+  Round round_at(std::size_t validator) { return net[validator].instance(swap.uid()).value().round; }
+  SubmitProposal by_member(std::size_t member, SubmitProposal message) const {
+    message.delegate = net.network.validator_key(member).public_key();
+    message.signature = net.network.sign(message.proposal, net.network.validator_key(member));
+    return message;
+  }
+  // The validator receives the spoiler's proposal before any other query of each round.
+  void spoil(std::size_t validator, const std::function<SubmitProposal(Round)>& proposal) {
+    net[validator].intercept([=, this, spoilt = std::set<Round>()](const Query&) mutable -> std::optional<Answer> {
+      if (const Round round = round_at(validator); spoilt.insert(round).second)
+        (void)net[validator].answer(proposal(round));
+      return std::nullopt;
+    });
+  }
+  Outcome<InstanceView> sweep(const crypto::SigningKey& key) {
+    return net.run(instances.end(swap.uid(), key, std::chrono::seconds(10)));
+  }
+  // Validator 3 reports the round of validator 0 and never votes.
+  void withhold_votes() {
+    net[3].intercept([this](const Query&) -> std::optional<Answer> { return net[0].instance(swap.uid()).value(); });
+  }
+};
+
+TEST_F(InstanceEnding, a_sweep_outlasts_an_owner_who_splits_every_round) {
+  for (std::size_t i = 0; i < 4; ++i)
+    spoil(i, [this, i](Round round) {
+      return swap.propose(round, i < 2 ? Decision(Confirmed{}) : Decision(Aborted{}), round.value() % 2);
+    });
+  EXPECT_EQ(sweep(net.network.validator_key(0)).value().decision(), Decision(Aborted{}));
+  EXPECT_EQ(round_at(0), Round(3));
+}
+
+TEST_F(InstanceEnding, a_sweep_continues_until_its_own_round_against_a_member) {
+  (void)net[0].answer(swap.show(swap.precommit(Round(0), Confirmed{})));
+  for (std::size_t i = 0; i < 3; ++i) (void)net[i].answer(swap.show(swap.timeout(Round(0))));
+  spoil(1, [this](Round round) { return by_member(3, swap.propose(round, Aborted{}, 0)); });
+  withhold_votes();
+  EXPECT_EQ(sweep(net.network.validator_key(0)).value().decision(), Decision(Confirmed{}));
+  EXPECT_EQ(round_at(0), Round(12));
+}
+
+TEST_F(InstanceEnding, an_owner_confirms_in_its_own_round_against_a_member) {
+  for (const std::size_t i : {0, 1})
+    spoil(i, [this](Round round) { return by_member(3, swap.propose(round, Aborted{}, 0)); });
+  const auto view = net.run(instances.drive(swap.uid(), {{first.account(), &swap.delegate(0)}}, swap.all_locks(),
+                                            Wish::confirm, std::chrono::seconds(30)));
+  EXPECT_EQ(view.value().decision(), Decision(Confirmed{}));
+}
+
+TEST_F(InstanceEnding, a_member_cannot_confirm_without_a_certificate) {
+  EXPECT_TRUE(
+      std::holds_alternative<Refused>(net[0].answer(by_member(3, swap.propose(Round(0), Confirmed{}, 0))).value()));
+  EXPECT_FALSE(net[0].instance(swap.uid()).value().voted);
+}
+
+TEST_F(InstanceEnding, a_validator_that_was_left_many_rounds_behind_catches_up_at_once) {
+  for (const std::size_t i : {0, 1}) (void)net[i].answer(swap.show(swap.timeout(Round(602))));
+  withhold_votes();
+  EXPECT_TRUE(sweep(net.network.validator_key(0)));
+  EXPECT_EQ(round_at(2), Round(603));
+}
+
+TEST_F(InstanceEnding, validators_of_an_earlier_release_catch_up_by_timeouts) {
+  for (const std::size_t i : {0, 1}) {
+    net[i].set_early(true);
+    (void)net[i].answer(swap.show(swap.timeout(Round(2))));
+  }
+  withhold_votes();
+  EXPECT_TRUE(sweep(net.network.validator_key(0)));
+}
+
+TEST_F(InstanceEnding, a_key_without_a_seat_is_refused_at_once) {
+  const auto view = sweep(protocol::testing::test_key(9));
+  ASSERT_FALSE(view);
+  EXPECT_EQ(view.error().kind, FailureKind::invalid);
+}
+
+}  // namespace
+}  // namespace zef::client::testing
