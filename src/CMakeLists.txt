@@ -88,7 +88,7 @@ zef_module(costs OPTIMIZE size USES base files codec crypto protocol store ledge
 zef_data_files(costs NAME_WE "${CMAKE_CURRENT_SOURCE_DIR}/services/costs/data/*")
 
 # Reconfiguration: the proposal for the next epoch with its votes, and whether its validators are ready.
-zef_module(reconfig OPTIMIZE size USES base files codec crypto protocol net costs LIBRARIES nlohmann_json::nlohmann_json)
+zef_module(reconfig OPTIMIZE size USES base files codec crypto protocol net client costs LIBRARIES nlohmann_json::nlohmann_json)
 
 # Service logs in the object store: spooling, shipping, reading.
 zef_module(logs OPTIMIZE size USES base files codec crypto store ledger LIBRARIES zstd::libzstd_shared)

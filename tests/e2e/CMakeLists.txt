@@ -87,6 +87,7 @@ zef_script_test(e2e/single/Hosted single.py ARGUMENTS Hosted LABELS e2e long SER
 zef_script_test(e2e/books books.py LABELS e2e TIMEOUT 600)
 zef_script_test(e2e/costs costs.py LABELS e2e TIMEOUT 600)
 zef_script_test(e2e/epochs epochs.py LABELS e2e TIMEOUT 600)
+zef_script_test(e2e/cold_start cold_start.py LABELS e2e TIMEOUT 120)
 zef_script_test(e2e/accidents accidents.py LABELS e2e TIMEOUT 300)
 zef_script_test(e2e/vacant_seats vacant_seats.py LABELS e2e TIMEOUT 300)
 foreach(class IN ITEMS Version1 Version3 Version4)

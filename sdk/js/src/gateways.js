@@ -3,6 +3,7 @@
 // counts is how much weight says the same.
 
 import { decode, encode, hexOf } from "./bcs.js";
+import { Busy, isTransientStatus } from "./busy.js";
 import { isTransient, Refused, Unavailable } from "./errors.js";
 import { Answer, Query, Request } from "./types.js";
 import { join } from "./bytes.js";
@@ -20,6 +21,12 @@ export function within(ms, work) {
   let timer;
   const late = /** @type {Promise<null>} */ (new Promise((resolve) => (timer = setTimeout(resolve, ms, null))));
   return Promise.race([work, late]).finally(() => clearTimeout(timer));
+}
+
+/** A promise, and the function that resolves it. @returns {[Promise<void>, () => void]} */
+function signal() {
+  let fire = () => {};
+  return [new Promise((resolve) => (fire = resolve)), fire];
 }
 
 /** A path of the API, below the gateway's own path if it has one. @param {string} gateway @param {string} path */
@@ -55,6 +62,8 @@ export class Gateways {
   #closed = false;
   /** @type {Set<AbortController>} */
   #inFlight = new Set();
+  /** @type {Map<string, Busy>} by URL */
+  #busy = new Map();
 
   /**
    * @param {import("./network.js").Network} network
@@ -107,6 +116,11 @@ export class Gateways {
   /** @param {string} gateway @param {number} validator @param {any} query @param {number} timeout @returns {Promise<any>} */
   async post(gateway, validator, query, timeout) {
     if (this.#closed) throw closedError();
+    const busy = this.busyAt(gateway);
+    if (performance.now() < busy.pausedUntil) {
+      busy.refused();
+      throw new Unavailable(`the gateway of validator ${validator} has asked for a pause`);
+    }
     const control = new AbortController();
     const timer = setTimeout(() => control.abort(new DOMException("the gateway did not respond", "TimeoutError")), timeout);
     this.#inFlight.add(control);
@@ -118,13 +132,45 @@ export class Gateways {
         redirect: "error", // a gateway may not send us elsewhere
         signal: control.signal,
       });
-      if (response.headers.get("content-type") === binary) return decode(Answer, await bytesOf(response));
+      if (response.headers.get("content-type") === binary) {
+        const answer = decode(Answer, await bytesOf(response));
+        const why = answer.Refused?.why ?? {};
+        if (isTransient(why)) busy.refused(why.Overloaded?.retry_after_ms);
+        else busy.served();
+        return answer;
+      }
       control.abort(); // releases the connection, whose body may never end
       const { status } = response;
+      if (isTransientStatus(status)) busy.paused(response.headers.get("retry-after"));
       throw Object.assign(new Unavailable(`the gateway of validator ${validator} returned HTTP status ${status}`), { status });
     } finally {
       clearTimeout(timer);
       this.#inFlight.delete(control);
+    }
+  }
+
+  /** @param {string} gateway */
+  busyAt(gateway) {
+    const busy = this.#busy.get(gateway) ?? new Busy();
+    this.#busy.set(gateway, busy);
+    return busy;
+  }
+
+  /**
+   * The result of `question`, or null. It is repeated with back-off while its gateway asks for that, for at most `timeout`.
+   * @template T @param {(validator: number) => Promise<T | null>} question @param {number} validator
+   * @param {Promise<unknown>} ended settles when the caller no longer waits @returns {Promise<T | null>}
+   */
+  async #persist(question, validator, ended) {
+    const busy = this.busyAt(this.gateways[validator]);
+    const deadline = performance.now() + this.timeout;
+    for (let attempt = 0; ; ++attempt) {
+      const { refusals } = busy;
+      const answer = await question(validator).catch(() => null);
+      const failed = !answer || isTransient(/** @type {any} */ (answer).Refused?.why ?? {});
+      const delay = failed && busy.refusals > refusals ? busy.delay(attempt, this.timeout) : null;
+      if (delay === null || performance.now() + delay > deadline) return answer;
+      if (await within(delay, ended.then(() => true))) return answer;
     }
   }
 
@@ -144,14 +190,20 @@ export class Gateways {
     const asked = [];
     const good = () => Promise.any(asked).catch(() => null);
     const start = this.#turn++;
-    for (let i = 0; i < this.gateways.length; ++i) {
-      const validator = (start + i) % this.gateways.length;
-      if (this.gateways[validator] === "") continue;
-      asked.push(question(validator).then((it) => it ?? Promise.reject(new Unavailable("no valid response"))));
-      const answer = await within(patience, good());
-      if (answer !== null) return answer;
+    const [ended, end] = signal();
+    try {
+      for (let i = 0; i < this.gateways.length; ++i) {
+        const validator = (start + i) % this.gateways.length;
+        if (this.gateways[validator] === "") continue;
+        const asking = this.#persist(question, validator, ended);
+        asked.push(asking.then((it) => it ?? Promise.reject(new Unavailable("no valid response"))));
+        const answer = await within(patience, good());
+        if (answer !== null) return answer;
+      }
+      return await good();
+    } finally {
+      end();
     }
-    return good();
   }
 
   /**
@@ -171,15 +223,17 @@ export class Gateways {
       let timer;
       /** @type {number | undefined} */
       let quorumAt;
+      const [ended, endRetries] = signal();
       const end = () => {
         over = true;
+        endRetries();
         clearTimeout(timer);
         clearTimeout(last);
         resolve([...answers]); // a copy: late answers still come
       };
       const last = setTimeout(end, 2 * this.timeout);
       this.gateways.forEach(async (url, validator) => {
-        answers[validator] = url === "" ? null : await question(validator).catch(() => null);
+        answers[validator] = url === "" ? null : await this.#persist(question, validator, ended);
         --left;
         if (over) return;
         if (left === 0 || enough(answers)) return end();
@@ -282,6 +336,11 @@ class EpochGateways extends Gateways {
   /** @param {bigint} epoch */
   in(epoch) {
     return this.all.in(epoch);
+  }
+
+  /** @param {string} gateway */
+  busyAt(gateway) {
+    return this.all.busyAt(gateway);
   }
 
   /** @param {number} validator @param {any} query @param {number} [timeout] */

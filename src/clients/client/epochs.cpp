@@ -85,9 +85,9 @@ Task<bool> bring_one_into(QuorumDriver::Impl& driver, ValidatorConnection& valid
   co_return co_await driver.move_account(validator, std::move(account), deadline) == Brought::done;
 }
 
-Task<bool> ask_epochs(QuorumDriver::Impl& driver, ValidatorConnection& validator) {
+Task<bool> ask_epochs(QuorumDriver::Impl& driver, ValidatorConnection& validator, Retries retries) {
   const Epoch from(driver.network.newest().epoch.value() + 1);
-  const auto answer = co_await validator.ask(AskEpochs{from}, driver.options.query_time_max);
+  const auto answer = co_await validator.ask(AskEpochs{from}, driver.options.query_time_max, std::move(retries));
   if (!answer) co_return false;
   if (const auto* known = std::get_if<KnownEpochs>(&*answer)) {
     for (const Adoption& decision : known->decisions)
@@ -149,11 +149,15 @@ Task<void> QuorumDriver::Impl::learn_at_first() {
 Task<void> QuorumDriver::Impl::learn_epochs() { (void)co_await learn_epochs(options.straggler_time); }
 
 Task<bool> QuorumDriver::Impl::learn_epochs(Duration patience) {
+  // A caller that waits for a whole query also waits for its retries.
+  if (patience >= options.query_time_max) patience = std::max(patience, options.busy_time_max);
   for (;;) {
     Impl& last = newest();
     const auto query = std::make_shared<Broadcast>(executor);
-    last.broadcast(*query, Whom::all, [&](auto& validator) { return ask_epochs(last, validator); });
+    last.broadcast(*query, Whom::all,
+                   [&](auto& validator) { return ask_epochs(last, validator, query->retries(patience)); });
     co_await query->wait_for_weight(last.network.committee.quorum(), executor.now() + patience);
+    query->abandon();
     Impl* first = this;
     while (first->previous != nullptr) first = first->previous;
     first->follow();

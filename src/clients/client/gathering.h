@@ -25,6 +25,12 @@ class Broadcast : public std::enable_shared_from_this<Broadcast> {
   [[nodiscard]] Weight weight() const { return weight_; }
   [[nodiscard]] std::size_t count() const { return count_; }
 
+  // Retries for the tasks' queries, which stop after abandon().
+  [[nodiscard]] Retries retries(Duration time_max = {}) const {
+    return {.time_max = time_max, .abandoned = [this] { return abandoned_; }};
+  }
+  void abandon() { abandoned_ = true; }
+
   // Returns when all tasks have ended, `enough` holds, or the deadline has passed. Tasks that still run continue.
   Task<void> wait(MonotonicTime deadline, Enough enough = nullptr);
   // Also returns `grace` after the responses that count have reached the weight `needed`.
@@ -40,6 +46,7 @@ class Broadcast : public std::enable_shared_from_this<Broadcast> {
   std::size_t running_ = 0;
   std::size_t count_ = 0;
   Weight weight_ = 0;
+  bool abandoned_ = false;
 };
 
 struct SignedAnswer {

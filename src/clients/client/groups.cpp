@@ -18,21 +18,16 @@ namespace {
 
 Task<GroupSupport> probe_seat(QuorumDriver& quorum, ValidatorConnection& validator, Uid account) {
   using State = GroupSupport::State;
-  constexpr int probes_max = 4;
-  constexpr Duration probe_pause = std::chrono::milliseconds(250);
-  for (int attempt = 1;; ++attempt) {
-    const auto answer = co_await validator.ask(SubmitOrder{group_probe(account)}, quorum.options().answer_time_max);
-    if (!answer) co_return GroupSupport{State::unknown, fmt::format("does not respond ({})", answer.error().message)};
-    const auto* refused = std::get_if<Refused>(&*answer);
-    if (refused == nullptr) co_return GroupSupport{State::no, "accepts an unsigned order"};
-    if (std::holds_alternative<Malformed>(refused->why))
-      co_return GroupSupport{State::no, "runs a release without shared accounts"};
-    if (std::holds_alternative<NotSupportedYet>(refused->why))
-      co_return GroupSupport{State::no, "has not raised its store to format 4 yet"};
-    if (!is_transient(refused->why)) co_return GroupSupport{State::yes, ""};
-    if (attempt == probes_max) co_return GroupSupport{State::unknown, "is overloaded or unavailable"};
-    co_await sleep_for(quorum.executor(), std::max(probe_pause, asked_delay(refused->why)));
-  }
+  const auto answer = co_await validator.ask(SubmitOrder{group_probe(account)}, quorum.options().answer_time_max);
+  if (!answer) co_return GroupSupport{State::unknown, fmt::format("does not respond ({})", answer.error().message)};
+  const auto* refused = std::get_if<Refused>(&*answer);
+  if (refused == nullptr) co_return GroupSupport{State::no, "accepts an unsigned order"};
+  if (std::holds_alternative<Malformed>(refused->why))
+    co_return GroupSupport{State::no, "runs a release without shared accounts"};
+  if (std::holds_alternative<NotSupportedYet>(refused->why))
+    co_return GroupSupport{State::no, "has not raised its store to format 4 yet"};
+  if (!is_transient(refused->why)) co_return GroupSupport{State::yes, ""};
+  co_return GroupSupport{State::unknown, "is overloaded or unavailable"};
 }
 
 }  // namespace

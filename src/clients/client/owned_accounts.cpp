@@ -15,7 +15,6 @@ namespace {
 
 constexpr std::size_t hint_checks_at_once = 32;
 constexpr std::size_t false_hints_max = 16;  // per validator and search; then its word alone causes no further read
-constexpr int owned_page_attempts_max = 4;   // after transient refusals
 
 // What one validator claims about the keys of a search.
 struct OwnedList {
@@ -106,20 +105,14 @@ class OwnerSearch {
   }
 
   Task<std::optional<OwnedPages>> ask(OwnedList& list, const QueryOwned& query) {
-    const DriverOptions& options = quorum_.options();
-    Backoff backoff(options.retry_delay_min, options.retry_delay_max);
-    for (int attempt = 1;; ++attempt) {
-      auto answer = co_await list.validator->ask(query, options.query_time_max);
-      if (!answer) co_return std::nullopt;
-      if (auto* pages = std::get_if<OwnedPages>(&*answer);
-          pages != nullptr && pages->shards == shard_count && has_shape_for(query, *pages))
-        co_return std::move(*pages);
-      const auto* refused = std::get_if<Refused>(&*answer);
-      list.unsupported = refused != nullptr && std::holds_alternative<Malformed>(refused->why);
-      if (refused == nullptr || !is_transient(refused->why) || attempt == owned_page_attempts_max)
-        co_return std::nullopt;
-      co_await sleep_for(quorum_.executor(), std::max(asked_delay(refused->why), backoff.take(quorum_.rng())));
-    }
+    auto answer = co_await list.validator->ask(query, quorum_.options().query_time_max);
+    if (!answer) co_return std::nullopt;
+    if (auto* pages = std::get_if<OwnedPages>(&*answer);
+        pages != nullptr && pages->shards == shard_count && has_shape_for(query, *pages))
+      co_return std::move(*pages);
+    const auto* refused = std::get_if<Refused>(&*answer);
+    list.unsupported = refused != nullptr && std::holds_alternative<Malformed>(refused->why);
+    co_return std::nullopt;
   }
 
   // The best attested first, so that they are checked before any validator has used up its false hints.

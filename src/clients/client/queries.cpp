@@ -131,7 +131,8 @@ struct StatesQuery : Broadcast {
   Task<bool> ask(QuorumDriver::Impl& driver, ValidatorConnection& validator, Uid account) {
     Nonce nonce;
     driver.rng.fill(nonce.bytes);
-    auto state = co_await validator.account(account, nonce, driver.options.query_time_max);
+    auto state = co_await validator.account(account, nonce, driver.options.query_time_max,
+                                            retries(driver.options.busy_time_max));
     if (state) {
       reported.states.emplace_back(validator.index(), std::move(*state));
       co_return true;
@@ -196,8 +197,10 @@ std::optional<Hash> backed_pending(const Network& network, const ReportedStates&
 Task<ReportedStates> QuorumDriver::Impl::ask_states(Uid account) {
   const auto query = std::make_shared<StatesQuery>(executor);
   broadcast(*query, Whom::all, [&](auto& validator) { return query->ask(*this, validator, account); });
-  co_await query->wait_for_weight(network.committee.quorum(), executor.now() + options.query_time_max);
+  co_await query->wait_for_weight(network.committee.quorum(),
+                                  executor.now() + std::max(options.query_time_max, options.busy_time_max));
   co_await query->wait(executor.now() + options.straggler_time);  // the others may know more
+  query->abandon();
   query->reported.weight = query->weight();
   co_return query->reported;  // a copy, which later responses do not change
 }

@@ -46,6 +46,7 @@ struct DriverOptions {
   std::size_t catch_up_credits_max = 100'000;               // compared when a validator lacks funds, newest first
   std::size_t root_cache_entries = 16384;                   // of verified batch roots
   net::RpcClientOptions rpc;
+  Duration busy_time_max = std::chrono::seconds(15);  // to retry reads of epochs and accounts, as during a cold start
 };
 
 struct DriverCounters {

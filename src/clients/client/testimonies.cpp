@@ -19,28 +19,21 @@ struct TestimonyQuery : Broadcast {
 
   Task<bool> ask(QuorumDriver::Impl& driver, ValidatorConnection& validator) {
     const Network& network = driver.network;
-    const MonotonicTime deadline = driver.executor.now() + driver.options.query_time_max;
-    Backoff delays = driver.backoff();
-    while (!enough && !driver.past(deadline)) {
-      const auto answer =
-          co_await validator.ask(AskTestimony{wanted.account, wanted.sequence_number}, driver.until(deadline));
-      if (!answer) break;
-      if (const auto* refused = std::get_if<Refused>(&*answer); refused != nullptr && is_transient(refused->why)) {
-        co_await driver.pause(std::max(delays.take(driver.rng), asked_delay(refused->why)), deadline);
-        continue;
-      }
-      const auto* said = std::get_if<SignedTestimony>(&*answer);
-      if (said == nullptr ||
-          !verify_signed(network, driver.caches.validators, validator.info().public_key, wanted, said->signature))
-        co_return driver.following == nullptr;
-      Committee& ours = committees[network.epoch];
-      ours.signatures.emplace(validator.index(), said->signature);
-      ours.weight += validator.weight();
-      if (ours.weight > network.committee.faulty_max() && !enough) {
-        enough = Testimonies{.epoch = network.epoch, .signatures = {}};
-        enough->signatures.assign(ours.signatures.begin(), ours.signatures.end());
-      }
-      break;
+    const auto answer =
+        co_await validator.ask(AskTestimony{wanted.account, wanted.sequence_number}, driver.options.query_time_max,
+                               {.abandoned = [this] { return enough.has_value(); }});
+    const auto* refused = answer ? std::get_if<Refused>(&*answer) : nullptr;
+    if (!answer || (refused != nullptr && is_transient(refused->why))) co_return false;
+    const auto* said = std::get_if<SignedTestimony>(&*answer);
+    if (said == nullptr ||
+        !verify_signed(network, driver.caches.validators, validator.info().public_key, wanted, said->signature))
+      co_return driver.following == nullptr;
+    Committee& ours = committees[network.epoch];
+    ours.signatures.emplace(validator.index(), said->signature);
+    ours.weight += validator.weight();
+    if (ours.weight > network.committee.faulty_max() && !enough) {
+      enough = Testimonies{.epoch = network.epoch, .signatures = {}};
+      enough->signatures.assign(ours.signatures.begin(), ours.signatures.end());
     }
     co_return false;
   }

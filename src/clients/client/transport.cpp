@@ -10,7 +10,9 @@
 #include "base/log_digest.h"
 #include "base/reuse.h"
 #include "base/task.h"
+#include "client/retry.h"
 #include "http/client.h"
+#include "http/retry_after.h"
 #include "net/asio_transport.h"
 #include "net/call_table.h"
 #include "net/http_address.h"
@@ -109,6 +111,7 @@ class HttpEnd final : public RelayedEnd {
     constexpr std::size_t posts_max = 16384;
     const auto call = net::read_rpc_frame(frame);
     if (!call || ended()) return;
+    if (executor().now() < paused_until_) return refuse(call->request_id, pause_reason_);
     if (posts_.running() >= posts_max || bytes_ + frame.size() > limits().queued_bytes_max)
       return refuse(call->request_id, protocol::Overloaded{retry_after_ms});
     posts_.spawn(post(call->request_id, std::make_shared<const Bytes>(to_bytes(call->body))));
@@ -118,6 +121,7 @@ class HttpEnd final : public RelayedEnd {
  private:
   static constexpr const char* binary = "application/octet-stream";
   static constexpr std::uint32_t retry_after_ms = 500;
+  static constexpr Duration pause_max = std::chrono::minutes(1);
 
   void tell_other_of_end() override {}
 
@@ -143,15 +147,25 @@ class HttpEnd final : public RelayedEnd {
   }
 
   // A gateway sends the validator's response with any status. Everything else comes from the gateway itself or from a
-  // platform in front of it, and fails this query alone.
+  // platform in front of it. Until its Retry-After has passed, further queries get the same refusal without a request.
   void on_response(std::uint64_t id, const http::Response& response) {
     if (response.header("content-type").starts_with(binary)) return respond(id, response.body);
-    if (response.status == 429) return refuse(id, protocol::Overloaded{retry_after_ms});
-    const std::string_view advice = response.status >= 500   ? ""
-                                    : response.status >= 400 ? "; check the URL, and that it needs no login"
-                                    : response.status >= 300 ? "; redirects are not followed, so use the final URL"
-                                                             : ", but it is not a gateway; check the URL";
-    refuse(id, protocol::Unavailable{fmt::format("{} returned HTTP status {}{}", peer(), response.status, advice)});
+    const protocol::Refusal why = refusal_for(response.status);
+    const Duration pause = http::retry_after(response, executor().wall_now(), pause_max);
+    if (executor().now() + pause > paused_until_) {
+      paused_until_ = executor().now() + pause;
+      pause_reason_ = why;
+    }
+    refuse(id, why);
+  }
+  [[nodiscard]] protocol::Refusal refusal_for(int status) const {
+    if (status == 429) return protocol::Overloaded{retry_after_ms};
+    std::string text = fmt::format("{} returned HTTP status {}", peer(), status);
+    if (status >= 500 || status == 408) return protocol::Unavailable{std::move(text)};
+    const std::string_view advice = status >= 400   ? "; check the URL, and that it needs no login"
+                                    : status >= 300 ? "; redirects are not followed, so use the final URL"
+                                                    : ", but it is not a gateway; check the URL";
+    return protocol::Unavailable{fmt::format("{}{}{}", no_gateway_prefix, text, advice)};
   }
   void refuse(std::uint64_t id, protocol::Refusal why) {
     respond(id, codec::encode(protocol::Answer(protocol::Refused{std::move(why)})));
@@ -163,6 +177,8 @@ class HttpEnd final : public RelayedEnd {
   }
 
   std::unique_ptr<http::Client> http_;
+  MonotonicTime paused_until_ = MonotonicTime::min();
+  protocol::Refusal pause_reason_;
   std::uint64_t bytes_ = 0;  // of the queries in flight
   TaskScope posts_;          // last: its tasks use everything above
 };

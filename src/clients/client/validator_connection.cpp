@@ -1,6 +1,7 @@
 #include "client/validator_connection.h"
 
 #include "base/mutant.h"
+#include "client/retry.h"
 #include "protocol/votes.h"
 
 #include <fmt/core.h>
@@ -31,7 +32,8 @@ std::string describe_complaint(const Complaint& complaint) {
 ValidatorConnection::ValidatorConnection(Executor& executor, net::Transport& transport, const Network& network,
                                          RootCaches& caches, ValidatorIndex index, net::Address address,
                                          net::RpcClientOptions options)
-    : network_(&network),
+    : executor_(&executor),
+      network_(&network),
       caches_(&caches),
       index_(index),
       info_(network.committee.find(index)),
@@ -43,8 +45,14 @@ ValidatorConnection::ValidatorConnection(Executor& executor, net::Transport& tra
   ZEF_CHECK(info_ != nullptr);
 }
 
-Task<Result<Answer>> ValidatorConnection::ask(Query query, Duration timeout) {
-  co_return co_await ask_encoded(encode_query(query), timeout);
+Task<Result<Answer>> ValidatorConnection::ask(Query query, Duration timeout, Retries retries) {
+  co_return co_await ask_with_retries(encode_query(query), timeout, std::move(retries));
+}
+
+Task<Result<Answer>> ValidatorConnection::ask_with_retries(std::shared_ptr<const Bytes> query, Duration timeout,
+                                                           Retries retries) {
+  ++counters_.asked;
+  co_return read_answer(co_await call_with_retries(*executor_, rpc_, std::move(query), timeout, std::move(retries)));
 }
 
 Task<Result<Answer>> ValidatorConnection::ask_encoded(std::shared_ptr<const Bytes> query, Duration timeout) {
@@ -123,35 +131,36 @@ Asked<AccountState> ValidatorConnection::check_state(Asked<SignedAccountState> s
 
 Task<Asked<AccountState>> ValidatorConnection::execute(std::shared_ptr<const Bytes> submit_proof, Uid account,
                                                        Duration timeout) {
-  co_return check_state(read_state(co_await ask_encoded(std::move(submit_proof), timeout), account, Nonce{}));
+  co_return check_state(read_state(co_await ask_with_retries(std::move(submit_proof), timeout), account, Nonce{}));
 }
 
-Task<Asked<AccountState>> ValidatorConnection::account(Uid account, Nonce nonce, Duration timeout) {
+Task<Asked<AccountState>> ValidatorConnection::account(Uid account, Nonce nonce, Duration timeout, Retries retries) {
   auto query = encode_query(QueryAccount{account, nonce});
-  co_return check_state(read_state(co_await ask_encoded(std::move(query), timeout), account, nonce));
+  co_return check_state(
+      read_state(co_await ask_with_retries(std::move(query), timeout, std::move(retries)), account, nonce));
 }
 
 Task<Asked<ExecutedPage>> ValidatorConnection::executed(Uid account, SequenceNumber from, std::uint32_t limit,
                                                         Duration timeout) {
   auto query = encode_query(QueryExecuted{std::move(account), from, limit});
-  co_return expect<ExecutedPage>(co_await ask_encoded(std::move(query), timeout));
+  co_return expect<ExecutedPage>(co_await ask_with_retries(std::move(query), timeout));
 }
 
 Task<Asked<ReceivedPage>> ValidatorConnection::received(Uid account, std::uint64_t from, std::uint32_t limit,
                                                         Duration timeout) {
   auto query = encode_query(QueryReceived{std::move(account), from, limit});
-  auto page = expect<ReceivedPage>(co_await ask_encoded(std::move(query), timeout));
+  auto page = expect<ReceivedPage>(co_await ask_with_retries(std::move(query), timeout));
   if (page && (page->next != from + page->credits.size() || (!page->credits.empty() && page->next > page->total)))
     co_return misbehaved(&ConnectionCounters::unexpected, "returned a page with an invalid end");
   co_return page;
 }
 
 Task<Asked<NetworkInfo>> ValidatorConnection::network_info(Duration timeout) {
-  co_return expect<NetworkInfo>(co_await ask_encoded(encode_query(QueryNetwork{}), timeout));
+  co_return expect<NetworkInfo>(co_await ask_with_retries(encode_query(QueryNetwork{}), timeout));
 }
 
 Task<Asked<Totals>> ValidatorConnection::totals(Duration timeout) {
-  co_return expect<Totals>(co_await ask_encoded(encode_query(QueryTotals{}), timeout));
+  co_return expect<Totals>(co_await ask_with_retries(encode_query(QueryTotals{}), timeout));
 }
 
 }  // namespace zef::client

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <variant>
 
@@ -34,6 +35,12 @@ struct ConnectionCounters {
 
 using Nonce = decltype(AccountState::nonce);
 
+// A query is repeated after transient refusals, by default until its timeout.
+struct Retries {
+  Duration time_max{};                // for all attempts, if it is longer than the timeout of one
+  std::function<bool()> abandoned{};  // the caller no longer needs the response
+};
+
 class ValidatorConnection {
  public:
   ValidatorConnection(Executor& executor, net::Transport& transport, const Network& network, RootCaches& caches,
@@ -52,8 +59,8 @@ class ValidatorConnection {
   void knows_at_most(Epoch epoch) { knows_ = std::min(knows_, epoch); }
 
   // Any question; a refusal of the validator is an answer here.
-  [[nodiscard]] Task<Result<Answer>> ask(Query query, Duration timeout);
-  // The same for a question that goes to several validators and was encoded once.
+  [[nodiscard]] Task<Result<Answer>> ask(Query query, Duration timeout, Retries retries = {});
+  // One attempt at a query that goes to several validators and was encoded once. The caller retries, as for vote().
   [[nodiscard]] Task<Result<Answer>> ask_encoded(std::shared_ptr<const Bytes> query, Duration timeout);
 
   // The same without a task: `done` gets the answer as it came, for read_answer().
@@ -73,7 +80,7 @@ class ValidatorConnection {
   [[nodiscard]] Task<Asked<AccountState>> execute(std::shared_ptr<const Bytes> submit_proof, Uid account,
                                                   Duration timeout);
   // The state now: signed, of this account, and made for this nonce.
-  [[nodiscard]] Task<Asked<AccountState>> account(Uid account, Nonce nonce, Duration timeout);
+  [[nodiscard]] Task<Asked<AccountState>> account(Uid account, Nonce nonce, Duration timeout, Retries retries = {});
   // Pages as the validator gives them: their certificates are still to be verified.
   [[nodiscard]] Task<Asked<ExecutedPage>> executed(Uid account, SequenceNumber from, std::uint32_t limit,
                                                    Duration timeout);
@@ -84,11 +91,13 @@ class ValidatorConnection {
   [[nodiscard]] Task<Asked<Totals>> totals(Duration timeout);
 
  private:
+  Task<Result<Answer>> ask_with_retries(std::shared_ptr<const Bytes> query, Duration timeout, Retries retries = {});
   template <class T>
   Asked<T> expect(Result<Answer> answer);
   Asked<AccountState> check_state(Asked<SignedAccountState> state);
   std::unexpected<Complaint> misbehaved(std::uint64_t ConnectionCounters::* counter, std::string_view what);
 
+  Executor* executor_;
   const Network* network_;
   RootCaches* caches_;
   ValidatorIndex index_;

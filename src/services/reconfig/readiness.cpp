@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "base/parallel.h"
+#include "client/retry.h"
 #include "net/rpc.h"
 #include "protocol/verification.h"
 
@@ -13,8 +14,9 @@ constexpr Duration answer_time = std::chrono::seconds(15);  // a validator at re
 
 // The answer, if it is of this type; otherwise why not.
 template <class T>
-Task<std::expected<T, std::string>> ask(net::RpcClient& validator, protocol::Query query) {
-  const auto bytes = co_await validator.call(codec::encode(query), answer_time);
+Task<std::expected<T, std::string>> ask(Executor& executor, net::RpcClient& validator, protocol::Query query) {
+  const auto bytes = co_await client::call_with_retries(
+      executor, validator, std::make_shared<const Bytes>(codec::encode(query)), answer_time);
   if (!bytes) co_return std::unexpected("does not respond: " + bytes.error().message);
   auto answer = codec::decode<protocol::Answer>(*bytes);
   if (auto* wanted = answer ? std::get_if<T>(&*answer) : nullptr) co_return std::move(*wanted);
@@ -28,7 +30,7 @@ Task<std::string> find_trouble(Executor& executor, net::Transport& transport, co
   const auto address = net::parse_public_address(seat.address);
   if (!address) co_return "cannot be reached: " + address.error().message;
   net::RpcClient validator(executor, transport, *address);
-  const auto info = co_await ask<protocol::NetworkInfo>(validator, protocol::QueryNetwork{});
+  const auto info = co_await ask<protocol::NetworkInfo>(executor, validator, protocol::QueryNetwork{});
   if (!info) co_return info.error();
   if (info->network != newest.id) co_return fmt::format("belongs to another network, {}", info->network.hex());
   if (info->validator != place)
@@ -36,15 +38,15 @@ Task<std::string> find_trouble(Executor& executor, net::Transport& transport, co
                           info->validator.value(), place.value());
   // Any account will do: what is said of it is signed.
   const auto state = co_await ask<protocol::SignedAccountState>(
-      validator, protocol::QueryAccount{.account = protocol::Uid::genesis(0), .nonce = {}});
+      executor, validator, protocol::QueryAccount{.account = protocol::Uid::genesis(0), .nonce = {}});
   if (!state) co_return state.error();
   crypto::RootCache roots(1);
   if (!protocol::verify_signed(newest, roots, seat.validator.public_key, state->state, state->signature))
     co_return "signs with a different key than the one in the proposal";
-  if (const auto totals = co_await ask<protocol::Totals>(validator, protocol::QueryTotals{}))
+  if (const auto totals = co_await ask<protocol::Totals>(executor, validator, protocol::QueryTotals{}))
     executed = totals->executed;
   if (newest.epoch == protocol::first_epoch) co_return "";
-  const auto known = co_await ask<protocol::KnownEpochs>(validator, protocol::AskEpochs{newest.epoch});
+  const auto known = co_await ask<protocol::KnownEpochs>(executor, validator, protocol::AskEpochs{newest.epoch});
   if (!known) co_return known.error();
   if (known->decisions.empty())
     co_return fmt::format("does not know epoch {}: run 'zef epoch announce'", newest.epoch.value());

@@ -3,21 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <ctime>
+
+#include "http/retry_after.h"
 
 namespace zef::shop {
-namespace {
-
-// Seconds or an HTTP date (RFC 9110, section 10.2.3); zero for anything else.
-Duration parse_retry_after(std::string_view text, WallTime now) {
-  std::optional<protocol::Balance> seconds = codec::parse_decimal(text);
-  if (std::tm date{}; !seconds && ::strptime(std::string(text).c_str(), "%a, %d %b %Y %H:%M:%S GMT", &date) != nullptr)
-    seconds = ::timegm(&date) - unix_seconds(now);
-  const auto most = std::chrono::floor<std::chrono::seconds>(retry_after_max).count();
-  return std::chrono::seconds(static_cast<std::int64_t>(std::clamp<protocol::Balance>(seconds.value_or(0), 0, most)));
-}
-
-}  // namespace
 
 Attempt judge_attempt(const http::Outcome& outcome, WallTime now) {
   using enum Attempt::Kind;
@@ -30,7 +19,7 @@ Attempt judge_attempt(const http::Outcome& outcome, WallTime now) {
   if (status / 100 == 2) return {};
   const bool is_busy = status == 429 || (status >= 502 && status <= 504);
   return {.kind = status == 410 ? gone : (is_busy ? busy : rejected),
-          .retry_after = parse_retry_after(outcome->header("Retry-After"), now),
+          .retry_after = http::retry_after(*outcome, now, retry_after_max),
           .error = fmt::format("status {}{}", status, status / 100 == 3 ? "; redirects are not followed" : "")};
 }
 

@@ -1,0 +1,48 @@
+#include <gtest/gtest.h>
+
+#include "client/testing/local_network.h"
+
+namespace zef::client::testing {
+namespace {
+
+struct QueryRetries : ::testing::Test {
+  LocalNetwork net;
+  std::unique_ptr<QuorumDriver> driver = net.driver();
+  std::vector<MonotonicTime> refusals;
+
+  void refuse(std::size_t validator, const Refusal& refusal, Duration time) {
+    net[validator].intercept([=, this, until = net.executor.now() + time](const Query&) -> std::optional<Answer> {
+      if (net.executor.now() >= until) return std::nullopt;
+      refusals.push_back(net.executor.now());
+      return Refused{refusal};
+    });
+  }
+};
+
+TEST_F(QueryRetries, a_payment_outlasts_a_cold_start_of_all_validators) {
+  for (std::size_t i = 0; i < 4; ++i) refuse(i, Unavailable{}, std::chrono::seconds(20));
+  const auto wallet = net.account(*driver, 0);
+  wallet->share();
+  EXPECT_TRUE(net.run(wallet->transfer(to(Uid::genesis(1), 5))));
+  EXPECT_LT(refusals.size(), 4U * 35);
+}
+
+TEST_F(QueryRetries, honour_the_stated_delay_and_return_the_last_refusal_at_the_deadline) {
+  refuse(0, Overloaded{2000}, std::chrono::hours(1));
+  const auto page = net.run(driver->validator(0).received(Uid::genesis(0), 0, 1, std::chrono::seconds(5)));
+  ASSERT_FALSE(page);
+  EXPECT_EQ(std::get<Refusal>(page.error()), Refusal(Overloaded{2000}));
+  ASSERT_EQ(refusals.size(), 3U);
+  EXPECT_GE(refusals[1] - refusals[0], std::chrono::seconds(2));
+}
+
+TEST_F(QueryRetries, stop_once_a_read_has_its_quorum) {
+  refuse(0, Overloaded{100}, std::chrono::hours(1));
+  ASSERT_TRUE(net.run(driver->query_account(Uid::genesis(0))));
+  const std::size_t before = refusals.size();
+  net.executor.advance(std::chrono::seconds(20));
+  EXPECT_EQ(refusals.size(), before);
+}
+
+}  // namespace
+}  // namespace zef::client::testing
