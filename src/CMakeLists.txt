@@ -61,7 +61,7 @@ zef_module(controller OPTIMIZE size USES base files codec crypto protocol shard 
 zef_layer(clients)
 
 # Connections to validators, the quorum driver, and operations on accounts and instances.
-zef_module(client OPTIMIZE size HOT "/(submit|execute|gathering|validator_connection|quorum_driver|verdict|account_driver|order_signer|transport)\\.cpp$"
+zef_module(client OPTIMIZE size HOT "/(submit|execute|gathering|validator_connection|quorum_driver|verdict|account_driver|account_orders|order_signer|transport)\\.cpp$"
   USES base files codec crypto protocol net http TEST_USES shard)
 
 # A person's accounts, keys, orders and certificates in one file, and operations that survive a crash.

@@ -280,8 +280,6 @@ class Shop(ShopCase):
         def statuses():
             return [account["status"] for account in self.ask("GET", "/v1/accounts")[1]["accounts"][:3]]
 
-        # The reward accounts can then pay for their move, so the rekey need not wait for credits.
-        done("wallet", "transfer", "3", *(f"{account}:10000" for account in "4567"), "--dir", self.net.dir)
         done("wallet", "backup", self.path("copy"), "--dir", self.net.dir)
         other = ("--dir", self.net.dir, "--wallet", self.path("other"))
         done("wallet", "create", *other)

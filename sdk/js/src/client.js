@@ -6,9 +6,10 @@ import { readAddress } from "./address.js";
 import { decode } from "./bcs.js";
 import { fromHex } from "./bytes.js";
 import { bring, bringCredits, submitProof } from "./catch_up.js";
-import { claim, finishOther, isAhead, signOrder, textOf, whyStuck } from "./copies.js";
+import { claim, completeAbandoned, finishOther, signOrder, textOf, tryClaim, whyStuck } from "./copies.js";
 import { FeeTooHigh, LostRace, NotPossible, Refused, Unavailable } from "./errors.js";
-import { sleep, within } from "./gateways.js";
+import { awaitFunds } from "./funds.js";
+import { sleep } from "./gateways.js";
 import { groupKey } from "./group.js";
 import { memoOf } from "./memos.js";
 import { moveAccount } from "./migration.js";
@@ -132,9 +133,12 @@ export class Client extends Reader {
   async #runOnce({ account, key, operation, start = null, save, dryRun = false, feeMax, proposeTo, ...more }) {
     const { tag = this.tag || !!proposeTo } = more; // two members' equal payments must stay two
     if (!key && !proposeTo) throw new TypeError("the key option is required, or proposeTo for a shared account");
-    const state = proposeTo ? await this.#freeShared(account, proposeTo) : await this.#free(account, key, dryRun);
+    /** @type {Map<bigint, any>} `operation` is called once for each number */
+    const made = new Map();
+    const operationAt = (/** @type {bigint} */ at) => made.get(at) ?? made.set(at, operation(at)).get(at);
+    const state = proposeTo ? await this.#freeShared(account, proposeTo) : await this.#free(account, key, dryRun, operationAt);
     await this.confirmEpoch(state.next === 0n ? creatorOf(account) : null);
-    const wanted = await operation(state.next);
+    const wanted = await operationAt(state.next);
     const request = {
       epoch: this.network.epoch,
       account,
@@ -151,7 +155,7 @@ export class Client extends Reader {
     const charged = start ? feeOfLock(this.network, start.terms, request) : fee;
     if (feeMax !== undefined && charged > BigInt(feeMax)) throw new FeeTooHigh(charged, BigInt(feeMax));
     const cost = start ? costOfLock(this.network, start.terms, request) : costOf(this.network, request);
-    await this.#awaitFunds(state, cost);
+    await awaitFunds(this, state, cost);
     const checked = { request, fee, cost, proof: null, lock: null };
     if (proposeTo) {
       const unapproved = { request, group: proposeTo, approvals: [], start: start?.proof ?? null, newGroup: null };
@@ -194,11 +198,12 @@ export class Client extends Reader {
   /**
    * The account once nothing of it is under way: what somebody began with this key is finished.
    * @param {string} account @param {import("./keys.js").Key | undefined} key @param {boolean} onlyLook
+   * @param {Run["operation"]} operation the caller's own; a Skip cancels an abandoned order instead of completing it
    */
-  async #free(account, key, onlyLook) {
+  async #free(account, key, onlyLook, operation) {
     /** @type {string[]} hashes of the requests that were to be finished */
     const tried = [];
-    for (let waits = 0; tried.length < othersMax; ) {
+    for (let waits = 0, abandonedAt = -1n; tried.length < othersMax; ) {
       const state = await this.latest(account);
       if (state?.closed) throw new NotPossible(`account ${account} is closed`);
       if (!key || state?.owner !== key.publicKey) throw new NotPossible(`account ${account} is not owned by this key`);
@@ -209,9 +214,14 @@ export class Client extends Reader {
           throw new Unavailable(`operation ${state.next} of account ${account} was started elsewhere and has no quorum yet`);
         tried.push(state.pending);
         await finishOther(this, state, key);
-      } else if (waits++ === 3) return state; // too few have voted for it to stand in the way
-      else if (waits === 1 && this.network.epoch > 0n) await this.move(account); // votes of an earlier epoch may lapse (E5)
-      else await sleep(50 * 2 ** waits);
+      } else if (++waits < 3) await sleep(100 * 2 ** waits); // another copy may be claiming the number
+      else if (abandonedAt === state.next) return state; // too few have voted for it to stand in the way
+      else {
+        abandonedAt = state.next;
+        tried.push("");
+        if (!(await operation(state.next)).Skip) await completeAbandoned(this, state, key);
+        if (this.network.epoch > 0n) await this.move(account); // votes of an earlier epoch may lapse (E5)
+      }
     }
     throw new Unavailable(`other copies of the key keep signing for account ${account}; retry later`);
   }
@@ -241,23 +251,6 @@ export class Client extends Reader {
     const move = this.#moves.get(name) ?? moveAccount(this, account, epoch).finally(() => this.#moves.delete(name));
     this.#moves.set(name, move);
     return move;
-  }
-
-  /**
-   * Votes for a request freeze its account until a quorum has the money: credits on their way are waited for.
-   * @param {import("./reader.js").Latest} state @param {bigint} needed
-   */
-  async #awaitFunds(state, needed) {
-    const { account } = state;
-    for (let i = 0; state.balance < needed; ++i) {
-      if (i >= 4 && state.available >= needed) return; // whoever still denies it lags, or is faulty
-      const seen = i === 0 || state.states.some((it) => it?.balance >= needed);
-      if (!seen || i === 8)
-        throw new NotPossible(`insufficient funds: account ${account} has ${state.available} and needs ${needed}`);
-      if (i === 3) await within(this.timeout, bringCredits(this, account));
-      await sleep(100);
-      state = (await this.latest(account)) ?? state;
-    }
   }
 
   /**
@@ -297,20 +290,22 @@ export class Client extends Reader {
     if (epoch < this.network.epoch && operation.LockInto) {
       // A lock locks in its own epoch only (E9). Its committee is asked before the account moves and ends that.
       const voting = new Voting(this, order, epoch);
-      const lock = (await isAhead(voting, 1000, true)) && (await voting.certificate().catch(() => null));
+      const lock = (await tryClaim(voting, 1000, true)).claimed && (await voting.certificate().catch(() => null));
       if (lock) return lock;
     }
     if (epoch < this.network.epoch) {
       if (((await this.latest(account))?.next ?? 0n) > sequence_number) return null;
       await this.move(account);
     }
-    await claim(this, order, key);
-    return this.again((attempt) =>
-      new Voting(this, order).certificate(attempt).catch(async (error) => {
+    let voting = await claim(this, order, key);
+    return this.again(async (attempt) => {
+      if (voting && voting.epoch < this.network.epoch) voting = await claim(this, order, key); // a claim holds in one epoch
+      if (voting === null) return null;
+      return voting.certificate(attempt).catch(async (error) => {
         const state = await this.latest(account);
         return state !== null && state.next > sequence_number ? null : Promise.reject(error);
-      }),
-    );
+      });
+    });
   }
 
   /** What became of a request whose number is used: perhaps it was this one. @param {any} request */

@@ -6,13 +6,15 @@
 import { encode, hexOf } from "./bcs.js";
 import { isNextOrder } from "./bound.js";
 import { teach } from "./catch_up.js";
-import { isTransient, NotPossible, Unavailable } from "./errors.js";
+import { NotPossible, Refused, Unavailable } from "./errors.js";
 import { disputeGrace, sleep, within } from "./gateways.js";
 import { askPending } from "./group.js";
 import { Instance } from "./instance.js";
 import { heldBy } from "./migration.js";
 import { sha256 } from "./network.js";
+import { costOf } from "./rules.js";
 import { RequestOrder, Uid } from "./types.js";
+import { whyNever } from "./validity.js";
 import { Voting } from "./votes.js";
 
 /** @typedef {import("./client.js").Client} Client */
@@ -27,6 +29,9 @@ export async function signOrder(client, key, request, proof = null) {
 
 /** An order as callers save it. @param {any} order */
 export const textOf = (order) => hexOf(RequestOrder, order);
+
+/** Refusals that time, or the end of a rival request, may lift. */
+const passingRefusals = ["PreviousRequestPending", "InsufficientFunds", "InactiveAccount", "WrongEpoch"];
 
 /** @param {unknown} error */
 const ignoreNotPossible = (error) => (error instanceof NotPossible ? null : Promise.reject(error));
@@ -58,9 +63,38 @@ export async function finishOther(client, state, key, group) {
 }
 
 /**
- * The verified group orders that validators hold at the account's next number (S4), the one with the most weight first.
+ * Completes a transfer or skip that at most f of the weight has voted for. Any holder of two valid orders for one number can
+ * freeze the account, so this avoids signing a second. Other operations may name a key that was lost with their wallet.
+ * @param {Client} client @param {Latest} state @param {Key} key
+ */
+export async function completeAbandoned(client, state, key) {
+  const { network } = client;
+  const orders = (await pendingOrders(client, state, key)).filter(
+    ({ request }) =>
+      (request.operation.Transfer || request.operation.Skip) &&
+      request.epoch <= network.epoch &&
+      !whyNever(network, request) &&
+      costOf(network, request) <= state.available,
+  );
+  if (orders.some((it) => it.request.epoch < network.epoch)) await client.move(state.account);
+  for (const insist of [false, true])
+    for (const order of orders)
+      if ((await tryClaim(new Voting(client, { ...order, proof: null }), insist ? 4000 : 1000, insist)).claimed)
+        return void (await completeOrder(client, order).catch(ignoreNotPossible));
+  const votable = orders.find((it) => it.request.epoch === network.epoch);
+  const now = votable && (await client.latest(state.account));
+  if (now?.next === state.next && now.pending === null)
+    throw new Unavailable(
+      whyStuck(client, votable, now) ||
+        `operation ${state.next} of account ${state.account} was signed elsewhere and has no quorum yet; nothing new was signed`,
+    );
+}
+
+/**
+ * The verified orders that validators hold at the account's next number (S4), the one with the most weight first.
  * If `state.pending` names a request, only its order is returned.
- * @param {Client} client @param {Latest} state @param {Key} key a member's @param {Group} group @returns {Promise<any[]>}
+ * @param {Client} client @param {Latest} state @param {Key} key the owner's, or a member's of `group`
+ * @param {Group} [group] @returns {Promise<any[]>}
  */
 export async function pendingOrders(client, state, key, group) {
   const { network } = client;
@@ -68,8 +102,8 @@ export async function pendingOrders(client, state, key, group) {
   const query = await askPending(network, group, key, { account, sequence_number: next });
   const ask = async (/** @type {number} */ validator) => {
     if (pending === null && !states[validator]?.pending) return "";
-    const order = (await client.ask(validator, query)).PendingOrder?.order;
-    if (!order?.approved || !(await isNextOrder(network, order, state))) return "";
+    const order = (await client.askNewer(validator, query)).PendingOrder?.order;
+    if (!order || !(await isNextOrder(network, order, state))) return "";
     const hash = await network.hashOf(order.request);
     return (pending ?? hash) === hash ? { hash, order } : "";
   };
@@ -161,47 +195,81 @@ export function whyStuck(client, { request: { account, sequence_number }, approv
 
 /**
  * Before an order goes to all, more than f of the weight votes for it, asked one by one in an order that all copies keep to.
- * Of two requests for one number only one gets there, and it has enough validators left.
+ * Of several requests for one number, one can then still reach a quorum.
  * @param {Client} client @param {any} order @param {Key} [key]
+ * @returns {Promise<Voting | null>} of the committee in which the claim holds; null: the number is used
  */
 export async function claim(client, order, key) {
   const { account, sequence_number } = order.request;
-  for (let i = 1; !(await isAhead(new Voting(client, order), 500 * 2 ** i, i >= client.tries)); ++i) {
+  for (let i = 1; ; ++i) {
+    const voting = new Voting(client, order);
+    const { claimed, refusal } = await tryClaim(voting, 500 * 2 ** Math.min(i, client.tries), i >= client.tries);
+    if (claimed) return voting;
+    await client.meet(true);
     const state = await client.latest(account);
-    if (state && state.next > sequence_number) return; // the votes will tell by what
-    if (state?.pending && key && state.pending !== (await client.network.hashOf(order.request)))
+    if (state && state.next > sequence_number) return null;
+    if (voting.epoch < client.network.epoch) continue;
+    if (refusal && !passingRefusals.some((kind) => kind in refusal)) throw new Refused(refusal);
+    const hasRival = state?.pending && state.pending !== (await client.network.hashOf(order.request));
+    if (hasRival && key && i <= client.tries)
       await finishOther(client, state, key, order.approved?.group).catch((error) => {
         // The other one has votes, which is no certificate: ours is not given up before there is one.
         throw error instanceof NotPossible ? new Unavailable(error.message) : error;
       });
+    // Two abandoned orders may each hold one of the votes that ours needs.
+    else if (i === client.tries && state?.blocked && key && !order.approved) await completeAbandoned(client, state, key);
     else if (i >= client.tries)
-      throw new Unavailable(whyStuck(client, order, state) || "too few validators voted for the request; retry later");
-    else if (i === 1 && state?.begun) await client.move(account); // all standings may narrow a bound that is in the way
+      throw refusal && !refusal.PreviousRequestPending
+        ? new Refused(refusal)
+        : new Unavailable(whyStuck(client, order, state) || "too few validators voted for the request; retry later");
+    else if (i === 1 && state?.begun) {
+      await supplySignature(client, order);
+      await client.move(account); // all standings may narrow a bound that is in the way
+    }
     await sleep(200 * 2 ** i);
   }
 }
 
 /**
+ * A vote from before store format 3 lacks the owner's signature, and keeps its account in the first epoch. Sends the order to
+ * the validators that hold such a vote for it.
+ * @param {Client} client @param {any} order
+ */
+async function supplySignature(client, order) {
+  const { network } = client;
+  if (order.request.epoch > 0n || network.epoch === 0n) return;
+  const members = client.in(0n);
+  await members.survey(async (validator) => {
+    const answer = await members.ask(validator, { AskStanding: { account: order.request.account, epoch: 0n, aborted: null } });
+    const held = answer.Refused?.why.PreviousRequestPending?.pending;
+    const isOurs = held && (await network.hashOf(held)) === (await network.hashOf(order.request));
+    return isOurs ? members.ask(validator, { SubmitOrder: { order } }) : answer;
+  });
+}
+
+/**
+ * One attempt to claim. A validator is asked only while the earlier ones without a vote, for whatever reason, weigh at most f.
  * @param {Voting} voting @param {number} time for an answer; for one that lags twice that, with what it lacks
  * @param {boolean} insist else the number is left to whoever was first
+ * @returns {Promise<{ claimed: boolean, refusal: Record<string, any> | null }>} `refusal`: by more than f of the weight
  */
-export async function isAhead(voting, time, insist) {
+export async function tryClaim(voting, time, insist) {
   const { members, order } = voting;
   const { validators, faulty } = members.committee;
   const hash = await sha256(encode(Uid, order.request.account));
   const first = BigInt(hash[0] * 4 + (hash[1] >> 6)) + order.request.sequence_number;
-  let mine = 0n;
-  let lost = 0n;
-  for (let i = 0; i < validators.length; ++i) {
+  /** @type {any[]} */
+  const answers = validators.map(() => null);
+  let votes = 0n;
+  let missing = 0n;
+  for (let i = 0; i < validators.length && missing <= faulty; ++i) {
     const validator = Number((first + BigInt(i)) % BigInt(validators.length));
     const { weight } = validators[validator];
-    const answer = members.isAsked(validator) ? await within(2 * time, voting.ask(validator, time)).catch(() => null) : null;
-    const why = answer?.Refused?.why;
-    if (why?.PreviousRequestPending && !insist) return false;
-    if (await voting.signatureIn(validator, answer)) mine += weight;
-    else if (!why || isTransient(why) || why.PreviousRequestPending) lost += weight;
-    if (mine > faulty) return true;
-    if (lost > faulty) return false;
+    if (members.isAsked(validator)) answers[validator] = await within(2 * time, voting.ask(validator, time)).catch(() => null);
+    if (await voting.signatureIn(validator, answers[validator])) votes += weight;
+    else missing += weight;
+    if (votes > faulty) return { claimed: true, refusal: null };
+    if (answers[validator]?.Refused?.why.PreviousRequestPending && !insist) break;
   }
-  return true; // refused for other reasons, which the votes will tell
+  return { claimed: false, refusal: members.refusal(answers) };
 }

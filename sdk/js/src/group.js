@@ -130,12 +130,12 @@ export async function isAuthorised(network, order) {
 
 /**
  * A member's query for the order that a validator has voted for or is bound to (S4).
- * @param {Network} network @param {Group} group @param {Key} key
+ * @param {Network} network @param {Group | undefined} group none for a single owner @param {Key} key
  * @param {{ account: string, sequence_number: bigint }} asking
  */
 export async function askPending(network, group, key, asking) {
   const { signature } = await network.sign(key, asking, "Asking", Asking);
-  return { AskPending: { asking, member: group.keys.indexOf(key.publicKey), signature } };
+  return { AskPending: { asking, member: group?.keys.indexOf(key.publicKey) ?? 0, signature } };
 }
 
 /**

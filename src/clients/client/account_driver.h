@@ -3,8 +3,8 @@
 //
 // Invariant: an order is saved before it is sent, and never are two different requests signed here for one sequence
 // number. An operation begins by finishing the pending one. A request that validators refuse after it was signed stays
-// pending (nobody can know that it will never be certified); amounts are checked against a quorum's balance before
-// signing, so this is rare.
+// pending and is reported as `unavailable`, unless it is invalid or a certificate has decided its number. Amounts are
+// checked against a quorum's balance before signing, so this is rare.
 //
 // The same key may be elsewhere, too: in a copy of a wallet on another machine, or in the wallet from which an older
 // backup was restored. Two requests for one number, each with votes of half the validators, would freeze the account
@@ -174,10 +174,15 @@ class AccountDriver {
   Task<Turn> take_turn();
   void end_turn();
   // All below: inside of a turn.
-  Task<Outcome<void>> prepare();  // finishes what is pending; compares with the network if that was never done
+  // What becomes of an order that another copy signed and at most f weight has voted for.
+  enum class Abandoned { complete, leave };
+  // Finishes what is pending; compares with the network if that was never done.
+  Task<Outcome<void>> prepare(Abandoned abandoned = Abandoned::complete);
   Task<Outcome<Completed>> run_prepared(Operation operation);
   Task<Outcome<Completed>> complete_pending();
-  Task<Outcome<void>> look_around();
+  Task<Outcome<void>> look_around(Abandoned abandoned);
+  Task<std::vector<RequestOrder>> held_orders(AccountSummary found);
+  Task<Outcome<void>> complete_abandoned(AccountSummary found);
   // The account comes into the newest epoch, once.
   Task<Outcome<void>> leave_old_votes();
   // Copies of the key have signed several requests for one number, and so many of them got votes that none can get a quorum.
@@ -190,7 +195,7 @@ class AccountDriver {
   [[nodiscard]] bool acts_for(const std::optional<PublicKey>& owner) const {
     return (key_ && owner == key_->public_key()) || (membership_ && owner == group_key_);
   }
-  Task<Outcome<void>> claim_number();
+  Task<Outcome<Certificate>> race_for_number();
   Task<Outcome<void>> learn_opening_epoch();
   Task<Outcome<void>> sign_and_save(Operation operation, std::optional<Proof> start = std::nullopt);
   Task<Outcome<void>> make_pending(RequestOrder order);
@@ -203,6 +208,7 @@ class AccountDriver {
   Task<Outcome<AccountSummary>> adopt(AccountSummary summary);
   Task<Outcome<void>> adopt_certified(Proof proof);
   Task<Outcome<void>> check_against_rules(Request request, const std::optional<Proof>& start);
+  Task<Outcome<void>> await_quorum_funds(const Request& request, const std::optional<Proof>& start);
   // Of the pending request's number in this proof, if it may have been executed in its place; nullptr: another one.
   [[nodiscard]] const Request* find_ours(const ProvenRequests& requests) const;
   [[nodiscard]] bool pending_lock() const { return locked_into().has_value(); }
@@ -217,9 +223,7 @@ class AccountDriver {
   Task<Outcome<void>> prepare_member();
   Task<Outcome<std::optional<Completed>>> check_drafted(Request request, std::optional<Proof> start);
   Task<Outcome<std::optional<Completed>>> take_order(RequestOrder order);
-  Task<Outcome<void>> drop_refused(Failure why);
-  Task<std::vector<RequestOrder>> orders_of_members(AccountSummary found);
-  Task<void> claim_begun(AccountSummary found);
+  Task<void> drop_refused();
   [[nodiscard]] Outcome<void> check_signer(bool alone) const;  // `alone`: without the approvals of other members
   [[nodiscard]] Outcome<void> tag(Operation& operation) const;
   [[nodiscard]] RequestOrder approve_alone(Request request, std::optional<Proof> start) const;
@@ -232,8 +236,9 @@ class AccountDriver {
   PublicKey group_key_;  // of membership_
   AccountStorage* storage_;
   std::optional<RequestOrder> pending_;
-  std::optional<Proof> proof_;       // of pending_; the chain is the one after it
-  std::optional<Certificate> lock_;  // of pending_, a LockInto that is not decided
+  std::optional<Proof> proof_;           // of pending_; the chain is the one after it
+  std::optional<Certificate> lock_;      // of pending_, a LockInto that is not decided
+  std::optional<ChainState> of_quorum_;  // at the last read: the chain with the balance that a quorum had at `next`
   bool shared_ = false;
   bool tagged_ = false;
   Epoch moved_into_ = first_epoch;  // by leave_old_votes()

@@ -65,11 +65,10 @@ Task<std::optional<std::set<Uid>>> list_shards(Taking& taking, ValidatorConnecti
   co_return its;
 }
 
-Task<void> list(Taking& taking, std::size_t place) {
-  ValidatorConnection& validator = taking.quorum.validator(place);
+Task<void> list(Taking& taking, std::size_t place, ValidatorConnection& validator) {
   if (validator.weight() == 0) co_return;  // it has left
   taking.census[place] = co_await list_shards(taking, validator);
-  if (!taking.census[place]) co_return;
+  if (!taking.census[place] || place >= taking.quorum.size()) co_return;
   taking.finished += validator.weight();
   const MonotonicTime now = taking.quorum.executor().now();
   if (!taking.end && taking.finished >= taking.quorum.network().committee.quorum())
@@ -77,15 +76,24 @@ Task<void> list(Taking& taking, std::size_t place) {
 }
 
 Task<Census> list_all(QuorumDriver& quorum, Epoch epoch, bool bound) {
+  std::vector<ValidatorConnection*> validators;
+  for (std::size_t i = 0; i < quorum.size(); ++i) validators.push_back(&quorum.validator(i));
+  if (bound && epoch > first_epoch) {
+    QuorumDriver& before = quorum.in(Epoch(epoch.value() - 1));
+    for (std::size_t i = 0; i < before.size(); ++i)
+      if (before.validator(i).weight() > 0 &&
+          !quorum.network().committee.is_member(before.validator(i).info().public_key))
+        validators.push_back(&before.validator(i));
+  }
   Taking taking{.quorum = quorum,
                 .epoch = epoch,
                 .bound = bound,
                 .began = quorum.executor().now(),
-                .census = Census(quorum.size()),
+                .census = Census(validators.size()),
                 .finished = 0,
                 .end = {}};
   co_await in_parallel(quorum.executor(), taking.census.size(), taking.census.size(),
-                       [&](std::size_t place) { return list(taking, place); });
+                       [&](std::size_t place) { return list(taking, place, *validators[place]); });
   co_return std::move(taking.census);
 }
 

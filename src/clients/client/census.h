@@ -18,7 +18,8 @@ using Census = std::vector<std::optional<std::set<Uid>>>;
 // Open accounts that stand earlier than that epoch. Who goes on listing long after a quorum has finished is not waited for.
 [[nodiscard]] Task<Census> take_census(QuorumDriver& quorum, Epoch before);
 
-// Accounts that are in the newest epoch with a bound (E5). A validator of an earlier release lists none.
+// Accounts with a bound (E5) or a disclosed order (E12) in the newest epoch. The lists of members that have just left
+// follow those of the committee. A validator of an earlier release may list none.
 [[nodiscard]] Task<Census> take_census_of_bound(QuorumDriver& quorum);
 
 // As take_census(), of one validator, which need not be in the committee; nothing: it does not say.

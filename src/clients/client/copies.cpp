@@ -12,6 +12,7 @@
 #include "client/groups.h"
 #include "client/instance_driver.h"
 #include "client/verdict.h"
+#include "protocol/request_rules.h"
 #include "protocol/signing.h"
 
 namespace zef::client {
@@ -73,18 +74,33 @@ Outcome<void> without_certificate(const RequestOrder& order, Failure why) {
                     "the account",
                     request.account.text(), who_signed(order.approved.has_value()), request.sequence_number.value()));
   if (why.kind == FailureKind::out_of_date) return {};  // another client was faster
-  return std::unexpected(std::move(why));
+  return std::unexpected(why.kind == FailureKind::insufficient_funds ? as_undecided(std::move(why)) : std::move(why));
+}
+
+Task<Outcome<void>> execute_other(QuorumDriver& quorum, Request request, Certificate certificate) {
+  ZEF_CO_TRY(co_await quorum.execute(std::move(certificate)));
+  log::info("client", "finished an operation that another copy of this wallet started: account={} number={}",
+            request.account.text(), request.sequence_number.value());
+  co_return Outcome<void>{};
+}
+
+// Whether time or the end of a rival request may remove the obstacle.
+bool may_pass(const Failure& why) {
+  return why.kind == FailureKind::unavailable || why.kind == FailureKind::other_pending ||
+         why.kind == FailureKind::insufficient_funds || why.kind == FailureKind::not_found ||
+         (why.refusal && std::holds_alternative<WrongEpoch>(*why.refusal));
 }
 
 }  // namespace
 
-// How the account stands, before anything new is signed. What more than f weight has voted for is finished; what fewer
-// have is given time, as somebody may be at it, and then left behind: it cannot stand in the way of a claim.
-Task<Outcome<void>> AccountDriver::look_around() {
+// Reads the account before anything new is signed, and finishes the request that more than f weight has voted for. A
+// request with fewer votes is given time, as another copy may be claiming it, and is then taken as abandoned.
+Task<Outcome<void>> AccountDriver::look_around(Abandoned abandoned) {
   constexpr int others_max = 16;
   const MonotonicTime give_up = quorum_.executor().now() + quorum_.options().credit_time_max;
   Backoff delays(quorum_.options().retry_delay_min, quorum_.options().retry_delay_max);
-  bool claimed = false;
+  std::optional<SequenceNumber> tried;  // by complete_abandoned()
+  Outcome<void> completed;
   for (int others = 0;;) {
     ZEF_CO_TRY_ASSIGN(auto& summary, co_await quorum_.query_account(uid()));
     if ((key_ || membership_) && summary.owner && !acts_for(summary.owner) && summary.next >= chain_.next) {
@@ -92,21 +108,73 @@ Task<Outcome<void>> AccountDriver::look_around() {
       ZEF_CO_TRY(co_await adopt(std::move(summary)));
       co_return Outcome<void>{};
     }
+    const bool has_minority = has_votes(summary) && !summary.pending;
+    if (has_minority && quorum_.executor().now() < give_up) {
+      co_await sleep_for(quorum_.executor(), delays.take());
+      continue;
+    }
+    // First, because moving the account discloses these orders and ends the votes that lead to them.
+    if (has_minority && abandoned == Abandoned::complete && acts_for(summary.owner) && tried != summary.next &&
+        others++ < others_max) {
+      tried = summary.next;
+      completed = co_await complete_abandoned(std::move(summary));
+      continue;
+    }
     ZEF_CO_TRY_ASSIGN(const auto& split, co_await leave_split_votes(summary, delays, give_up));
     if (split) continue;
-    const bool begun = has_votes(summary);
-    const bool waited = quorum_.executor().now() >= give_up;
     if (summary.pending && (owned() || membership_) && others++ < others_max) {
       ZEF_CO_TRY(co_await finish_other(std::move(summary)));
-    } else if (begun && waited && membership_ && summary.owner == group_key_ && !std::exchange(claimed, true)) {
-      co_await claim_begun(std::move(summary));
-    } else if (!begun || waited) {
-      ZEF_CO_TRY(co_await adopt(std::move(summary)));
-      co_return Outcome<void>{};
+      continue;
+    }
+    if (!completed && tried == summary.next) co_return completed;
+    ZEF_CO_TRY(co_await adopt(std::move(summary)));
+    co_return Outcome<void>{};
+  }
+}
+
+Task<std::vector<RequestOrder>> AccountDriver::held_orders(AccountSummary found) {
+  const NetworkId& network = quorum_.network().id;
+  const protocol::Asking asking{uid(), found.next};
+  AskPending query = membership_ && found.owner == group_key_
+                         ? ask_pending(network, membership_->group, asking, membership_->keys.front()).value()
+                         : ask_pending(network, asking, *key_);
+  co_return co_await quorum_.pending_orders(std::move(query), std::move(found));
+}
+
+// Any holder of two valid orders for one number can freeze the account, so the first is completed instead of signing a
+// second. Fails if a new order would fare no better.
+Task<Outcome<void>> AccountDriver::complete_abandoned(AccountSummary found) {
+  if (mutant("abandoned_order_ignored")) co_return Outcome<void>{};
+  std::vector<RequestOrder> orders = co_await held_orders(found);
+  const AccountFacts facts{found.owner, found.proven_balance, found.next, found.head};
+  std::erase_if(orders, [&](const RequestOrder& order) {
+    return (!order.approved && !completes_when_abandoned(order.request)) ||
+           order.request.epoch > quorum_.network().epoch || !check_operation(quorum_.network(), facts, order.request);
+  });
+  bool is_votable = false;  // some order is, at every validator without another vote
+  for (RequestOrder& order : orders) {
+    if (const auto* lock = std::get_if<LockInto>(&order.request.operation)) {
+      InstanceDriver instances(quorum_);
+      if (auto start = co_await instances.start_proof(lock->instance)) order.proof = std::move(*start);
+    } else if (order.request.epoch < quorum_.network().epoch) {
+      ZEF_CO_TRY(co_await leave_old_votes());
     } else {
-      co_await sleep_for(quorum_.executor(), delays.take());
+      is_votable = true;
     }
   }
+  for (const bool insist : {false, true})
+    for (const RequestOrder& order : orders) {
+      auto certificate = co_await quorum_.claim_and_submit(order, insist);
+      if (!certificate && certificate.error().kind == FailureKind::out_of_date) co_return Outcome<void>{};
+      if (!certificate) continue;
+      if (std::holds_alternative<Lock>(certificate->value.kind)) co_return Outcome<void>{};
+      co_return co_await execute_other(quorum_, order.request, std::move(*certificate));
+    }
+  if (!is_votable) co_return Outcome<void>{};
+  co_return failed(
+      FailureKind::unavailable,
+      fmt::format("operation {} of account {} was signed elsewhere and has no quorum yet; nothing new was signed",
+                  found.next.value(), uid().text()));
 }
 
 // Votes count in one epoch, so in a later one the account may go on (E5).
@@ -165,7 +233,7 @@ Task<std::optional<Request>> AccountDriver::signed_elsewhere(AccountSummary foun
 // request again binds the account to nothing new.
 Task<std::optional<RequestOrder>> AccountDriver::order_elsewhere(AccountSummary found) {
   if (membership_ && found.owner == group_key_) {
-    auto orders = co_await orders_of_members(std::move(found));
+    auto orders = co_await held_orders(std::move(found));
     if (!orders.empty()) co_return std::move(orders.front());
   } else if (auto request = co_await signed_elsewhere(std::move(found))) {
     co_return sign(std::move(*request));
@@ -188,12 +256,9 @@ Task<Outcome<void>> AccountDriver::finish_other(AccountSummary found) {
     if (now && now->pending != hash_of(quorum_.network().id, request)) co_return Outcome<void>{};
   }
   if (std::holds_alternative<LockInto>(request.operation)) co_return co_await finish_other_lock(*other);
-  auto certificate = co_await quorum_.submit(*other);
+  auto certificate = co_await quorum_.claim_and_submit(*other, true);
   if (!certificate) co_return without_certificate(*other, std::move(certificate.error()));
-  ZEF_CO_TRY(co_await quorum_.execute(std::move(*certificate)));
-  log::info("client", "finished an operation that another copy of this wallet started: account={} number={}",
-            uid().text(), request.sequence_number.value());
-  co_return Outcome<void>{};
+  co_return co_await execute_other(quorum_, request, std::move(*certificate));
 }
 
 // A lock that can no longer take part in a confirmation becomes a Skip: by a late certificate once the account has left the
@@ -210,7 +275,7 @@ Task<Outcome<void>> AccountDriver::finish_other_lock(RequestOrder order) {
                          late ? ", or wait for the sweep of the network's new epoch" : ""));
   if (mutant("restored_lock_stays")) co_return locked;
   Outcome<Certificate> certificate = locked;
-  if (late) certificate = co_await quorum_.in(newest).submit(order);
+  if (late) certificate = co_await quorum_.in(newest).claim_and_submit(order, true);
   std::optional<Proof> skip;
   if (!certificate && certificate.error().kind != FailureKind::out_of_date) {
     InstanceDriver instances(quorum_);
@@ -219,10 +284,10 @@ Task<Outcome<void>> AccountDriver::finish_other_lock(RequestOrder order) {
     if (!place || view.decision() != Decision(Aborted{})) co_return locked;
     if (late) {
       (void)co_await quorum_.bring_into_newest(uid(), view.decided);
-      certificate = co_await quorum_.in(newest).submit(order);
+      certificate = co_await quorum_.in(newest).claim_and_submit(order, true);
     } else if (!view.locks[*place]) {
       order.proof = view.start;
-      certificate = co_await quorum_.in(newest).submit(order);
+      certificate = co_await quorum_.in(newest).claim_and_submit(order, true);
       if (certificate) view.locks[*place] = *certificate;
     }
     if (!late || !certificate) skip = decided_proof(view, *place);
@@ -235,16 +300,19 @@ Task<Outcome<void>> AccountDriver::finish_other_lock(RequestOrder order) {
   co_return Outcome<void>{};
 }
 
-// Until the pending request may be sent to all. Fails when another one has its number, or nobody answers in time.
-Task<Outcome<void>> AccountDriver::claim_number() {
-  if (mutant("claim_nothing")) co_return Outcome<void>{};
+// The certificate of the pending request, which may have rivals. Fails with out_of_date once its number is used.
+Task<Outcome<Certificate>> AccountDriver::race_for_number() {
   const MonotonicTime began = quorum_.executor().now();
   const MonotonicTime insist = began + quorum_.options().yield_time;
   const MonotonicTime give_up = began + quorum_.options().operation_time_max;
   Backoff delays(quorum_.options().retry_delay_min, quorum_.options().retry_delay_max);
   if (pending_->request.epoch < quorum_.network().epoch && !pending_lock()) ZEF_CO_TRY(co_await leave_old_votes());
   bool repaired = false;
-  while (!co_await quorum_.claim(*pending_, quorum_.executor().now() >= insist)) {
+  bool finished_other = false;
+  bool all_moved = false;
+  while (true) {
+    auto certificate = co_await quorum_.claim_and_submit(*pending_, quorum_.executor().now() >= insist);
+    if (certificate || !may_pass(certificate.error())) co_return certificate;
     // What still blocks after other copies had their time may be a request that only a few validators have executed, or a
     // bound at a few (E12).
     const bool repairs = quorum_.executor().now() >= insist && !std::exchange(repaired, true);
@@ -256,21 +324,31 @@ Task<Outcome<void>> AccountDriver::claim_number() {
     const Request& ours = pending_->request;
     auto summary = co_await quorum_.query_account(uid());
     if (summary && summary->next > ours.sequence_number)
-      co_return co_await settle_refused({FailureKind::out_of_date,
-                                         fmt::format("account {} was changed by another wallet", uid().text()),
-                                         std::nullopt});
+      co_return failed(FailureKind::out_of_date, fmt::format("account {} was changed by another wallet", uid().text()));
+    // Two abandoned orders may each hold one of the votes that ours needs.
+    if (repairs && summary && Votes(quorum_.network().committee, *summary).are_split() && !summary->pending &&
+        acts_for(summary->owner)) {
+      (void)co_await complete_abandoned(std::move(*summary));
+      continue;
+    }
+    // WrongEpoch from validators that have all moved the account: the request has missed its late window (E6).
+    if (summary && !has_votes(*summary) && certificate.error().kind == FailureKind::invalid) {
+      if (all_moved) co_return certificate;
+      all_moved = co_await quorum_.bring_into_newest(uid()) == quorum_.voters();
+    }
     ZEF_CO_TRY_ASSIGN(const auto& split,
                       summary ? co_await leave_split_votes(*summary, delays, insist) : Outcome<bool>(false));
     if (split) continue;
     if (summary && summary->pending && *summary->pending != hash_of(quorum_.network().id, ours)) {
-      ZEF_CO_TRY(co_await finish_other(std::move(*summary)));
-    } else if (!repairs && quorum_.executor().now() >= give_up) {  // a faulty validator can prolong the repair
-      co_return failed(FailureKind::unavailable,
-                       summary ? "too few validators vote for the operation" : summary.error().message);
+      if (auto other = co_await finish_other(std::move(*summary)); !other)
+        co_return std::unexpected(as_undecided(std::move(other.error())));
+      if (!std::exchange(finished_other, true)) continue;
     }
+    // A faulty validator can prolong the repair, so one attempt follows it unless the network is down.
+    if ((!repairs || !summary) && quorum_.executor().now() >= give_up)
+      co_return std::unexpected(as_undecided(std::move(certificate.error())));
     co_await sleep_for(quorum_.executor(), delays.take());
   }
-  co_return Outcome<void>{};
 }
 
 }  // namespace zef::client

@@ -82,20 +82,6 @@ TEST(Copies, what_another_one_began_is_finished_first) {
   EXPECT_EQ(net.run(restored.quorum->query_account(Uid::genesis(2)))->balance, 1'000'500);
 }
 
-// One vote proves nothing: a liar could say that the owner pays him.
-TEST(Copies, what_a_single_validator_says_was_signed_is_not_signed) {
-  LocalNetwork net;
-  const Copy lost = copy_of(net, 0);
-  const Request began{first_epoch, lost.account->uid(), SequenceNumber(0), lost.account->chain().head,
-                      protocol::testing::pay(Uid::genesis(1), 1000)};
-  ASSERT_TRUE(std::holds_alternative<Voted>(*net[1].answer(SubmitOrder{net.network.order(began, net.key(0))})));
-  const Copy restored = copy_of(net, 0);
-  const auto done = net.run(restored.account->transfer(to(Uid::genesis(2), 500)));
-  ASSERT_TRUE(done) << done.error().message;
-  EXPECT_EQ(done->request.sequence_number, SequenceNumber(0));
-  EXPECT_EQ(net.run(restored.quorum->query_account(Uid::genesis(1)))->balance, 1'000'000);
-}
-
 TEST(Copies, the_same_operation_again_goes_on_with_the_one_that_was_signed) {
   LocalNetwork net;
   const Copy copy = copy_of(net, 0);

@@ -8,7 +8,6 @@
 
 #include "base/log.h"
 #include "client/standings.h"
-#include "protocol/group.h"
 #include "protocol/request_rules.h"
 
 namespace zef::client {
@@ -56,29 +55,6 @@ bool may_be_refuted(const Committee& committee, const StandingsQuery& query) {
   return !claims.empty() && claims.rbegin()->second <= committee.faulty_max();
 }
 
-// The members of that committee whose standings are missing.
-std::vector<std::string> unheard(const QuorumDriver::Impl& committee, const StandingsQuery& query) {
-  std::vector<std::string> names;
-  for (const auto& validator : committee.validators)
-    if (validator->weight() > 0 && !query.standings.contains(validator->index()))
-      names.push_back(validator->info().name);
-  return names;
-}
-
-// Whether the validator voted, for this order or for a conflicting one.
-Task<bool> ask_once(ValidatorConnection& validator, Query order, Duration time, std::optional<Refusal>& conflict) {
-  const auto answer = co_await validator.ask(std::move(order), time);
-  const auto* refused = answer ? std::get_if<Refused>(&*answer) : nullptr;
-  const bool conflicts = refused != nullptr && std::holds_alternative<PreviousRequestPending>(refused->why);
-  if (conflicts) conflict = refused->why;
-  co_return conflicts || (answer && std::holds_alternative<Voted>(*answer));
-}
-
-struct ConflictQuery : Broadcast {
-  using Broadcast::Broadcast;
-  std::optional<Refusal> conflict;
-};
-
 Task<bool> bring_one_into(QuorumDriver::Impl& driver, ValidatorConnection& validator, Uid account) {
   const MonotonicTime deadline = driver.executor.now() + driver.options.operation_time_max;
   if (!co_await driver.teach(validator)) co_return false;
@@ -99,22 +75,6 @@ Task<bool> ask_epochs(QuorumDriver::Impl& driver, ValidatorConnection& validator
   // A release without epochs answers Malformed. Other refusals say nothing about epochs.
   const auto* refused = std::get_if<Refused>(&*answer);
   co_return refused == nullptr || std::holds_alternative<Malformed>(refused->why);
-}
-
-// An owner who signed several requests may have taken the vote of at most f weight away from this one. If a Byzantine member
-// withholds its vote too, no retry helps: that is reported as a conflict, so that the two cannot hold up a sweep.
-Task<Outcome<Certificate>> submit_bound(QuorumDriver::Impl& driver, RequestOrder order) {
-  auto certificate = co_await driver.submit(order);
-  if (certificate || certificate.error().kind != FailureKind::unavailable) co_return certificate;
-  const auto query = std::make_shared<ConflictQuery>(driver.executor);
-  driver.broadcast(*query, QuorumDriver::Impl::Whom::all, [&](auto& validator) {
-    return ask_once(validator, SubmitOrder{order}, driver.options.query_time_max, query->conflict);
-  });
-  co_await query->wait(driver.executor.now() + driver.options.operation_time_max);
-  if (!query->conflict || query->weight() < driver.network.committee.quorum()) co_return certificate;
-  certificate = co_await driver.submit(order);
-  if (certificate || certificate.error().kind != FailureKind::unavailable) co_return certificate;
-  co_return failed(FailureKind::other_pending, describe(*query->conflict), query->conflict);
 }
 
 }  // namespace
@@ -359,46 +319,6 @@ Task<std::vector<Refusal>> QuorumDriver::Impl::holds_on(Uid account) {
   const auto query = previous->ask_standings(account, std::nullopt);
   co_await query->wait(query->deadline);
   co_return query->holds;
-}
-
-Task<Outcome<bool>> QuorumDriver::Impl::finish_bound(Uid account) {
-  if (previous == nullptr) co_return false;
-  const auto query = previous->ask_standings(account, std::nullopt);
-  ZEF_CO_TRY(co_await bring_all_into(account, std::nullopt, true));
-  ZEF_CO_TRY_ASSIGN(const auto& state, co_await query_account(account));
-  // Only what more than f weight is bound to: any other request could split the votes for one that its owner sends now.
-  if (!state.pending || !state.owner) co_return false;
-  std::optional<RequestOrder> bound;
-  for (const auto& [index, standing] : query->standings)
-    for (const RequestOrder& order : standing.standing.pending)
-      if (!bound && order.owner == *state.owner && hash_of(network.id, order.request) == *state.pending &&
-          is_authorised(network.id, caches.clients, order))
-        bound = order;
-  if (!bound && query->weight() < previous->network.committee.quorum())
-    co_return failed(FailureKind::unavailable, "too few validators of the previous epoch report what they voted for");
-  if (!bound) co_return false;  // a request of this epoch, which its owner is finishing
-  Weight for_others = 0;
-  for (const auto& [index, answer] : state.answers)
-    if (answer.next == state.next && answer.pending && answer.pending != state.pending)
-      for_others += network.committee.find(index)->weight;
-  if (for_others > network.committee.faulty_max())
-    co_return failed(FailureKind::other_pending,
-                     "the account's owner has split the votes among several requests for one sequence number");
-  if (for_others > 0) {  // that member had no bound, so the standings that are still missing may lift it everywhere
-    co_await query->wait(query->deadline);
-    (void)co_await bring_all_into(account, std::nullopt, true);
-    if (const auto now = co_await query_account(account); now && now->pending != state.pending) co_return false;
-  }
-  auto certificate = co_await submit_bound(*this, std::move(*bound));
-  if (!certificate && certificate.error().kind == FailureKind::out_of_date) co_return false;  // the owner was faster
-  if (const auto names = unheard(*previous, *query); !certificate && certificate.error().refusal && !names.empty())
-    co_return failed(FailureKind::unavailable,
-                     fmt::format("only the standing of {} in epoch {} can still free the account",
-                                 fmt::join(names, " or "), previous->network.epoch.value()),
-                     std::move(certificate.error().refusal));
-  if (!certificate) co_return std::unexpected(std::move(certificate.error()));
-  ZEF_CO_TRY(co_await execute(std::make_shared<const Proof>(Proof{account, {}, std::move(*certificate), {}})));
-  co_return true;
 }
 
 }  // namespace zef::client

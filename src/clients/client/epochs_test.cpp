@@ -156,15 +156,15 @@ struct ClientSplitVotes : ClientEpochs {
   [[nodiscard]] Balance received() { return net[0].account(net.network.uid(1))->balance - 1'000'000; }
 };
 
-TEST_F(ClientSplitVotes, are_forgotten_in_the_next_epoch_when_none_was_certified) {
+TEST_F(ClientSplitVotes, end_in_the_next_epoch_with_any_one_when_none_was_certified) {
   vote(10, {0});
   vote(20, {1});
   vote(30, {2});
   expect_refused(FailureKind::other_pending, "can pay again in the network's next epoch");
   announce(net.change({}, FeeSchedule{.base = 2}), 0);
   pay(*alice);
-  EXPECT_EQ(next(0), SequenceNumber(1));
-  EXPECT_EQ(received(), 5);
+  EXPECT_EQ(next(0), SequenceNumber(2));
+  EXPECT_TRUE((std::set<Balance>{15, 25, 35}.contains(received())));
 }
 
 TEST_F(ClientSplitVotes, end_in_the_next_epoch_with_the_one_that_may_be_certified) {
@@ -434,7 +434,7 @@ TEST_F(ClientNarrowing, frees_the_account_of_a_program_that_signs_without_lookin
 TEST_F(ClientNarrowing, is_done_by_a_sweep_for_owners_who_are_away) {
   const SweepReport report = sweep();
   EXPECT_TRUE(report.stuck.empty() && report.unfinished.empty());
-  EXPECT_EQ(report.finished, 0U);
+  EXPECT_EQ(report.finished, 1U);
   for (const std::size_t i : {0, 1, 2, 3}) EXPECT_FALSE(net[i].account(alice->uid())->pending);
 }
 

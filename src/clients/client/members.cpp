@@ -4,7 +4,6 @@
 #include <fmt/core.h>
 
 #include "client/groups.h"
-#include "client/instance_driver.h"
 #include "client/tags.h"
 #include "protocol/signing.h"
 
@@ -121,33 +120,10 @@ RequestOrder AccountDriver::approve_alone(Request request, std::optional<Proof> 
 
 // An order that validators refuse blocks nothing there, so it must not keep this member from approving another one. The
 // approval stays on record (S6). A member that signs alone has no other record than the order, and keeps it.
-Task<Outcome<void>> AccountDriver::drop_refused(Failure why) {
-  const bool refused = why.kind == FailureKind::invalid || why.kind == FailureKind::insufficient_funds;
-  if (refused && is_member() && !membership_->suffices() &&
+Task<void> AccountDriver::drop_refused() {
+  if (is_member() && !membership_->suffices() &&
       (storage_ == nullptr || co_await storage_->drop_order(pending_->request)))
     forget_pending();
-  co_return std::unexpected(std::move(why));
-}
-
-Task<std::vector<RequestOrder>> AccountDriver::orders_of_members(AccountSummary found) {
-  const NetworkId& network = quorum_.network().id;
-  AskPending query = ask_pending(network, membership_->group, {uid(), found.next}, membership_->keys.front()).value();
-  co_return co_await quorum_.pending_orders(std::move(query), std::move(found));
-}
-
-// A copy of a key leaves behind what few validators have voted for. A member must not, as its next order would be a second
-// complete one for this number. Once claimed, the order has more than f weight and is finished like any other.
-Task<void> AccountDriver::claim_begun(AccountSummary found) {
-  std::vector<RequestOrder> orders = co_await orders_of_members(std::move(found));
-  for (RequestOrder& order : orders) {
-    const auto* lock = std::get_if<LockInto>(&order.request.operation);
-    if (lock == nullptr) continue;
-    InstanceDriver instances(quorum_);
-    if (auto start = co_await instances.start_proof(lock->instance)) order.proof = std::move(*start);
-  }
-  for (const bool insist : {false, true})
-    for (const RequestOrder& order : orders)
-      if (co_await quorum_.claim(order, insist)) co_return;
 }
 
 }  // namespace zef::client

@@ -1,5 +1,5 @@
-// S4: the orders that validators keep for the next operation of a shared account. An order proves itself by its
-// approvals, so one validator's response is enough.
+// S4: the orders that validators keep for the next operation of an account. An order proves itself by its signature
+// or approvals, so one validator's response is enough.
 #include "client/quorum_impl.h"
 #include "protocol/group.h"
 #include "protocol/request_rules.h"
@@ -38,7 +38,11 @@ Task<std::vector<RequestOrder>> QuorumDriver::pending_orders(AskPending query, A
   if (found.pending)  // an honest validator has it, and may be the slowest
     co_await asked->wait(deadline, [&] { return asked->orders.contains(*found.pending); });
   else
-    co_await asked->wait_for_weight(driver.network.committee.quorum(), deadline, options().straggler_time);
+    co_await asked->wait_for_weight(driver.network.committee.quorum(), deadline, options().standing_time, [&] {
+      return std::ranges::all_of(found.answers, [&](const auto& answer) {
+        return !answer.second.pending || asked->orders.contains(*answer.second.pending);
+      });
+    });
   std::vector<RequestOrder> orders;
   for (const auto& [hash, order] : asked->orders)
     if (!found.pending || hash == *found.pending) orders.push_back(order);

@@ -50,6 +50,11 @@ ValidatorConnection& QuorumDriver::validator(std::size_t index) { return *now().
 
 namespace {
 
+// Such a lock is offered to its own committee first: in a later epoch it only skips its number.
+bool is_earlier_lock(const RequestOrder& order, const Network& network) {
+  return std::holds_alternative<LockInto>(order.request.operation) && order.request.epoch < network.epoch;
+}
+
 // What failed with a committee is tried again with the next one, if there is one by then.
 template <class Now, class Ask>
 auto with_newest(Now now, Ask ask) -> decltype(ask(now())) {
@@ -69,14 +74,24 @@ Task<BatchSignature> QuorumDriver::sign(const crypto::SigningKey& key, const Req
   return impl_->signer.sign(key, signing_leaf(impl_->network.id, request));
 }
 Task<Outcome<Certificate>> QuorumDriver::submit(RequestOrder order) {
-  // A lock is worth something in its own epoch only: later it is a skipped number.
-  if (!pinned_ && std::holds_alternative<LockInto>(order.request.operation) && order.request.epoch < network().epoch)
+  if (!pinned_ && is_earlier_lock(order, network()))
     if (auto lock = co_await in(order.request.epoch).impl_->submit(order)) co_return lock;
   co_return co_await with_newest([this]() -> Impl& { return now(); }, [&](Impl& it) { return it.submit(order); });
 }
 Task<bool> QuorumDriver::claim(RequestOrder order, bool insist) {
   co_await now().learn_at_first();
-  co_return co_await now().claim(std::move(order), insist);
+  co_return (co_await now().claim(order, insist)).has_value();
+}
+Task<Outcome<Certificate>> QuorumDriver::claim_and_submit(RequestOrder order, bool insist) {
+  co_await now().learn_at_first();
+  if (!pinned_ && is_earlier_lock(order, network()))
+    if (auto lock = co_await in(order.request.epoch).impl_->claim_and_submit(order, insist)) co_return lock;
+  co_return co_await with_newest([this]() -> Impl& { return now(); },
+                                 [&](Impl& it) { return it.claim_and_submit(order, insist); });
+}
+Task<Outcome<void>> QuorumDriver::await_funds(Uid account, SequenceNumber next, Balance needed) {
+  co_return co_await with_newest([this]() -> Impl& { return now(); },
+                                 [&](Impl& it) { return it.await_funds(account, next, needed); });
 }
 Task<std::optional<Request>> QuorumDriver::find_pending(RequestOrder question) {
   // What was signed before the account moved is told afterwards.

@@ -127,14 +127,17 @@ class QuorumDriver {
   [[nodiscard]] Task<Outcome<Certificate>> submit(RequestOrder order);
   // ---- for owners whose keys are in several places (account_driver.h)
   // Before submit(): asks for votes one validator after the other, in an order that follows from account and number
-  // alone, until more than f weight has voted for this request: true. False: somebody has voted for another one, or, to
-  // who insists, more than f weight has, or is silent.
-  // Of two requests of one number only one can get that far, and few have voted for the other; so one of them is
-  // certified, however they race. Who does not insist leaves the number to whoever was first, which spares even those.
+  // alone. Returns true once more than f weight has voted for this request. Returns false once more than f weight has
+  // not, for whatever reason; the order must then not be submitted. However copies race, one of their requests can
+  // still reach a quorum. Without `insist`, the claim also yields to the first vote for another request.
   [[nodiscard]] Task<bool> claim(RequestOrder order, bool insist);
+  // claim(), then submit() to the same committee. A claim holds in one epoch, so a new committee gets a new claim.
+  [[nodiscard]] Task<Outcome<Certificate>> claim_and_submit(RequestOrder order, bool insist);
+  // Waits until a quorum reports `needed` at sequence number `next`, and delivers missing certificates meanwhile.
+  [[nodiscard]] Task<Outcome<void>> await_funds(Uid account, SequenceNumber next, Balance needed);
   // The request that more than f weight has voted for, at the number of this order, for which nobody may ever vote.
   [[nodiscard]] Task<std::optional<Request>> find_pending(RequestOrder question);
-  // S4: the distinct orders that validators keep where a shared account stands, each with valid approvals of its owner and
+  // S4: the distinct orders that validators keep for the account's next number, each authorised by its owner and
   // without `proof`. If `found` has a pending request, only the order of that one.
   [[nodiscard]] Task<std::vector<RequestOrder>> pending_orders(AskPending query, AccountSummary found);
 
@@ -181,7 +184,8 @@ class QuorumDriver {
   // Why members of the committee before do not let the account leave their epoch, each reason once. One member's word each.
   [[nodiscard]] Task<std::vector<Refusal>> holds_on(Uid account);
   // Brings the account into the newest epoch with all standings that can be had, which narrows its bound (E12), and finishes
-  // the request that still binds it. Returns whether a request was executed. other_pending: it is bound to a pair.
+  // the request that still binds it, or else a transfer that a standing disclosed. Returns whether a request was executed.
+  // other_pending: it is bound to a pair.
   [[nodiscard]] Task<Outcome<bool>> finish_bound(Uid account);
   // E11: that more than f of a committee from that epoch on have executed this proof. not_found: a quorum has not.
   [[nodiscard]] Task<Outcome<Testimonies>> gather_testimonies(Proof proof, Epoch from);

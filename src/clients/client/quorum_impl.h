@@ -1,6 +1,6 @@
 // The inside of a QuorumDriver, for its own files only: quorum_driver.cpp (what is public), submit.cpp (votes),
 // execute.cpp (executions and the background), gathering.cpp (signed answers to both), catch_up.cpp (validators that
-// lag), queries.cpp, epochs.cpp, testimonies.cpp.
+// lag), funds.cpp, queries.cpp, epochs.cpp, open_orders.cpp, testimonies.cpp.
 //
 // Every flow that outlives one query is a root task of `scope`.
 #pragma once
@@ -56,11 +56,11 @@ struct QuorumDriver::Impl {
   void broadcast(Broadcast& query, Whom whom, const AskOne& ask);
 
   // ---- submit.cpp
-  Task<Outcome<Certificate>> submit(const RequestOrder& order);  // which outlives the task
-  Task<bool> claim(RequestOrder order, bool insist);
+  Task<Outcome<Certificate>> submit(const RequestOrder& order);       // which outlives the task
+  Task<Outcome<void>> claim(const RequestOrder& order, bool insist);  // likewise
+  Task<Outcome<Certificate>> claim_and_submit(const RequestOrder& order, bool insist);
   Task<std::optional<Request>> find_pending(RequestOrder question);
-  enum class Claimed { mine, others, silent, neither };
-  Task<Claimed> claim_one(std::shared_ptr<Submission> submission, ValidatorConnection& validator);
+  Task<Asked<void>> claim_one(std::shared_ptr<Submission> submission, ValidatorConnection& validator, Duration time);
   std::shared_ptr<Submission> make_submission(const RequestOrder& order);
   void on_first_vote(const std::shared_ptr<Submission>& submission, ValidatorConnection& validator,
                      Result<Bytes> answer);
@@ -105,6 +105,9 @@ struct QuorumDriver::Impl {
   Task<std::vector<ReceivedCredit>> list_credits(ValidatorConnection& validator, Uid account, MonotonicTime deadline);
   Task<Outcome<std::size_t>> bring_up_to_date(Uid account);
 
+  // ---- funds.cpp
+  Task<Outcome<void>> await_funds(Uid account, SequenceNumber next, Balance needed);
+
   // ---- queries.cpp
   // Verified proofs that begin with request `from` and go at most to `to`; empty if nobody has it, in the committee before
   // either: which is asked by this one (`asks_for_next`), and asks no other.
@@ -145,6 +148,8 @@ struct QuorumDriver::Impl {
   }
   Task<Outcome<std::size_t>> bring_all_into(Uid account, std::optional<Certificate> aborted, bool insist);
   Task<std::vector<Refusal>> holds_on(Uid account);
+
+  // ---- open_orders.cpp
   Task<Outcome<bool>> finish_bound(Uid account);
 
   // ---- testimonies.cpp

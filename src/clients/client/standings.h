@@ -26,6 +26,13 @@ struct StandingsQuery : Broadcast {
   }
 };
 
+// The members of that committee whose standings are missing.
+[[nodiscard]] std::vector<std::string> unheard(const QuorumDriver::Impl& committee, const StandingsQuery& query);
+
+// A vote from before store format 3 lacks the owner's signature, and keeps its account in the first epoch. Sends the
+// order to the validators that hold such a vote for it, and returns whether there were any.
+Task<bool> supply_signature(QuorumDriver::Impl& driver, RequestOrder order);
+
 // Leaves out the standings with the highest `next`, one by one: they may claim more than can be shown.
 Task<Brought> show_fewer(QuorumDriver::Impl& driver, ValidatorConnection& validator, Uid account, Standings standings,
                          MonotonicTime deadline);

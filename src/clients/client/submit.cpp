@@ -1,6 +1,7 @@
 // Votes: every validator is asked until it voted, gave its last word, or time is over; a quorum ends it for all.
 #include "base/mutant.h"
 #include "client/quorum_impl.h"
+#include "client/standings.h"
 #include "protocol/votes.h"
 
 namespace zef::client {
@@ -18,6 +19,8 @@ struct Submission : Gathering {
 };
 
 namespace {
+
+constexpr int vote_helps_max = 4;  // for one validator that lags
 
 Task<Asked<Vote>> ask_for_vote(const std::shared_ptr<Submission>& submission, ValidatorConnection& validator,
                                Duration timeout) {
@@ -114,7 +117,6 @@ void QuorumDriver::Impl::on_first_vote(const std::shared_ptr<Submission>& submis
 // After a first answer that was no vote.
 Task<void> QuorumDriver::Impl::ask_again_for_vote(std::shared_ptr<Submission> submission,
                                                   ValidatorConnection& validator, Complaint complaint) {
-  constexpr int helps_max = 4;
   Backoff delays = backoff();
   int helps = 0;
   bool last_word = false;
@@ -131,7 +133,7 @@ Task<void> QuorumDriver::Impl::ask_again_for_vote(std::shared_ptr<Submission> su
       if (is_transient(refusal)) {
         submission->verdict.add_silent(describe(refusal));
         delay = std::max(delay, asked_delay(refusal));
-      } else if (helps < helps_max && co_await help_to_vote(submission, validator, refusal, helps == 0)) {
+      } else if (helps < vote_helps_max && co_await help_to_vote(submission, validator, refusal, helps == 0)) {
         if (++helps == 1) delay = Duration::zero();  // afterwards with growing delays: effects need time to travel
       } else {
         submission->verdict.add(validator.weight(), refusal);
@@ -164,44 +166,70 @@ std::shared_ptr<Submission> QuorumDriver::Impl::make_submission(const RequestOrd
   return submission;
 }
 
-Task<QuorumDriver::Impl::Claimed> QuorumDriver::Impl::claim_one(std::shared_ptr<Submission> submission,
-                                                                ValidatorConnection& validator) {
+// One validator's verified vote. `time` limits the retries and the help for a validator that lags.
+Task<Asked<void>> QuorumDriver::Impl::claim_one(std::shared_ptr<Submission> submission, ValidatorConnection& validator,
+                                                Duration time) {
   Backoff delays = backoff();
-  submission->deadline = executor.now() + options.claim_time_max;
-  for (bool helped = false;;) {
-    const auto vote = co_await ask_for_vote(submission, validator, until(submission->deadline));
-    if (vote) co_return validator.check_vote(*vote) ? Claimed::mine : Claimed::silent;
+  submission->deadline = executor.now() + time;
+  for (int helps = 0;;) {
+    auto vote = co_await ask_for_vote(submission, validator, options.claim_time_max);
+    if (vote && validator.check_vote(*vote)) co_return Asked<void>{};
+    if (vote) co_return fail(ErrorKind::corrupt, validator.info().name + " returned an invalid signature");
     const auto* refusal = std::get_if<Refusal>(&vote.error());
-    if (refusal == nullptr) co_return Claimed::silent;
-    if (std::holds_alternative<PreviousRequestPending>(*refusal)) co_return Claimed::others;
-    if (is_transient(*refusal)) {
+    bool again = refusal != nullptr && !holds_any<PreviousRequestPending>(*refusal) && !past(submission->deadline);
+    if (again && is_transient(*refusal)) {
       co_await sleep_for(executor, std::max(delays.take(rng), asked_delay(*refusal)));
-      if (past(submission->deadline)) co_return Claimed::silent;
-    } else if (std::exchange(helped, true) || !co_await help_to_vote(submission, validator, *refusal, true)) {
-      co_return Claimed::neither;
+    } else if (again) {
+      again = helps < vote_helps_max && co_await help_to_vote(submission, validator, *refusal, helps == 0);
+      if (again && helps++ > 0) co_await sleep_for(executor, delays.take(rng));  // effects need time to travel
     }
+    if (!again) co_return std::unexpected(std::move(vote.error()));
   }
 }
 
-// Why it keeps its word: let one request have got votes of more than f weight, and others' weight on the way have been
-// f at most. Another request that comes by the same validators is refused by all that voted for the first, which is
-// more than f, so it stops there; those that voted for it before are among the others.
-Task<bool> QuorumDriver::Impl::claim(RequestOrder order, bool insist) {
-  const auto pass = co_await turnstile.enter(false);
+// A request goes to a validator only while the earlier validators without a vote for it weigh at most f. All rival votes
+// are therefore among those that the last request to get a vote has passed, and that request can still reach a quorum
+// (model/claim_model.h).
+Task<Outcome<void>> QuorumDriver::Impl::claim(const RequestOrder& order, bool insist) {
+  std::optional pass(co_await turnstile.enter(false));
   const std::size_t first = shard_of(order.request.account).value() + order.request.sequence_number.value();
   const auto submission = make_submission(order);
-  Weight mine = 0, lost = 0;
-  for (std::size_t i = 0; i < validators.size(); ++i) {
+  const Weight faulty_max = network.committee.faulty_max();
+  const Weight missing_max = faulty_max + (mutant("claim_window_wide") ? 1 : 0);
+  Weight votes = 0, missing = 0;
+  bool number_may_be_used = false;
+  for (std::size_t i = 0; i < validators.size() && missing <= missing_max; ++i) {
     ValidatorConnection& validator = *validators[(first + i) % validators.size()];
     if (validator.weight() == 0) continue;
-    const Claimed claimed = co_await claim_one(submission, validator);
-    if (claimed == Claimed::others && !insist) co_return false;
-    if (claimed == Claimed::mine) mine += validator.weight();
-    if (claimed == Claimed::others || claimed == Claimed::silent) lost += validator.weight();
-    if (mine > network.committee.faulty_max()) co_return true;
-    if (lost > network.committee.faulty_max()) co_return false;
+    const auto voted =
+        co_await claim_one(submission, validator, insist ? options.query_time_max : options.claim_time_max);
+    if (voted) {
+      votes += validator.weight();
+      if (votes > faulty_max) co_return Outcome<void>{};
+      continue;
+    }
+    const auto* refusal = std::get_if<Refusal>(&voted.error());
+    if (mutant("claim_skips_refusals") && refusal != nullptr && holds_any<InsufficientFunds>(*refusal)) continue;
+    missing += validator.weight();
+    if (refusal == nullptr || is_transient(*refusal)) {
+      submission->verdict.add_silent(describe_complaint(voted.error()));
+      continue;
+    }
+    submission->verdict.add(validator.weight(), *refusal);
+    number_may_be_used |= may_be_ahead(*refusal, order.request);
+    if (!insist && holds_any<PreviousRequestPending>(*refusal)) break;
   }
-  co_return true;  // they refuse it for other reasons, which submit() tells
+  pass.reset();  // an execution needs one of its own
+  if (number_may_be_used && !submission->verdict.decided()) co_await end_if_number_is_used(*this, submission);
+  co_return std::unexpected(submission->verdict.without_quorum("voted for the operation"));
+}
+
+Task<Outcome<Certificate>> QuorumDriver::Impl::claim_and_submit(const RequestOrder& order, bool insist) {
+  if (mutant("claim_nothing")) co_return co_await submit(order);
+  auto claimed = co_await claim(order, insist);
+  if (!claimed && co_await supply_signature(*this, order)) claimed = co_await claim(order, insist);
+  ZEF_CO_TRY(std::move(claimed));
+  co_return co_await submit(order);
 }
 
 Task<std::optional<Request>> QuorumDriver::Impl::find_pending(RequestOrder question) {

@@ -17,7 +17,7 @@ namespace zef::client {
 struct SweepReport {
   std::uint64_t moved = 0;
   std::uint64_t ended = 0;     // instances that nobody had decided
-  std::uint64_t finished = 0;  // requests that bound their accounts (E5)
+  std::uint64_t finished = 0;  // requests that bound their accounts (E5), or that standings disclosed
   struct Left {
     Uid account;
     std::string why;
@@ -39,8 +39,8 @@ class Sweeper {
   struct Options {
     double accounts_per_second = 0;  // 0: as fast as it goes
     std::size_t at_once = 64;
-    const crypto::SigningKey* member = nullptr;  // of a validator, to end instances that nobody decides
-    Duration instance_time_max = std::chrono::seconds(30);
+    const crypto::SigningKey* member = nullptr;             // of a validator, to end instances that nobody decides
+    Duration instance_time_max = std::chrono::seconds(30);  // for which a round may be overdue
     std::function<void(const SweepReport&)> progress = {};
   };
   Sweeper(QuorumDriver& quorum, Options options)

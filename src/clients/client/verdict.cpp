@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "base/mutant.h"
+
 namespace zef::client {
 namespace {
 
@@ -42,6 +44,11 @@ struct KindOf {
 }  // namespace
 
 FailureKind kind_of(const Refusal& refusal) { return std::visit(KindOf{}, refusal); }
+
+Failure as_undecided(Failure why) {
+  if (!mutant("refusal_is_failure")) why.kind = FailureKind::unavailable;
+  return why;
+}
 
 void Verdict::add(Weight weight, const Refusal& refusal) {
   for (Reason& reason : reasons_)

@@ -17,6 +17,9 @@ using Weight = unsigned __int128;
 // What a refusal means for the operation, once it is believed.
 [[nodiscard]] FailureKind kind_of(const Refusal& refusal);
 
+// The failure to report for an order that is signed and may still be executed.
+[[nodiscard]] Failure as_undecided(Failure why);
+
 class Verdict {
  public:
   explicit Verdict(const Network& network) : network_(&network) {}

@@ -258,8 +258,9 @@ class Rekey {
       if (failure == failures_.end() || failure->second.kind != FailureKind::insufficient_funds ||
           payments.size() == tagged_payments_max)
         continue;
-      const Balance missing =
-          std::max({owner_change_fee(impl_.network, view.uid) - view.chain.balance, least, Balance{1}});
+      const Balance fee = owner_change_fee(impl_.network, view.uid);
+      // A balance that covers the fee has not reached a quorum, or the account would have moved.
+      const Balance missing = std::max({view.chain.balance >= fee ? fee : fee - view.chain.balance, least, Balance{1}});
       payments.push_back({Account{view.uid}, Amount(static_cast<std::uint64_t>(missing)), {}});
       sum += missing;
     }

@@ -17,6 +17,16 @@ class References : public ::testing::Test {
     return static_cast<std::uint64_t>(1'000'000 - net.run(alice.quorum().query_account(a))->balance);
   }
 
+  void abandon_after_one_vote(const std::string& reference, std::uint64_t amount) {
+    for (const auto& validator : net.validators) validator->set_delays([] { return std::chrono::microseconds(400); });
+    {
+      TaskScope scope;
+      const Running running(scope, alice->transfer_once(a, to(b, amount), reference));
+      while (!alice->find_reference(reference)->has_value()) net.executor.advance(std::chrono::microseconds(10));
+    }
+    alice.restart();
+  }
+
   static constexpr std::uint64_t tag = 1;  // the unit that a tag burns
   zef::testing::TempFolder folder;
   LocalNetwork net;
@@ -92,24 +102,15 @@ TEST_F(References, pay_once_after_a_crash_at_any_moment) {
 
 // Killed when it had just signed; then a copy of the wallet was faster.
 TEST_F(References, pay_with_the_next_number_if_a_copy_won_that) {
-  for (std::size_t i = 0; i < net.validators.size(); ++i)
-    net[i].set_delays([] { return std::chrono::microseconds(400); });
-  {
-    TaskScope scope;
-    const Running running(scope, alice->transfer_once(a, to(b, 300), "invoice 7"));
-    while (!running.done() && !alice->find_reference("invoice 7")->has_value())
-      net.executor.advance(std::chrono::microseconds(10));
-    ASSERT_FALSE(running.done());
-  }
-  alice.restart();
+  abandon_after_one_vote("invoice 7", 300);
   const auto quorum = net.driver();
   const auto copy = net.account(*quorum, 0);
   copy->share();
-  ASSERT_TRUE(net.run(copy->transfer(to(c, 1))));
+  ASSERT_TRUE(net.run(copy->run(Skip{})));  // any other operation would complete the abandoned payment
   const auto done = pay("invoice 7", 300);
   ASSERT_TRUE(done) << done.error().message;
   EXPECT_EQ(done->request.sequence_number, SequenceNumber(1));
-  EXPECT_EQ(paid(), 301U + tag);
+  EXPECT_EQ(paid(), 300U + tag);
 }
 
 TEST_F(References, take_over_the_same_payment_that_was_signed_without_one) {
@@ -157,17 +158,18 @@ TEST_F(References, pay_once_from_a_backup_whenever_the_original_was_lost) {
   }
 }
 
-TEST_F(References, do_not_name_the_request_that_won_their_number) {
+TEST_F(References, pay_once_if_a_copy_has_completed_the_abandoned_order) {
   Person copy(alice, folder / "copy");
-  {
-    TaskScope scope;
-    for (std::size_t i = 0; i < net.validators.size(); ++i)
-      net[i].set_delays([] { return std::chrono::microseconds(400); });
-    const Running running(scope, alice->transfer_once(a, to(b, 300), "invoice 7"));
-    while (!alice->find_reference("invoice 7")->has_value()) net.executor.advance(std::chrono::microseconds(10));
-  }
-  alice.restart();
+  abandon_after_one_vote("invoice 7", 300);
   ASSERT_TRUE(net.run(copy->transfer(a, to(c, 1))));
+  EXPECT_EQ(pay("invoice 7", 300).value().request.sequence_number, SequenceNumber(0));
+  EXPECT_EQ(net[0].account(a)->next, SequenceNumber(2));
+}
+
+TEST_F(References, do_not_name_the_request_that_won_their_number) {
+  abandon_after_one_vote("invoice 7", 300);
+  const auto quorum = net.driver();
+  ASSERT_TRUE(net.run(net.account(*quorum, 0)->transfer(to(c, 1))));  // without looking for other orders
   ASSERT_TRUE(net.run(alice->sync(a)));
   EXPECT_FALSE(alice->find_reference("invoice 7").value());
   EXPECT_EQ(pay("invoice 7", 300).value().request.sequence_number, SequenceNumber(1));

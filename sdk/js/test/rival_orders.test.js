@@ -1,0 +1,72 @@
+// Races for one sequence number, in which no late payout and no abandoned order may freeze the account.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { signOrder } from "../src/copies.js";
+import { alice, Committee, payment, refuse, transfer } from "./committee.js";
+
+const basic = { from: "0", key: alice, to: "1", amount: 50n, save() {} };
+
+test("a claim stops after more than f refusals, and its order stays pending", async () => {
+  const client = await Committee.make();
+  const asked = new Set();
+  const lacksFunds = refuse({ InsufficientFunds: { balance: 0n, needed: 1n } });
+  client.faults = [0, 1, 2, 3].map((validator) => (query) => query.SubmitOrder && asked.add(validator) && lacksFunds);
+  let saved;
+  await assert.rejects(client.pay({ ...basic, save: (order) => (saved = order) }), { name: "Refused" });
+  assert.equal(asked.size, 2);
+  client.faults = [];
+  assert.ok((await client.finish(saved)).proof);
+});
+
+test("nothing is signed until a quorum has the funds", async () => {
+  const client = await Committee.make({ timeout: 500 });
+  let poorReads = Infinity;
+  const poor = (validator) => (query) =>
+    query.QueryAccount?.account === "0" && poorReads-- > 0
+      ? client.state(validator, "0", query.QueryAccount.nonce, { balance: 0n })
+      : undefined;
+  client.faults = [poor(0), poor(1)];
+  await assert.rejects(client.pay({ ...basic, save: assert.fail }), {
+    name: "NotPossible",
+    message: /not reached a quorum/,
+  });
+  [client.timeout, poorReads] = [20_000, 20];
+  await client.pay({ ...basic, save: () => assert.ok(poorReads < 0) });
+});
+
+/** A client whose validator 3 has voted for an order that another copy of the key abandoned. */
+async function abandoned(operation, edit = (order) => order) {
+  const client = await Committee.make();
+  const request = { epoch: 0n, account: "0", sequence_number: 0n, previous: client.network.id, operation };
+  const order = edit(await signOrder(client, alice, request));
+  const pending = await client.network.hashOf(order.request);
+  client.faults[3] = ({ QueryAccount, AskPending }) => {
+    if (client.proofs["0"]) return undefined;
+    if (QueryAccount?.account === "0") return client.state(3, "0", QueryAccount.nonce, { pending });
+    return AskPending?.member === 0 ? { PendingOrder: { order } } : undefined;
+  };
+  return client;
+}
+
+test("an abandoned transfer is completed before another order is signed", async () => {
+  const client = await abandoned(transfer(payment("2", 7n)));
+  assert.equal((await client.pay(basic)).request.sequence_number, 1n);
+});
+
+test("a skip cancels an abandoned transfer", async () => {
+  const client = await abandoned(transfer(payment("2", 7n)));
+  const { request } = await client.run({ account: "0", key: alice, operation: () => ({ Skip: {} }), save() {} });
+  assert.equal(request.sequence_number, 0n);
+});
+
+test("an order that is invented, invalid, unfunded or names a key is not completed", async () => {
+  const invent = (order) => ({ ...order, request: { ...order.request, operation: transfer(payment("2", 900n)) } });
+  for (const client of [
+    await abandoned({ Skip: {} }, invent),
+    await abandoned(transfer(payment("2", 0n))),
+    await abandoned(transfer(payment("2", 10n ** 7n))),
+    await abandoned({ ChangeOwner: { new_owner: alice.publicKey } }),
+  ])
+    assert.equal((await client.pay(basic)).request.sequence_number, 0n);
+});
