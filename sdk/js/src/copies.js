@@ -77,8 +77,12 @@ export async function completeAbandoned(client, state, key) {
       costOf(network, request) <= state.available,
   );
   if (orders.some((it) => it.request.epoch < network.epoch)) await client.move(state.account);
+  // Further votes for an order that cannot win could make a split permanent.
+  const moved = orders.length > 0 && (await client.latest(state.account));
+  const viable = [];
+  for (const order of orders) if (moved && canWin(client, moved, await network.hashOf(order.request))) viable.push(order);
   for (const insist of [false, true])
-    for (const order of orders)
+    for (const order of viable)
       if ((await tryClaim(new Voting(client, { ...order, proof: null }), insist ? 4000 : 1000, insist)).claimed)
         return void (await completeOrder(client, order).catch(ignoreNotPossible));
   const votable = orders.find((it) => it.request.epoch === network.epoch);
@@ -175,17 +179,18 @@ export async function completeOrder(client, order, key) {
   return { ...finished, proof: decided, lock: null };
 }
 
+/** Whether the votes for other requests leave a quorum for this one. @param {Client} client @param {Latest} state @param {string} hash */
+function canWin(client, { next, states }, hash) {
+  return client.weigh(states, (it) => it?.next === next && (it.pending ?? hash) !== hash) <= client.network.faulty;
+}
+
 /**
  * An explanation if the votes for the order's number are split so that no request can get a quorum; otherwise "".
  * @param {Client} client @param {any} order @param {Latest | null} state
  */
 export function whyStuck(client, { request: { account, sequence_number }, approved }, state) {
   if (state?.next !== sequence_number || !state?.begun) return "";
-  const votes = state.states.map((it) => (it?.next === sequence_number ? it.pending : null));
-  const { validators, quorum } = client.network;
-  const total = validators.reduce((sum, it) => sum + it.weight, 0n);
-  const against = (/** @type {string} */ hash) => client.weigh(votes, (it) => it !== null && it !== hash);
-  if (votes.some((it) => it !== null && total - against(it) >= quorum)) return "";
+  if (state.states.some((it) => it?.next === state.next && it.pending && canWin(client, state, it.pending))) return "";
   return (
     `account ${account} is stuck: ${approved ? "its members have approved" : "copies of its key have signed"} several ` +
     `requests for its operation ${sequence_number}, and validators have voted for each, so that none can get a quorum; ` +

@@ -94,22 +94,25 @@ test("a change of epoch in a real network", { skip: !given?.dir }, async (t) => 
 
   await adopt(1);
 
-  await t.test("split votes lapse, as the standing of a slow validator is waited for", async () => {
-    const shown = [];
-    const slow = await newClient(async (validator, query, ask) => {
-      if (query.ShowStandings) shown.push(query.ShowStandings.standings.length);
-      if (query.AskStanding && validator === 3) await sleep(2000);
-      return ask();
-    });
-    assert.equal((await pay(slow, "1")).request.sequence_number, 0n);
-    assert.deepEqual(new Set(shown), new Set([4]));
-  });
+  await t.test(
+    "one of two split transfers is completed, as the standing of a slow validator is waited for",
+    async () => {
+      const shown = [];
+      const slow = await newClient(async (validator, query, ask) => {
+        if (query.ShowStandings) shown.push(query.ShowStandings.standings.length);
+        if (query.AskStanding && validator === 3) await sleep(2000);
+        return ask();
+      });
+      assert.equal((await pay(slow, "1")).request.sequence_number, 1n);
+      assert.deepEqual(new Set(shown), new Set([4]));
+    },
+  );
 
   await t.test("split votes stay unbound while a validator is offline, and nothing is signed", async () => {
     const save = () => assert.fail("it was signed");
     const isAwaited = (error) => error instanceof Unavailable && /only validator-3 can confirm/.test(error.message);
     await assert.rejects(pay(await newClient(without(3)), "2", { save }), isAwaited);
-    assert.equal((await pay(await newClient(), "2")).request.sequence_number, 0n);
+    assert.equal((await pay(await newClient(), "2")).request.sequence_number, 1n);
   });
 
   await t.test("a bound that three standings have set is narrowed by all four", async () => {

@@ -77,9 +77,7 @@ Task<Outcome<void>> AccountDriver::check_against_rules(Request request, const st
 
 // The balance of the chain is proven, but a quorum must have it before a request can be certified.
 Task<Outcome<void>> AccountDriver::await_quorum_funds(const Request& request, const std::optional<Proof>& start) {
-  if (!of_quorum_ || of_quorum_->next != chain_.next || mutant("signs_without_quorum_funds") ||
-      mutant("claim_skips_refusals"))
-    co_return Outcome<void>{};
+  if (!of_quorum_ || of_quorum_->next != chain_.next || mutant("signs_without_quorum_funds")) co_return Outcome<void>{};
   const auto ruled = check_rules(quorum_.network(), *of_quorum_, request, start);
   const auto* funds = ruled ? nullptr : std::get_if<InsufficientFunds>(&ruled.error());
   if (funds == nullptr) co_return Outcome<void>{};

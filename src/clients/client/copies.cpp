@@ -38,6 +38,10 @@ struct Votes {
     for (const auto& [request, weight] : by_request) most = std::max(most, weight);
     return are_split() && most + free < committee.quorum();
   }
+  [[nodiscard]] bool can_win(const Hash& request) const {
+    const auto found = by_request.find(request);
+    return (found != by_request.end() ? found->second : 0) + free >= committee.quorum();
+  }
   // Those that bind the account when it comes into the next epoch (E5), if everybody says then what it says now.
   [[nodiscard]] std::ptrdiff_t binding() const {
     return std::ranges::count_if(by_request, [this](const auto& one) {
@@ -162,6 +166,12 @@ Task<Outcome<void>> AccountDriver::complete_abandoned(AccountSummary found) {
       is_votable = true;
     }
   }
+  if (orders.empty()) co_return Outcome<void>{};
+  // Further votes for an order that cannot win could make a split permanent.
+  ZEF_CO_TRY_ASSIGN(const auto& now, co_await quorum_.query_account(uid()));
+  const Votes votes(quorum_.network().committee, now);
+  std::erase_if(orders,
+                [&](const auto& order) { return !votes.can_win(hash_of(quorum_.network().id, order.request)); });
   for (const bool insist : {false, true})
     for (const RequestOrder& order : orders) {
       auto certificate = co_await quorum_.claim_and_submit(order, insist);

@@ -110,6 +110,12 @@ TEST_F(RivalOrders, a_wallet_whose_own_order_cannot_win_completes_an_abandoned_o
   EXPECT_EQ(pay(5).value().request.sequence_number, SequenceNumber(1));
 }
 
+TEST_F(RivalOrders, a_wallet_adds_no_vote_to_an_order_that_cannot_win) {
+  for (const std::size_t position : {1, 2, 3}) vote(position, transfer(100 * position));
+  EXPECT_FALSE(pay(5));
+  EXPECT_TRUE(at(0).voted().empty());
+}
+
 TEST_F(RivalOrders, a_skip_cancels_an_abandoned_transfer) {
   vote(0, transfer(100));
   ASSERT_TRUE(net.run(wallet->run(Skip{})));
