@@ -23,7 +23,7 @@ Operation pay(const Uid& recipient, std::uint64_t amount) {
 
 }  // namespace
 
-Attacker::Attacker(World world, SimRng rng) : world_(world), rng_(rng), site_(world.network.new_site()) {}
+Attacker::Attacker(World world, SimRng rng) : world_(world), rng_(rng), site_(world.network.new_hostile_site()) {}
 Attacker::~Attacker() = default;
 
 void Attacker::add_account(const client::ChainState& chain, const KeySeed& seed) {
@@ -352,7 +352,6 @@ Task<void> Attacker::disturb(Process& process) {
   if (!world_.witness.overheard().empty() && rng.chance(800'000)) {
     query = *world_.witness.overheard()[rng.pick(world_.witness.overheard().size())];
     if (carries_forgery(query)) co_return;
-    if (const auto heard = codec::decode<Query>(query); heard && world_.workload.is_order_of_copies(*heard)) co_return;
     if (rng.chance(200'000)) query[rng.pick(query.size())] ^= static_cast<std::uint8_t>(1U << rng.pick(8));
     if (rng.chance(50'000)) query.resize(rng.pick(query.size()));
     world_.journal.count("replays");

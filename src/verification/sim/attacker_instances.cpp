@@ -1,5 +1,5 @@
 // Attacks on protocol instances: joins those of others to break them, and starts its own, all of whose participants
-// conspire.
+// conspire. These scripts aim at a second decision; the spoiler (spoiler.h) continues with their keys.
 #include <algorithm>
 
 #include "protocol/instance_rules.h"
@@ -49,7 +49,7 @@ Task<std::optional<Proof>> Attacker::start_of(Process& process, Uid instance) {
 Task<bool> Attacker::lock_in(Process& process, Purse& purse, Plot& plot) {
   Seat seat{.account = purse.account, .delegate = {}, .lock = {}};
   process.rng.fill(seat.delegate);
-  const PublicKey delegate = crypto::SigningKey::from_seed(seat.delegate).public_key();
+  const PublicKey delegate = world_.workload.add_dishonest_delegate(seat.delegate);
   RequestOrder order =
       sign({purse.epoch, purse.account, purse.next, purse.head, LockInto{plot.instance, delegate}}, purse.seed);
   order.proof = plot.start;
@@ -196,7 +196,7 @@ Task<void> Attacker::conspire(Process& process, Purse& one, Purse& other) {
     co_await commit(process, plot, precommit, everybody());
   for (const Certificate& decided : plot.decided)
     (void)co_await poll(process, SubmitInstanceCertificate{instance, decided, plot.start}, some(process));
-  if (plot.decided.empty()) co_return;
+  if (plot.decided.empty()) co_return world_.workload.offers.push_back({instance, terms});  // for the spoiler
   // The accounts are needed again.
   for (const Seat& seat : plot.seats) {
     Proof proof{seat.account, {}, plot.decided.front(), std::nullopt};

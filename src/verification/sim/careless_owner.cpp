@@ -9,17 +9,16 @@ namespace zef::sim {
 using namespace protocol;
 using std::chrono::milliseconds;
 
-CarelessOwner::CarelessOwner(User::World world, const Committees& committees, std::uint64_t account,
-                             const KeySeed& seed, SimRng rng, IsBlocked is_blocked)
+CarelessOwner::CarelessOwner(User::World world, const Committees& committees,
+                             const std::vector<net::Address>& validators, std::uint64_t account, const KeySeed& seed,
+                             SimRng rng)
     : world_(world),
       committees_(committees),
       uid_(Uid::genesis(account)),
       seed_(seed),
       rules_(world.genesis),
       process_(world.schedule, world.network, world.network.new_site(), rules_, world.validators, rng),
-      is_blocked_(std::move(is_blocked)) {
-  world_.workload.copied.insert(uid_);
-}
+      unclaimed_(process_.executor, world.network, validators) {}
 CarelessOwner::~CarelessOwner() { process_.executor.kill(); }
 
 Task<void> CarelessOwner::live() {
@@ -45,6 +44,9 @@ Task<void> CarelessOwner::live() {
   if (process_.rng.chance(300'000)) {
     co_await abandon_lock(last, true);
     (void)co_await pay();
+  } else if (const auto state = co_await process_.quorum.query_account(uid_); state && process_.rng.chance(400'000)) {
+    co_await split_votes({last, uid_, state->next, state->head, Skip{}}, process_.rng.between(1, 2));
+    (void)co_await pay();
   }
   idle_ = true;
 }
@@ -54,20 +56,27 @@ Task<void> CarelessOwner::have_accident(Request request) {
   const std::uint64_t kind = rng.pick(4);
   world_.journal.event("the owner of account {} has an accident of kind {}", uid_.text(), kind);
   world_.journal.count("accidents of owners");
-  std::vector<std::size_t> places = members(request.epoch);
+  std::vector<std::size_t> validators = committees_.members(request.epoch);
   if (kind == 0) co_return co_await abandon_lock(request.epoch, false);
   if (kind == 1) {
     request.operation = payment(rng.chance(500'000) ? 0 : 1ULL << 40);
-    co_return co_await send(request, places, std::nullopt);
+    co_return co_await send(request, validators, std::nullopt);
   }
-  // Votes of more than f weight each could have made a certificate: that is a documented limit.
-  const Committee& committee = rules_.in(request.epoch).committee;
-  std::erase_if(places, [&](std::size_t i) { return committee.validators()[i].weight > committee.faulty_max(); });
-  for (std::uint64_t copy = 0; copy < 2 && !places.empty(); ++copy) {
-    std::vector<std::size_t> voter{rng.one_of(places)};
-    std::erase(places, voter.front());
+  co_await split_votes(request, rng.between(1, 4));
+}
+
+// Any split may result. The oracle decides which ones must recover.
+Task<void> CarelessOwner::split_votes(Request request, std::uint64_t copies) {
+  SimRng& rng = process_.rng;
+  std::vector<std::size_t> validators = committees_.members(request.epoch);
+  for (std::uint64_t copy = 0; copy < copies && !validators.empty(); ++copy) {
+    std::vector<std::size_t> voters;
+    while (!validators.empty() && (voters.empty() || rng.chance(200'000))) {
+      voters.push_back(rng.one_of(validators));
+      std::erase(validators, voters.back());
+    }
     request.operation = payment(10 + copy);
-    co_await send(request, std::move(voter), std::nullopt);
+    co_await send(request, std::move(voters), std::nullopt);
   }
 }
 
@@ -83,12 +92,12 @@ Task<void> CarelessOwner::abandon_lock(Epoch epoch, bool aborted) {
   }
   const auto started = co_await wallet->start_instance(AtomicSwap{}, std::move(participants));
   if (!started || started->request.epoch != epoch) co_return;
-  std::vector<std::size_t> places = members(epoch);
-  std::erase_if(places, [this](std::size_t) { return process_.rng.chance(400'000); });
+  std::vector<std::size_t> validators = committees_.members(epoch);
+  std::erase_if(validators, [this](std::size_t) { return process_.rng.chance(400'000); });
   const client::ChainState& chain = wallet->chain();
   const LockInto lock{std::get<StartInstance>(started->request.operation).new_id, chain.owner};
   if (aborted && !co_await abort_as(other, lock.instance, started->proof)) co_return;
-  co_await send({epoch, uid_, chain.next, chain.head, lock}, std::move(places), started->proof);
+  co_await send({epoch, uid_, chain.next, chain.head, lock}, std::move(validators), started->proof);
 }
 
 Task<bool> CarelessOwner::abort_as(client::ChainState other, Uid instance, Proof start) {
@@ -102,11 +111,10 @@ Task<bool> CarelessOwner::abort_as(client::ChainState other, Uid instance, Proof
   co_return view.has_value();
 }
 
-Task<void> CarelessOwner::send(Request request, std::vector<std::size_t> places, std::optional<Proof> start) {
+Task<void> CarelessOwner::send(Request request, std::vector<std::size_t> validators, std::optional<Proof> start) {
   const crypto::SigningKey key = crypto::SigningKey::from_seed(seed_);
   const SubmitOrder order{{request, key.public_key(), sign_value(rules_.id, key, request), std::move(start)}};
-  for (const std::size_t place : places)
-    (void)co_await process_.quorum.in(request.epoch).validator(place).ask(order, milliseconds(300));
+  (void)co_await unclaimed_.ask(order, std::move(validators));
 }
 
 Task<bool> CarelessOwner::pay() {
@@ -120,13 +128,11 @@ Task<bool> CarelessOwner::pay() {
       world_.liveness.paid(uid_);
       co_return true;
     }
-    const auto state = co_await process_.quorum.query_account(uid_);
-    const Hash own = wallet->pending() ? hash_of(rules_.id, wallet->pending()->request) : Hash();
-    if (state && is_blocked_({uid_, state->next}, own)) {
-      world_.journal.count("owners who blocked themselves");
-      co_return false;
-    }
     world_.liveness.payment_failed(uid_, paid.error().message);
+    if (world_.liveness.excuses(uid_, wallet->pending() ? &wallet->pending()->request : nullptr)) {
+      accident_ = world_.workload.decided;
+      if (!co_await world_.workload.await_next_epoch(process_.executor)) co_return false;
+    }
     co_await sleep_for(process_.executor, milliseconds(300));
   }
 }
@@ -135,15 +141,6 @@ Transfer CarelessOwner::payment(std::uint64_t amount) {
   Transfer transfer;
   transfer.payments.push_back({Account{process_.rng.one_of(world_.workload.book)}, Amount(amount), {}});
   return transfer;
-}
-
-// Their places in the committee.
-std::vector<std::size_t> CarelessOwner::members(Epoch epoch) const {
-  std::vector<std::size_t> places;
-  const auto& validators = rules_.in(epoch).committee.validators();
-  for (std::size_t place = 0; place < validators.size(); ++place)
-    if (validators[place].weight > 0) places.push_back(place);
-  return places;
 }
 
 std::unique_ptr<client::AccountDriver> CarelessOwner::restore_wallet() {

@@ -1,7 +1,7 @@
 // An honest owner who has an accident before each change of the committee: a signed request that all validators refuse,
-// two copies of the key that get one vote each, or a lock that is abandoned with some of its votes. The wallet is lost
+// copies of the key that split the votes, or a lock that is abandoned with some of its votes. The wallet is lost
 // afterwards. In the next epoch, a restored wallet with the real account driver must be able to pay. In the last epoch,
-// where no sweep helps, it abandons a lock into a swap that the other party has aborted.
+// where no sweep helps, it splits the votes, or abandons a lock into a swap that the other party has aborted.
 //
 // Thread rule: the simulation's thread.
 #pragma once
@@ -10,17 +10,15 @@
 #include <vector>
 
 #include "sim/committees.h"
-#include "sim/place.h"
+#include "sim/hostile_client.h"
 
 namespace zef::sim {
 
 class CarelessOwner {
  public:
-  // Judge::is_blocked_by_owner. The protocol promises no payment in that epoch (docs/reference/epoch-rules.md, "Limits").
-  using IsBlocked = std::function<bool(const Place&, const protocol::Hash&)>;
-  // The committees outlive it.
-  CarelessOwner(User::World world, const Committees& committees, std::uint64_t account, const KeySeed& seed, SimRng rng,
-                IsBlocked is_blocked);
+  // The committees outlive it. `validators`: of all epochs.
+  CarelessOwner(User::World world, const Committees& committees, const std::vector<net::Address>& validators,
+                std::uint64_t account, const KeySeed& seed, SimRng rng);
   CarelessOwner(const CarelessOwner&) = delete;
   CarelessOwner& operator=(const CarelessOwner&) = delete;
   ~CarelessOwner();
@@ -33,13 +31,13 @@ class CarelessOwner {
  private:
   Task<void> live();
   Task<void> have_accident(protocol::Request request);
+  Task<void> split_votes(protocol::Request request, std::uint64_t copies);
   Task<void> abandon_lock(protocol::Epoch epoch, bool aborted);
   Task<bool> abort_as(client::ChainState other, protocol::Uid instance, protocol::Proof start);
-  Task<void> send(protocol::Request request, std::vector<std::size_t> places, std::optional<protocol::Proof> start);
-  // False: it cannot, as its own earlier request blocks the number.
+  Task<void> send(protocol::Request request, std::vector<std::size_t> validators, std::optional<protocol::Proof> start);
+  // False: it is excused in the last epoch.
   Task<bool> pay();
   [[nodiscard]] protocol::Transfer payment(std::uint64_t amount);
-  [[nodiscard]] std::vector<std::size_t> members(protocol::Epoch epoch) const;
   [[nodiscard]] std::unique_ptr<client::AccountDriver> restore_wallet();
 
   User::World world_;
@@ -48,7 +46,7 @@ class CarelessOwner {
   KeySeed seed_;
   const protocol::Network rules_;  // with the epochs that it has heard of
   ClientProcess process_;
-  IsBlocked is_blocked_;
+  HostileClient unclaimed_;
   std::optional<protocol::Epoch> accident_;
   bool idle_ = false;
   TaskScope scope_;

@@ -27,6 +27,7 @@ struct ClientProcess {
     options.operation_time_max = std::chrono::seconds(10);
     options.answer_time_max = std::chrono::seconds(3);
     options.query_time_max = std::chrono::seconds(2);
+    options.busy_time_max = std::chrono::seconds(2);
     return options;
   }
 

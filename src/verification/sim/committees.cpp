@@ -22,6 +22,12 @@ std::vector<std::size_t> Committees::members(Epoch epoch) const {
   return all;
 }
 
+std::uint64_t Committees::weight(protocol::Epoch epoch, std::size_t validator) const {
+  for (const protocol::ValidatorInfo& seat : rules_.in(epoch).committee.validators())
+    if (by_key_.at(seat.public_key) == validator) return seat.weight;
+  return 0;
+}
+
 bool Committees::is_member(std::size_t validator) const {
   return std::ranges::count(members(rules_.newest().epoch), validator) > 0;
 }

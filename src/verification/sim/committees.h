@@ -19,7 +19,8 @@ class Committees {
   [[nodiscard]] std::size_t member(protocol::Epoch epoch, protocol::ValidatorIndex place) const;
   // With weight, by place.
   [[nodiscard]] std::vector<std::size_t> members(protocol::Epoch epoch) const;
-  [[nodiscard]] bool is_member(std::size_t validator) const;  // of the newest one
+  [[nodiscard]] std::uint64_t weight(protocol::Epoch epoch, std::size_t validator) const;  // 0: no member
+  [[nodiscard]] bool is_member(std::size_t validator) const;                               // of the newest one
   // Of the newest epoch, and of the one before it.
   [[nodiscard]] std::vector<std::size_t> recent() const;
 

@@ -12,7 +12,6 @@ using std::chrono::milliseconds;
 namespace {
 
 constexpr const char* forged_orders = "groups: refusals of forged orders";
-constexpr int standings_rounds_max = 6;  // for each account and epoch
 
 }  // namespace
 
@@ -20,18 +19,17 @@ DishonestMember::DishonestMember(World world, SimRng rng)
     : world_(std::move(world)),
       rng_(rng),
       process_(world_.schedule.make_process()),
-      transport_(world_.network.transport(process_, world_.network.new_site())) {
+      transport_(world_.network.transport(process_, world_.network.new_hostile_site())) {
   for (const net::Address& address : world_.validators)
     validators_.push_back(std::make_unique<net::RpcClient>(process_, *transport_, address));
 }
 DishonestMember::~DishonestMember() { process_.kill(); }
 
-// Slower as time passes: long runs mostly wait for timeouts.
 Task<void> DishonestMember::live() {
-  for (Duration pause_max = milliseconds(100);; pause_max += milliseconds(10)) {
-    co_await sleep_for(process_, rng_.between(milliseconds(1), pause_max));
+  while (true) {
+    co_await sleep_for(process_, rng_.between(milliseconds(1), milliseconds(300)));
     act();
-    for (const Uid& account : world_.accounts) collect_standings(account);
+    if (rng_.chance(500'000)) collect_standings(rng_.one_of(world_.accounts));
   }
 }
 
@@ -44,6 +42,7 @@ void DishonestMember::act() {
   if (group == nullptr) return;
   if (choice < 35) return pry(*group, request);
   if (choice < 42) return propose_rival(*group, request);
+  if (choice < 55) return relay_pending(*group, request);
   send(SubmitOrder{order_with(request, forge(*group, request))}, forged_orders);
 }
 
@@ -136,6 +135,19 @@ void DishonestMember::pry(const Group& group, const Request& request) {
        "groups: refusals of forged AskPending");
 }
 
+// S4 gives a member every order that has a vote.
+void DishonestMember::relay_pending(const Group& group, const Request& request) {
+  const auto query =
+      ask_pending(network(), group, {request.account, request.sequence_number}, world_.members.key(Members::dishonest));
+  if (!query) return;
+  validators_[rng_.one_of(world_.committees.recent())]->call(
+      codec::encode(Query(*query)), milliseconds(300), [this](const Result<Bytes>& response) {
+        const auto answer = codec::decode<Answer>(response.value_or(Bytes()));
+        if (const auto* pending = answer ? std::get_if<PendingOrder>(&*answer) : nullptr)
+          send(SubmitOrder{pending->order}, "groups: refusals of relayed orders", 500'000);
+      });
+}
+
 // S6: honest members approve it if it is their first request for this number. Some validators get the order.
 void DishonestMember::propose_rival(const Group& group, const Request& request) {
   if (!member_index(group, world_.members.key(Members::dishonest).public_key())) return;
@@ -156,7 +168,7 @@ void DishonestMember::propose_rival(const Group& group, const Request& request) 
 // S3: it races the members and the sweep into a new epoch.
 void DishonestMember::collect_standings(const Uid& account) {
   const Epoch newest = world_.committees.rules().newest().epoch;
-  if (newest == first_epoch || standings_rounds_[{account, newest}]++ >= standings_rounds_max) return;
+  if (newest == first_epoch) return;
   const Epoch left(newest.value() - 1);
   const std::vector<std::size_t> members = world_.committees.members(left);
   const auto standings = std::make_shared<std::vector<SignedStanding>>();

@@ -54,6 +54,7 @@ class DishonestMember {
   void use_repeated_key();
   void replay_as_owner();
   void pry(const protocol::Group& group, const protocol::Request& request);
+  void relay_pending(const protocol::Group& group, const protocol::Request& request);
   void propose_rival(const protocol::Group& group, const protocol::Request& request);
   void collect_standings(const protocol::Uid& account);
   void show_fewest(const protocol::Uid& account, protocol::Epoch left, std::vector<protocol::SignedStanding> standings);
@@ -66,7 +67,6 @@ class DishonestMember {
   SimExecutor& process_;
   std::unique_ptr<net::Transport> transport_;
   std::vector<std::unique_ptr<net::RpcClient>> validators_;
-  std::map<std::pair<protocol::Uid, protocol::Epoch>, int> standings_rounds_;
   TaskScope scope_;
 };
 

@@ -30,6 +30,7 @@ Front::~Front() { process_.kill(); }
 
 void Front::on_query(net::ConnectionId connection, std::uint64_t id, ByteView body) {
   if (invent_group_order_ && lie_with_group_order(connection, id, body)) return;
+  if (withholds_ && withhold_vote(connection, id, body)) return;
   if (rng_.chance(honest_chance_)) return forward(connection, id, body, Twist::none);
   if (rng_.chance(400'000)) return forward(connection, id, body, Twist::generated);
   if (rng_.chance(150'000)) return server_->forget(connection);  // silence
@@ -57,6 +58,22 @@ void Front::forward(net::ConnectionId connection, std::uint64_t id, ByteView bod
     if (refused && std::holds_alternative<Unavailable>(refused->why)) return make_up_standing(caller, *leaves);
     respond(caller, std::move(*answer));
   });
+}
+
+bool Front::withhold_vote(net::ConnectionId connection, std::uint64_t id, ByteView body) {
+  const auto query = codec::decode<Query>(body);
+  if (!query) return false;
+  const auto* shown = std::get_if<SubmitInstanceCertificate>(&*query);
+  const bool asks_for_vote = std::holds_alternative<SubmitProposal>(*query) ||
+                             std::holds_alternative<AskTimeout>(*query) ||
+                             (shown != nullptr && std::holds_alternative<PreCommit>(shown->certificate.value.kind));
+  if (asks_for_vote || std::holds_alternative<QueryTimeout>(*query))
+    server_->forget(connection);
+  else if (shown != nullptr || std::holds_alternative<QueryInstance>(*query))
+    forward(connection, id, body, Twist::none);
+  else
+    return false;
+  return true;
 }
 
 bool Front::lie_with_group_order(net::ConnectionId connection, std::uint64_t id, ByteView body) {

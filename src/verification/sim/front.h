@@ -28,6 +28,8 @@ class Front {
 
   // Nothing but lies from now on, or everything as it comes.
   void set_honest_chance(std::uint64_t millionths) { honest_chance_ = millionths; }
+  // From now on it follows the rounds of instances, and never votes in them. The spoiler votes with its key instead.
+  void withhold_instance_votes() { withholds_ = true; }
   // From now on it names invented group orders in standings: often, and for the account `target` always and without delay.
   // That genesis account must be unused.
   using InventOrder = std::function<protocol::RequestOrder(const protocol::Standing&)>;
@@ -47,6 +49,7 @@ class Front {
     protocol::Uid subject;
   };
   // False: the query is left to the other lies.
+  bool withhold_vote(net::ConnectionId connection, std::uint64_t id, ByteView body);
   bool lie_with_group_order(net::ConnectionId connection, std::uint64_t id, ByteView body);
   [[nodiscard]] Bytes with_group_order(protocol::Standing standing) const;
   void make_up_standing(const Caller& caller, protocol::Epoch epoch);
@@ -87,6 +90,7 @@ class Front {
   std::unique_ptr<net::RpcClient> inner_;
   std::unique_ptr<net::RpcServer> server_;
   std::uint64_t honest_chance_ = 400'000;
+  bool withholds_ = false;
   InventOrder invent_group_order_;
   protocol::Uid target_;
   std::map<protocol::Uid, Bytes> old_answers_;

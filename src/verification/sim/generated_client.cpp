@@ -13,9 +13,9 @@ using std::chrono::milliseconds;
 namespace {
 
 constexpr std::size_t flows_of_queries = 6;
-constexpr std::uint64_t queries_of_a_phase = 80;
-constexpr std::size_t follow_ups_max = 6;  // of one generated query
-constexpr Duration generated_answer_time_max = milliseconds(400);
+constexpr std::uint64_t queries_of_a_burst = 80;
+constexpr std::uint64_t chance_between_bursts = 60'000;  // of each flow, every 200 ms: two queries per second in all
+constexpr std::uint64_t follow_up_chance = 950'000;
 
 // Kinds that get signatures from validators, or hand them in, lead furthest. Every other kind has the weight 1.
 std::uint64_t weight_of_kind(const Shape* kind) {
@@ -31,10 +31,9 @@ GeneratedClient::GeneratedClient(World world, const Keyring& keys, const std::ve
       key_(*keys.owner),
       generator_(rules(), world.pool, keys, rng_.fork()),
       process_(world.schedule.make_process()),
-      transport_(world.network.transport(process_, world.network.new_site())),
-      budget_(queries_of_a_phase) {
-  for (const net::Address& address : world_.validators)
-    validators_.push_back(std::make_unique<net::RpcClient>(process_, *transport_, address));
+      client_(process_, world.network, world.validators),
+      pauses_(rng_.chance(300'000)),
+      burst_left_(queries_of_a_burst) {
   for (const Uid& account : accounts) generator_.accounts()[account].head.bytes = rules().id.bytes;
 }
 GeneratedClient::~GeneratedClient() { process_.kill(); }
@@ -47,10 +46,13 @@ std::uint64_t GeneratedClient::phase() const { return rules().newest().epoch.val
 
 Task<void> GeneratedClient::live() {
   while (true) {
-    co_await sleep_for(process_, rng_.between(milliseconds(1), milliseconds(budget_ > 0 ? 100 : 400)));
-    if (std::exchange(phase_, phase()) != phase()) budget_ = queries_of_a_phase;
-    if (budget_ == 0) continue;
-    --budget_;
+    co_await sleep_for(process_, rng_.between(milliseconds(1), milliseconds(burst_left_ > 0 ? 100 : 400)));
+    if (std::exchange(phase_, phase()) != phase()) burst_left_ = queries_of_a_burst;
+    if (burst_left_ == 0) {
+      if (!pauses_ && rng_.chance(chance_between_bursts)) co_await act();
+      continue;
+    }
+    --burst_left_;
     ++acting_;
     co_await act();
     --acting_;
@@ -72,19 +74,17 @@ Task<void> GeneratedClient::act() {
   const Bytes made = generator_.make(kind, subject);
   Bytes bytes = join(shape_of<Query>(), {{"", &kind, made}});
   Agenda agenda;
-  for (std::size_t step = 0; step <= follow_ups_max; ++step) {
+  for (std::size_t step = 0; step == 0 || rng_.chance(follow_up_chance); ++step) {
     auto query = codec::decode<Query>(bytes);
     ZEF_CHECK(query);
     if (const auto* shown = std::get_if<SubmitProof>(&*query); shown && step == 0)
       world_.workload.receipts.push_back(shown->proof);
-    if (!world_.workload.is_order_of_copies(*query)) {
-      const Uid about = subject_of(shape_of<Query>(), bytes).value_or(subject);
-      world_.journal.event("the generated client sends a query of kind {} about account {} ", query->index(),
-                           about.text());
-      world_.journal.count("generated queries");
-      const Answers answers = co_await ask(std::move(*query), audience());
-      follow(about, answers, agenda);
-    }
+    const Uid about = subject_of(shape_of<Query>(), bytes).value_or(subject);
+    world_.journal.event("the generated client sends a query of kind {} about account {} ", query->index(),
+                         about.text());
+    world_.journal.count("generated queries");
+    const Answers answers = co_await client_.ask(std::move(*query), audience());
+    follow(about, answers, agenda);
     if (agenda.empty()) break;
     bytes = codec::encode(agenda.front());
     agenda.pop_front();
@@ -95,7 +95,7 @@ Task<void> GeneratedClient::act() {
 Task<void> GeneratedClient::look_up(Uid account) {
   const std::vector<std::size_t> members = world_.committees.members(rules().newest().epoch);
   std::vector<std::size_t> asked{rng_.one_of(members)};
-  for (const Answer& answer : co_await ask(QueryAccount{account, {}}, std::move(asked)))
+  for (const auto& [validator, answer] : co_await client_.ask(QueryAccount{account, {}}, std::move(asked)))
     if (const auto* said = std::get_if<SignedAccountState>(&answer); said && said->state.owner == key_.public_key())
       generator_.accounts()[account] = said->state;
 }
@@ -106,52 +106,13 @@ std::vector<std::size_t> GeneratedClient::audience() {
   return validators;
 }
 
-Task<GeneratedClient::Answers> GeneratedClient::ask(Query query, std::vector<std::size_t> validators) {
-  struct Waiting {
-    Event done;
-    std::size_t left;
-    Answers answers;
-  };
-  const auto waiting = std::make_shared<Waiting>(Event(process_), validators.size(), Answers{});
-  const Bytes bytes = codec::encode(query);
-  for (const std::size_t validator : validators)
-    validators_[validator]->call(bytes, generated_answer_time_max, [waiting](const Result<Bytes>& reply) {
-      if (reply)
-        if (auto answer = codec::decode<Answer>(*reply)) waiting->answers.push_back(std::move(*answer));
-      if (--waiting->left == 0) waiting->done.set();
-    });
-  if (!validators.empty()) co_await waiting->done.wait();
-  co_return std::move(waiting->answers);
-}
-
 // ---- following through
-
-template <class T>
-std::vector<std::pair<ValidatorIndex, T>> GeneratedClient::subset(const std::map<ValidatorIndex, T>& signers,
-                                                                  Epoch epoch) {
-  const Committee& committee = rules().in(epoch).committee;
-  std::vector<std::pair<ValidatorIndex, T>> chosen(signers.begin(), signers.end());
-  const auto weight = [&](const auto& signer) {
-    const ValidatorInfo* member = committee.find(signer.first);
-    return member ? member->weight : 0;
-  };
-  unsigned __int128 sum = 0;
-  for (const auto& signer : chosen) sum += weight(signer);
-  const unsigned __int128 kept = rng_.chance(200'000) ? sum : committee.quorum() - (rng_.chance(50'000) ? 1 : 0);
-  for (std::size_t tries = signers.size(); tries > 0 && chosen.size() > 1; --tries) {
-    const auto one = chosen.begin() + static_cast<std::ptrdiff_t>(rng_.pick(chosen.size()));
-    if (sum - weight(*one) < kept) continue;
-    sum -= weight(*one);
-    chosen.erase(one);
-  }
-  return chosen;
-}
 
 void GeneratedClient::follow(const Uid& subject, const Answers& answers, Agenda& agenda) {
   std::vector<Value> values;
   std::map<ValidatorIndex, SignedStanding> standings;
   std::vector<const Refusal*> refusals;
-  for (const Answer& answer : answers) {
+  for (const auto& [validator, answer] : answers) {
     if (const auto* voted = std::get_if<Voted>(&answer); voted && verify_vote(rules(), caches_, voted->vote)) {
       follow_vote(voted->vote);
       if (std::ranges::count(values, voted->vote.value) == 0) values.push_back(voted->vote.value);
@@ -166,12 +127,13 @@ void GeneratedClient::follow(const Uid& subject, const Answers& answers, Agenda&
     for (const auto& [place, signature] : votes) weight += committee.find(place)->weight;
     if (weight < committee.quorum()) continue;
     world_.journal.count("generated certificates");
-    const auto chosen = subset(votes, epoch_of(value));
+    const auto chosen = some_signers(votes, committee, rng_);
     use(Certificate{value, {chosen.begin(), chosen.end()}}, agenda);
   }
   for (std::uint64_t left = rng_.between(0, 2); left > 0 && !standings.empty(); --left) {
     ShowStandings shown{.account = subject, .standings = {}};
-    for (auto& [place, standing] : subset(standings, standings.begin()->second.standing.epoch))
+    for (auto& [place, standing] :
+         some_signers(standings, rules().in(standings.begin()->second.standing.epoch).committee, rng_))
       shown.standings.push_back(std::move(standing));
     agenda.emplace_back(std::move(shown));
   }

@@ -3,8 +3,8 @@
 // got: it makes certificates of votes, shows subsets of standings, joins its own instances and uses the accounts that it
 // opens.
 //
-// It has a budget of queries for each phase of a run: at the start, when an epoch is decided, and when its sweep is over.
-// Without that limit it would sooner or later release whatever it withholds, and so hide what it blocks.
+// It sends a burst at the start, when an epoch is decided, and when its sweep is over. In most worlds it continues in
+// between. In the others it pauses, because it would sooner or later release whatever it withholds.
 //
 // Thread rule: the simulation's thread.
 #pragma once
@@ -18,6 +18,7 @@
 #include "protocol/verification.h"
 #include "sim/committees.h"
 #include "sim/generator.h"
+#include "sim/hostile_client.h"
 
 namespace zef::sim {
 
@@ -38,19 +39,19 @@ class GeneratedClient {
   ~GeneratedClient();
 
   void start();
-  // The budget of this phase is spent.
-  [[nodiscard]] bool idle() const { return phase_ == phase() && budget_ == 0 && acting_ == 0; }
+  void stop() { scope_.clear(); }
+  // The burst of this phase is over.
+  [[nodiscard]] bool idle() const { return phase_ == phase() && burst_left_ == 0 && acting_ == 0; }
 
  private:
   using Agenda = std::deque<protocol::Query>;
-  using Answers = std::vector<protocol::Answer>;
+  using Answers = HostileClient::Answers;
 
   [[nodiscard]] std::uint64_t phase() const;
   Task<void> live();
   Task<void> act();
   [[nodiscard]] const Shape& some_kind();
   Task<void> look_up(protocol::Uid account);
-  Task<Answers> ask(protocol::Query query, std::vector<std::size_t> validators);
   [[nodiscard]] std::vector<std::size_t> audience();
 
   void follow(const protocol::Uid& subject, const Answers& answers, Agenda& agenda);
@@ -58,10 +59,6 @@ class GeneratedClient {
   void follow_refusal(const protocol::Uid& subject, const protocol::Refusal& refusal, Agenda& agenda);
   void use(protocol::Certificate certificate, Agenda& agenda);
   void use(const protocol::Request& request, const protocol::Proof& proof, Agenda& agenda);
-  // Some of the signers of that epoch, in their order: all, just a quorum, or too few.
-  template <class T>
-  [[nodiscard]] std::vector<std::pair<protocol::ValidatorIndex, T>> subset(
-      const std::map<protocol::ValidatorIndex, T>& signers, protocol::Epoch epoch);
   [[nodiscard]] protocol::SubmitOrder order_of(const protocol::Request& request) const;
   [[nodiscard]] const protocol::Network& rules() const { return world_.committees.rules(); }
 
@@ -70,13 +67,13 @@ class GeneratedClient {
   const crypto::SigningKey& key_;
   Generator generator_;
   SimExecutor& process_;
-  std::unique_ptr<net::Transport> transport_;
-  std::vector<std::unique_ptr<net::RpcClient>> validators_;
+  HostileClient client_;
   protocol::RootCaches caches_{crypto::RootCache(512), crypto::RootCache(16)};
   std::map<Bytes, std::map<protocol::ValidatorIndex, protocol::BatchSignature>> votes_;  // by encoded value
   std::map<std::pair<protocol::Uid, protocol::SequenceNumber>, protocol::Proof> released_;
   std::uint64_t phase_ = 0;
-  std::uint64_t budget_;
+  bool pauses_;  // between bursts: silence is an attack too, as it leaves things half done
+  std::uint64_t burst_left_;
   std::size_t acting_ = 0;
   TaskScope scope_;
 };

@@ -21,6 +21,27 @@ template <class T>
   return crypto::sign_batch(key, std::span(&leaf, 1), protocol::batch_root_prefix(network)).front();
 }
 
+// Some of the signers, in their order: all, just a quorum, or too few.
+template <class T>
+[[nodiscard]] std::vector<std::pair<protocol::ValidatorIndex, T>> some_signers(
+    const std::map<protocol::ValidatorIndex, T>& signers, const protocol::Committee& committee, SimRng& rng) {
+  std::vector<std::pair<protocol::ValidatorIndex, T>> chosen(signers.begin(), signers.end());
+  const auto weight = [&](const auto& signer) {
+    const protocol::ValidatorInfo* member = committee.find(signer.first);
+    return member ? member->weight : 0;
+  };
+  unsigned __int128 sum = 0;
+  for (const auto& signer : chosen) sum += weight(signer);
+  const unsigned __int128 kept = rng.chance(200'000) ? sum : committee.quorum() - (rng.chance(50'000) ? 1 : 0);
+  for (std::size_t tries = signers.size(); tries > 0 && chosen.size() > 1; --tries) {
+    const auto one = chosen.begin() + static_cast<std::ptrdiff_t>(rng.pick(chosen.size()));
+    if (sum - weight(*one) < kept) continue;
+    sum -= weight(*one);
+    chosen.erase(one);
+  }
+  return chosen;
+}
+
 // The keys of the adversary. They outlive their users.
 struct Keyring {
   const crypto::SigningKey* owner = nullptr;  // of its accounts

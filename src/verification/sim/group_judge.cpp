@@ -6,6 +6,7 @@
 #include "protocol/group.h"
 #include "protocol/verification.h"
 #include "protocol/votes.h"
+#include "sim/frames.h"
 
 namespace zef::sim {
 
@@ -14,15 +15,6 @@ using namespace protocol;
 namespace {
 
 Place place_of_request(const Request& request) { return {request.account, request.sequence_number}; }
-
-// Decodes only the messages of this kind: the judge sees every frame.
-template <class Kind, class Message>
-std::optional<Kind> decode_kind(ByteView body) {
-  static const std::size_t index = Message(std::in_place_type<Kind>).index();
-  if (body.front() != index) return std::nullopt;
-  auto message = codec::decode<Message>(body);
-  return message ? std::optional(std::get<Kind>(std::move(*message))) : std::nullopt;
-}
 
 }  // namespace
 
@@ -105,13 +97,12 @@ void GroupJudge::bound(std::size_t validator, const Place& place, Epoch epoch, s
 }
 
 void GroupJudge::sent(std::size_t validator, const Sent& sent) {
-  const ByteView body = sent.frame.subspan(net::request_id_bytes);
   const auto call = [&] { return std::pair(sent.connection, to_bytes(sent.frame.first(net::request_id_bytes))); };
   if (sent.to_listener) {
-    if (auto query = decode_kind<AskPending, Query>(body)) asked_.insert_or_assign(call(), std::move(*query));
-  } else if (const auto voted = decode_kind<Voted, Answer>(body)) {
+    if (auto query = message_in<AskPending>(sent)) asked_.insert_or_assign(call(), std::move(*query));
+  } else if (const auto voted = message_in<Voted>(sent)) {
     check_vote(validator, voted->vote);
-  } else if (const auto pending = decode_kind<PendingOrder, Answer>(body)) {
+  } else if (const auto pending = message_in<PendingOrder>(sent)) {
     const auto query = asked_.find(call());
     if (query != asked_.end()) return check_disclosure(validator, query->second, pending->order);
     violation("S4", place_of_request(pending->order.request), "an order is disclosed without AskPending");
@@ -138,8 +129,9 @@ void GroupJudge::check_disclosure(std::size_t validator, const AskPending& query
   const Group* group = group_at(place);
   crypto::RootCache cache(1);
   const BatchSignature signature{.signature = query.signature, .index = 0, .size = 1, .path = {}};
-  if (group == nullptr || query.member >= group->keys.size() ||
-      !verify_signed(rules_, cache, group->keys[query.member], Asking{place.account, place.at}, signature))
+  const auto keys = group != nullptr ? std::span<const PublicKey>(group->keys) : std::span(&order.owner, 1);
+  if (query.member >= keys.size() ||
+      !verify_signed(rules_, cache, keys[query.member], Asking{place.account, place.at}, signature))
     return violation("S4", place, fmt::format("validator {} discloses an order that no member asked for", validator));
   numbers_[place].disclosed = true;
 }

@@ -49,7 +49,7 @@ class GroupJudge {
   [[nodiscard]] const Position& position(const protocol::Uid& account) const { return positions_.at(account); }
   // Null: no known group owns the account at this number.
   [[nodiscard]] const protocol::Group* group_at(const Place& place) const;
-  // Two requests have enough approvals, so the protocol promises no progress.
+  // Two requests have enough approvals.
   [[nodiscard]] bool is_contested(const Place& place) const;
   // An honest member of the newest committee has voted at this place in the newest epoch.
   [[nodiscard]] bool has_open_vote(const Place& place) const;

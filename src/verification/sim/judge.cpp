@@ -32,6 +32,9 @@ Judge::Judge(World world, SimRng rng)
       quorum_(process_, rng_, *transport_, world.rules, world.addresses, {.root_cache_entries = 64}),
       witness_(world.rules, world.journal),
       money_(world.genesis, world.rules, world.journal) {
+  witness_.on_vote([this](std::size_t validator, const Request& request, Epoch epoch) {
+    if (honest(validator)) world_.rivals.voted(validator, request, epoch);
+  });
   for (std::size_t v = 0; v < world_.validators.size(); ++v) {
     Validator& validator = *world_.validators[v];
     clients_.push_back(std::make_unique<net::RpcClient>(process_, *transport_, validator.inner_address()));
@@ -40,9 +43,10 @@ Judge::Judge(World world, SimRng rng)
         [this, v](const Request& request, const Hash& hash) { executed(v, request, hash); });
     if (!world_.beyond_f) chronicles_.back()->on_certified([this](const Value& value) { money_.certified(value); });
     if (!honest(v)) chronicles_.back()->set_byzantine();
-    if (world_.groups != nullptr && honest(v))
+    if (honest(v))
       chronicles_.back()->on_bound([this, v](const Place& place, Epoch epoch, std::span<const RequestOrder> orders) {
-        world_.groups->bound(v, place, epoch, orders);
+        world_.rivals.bound(v, place, epoch, orders);
+        if (world_.groups != nullptr) world_.groups->bound(v, place, epoch, orders);
       });
     chronicles_.back()->on_decided([this, v](const Uid& instance, const Decision& decision) {
       if (world_.beyond_f || !honest(v)) return;
@@ -79,6 +83,8 @@ void Judge::executed(std::size_t validator, const Request& request, const Hash& 
   if (honest(validator) && executed_.try_emplace({request.account, request.sequence_number}, request).second)
     world_.reports.executed(request);
   if (world_.beyond_f) return;
+  if (honest(validator)) world_.rivals.executed(request);
+  world_.rounds.executed(request);
   if (const auto by_owner = world_.is_signed(request, hash); by_owner && !*by_owner)
     world_.journal.violation("R3", request.account.text(),
                              fmt::format("request {} of account {} was executed, and its owner never signed it",
@@ -312,21 +318,6 @@ Task<void> Judge::compare_answers(const std::vector<Uid>& accounts, std::size_t&
     }
   }
   --left;
-}
-
-bool Judge::is_blocked_by_owner(const Place& place, const Hash& own) const {
-  const protocol::Network& newest = world_.rules.newest();
-  const Committee& committee = newest.committee;
-  std::map<Hash, unsigned __int128> weights{{own, 0}};
-  unsigned __int128 free = 0;
-  for (const std::size_t validator : world_.committees.members(newest.epoch)) {
-    if (!honest(validator)) continue;
-    const Hash* request = witness_.vote_of(validator, newest.epoch, place);
-    (request != nullptr ? weights[*request] : free) += committee.find(world_.validators[validator]->place())->weight;
-  }
-  return std::ranges::all_of(weights, [&](const auto& entry) {
-    return entry.second + free < committee.quorum() || (entry.first != own && entry.second <= committee.faulty_max());
-  });
 }
 
 }  // namespace zef::sim

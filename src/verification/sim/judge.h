@@ -18,6 +18,8 @@
 #include "sim/committees.h"
 #include "sim/group_judge.h"
 #include "sim/money.h"
+#include "sim/rival_judge.h"
+#include "sim/round_judge.h"
 #include "sim/validator.h"
 #include "sim/witness.h"
 
@@ -39,6 +41,8 @@ class Judge {
     std::function<std::optional<bool>(const protocol::Request&, const protocol::Hash&)> is_signed;
     std::function<bool(const protocol::PublicKey&)> is_honest;  // the key of an honest user
     GroupJudge* groups;                                         // null: the world has no shared accounts
+    RivalJudge& rivals;
+    RoundJudge& rounds;
     Reports& reports;
     Journal& journal;
   };
@@ -52,10 +56,6 @@ class Judge {
   [[nodiscard]] Witness& witness() { return witness_; }
   [[nodiscard]] const Chronicle& chronicle(std::size_t validator) const { return *chronicles_[validator]; }
   [[nodiscard]] bool has_accounts(protocol::ShardId shard) const { return occupied_[shard.value()]; }
-  // Whether the owner's earlier requests block this number in the newest epoch, unless Byzantine members help. `own`, the
-  // request that its wallet has now, can get no quorum of honest votes. Each other request either cannot either, or has at
-  // most f weight, so that a wallet which has lost it cannot tell it from a liar's invention.
-  [[nodiscard]] bool is_blocked_by_owner(const Place& place, const protocol::Hash& own) const;
   // Runs the schedule until all honest validators agree, or says why they do not.
   void finish(const std::vector<protocol::Uid>& accounts);
 

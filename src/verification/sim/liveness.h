@@ -4,10 +4,11 @@
 // Thread rule: the simulation's thread.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <string>
 
-#include "protocol/types.h"
+#include "protocol/certificate.h"
 #include "sim/journal.h"
 
 namespace zef::sim {
@@ -17,9 +18,14 @@ class Liveness {
   static constexpr int sweeps_max = 12;
   static constexpr int payments_max = 40;
 
-  explicit Liveness(Journal& journal) : journal_(journal) {}
+  static constexpr int payments_before_excuse = 3;  // a faulty validator may help after all
+
+  // RivalJudge::excuses.
+  using Excuses = std::function<bool(const protocol::Uid&, const protocol::Request*)>;
+  explicit Liveness(Journal& journal, Excuses excuses = {}) : journal_(journal), excuses_(std::move(excuses)) {}
 
   void faults_stopped() { counts_ = true; }
+  [[nodiscard]] bool is_calm() const { return counts_; }
 
   // `account`: one that stays behind.
   void sweep_failed(protocol::Epoch epoch, const std::string& account, const std::string& why) {
@@ -32,10 +38,18 @@ class Liveness {
       journal_.violation("stuck", account.text(),
                          fmt::format("the honest owner of account {} cannot pay: {}", account.text(), why));
   }
+  // After payment_failed(): whether the owner may wait for the next epoch. `own`: the order in its wallet, or null.
+  [[nodiscard]] bool excuses(const protocol::Uid& account, const protocol::Request* own) {
+    if (payments_[account] < payments_before_excuse || !excuses_(account, own)) return false;
+    journal_.count("owners excused for an epoch");
+    payments_[account] = payments_before_excuse;
+    return true;
+  }
   void paid(const protocol::Uid& account) { payments_.erase(account); }
 
  private:
   Journal& journal_;
+  Excuses excuses_;
   bool counts_ = false;
   std::map<protocol::Epoch, int> sweeps_;
   std::map<protocol::Uid, int> payments_;

@@ -40,6 +40,7 @@ struct Network::State {
   std::map<Address, std::shared_ptr<ListenerState>> listeners;
   std::set<std::pair<Site, Site>> blocked;
   std::set<Site> firewalled;
+  std::set<Site> hostile;
   std::vector<std::weak_ptr<End>> ends;
   std::size_t sweep_at = 64;
   Counters counters;
@@ -85,8 +86,9 @@ class End final : public net::MemoryEnd {
   void send(ByteView frame) override {
     if (!sends()) return;
     ++network_.counters.frames;
-    if (network_.on_sent) network_.on_sent({listening_, number_, !is_listener_, frame});
     const auto other = other_.lock();
+    const bool hostile = network_.hostile.contains(is_listener_ && other ? other->site_ : site_);
+    if (network_.on_sent) network_.on_sent({listening_, number_, !is_listener_, frame, hostile});
     if (!other || silent_ || other->silent_) return;
     if (network_.rng.chance(network_.weather.cut_chance)) {
       ++network_.counters.cuts;
@@ -319,6 +321,7 @@ std::unique_ptr<net::Transport> Network::transport(SimExecutor& process, Site si
   return std::make_unique<SimTransport>(*state_, process, site);
 }
 Site Network::new_site() { return static_cast<Site>(++state_->sites); }
+Site Network::new_hostile_site() { return *state_->hostile.insert(new_site()).first; }
 void Network::set_weather(const NetworkWeather& weather) { state_->weather = weather; }
 void Network::on_sent(std::function<void(const Sent&)> callback) { state_->on_sent = std::move(callback); }
 void Network::block(Site one, Site other) { state_->blocked.insert({std::min(one, other), std::max(one, other)}); }

@@ -37,6 +37,7 @@ struct Sent {
   std::uint64_t connection;       // its number
   bool to_listener;               // a request; else an answer
   ByteView frame;
+  bool hostile = false;  // the client of the connection follows no procedure
 };
 
 class Network {
@@ -48,6 +49,7 @@ class Network {
 
   [[nodiscard]] std::unique_ptr<net::Transport> transport(SimExecutor& process, Site site);
   [[nodiscard]] Site new_site();
+  [[nodiscard]] Site new_hostile_site();
 
   void set_weather(const NetworkWeather& weather);
   void on_sent(std::function<void(const Sent&)> callback);

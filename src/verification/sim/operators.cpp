@@ -58,12 +58,17 @@ Task<void> Operators::change_all() {
         proposals.back().fees.base = rng_.between(1, 8);
         if (proposals.front() == proposals.back()) proposals.pop_back();
       }
+      state_ = "the adversary prepares";
+      while (!world_.adversary_ready()) co_await sleep_for(process_, milliseconds(100));
       decide(proposals);
+      changed_at_ = process_.now();
+      world_.workload.decided = rules.newest().epoch;
       all_sit = rules.epochs->decisions().back().what.next.seats == proposals.front().seats;
       world_.workload.epochs_to_come = !all_sit || change + 1 < world_.genesis.committees.size();
       co_await announce();
       co_await pause(seconds(2));
       co_await sweep();
+      changed_at_ = process_.now();
       world_.workload.swept = rules.newest().epoch;
       state_ = "owners who had accidents cannot pay";
       while (!world_.may_change()) co_await sleep_for(process_, milliseconds(100));
@@ -244,10 +249,13 @@ Task<void> Operators::announce() {
 // Before the next change: nobody could decide any more what is locked into an instance of an earlier epoch.
 Task<void> Operators::sweep() {
   const protocol::Network& newest = world_.committees.rules().newest();
+  std::vector<std::size_t> honest = world_.committees.members(newest.epoch);
+  std::erase_if(honest, [this](std::size_t validator) { return world_.genesis.byzantine[validator]; });
+  const crypto::SigningKey& key = world_.validators[rng_.one_of(honest)]->key();
+  state_ = "the sweep runs";
   for (;;) {
-    const std::vector<std::size_t> members = world_.committees.members(newest.epoch);
-    client::Sweeper sweeper(quorum_, {.member = &world_.validators[members[rng_.pick(members.size())]]->key(),
-                                      .instance_time_max = seconds(10)});
+    const bool undisturbed = world_.liveness.is_calm();
+    client::Sweeper sweeper(quorum_, {.member = &key, .instance_time_max = seconds(10)});
     client::SweepReport report = co_await sweeper.run();
     world_.journal.count("accounts moved", report.moved);
     world_.journal.count("instances that operators ended", report.ended);
@@ -256,7 +264,13 @@ Task<void> Operators::sweep() {
       if (std::ranges::count(report.silent, validator.name) > 0) silent += validator.weight;
     world_.journal.count("requests that sweeps finished", report.finished);
     report.left.insert(report.left.end(), report.unfinished.begin(), report.unfinished.end());
-    if (report.left.empty() && silent <= newest.committee.faulty_max()) co_return;
+    for (const client::SweepReport::Left& stuck : report.stuck)
+      if (world_.has_honest_owner(stuck.account) && !world_.rivals.excuses(stuck.account, nullptr))
+        report.left.push_back(stuck);
+    if (report.left.empty() && silent <= newest.committee.faulty_max()) {
+      if (undisturbed && silent == 0) world_.rivals.check_swept(world_.has_honest_owner);
+      co_return;
+    }
     state_ = fmt::format("{} accounts stay behind, the first as {}; {} validators are silent", report.left.size(),
                          report.left.empty() ? "" : report.left.front().why, report.silent.size());
     for (const client::SweepReport::Left& left : report.left) {

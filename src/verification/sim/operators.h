@@ -14,6 +14,7 @@
 #include "client/quorum_driver.h"
 #include "protocol/ballot.h"
 #include "sim/committees.h"
+#include "sim/rival_judge.h"
 #include "sim/validator.h"
 
 namespace zef::sim {
@@ -28,8 +29,11 @@ class Operators {
     const std::vector<std::unique_ptr<Validator>>& validators;
     const std::vector<net::Address>& addresses;
     Workload& workload;
-    std::function<bool()> may_change;  // after a sweep: the next change may begin
+    std::function<bool()> may_change;       // after a sweep: the next change may begin
+    std::function<bool()> adversary_ready;  // before each change
     std::function<bool(protocol::ShardId)> has_accounts;
+    std::function<bool(const protocol::Uid&)> has_honest_owner;
+    RivalJudge& rivals;
     Liveness& liveness;
     Journal& journal;
   };
@@ -43,8 +47,9 @@ class Operators {
   void hurry() { hurries_ = true; }
   // All planned committees have come in, and the accounts with them.
   [[nodiscard]] bool idle() const { return idle_; }
-  [[nodiscard]] const std::string& state() const { return state_; }  // for people
-  [[nodiscard]] const std::string& stuck() const { return stuck_; }  // an account that does not move
+  [[nodiscard]] MonotonicTime changed_at() const { return changed_at_; }  // when the last epoch was decided or swept
+  [[nodiscard]] const std::string& state() const { return state_; }       // for people
+  [[nodiscard]] const std::string& stuck() const { return stuck_; }       // an account that does not move
 
  private:
   // A proposal and what was signed for it, by round.
@@ -78,6 +83,7 @@ class Operators {
   SimExecutor& process_;
   std::unique_ptr<net::Transport> transport_;
   client::QuorumDriver quorum_;
+  MonotonicTime changed_at_{};
   bool hurries_ = false;
   bool idle_ = false;
   bool all_vote_ = false;  // in this round, if they may

@@ -8,7 +8,7 @@ using namespace protocol;
 
 namespace {
 
-constexpr std::size_t message_bytes_max = 4096;
+constexpr std::size_t message_bytes_usual = 4096;  // longer messages are sampled, in inverse proportion to their size
 constexpr std::size_t messages_of_a_kind_max = 32;
 constexpr std::size_t messages_of_a_subject_max = 6;  // of each kind
 constexpr int draws_max = 4;
@@ -26,7 +26,9 @@ void Pool::add_answer(ByteView bytes) { add<Answer>(bytes); }
 
 template <class Message>
 void Pool::add(ByteView bytes) {
-  if (bytes.size() > message_bytes_max || !seen_.insert(std::hash<std::string_view>{}(as_text(bytes))).second) return;
+  if (bytes.empty() || evictions_.pick(bytes.size()) >= message_bytes_usual ||
+      !seen_.insert(std::hash<std::string_view>{}(as_text(bytes))).second)
+    return;
   if (!codec::decode<Message>(bytes)) return;
   const Part kind = parts_of(shape_of<Message>(), bytes).front();
   const auto message = std::make_shared<const Bytes>(to_bytes(kind.bytes));

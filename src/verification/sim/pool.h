@@ -17,7 +17,7 @@ namespace zef::sim {
 
 class Pool {
  public:
-  // Ignores repeats, long messages, and bytes that do not decode.
+  // Ignores repeats and bytes that do not decode.
   void add_query(ByteView bytes);
   void add_answer(ByteView bytes);
 

@@ -69,6 +69,12 @@ void Reports::finish() {
     journal_.violation("reports", number.first.text(),
                        fmt::format("the shop of account {} never reports {}", account.text(),
                                    request_text(number.first, number.second)));
+  for (const Request& request : failed_)
+    if (const auto found = executed_.find({request.account, request.sequence_number});
+        found != executed_.end() && found->second == request)
+      journal_.violation("reports", request.account.text(),
+                         fmt::format("{} is reported as failed, and was executed",
+                                     request_text(request.account, request.sequence_number)));
   // A certificate may be valid and never executed; but then no other request has its number.
   for (const Request& request : proven_)
     if (const auto found = executed_.find({request.account, request.sequence_number});

@@ -27,6 +27,8 @@ class Reports {
   // ---- what was reported
   // A wallet reports one of its payments as done.
   void done(const protocol::Request& request);
+  // A wallet reports that this signed request did not happen.
+  void failed(const protocol::Request& request) { failed_.push_back(request); }
   // A client reports that a quorum has executed a request, whoever made it.
   void acknowledged(const protocol::Request& request);
   // A receipt for this request was accepted.
@@ -47,6 +49,7 @@ class Reports {
   std::map<Number, protocol::Request> executed_;
   std::set<Number> done_;
   std::vector<protocol::Request> proven_;
+  std::vector<protocol::Request> failed_;
   std::set<protocol::Uid> watched_;
   std::map<Payment, protocol::Amount> received_;
   std::set<Payment> due_;

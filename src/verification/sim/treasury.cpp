@@ -13,7 +13,6 @@ using std::chrono::milliseconds;
 namespace {
 
 constexpr std::uint64_t orders_per_epoch_max = 4;
-constexpr int contested_failures_max = 3;
 constexpr std::size_t delegate_member = 0;  // its key is also the delegate of locks, and owns unshared accounts
 
 }  // namespace
@@ -48,7 +47,6 @@ void Treasury::start() {
 }
 
 void Treasury::order_once_more() {
-  if (contested_failures_ == contested_failures_max) return;
   orders_left_ = 1;
   finished_ = false;
   process_->scope.spawn(live(*process_));
@@ -67,12 +65,10 @@ Task<void> Treasury::live(Process& process) {
     co_await sleep_for(process.executor, rng_.between(milliseconds(1), milliseconds(100)));
     const auto done = co_await step(process);
     if (done) continue;
-    if (world_.judge.is_contested({account(), world_.judge.position(account()).next})) {
-      if (++contested_failures_ < contested_failures_max) continue;
-      clients.journal.count("groups: accounts given up after two approved requests");
-      break;
-    }
     clients.liveness.payment_failed(account(), done.error().message);
+    if (clients.liveness.excuses(account(), file_ ? &file_->request : nullptr) &&
+        !co_await clients.workload.await_next_epoch(process.executor))
+      break;
     co_await sleep_for(process.executor, milliseconds(300));
   }
   finished_ = true;
@@ -225,7 +221,6 @@ Task<Outcome<void>> Treasury::lock_and_abort(Process& process, AccountDriver& dr
 
 void Treasury::close_file(const client::Completed* completed) {
   const File file = *std::exchange(file_, std::nullopt);
-  contested_failures_ = 0;
   world_.clients.liveness.paid(account());
   chain_.synced = false;
   if (completed == nullptr || file.start) return;

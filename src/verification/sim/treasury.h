@@ -3,7 +3,7 @@
 //
 // One member at a time drafts and submits. It may die at any moment of a submission, and before each epoch change it
 // abandons an order with some of its votes. The next member does not have that order: while an honest validator holds a
-// vote, it must finish through AskPending (S4). The members give up only if two requests were approved for one number.
+// vote, it must finish through AskPending (S4). The members give up only if the oracle excuses them (rival_judge.h).
 //
 // Thread rule: the simulation's thread.
 #pragma once
@@ -34,7 +34,7 @@ class Treasury {
 
   [[nodiscard]] const protocol::Uid& account() const { return chain_.account; }
   void start();
-  // Once it is idle: one more order, unless the account is frozen.
+  // Once it is idle: one more order.
   void order_once_more();
   [[nodiscard]] bool idle() const { return !process_ || finished_; }
 
@@ -75,7 +75,6 @@ class Treasury {
   std::optional<File> file_;
   std::optional<client::Completed> started_;  // an instance that the next request locks into
   std::uint64_t orders_left_;                 // in this epoch
-  int contested_failures_ = 0;
   bool finished_ = false;
   std::unique_ptr<Process> process_;
 };

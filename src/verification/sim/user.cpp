@@ -87,6 +87,7 @@ class User::Storage final : public client::AccountStorage {
     Disk::Saved& saved = user_.disk_.accounts.at(account);
     if (saved.pending && std::holds_alternative<Transfer>(saved.pending->request.operation))
       user_.world_.reports.done(saved.pending->request);
+    user_.world_.liveness.paid(account);
     saved.pending.reset();
     saved.proof.reset();
     saved.lock.reset();
@@ -196,9 +197,10 @@ Task<void> User::live(Process& process, Uid uid) {
   co_await sleep_for(process.executor, milliseconds(process.rng.between(0, 200)));
   std::size_t attempts = 0;
   while (true) {
+    if (is_excused(driver) && !co_await world_.workload.await_next_epoch(process.executor)) break;
     if (driver.pending()) {
       const bool locked = driver.locked_into().has_value();
-      if (!(locked ? co_await get_out(process, driver, attempts++) : co_await finish(process, driver))) {
+      if (!(locked ? co_await get_out(process, driver, attempts++) : co_await finish(driver))) {
         co_await sleep_for(process.executor, milliseconds(process.rng.between(50, 500)));
         continue;
       }
@@ -236,16 +238,17 @@ Task<void> User::pay_last(Process& process, AccountDriver& driver) {
     const auto paid = co_await driver.run(std::move(transfer));
     if (paid || (paid.error().kind == FailureKind::insufficient_funds && !driver.pending())) break;
     world_.liveness.payment_failed(driver.uid(), paid.error().message);
+    if (is_excused(driver)) break;
     co_await sleep_for(process.executor, milliseconds(300));
   }
   --process.living;
 }
 
 // What was begun, whatever it was, until a quorum has executed it. False: try again later.
-Task<bool> User::finish(Process& process, AccountDriver& driver) {
+Task<bool> User::finish(AccountDriver& driver) {
   const auto outcome = co_await driver.finish_pending();
   if (outcome) co_return true;
-  settle(process, driver, outcome);
+  settle(driver, outcome);
   co_return false;
 }
 
@@ -253,20 +256,27 @@ Task<void> User::operate(Process& process, AccountDriver& driver) {
   const auto outcome = co_await run_one(process, driver);
   if (outcome) co_return;
   if (!driver.pending()) world_.workload.give_back();
-  settle(process, driver, outcome);
+  settle(driver, outcome);
   co_await sleep_for(process.executor, milliseconds(process.rng.between(20, 300)));
 }
 
 // Refusals are no violation: a validator that lags and one that lies may say the same for a moment. To be refused for
 // ever is one, and so is to sign twice.
-void User::settle(Process& /*process*/, AccountDriver& driver, const Outcome<void>& outcome) {
+void User::settle(AccountDriver& driver, const Outcome<void>& outcome) {
   const client::Failure& why = outcome.error();
   world_.journal.event("user {}: account {}: {} ({})", number_, driver.uid().text(), why.message,
                        client::to_string(why.kind));
   world_.journal.count(std::string("user told: ") + std::string(client::to_string(why.kind)));
-  if (why.kind != FailureKind::insufficient_funds || driver.pending()) return;
+  if (why.kind != FailureKind::unavailable && driver.pending() && !driver.locked_into())
+    world_.reports.failed(driver.pending()->request);
+  if (why.kind != FailureKind::insufficient_funds) return world_.liveness.payment_failed(driver.uid(), why.message);
   ++world_.workload.poor;
   if (world_.workload.poor % 4 == 0) world_.workload.take();  // a network of beggars comes to its end too
+}
+
+bool User::is_excused(const AccountDriver& driver) {
+  return shared_.contains(driver.uid()) &&
+         world_.liveness.excuses(driver.uid(), driver.pending() ? &driver.pending()->request : nullptr);
 }
 
 KeySeed User::new_key(Process& process) {
@@ -289,6 +299,12 @@ Task<Outcome<void>> User::run_one(Process& process, AccountDriver& driver) {
     if (!outcome) return std::unexpected(std::move(outcome.error()));
     return {};
   };
+  if (driver.uid() == world_.workload.rewards) {  // spends fees as they arrive: all of them, or very little
+    ZEF_CO_TRY_ASSIGN(const auto& found, co_await process.quorum.query_account(driver.uid()));
+    const Balance most = std::max<Balance>(2, found.proven_balance - Balance{12} * process.quorum.size());
+    const Amount spent(rng.chance(500'000) ? 2 : static_cast<std::uint64_t>(most));
+    co_return done(co_await driver.run(Transfer{{Payment{Burn{}, spent, {}}}}));
+  }
   const std::uint64_t choice = rng.pick(shared_.contains(driver.uid()) ? payments_of_100 : 100);
   if (choice < 56) {
     // Copies of a wallet often make equal payments, as for two orders of one product.
@@ -340,18 +356,6 @@ Task<void> User::read_mail(Process& process) {
   world_.workload.mail.pop_back();
   const auto executed = co_await process.quorum.execute(proof);
   if (!executed) world_.workload.mail.push_back(proof);
-}
-
-bool Workload::is_order_of_copies(const Query& query) const {
-  const auto* submit = std::get_if<SubmitOrder>(&query);
-  return submit != nullptr && copied.contains(submit->order.request.account);
-}
-
-bool Workload::offered(const Uid& account, SequenceNumber at) const {
-  const auto names = [&](const Offer& offer) {
-    return std::ranges::count(offer.terms.accounts, Participant{account, at}) > 0;
-  };
-  return std::ranges::any_of(offers, names);
 }
 
 // One or two other accounts, with the numbers at which they wait. The proposer's own comes first.

@@ -17,54 +17,9 @@
 #include "sim/client_process.h"
 #include "sim/liveness.h"
 #include "sim/reports.h"
+#include "sim/workload.h"
 
 namespace zef::sim {
-
-using KeySeed = std::array<std::uint8_t, 32>;
-
-// What users share: how much is still to be done, whom they can pay, certificates on their way by hand.
-struct Workload {
-  std::uint64_t operations_left = 0;
-  std::uint64_t done = 0;
-  std::uint64_t poor = 0;  // not begun for want of funds
-  std::vector<protocol::Uid> book;
-  std::vector<protocol::Proof> mail;
-  std::vector<protocol::Proof> receipts;  // from the generated client, for the shop
-  bool epochs_to_come = false;            // another one will be decided
-  protocol::Epoch swept;                  // the newest epoch whose sweep is over
-  // Accounts whose honest owners may sign several requests for one number. An attacker who relays these orders can split
-  // the votes evenly, which freezes the account (docs/reference/epoch-rules.md), so attackers do not submit them.
-  std::set<protocol::Uid> copied;
-  [[nodiscard]] bool is_order_of_copies(const protocol::Query& query) const;
-  struct Offer {
-    protocol::Uid instance;
-    protocol::StartInstance terms;
-  };
-  std::vector<Offer> offers;
-  // Participants agree before they start an instance: who is invited says at which number its account stands, and holds
-  // still for a while.
-  struct Invitation {
-    MonotonicTime until;
-    std::optional<protocol::SequenceNumber> answer;
-  };
-  std::map<protocol::Uid, Invitation> invitations;
-  std::vector<protocol::Uid> strangers;  // accounts of attackers that can be invited like others
-  // Nothing: it is not invited, or has said it already.
-  Invitation* invitation(const protocol::Uid& account, MonotonicTime now) {
-    const auto found = invitations.find(account);
-    if (found == invitations.end() || found->second.until < now || found->second.answer) return nullptr;
-    return &found->second;
-  }
-  [[nodiscard]] bool offered(const protocol::Uid& account, protocol::SequenceNumber at) const;
-  std::size_t accounts_max = 0;  // in the book; beyond, nobody opens one
-  // Bound to an operation until it is done or given back.
-  bool take() {
-    if (operations_left == 0) return false;
-    --operations_left;
-    return true;
-  }
-  void give_back() { ++operations_left; }
-};
 
 // Survives the crashes of its user.
 struct Disk {
@@ -106,10 +61,7 @@ class User {
   void add_account(const client::ChainState& chain, const KeySeed& seed);
   // Likewise: another user has the same account and key, as on a second machine. It only pays, so that neither takes it
   // away from the other.
-  void share_account(const protocol::Uid& uid) {
-    shared_.insert(uid);
-    world_.workload.copied.insert(uid);
-  }
+  void share_account(const protocol::Uid& uid) { shared_.insert(uid); }
   void start();
   // Once it is idle: one more payment from each account that can afford it.
   void pay_once_more();
@@ -128,7 +80,7 @@ class User {
 
   Task<void> live(Process& process, protocol::Uid uid);
   Task<void> pay_last(Process& process, client::AccountDriver& driver);
-  Task<bool> finish(Process& process, client::AccountDriver& driver);
+  Task<bool> finish(client::AccountDriver& driver);
   Task<void> operate(Process& process, client::AccountDriver& driver);
   Task<client::Outcome<void>> run_one(Process& process, client::AccountDriver& driver);
   Task<void> read_mail(Process& process);
@@ -138,7 +90,8 @@ class User {
   Task<void> consider_offers(Process& process, client::AccountDriver& driver);
   Task<bool> get_out(Process& process, client::AccountDriver& driver, std::size_t attempts);
   void receive_account(Process& process, const client::InstanceView& view, std::size_t place);
-  void settle(Process& process, client::AccountDriver& driver, const client::Outcome<void>& outcome);
+  [[nodiscard]] bool is_excused(const client::AccountDriver& driver);
+  void settle(client::AccountDriver& driver, const client::Outcome<void>& outcome);
   void adopt_children(Process& process);
   void begin(Process& process, const protocol::Uid& uid);
   [[nodiscard]] KeySeed new_key(Process& process);

@@ -14,6 +14,8 @@ using namespace protocol;
 
 namespace {
 
+constexpr std::uint64_t other_kinds_one_in = 8;  // reads would otherwise crowd out orders and proofs among the replays
+
 std::uint64_t request_id_of(ByteView frame) {
   std::uint64_t id = 0;
   for (std::size_t i = 0; i < net::request_id_bytes; ++i) id |= static_cast<std::uint64_t>(frame[i]) << (8 * i);
@@ -47,9 +49,10 @@ void Witness::sent(const Sent& sent) {
   const ByteView body = sent.frame.subspan(net::request_id_bytes);
   if (sent.to_listener) {
     const bool is_order_or_proof = body[0] <= 1 || body[0] == Query(SubmitTestified{}).index();
-    if (!is_order_or_proof) return hears(found->second, body);
+    if (!is_order_or_proof) hears(found->second, body);
+    if (!is_order_or_proof && id % other_kinds_one_in != 0) return;
     const auto query = std::make_shared<const Bytes>(to_bytes(body));
-    asked_[sent.connection][id] = query;
+    if (is_order_or_proof) asked_[sent.connection][id] = query;
     if (overheard_.size() < overheard_max)
       overheard_.push_back(query);
     else
@@ -126,14 +129,8 @@ void Witness::check_vote(const Watched& watched, const Vote& vote, const std::sh
                                    request->account.text(), request->sequence_number.value()));
   if (!watched.chronicle->has_vote(request->account, request->sequence_number, hash))
     not_durable(watched, request->account, "a vote");
+  if (added && on_vote_) on_vote_(watched.validator, *request, epoch_of(vote.value));
   if (added && query) voted_.push_back({watched.validator, query, request->account, request->sequence_number, hash});
-}
-
-const Hash* Witness::vote_of(std::size_t validator, Epoch epoch, const Place& place) const {
-  const auto votes = votes_.find({validator, epoch});
-  if (votes == votes_.end()) return nullptr;
-  const auto vote = votes->second.find(place);
-  return vote == votes->second.end() ? nullptr : &vote->second;
 }
 
 // L5: round 0 ends 1 s after the first message about the instance, at the earliest.

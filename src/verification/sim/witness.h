@@ -34,8 +34,9 @@ class Witness {
     protocol::Hash request;
   };
   [[nodiscard]] const std::vector<Voted>& voted() const { return voted_; }
-  // The request that the validator has voted for in this epoch; nullptr: none.
-  [[nodiscard]] const protocol::Hash* vote_of(std::size_t validator, protocol::Epoch epoch, const Place& place) const;
+  // Called once for each vote on a request.
+  using OnVote = std::function<void(std::size_t validator, const protocol::Request&, protocol::Epoch)>;
+  void on_vote(OnVote callback) { on_vote_ = std::move(callback); }
   // Queries of anybody, for who wants to send them again.
   [[nodiscard]] const std::vector<std::shared_ptr<const Bytes>>& overheard() const { return overheard_; }
   // The answer to a `voted` query that was asked again.
@@ -58,6 +59,7 @@ class Witness {
 
   const protocol::Network& rules_;
   Journal& journal_;
+  OnVote on_vote_;
   std::map<std::string, Watched> watched_;
   std::unordered_map<std::uint64_t, std::unordered_map<std::uint64_t, std::shared_ptr<const Bytes>>> asked_;
   std::vector<Voted> voted_;

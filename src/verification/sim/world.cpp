@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <numeric>
+
 #include "base/log.h"
 #include "sim/attacker.h"
 #include "sim/auditing.h"
@@ -16,8 +18,10 @@
 #include "sim/nemesis.h"
 #include "sim/old_keys.h"
 #include "sim/operators.h"
+#include "sim/relayer.h"
 #include "sim/shared_accounts.h"
 #include "sim/shop.h"
+#include "sim/spoiler.h"
 
 namespace zef::sim {
 
@@ -36,6 +40,8 @@ constexpr std::size_t generated_accounts =
 constexpr std::size_t long_accounts = 4;
 constexpr std::size_t poor_accounts = 3;
 constexpr std::size_t shop_accounts = 3;
+constexpr std::size_t wallet_copies = 3;
+constexpr std::size_t reward_account = 2;             // of all validators, in worlds with copies
 constexpr std::uint64_t group_scenario_divisor = 40;  // its ordinary user makes this fraction of the operations
 constexpr Duration busy_time_min = seconds(4);        // with faults, if there is that much to do
 constexpr Duration busy_time_max = seconds(14);
@@ -45,8 +51,9 @@ constexpr std::uint64_t epochs_chance = 333'000;  // to have several committees,
 // Of a server, by what sim/cost.h says. Clients notice a tenth of a second; these worlds are small, and their turns
 // take 5 ms at most.
 constexpr Duration turn_max = milliseconds(30);
-constexpr Duration finish_time_max = std::chrono::minutes(5);  // after them
-constexpr Duration shop_time_max = std::chrono::minutes(3);    // to report all payments, at rest
+constexpr Duration finish_time_max = std::chrono::minutes(5);  // after the faults, or the last new epoch or round
+constexpr Duration world_time_max = std::chrono::hours(6);
+constexpr Duration shop_time_max = std::chrono::minutes(3);  // to report all payments, at rest
 
 std::size_t users_for(std::uint64_t operations) {
   return static_cast<std::size_t>(std::clamp<std::uint64_t>(operations / 40, 4, 24));
@@ -72,7 +79,12 @@ class World {
   [[nodiscard]] SimGenesis make_all_keys();
   void make_validators();
   void make_clients();
+  void make_copies();
   void make_generated_client();
+  void make_relayer_and_spoiler();
+  void start_attacks();
+  void stop_attacks();
+  [[nodiscard]] bool has_honest_owner(const Uid& account) const;
   void make_shared_accounts();
   void overhear(const Sent& sent);
   void let_users_finish();
@@ -82,32 +94,40 @@ class World {
   [[nodiscard]] User::World user_world() {
     return {schedule_, network_, genesis_.genesis, addresses_, workload_, reports_, liveness_, journal_};
   }
-  // The accounts of the genesis: users', attackers', careless owners' or groups', and the generated client's.
-  [[nodiscard]] std::size_t first_careless() const {
+  // The accounts of the genesis: users', attackers', groups', careless owners', and the generated client's or the spoiler's.
+  [[nodiscard]] std::size_t first_shared() const {
     return users() * accounts_per_user + attackers() * accounts_per_attacker;
   }
-  [[nodiscard]] std::size_t first_generated() const {
-    return first_careless() + (groups() ? GroupPlan::accounts : careless_owners);
-  }
+  [[nodiscard]] std::size_t first_careless() const { return first_shared() + (groups() ? GroupPlan::accounts : 0); }
+  [[nodiscard]] std::size_t first_generated() const { return first_careless() + (is_small() ? 0 : careless_owners); }
   [[nodiscard]] std::vector<Uid> generated_uids(std::size_t count) const;
   [[nodiscard]] bool all_idle() const;
   [[nodiscard]] std::size_t users() const {
     if (options_.users > 0) return options_.users;
-    return groups() ? 1 : users_for(options_.operations);
+    return groups() || rounds() ? 1 : users_for(options_.operations);
   }
   [[nodiscard]] bool calm() const { return options_.scenario == "calm"; }
   [[nodiscard]] bool legacy() const { return options_.scenario == "legacy"; }
   [[nodiscard]] bool groups() const { return options_.scenario == "groups"; }
+  [[nodiscard]] bool rounds() const { return options_.scenario == "rounds"; }
+  [[nodiscard]] bool copies() const {
+    return options_.scenario == "copies" || (options_.seed % 3 == 0 && !rounds() && !groups());
+  }
+  // Without scripted attackers and careless owners.
+  [[nodiscard]] bool is_small() const { return rounds() || (groups() && options_.seed % 5 != 0); }
   [[nodiscard]] bool beyond_f() const { return options_.scenario == "beyond_f"; }
   // Whether that validator is one process on a platform.
   [[nodiscard]] bool is_single(std::size_t validator) const {
     if (options_.scenario == "single") return validator % 4 != 3;
     return options_.scenario.empty() && !controlled_ && options_.seed % 4 == 2 && validator % 2 == 1;
   }
-  [[nodiscard]] std::size_t attackers() const { return calm() || groups() ? 0 : 2; }
+  [[nodiscard]] std::size_t attackers() const { return calm() || is_small() ? 0 : 2; }
   [[nodiscard]] Byzantine byzantine() const {
     if (beyond_f()) return Byzantine::beyond_f;
-    return calm() ? Byzantine::none : Byzantine::up_to_f;
+    // A faulty validator excuses most split votes, so some worlds have none.
+    const bool all_honest =
+        !groups() && (options_.scenario == "copies" ? options_.seed % 2 == 1 : options_.seed % 5 == 4);
+    return calm() || all_honest ? Byzantine::none : Byzantine::up_to_f;
   }
   [[nodiscard]] std::optional<bool> is_signed(const Request& request, const Hash& hash) const;
 
@@ -126,7 +146,9 @@ class World {
   Workload workload_;
   Pool pool_;
   Reports reports_{journal_};
-  Liveness liveness_{journal_};
+  RivalJudge rival_judge_{committees_, genesis_.byzantine, journal_};
+  RoundJudge round_judge_{committees_, journal_};
+  Liveness liveness_{journal_, std::bind_front(&RivalJudge::excuses, &rival_judge_)};
   std::map<std::string, Validator*> by_balancer_;  // by its host
   std::vector<std::unique_ptr<Validator>> validators_;
   std::vector<net::Address> addresses_;      // of the genesis
@@ -139,24 +161,31 @@ class World {
   std::vector<std::unique_ptr<Attacker>> attackers_;
   std::vector<std::unique_ptr<CarelessOwner>> careless_;
   std::unique_ptr<GeneratedClient> generated_;
+  std::unique_ptr<Relayer> relayer_;
+  std::unique_ptr<Spoiler> spoiler_;
   std::unique_ptr<SharedAccounts> shared_;
   std::unique_ptr<Shop> shop_;
   std::unique_ptr<Nemesis> nemesis_;
 };
 
 SimGenesis World::make_all_keys() {
-  SimGenesis made = make_genesis(rng_, options_.validators ? options_.validators : validators_by(rng_, groups()),
-                                 first_generated() + generated_accounts, byzantine());
-  for (std::size_t i = first_careless(); i < made.genesis.accounts.size(); ++i) {
+  SimGenesis made =
+      make_genesis(rng_, options_.validators ? options_.validators : validators_by(rng_, groups() || rounds()),
+                   first_generated() + generated_accounts, byzantine());
+  for (std::size_t i = first_shared(); i < made.genesis.accounts.size(); ++i) {
     GenesisAccount& account = made.genesis.accounts[i];
     const bool poor = i + poor_accounts >= made.genesis.accounts.size();
     account.balance = Amount(poor ? rng_.pick(20) : 50'000);
-    if (i > first_generated()) account.owner = made.genesis.accounts[first_generated()].owner;
+    if (i > first_generated() && !rounds()) account.owner = made.genesis.accounts[first_generated()].owner;
   }
-  const bool chosen = rng_.chance(epochs_chance) || options_.scenario == "epochs" || groups();
-  const bool one_committee = beyond_f() || legacy() || options_.scenario == "copies";
+  if (copies()) {
+    made.genesis.accounts[reward_account].balance = Amount(100);
+    for (ValidatorInfo& validator : made.genesis.validators) validator.reward_account = Uid::genesis(reward_account);
+  }
+  const bool chosen = rng_.chance(epochs_chance) || options_.scenario == "epochs" || groups() || rounds();
+  const bool one_committee = beyond_f() || legacy();
   if (chosen && !one_committee) plan_committees(rng_, made, byzantine());
-  if (groups()) group_plan_.emplace(rng_, made, first_careless());
+  if (groups()) group_plan_.emplace(rng_, made, first_shared());
   return made;
 }
 
@@ -168,7 +197,7 @@ World::World(const WorldOptions& options)
       genesis_(make_all_keys()),
       rules_(genesis_.genesis),
       committees_(rules_, genesis_),
-      controlled_((rng_.chance(controlled_chance) && options.scenario != "single" && !groups()) ||
+      controlled_((rng_.chance(controlled_chance) && options.scenario != "single" && !groups() && !rounds()) ||
                   options.scenario == "pool"),
       generated_key_(crypto::SigningKey::from_seed(genesis_.account_seeds[first_generated()])) {
   schedule_.on_long_turn(turn_max, [this](const std::string& who, Duration cost) {
@@ -185,7 +214,7 @@ World::World(const WorldOptions& options)
           [this](const PublicKey& key) {
             return std::ranges::any_of(users_, [&](const auto& user) { return user->disk().keys.contains(key); });
           },
-          group_judge_.get(), reports_, journal_},
+          group_judge_.get(), rival_judge_, round_judge_, reports_, journal_},
       rng_.fork());
   network_.on_sent([this](const Sent& sent) {
     journal_.mix(sent.connection);
@@ -199,10 +228,10 @@ World::World(const WorldOptions& options)
     operators_ = std::make_unique<Operators>(
         Operators::World{
             schedule_, network_, genesis_, committees_, validators_, addresses_, workload_,
-            [this] { return may_change(); },
+            [this] { return may_change(); }, [this] { return !spoiler_ || spoiler_->ready(); },
             // One world in 16 has the whole census.
             [this](ShardId shard) { return (options_.seed % 16 == 0 && !groups()) || judge_->has_accounts(shard); },
-            liveness_, journal_},
+            [this](const Uid& account) { return has_honest_owner(account); }, rival_judge_, liveness_, journal_},
         rng_.fork());
   if (!calm())
     nemesis_ =
@@ -215,18 +244,29 @@ void World::overhear(const Sent& sent) {
   if (validator == by_balancer_.end() || sent.frame.size() <= net::request_id_bytes) return;
   const ByteView message = sent.frame.subspan(net::request_id_bytes);
   if (sent.to_listener) validator->second->on_query(message);
-  if (const std::size_t index = validator->second->index(); group_judge_ && !genesis_.byzantine[index])
-    group_judge_->sent(index, sent);
+  if (const std::size_t index = validator->second->index(); !genesis_.byzantine[index] && !beyond_f()) {
+    if (group_judge_) group_judge_->sent(index, sent);
+    rival_judge_.sent(index, sent);
+    round_judge_.sent(sent);
+  }
   if (calm() || carries_forgery(message)) return;
   if (sent.to_listener) return pool_.add_query(message);
   if (rng_.chance(300'000)) pool_.add_answer(message);
 }
 
 void World::make_validators() {
-  const bool old_stores = genesis_.committees.size() == 1 && rng_.chance(500'000);  // of earlier releases
+  const bool old_stores = !groups() && rng_.chance(500'000);  // of earlier releases
+  // Votes of such stores keep an account in its epoch if they weigh more than f (docs/reference/epoch-rules.md).
+  const auto may_be_old = [this](std::size_t validator) {
+    return genesis_.committees.size() == 1 ||
+           (validator == 1 && byzantine() == Byzantine::none &&
+            committees_.weight(first_epoch, validator) <= rules_.committee.faulty_max());
+  };
+  if (old_stores && may_be_old(1)) rival_judge_.set_unsigned(1);
   for (std::size_t i = 0; i < genesis_.validator_keys.size(); ++i) {
     ValidatorOptions validator;
-    validator.workers = rng_.between(1, groups() ? 2 : 4);
+    validator.workers = rng_.between(1, groups() || rounds() ? 2 : 4);
+    validator.fee_period = rng_.between(milliseconds(500), seconds(4));
     if (controlled_) {
       validator.controllers = rng_.chance(400'000) ? 2 : 1;
       validator.workers_min = rng_.between(1, validator.workers);
@@ -237,7 +277,7 @@ void World::make_validators() {
     if (genesis_.committees.size() > 1)
       validator.garbage_grace = std::max<Duration>(validator.garbage_grace, seconds(1));
     validator.newcomer = i >= genesis_.genesis.validators.size();
-    if (old_stores && !validator.newcomer)
+    if (old_stores && may_be_old(i))
       validator.format = i % 3 == 1 ? ledger::StoreFormat::places : ledger::StoreFormat::books;
     if (legacy()) validator.start_in_format_1();
     if (group_plan_ && group_plan_->outdated == i) validator.stay_in_format_3();
@@ -258,8 +298,8 @@ void World::make_validators() {
 }
 
 void World::make_clients() {
-  workload_.operations_left = options_.operations / (groups() ? group_scenario_divisor : 1);
-  const std::size_t accounts = first_careless();
+  workload_.operations_left = options_.operations / (groups() || rounds() ? group_scenario_divisor : 1);
+  const std::size_t accounts = first_shared();
   for (std::size_t i = 0; i < accounts; ++i) workload_.book.push_back(Uid::genesis(i));
   workload_.accounts_max = accounts * 2;
   std::size_t account = 0;
@@ -272,14 +312,7 @@ void World::make_clients() {
     users_.push_back(std::make_unique<User>(user_world(), rng_.fork(), i));
     give(*users_.back(), accounts_per_user);
   }
-  // The first user has its wallet on two machines. Not while committees change: then both may have voted for another payment at
-  // one number, and nobody can tell any more which of them was certified (docs/reference/epoch-rules.md, Limits).
-  if ((options_.seed % 3 == 0 || options_.scenario == "copies") && genesis_.committees.size() == 1) {
-    users_.push_back(std::make_unique<User>(user_world(), rng_.fork(), users()));
-    const Uid shared = Uid::genesis(0);
-    users_.back()->add_account(client::genesis_chain(genesis_.genesis, rules_, 0, true), genesis_.account_seeds[0]);
-    for (User* user : {users_.front().get(), users_.back().get()}) user->share_account(shared);
-  }
+  if (copies()) make_copies();
   for (std::size_t i = 0; i < attackers(); ++i) {
     attackers_.push_back(std::make_unique<Attacker>(
         Attacker::World{schedule_, network_, committees_, all_addresses_, workload_, judge_->witness(), journal_},
@@ -287,15 +320,70 @@ void World::make_clients() {
     workload_.strangers.push_back(Uid::genesis(account));
     give(*attackers_.back(), accounts_per_attacker);
   }
-  if (!calm()) make_generated_client();
+  if (!calm() && !rounds()) make_generated_client();
   if (beyond_f()) return;
   if (groups()) make_shared_accounts();
-  for (; !groups() && account < first_generated() && genesis_.committees.size() > 1; ++account)
-    careless_.push_back(std::make_unique<CarelessOwner>(
-        user_world(), committees_, account, genesis_.account_seeds[account], rng_.fork(),
-        [this](const Place& place, const Hash& own) { return judge_->is_blocked_by_owner(place, own); }));
+  if (!calm()) make_relayer_and_spoiler();
+  for (account = first_careless(); account < first_generated() && genesis_.committees.size() > 1; ++account)
+    careless_.push_back(std::make_unique<CarelessOwner>(user_world(), committees_, all_addresses_, account,
+                                                        genesis_.account_seeds[account], rng_.fork()));
+  if (rounds()) return;
   shop_ = std::make_unique<Shop>(
       user_world(), std::vector(workload_.book.begin(), workload_.book.begin() + shop_accounts), rng_.fork());
+}
+
+// The first user has its wallet on several machines, with an ordinary account and the reward account.
+void World::make_copies() {
+  workload_.rewards = Uid::genesis(reward_account);
+  for (std::size_t copy = 0; copy < wallet_copies; ++copy) {
+    if (copy > 0) users_.push_back(std::make_unique<User>(user_world(), rng_.fork(), users_.size()));
+    User& user = *(copy == 0 ? users_.front() : users_.back());
+    for (const std::size_t account : {std::size_t{0}, reward_account}) {
+      user.add_account(client::genesis_chain(genesis_.genesis, rules_, account, true), genesis_.account_seeds[account]);
+      user.share_account(Uid::genesis(account));
+      rival_judge_.watch_wallets(Uid::genesis(account));
+    }
+  }
+}
+
+void World::make_relayer_and_spoiler() {
+  std::vector<Uid> targets;
+  if (copies()) targets = {Uid::genesis(0), Uid::genesis(reward_account)};
+  for (std::size_t account = first_shared(); account < first_generated(); ++account)
+    targets.push_back(Uid::genesis(account));
+  if (!rounds() && rng_.chance(genesis_.committees.size() > 1 ? 700'000 : 100'000))
+    relayer_ = std::make_unique<Relayer>(
+        Relayer::World{schedule_, network_, committees_, all_addresses_, genesis_.byzantine, workload_, journal_},
+        targets, rng_.fork());
+  if (!rounds() && !rng_.chance(250'000)) return;
+  std::vector<std::size_t> accounts(rounds() ? rng_.between(2, 3) : 0);
+  std::iota(accounts.begin(), accounts.end(), first_generated());
+  spoiler_ = std::make_unique<Spoiler>(Spoiler::World{user_world(), committees_, genesis_, all_addresses_}, accounts,
+                                       rng_.fork());
+  for (const auto& front : fronts_) front->withhold_instance_votes();
+}
+
+void World::start_attacks() {
+  for (const auto& attacker : attackers_) attacker->start();
+  if (generated_) generated_->start();
+  if (relayer_) relayer_->start();
+  if (spoiler_) spoiler_->start();
+}
+
+void World::stop_attacks() {
+  for (const auto& attacker : attackers_) attacker->stop();
+  if (generated_) generated_->stop();
+  if (relayer_) relayer_->stop();
+  if (spoiler_) spoiler_->stop();
+  if (shared_) shared_->stop_attacks();
+}
+
+bool World::has_honest_owner(const Uid& account) const {
+  if (const std::uint64_t root = account.parts().front(); root >= first_shared()) return root < first_generated();
+  return std::ranges::any_of(users_, [&](const auto& user) {
+    const auto saved = user->disk().accounts.find(account);
+    return saved != user->disk().accounts.end() && user->disk().keys.contains(saved->second.chain.owner);
+  });
 }
 
 std::vector<Uid> World::generated_uids(std::size_t count) const {
@@ -348,7 +436,14 @@ std::optional<bool> World::is_signed(const Request& request, const Hash& hash) c
 }
 
 void World::let_users_finish() {
-  if (schedule_.run_until([&] { return all_idle() || broken(); }, finish_time_max)) return;
+  const MonotonicTime began = schedule_.now();
+  const auto is_overdue = [&] {
+    return schedule_.now() >
+           std::max({began, round_judge_.last_round(), operators_ ? operators_->changed_at() : began}) +
+               finish_time_max;
+  };
+  schedule_.run_until([&] { return all_idle() || broken() || is_overdue(); }, world_time_max);
+  if (all_idle() || broken()) return;
   if (operators_ && !operators_->idle())
     journal_.violation("I6", operators_->stuck(),
                        "the change of the committee does not come to an end: " + operators_->state());
@@ -360,6 +455,7 @@ void World::let_users_finish() {
 }
 
 void World::let_shop_finish() {
+  start_attacks();
   shop_->start(false);
   schedule_.run_until([&] { return reports_.complete() || broken(); }, shop_time_max);
   shop_->stop();
@@ -374,10 +470,9 @@ void World::run() {
     add_long_history(schedule_, network_, genesis_, rules_, validators_, generated_uids(long_accounts), journal_);
   for (const auto& user : users_) user->start();
   for (const auto& owner : careless_) owner->start();
-  if (generated_) generated_->start();
   if (shared_) shared_->start();
   if (shop_) shop_->start(true);
-  for (const auto& attacker : attackers_) attacker->start();
+  start_attacks();
   if (operators_) operators_->start();
   if (nemesis_) nemesis_->start();
   for (const auto& validator : validators_) validator->roughen_platform();
@@ -389,22 +484,22 @@ void World::run() {
   if (beyond_f()) return;
   if (shared_ && group_plan_->outdated) shared_->upgrade(*validators_[*group_plan_->outdated]);
   liveness_.faults_stopped();
+  round_judge_.faults_stopped();
   let_users_finish();
   if (broken()) return;
   for (const auto& user : users_) user->pay_once_more();
   if (shared_) shared_->order_once_more();
   let_users_finish();
   if (broken()) return;
-  for (const auto& attacker : attackers_) attacker->stop();
-  if (shared_) shared_->stop_attacks();
-  shop_->stop();
+  stop_attacks();  // validators can be compared only at rest
+  if (shop_) shop_->stop();
   if (operators_)
     try_old_keys(schedule_, network_, rng_.fork(), genesis_, committees_, validators_, workload_.book, journal_);
   if (broken()) return;
   journal_.event("the end is compared");
   judge_->finish(workload_.book);
-  if (!broken()) let_shop_finish();
   if (!broken()) audit_all(schedule_, machine_, genesis_.genesis, validators_, journal_);
+  if (!broken() && shop_) let_shop_finish();
 }
 
 WorldResult World::result() const {

@@ -22,10 +22,11 @@ struct WorldOptions {
   std::size_t users = 0;       // 0: by the number of operations
   // "": everything; "calm": no faults and nobody Byzantine; "beyond_f": more Byzantine validators than the committee
   // can bear: then only what each validator does by itself is checked; "epochs": everything, and committees change;
-  // "copies": everything, the committee stays, and one wallet is on two machines; "single": everything, and most
+  // "copies": everything, and one wallet is on three machines; "single": everything, and most
   // validators are one process on a platform; "collectors": no network, but sim/collectors.h; "pool": everything, and
   // all validators are pools; "fleet": see fleet_world.h; "legacy": everything, the committee stays, and all stores
   // start in format 1; "groups": a small network with shared accounts, whose committee changes (shared_accounts.h).
+  // "rounds": a small network whose sweeps meet the spoiler (spoiler.h).
   std::string scenario;
   bool traced = false;
   std::string about;   // of the trace: only lines with this

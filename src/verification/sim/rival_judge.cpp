@@ -1,0 +1,166 @@
+#include "sim/rival_judge.h"
+
+#include <algorithm>
+
+#include "protocol/votes.h"
+#include "sim/frames.h"
+
+namespace zef::sim {
+
+using namespace protocol;
+
+void RivalJudge::sent(std::size_t validator, const Sent& sent) {
+  if (const auto submit = message_in<SubmitOrder>(sent)) {
+    const Request& request = submit->order.request;
+    Number& number = number_at({request.account, request.sequence_number});
+    if (submit->order.approved) number.group_orders.insert(hash_of(rules().id, request));
+    const Epoch newest = rules().newest().epoch;
+    if (!sent.hostile && wallets_.contains(request.account)) check_funds(request);
+    for (const Epoch epoch : {std::min(request.epoch, newest), newest}) number.epochs[epoch].unclaimed |= sent.hostile;
+  } else if (const auto voted = sent.hostile ? message_in<Voted>(sent) : std::nullopt) {
+    if (const Request* request = request_in(voted->vote.value))
+      number_at({request->account, request->sequence_number}).epochs[epoch_of(voted->vote.value)].unclaimed = true;
+  } else if (const auto said = wallets_.empty() || sent.hostile ? std::nullopt : message_in<SignedAccountState>(sent)) {
+    if (!wallets_.contains(said->state.account)) return;
+    Balance& highest = number_at({said->state.account, said->state.next}).balances[validator];
+    highest = std::max(highest, said->state.balance);
+  }
+}
+
+void RivalJudge::voted(std::size_t validator, const Request& request, Epoch epoch) {
+  Number& number = number_at({request.account, request.sequence_number});
+  const Hash hash = hash_of(rules().id, request);
+  if (wallets_.contains(request.account) && request.epoch == epoch &&
+      request.sequence_number >= chains_[request.account].next)
+    check_claim(validator, request, number.epochs[epoch]);
+  number.epochs[epoch].cast.emplace(validator, hash);
+  if (std::holds_alternative<Transfer>(request.operation) || std::holds_alternative<Skip>(request.operation))
+    number.transfers.insert(hash);
+}
+
+void RivalJudge::bound(std::size_t validator, const Place& place, Epoch epoch, std::span<const RequestOrder> orders) {
+  std::vector<Hash>& bound = number_at(place).epochs[epoch].bounds[validator];
+  bound.clear();
+  for (const RequestOrder& order : orders) bound.push_back(hash_of(rules().id, order.request));
+}
+
+void RivalJudge::executed(const Request& request) {
+  Chain& chain = chains_[request.account];
+  chain.next = std::max(chain.next, SequenceNumber(request.sequence_number.value() + 1));
+  chain.numbers.erase(chain.numbers.begin(), chain.numbers.lower_bound(chain.next));
+}
+
+// The payment of nothing, with which a wallet asks for a rival request, needs no funds.
+void RivalJudge::check_funds(const Request& request) {
+  if (request.sequence_number < chains_[request.account].next || amount_spent(request) == Amount(0)) return;
+  const Number& number = number_at({request.account, request.sequence_number});
+  for (std::uint64_t epoch = 0; epoch <= rules().newest().epoch.value(); ++epoch) {
+    client::Weight funded = faulty_weight(Epoch(epoch));
+    for (const auto& [validator, balance] : number.balances)
+      if (balance >= client::cost_of(rules(), request)) funded += committees_.weight(Epoch(epoch), validator);
+    if (funded >= rules().in(Epoch(epoch)).committee.quorum()) return;
+  }
+  journal_.violation("funds", request.account.text(),
+                     fmt::format("a wallet signs request {} of account {} before a quorum has reported the funds",
+                                 request.sequence_number.value(), request.account.text()));
+}
+
+// The invariant of model/claim_model.h. A Byzantine validator may have voted for anything.
+void RivalJudge::check_claim(std::size_t validator, const Request& request, const Votes& votes) {
+  const Committee& committee = rules().in(request.epoch).committee;
+  const Hash hash = hash_of(rules().id, request);
+  const std::size_t first = shard_of(request.account).value() + request.sequence_number.value();
+  client::Weight won = 0, passed = 0;
+  bool earlier = true;
+  for (std::size_t i = 0; i < committee.size(); ++i) {
+    const ValidatorIndex index(static_cast<std::uint16_t>((first + i) % committee.size()));
+    const std::size_t other = committees_.member(request.epoch, index);
+    earlier &= other != validator;
+    if (const auto vote = votes.cast.find(other);
+        byzantine_[other] || (vote != votes.cast.end() && vote->second == hash))
+      won += committee.find(index)->weight;
+    else if (earlier)
+      passed += committee.find(index)->weight;
+  }
+  if (!votes.unclaimed && won <= committee.faulty_max() && passed > committee.faulty_max())
+    journal_.violation("claim", request.account.text(),
+                       fmt::format("request {} of account {} gets a vote after missing votes of more than f weight",
+                                   request.sequence_number.value(), request.account.text()));
+}
+
+client::Weight RivalJudge::faulty_weight(Epoch epoch) const {
+  client::Weight weight = 0;
+  for (const std::size_t validator : committees_.members(epoch))
+    if (byzantine_[validator]) weight += committees_.weight(epoch, validator);
+  return weight;
+}
+
+// Whether honest members can give a quorum to no request that the wallet can submit.
+bool RivalJudge::is_blocked(const Number& number, const Request* own, bool by_bounds) const {
+  const protocol::Network& newest = rules().newest();
+  const auto found = number.epochs.find(newest.epoch);
+  if (found == number.epochs.end()) return false;
+  const Votes& votes = found->second;
+  const Hash own_hash = own != nullptr ? hash_of(rules().id, *own) : Hash();
+  Weights taken{{own_hash, 0}};
+  client::Weight free = 0;
+  for (const std::size_t validator : committees_.members(newest.epoch)) {
+    const client::Weight weight = byzantine_[validator] ? 0 : committees_.weight(newest.epoch, validator);
+    const auto bound = votes.bounds.find(validator);
+    if (const auto vote = votes.cast.find(validator); vote != votes.cast.end())
+      taken[vote->second] += weight;
+    else if (!by_bounds || bound == votes.bounds.end() || bound->second.empty())
+      free += weight;
+    else if (bound->second.size() == 1)
+      taken[bound->second.front()] += weight;
+  }
+  return std::ranges::none_of(taken, [&](const auto& entry) {
+    const auto& [hash, weight] = entry;
+    return weight + free >= newest.committee.quorum() &&
+           (hash == own_hash || weight > newest.committee.faulty_max() || number.transfers.contains(hash) ||
+            number.group_orders.contains(hash));
+  });
+}
+
+// E5: even with the standings of all honest members, either of two requests may have been certified.
+bool RivalJudge::is_undecidable(const Votes& votes, Epoch epoch) const {
+  const Committee& committee = rules().in(epoch).committee;
+  client::Weight unknown = faulty_weight(epoch);
+  if (epoch == first_epoch && unsigned_ && votes.cast.contains(*unsigned_))
+    unknown += committees_.weight(epoch, *unsigned_);
+  Weights weights;
+  for (const auto& [validator, hash] : votes.cast) weights[hash] += committees_.weight(epoch, validator);
+  return std::ranges::count_if(weights, [&](const auto& entry) {
+           return entry.second + unknown >= committee.quorum() - committee.faulty_max();
+         }) > 1;
+}
+
+bool RivalJudge::excuses(const Uid& account, const Request* own) const {
+  const auto chain = chains_.find(account);
+  if (chain == chains_.end() || !chain->second.numbers.contains(chain->second.next)) return false;
+  const Number& number = chain->second.numbers.at(chain->second.next);
+  return std::ranges::any_of(number.epochs, [&](const auto& entry) {
+    const auto& [epoch, votes] = entry;
+    if (!votes.unclaimed && faulty_weight(epoch) == 0) return false;
+    if (epoch == rules().newest().epoch) return is_blocked(number, own, false);
+    return is_undecidable(votes, epoch) && is_blocked(number, own, true);
+  });
+}
+
+void RivalJudge::check_swept(const std::function<bool(const Uid&)>& has_honest_owner) {
+  const Epoch newest = rules().newest().epoch;
+  const Epoch before(newest.value() - 1);
+  if (faulty_weight(before) + faulty_weight(newest) > 0) return;  // a liar can make the sweep's claim yield
+  for (auto& [account, chain] : chains_) {
+    Number& number = chain.numbers[chain.next];
+    const bool disclosed = std::ranges::any_of(number.epochs[before].cast, [&](const auto& vote) {
+      return number.transfers.contains(vote.second) && committees_.weight(before, vote.first) > 0 &&
+             (before != first_epoch || unsigned_ != vote.first);
+    });
+    if (disclosed && number.epochs[newest].cast.empty() && has_honest_owner(account) && !excuses(account, nullptr))
+      journal_.violation("sweep", account.text(),
+                         fmt::format("the sweep leaves a disclosed order of account {} open", account.text()));
+  }
+}
+
+}  // namespace zef::sim

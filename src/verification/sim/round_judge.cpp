@@ -1,0 +1,34 @@
+#include "sim/round_judge.h"
+
+#include "sim/frames.h"
+
+namespace zef::sim {
+
+using namespace protocol;
+
+void RoundJudge::executed(const Request& request) {
+  if (const auto* start = std::get_if<StartInstance>(&request.operation))
+    participants_.emplace(start->new_id, start->accounts.size());
+}
+
+// A proposer asks for the timeout of each round in which it has reached no decision.
+void RoundJudge::sent(const Sent& sent) {
+  constexpr Round first_long_round{4};  // earlier ones may end while a leader waits for a silent validator
+  const auto ask = counts_ && !sent.hostile ? message_in<AskTimeout>(sent) : std::nullopt;
+  if (!ask || ask->round < first_long_round) return;
+  Progress& progress = proposers_[{ask->instance, ask->delegate}];
+  if (ask->round <= progress.highest) return;
+  progress.highest = ask->round;
+  last_round_ = journal_.now();
+  journal_.count("long rounds of honest proposers");
+  const Request& lock = std::get<Lock>(ask->lock.value.kind).request;
+  const bool is_delegate = std::get<LockInto>(lock.operation).delegate == ask->delegate;
+  const std::size_t participants = participants_[ask->instance];
+  const std::size_t period = 3 * (is_delegate ? participants : 2 * participants + committees_.recent().size());
+  if (++progress.rounds > period + 1)  // the first may have been its own, and nearly over
+    journal_.violation("rounds", ask->instance.text(),
+                       fmt::format("{} does not decide instance {} in {} rounds", is_delegate ? "an owner" : "a sweep",
+                                   ask->instance.text(), progress.rounds));
+}
+
+}  // namespace zef::sim
