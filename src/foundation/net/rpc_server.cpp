@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
+#include <optional>
 #include <tuple>
 #include <unordered_map>
 #include <vector>
@@ -9,6 +11,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/log_digest.h"
+#include "base/mutant.h"
 #include "net/crowds.h"
 #include "net/rpc.h"
 #include "net/rpc_frame.h"
@@ -26,6 +29,7 @@ struct RpcServer::Impl {
     MonotonicTime last_active{};
     std::uint64_t held_before = 0;  // bytes, at the last look at all of them
     int looks_unchanged = 0;
+    MonotonicTime drained = MonotonicTime::min();  // when it last had read all responses
     std::uint64_t looks_in_frame = 0;  // since the last whole frame, while it was read and had begun another
   };
 
@@ -40,6 +44,7 @@ struct RpcServer::Impl {
   void on_closed(ConnectionId id, const Error& why);
   void on_drained(ConnectionId id);
   void answered(Peer& peer);
+  [[nodiscard]] std::optional<Error> obstacle_to(const Connection& connection, std::size_t response_bytes);
   void send_refusal(Connection& connection, const Error& why);
   void finish_peer(Peer& peer);
   void check_drained();
@@ -197,8 +202,24 @@ void RpcServer::Impl::on_closed(ConnectionId id, const Error& why) {
 
 void RpcServer::Impl::on_drained(ConnectionId id) {
   Peer& peer = peers.at(id);
+  peer.drained = executor.now();
   if (std::exchange(peer.congested, false) && may_read(peer)) peer.connection->resume_reading();
   if (handlers.on_drained) handlers.on_drained(id);
+}
+
+// The transport closes a connection whose frame or queue is too long, and many clients may share that connection. Large
+// responses may fill a quarter of the queue and small ones three quarters, which leaves the rest for refusals.
+std::optional<Error> RpcServer::Impl::obstacle_to(const Connection& connection, std::size_t response_bytes) {
+  constexpr std::size_t small_bytes_max = 1024;
+  if (!handlers.refusal_body) return std::nullopt;
+  if (request_id_bytes + response_bytes > options.limits.frame_bytes_max && !mutant("response_beyond_frame")) {
+    digest.warning("a response exceeds the frame limit; refusing its query", {{"bytes", response_bytes}});
+    return Error{ErrorKind::invalid_input, fmt::format("the response of {} bytes exceeds a frame", response_bytes)};
+  }
+  const std::uint64_t quarters = response_bytes > small_bytes_max ? 1 : 3;
+  if (connection.queued_bytes() > options.limits.queued_bytes_max / 4 * quarters && !mutant("responses_overflow"))
+    return Error{ErrorKind::unavailable, "too many responses are waiting to be sent"};
+  return std::nullopt;
 }
 
 void RpcServer::respond(ConnectionId connection, std::uint64_t request_id, ByteView body) {
@@ -206,7 +227,10 @@ void RpcServer::respond(ConnectionId connection, std::uint64_t request_id, ByteV
   if (found == impl_->peers.end()) return;
   Impl::Peer& peer = found->second;
   Bytes frame;
-  write_rpc_frame(frame, request_id, body);
+  if (const auto obstacle = impl_->obstacle_to(*peer.connection, body.size()))
+    write_rpc_frame(frame, request_id, impl_->handlers.refusal_body(*obstacle));
+  else
+    write_rpc_frame(frame, request_id, body);
   impl_->answered_bytes += frame.size();
   peer.connection->send(frame);
   if (!peer.congested && peer.connection->queued_bytes() > impl_->options.queued_bytes_pause) {
@@ -316,10 +340,17 @@ void RpcServer::Impl::bound_memory() {
     held += bytes;
   }
   if (held > options.held_bytes_max) {
-    std::vector<std::tuple<bool, std::uint64_t, ConnectionId>> holders;
-    for (const auto& [id, peer] : peers) holders.emplace_back(peer.looks_unchanged >= stuck, peer.held_before, id);
+    // Size alone would select a gateway's connection, which holds much but only briefly.
+    const MonotonicTime recently = executor.now() - std::chrono::milliseconds(500);
+    std::map<std::string, std::uint64_t> by_address;
+    for (const auto& [id, peer] : peers) by_address[crowd_of(peer.connection->peer())] += peer.held_before;
+    std::vector<std::tuple<bool, std::uint64_t, bool, std::uint64_t, ConnectionId>> holders;
+    for (const auto& [id, peer] : peers)
+      if (peer.held_before > 0)
+        holders.emplace_back(peer.looks_unchanged >= stuck, by_address[crowd_of(peer.connection->peer())],
+                             peer.drained < recently, peer.held_before, id);
     std::ranges::sort(holders, std::greater());
-    for (const auto& [is_stuck, bytes, id] : holders) {
+    for (const auto& [is_stuck, of_address, lags, bytes, id] : holders) {
       if (held <= options.held_bytes_max) break;
       digest.warning("connections exceed their total memory limit; closing one",
                      {{"peer", peers.at(id).connection->peer()}, {"held_bytes", bytes}});
