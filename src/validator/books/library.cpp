@@ -1,5 +1,6 @@
 #include "books/library.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/parallel.h"
@@ -42,7 +43,10 @@ Task<Library::Blocks::Shared> Library::read_block(BookKey key) {
   auto chapters = index->read_block(key.block, bytes);
   if (!chapters) co_return ledger::corrupt_object(name, chapters.error().message);
   constexpr std::size_t bytes_in_memory = 3;  // for each that was packed
-  co_return std::make_shared<const Block>(Block{std::move(*chapters), BookWriter::block_bytes * bytes_in_memory});
+  std::size_t packed = 0;                     // one long proof can make a block many times the usual size
+  for (const Chapter& chapter : *chapters) packed += codec::encode(chapter).size();
+  co_return std::make_shared<const Block>(
+      Block{std::move(*chapters), std::max(packed, BookWriter::block_bytes) * bytes_in_memory});
 }
 
 Task<> Library::get_index(BookKey key) { (void)co_await indexes_.get(key); }
