@@ -16,6 +16,7 @@
 #include "net/loop.h"
 #include "net/system_rng.h"
 #include "store/memory_store.h"
+#include "worker/page_work.h"
 #include "worker/tick.h"
 
 namespace zef::drills {
@@ -83,7 +84,7 @@ class Inside {
         delivery_({loop_, *transport_, directory_, outside.network(), shards_, releases_},
                   {.on_work = [] {}, .on_result = [](const worker::DeliveryResult&) {}}, {}),
         books_({loop_, *store_, id_, outside.network().id, shards_}, {}),
-        epochs_(loop_, *store_, outside.network(), [] {}),
+        epochs_(loop_, *store_, outside.network(), worker::page_bytes_max, [] {}),
         tick_({.executor = loop_,
                .network = outside.network(),
                .validator = ValidatorIndex(0),

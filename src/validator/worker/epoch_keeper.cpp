@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/mutant.h"
+#include "worker/page_work.h"
 
 namespace zef::worker {
 
@@ -60,7 +62,13 @@ Task<Answer> EpochKeeper::take(ShowEpochs shown) {
 KnownEpochs EpochKeeper::known(Epoch from) const {
   const std::vector<Adoption>& all = network_.epochs->decisions();
   const auto first = std::clamp<std::uint64_t>(from.value(), 1, all.size() + 1) - 1;
-  return {{all.begin() + static_cast<std::ptrdiff_t>(first), all.end()}};
+  KnownEpochs page;
+  PageBudget budget(page_bytes_);
+  for (std::size_t i = first; i < all.size(); ++i) {
+    if (!budget.take(codec::encode(all[i]).size()) && !mutant("epochs_unpaged")) break;
+    page.decisions.push_back(all[i]);
+  }
+  return page;
 }
 
 }  // namespace zef::worker

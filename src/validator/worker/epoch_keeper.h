@@ -17,9 +17,9 @@ namespace zef::worker {
 class EpochKeeper {
  public:
   // `on_new`: there is another epoch.
-  EpochKeeper(Executor& executor, store::ObjectStore& store, const protocol::Network& network,
+  EpochKeeper(Executor& executor, store::ObjectStore& store, const protocol::Network& network, std::size_t page_bytes,
               std::function<void()> on_new)
-      : executor_(executor), store_(store), network_(network), on_new_(std::move(on_new)) {}
+      : executor_(executor), store_(store), network_(network), page_bytes_(page_bytes), on_new_(std::move(on_new)) {}
 
   Task<Result<void>> look();
   // Five times a second at most: anybody can speak of epochs that nobody knows.
@@ -27,6 +27,7 @@ class EpochKeeper {
   // Stores and learns the decisions of a query. One query at a time: a sweep shows the same decision for hundreds of
   // accounts at once, and only the first needs a verification and a write.
   Task<protocol::Answer> take(protocol::ShowEpochs shown);
+  // One page of decisions; a client repeats the query until it learns nothing new.
   [[nodiscard]] protocol::KnownEpochs known(protocol::Epoch from) const;
 
  private:
@@ -36,6 +37,7 @@ class EpochKeeper {
   Executor& executor_;
   store::ObjectStore& store_;
   const protocol::Network& network_;
+  std::size_t page_bytes_;
   std::function<void()> on_new_;
   protocol::Epoch told_ = protocol::first_epoch;
   MonotonicTime next_look_{};

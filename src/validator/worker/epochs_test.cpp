@@ -46,6 +46,18 @@ TEST_F(WorkerEpochs, what_one_worker_is_shown_all_know_and_no_restart_forgets) {
   EXPECT_EQ(known("w0") + known("w1"), 2U);
 }
 
+TEST_F(WorkerEpochs, decisions_come_in_pages_of_at_least_one) {
+  validator.options().history.page_bytes = 100;
+  validator.start_all();
+  const Adoption first = net.next_epoch({1});
+  ASSERT_TRUE(learn(net.network(), first));
+  const Adoption second = net.next_epoch({2});
+  (void)validator.ask_worker("w0", ShowEpochs{{first, second}});
+  for (const Adoption& decision : {first, second})
+    EXPECT_EQ(std::get<KnownEpochs>(validator.ask_worker("w0", AskEpochs{decision.what.next.number})).decisions,
+              std::vector{decision});
+}
+
 Task<> count_if_taken(EpochKeeper& keeper, ShowEpochs shown, int& taken) {
   if (std::holds_alternative<KnownEpochs>(co_await keeper.take(std::move(shown)))) ++taken;
 }
@@ -54,7 +66,7 @@ TEST_F(WorkerEpochs, a_decision_that_many_show_at_once_is_written_once) {
   auto& executor = validator.executor();
   store::MeteredStore bucket(store::make_memory_store(executor), executor);
   const Network network(net.genesis());
-  EpochKeeper keeper(executor, bucket, network, [] {});
+  EpochKeeper keeper(executor, bucket, network, page_bytes_max, [] {});
   const Adoption decision = net.next_epoch({1});
   Adoption forged = decision;
   forged.votes.pop_back();

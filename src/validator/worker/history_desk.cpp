@@ -36,17 +36,20 @@ HistoryDesk::HistoryDesk(Executor& executor, ledger::SegmentCache& segments, Boo
       drained_(executor) {}
 
 void HistoryDesk::ask(HistoryRead question) {
-  if (waiting_.size() >= options_.questions_max)
+  std::deque<Question>& waiting = question.acknowledges ? proofs_ : pages_;
+  if (waiting.size() >= options_.questions_max)
     return worker_.answer(question.caller, Refused{Overloaded{history_retry_after_ms}});
-  waiting_.push_back({std::move(question), executor_.now()});
+  waiting.push_back({std::move(question), executor_.now()});
   begin_next();
 }
 
 void HistoryDesk::begin_next() {
   if (std::exchange(beginning_, true)) return;  // a page that had nothing to wait for has ended inside the loop below
-  while (reading_ < options_.reads_max && !waiting_.empty()) {
-    Question next = std::move(waiting_.front());
-    waiting_.pop_front();
+  while (reading_ < options_.reads_max && (!pages_.empty() || !proofs_.empty())) {
+    const bool takes_proof = pages_.empty() || (!proofs_.empty() && last_number_ % 2 == 0);
+    std::deque<Question>& waiting = takes_proof ? proofs_ : pages_;
+    Question next = std::move(waiting.front());
+    waiting.pop_front();
     ++reading_;
     scope_.spawn(serve(std::move(next), ++last_number_));
   }
@@ -57,6 +60,7 @@ Task<> HistoryDesk::serve(Question question, std::uint64_t number) {
   const Caller caller = question.read.caller;
   const ShardId shard = shard_of(question.read);
   Answer answer = Refused{Overloaded{history_retry_after_ms}};
+  co_await work_.take(number, 0);  // a reader starts by copying up to a page
   const auto found = co_await books_.find_list(shard);
   if (const OwnedShard* owned = worker_.shard(shard); owned == nullptr) {
     answer = Refused{Moved{shard}};
@@ -64,7 +68,8 @@ Task<> HistoryDesk::serve(Question question, std::uint64_t number) {
     answer = Refused{Unavailable{"cannot read the history from the store"}};
   } else if (executor_.now() - question.asked < options_.wait_max) {  // else nobody waits for it much longer
     const HistoryRead& read = question.read;
-    const PageReader reader{*owned, segments_, books_.library(), network_, work_, number, read.end, read.count};
+    const PageReader reader{*owned, segments_, books_.library(), network_,           work_,
+                            number, read.end,  read.count,       options_.page_bytes};
     answer = co_await std::visit([&](const auto& query) { return reader.read(query); }, question.read.query);
     if (!co_await room_on(caller.connection)) answer = Refused{Overloaded{history_retry_after_ms}};
   }

@@ -16,11 +16,12 @@
 namespace zef::worker {
 
 struct HistoryOptions {
-  std::size_t questions_max = 256;                      // that wait
+  std::size_t questions_max = 256;                      // that wait, in each of the two queues
   Duration wait_max = std::chrono::seconds(2);          // before a page is begun, and again before it leaves
   std::size_t reads_max = 16;                           // pages at a time: each holds a few MiB
   std::size_t bytes_per_turn = 64U << 10;               // of records and answers worked on
   std::size_t unsent_bytes_max = std::size_t{1} << 20;  // of a connection; no page is sent while more wait there
+  std::size_t page_bytes = page_bytes_max;              // of history and of epochs
 };
 
 class HistoryDesk {
@@ -57,7 +58,10 @@ class HistoryDesk {
   Worker worker_;
   HistoryOptions options_;
   PageWork work_;
-  std::deque<Question> waiting_;
+  // Balancers limit the pages of each client, but cannot tell which proofs need the history (C1). The two kinds
+  // therefore wait separately and alternate, so that replayed proofs cannot displace pages.
+  std::deque<Question> pages_;
+  std::deque<Question> proofs_;
   std::size_t reading_ = 0;
   bool beginning_ = false;
   std::uint64_t last_number_ = 0;

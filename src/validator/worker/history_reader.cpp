@@ -1,6 +1,7 @@
 #include "worker/history_reader.h"
 
 #include "base/log.h"
+#include "base/mutant.h"
 #include "protocol/verification.h"
 #include "store/errors.h"
 
@@ -29,41 +30,44 @@ Task<Answer> PageReader::read(QueryExecuted query) const {
   if (query.from.value() >= count) co_return page;
   const std::size_t limit = page_limit(query);
   const std::size_t group = ledger::group_of(shard_of(query.account));
-  std::vector<Proof> newest = owned.journal.executed(query.account, query.from, limit, end, page_bytes_max);
+  std::vector<Proof> newest = owned.journal.executed(query.account, query.from, limit, end, bytes_max);
   const SequenceNumber newest_from = newest.empty() ? SequenceNumber(count) : first_of(newest.front());
   const ledger::BookList books = owned.books;
   RecordReader records(segments, work, question);
   auto proofs = co_await records.read(owned.history, query);
   if (!proofs) co_return not_now(proofs.error());
-  page.proofs = std::move(*proofs);
-  std::size_t bytes = records.bytes();
-  SequenceNumber next = page.proofs.empty() ? query.from : end_of(page.proofs.back());
-  for (std::size_t reads = 0; next < newest_from && page.proofs.size() < limit && bytes < page_bytes_max; ++reads) {
-    if (reads == page_books_max) break;
+  SequenceNumber next = query.from;
+  PageBudget budget(bytes_max);
+  std::size_t worked = 0;  // bytes that `work` has yet to count
+  const auto has_space = [&] { return page.proofs.size() < limit && !budget.full(); };
+  const auto add = [&](Proof proof, bool counts = true) {
+    if (!has_space() || end_of(proof) <= next) return;
+    const std::size_t bytes = codec::encode(proof).size();
+    worked += bytes;
+    if (counts && !budget.take(bytes)) return;
+    next = end_of(proof);
+    page.proofs.push_back(std::move(proof));
+  };
+  for (Proof& proof : *proofs) add(std::move(proof));
+  for (std::size_t reads = 0; next < newest_from && has_space() && reads < page_books_max; ++reads) {
     const auto chapter = co_await library.find(group, books, {query.account, true, next.value()});
     if (!chapter) co_return not_now(chapter.error());
     if (!*chapter)
       co_return not_now({ErrorKind::corrupt, "the history of account " + query.account.text() + " has a gap"});
-    const std::size_t read_bytes = library.take_read_bytes();
-    bytes += read_bytes;
-    co_await work.take(question, page_cost_min + read_bytes);
+    co_await work.take(question, page_cost_min + library.take_read_bytes() + std::exchange(worked, 0));
     for (const books::Certified& certified : (*chapter)->executed) {
       const auto numbers = books::numbers_of(certified);
-      if (!numbers || numbers->end <= next || page.proofs.size() == limit) continue;
-      page.proofs.push_back(books::proof_of(network, query.account, certified));
-      next = numbers->end;
+      if (numbers && numbers->end > next && has_space())
+        add(books::proof_of(network, query.account, certified), !mutant("page_ignores_books"));
     }
   }
   if (next >= newest_from)
-    for (Proof& proof : newest)
-      if (page.proofs.size() < limit && end_of(proof) > next) {
-        next = end_of(proof);
-        page.proofs.push_back(std::move(proof));
-      }
-  co_await work.take(question, page_cost_min + records.bytes());  // for what follows, and for encoding the answer
+    for (Proof& proof : newest) add(std::move(proof));
+  co_await work.take(question, page_cost_min + worked);  // for what follows, and for encoding the answer
   if (next.value() < count) page.more_from = next;
   // One certificate for each chain of requests, not one for each request: who lacks them reads and checks far less.
-  page.proofs = merge_proofs(std::move(page.proofs), page_bytes_max);
+  // Merging only drops certificates, so the page stays within its budget.
+  if (page.proofs.size() > 1) page.proofs = merge_proofs(std::move(page.proofs), bytes_max);
   co_return page;
 }
 

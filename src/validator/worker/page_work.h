@@ -18,9 +18,29 @@
 namespace zef::worker {
 
 inline constexpr std::size_t page_entries_max = 256;
-inline constexpr std::size_t page_bytes_max = 1U << 20;  // a page reads no further record beyond this
+inline constexpr std::size_t page_bytes_max = 1U << 20;  // encoded; only a page of one entry may be larger
 
 std::size_t page_limit(const auto& query) { return std::clamp<std::size_t>(query.limit, 1, page_entries_max); }
+
+// Counts the encoded bytes of a page, which ends before the entry that would exceed its limit but holds at least one.
+class PageBudget {
+ public:
+  explicit PageBudget(std::size_t bytes_max) : bytes_max_(bytes_max) {}
+
+  // Whether the page takes an entry of this size. After one refusal it takes no more.
+  [[nodiscard]] bool take(std::size_t bytes) {
+    const bool first = bytes_ == envelope_bytes;
+    bytes_ += bytes;
+    return first || !full();
+  }
+  [[nodiscard]] bool full() const { return bytes_ > bytes_max_; }
+
+ private:
+  static constexpr std::size_t envelope_bytes = 16;  // the response's tag, length and cursor
+
+  std::size_t bytes_max_;
+  std::size_t bytes_ = envelope_bytes;
+};
 
 class PageWork {
  public:

@@ -85,6 +85,7 @@ class ReleaseQueue {
   // `after`: all records with a number below it must be durable first. Never lower than that of the one before.
   void push(ledger::RecordNumber after, Release release) {
     ++size_;
+    bytes_ += bytes_of(release);
     const bool early = leaves_early(after, release);
     add(early, {after, std::move(release), nullptr});
   }
@@ -109,6 +110,7 @@ class ReleaseQueue {
       queue_.pop_front();
       if (next.place == nullptr) {
         --size_;
+        bytes_ -= bytes_of(next.release);
         consume(std::move(next.release));
       } else if (next.place->filled) {
         hand_over(*next.place, consume);
@@ -118,8 +120,14 @@ class ReleaseQueue {
     }
   }
   [[nodiscard]] std::size_t size() const { return size_; }  // answers that wait for a signature included
+  // Whether a response of this size may wait here. Small ones are bounded by their number.
+  [[nodiscard]] bool has_space_for(std::size_t bytes) const { return bytes <= 1024 || bytes_ <= 16U << 20; }
 
  private:
+  static std::size_t bytes_of(const Release& release) {
+    const auto* answer = std::get_if<ClientAnswer>(&release);
+    return answer != nullptr ? answer->body.size() : 0;
+  }
   struct Waiting {
     ledger::RecordNumber after;
     Release release;
@@ -148,6 +156,7 @@ class ReleaseQueue {
   std::deque<Waiting> queue_;
   std::vector<Place> late_;  // durable for a while, signed only now
   std::size_t size_ = 0;
+  std::size_t bytes_ = 0;  // of the client responses from push()
 };
 
 }  // namespace zef::worker

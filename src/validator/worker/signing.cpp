@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "base/log.h"
+#include "base/mutant.h"
 #include "crypto/batch_signer.h"
 #include "ledger/external_key.h"
 #include "protocol/votes.h"
@@ -25,7 +26,8 @@ void Signing::end_turn(ledger::RecordNumber after, bool hold) {
   constexpr std::size_t part_max = crypto::BatchSignature::batch_size_max;
   if (after > std::exchange(logged_, after) && !turn_.empty() && !std::exchange(paid_, true))
     parts_.executor.cancel(std::exchange(timer_, TimerId::none));  // it may wait for the budget
-  while (turn_.size() > part_max) {                                // more than one signature can cover
+  gathered_count_ += turn_.size();
+  while (turn_.size() > part_max) {  // more than one signature can cover
     const auto first = std::make_move_iterator(turn_.begin());
     std::vector<Item> items(first, first + part_max);
     turn_.erase(turn_.begin(), turn_.begin() + part_max);
@@ -77,18 +79,17 @@ void Signing::sign_gathered() {
 }
 
 void Signing::shed_free_queries() {
-  std::size_t waiting = 0;
-  for (const Part& part : gathered_) waiting += part.items.size();
-  if (waiting <= free_waiting_max) return;
+  const std::size_t limit = mutant("short_signing_queue") ? 16 : free_waiting_max;
+  if (gathered_count_ <= limit) return;
   const auto retry_ms = std::chrono::ceil<std::chrono::milliseconds>(free_spent_ - parts_.executor.now()).count();
   const Bytes refusal = codec::encode(Answer(Refused{Overloaded{static_cast<std::uint32_t>(retry_ms)}}));
-  while (waiting > free_waiting_max) {
+  while (gathered_count_ > limit) {
     const Part& part = gathered_.back();
     std::vector<ClientAnswer> answers;
     answers.reserve(part.items.size());
     for (const Item& item : part.items) answers.push_back({item.caller, refusal});
     parts_.releases.fill(part.place, std::move(answers));
-    waiting -= part.items.size();
+    gathered_count_ -= part.items.size();
     gathered_.pop_back();
   }
 }
@@ -100,6 +101,7 @@ void Signing::sign_next() {
     count += (end++)->items.size();
   std::vector<Part> parts(std::make_move_iterator(gathered_.begin()), std::make_move_iterator(end));
   gathered_.erase(gathered_.begin(), end);
+  gathered_count_ -= count;
   if (gathered_.empty()) paid_ = false;
 
   leaves_.clear();

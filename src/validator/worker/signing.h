@@ -49,8 +49,9 @@ class Signing {
   };
   // A quiet worker may sign so many batches of free queries at once.
   static constexpr int free_burst = 60;
-  // More responses that wait for the budget are refused, so that they leave room for orders at the balancer.
-  static constexpr std::size_t free_waiting_max = 512;
+  // One signature covers all responses that wait for the budget, so only those beyond a batch are refused. A balancer
+  // admits fewer, and shares them among its clients.
+  static constexpr std::size_t free_waiting_max = crypto::BatchSignature::batch_size_max;
 
   explicit Signing(const Parts& parts);
   ~Signing() { parts_.executor.cancel(timer_); }
@@ -89,6 +90,7 @@ class Signing {
   std::vector<Item> turn_;                           // of the turn that runs
   std::vector<Item> room_;                           // an empty vector that keeps its memory
   std::vector<Part> gathered_;                       // of turns that have ended
+  std::size_t gathered_count_ = 0;                   // of their items
   std::shared_ptr<Batch> batch_;                     // that is being signed
   MonotonicTime next_{};                             // no signature is asked for before
   MonotonicTime free_spent_ = MonotonicTime::min();  // until then, the budget for free queries is spent

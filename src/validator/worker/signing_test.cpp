@@ -199,8 +199,8 @@ TEST_F(FreeQueries, delay_no_vote_and_share_its_signature) {
   EXPECT_EQ(signer.asked(), 0U);
 }
 
-TEST_F(FreeQueries, are_refused_when_too_many_wait) {
-  for (std::size_t i = 0; i < Signing::free_waiting_max + 10; ++i) turn({1}, 0);
+TEST_F(FreeQueries, are_refused_only_beyond_one_batch) {
+  for (std::size_t i = 0; i < 65'536U + 10; ++i) turn({1}, 0);
   std::size_t overloaded = 0;
   releases.release(0, [&](const Release& release) {
     const auto answer = codec::decode<Answer>(std::get<ClientAnswer>(release).body);
@@ -208,7 +208,7 @@ TEST_F(FreeQueries, are_refused_when_too_many_wait) {
     ++overloaded;
   });
   EXPECT_EQ(overloaded, 10U);
-  EXPECT_EQ(releases.size(), Signing::free_waiting_max);
+  EXPECT_EQ(releases.size(), 65'536U);
 }
 
 }  // namespace

@@ -453,7 +453,10 @@ void Tick::answer(Caller caller, const Answer& answer, bool made_record) {
   }
   const bool early = !made_record && mutant("repeat_before_durable");
   const Stage before = parts_.stages.enter(Stage::send);
-  parts_.releases.push(early ? 0 : parts_.log.appended(), ClientAnswer{caller, codec::encode(answer)});
+  Bytes body = codec::encode(answer);
+  if (!parts_.releases.has_space_for(body.size()))
+    body = codec::encode(Answer(refused(Overloaded{.retry_after_ms = 100})));
+  parts_.releases.push(early ? 0 : parts_.log.appended(), ClientAnswer{caller, std::move(body)});
   parts_.stages.enter(before);
 }
 

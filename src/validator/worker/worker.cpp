@@ -54,7 +54,7 @@ Worker::Worker(World world, const Genesis& genesis, const crypto::Signer& key, W
       lost_votes_({world_.executor, world_.store, self_.id, stopper(), [this] { tell_others_of_lost_votes(); }},
                   lost_votes_object(network_, key_.public_key())),
       health_(health_parts()),
-      epochs_(world_.executor, world_.store, network_,
+      epochs_(world_.executor, world_.store, network_, options_.history.page_bytes,
               [this] {
                 caches_.keys = make_key_tables(network_.newest().committee, options_.busy_keys);
                 // Whichever worker was told: the next committee wants to see the owners' signatures with votes.
@@ -66,7 +66,7 @@ Worker::Worker(World world, const Genesis& genesis, const crypto::Signer& key, W
                    schedule_tick();
                  }}),
       history_(world_.executor, segments_, books_, network_.id, desk_handlers(), options_.history),
-      clients_(world_.executor, world_.client_transport, client_handlers()),
+      clients_(world_.executor, world_.client_transport, client_handlers(), options_.server),
       internals_(
           world_.executor, world_.internal_transport,
           {.on_call = [this](net::ConnectionId c, std::uint64_t id, ByteView body) { on_peer_call({c, id}, body); }}) {}

@@ -70,6 +70,8 @@ struct WorkerOptions {
   bool newcomer = false;  // its key is to have a seat in the next epoch: until then it executes, and does not vote
   Duration fee_period = std::chrono::seconds(10);
   std::size_t releases_max = 200'000;  // answers waiting for the log: beyond, clients are told Overloaded
+  // Reads all that a balancer admits: a pause would hold orders behind queries that wait for the signing budget.
+  net::RpcServerOptions server{.limits = {}, .calls_per_connection_max = Signing::free_waiting_max};
   HistoryOptions history;
   Bookkeeper::Options books;
   Publication::Options publication;

@@ -2,6 +2,7 @@
 #include "base/log.h"
 #include "base/overload.h"
 #include "ledger/addressee.h"
+#include "ledger/transport_refusal.h"
 #include "protocol/log_facts.h"
 #include "protocol/owned_pages.h"
 #include "shard/owner_search.h"
@@ -35,7 +36,7 @@ net::RpcServer::Handlers Worker::client_handlers() {
   return {.on_call = [this](net::ConnectionId c, std::uint64_t id, ByteView body) { on_client_call({c, id}, body); },
           .on_closed = [this](net::ConnectionId) { history_.on_drained(); },
           .on_drained = [this](net::ConnectionId) { history_.on_drained(); },
-          .refusal_body = [](const Error& why) { return refusal(Malformed{why.message}); }};
+          .refusal_body = ledger::transport_refusal};
 }
 HistoryDesk::Worker Worker::desk_handlers() {
   return {.shard = [this](ShardId id) -> const OwnedShard* { return shards_.find(id); },
