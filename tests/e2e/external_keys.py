@@ -4,6 +4,8 @@ import base64
 import http.server
 import json
 import os
+import socket
+import struct
 import subprocess
 import threading
 import unittest
@@ -193,6 +195,28 @@ class Kms(Validator):
         self.assertTrue(signed <= costs["used"]["kms_signatures"] <= self.signatures, (costs["used"], self.signatures))
         (item,) = [item for item in costs["items"] if item["price"] == "million_kms_signatures"]
         self.assertAlmostEqual(item["dollars"], costs["used"]["kms_signatures"] * 0.15 / 10_000)
+
+    def test_a_flood_that_waits_for_the_signing_budget_is_refused_before_another_client(self):
+        address = self.start("validator", *self.genesis, *self.key).line["client"]
+        self.publish(address)
+        query_account = struct.pack("<IQBBQ16x", 34, 1, 2, 1, 0)
+        account_state, overloaded = b"\x02\x01", b"\x00\x10"
+
+        def connect():
+            connection = self.enterContext(socket.create_connection(address.rsplit(":", 1), 60))
+            return self.enterContext(connection.makefile("rwb"))
+
+        def first_response(stream, queries):
+            stream.write(query_account * queries)
+            stream.flush()
+            return stream.read(int.from_bytes(stream.read(4), "little"))[8:10]
+
+        flooder, bystander = connect(), connect()
+        for _ in range(68):  # uses up the burst of free signatures
+            self.assertEqual(first_response(flooder, 1), account_state)
+        wait_until(lambda: first_response(connect(), 6000) == overloaded, "the flood is refused")
+        self.assertEqual(first_response(bystander, 1), account_state)
+        self.pay()
 
     def test_the_single_process_signs_with_a_kms(self):
         validator = self.start("validator", *self.genesis, *self.key, "--key-signatures-per-second", 20)

@@ -3,8 +3,8 @@
 // come back when its turn may be. Where an answer takes long without any load, as on a slow store, it is twice that
 // time.
 //
-// Finishing goes before beginning: orders have three quarters of the room, certificates and questions all of it. And
-// who asks little is let in when those who ask much are not.
+// Orders may use three quarters of the room, so that certificates finish first. A query with many bytes counts as several.
+// When the room is used up, the heaviest clients are refused (net/fair_shares.h).
 #pragma once
 
 #include <algorithm>
@@ -16,16 +16,27 @@
 
 namespace zef::balancer {
 
+// Per worker.
+struct AdmissionLimits {
+  double room_min = 1000;
+  double room_max = 28'000;          // twice this, plus idle connections, fits one batch signature
+  std::size_t bytes_max = 6U << 20;  // of expected responses; twice this is below a worker's limit on unsent bytes
+};
+
 class Admission {
  public:
   static constexpr Duration period = std::chrono::milliseconds(500);  // between two calls of look()
   static constexpr double room_at_first = 4096;                       // while nothing is known of the worker
-  static constexpr double room_min = 1000;
-  static constexpr std::size_t little = 16;  // questions that a client has under way
 
-  [[nodiscard]] bool admits(std::size_t under_way, std::size_t of_this_client, bool begins) const {
-    const double room = of_this_client < little ? 2 * room_ : room_;
-    return static_cast<double>(under_way) < (begins ? 0.75 * room : room);
+  Admission() = default;
+  explicit Admission(AdmissionLimits limits) : limits_(limits) {}
+
+  [[nodiscard]] std::size_t room(bool begins) const { return static_cast<std::size_t>(begins ? 0.75 * room_ : room_); }
+  // How much of the room a query takes. Its own bytes count half, as the queue towards a worker is twice as long.
+  [[nodiscard]] std::size_t weight(std::size_t query_bytes, std::size_t response_bytes) const {
+    constexpr std::size_t small_bytes_max = 1024;
+    const std::size_t bytes = std::max(query_bytes / 2, response_bytes);
+    return bytes <= small_bytes_max ? 1 : 1 + bytes * room(false) / limits_.bytes_max;
   }
   void refused() { ++refused_; }
   // Only what cost the worker something: junk is answered quickly.
@@ -38,7 +49,7 @@ class Admission {
       constexpr Duration longest = std::chrono::seconds(2);
       unburdened_ = refused_ == 0 ? fastest_ : std::min(unburdened_, fastest_);
       const double periods = in_periods(std::clamp(2 * unburdened_, period, longest));
-      const double room = std::max(static_cast<double>(answered_) * periods, room_min);
+      const double room = std::clamp(static_cast<double>(answered_) * periods, limits_.room_min, limits_.room_max);
       room_ = refused_ == 0 ? std::max(room, room_) : room;
     }
     // Whoever was refused came back as often as he was told to.
@@ -58,7 +69,8 @@ class Admission {
     return static_cast<double>(time.count()) / static_cast<double>(period.count());
   }
 
-  double room_ = room_at_first;
+  AdmissionLimits limits_;
+  double room_ = std::min(room_at_first, limits_.room_max);
   Duration unburdened_{};  // the time of an answer while there was room for all
   Duration retry_after_ = retry_min;
   // Since the last look:

@@ -3,15 +3,20 @@
 #include <algorithm>
 #include <list>
 #include <map>
+#include <unordered_map>
 
 #include "balancer/fan_out.h"
 #include "balancer/page_queue.h"
 #include "balancer/query_log.h"
 #include "balancer/query_size.h"
+#include "balancer/response_sizes.h"
 #include "base/backoff.h"
 #include "base/log.h"
+#include "base/mutant.h"
 #include "base/parallel.h"
 #include "ledger/addressee.h"
+#include "ledger/transport_refusal.h"
+#include "net/fair_queue.h"
 
 namespace zef::balancer {
 namespace {
@@ -19,8 +24,19 @@ namespace {
 using namespace protocol;
 
 constexpr std::uint32_t retry_after_ms = 100;
-// QueryOwned in flight: few, so that they leave Options::retried_max to payments.
-constexpr std::size_t owner_searches_max = 128;
+constexpr std::size_t listings_per_page = 8;  // the limits on listings are this multiple of those on pages
+constexpr std::size_t queued_max = 16'384;    // pages and listings that have left their clients' PageQueues
+
+// A query that the balancer has yet to answer.
+struct Call {
+  net::FlowId client;
+  std::uint64_t request_id = 0;
+  Route route;
+  std::size_t kind = 0;
+  net::FairQueue* queue = nullptr;  // in which a page or listing holds a slot
+
+  [[nodiscard]] net::ConnectionId connection() const { return net::ConnectionId{client.number}; }
+};
 
 Bytes refusal(Refusal why) { return codec::encode(Answer(Refused{std::move(why)})); }
 
@@ -34,27 +50,29 @@ struct Balancer::State {
         options(std::move(o)),
         directory(e, store, options.directory),
         queries(e),
-        pages({.asked_max = options.pages_per_client_max, .bytes_max = options.held_bytes_max / 4},
-              {.ask = [this](PageQueue::Question page) { ask_page(std::move(page)); },
-               .reads =
-                   [this](net::ConnectionId client) {
-                     return server.unsent_bytes(client) <= options.server.queued_bytes_pause;
-                   }}),
+        pages(make_page_queue(options.pages_per_client_max)),
+        listings(make_page_queue(listings_per_page * options.pages_per_client_max)),
         server(e, t,
                {.on_call = [this](net::ConnectionId c, std::uint64_t id, ByteView body) { on_call(c, id, body); },
                 .on_batch_end = [this](net::ConnectionId c) { note_traffic(c); },
-                .on_opened = [this](net::ConnectionId c, const std::string&) { traffic[c] = executor.now(); },
+                .on_opened =
+                    [this](net::ConnectionId c, const std::string& peer) {
+                      traffic[c] = executor.now();
+                      addresses[c] = net::address_key(peer);
+                    },
                 .on_closed =
                     [this](net::ConnectionId c) {
                       traffic.erase(c);
+                      addresses.erase(c);
                       pages.closed(c);
+                      listings.closed(c);
                     },
-                .on_drained = [this](net::ConnectionId c) { pages.drained(c); },
-                .refusal_body =
-                    [](const Error& why) {
-                      return why.kind == ErrorKind::unavailable ? refusal(Overloaded{retry_after_ms})
-                                                                : refusal(Malformed{why.message});
-                    }},
+                .on_drained =
+                    [this](net::ConnectionId c) {
+                      pages.drained(c);
+                      listings.drained(c);
+                    },
+                .refusal_body = ledger::transport_refusal},
                options.server) {
     directory.on_change([this] { follow_owners(directory.snapshot().workers); });
   }
@@ -66,27 +84,52 @@ struct Balancer::State {
   ledger::Directory directory;
   QueryLog queries;
   PageQueue pages;
+  PageQueue listings;
+  // By worker and kind, so that a stalled worker or a flooded kind delays no other.
+  std::map<std::pair<ledger::WorkerId, std::size_t>, net::FairQueue> queues;
+  net::FairShares queued;
+  net::FairShares retries;
+  ResponseSizes sizes;
+  std::unordered_map<net::ConnectionId, std::uint64_t> addresses;  // of open connections
   std::map<net::ConnectionId, MonotonicTime> traffic;  // when each client was last heard, or answered in a drain
   net::RpcServer server;
   struct Worker {
     std::string name;
     std::unique_ptr<net::RpcClient> client;
     Admission admission;
+    net::FairShares admitted;
     std::optional<std::uint64_t> answers_before;  // when it was last looked at and had calls
     bool addressing = false;                      // the call that names it (ledger/addressee.h) is under way
   };
   std::map<ledger::WorkerId, Worker> workers;
   std::size_t held_bytes = 0;
-  std::size_t owner_searches = 0;
   std::list<Event> retrying;  // one for each query that waits for a worker; set when the map changes
   std::optional<ledger::WorkerHead> local_owner;
   bool draining = false;
+  bool drain_expired = false;  // queries that still wait in a queue are refused
   Metrics metrics;
   TaskScope scope;
 
+  PageQueue make_page_queue(std::size_t asked_max) {
+    return {{.asked_max = asked_max, .bytes_max = options.held_bytes_max / 8},
+            {.ask = [this](PageQueue::Question page) { enqueue(std::move(page)); },
+             .reads =
+                 [this](net::ConnectionId client) {
+                   return server.unsent_bytes(client) <= options.server.queued_bytes_pause;
+                 }}};
+  }
+  PageQueue* page_queue_of(std::size_t kind) {
+    const Queueing queueing = queueing_of(kind);
+    if (queueing == Queueing::none) return nullptr;
+    return queueing == Queueing::page ? &pages : &listings;
+  }
+  [[nodiscard]] net::FlowId client_of(net::ConnectionId connection) const {
+    return {addresses.at(connection), std::to_underlying(connection)};
+  }
+
   // Large queries are admitted only into the first half of the budget, so that they cannot crowd out payments.
   [[nodiscard]] bool can_hold(std::size_t bytes) const {
-    const std::size_t held = held_bytes + pages.bytes();
+    const std::size_t held = held_bytes + pages.bytes() + listings.bytes();
     if (bytes > small_query_bytes_max && held > options.held_bytes_max / 2) return false;
     return held + bytes <= options.held_bytes_max;
   }
@@ -111,20 +154,35 @@ struct Balancer::State {
     if (!route) return refuse(connection, request_id, body, Malformed{std::string(to_string(route.error()))});
     if (auto why = local_refusal()) return refuse(connection, request_id, body, std::move(*why));
     if (!can_hold(body.size())) return refuse(connection, request_id, body, Overloaded{retry_after_ms});
-    if (!is_paged(*route)) {
-      if (const auto* shard = std::get_if<ToShard>(&*route)) return ask(connection, request_id, *shard, body);
-      return retry_later(connection, request_id, *route, to_bytes(body));
-    }
-    if (!pages.add({connection, request_id, *route, to_bytes(body)}))
+    PageQueue* waiting = page_queue_of(kind_of(body));
+    if (waiting == nullptr) return ask({client_of(connection), request_id, *route, kind_of(body)}, body);
+    if (!waiting->add({connection, request_id, *route, to_bytes(body)}))
       refuse(connection, request_id, body, Overloaded{retry_after_ms});
   }
-  void ask_page(PageQueue::Question page) {
-    if (const auto* shard = std::get_if<ToShard>(&page.to))
-      return ask(page.connection, page.request_id, *shard, page.body);
-    if (++owner_searches <= owner_searches_max)
-      return retry_later(page.connection, page.request_id, page.to, std::move(page.body));
-    refuse_admitted(page.connection, page.request_id, page.to, page.body);
+
+  // A worker cannot tell clients apart, so they take turns here and its own queues stay short.
+  void enqueue(PageQueue::Question page) {
+    Call call{client_of(page.connection), page.request_id, page.to, kind_of(page.body)};
+    if (!queued.admits(call.client, queued_max)) return shed(call, page.body);
+    const auto* shard = std::get_if<ToShard>(&call.route);
+    const ledger::WorkerHead* owner = shard != nullptr ? owner_of(shard->shard) : nullptr;
+    call.queue = &queues[{owner != nullptr ? owner->worker : ledger::WorkerId{}, call.kind}];
+    call.queue->set_slots(slots_for(call.kind));
+    queued.take(call.client);
+    held_bytes += page.body.size();
+    call.queue->add(call.client, [this, call, body = std::move(page.body)] {
+      held_bytes -= body.size();
+      if (drain_expired || !addresses.contains(call.connection())) return shed(call, body);
+      ask(call, body);
+    });
   }
+  [[nodiscard]] std::size_t slots_for(std::size_t kind) const {
+    if (mutant("pages_in_arrival_order")) return queued_max;
+    const std::size_t most =
+        options.pages_per_worker_max * (queueing_of(kind) == Queueing::page ? 1 : listings_per_page);
+    return std::min(1 + options.admission.bytes_max / 2 / sizes.expected(kind), most);
+  }
+
   void refuse(net::ConnectionId connection, std::uint64_t request_id, ByteView body, Refusal reason) {
     ++metrics.refused;
     const Bytes why = refusal(std::move(reason));
@@ -133,50 +191,59 @@ struct Balancer::State {
   }
 
   // The usual case, without a coroutine: one try. Whatever goes wrong goes on in retry().
-  void ask(net::ConnectionId connection, std::uint64_t request_id, const ToShard& route, ByteView body) {
-    Worker* worker = worker_of(route.shard);
-    if (worker == nullptr) return retry_later(connection, request_id, route, to_bytes(body));
+  void ask(const Call& call, ByteView body) {
+    const auto* route = std::get_if<ToShard>(&call.route);
+    Worker* worker = route != nullptr ? worker_of(route->shard) : nullptr;
+    if (worker == nullptr) return retry_later(call, to_bytes(body));
     Admission& admission = worker->admission;
-    if (!route.past && !admission.admits(worker->client->outstanding(), server.outstanding(connection), route.begins)) {
+    const bool has_slot = call.queue != nullptr;
+    const std::size_t weight =
+        has_slot || mutant("admission_ignores_bytes") ? 1 : admission.weight(body.size(), sizes.expected(call.kind));
+    if (!has_slot && !worker->admitted.admits(call.client, admission.room(route->begins), weight)) {
       admission.refused();
-      return refuse(connection, request_id, body, Overloaded{admission.retry_after_ms()});
+      return shed(call, body, admission.retry_after_ms());
     }
+    worker->admitted.take(call.client, weight);
     held_bytes += body.size();
-    // The worker's entry stays as long as it has calls.
-    worker->client->call(body, options.answer_time_max,
-                         [this, connection, request_id, route, kept = to_bytes(body), asked = executor.now(),
-                          worker](Result<Bytes> answer) mutable {
-                           held_bytes -= kept.size();
-                           const Duration time = executor.now() - asked;
-                           metrics.latency.add(time);
-                           if (answer && !is_refusal(*answer)) worker->admission.answered(time);
-                           if (const auto final = final_answer(route, asked, std::move(answer))) {
-                             queries.answered(kept, *final, time, worker->name);
-                             return respond(connection, request_id, route, *final);
-                           }
-                           refresh_route(route);
-                           retry_later(connection, request_id, route, std::move(kept));
-                         });
+    // The worker's entry stays as long as it has admitted queries.
+    worker->client->call(
+        body, options.answer_time_max,
+        [this, call, weight, kept = to_bytes(body), asked = executor.now(), worker](Result<Bytes> answer) mutable {
+          worker->admitted.release(call.client, weight);
+          held_bytes -= kept.size();
+          const Duration time = executor.now() - asked;
+          metrics.latency.add(time);
+          if (answer && !is_refusal(*answer)) worker->admission.answered(time);
+          if (const auto final = final_answer(call.route, asked, std::move(answer))) {
+            queries.answered(kept, *final, time, worker->name);
+            return respond(call, *final);
+          }
+          refresh_route(call.route);
+          retry_later(call, std::move(kept));
+        });
   }
 
-  void retry_later(net::ConnectionId connection, std::uint64_t request_id, Route route, Bytes body) {
-    if (retrying.size() < options.retried_max)
-      return scope.spawn(retry(connection, request_id, route, std::move(body)));
-    refuse_admitted(connection, request_id, route, body);
+  void retry_later(const Call& call, Bytes body) {
+    if (!retries.admits(call.client, options.retried_max)) return shed(call, body);
+    scope.spawn(retry(call, std::move(body)));
   }
-  void refuse_admitted(net::ConnectionId connection, std::uint64_t request_id, const Route& route, ByteView body) {
+  void shed(const Call& call, ByteView body, std::uint32_t delay_ms = retry_after_ms) {
     ++metrics.refused;
-    const Bytes why = refusal(Overloaded{retry_after_ms});
+    const Bytes why = refusal(Overloaded{delay_ms});
     queries.answered(body, why, {}, "");
-    respond(connection, request_id, route, why);
+    respond(call, why);
   }
 
-  void respond(net::ConnectionId connection, std::uint64_t request_id, const Route& route, ByteView answer) {
-    server.respond(connection, request_id, answer);
-    if (draining) note_traffic(connection);
-    if (!is_paged(route)) return;
-    if (std::holds_alternative<ToAllWorkers>(route)) --owner_searches;
-    pages.answered(connection);
+  void respond(const Call& call, ByteView answer) {
+    server.respond(call.connection(), call.request_id, answer);
+    if (!is_overloaded(answer)) sizes.add(call.kind, answer.size());
+    if (draining) note_traffic(call.connection());
+    if (call.queue != nullptr) {
+      queued.release(call.client);
+      call.queue->set_slots(slots_for(call.kind));
+      call.queue->finish();
+    }
+    if (PageQueue* waiting = page_queue_of(call.kind)) waiting->answered(call.connection());
   }
 
   // What a client is told after a try; nothing: ask again.
@@ -189,7 +256,8 @@ struct Balancer::State {
     return refusal(Overloaded{retry_after_ms});
   }
 
-  Task<> retry(net::ConnectionId connection, std::uint64_t request_id, Route route, Bytes body) {
+  Task<> retry(Call call, Bytes body) {
+    retries.take(call.client);
     held_bytes += body.size();
     const auto map_changed = retrying.emplace(retrying.end(), executor);
     const MonotonicTime began = executor.now();
@@ -197,23 +265,24 @@ struct Balancer::State {
     std::optional<Bytes> answer;
     while (true) {
       map_changed->reset();
-      answer = co_await try_once(route, body, cause);
+      answer = co_await try_once(call.route, body, cause);
       const Duration held = executor.now() - began;
       // In proportion to the time so far, so that the pauses add little to a failover; and not in step with others.
       const Duration longest = std::clamp(held / 10, options.retry_delay_min, options.retry_delay_max);
       if (answer || held + longest >= options.hold_time_max) break;
       ++metrics.retried;
-      refresh_route(route);
+      refresh_route(call.route);
       co_await map_changed->wait_for(Backoff(longest, longest).take(rng));
     }
     held_bytes -= body.size();
     retrying.erase(map_changed);
+    retries.release(call.client);
     if (!answer) {
       ++metrics.given_up;
       answer = refusal(Unavailable{cause.empty() ? "no worker is serving this account's shard" : cause});
     }
     queries.answered(body, *answer, executor.now() - began, "");
-    respond(connection, request_id, route, *answer);
+    respond(call, *answer);
   }
 
   // An answer to pass on, or nothing: try again.
@@ -260,6 +329,7 @@ struct Balancer::State {
   Task<> watch_workers() {
     for (;;) {
       co_await sleep_for(executor, options.silence_max);
+      std::erase_if(queues, [](const auto& entry) { return entry.second.idle(); });
       for (auto& [id, worker] : workers) {
         const std::uint64_t answers = worker.client->answers();
         worker.admission.look();
@@ -282,6 +352,7 @@ struct Balancer::State {
         return nullptr;
       }
       worker.name = owner->name;
+      worker.admission = Admission(options.admission);
       worker.client = std::make_unique<net::RpcClient>(executor, transport, *address);
     }
     if (!worker.client->connected() && !std::exchange(worker.addressing, true))
@@ -301,8 +372,10 @@ struct Balancer::State {
           server.finish(connection);
       co_await sleep_for(executor, options.drain_quiet / 5);
     }
-    for (const PageQueue::Question& page : pages.take_waiting())
-      server.respond(page.connection, page.request_id, refusal(Overloaded{retry_after_ms}));
+    drain_expired = true;
+    for (PageQueue* waiting : {&pages, &listings})
+      for (const PageQueue::Question& page : waiting->take_waiting())
+        server.respond(page.connection, page.request_id, refusal(Overloaded{retry_after_ms}));
     server.drain(std::move(done));
   }
 
@@ -315,7 +388,7 @@ struct Balancer::State {
         return head.worker == entry.first && std::holds_alternative<ledger::Active>(head.state);
       });
       if (serves) return false;
-      if (entry.second.client->outstanding() == 0) return true;
+      if (entry.second.client->outstanding() == 0 && entry.second.admitted.held() == 0) return true;
       entry.second.client->abandon({ErrorKind::unavailable, "the worker's shards have moved to other workers"});
       return false;
     });

@@ -26,7 +26,7 @@ namespace zef::balancer {
 struct Options {
   net::Address address;
   std::optional<net::Address> tls_address{};  // beside it, where the transport has a certificate
-  net::RpcServerOptions server{.limits = {.frame_bytes_max = 4U << 20, .queued_bytes_max = 16ULL << 20},
+  net::RpcServerOptions server{.limits = {.frame_bytes_max = 4U << 20, .queued_bytes_max = 64ULL << 20},
                                .connections_max = 4096,
                                .calls_per_connection_max = 16384,  // more than a worker gets: the rest is refused
                                .queued_bytes_pause = 256U << 10,   // a client that does not read asks no more
@@ -38,9 +38,11 @@ struct Options {
   Duration silence_max = Admission::period;            // of a worker that has calls: then the map is looked at
   Duration retry_delay_min = std::chrono::milliseconds(20);
   Duration retry_delay_max = std::chrono::milliseconds(500);
-  std::size_t pages_per_client_max = 4;     // of history, asked of workers at a time
+  std::size_t pages_per_client_max = 4;   // of history, asked of workers at a time
+  std::size_t pages_per_worker_max = 16;  // of one kind, from all clients
+  AdmissionLimits admission{};
   std::size_t held_bytes_max = 256U << 20;  // queries under way; beyond, clients are told Overloaded
-  std::size_t retried_max = 4096;           // queries that wait for a worker; the same
+  std::size_t retried_max = 4096;           // queries that wait for a worker; beyond, the heaviest clients are refused
   // While it drains, a connection is closed once it has been quiet for so long: its client is between two payments.
   Duration drain_quiet = std::chrono::milliseconds(250);
   Duration drain_reads_for = std::chrono::seconds(2);  // then nothing more is read from any connection

@@ -427,11 +427,6 @@ TEST_F(BalancerTest, a_worker_with_too_much_to_do_gets_no_more) {
 struct AdmissionTest : ::testing::Test {
   Admission admission;
 
-  [[nodiscard]] std::size_t admitted(std::size_t of_this_client, bool begins) const {
-    std::size_t under_way = 0;
-    while (admission.admits(under_way, of_this_client, begins)) ++under_way;
-    return under_way;
-  }
   // Half a second with so many answers, each after this time.
   void pass(std::size_t answers, Duration after, std::size_t refusals) {
     for (std::size_t i = 0; i < answers; ++i) admission.answered(after);
@@ -443,28 +438,27 @@ struct AdmissionTest : ::testing::Test {
 using namespace std::chrono_literals;
 
 TEST_F(AdmissionTest, lets_in_what_is_answered_soon) {
-  EXPECT_EQ(admitted(100, false), 4096U);
-  EXPECT_EQ(admitted(100, true), 3072U);
-  EXPECT_EQ(admitted(1, false), 8192U);
+  EXPECT_EQ(admission.room(false), 4096U);
+  EXPECT_EQ(admission.room(true), 3072U);
   pass(100, 10ms, 0);  // nothing to do is no reason to let less in
-  EXPECT_EQ(admitted(100, false), 4096U);
+  EXPECT_EQ(admission.room(false), 4096U);
   pass(8000, 10ms, 1);
-  EXPECT_EQ(admitted(100, false), 8000U);
+  EXPECT_EQ(admission.room(false), 8000U);
   pass(0, 10ms, 1);  // it stands still
-  EXPECT_EQ(admitted(100, false), 8000U);
+  EXPECT_EQ(admission.room(false), 8000U);
   pass(1500, 400ms, 1);
-  EXPECT_EQ(admitted(100, false), 1500U);
+  EXPECT_EQ(admission.room(false), 1500U);
   pass(10, 400ms, 1);
-  EXPECT_EQ(admitted(100, false), 1000U);
+  EXPECT_EQ(admission.room(false), 1000U);
 }
 
 // Half a second of answers would be fewer than are under way all the time, and less and less.
 TEST_F(AdmissionTest, lets_more_in_where_each_answer_takes_long) {
   pass(1000, 600ms, 0);
-  std::size_t room = admitted(100, false);
+  std::size_t room = admission.room(false);
   for (int i = 0; i < 10; ++i) {
     pass(std::min<std::size_t>(room * 500 / 600, 10'000), 600ms, 100);
-    room = admitted(100, false);
+    room = admission.room(false);
   }
   EXPECT_EQ(room, 24'000U);
 }

@@ -1,4 +1,4 @@
-// Questions about the past, by client: short, and with answers of up to 1 MiB. Of each connection a few are with a
+// Short queries with large responses (Queueing in route.h), by client. Of each connection a few are with a
 // worker, and none while the client does not read what it got; the others wait here, where each costs its own bytes. So
 // who asks for thousands of pages waits for himself, not others for him.
 //

@@ -41,6 +41,11 @@ constexpr std::uint8_t index_in() {
     return index_in<T, Variant, I + 1>();
 }
 
+template <class... Kinds>
+constexpr bool is_kind(std::size_t kind) {
+  return ((kind == index_in<Kinds, Query>()) || ...);
+}
+
 }  // namespace
 
 std::expected<Route, codec::DecodeError> route_of(ByteView query) {
@@ -48,8 +53,7 @@ std::expected<Route, codec::DecodeError> route_of(ByteView query) {
   const std::uint32_t index = reader.uleb();
   if (!reader.error() && index >= before_uid_of.size()) reader.fail(codec::DecodeError::unknown_variant);
   if (reader.error()) return std::unexpected(*reader.error());
-  if (index == index_in<QueryTotals, Query>()) return ToAllWorkers{};
-  if (index == index_in<QueryOwned, Query>()) return ToAllWorkers{.owned = true};
+  if (is_kind<QueryTotals, QueryOwned>(index)) return ToAllWorkers{};
   if (before_uid_of[index] == Before::no_uid) return ToAnyWorker{};
   if (before_uid_of[index] == Before::only_shard) {
     const auto shard = codec::read<ShardId>(reader);
@@ -60,15 +64,24 @@ std::expected<Route, codec::DecodeError> route_of(ByteView query) {
   const Uid uid = Uid::decode(reader);
   if (reader.error()) return std::unexpected(*reader.error());
   return ToShard{.shard = shard_of(uid),
-                 .past = index == index_in<QueryExecuted, Query>() || index == index_in<QueryReceived, Query>() ||
-                         index == index_in<AskTestimony, Query>(),
+                 .past = is_kind<QueryExecuted, QueryReceived, AskTestimony>(index),
                  .begins = index == index_in<SubmitOrder, Query>()};
 }
 
-bool is_paged(const Route& route) {
-  return std::visit(Overload{[](const ToShard& to) { return to.past; }, [](ToAllWorkers to) { return to.owned; },
-                             [](ToAnyWorker) { return false; }},
-                    route);
+Queueing queueing_of(std::size_t kind) {
+  if (is_kind<QueryExecuted, QueryReceived, AskTestimony, QueryOwned>(kind)) return Queueing::page;
+  if (is_kind<AskEpochs, ShowEpochs, QueryInstance, QueryBehind, QueryBound, QueryTotals>(kind))
+    return Queueing::listing;
+  return Queueing::none;
+}
+
+bool echoes_stored_values(std::size_t kind) {
+  return is_kind<SubmitProposal, SubmitInstanceCertificate, AskTimeout, ShowLocks, EndInstance, AskStanding,
+                 AskPending>(kind);
+}
+
+bool is_overloaded(ByteView answer) {
+  return answer.size() >= 2 && is_refusal(answer) && answer[1] == index_in<Overloaded, Refusal>();
 }
 
 bool is_refusal(ByteView answer) { return !answer.empty() && answer[0] == index_in<Refused, Answer>(); }

@@ -15,17 +15,26 @@ struct ToShard {
   bool past = false;        // a page of history: much work for a short question
   bool begins = false;      // an order: a new operation; all else looks, or finishes one
 };
-struct ToAnyWorker {};  // QueryNetwork, and about epochs
-struct ToAllWorkers {   // the responses are combined (balancer/fan_out.h)
-  bool owned = false;   // QueryOwned; otherwise QueryTotals
-};
+struct ToAnyWorker {};   // QueryNetwork, and about epochs
+struct ToAllWorkers {};  // QueryOwned and QueryTotals: the responses are combined (balancer/fan_out.h)
 using Route = std::variant<ToShard, ToAnyWorker, ToAllWorkers>;
 
 [[nodiscard]] std::expected<Route, codec::DecodeError> route_of(ByteView query);
 
-// Whether the query is short but costly, and so waits in its client's PageQueue.
-[[nodiscard]] bool is_paged(const Route& route);
+// The index in protocol::Query of a query that has a route.
+[[nodiscard]] inline std::size_t kind_of(ByteView query) { return query.front(); }
 
+// Short queries with costly responses wait in a PageQueue of their client.
+enum class Queueing : std::uint8_t {
+  none,
+  page,     // read from the store, or searched in all shards
+  listing,  // read from memory, and usually small
+};
+[[nodiscard]] Queueing queueing_of(std::size_t kind);
+// Whether the response may repeat stored orders or certificates that are much larger than the query.
+[[nodiscard]] bool echoes_stored_values(std::size_t kind);
+
+[[nodiscard]] bool is_overloaded(ByteView answer);
 [[nodiscard]] bool is_refusal(ByteView answer);
 
 // Whether an answer says that the worker cannot serve this now, but another one, or the same a little later, can.
