@@ -73,7 +73,7 @@ zef_layer(services)
 zef_module(rest USES base codec net LIBRARIES nlohmann_json::nlohmann_json TEST_USES files)
 
 # The HTTP and JSON API in front of a validator's balancers. It also serves the web UI and the JavaScript library.
-zef_module(gateway USES base codec crypto protocol net rest http LIBRARIES nlohmann_json::nlohmann_json)
+zef_module(gateway USES base codec crypto protocol net rest http balancer LIBRARIES nlohmann_json::nlohmann_json)
 zef_data_trees(gateway page "${PROJECT_SOURCE_DIR}/web" page "${ZEF_WEB_LIBRARIES}" sdk "${PROJECT_SOURCE_DIR}/sdk/js/src")
 
 # Wallets served over HTTP: to a shop's back end, with idempotent payments, invoices and events, and as a faucet.

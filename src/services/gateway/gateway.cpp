@@ -6,7 +6,7 @@
 #include "gateway/events.h"
 #include "gateway/operator_view.h"
 #include "gateway/routes.h"
-#include "net/rpc.h"
+#include "gateway/upstream.h"
 #include "protocol/address.h"
 
 namespace zef::gateway {
@@ -34,8 +34,8 @@ std::unexpected<Problem> no_answer() {
       "the validator does not respond. The request may have been executed; it is idempotent, so retry it", 2);
 }
 
-std::unexpected<Problem> too_many(std::string_view what, unsigned retry_after) {
-  return rest::problem(503, "Overloaded", fmt::format("too many {}: try again later", what), retry_after);
+std::unexpected<Problem> too_many_streams() {
+  return rest::problem(503, "Overloaded", "too many event streams are open: try again later", 5);
 }
 
 }  // namespace
@@ -45,11 +45,11 @@ struct Gateway::State {
       : loop(l),
         options(std::move(o)),
         router(service_of(options)),
-        events(l, [this](Query query) { return ask_for_event(std::move(query)); },
+        upstream(l, transport, options.balancers,
+                 {.queries_max = options.questions_max, .response_time_max = options.answer_time_max}),
+        events(l, [this](const Query& query) { return decoded(upstream.poll(codec::encode(query))); },
                {.period = options.events_period, .streams_max = options.events_max}),
         operator_view(l, options.operator_view) {
-    for (const net::Address& address : options.balancers)
-      balancers.push_back(std::make_unique<net::RpcClient>(loop, transport, address));
     for (const Route& route : routes())
       add_endpoint(route.endpoint, [this, &route](const rest::Request& request, rest::Reply reply) {
         on_query(route, request, std::move(reply));
@@ -68,8 +68,7 @@ struct Gateway::State {
   net::Loop& loop;
   Options options;
   rest::Router router;
-  std::vector<std::unique_ptr<net::RpcClient>> balancers;
-  std::size_t preferred = 0;  // answered last
+  Upstream upstream;
   Metrics metrics;
   log::Digest digest{loop, "gateway"};
   Events events;
@@ -87,8 +86,6 @@ struct Gateway::State {
                  if (!takes_account || !request.argument.contains('-')) return handler(request, std::move(reply));
                  if (const auto written = split_address(request.argument); !written)
                    return reply.send(rest::bad_request(written.error().message));
-                 if (metrics.under_way >= options.questions_max)
-                   return reply.send(too_many("queries are in progress", 1));
                  rest::Request kept = request;
                  std::string().swap(kept.body);  // these endpoints read none
                  scope.spawn(verify_address(std::move(kept), handler, std::move(reply)));
@@ -97,9 +94,7 @@ struct Gateway::State {
 
   // The gateway has no state, so it asks the validator for the network.
   Task<> verify_address(rest::Request request, Handler handler, rest::Reply reply) {
-    ++metrics.under_way;
-    const auto answer = co_await ask_for_event(QueryNetwork{});
-    --metrics.under_way;
+    const auto answer = co_await ask(request.peer, QueryNetwork{});
     if (const auto* refused = answer ? std::get_if<Refused>(&*answer) : nullptr)
       co_return reply.send(std::unexpected(problem_of(refused->why)));
     const auto* info = answer ? std::get_if<NetworkInfo>(&*answer) : nullptr;
@@ -115,20 +110,17 @@ struct Gateway::State {
   }
 
   void on_query(const Route& route, const rest::Request& request, rest::Reply reply) {
-    if (metrics.under_way >= options.questions_max) return reply.send(too_many("queries are in progress", 1));
     auto question = understand(route, request);
     if (!question) return reply.send(std::unexpected(std::move(question.error())));
     Bytes query = codec::encode(question->query);
     // Only short queries shape their response, and a decoded one takes many times its size.
     if (query.size() > kept_query_bytes_max) question->query = QueryNetwork{};
-    scope.spawn(serve(std::move(*question), std::move(query), std::move(reply)));
+    scope.spawn(serve(request.peer, std::move(*question), std::move(query), std::move(reply)));
   }
 
-  Task<> serve(Question question, Bytes query, rest::Reply reply) {
-    ++metrics.under_way;
+  Task<> serve(std::string peer, Question question, Bytes query, rest::Reply reply) {
     const MonotonicTime began = loop.now();
-    const auto said = co_await ask(std::move(query));
-    --metrics.under_way;
+    const auto said = co_await upstream.ask(std::move(peer), std::move(query));
     metrics.latency.add(loop.now() - began);
     if (said) co_return reply.send(page_of(question, *said));
     ++metrics.unanswered;
@@ -138,20 +130,11 @@ struct Gateway::State {
                    : no_answer());
   }
 
-  // Every question may be asked twice without harm (rules R5, C1).
-  Task<Result<Bytes>> ask(Bytes query) {
-    Result<Bytes> answer = fail(ErrorKind::unavailable, "");
-    for (std::size_t i = 0; i < balancers.size(); ++i) {
-      const std::size_t which = preferred;
-      answer = co_await balancers[which]->call(query, options.answer_time_max);
-      if (answer || answer.error().kind == ErrorKind::invalid_input) break;
-      if (preferred == which) preferred = (which + 1) % balancers.size();
-    }
-    co_return answer;
+  Task<std::optional<Answer>> ask(const std::string& peer, const Query& query) {
+    return decoded(upstream.ask(peer, codec::encode(query)));
   }
-
-  Task<std::optional<Answer>> ask_for_event(Query query) {
-    const auto said = co_await ask(codec::encode(query));
+  static Task<std::optional<Answer>> decoded(Task<Result<Bytes>> call) {
+    const auto said = co_await std::move(call);
     if (!said) co_return std::nullopt;
     auto answer = codec::decode<Answer>(*said);
     co_return answer ? std::optional(std::move(*answer)) : std::nullopt;
@@ -162,14 +145,14 @@ struct Gateway::State {
     if (!account) return reply.send(std::unexpected(std::move(account.error())));
     auto cursor = rest::cursor_in(request, true);
     if (!cursor) return reply.send(std::unexpected(std::move(cursor.error())));
-    if (!events.admits(request.peer)) return reply.send(too_many("event streams are open", 5));
+    if (!events.admits(request.peer)) return reply.send(too_many_streams());
     scope.spawn(begin_events(std::move(*account), *cursor, request.peer, request.method == "HEAD", std::move(reply)));
   }
 
   // The stream starts at the state that is read here, so nothing can arrive unseen before its first event.
   Task<> begin_events(Uid account, std::optional<std::uint64_t> cursor, std::string peer, bool head_only,
                       rest::Reply reply) {
-    const auto answer = co_await ask_for_event(QueryAccount{account, {}});
+    const auto answer = co_await ask(peer, QueryAccount{account, {}});
     const auto* refused = answer ? std::get_if<Refused>(&*answer) : nullptr;
     if (refused != nullptr && problem_of(refused->why).status == 503)
       co_return reply.send(std::unexpected(problem_of(refused->why)));
@@ -183,7 +166,7 @@ struct Gateway::State {
           409, "ForeignCursor",
           fmt::format("the account has {} credits at this validator: event ids are specific to one validator",
                       now->state.received)));
-    if (!events.admits(peer)) co_return reply.send(too_many("event streams are open", 5));  // others came meanwhile
+    if (!events.admits(peer)) co_return reply.send(too_many_streams());  // others came meanwhile
     auto stream = reply.begin_events();
     if (!head_only) events.add(*now, cursor, peer, std::move(stream));
   }
@@ -208,14 +191,15 @@ Task<> Gateway::drain(Duration time_max) {
   constexpr Duration pause = std::chrono::milliseconds(50);  // in which the last responses leave
   state_->server->stop_listening();
   const MonotonicTime give_up = state_->loop.now() + time_max;
-  for (bool busy = true; (busy || state_->metrics.under_way > 0) && state_->loop.now() < give_up;) {
-    busy = state_->metrics.under_way > 0;
+  for (bool busy = true; (busy || state_->upstream.in_flight() > 0) && state_->loop.now() < give_up;) {
+    busy = state_->upstream.in_flight() > 0;
     co_await sleep_for(state_->loop, pause);
   }
 }
 
 Gateway::Metrics Gateway::metrics() const {
   Metrics metrics = state_->metrics;
+  metrics.under_way = state_->upstream.in_flight();
   metrics.event_streams = state_->events.streams();
   return metrics;
 }

@@ -27,7 +27,7 @@ struct Options {
   OperatorOptions operator_view{};
   Duration answer_time_max = std::chrono::seconds(20);  // a balancer holds a question for 15 while a worker is replaced
   std::size_t connections_max = 8192;
-  std::size_t questions_max = 4096;  // under way; beyond, programs are told to come back
+  std::size_t questions_max = 4096;  // in flight; beyond, the heaviest clients get 503
   std::size_t events_max = 5000;     // streams of events
   Duration events_period = std::chrono::seconds(1);
 };

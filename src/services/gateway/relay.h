@@ -4,6 +4,9 @@
 // Thread rule: one executor. The transport outlives it.
 #pragma once
 
+#include <map>
+
+#include "net/fair_queue.h"
 #include "net/rpc.h"
 
 namespace zef::gateway {
@@ -22,6 +25,9 @@ class Relay {
  private:
   void pass_on(net::ConnectionId client, std::uint64_t request_id, ByteView query);
 
+  std::map<net::ConnectionId, std::uint64_t> addresses_;  // of open connections
+  net::FairShares shares_;
+  net::FairQueue queue_;
   net::RpcServer server_;
   net::RpcClient validator_;
 };

@@ -1,0 +1,69 @@
+#include "gateway/upstream.h"
+
+#include "balancer/query_size.h"
+#include "balancer/route.h"
+
+namespace zef::gateway {
+namespace {
+
+constexpr std::size_t light_queries_max = 8;  // in flight, of one flow of a heavy address
+// Of one kind at a time: as many as a balancer serves per connection.
+constexpr std::size_t page_slots = 4;
+constexpr std::size_t listing_slots = 32;
+
+Bytes overloaded_response() {
+  return codec::encode(protocol::Answer(protocol::Refused{protocol::Overloaded{.retry_after_ms = 1000}}));
+}
+
+}  // namespace
+
+Upstream::Upstream(Executor& executor, net::Transport& transport, const std::vector<net::Address>& balancers,
+                   Limits limits)
+    : executor_(executor), limits_(limits) {
+  for (const net::Address& address : balancers)
+    for (auto& lane : balancers_.emplace_back()) lane = std::make_unique<net::RpcClient>(executor, transport, address);
+}
+
+Task<Result<Bytes>> Upstream::ask(std::string peer, Bytes query) {
+  const net::FlowId flow{net::address_key(peer), balancer::kind_of(query)};
+  if (!shares_.admits(flow, limits_.queries_max)) co_return overloaded_response();
+  const bool is_light = (shares_.held_by(flow) < light_queries_max || shares_.is_below_mean(flow.address)) &&
+                        query.size() <= balancer::small_query_bytes_max;
+  shares_.take(flow);
+  auto response = co_await call_in_turn(flow, is_light ? light : heavy, query);
+  shares_.release(flow);
+  co_return response;
+}
+
+Task<Result<Bytes>> Upstream::poll(Bytes query) { co_return co_await call_in_turn({}, heavy, query); }
+
+Task<Result<Bytes>> Upstream::call_in_turn(net::FlowId flow, Lane lane, const Bytes& query) {
+  const std::size_t kind = balancer::kind_of(query);
+  const balancer::Queueing queueing = balancer::queueing_of(kind);
+  if (queueing == balancer::Queueing::none) co_return co_await call(lane, query);
+  const bool is_page = queueing == balancer::Queueing::page;
+  net::FairQueue& queue = queues_.at(kind);
+  queue.set_slots(is_page ? page_slots : listing_slots);
+  const MonotonicTime deadline = executor_.now() + limits_.response_time_max;
+  const bool in_time = co_await from_callback<bool>([&](auto done) {
+    queue.add(flow, [this, deadline, done = std::move(done)]() mutable { done(executor_.now() < deadline); });
+  });
+  Result<Bytes> response = overloaded_response();
+  if (in_time) response = co_await call(is_page ? pages : lane, query);
+  queue.finish();
+  co_return response;
+}
+
+// Every query is idempotent (rules R5, C1).
+Task<Result<Bytes>> Upstream::call(Lane lane, const Bytes& query) {
+  Result<Bytes> response = fail(ErrorKind::unavailable, "");
+  for (std::size_t i = 0; i < balancers_.size(); ++i) {
+    const std::size_t which = preferred_;
+    response = co_await balancers_[which].at(lane)->call(query, limits_.response_time_max);
+    if (response || response.error().kind == ErrorKind::invalid_input) break;
+    if (preferred_ == which) preferred_ = (which + 1) % balancers_.size();
+  }
+  co_return response;
+}
+
+}  // namespace zef::gateway
