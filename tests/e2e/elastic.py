@@ -37,6 +37,11 @@ class Drills(unittest.TestCase):
         report = self.drill("flood", "--rate", "40", "--accounts", "32", "--bearable-ms", "5000")
         self.assertEqual((report["workers_restarted"], report["servers_restarted"]), (0, 0))
         self.assertEqual(len(report["http_p99_ms"]), 6)
+        sizes = {kind: result["response_bytes"] for kind, result in report["large_responses"].items()}
+        self.assertIn(sizes["QueryExecuted"], range(2_000_000, 3 << 20), "one proof of 255 large requests")
+        self.assertIn(sizes["AskEpochs"], range(1_000_000, 1 << 20))
+        for kind in ("SubmitOrder, repeated", "SubmitOrder, rival", "QueryInstance", "EndInstance", "AskStanding"):
+            self.assertGreater(sizes[kind], 6000, kind)
 
     def test_zombie(self):
         # With latency, the zombie has time to act before it learns that it was sealed.

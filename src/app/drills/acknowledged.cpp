@@ -38,9 +38,11 @@ bool is_overload(const client::Complaint& complaint) {
 
 void Acknowledged::add(const Request& request) {
   accounts_[request.account].executed.push_back(hash_of(network_.id, request));
-  const Payment& payment = std::get<Transfer>(request.operation).payments.front();
-  accounts_[std::get<Account>(payment.recipient).uid].received[{request.account, request.sequence_number}] =
-      payment.amount;
+  const auto* transfer = std::get_if<Transfer>(&request.operation);
+  if (transfer == nullptr) return;
+  const Payment& payment = transfer->payments.front();
+  if (const auto* recipient = std::get_if<Account>(&payment.recipient))
+    accounts_[recipient->uid].received[{request.account, request.sequence_number}] = payment.amount;
 }
 
 Task<void> Acknowledged::compare(Executor& executor, client::ValidatorConnection& validator, Uid account,

@@ -267,6 +267,7 @@ Result<ExitCode> drill(const std::string& name, const DrillFlags& flags, Scenari
     ZEF_TRY(stage.prepare(flags.workers, {}, {"--stall-ms", std::to_string(flags.stall_ms)}));
   }
   if (scenario == &zombie) stage.load->leave_out_from(flags.accounts / 2);
+  if (scenario == &flood) stage.load->leave_out_from(flags.accounts - 1);
   stage.load->set_rate(flags.rate);
   const auto report = stage.run(play(stage, scenario));
   for (const int pid : flags.store_pids) (void)::kill(pid, SIGCONT);  // whatever came between
@@ -312,7 +313,7 @@ void add_drill_commands(Program& program) {
   add_number(outage_app, "--seconds", stopped.outage_s, 1, 25, "Duration of the outage, in seconds");
   auto [flooded, flood_app] =
       add_drill(program, group, "flood", "Flood the balancer, the gateway and the metrics ports from untrusted clients",
-                flood, {.gateway = true});
+                flood, {.checkpoint_every_ms = 5000, .gateway = true});
   add_number(flood_app, "--bearable-ms", flooded.bearable_ms, 1, 60'000,
              "Maximum p99 latency of ordinary payments and HTTP requests, in milliseconds");
   add_drill(program, group, "zombie", "Pause a worker until it is taken over, resume it, and check that it is fenced",

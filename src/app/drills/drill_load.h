@@ -58,6 +58,8 @@ class DrillLoad {
   [[nodiscard]] Task<std::optional<protocol::Vote>> vote_for(protocol::RequestOrder order);
   // A certificate of that vote and those of the other validators.
   [[nodiscard]] protocol::Certificate certified(protocol::Vote vote) const;
+  // Adds a request that the caller executes to those that check() expects.
+  void expect_executed(const protocol::Request& request) { acknowledged_.add(request); }
   // Accounts from this one on are not used by the load.
   void leave_out_from(std::size_t account) { pace_.leave_out_from(account); }
   // A replaced instance refuses from its old state until it notices. From now on, such refusals are counted apart from

@@ -34,7 +34,7 @@ terminal::ExitCode print_report(const std::string& drill, const DrillReport& rep
   json["timeline"] = std::move(timeline);
   terminal::Table table({{"metric"}, {"value", true}});
   for (const auto& [key, value] : json.items())
-    if (key != "timeline" && key != "wrong")
+    if (key != "timeline" && key != "wrong" && key != "large_responses")  // the timeline has those
       table.add({key, value.is_number_float() ? fmt::format("{:.2f}", value.get<double>())
                       : value.is_string()     ? value.get<std::string>()
                                               : value.dump()});

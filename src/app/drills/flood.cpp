@@ -3,6 +3,7 @@
 
 #include "daemon/process_usage.h"
 #include "drills/drill_stage.h"
+#include "drills/large_responses.h"
 #include "drills/strangers.h"
 #include "http/client.h"
 
@@ -16,7 +17,8 @@ namespace {
 struct HttpSamples {
   Latencies latencies;
   std::uint64_t failed = 0;
-  std::uint64_t memory_max = 0;  // of the gateway
+  std::uint64_t memory_max = 0;         // of the gateway
+  std::uint64_t server_memory_max = 0;  // of the balancer or any worker
 };
 
 Task<> sample_request(DrillStage& stage, http::Client& client, std::string url, HttpSamples& samples) {
@@ -38,6 +40,9 @@ Task<HttpSamples> sample_http(DrillStage& stage, const ValidatorView& validator,
                                              : "http://" + validator.gateway.value().address + "/v1/accounts/0";
     requests.spawn(sample_request(stage, **client, url, samples));
     samples.memory_max = std::max(samples.memory_max, daemon::memory_bytes(validator.gateway.value().pid));
+    samples.server_memory_max = std::max(samples.server_memory_max, daemon::memory_bytes(validator.balancer.pid));
+    for (const ProcessView& worker : validator.workers)
+      samples.server_memory_max = std::max(samples.server_memory_max, daemon::memory_bytes(worker.pid));
     co_await sleep_for(stage.loop, 20ms);
   }
   while (samples.latencies.count() < started) co_await sleep_for(stage.loop, 20ms);
@@ -67,6 +72,44 @@ Task<codec::Json> flood_http(DrillStage& stage, DrillResult& result) {
   must(result, restarts == 0, "the gateway or the balancer restarted");
   must(result, memory < 512U << 20, "the gateway used more than 512 MiB");
   co_return codec::Json{{"http_p99_ms", latencies}, {"gateway_mib_max", memory >> 20}, {"servers_restarted", restarts}};
+}
+
+// Floods with one kind of query at a time.
+Task<codec::Json> flood_large_responses(DrillStage& stage, DrillResult& result) {
+  codec::Json kinds = codec::Json::object();
+  const auto queries = co_await prepare_large_responses(stage);
+  if (!queries) {
+    must(result, false, "cannot store the large values: " + queries.error().message);
+    co_return kinds;
+  }
+  const ValidatorView validator = stage.network->validators().front();
+  const net::Address address = stage.network->addresses().front();
+  net::RpcClient probe(stage.loop, *stage.tcp, address);
+  for (const auto& [name, query] : *queries) {
+    const std::size_t bytes = (co_await probe.call(codec::encode(query), 30s)).value_or(Bytes()).size();
+    (void)stage.load->take_latencies();
+    Strangers strangers(stage.loop, *stage.tcp, address);
+    strangers.flood_every_way(query, net::parse_address(validator.gateway.value().address).value());
+    // Unread pages need longer to fill the memory.
+    const HttpSamples http = co_await sample_http(stage, validator, bytes > 100'000 ? 6s : 1s);
+    strangers.stop();
+    // A payment that the flood has delayed counts for that flood.
+    (void)co_await stage.wait_until([&] { return stage.load->waiting() == 0; }, 1s);
+    const Latencies payments = stage.load->take_latencies();
+    const Duration p99 = payments.count() > 0 ? payments.quantile(0.99) : Duration::max();
+    const Duration http_p99 = http.latencies.quantile(0.99);
+    const std::uint64_t mib = std::max(http.memory_max, http.server_memory_max) >> 20;
+    must(result, std::max(p99, http_p99) < std::chrono::milliseconds(stage.flags.bearable_ms),
+         name + ": the p99 latency of payments or HTTP requests exceeds --bearable-ms");
+    must(result, http.failed == 0, fmt::format("{}: {} ordinary HTTP requests failed", name, http.failed));
+    must(result, mib < 512, name + ": a process used more than 512 MiB");
+    kinds[name] = {
+        {"response_bytes", bytes}, {"p99_ms", in_ms(p99)}, {"http_p99_ms", in_ms(http_p99)}, {"mib_max", mib}};
+    stage.note(
+        fmt::format("flood of {}: responses of {} bytes, p99 {:.0f} ms for payments and {:.0f} ms for HTTP, {} MiB",
+                    name, bytes, in_ms(p99), in_ms(http_p99), mib));
+  }
+  co_return kinds;
 }
 
 }  // namespace
@@ -113,18 +156,20 @@ Task<DrillResult> flood(DrillStage& stage) {
     co_await sleep_for(stage.loop, recovered_after);
     (void)stage.load->take_latencies();
   }
+  const codec::Json large = co_await flood_large_responses(stage, result);
   codec::Json over_http = co_await flood_http(stage, result);
   p99_of("HTTP floods");
   co_await sleep_for(stage.loop, recovered_after);
   p99_of("nothing any more");
-  constexpr std::uint64_t bounded = 600U << 20;
-  must(result, memory < bounded, "the balancer used more than 600 MiB");
+  constexpr std::uint64_t bounded = 512U << 20;
+  must(result, memory < bounded, "the balancer used more than 512 MiB");
   std::uint64_t restarts = 0;
   const std::vector<ValidatorView> validators = stage.network->validators();
   for (const ProcessView& worker : validators.front().workers) restarts += worker.restarts;
   must(result, restarts == 0, fmt::format("{} workers restarted", restarts));
   result.figures = {{"p99_ms", latencies}, {"balancer_mib_max", memory >> 20}, {"workers_restarted", restarts}};
   result.figures.update(over_http);
+  result.figures["large_responses"] = large;
   co_return result;
 }
 

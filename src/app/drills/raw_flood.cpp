@@ -32,10 +32,12 @@ FloodSocket connect_to(const sockaddr_in& to) {
 void run_flood(const std::stop_token& stop, const sockaddr_in& to, const RawFlood::Plan& plan) {
   constexpr std::size_t piece_bytes = 256U << 10;
   const std::string& bytes = *plan.bytes;
+  std::vector<char> discarded(plan.reads ? 4U << 20 : 0);
   std::vector<FloodSocket> sockets;
   while (sockets.size() < plan.connections) sockets.push_back(connect_to(to));
   while (!stop.stop_requested()) {
     for (FloodSocket& socket : sockets) {
+      if (plan.reads) (void)::recv(socket.descriptor.get(), discarded.data(), discarded.size(), MSG_TRUNC);
       if (socket.sent == bytes.size()) continue;
       const ssize_t sent = ::send(socket.descriptor.get(), bytes.data() + socket.sent,
                                   std::min(piece_bytes, bytes.size() - socket.sent), MSG_NOSIGNAL);

@@ -1,4 +1,4 @@
-// Many connections that send prepared bytes to a server on this machine and read nothing. They come from 127.0.0.2, so the
+// Many connections that send prepared bytes to a server on this machine. They come from 127.0.0.2, so the
 // server can tell them from ordinary clients.
 //
 // Thread rule: it has a thread of its own. Destroying it closes all connections.
@@ -18,6 +18,7 @@ class RawFlood {
     std::size_t connections = 0;
     std::shared_ptr<const std::string> bytes;  // that each connection sends, as far as the server takes them
     bool repeats = false;                      // sends them again and again, and reconnects when the server closes
+    bool reads = false;                        // discards responses; otherwise they stay unread
   };
   RawFlood(const net::Address& server, Plan plan);
 

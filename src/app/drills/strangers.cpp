@@ -9,6 +9,20 @@ namespace zef::drills {
 
 using namespace std::chrono_literals;
 
+namespace {
+
+Bytes frames_of(const protocol::Query& query, std::size_t count) {
+  Bytes all;
+  Bytes frame;
+  for (std::size_t i = 1; i <= count; ++i) {
+    net::write_rpc_frame(frame, i, codec::encode(query));
+    net::append_frame(all, frame);
+  }
+  return all;
+}
+
+}  // namespace
+
 void Strangers::keep_asking(const protocol::Query& query, std::size_t connections, std::size_t under_way) {
   question_ = codec::encode(query);
   for (std::size_t i = 0; i < connections; ++i) {
@@ -33,13 +47,21 @@ void Strangers::ask(net::RpcClient& client) {
 }
 
 void Strangers::ask_and_not_read(const protocol::Query& query, std::size_t connections, std::size_t questions) {
-  Bytes all;
-  Bytes frame;
-  for (std::size_t i = 1; i <= questions; ++i) {
-    net::write_rpc_frame(frame, i, codec::encode(query));
-    net::append_frame(all, frame);
+  send_from(connections, frames_of(query, questions));
+}
+
+void Strangers::flood_every_way(const protocol::Query& query, const net::Address& gateway) {
+  const Bytes body = codec::encode(query);
+  const auto frames = std::make_shared<const std::string>(as_text(frames_of(query, 16)));
+  const auto request = std::make_shared<const std::string>(fmt::format(
+      "POST /v1/queries HTTP/1.1\r\nHost: a\r\nContent-Type: application/octet-stream\r\nContent-Length: {}\r\n\r\n{}",
+      body.size(), as_text(body)));
+  for (const bool reads : {true, false}) {
+    senders_.emplace_back(validator_,
+                          RawFlood::Plan{.connections = 16, .bytes = frames, .repeats = true, .reads = reads});
+    senders_.emplace_back(gateway,
+                          RawFlood::Plan{.connections = 32, .bytes = request, .repeats = true, .reads = reads});
   }
-  send_from(connections, all);
 }
 
 void Strangers::send_half_frames(std::size_t connections) {

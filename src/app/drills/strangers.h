@@ -24,6 +24,8 @@ class Strangers {
   void keep_asking(const protocol::Query& query, std::size_t connections, std::size_t under_way);
   // So many connections ask this question again and again, and read nothing.
   void ask_and_not_read(const protocol::Query& query, std::size_t connections, std::size_t questions);
+  // Repeats the query without end over TCP and through the gateway, on connections that read and on others that do not.
+  void flood_every_way(const protocol::Query& query, const net::Address& gateway);
   // So many connections send the first half of the longest frame, and no more.
   void send_half_frames(std::size_t connections);
   void stop();
