@@ -90,6 +90,7 @@ update: setup-test ## replace the release FROM=588fdfa (or cdf6ad7, 1c4121e) by 
 sim: setup-test ## test the simulation, then simulate SEEDS=100 networks with faults and Byzantine participants, from seed FIRST=1
 	@scripts/test mutants
 	@scripts/cached build/mutants/zef_sim --seeds $(SEEDS) --first $(FIRST) --scenario groups
+	@scripts/cached build/mutants/zef_sim --seeds $$(($(SEEDS) / 5 + 1)) --first $(FIRST) --scenario flood
 	@scripts/cached build/mutants/zef_sim --seeds $(SEEDS) --first $(FIRST)
 
 soak: setup-build ## the same for MINUTES=60, with new seeds all the time

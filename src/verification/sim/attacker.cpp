@@ -328,26 +328,10 @@ std::vector<std::size_t> Attacker::some(Process& process) const {
   return chosen;
 }
 
-// Small questions with large answers, all at once: sometimes as many as a connection takes.
-void Attacker::flood(Process& process, std::size_t validator) {
-  world_.journal.count("floods of questions");
-  const Uid& account = world_.workload.book[process.rng.pick(world_.workload.book.size())];
-  const auto query = std::make_shared<const Bytes>(
-      process.rng.chance(700'000) ? codec::encode(Query(QueryExecuted{account, SequenceNumber(0), 256}))
-                                  : codec::encode(Query(QueryReceived{account, 0, 256})));
-  const int questions = process.rng.chance(100'000) ? 1000 : 30;
-  for (int i = 0; i < questions; ++i) process.scope.spawn(ask_in_vain(process, validator, query));
-}
-
-Task<void> Attacker::ask_in_vain(Process& process, std::size_t validator, std::shared_ptr<const Bytes> query) {
-  (void)co_await process.validators[validator]->call(*query, answer_time_max);
-}
-
 // Garbage, and what others have sent before.
 Task<void> Attacker::disturb(Process& process) {
   SimRng& rng = process.rng;
   const std::size_t validator = anybody(process);
-  if (rng.chance(100'000)) co_return flood(process, validator);
   Bytes query;
   if (!world_.witness.overheard().empty() && rng.chance(800'000)) {
     query = *world_.witness.overheard()[rng.pick(world_.witness.overheard().size())];

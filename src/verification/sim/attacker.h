@@ -111,8 +111,6 @@ class Attacker {
   [[nodiscard]] protocol::BatchSignature sign_with(const T& value, const KeySeed& seed) const;
   Task<void> aim_at(Process& process, protocol::Request& request);
   Task<void> disturb(Process& process);
-  void flood(Process& process, std::size_t validator);
-  Task<void> ask_in_vain(Process& process, std::size_t validator, std::shared_ptr<const Bytes> query);
   // Asks those validators for a vote on the order, and keeps what fits.
   Task<void> gather(Process& process, protocol::RequestOrder order, protocol::Value value,
                     std::vector<std::size_t> whom, Votes& votes);

@@ -301,7 +301,11 @@ Task<void> Judge::compare_answers(const std::vector<Uid>& accounts, std::size_t&
       QueryAccount query{account, {}};
       const auto bytes = co_await clients_[v]->call(codec::encode(Query(query)), seconds(60));
       const auto answer = bytes ? codec::decode<Answer>(*bytes) : std::unexpected(codec::DecodeError::truncated);
-      if (!answer) continue;
+      if (!answer) {
+        world_.journal.violation("I6", account.text(),
+                                 fmt::format("validator {} does not respond about account {}", v, account.text()));
+        continue;
+      }
       const auto* state = std::get_if<SignedAccountState>(&*answer);
       const bool known = found != rebuilt_[v].states.end();
       if ((state != nullptr) != known || (state && state->state.balance != found->second.balance) ||

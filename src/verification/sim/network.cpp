@@ -37,6 +37,7 @@ struct Network::State {
   SimExecutor& machine;  // the wires themselves: never dies
   NetworkWeather weather;
   std::function<void(const Sent&)> on_sent;
+  std::function<void(const Address&, std::string_view)> on_overflow;
   std::map<Address, std::shared_ptr<ListenerState>> listeners;
   std::set<std::pair<Site, Site>> blocked;
   std::set<Site> firewalled;
@@ -93,7 +94,8 @@ class End final : public net::MemoryEnd {
       return break_connection();
     }
     queued_ += frame.size();
-    if (queued_ > limits().queued_bytes_max) return break_connection();
+    if (frame.size() > limits().frame_bytes_max) return overflow("frame");
+    if (queued_ > limits().queued_bytes_max) return overflow("queue");
     undrained_ = true;
     other->take({network_.arrival(), to_bytes(frame)});
   }
@@ -117,6 +119,11 @@ class End final : public net::MemoryEnd {
     MonotonicTime when;
     Bytes bytes;
   };
+
+  void overflow(std::string_view limit) {
+    if (is_listener_ && network_.on_overflow) network_.on_overflow(listening_, limit);
+    break_connection();
+  }
 
   void take(Frame frame) {
     if (closed()) return;
@@ -280,8 +287,9 @@ class SimTransport final : public net::Transport {
     const std::string name = net::to_string(attempt->address);
     const auto ours = std::make_shared<End>(network, attempt->process, attempt->site, attempt->address, number, false,
                                             attempt->limits, name);
-    const auto theirs = std::make_shared<End>(network, *listener->process, listener->site, attempt->address, number,
-                                              true, listener->limits, "client of " + name);
+    const auto theirs =
+        std::make_shared<End>(network, *listener->process, listener->site, attempt->address, number, true,
+                              listener->limits, "site" + std::to_string(std::to_underlying(attempt->site)) + ":0");
     ours->join(theirs);
     theirs->join(ours);
     network.remember(ours);
@@ -321,6 +329,9 @@ std::unique_ptr<net::Transport> Network::transport(SimExecutor& process, Site si
 Site Network::new_site() { return static_cast<Site>(++state_->sites); }
 void Network::set_weather(const NetworkWeather& weather) { state_->weather = weather; }
 void Network::on_sent(std::function<void(const Sent&)> callback) { state_->on_sent = std::move(callback); }
+void Network::on_overflow(std::function<void(const Address&, std::string_view)> callback) {
+  state_->on_overflow = std::move(callback);
+}
 void Network::block(Site one, Site other) { state_->blocked.insert({std::min(one, other), std::max(one, other)}); }
 bool Network::blocked(Site one, Site other) const { return state_->is_blocked(one, other); }
 const Network::Counters& Network::counters() const { return state_->counters; }

@@ -51,6 +51,8 @@ class Network {
 
   void set_weather(const NetworkWeather& weather);
   void on_sent(std::function<void(const Sent&)> callback);
+  // Called when a server closes a connection by sending beyond its "frame" or "queue" limit.
+  void on_overflow(std::function<void(const net::Address& server, std::string_view limit)> callback);
   // Nothing passes between the two, in either direction, until it is healed; what was sent waits, and connections that
   // waited for long break.
   void block(Site one, Site other);

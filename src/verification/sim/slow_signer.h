@@ -5,16 +5,20 @@
 #include <utility>
 
 #include "crypto/keys.h"
+#include "ledger/external_key.h"
 #include "sim/random.h"
 #include "sim/schedule.h"
 
 namespace zef::sim {
 
-class SlowSigner final : public crypto::Signer {
+class SlowSigner final : public ledger::ExternalKey {
  public:
-  SlowSigner(SimExecutor& executor, SimRng rng, const crypto::SigningKey& key)
-      : executor_(executor), rng_(rng), key_(key) {}
+  SlowSigner(SimExecutor& executor, SimRng rng, const crypto::SigningKey& key, Duration free_period)
+      : executor_(executor), rng_(rng), key_(key), free_period_(free_period) {}
 
+  [[nodiscard]] Task<Result<void>> check() const override { co_return Result<void>{}; }
+  [[nodiscard]] ledger::SigningPace pace() const override { return {.free_period = free_period_}; }
+  [[nodiscard]] std::uint64_t billed() const override { return 0; }
   [[nodiscard]] const crypto::PublicKey& public_key() const override { return key_.public_key(); }
   void request(ByteView message, Signed then) const override {
     Result<crypto::Signature> signature = key_.sign(message);
@@ -27,6 +31,7 @@ class SlowSigner final : public crypto::Signer {
   SimExecutor& executor_;
   mutable SimRng rng_;
   const crypto::SigningKey& key_;
+  Duration free_period_;
 };
 
 }  // namespace zef::sim

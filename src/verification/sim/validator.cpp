@@ -12,6 +12,7 @@
 #include "ledger/public_urls.h"
 #include "ledger/roster.h"
 #include "ledger/shard_map.h"
+#include "sim/scaled_limits.h"
 #include "sim/slow_signer.h"
 
 namespace zef::sim {
@@ -41,7 +42,7 @@ struct Validator::WorkerProcess {
         store(v.bucket_.open(e), e, rng, retry_options(random.chance(700'000))),
         clients(v.network_.transport(e, v.sites_[slot])),
         internal(v.network_.transport(e, v.sites_[slot])),
-        signer(e, rng.fork(), v.key_),
+        signer(e, rng.fork(), v.key_, v.options_.scaled ? scaled_free_period : Duration::zero()),
         worker({e, rng, store, *clients, *internal}, v.genesis_, key_of(v, signer), options_of(v, slot, e, rng)) {}
   ~WorkerProcess() { executor.kill(); }
 
@@ -109,6 +110,7 @@ struct Validator::WorkerProcess {
                        .unsent_bytes_max = 16U << 10};
     options.validator_roots = 64;  // verifying costs less here than clearing, and missing in, the usual sizes
     options.client_roots = 64;
+    if (validator.options_.scaled) scale_down(options);
     return options;
   }
 
@@ -141,6 +143,7 @@ struct Validator::BalancerProcess {
     options.answer_time_max = std::chrono::seconds(2);
     options.hold_time_max = std::chrono::seconds(4);
     options.pages_per_client_max = 16;  // more than a worker takes here
+    if (validator.options_.scaled) scale_down(options);
     return options;
   }
 

@@ -38,6 +38,7 @@ struct ValidatorOptions {
   // Needs controllers. Workers have random names and reuse their slot's address, and a platform follows the load.
   bool pool = false;
   Duration conversion_pause = std::chrono::milliseconds(200);  // before each group of a format 1 store
+  bool scaled = false;                                         // has the limits of sim/scaled_limits.h
 
   // Makes the conversion to books slow enough that the collector deletes slots whose history is still unconverted.
   void start_in_format_1() {

@@ -8,6 +8,8 @@
 #include "sim/careless_owner.h"
 #include "sim/collectors.h"
 #include "sim/fleet_world.h"
+#include "sim/flood_world.h"
+#include "sim/flooder.h"
 #include "sim/front.h"
 #include "sim/generated_client.h"
 #include "sim/genesis.h"
@@ -74,6 +76,7 @@ class World {
   void make_clients();
   void make_generated_client();
   void make_shared_accounts();
+  void start_flooder();
   void overhear(const Sent& sent);
   void let_users_finish();
   void let_shop_finish();
@@ -142,6 +145,7 @@ class World {
   std::unique_ptr<SharedAccounts> shared_;
   std::unique_ptr<Shop> shop_;
   std::unique_ptr<Nemesis> nemesis_;
+  std::unique_ptr<Flooder> flooder_;
 };
 
 SimGenesis World::make_all_keys() {
@@ -176,6 +180,7 @@ World::World(const WorldOptions& options)
                        fmt::format("{} worked for {} ms in one turn, which makes everybody wait", who,
                                    cost / std::chrono::milliseconds(1)));
   });
+  forbid_overflows(network_, journal_);
   make_validators();
   if (groups()) group_judge_ = std::make_unique<GroupJudge>(genesis_.genesis, rules_, journal_);
   judge_ = std::make_unique<Judge>(
@@ -244,6 +249,7 @@ void World::make_validators() {
     if (i % 3 == options_.seed % 3 && validator.checkpoint_period > Duration::zero() && !beyond_f())
       validator.publish_period = milliseconds(rng_.between(700, 3000));
     if (is_single(i)) validator.single = &journal_;
+    validator.scaled = options_.seed % 5 < 2;
     validator.behind_front = genesis_.byzantine[i];
     validators_.push_back(std::make_unique<Validator>(schedule_, network_, rng_.fork(), genesis_.genesis,
                                                       genesis_.validator_keys[i], i, genesis_.places[i], validator));
@@ -313,6 +319,14 @@ void World::make_generated_client() {
       generated_uids(generated_accounts), rng_.fork());
 }
 
+void World::start_flooder() {
+  const auto withheld = [this](const Query& query) { return workload_.is_order_of_copies(query); };
+  Generator generator(rules_, pool_, {.owner = &generated_key_, .validators = {}}, rng_.fork());
+  flooder_ = std::make_unique<Flooder>(
+      Flooder::World{schedule_, network_, network_.new_site(), all_addresses_, withheld, seconds(3), journal_},
+      std::move(generator), rng_.fork());
+}
+
 void World::make_shared_accounts() {
   shared_ = std::make_unique<SharedAccounts>(
       SharedAccounts::World{user_world(), committees_, all_addresses_, *group_plan_, *group_judge_}, rng_.fork());
@@ -379,6 +393,7 @@ void World::run() {
   if (shop_) shop_->start(true);
   for (const auto& attacker : attackers_) attacker->start();
   if (operators_) operators_->start();
+  if (attackers() > 0) start_flooder();
   if (nemesis_) nemesis_->start();
   for (const auto& validator : validators_) validator->roughen_platform();
   schedule_.run_until([&] { return all_idle() || broken(); }, rng_.between(busy_time_min, busy_time_max));
@@ -401,6 +416,7 @@ void World::run() {
   if (operators_)
     try_old_keys(schedule_, network_, rng_.fork(), genesis_, committees_, validators_, workload_.book, journal_);
   if (broken()) return;
+  flooder_.reset();  // the comparison needs validators at rest
   journal_.event("the end is compared");
   judge_->finish(workload_.book);
   if (!broken()) let_shop_finish();
@@ -436,6 +452,7 @@ WorldResult World::result() const {
 WorldResult run_world(const WorldOptions& options) {
   if (options.scenario == "collectors") return run_collectors(options.seed);
   if (options.scenario == "fleet") return run_fleet_world(options);
+  if (options.scenario == "flood") return run_flood_world(options);
   World world(options);
   world.run();
   return world.result();

@@ -25,7 +25,8 @@ struct WorldOptions {
   // "copies": everything, the committee stays, and one wallet is on two machines; "single": everything, and most
   // validators are one process on a platform; "collectors": no network, but sim/collectors.h; "pool": everything, and
   // all validators are pools; "fleet": see fleet_world.h; "legacy": everything, the committee stays, and all stores
-  // start in format 1; "groups": a small network with shared accounts, whose committee changes (shared_accounts.h).
+  // start in format 1; "groups": a small network with shared accounts, whose committee changes (shared_accounts.h);
+  // "flood": see flood_world.h.
   std::string scenario;
   bool traced = false;
   std::string about;   // of the trace: only lines with this
