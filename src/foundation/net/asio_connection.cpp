@@ -12,8 +12,8 @@
 namespace zef::net {
 namespace {
 
-// A buffer that once held a burst does not keep its memory.
-constexpr std::size_t idle_capacity_max = 256U << 10;
+// A buffer that once held a burst does not keep its memory: no limit counts it, and there may be thousands.
+constexpr std::size_t idle_capacity_max = 16U << 10;
 
 // A peer whose machine vanished is noticed after about a minute without traffic, and after half a minute with.
 constexpr int keepalive_idle_seconds = 30;
@@ -278,6 +278,8 @@ void ConnectionCore::on_written_all() {
 }
 
 void ConnectionCore::arm_write() {
+  // Limits count only unsent bytes, so a peer that stops reading must not pin many sent ones.
+  if (written_ > writing_.size() / 2) writing_ = to_bytes(ByteView(writing_).subspan(std::exchange(written_, 0)));
   write_armed_ = true;
   socket_.async_wait(Tcp::socket::wait_write, [self = shared_from_this()](ErrorCode error) {
     self->loop_.impl().begin(Activity::sockets);

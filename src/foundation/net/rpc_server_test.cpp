@@ -1,7 +1,12 @@
-// No response closes its connection.
+// Large responses neither close their connection nor keep its memory.
 #include <gtest/gtest.h>
+#include <malloc.h>
+
+#include <list>
 
 #include "base/testing/manual_executor.h"
+#include "net/asio_transport.h"
+#include "net/flow.h"
 #include "net/rpc.h"
 #include "net/rpc_frame.h"
 #include "net/testing/memory_transport.h"
@@ -66,6 +71,20 @@ TEST_F(LargeResponses, the_memory_limit_closes_a_connection_that_never_reads_bef
   send(*gateway, "5000");
   EXPECT_EQ(server.connections(), 1U);
   EXPECT_GE(server.unsent_bytes(ConnectionId{2}), 5000U);
+}
+
+TEST(IdleConnections, do_not_keep_the_memory_of_their_responses) {
+  Loop loop;
+  const auto tcp = make_tcp_transport(loop);
+  RpcServer server(loop, *tcp, {.on_call = [&](ConnectionId c, std::uint64_t id, ByteView) {
+                     server.respond(c, id, Bytes(100'000));
+                   }});
+  const Address address = server.listen({"127.0.0.1", 0}).value();
+  const std::size_t before = mallinfo2().uordblks;
+  std::list<RpcClient> clients;
+  while (clients.size() < 100)
+    ASSERT_TRUE(run_flow(loop, clients.emplace_back(loop, *tcp, address).call(Bytes(), std::chrono::minutes(1))));
+  EXPECT_LT(mallinfo2().uordblks, before + clients.size() * 50'000);
 }
 
 }  // namespace
