@@ -20,6 +20,7 @@ namespace zef::gateway {
 
 class Upstream {
  public:
+  static constexpr std::size_t connections = 3;  // to each balancer, one per Lane
   struct Limits {
     std::size_t queries_max = 0;   // in flight; beyond it, the heaviest flows are refused
     Duration response_time_max{};  // for the wait in a queue, and again for each balancer
@@ -34,13 +35,13 @@ class Upstream {
   [[nodiscard]] std::size_t in_flight() const { return shares_.held(); }  // of ask()
 
  private:
-  enum Lane : std::uint8_t { light, heavy, pages, lane_count };
+  enum Lane : std::uint8_t { light, heavy, pages };
   Task<Result<Bytes>> call_in_turn(net::FlowId flow, Lane lane, const Bytes& query);
   Task<Result<Bytes>> call(Lane lane, const Bytes& query);
 
   Executor& executor_;
   Limits limits_;
-  std::vector<std::array<std::unique_ptr<net::RpcClient>, lane_count>> balancers_;
+  std::vector<std::array<std::unique_ptr<net::RpcClient>, connections>> balancers_;
   std::size_t preferred_ = 0;  // the balancer that responded last
   net::FairShares shares_;
   std::array<net::FairQueue, std::variant_size_v<protocol::Query>> queues_;  // by kind

@@ -14,6 +14,7 @@
 #include "daemon/validator_key.h"
 #include "daemon/version.h"
 #include "gateway/relay.h"
+#include "gateway/upstream.h"
 #include "metrics/roles.h"
 #include "net/asio_transport.h"
 #include "net/clock_shift.h"
@@ -93,7 +94,7 @@ Result<SingleValidator::Options> single_options(const SingleFlags& flags, Proces
   if (!flags.tls_listen.empty()) {
     ZEF_TRY_ASSIGN(options.balancer.tls_address, listen_address("--tls-listen", flags.tls_listen));
   }
-  options.balancer.server.connections_max = flags.connections_max + 1;  // one is the gateway's
+  options.balancer.server.connections_max = flags.connections_max + gateway::Upstream::connections;
   options.balancer.hold_time_max = std::chrono::milliseconds(flags.hold_ms);
   ZEF_TRY_ASSIGN(auto& page, flags.web.page(flags.web.gateways.empty() ? "" : flags.genesis));
   options.gateway = {.address = http.address,
