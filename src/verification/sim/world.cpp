@@ -10,6 +10,8 @@
 #include "sim/careless_owner.h"
 #include "sim/collectors.h"
 #include "sim/fleet_world.h"
+#include "sim/flood_world.h"
+#include "sim/flooder.h"
 #include "sim/front.h"
 #include "sim/generated_client.h"
 #include "sim/genesis.h"
@@ -86,6 +88,7 @@ class World {
   void stop_attacks();
   [[nodiscard]] bool has_honest_owner(const Uid& account) const;
   void make_shared_accounts();
+  void start_flooder();
   void overhear(const Sent& sent);
   void let_users_finish();
   void let_shop_finish();
@@ -166,6 +169,7 @@ class World {
   std::unique_ptr<SharedAccounts> shared_;
   std::unique_ptr<Shop> shop_;
   std::unique_ptr<Nemesis> nemesis_;
+  std::unique_ptr<Flooder> flooder_;
 };
 
 SimGenesis World::make_all_keys() {
@@ -205,6 +209,7 @@ World::World(const WorldOptions& options)
                        fmt::format("{} worked for {} ms in one turn, which makes everybody wait", who,
                                    cost / std::chrono::milliseconds(1)));
   });
+  forbid_overflows(network_, journal_);
   make_validators();
   if (groups()) group_judge_ = std::make_unique<GroupJudge>(genesis_.genesis, rules_, journal_);
   judge_ = std::make_unique<Judge>(
@@ -284,6 +289,7 @@ void World::make_validators() {
     if (i % 3 == options_.seed % 3 && validator.checkpoint_period > Duration::zero() && !beyond_f())
       validator.publish_period = milliseconds(rng_.between(700, 3000));
     if (is_single(i)) validator.single = &journal_;
+    validator.scaled = options_.seed % 5 < 2;
     validator.behind_front = genesis_.byzantine[i];
     validators_.push_back(std::make_unique<Validator>(schedule_, network_, rng_.fork(), genesis_.genesis,
                                                       genesis_.validator_keys[i], i, genesis_.places[i], validator));
@@ -368,6 +374,7 @@ void World::start_attacks() {
   if (generated_) generated_->start();
   if (relayer_) relayer_->start();
   if (spoiler_) spoiler_->start();
+  if (attackers() > 0) start_flooder();
 }
 
 void World::stop_attacks() {
@@ -375,6 +382,7 @@ void World::stop_attacks() {
   if (generated_) generated_->stop();
   if (relayer_) relayer_->stop();
   if (spoiler_) spoiler_->stop();
+  flooder_.reset();
   if (shared_) shared_->stop_attacks();
 }
 
@@ -399,6 +407,13 @@ void World::make_generated_client() {
   generated_ = std::make_unique<GeneratedClient>(
       GeneratedClient::World{schedule_, network_, committees_, all_addresses_, workload_, pool_, journal_}, keys,
       generated_uids(generated_accounts), rng_.fork());
+}
+
+void World::start_flooder() {
+  Generator generator(rules_, pool_, {.owner = &generated_key_, .validators = {}}, rng_.fork());
+  flooder_ = std::make_unique<Flooder>(
+      Flooder::World{schedule_, network_, network_.new_hostile_site(), all_addresses_, seconds(3), journal_},
+      std::move(generator), rng_.fork());
 }
 
 void World::make_shared_accounts() {
@@ -531,6 +546,7 @@ WorldResult World::result() const {
 WorldResult run_world(const WorldOptions& options) {
   if (options.scenario == "collectors") return run_collectors(options.seed);
   if (options.scenario == "fleet") return run_fleet_world(options);
+  if (options.scenario == "flood") return run_flood_world(options);
   World world(options);
   world.run();
   return world.result();
