@@ -1,5 +1,6 @@
 #include "sim/flood_world.h"
 
+#include "client/retry.h"
 #include "sim/flooder.h"
 #include "sim/genesis.h"
 
@@ -94,26 +95,18 @@ class FloodWorld {
     return {std::move(proof)};
   }
 
-  // The oracle: the expected response arrives by `until`. The client retries after Overloaded, as wallets do.
+  // The oracle: the expected response arrives by `until`. Retries are those of the shipped client.
   template <class Expected>
   Task<> expect(Client& client, Query query, MonotonicTime until) {
-    const Bytes bytes = codec::encode(query);
-    pool_.add_query(bytes);
+    const auto bytes = std::make_shared<const Bytes>(codec::encode(query));
+    pool_.add_query(*bytes);
     std::string outcome = "misses its deadline";
-    while (client_.now() < until) {
-      const auto response = co_await client.rpc.call(bytes, until - client_.now());
-      if (!response) break;
+    if (const auto response = co_await client::call_with_retries(client_, client.rpc, bytes, until - client_.now())) {
       journal_.mix(*response);
       const Answer answer = codec::decode<Answer>(*response).value();
       if (std::holds_alternative<Expected>(answer)) co_return;
       const Refusal& why = std::get<Refused>(answer).why;
-      const auto* overloaded = std::get_if<Overloaded>(&why);
-      if (overloaded == nullptr) {
-        outcome = "is refused: " + describe(why);
-        break;
-      }
-      journal_.count("retries of bystanders");
-      co_await sleep_for(client_, std::chrono::milliseconds(overloaded->retry_after_ms));
+      if (!std::holds_alternative<Overloaded>(why)) outcome = "is refused: " + describe(why);
     }
     journal_.violation("bystander", "", fmt::format("a bystander's query of kind {} {}", query.index(), outcome));
   }

@@ -24,6 +24,7 @@
 #include "sim/shared_accounts.h"
 #include "sim/shop.h"
 #include "sim/spoiler.h"
+#include "sim/world_plan.h"
 
 namespace zef::sim {
 
@@ -33,23 +34,15 @@ using std::chrono::seconds;
 
 namespace {
 
-constexpr std::size_t accounts_per_user = 3;
 constexpr std::size_t trace_lines = 1000;
-constexpr std::size_t accounts_per_attacker = 6;
-constexpr std::size_t careless_owners = 3;  // in worlds with several committees
-constexpr std::size_t generated_accounts =
-    12;  // the first ones may have a long history; the last ones are nearly empty
 constexpr std::size_t long_accounts = 4;
-constexpr std::size_t poor_accounts = 3;
 constexpr std::size_t shop_accounts = 3;
 constexpr std::size_t wallet_copies = 3;
-constexpr std::size_t reward_account = 2;             // of all validators, in worlds with copies
 constexpr std::uint64_t group_scenario_divisor = 40;  // its ordinary user makes this fraction of the operations
 constexpr Duration busy_time_min = seconds(4);        // with faults, if there is that much to do
 constexpr Duration busy_time_max = seconds(14);
 // Of a world to have controllers, which cost time: reports all the time, and recoveries and moves of all shards.
 constexpr std::uint64_t controlled_chance = 333'000;
-constexpr std::uint64_t epochs_chance = 333'000;  // to have several committees, one after the other
 // Of a server, by what sim/cost.h says. Clients notice a tenth of a second; these worlds are small, and their turns
 // take 5 ms at most.
 constexpr Duration turn_max = milliseconds(30);
@@ -57,17 +50,7 @@ constexpr Duration finish_time_max = std::chrono::minutes(5);  // after the faul
 constexpr Duration world_time_max = std::chrono::hours(6);
 constexpr Duration shop_time_max = std::chrono::minutes(3);  // to report all payments, at rest
 
-std::size_t users_for(std::uint64_t operations) {
-  return static_cast<std::size_t>(std::clamp<std::uint64_t>(operations / 40, 4, 24));
-}
-
-// Mostly few: large committees find the same bugs, more slowly.
-std::size_t validators_by(SimRng& rng, bool fewest) {
-  if (fewest) return rng.chance(150'000) ? 5 : 4;
-  return rng.chance(100'000) ? rng.between(8, 10) : rng.between(4, 7);
-}
-
-class World {
+class World : WorldPlan {
  public:
   explicit World(const WorldOptions& options);
   ~World() { schedule_.clear(); }  // while everything that waits refer to is there
@@ -78,7 +61,6 @@ class World {
   [[nodiscard]] WorldResult result() const;
 
  private:
-  [[nodiscard]] SimGenesis make_all_keys();
   void make_validators();
   void make_clients();
   void make_copies();
@@ -97,44 +79,15 @@ class World {
   [[nodiscard]] User::World user_world() {
     return {schedule_, network_, genesis_.genesis, addresses_, workload_, reports_, liveness_, journal_};
   }
-  // The accounts of the genesis: users', attackers', groups', careless owners', and the generated client's or the spoiler's.
-  [[nodiscard]] std::size_t first_shared() const {
-    return users() * accounts_per_user + attackers() * accounts_per_attacker;
-  }
-  [[nodiscard]] std::size_t first_careless() const { return first_shared() + (groups() ? GroupPlan::accounts : 0); }
-  [[nodiscard]] std::size_t first_generated() const { return first_careless() + (is_small() ? 0 : careless_owners); }
   [[nodiscard]] std::vector<Uid> generated_uids(std::size_t count) const;
   [[nodiscard]] bool all_idle() const;
-  [[nodiscard]] std::size_t users() const {
-    if (options_.users > 0) return options_.users;
-    return groups() || rounds() ? 1 : users_for(options_.operations);
-  }
-  [[nodiscard]] bool calm() const { return options_.scenario == "calm"; }
-  [[nodiscard]] bool legacy() const { return options_.scenario == "legacy"; }
-  [[nodiscard]] bool groups() const { return options_.scenario == "groups"; }
-  [[nodiscard]] bool rounds() const { return options_.scenario == "rounds"; }
-  [[nodiscard]] bool copies() const {
-    return options_.scenario == "copies" || (options_.seed % 3 == 0 && !rounds() && !groups());
-  }
-  // Without scripted attackers and careless owners.
-  [[nodiscard]] bool is_small() const { return rounds() || (groups() && options_.seed % 5 != 0); }
-  [[nodiscard]] bool beyond_f() const { return options_.scenario == "beyond_f"; }
   // Whether that validator is one process on a platform.
   [[nodiscard]] bool is_single(std::size_t validator) const {
-    if (options_.scenario == "single") return validator % 4 != 3;
-    return options_.scenario.empty() && !controlled_ && options_.seed % 4 == 2 && validator % 2 == 1;
-  }
-  [[nodiscard]] std::size_t attackers() const { return calm() || is_small() ? 0 : 2; }
-  [[nodiscard]] Byzantine byzantine() const {
-    if (beyond_f()) return Byzantine::beyond_f;
-    // A faulty validator excuses most split votes, so some worlds have none.
-    const bool all_honest =
-        !groups() && (options_.scenario == "copies" ? options_.seed % 2 == 1 : options_.seed % 5 == 4);
-    return calm() || all_honest ? Byzantine::none : Byzantine::up_to_f;
+    if (options().scenario == "single") return validator % 4 != 3;
+    return options().scenario.empty() && !controlled_ && options().seed % 4 == 2 && validator % 2 == 1;
   }
   [[nodiscard]] std::optional<bool> is_signed(const Request& request, const Hash& hash) const;
 
-  WorldOptions options_;
   SimRng rng_;
   Schedule schedule_;
   SimExecutor& machine_ = schedule_.make_process();
@@ -172,33 +125,12 @@ class World {
   std::unique_ptr<Flooder> flooder_;
 };
 
-SimGenesis World::make_all_keys() {
-  SimGenesis made =
-      make_genesis(rng_, options_.validators ? options_.validators : validators_by(rng_, groups() || rounds()),
-                   first_generated() + generated_accounts, byzantine());
-  for (std::size_t i = first_shared(); i < made.genesis.accounts.size(); ++i) {
-    GenesisAccount& account = made.genesis.accounts[i];
-    const bool poor = i + poor_accounts >= made.genesis.accounts.size();
-    account.balance = Amount(poor ? rng_.pick(20) : 50'000);
-    if (i > first_generated() && !rounds()) account.owner = made.genesis.accounts[first_generated()].owner;
-  }
-  if (copies()) {
-    made.genesis.accounts[reward_account].balance = Amount(100);
-    for (ValidatorInfo& validator : made.genesis.validators) validator.reward_account = Uid::genesis(reward_account);
-  }
-  const bool chosen = rng_.chance(epochs_chance) || options_.scenario == "epochs" || groups() || rounds();
-  const bool one_committee = beyond_f() || legacy();
-  if (chosen && !one_committee) plan_committees(rng_, made, byzantine());
-  if (groups()) group_plan_.emplace(rng_, made, first_shared());
-  return made;
-}
-
 World::World(const WorldOptions& options)
-    : options_(options),
+    : WorldPlan(options),
       rng_(options.seed * 0x9e3779b97f4a7c15U + 1),
       journal_(machine_, options.traced),
       network_(schedule_, rng_.fork()),
-      genesis_(make_all_keys()),
+      genesis_(draw_genesis(rng_, group_plan_)),
       rules_(genesis_.genesis),
       committees_(rules_, genesis_),
       controlled_((rng_.chance(controlled_chance) && options.scenario != "single" && !groups() && !rounds()) ||
@@ -231,12 +163,14 @@ World::World(const WorldOptions& options)
   make_clients();
   if (genesis_.committees.size() > 1)
     operators_ = std::make_unique<Operators>(
-        Operators::World{
-            schedule_, network_, genesis_, committees_, validators_, addresses_, workload_,
-            [this] { return may_change(); }, [this] { return !spoiler_ || spoiler_->ready(); },
-            // One world in 16 has the whole census.
-            [this](ShardId shard) { return (options_.seed % 16 == 0 && !groups()) || judge_->has_accounts(shard); },
-            [this](const Uid& account) { return has_honest_owner(account); }, rival_judge_, liveness_, journal_},
+        Operators::World{schedule_, network_, genesis_, committees_, validators_, addresses_, workload_,
+                         [this] { return may_change(); }, [this] { return !spoiler_ || spoiler_->ready(); },
+                         // One world in 16 has the whole census.
+                         [this, seed = options.seed](ShardId shard) {
+                           return (seed % 16 == 0 && !groups()) || judge_->has_accounts(shard);
+                         },
+                         [this](const Uid& account) { return has_honest_owner(account); }, rival_judge_, liveness_,
+                         journal_},
         rng_.fork());
   if (!calm())
     nemesis_ =
@@ -275,7 +209,7 @@ void World::make_validators() {
     if (controlled_) {
       validator.controllers = rng_.chance(400'000) ? 2 : 1;
       validator.workers_min = rng_.between(1, validator.workers);
-      validator.pool = (options_.seed + i) % 2 == 0 || options_.scenario == "pool";
+      validator.pool = (options().seed + i) % 2 == 0 || options().scenario == "pool";
     }
     validator.checkpoint_period = milliseconds(rng_.chance(200'000) ? 0 : rng_.between(300, 4000));
     validator.garbage_grace = milliseconds(rng_.chance(300'000) ? 0 : rng_.between(1000, 5000));
@@ -286,10 +220,10 @@ void World::make_validators() {
       validator.format = i % 3 == 1 ? ledger::StoreFormat::places : ledger::StoreFormat::books;
     if (legacy()) validator.start_in_format_1();
     if (group_plan_ && group_plan_->outdated == i) validator.stay_in_format_3();
-    if (i % 3 == options_.seed % 3 && validator.checkpoint_period > Duration::zero() && !beyond_f())
+    if (i % 3 == options().seed % 3 && validator.checkpoint_period > Duration::zero() && !beyond_f())
       validator.publish_period = milliseconds(rng_.between(700, 3000));
     if (is_single(i)) validator.single = &journal_;
-    validator.scaled = options_.seed % 5 < 2;
+    validator.scaled = options().seed % 5 < 2;
     validator.behind_front = genesis_.byzantine[i];
     validators_.push_back(std::make_unique<Validator>(schedule_, network_, rng_.fork(), genesis_.genesis,
                                                       genesis_.validator_keys[i], i, genesis_.places[i], validator));
@@ -304,7 +238,7 @@ void World::make_validators() {
 }
 
 void World::make_clients() {
-  workload_.operations_left = options_.operations / (groups() || rounds() ? group_scenario_divisor : 1);
+  workload_.operations_left = options().operations / (groups() || rounds() ? group_scenario_divisor : 1);
   const std::size_t accounts = first_shared();
   for (std::size_t i = 0; i < accounts; ++i) workload_.book.push_back(Uid::genesis(i));
   workload_.accounts_max = accounts * 2;
@@ -519,7 +453,7 @@ void World::run() {
 
 WorldResult World::result() const {
   WorldResult result;
-  result.seed = options_.seed;
+  result.seed = options().seed;
   result.operations = workload_.done;
   result.digest = journal_.digest();
   result.steps = schedule_.steps();
@@ -536,8 +470,8 @@ WorldResult World::result() const {
   for (const char* lie : {"lies", "double spends", "forged certificates", "requests against the rules", "replays",
                           "garbage", "floods of questions", "generated queries", "generated lies"})
     if (const auto found = result.counters.find(lie); found != result.counters.end()) result.faults += found->second;
-  const std::string& found = result.violations.empty() ? options_.about : result.violations.front().subject;
-  if (options_.traced) result.trace = journal_.trace(options_.about.empty() ? found : options_.about, trace_lines);
+  const std::string& found = result.violations.empty() ? options().about : result.violations.front().subject;
+  if (options().traced) result.trace = journal_.trace(options().about.empty() ? found : options().about, trace_lines);
   return result;
 }
 
