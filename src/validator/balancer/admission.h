@@ -50,7 +50,8 @@ class Admission {
       unburdened_ = refused_ == 0 ? fastest_ : std::min(unburdened_, fastest_);
       const double periods = in_periods(std::clamp(2 * unburdened_, period, longest));
       const double room = std::clamp(static_cast<double>(answered_) * periods, limits_.room_min, limits_.room_max);
-      room_ = refused_ == 0 ? std::max(room, room_) : room;
+      // Room that a burst of cheap queries earned must not remain for a later burst of costly ones.
+      room_ = refused_ == 0 ? std::max(room, std::min(room_, room_at_first)) : room;
     }
     // Whoever was refused came back as often as he was told to.
     const double waiting = static_cast<double>(refused_) * in_periods(retry_after_);

@@ -452,6 +452,13 @@ TEST_F(AdmissionTest, lets_in_what_is_answered_soon) {
   EXPECT_EQ(admission.room(false), 1000U);
 }
 
+TEST_F(AdmissionTest, the_room_of_a_burst_is_bounded_and_ends_with_it) {
+  pass(100'000, 10ms, 0);
+  EXPECT_EQ(admission.room(false), 28'000U);
+  pass(100, 10ms, 0);
+  EXPECT_EQ(admission.room(false), 4096U);
+}
+
 // Half a second of answers would be fewer than are under way all the time, and less and less.
 TEST_F(AdmissionTest, lets_more_in_where_each_answer_takes_long) {
   pass(1000, 600ms, 0);
