@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::size_t light_queries_max = 8;  // in flight, of one flow of a heavy address
 // Of one kind at a time: as many as a balancer serves per connection.
-constexpr std::size_t page_slots = 4;
+constexpr std::size_t page_slots = 4;  // also for retries
 constexpr std::size_t listing_slots = 32;
 
 Bytes overloaded_response() {
@@ -40,10 +40,16 @@ Task<Result<Bytes>> Upstream::poll(Bytes query) { co_return co_await call_in_tur
 Task<Result<Bytes>> Upstream::call_in_turn(net::FlowId flow, Lane lane, const Bytes& query) {
   const std::size_t kind = balancer::kind_of(query);
   const balancer::Queueing queueing = balancer::queueing_of(kind);
-  if (queueing == balancer::Queueing::none) co_return co_await call(lane, query);
+  if (queueing == balancer::Queueing::none) {
+    auto response = co_await call(lane, query);
+    const bool refused = response && balancer::is_overloaded(*response);
+    if (!refused || lane == light || query.size() > balancer::small_query_bytes_max) co_return response;
+    // The refusal may be another flow's fault, since a flood that is refused at once has little in flight.
+    lane = light;
+  }
   const bool is_page = queueing == balancer::Queueing::page;
   net::FairQueue& queue = queues_.at(kind);
-  queue.set_slots(is_page ? page_slots : listing_slots);
+  queue.set_slots(queueing == balancer::Queueing::listing ? listing_slots : page_slots);
   const MonotonicTime deadline = executor_.now() + limits_.response_time_max;
   const bool in_time = co_await from_callback<bool>([&](auto done) {
     queue.add(flow, [this, deadline, done = std::move(done)]() mutable { done(executor_.now() < deadline); });

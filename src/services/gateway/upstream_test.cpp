@@ -77,5 +77,15 @@ TEST_F(UpstreamTest, the_clients_of_a_relay_take_turns) {
   EXPECT_EQ(received.back().query, Bytes{2});
 }
 
+TEST_F(UpstreamTest, a_query_that_is_refused_among_heavy_flows_is_retried_once_among_light_ones) {
+  send("10.0.0.1", QueryAccount{Uid::genesis(0), {}}, 9);
+  for (const std::size_t expected : {0U, 1U}) {
+    server.respond(received.back().connection, received.back().id, codec::encode(Answer(Refused{Overloaded{}})));
+    executor.advance(std::chrono::milliseconds(10));
+    EXPECT_EQ(refused, expected);
+    EXPECT_EQ(received.back().connection, received.front().connection);
+  }
+}
+
 }  // namespace
 }  // namespace zef::gateway
