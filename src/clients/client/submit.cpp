@@ -209,7 +209,9 @@ Task<Outcome<void>> QuorumDriver::Impl::claim(const RequestOrder& order, bool in
       continue;
     }
     const auto* refusal = std::get_if<Refusal>(&voted.error());
-    if (mutant("claim_skips_refusals") && refusal != nullptr && holds_any<InsufficientFunds>(*refusal)) continue;
+    if (mutant("claim_skips_refusals") && refusal != nullptr && !is_transient(*refusal) &&
+        !holds_any<PreviousRequestPending>(*refusal))
+      continue;
     missing += validator.weight();
     if (refusal == nullptr || is_transient(*refusal)) {
       submission->verdict.add_silent(describe_complaint(voted.error()));

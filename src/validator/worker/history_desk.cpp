@@ -8,6 +8,7 @@ namespace {
 using namespace protocol;
 
 constexpr std::uint32_t history_retry_after_ms = 500;
+constexpr Duration page_gap_max = std::chrono::milliseconds(100);  // on a full connection
 
 ShardId shard_of(const HistoryRead& read) {
   return std::visit([](const auto& query) { return protocol::shard_of(query.account); }, read.query);
@@ -98,10 +99,12 @@ Task<bool> HistoryDesk::room_on(net::ConnectionId connection) {
   const MonotonicTime give_up = executor_.now() + options_.wait_max;
   while (worker_.unsent_bytes(connection) > options_.unsent_bytes_max) {
     const MonotonicTime now = executor_.now();
+    if (now >= next_page_) break;  // a flood of other responses may never let the connection drain
     if (now >= give_up) co_return false;
     drained_.reset();
-    co_await drained_.wait_for(give_up - now);
+    co_await drained_.wait_for(std::min(give_up, next_page_) - now);
   }
+  next_page_ = executor_.now() + page_gap_max;
   co_return true;
 }
 

@@ -20,7 +20,7 @@ struct HistoryOptions {
   Duration wait_max = std::chrono::seconds(2);          // before a page is begun, and again before it leaves
   std::size_t reads_max = 16;                           // pages at a time: each holds a few MiB
   std::size_t bytes_per_turn = 64U << 10;               // of records and answers worked on
-  std::size_t unsent_bytes_max = std::size_t{1} << 20;  // of a connection; no page is sent while more wait there
+  std::size_t unsent_bytes_max = std::size_t{1} << 20;  // of a connection; pages are slowed while more wait there
   std::size_t page_bytes = page_bytes_max;              // of history and of epochs
 };
 
@@ -65,6 +65,7 @@ class HistoryDesk {
   std::size_t reading_ = 0;
   bool beginning_ = false;
   std::uint64_t last_number_ = 0;
+  MonotonicTime next_page_{};  // from then on, one page may leave on a full connection
   Event drained_;
   TaskScope scope_;  // last: its tasks use all of the above
 };
