@@ -79,7 +79,7 @@ struct RpcServerOptions {
   std::uint64_t queued_bytes_pause = 4ULL << 20;  // unsent answers of one connection; reading pauses until they left
   Duration idle_time_max = Duration::zero();      // a connection without calls is closed after this time; zero: never
   // Unsent answers and unfinished frames of all connections, looked at ten times a second: beyond, connections are
-  // closed, first those in which nothing has moved for a second, of each kind those that hold the most. 0: no limit.
+  // closed, first those in which nothing has moved for a second, then by address, lag and size. 0: no limit.
   // With a limit, a frame must also arrive within 30 s plus 1 s per 32 KiB.
   std::uint64_t held_bytes_max = 0;
 };
@@ -109,7 +109,7 @@ class RpcServer {
 
   // May be called for several addresses. Returns the real address (port 0: a free one).
   [[nodiscard]] Result<Address> listen(const Address& address);
-  // Ignored if the connection is gone. A body too long for a frame closes the connection (logged).
+  // Ignored if the connection is gone. A body that would exceed Limits is replaced by Handlers::refusal_body, if set.
   void respond(ConnectionId connection, std::uint64_t request_id, ByteView body);
   void forget(ConnectionId connection);  // one call fewer to answer
   // Sends what is queued, then closes. Its further calls are dropped.
