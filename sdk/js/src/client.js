@@ -136,7 +136,15 @@ export class Client extends Reader {
     /** @type {Map<bigint, any>} `operation` is called once for each number */
     const made = new Map();
     const operationAt = (/** @type {bigint} */ at) => made.get(at) ?? made.set(at, operation(at)).get(at);
-    const state = proposeTo ? await this.#freeShared(account, proposeTo) : await this.#free(account, key, dryRun, operationAt);
+    const { state, completed = [] } = proposeTo
+      ? { state: await this.#freeShared(account, proposeTo) }
+      : await this.#free(account, key, dryRun, operationAt);
+    // Without a tag, an equal abandoned transfer is an earlier attempt at this one.
+    for (const done of tag ? [] : completed) {
+      const own = { ...done.request, operation: await operationAt(done.request.sequence_number) };
+      if ((await this.network.hashOf(own)) === (await this.network.hashOf(done.request)))
+        return { ...done, fee: feeOf(this.network, own), cost: costOf(this.network, own) };
+    }
     await this.confirmEpoch(state.next === 0n ? creatorOf(account) : null);
     const wanted = await operationAt(state.next);
     const request = {
@@ -203,11 +211,13 @@ export class Client extends Reader {
   async #free(account, key, onlyLook, operation) {
     /** @type {string[]} hashes of the requests that were to be finished */
     const tried = [];
+    /** @type {{ request: any, proof: any, lock: any }[]} abandoned orders */
+    const completed = [];
     for (let waits = 0, abandonedAt = -1n; tried.length < othersMax; ) {
       const state = await this.latest(account);
       if (state?.closed) throw new NotPossible(`account ${account} is closed`);
       if (!key || state?.owner !== key.publicKey) throw new NotPossible(`account ${account} is not owned by this key`);
-      if (onlyLook || !state.begun) return state;
+      if (onlyLook || !state.begun) return { state, completed };
       await this.meet(true);
       if (state.pending !== null) {
         if (tried.filter((it) => it === state.pending).length === this.tries)
@@ -215,11 +225,12 @@ export class Client extends Reader {
         tried.push(state.pending);
         await finishOther(this, state, key);
       } else if (++waits < 3) await sleep(100 * 2 ** waits); // another copy may be claiming the number
-      else if (abandonedAt === state.next) return state; // too few have voted for it to stand in the way
+      else if (abandonedAt === state.next) return { state, completed }; // too few have voted for it to stand in the way
       else {
         abandonedAt = state.next;
         tried.push("");
-        if (!(await operation(state.next)).Skip) await completeAbandoned(this, state, key);
+        const done = !(await operation(state.next)).Skip && (await completeAbandoned(this, state, key));
+        if (done) completed.push(done);
         if (this.network.epoch > 0n) await this.move(account); // votes of an earlier epoch may lapse (E5)
       }
     }

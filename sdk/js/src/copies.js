@@ -66,16 +66,19 @@ export async function finishOther(client, state, key, group) {
  * Completes a transfer or skip that at most f of the weight has voted for. Any holder of two valid orders for one number can
  * freeze the account, so this avoids signing a second. Other operations may name a key that was lost with their wallet.
  * @param {Client} client @param {Latest} state @param {Key} key
+ * @returns {Promise<{ request: any, proof: any, lock: any } | null>} the order that was executed
  */
 export async function completeAbandoned(client, state, key) {
   const { network } = client;
-  const orders = (await pendingOrders(client, state, key)).filter(
+  const valid = (await pendingOrders(client, state, key)).filter(
     ({ request }) =>
       (request.operation.Transfer || request.operation.Skip) &&
       request.epoch <= network.epoch &&
       !whyNever(network, request) &&
       costOf(network, request) <= state.available,
   );
+  const orders = [];
+  for (const order of valid) if (!(await paysClosedAccount(client, order.request))) orders.push(order);
   if (orders.some((it) => it.request.epoch < network.epoch)) await client.move(state.account);
   // Further votes for an order that cannot win could make a split permanent.
   const moved = orders.length > 0 && (await client.latest(state.account));
@@ -84,7 +87,7 @@ export async function completeAbandoned(client, state, key) {
   for (const insist of [false, true])
     for (const order of viable)
       if ((await tryClaim(new Voting(client, { ...order, proof: null }), insist ? 4000 : 1000, insist)).claimed)
-        return void (await completeOrder(client, order).catch(ignoreNotPossible));
+        return completeOrder(client, order).catch(ignoreNotPossible);
   const votable = orders.find((it) => it.request.epoch === network.epoch);
   const now = votable && (await client.latest(state.account));
   if (now?.next === state.next && now.pending === null)
@@ -92,6 +95,14 @@ export async function completeAbandoned(client, state, key) {
       whyStuck(client, votable, now) ||
         `operation ${state.next} of account ${state.account} was signed elsewhere and has no quorum yet; nothing new was signed`,
     );
+  return null;
+}
+
+/** Whether executing the request would burn a payment. @param {Client} client @param {any} request */
+async function paysClosedAccount(client, { operation }) {
+  for (const { recipient } of operation.Transfer?.payments ?? [])
+    if (recipient.Account && (await client.account(recipient.Account.uid))?.closed) return true;
+  return false;
 }
 
 /**
@@ -226,7 +237,7 @@ export async function claim(client, order, key) {
     else if (i >= client.tries)
       throw refusal && !refusal.PreviousRequestPending
         ? new Refused(refusal)
-        : new Unavailable(whyStuck(client, order, state) || "too few validators voted for the request; retry later");
+        : new Unavailable(whyStuck(client, order, state) || "too few validators voted for the request; finish the saved order later");
     else if (i === 1 && state?.begun) {
       await supplySignature(client, order);
       await client.move(account); // all standings may narrow a bound that is in the way

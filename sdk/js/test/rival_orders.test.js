@@ -54,6 +54,23 @@ test("an abandoned transfer is completed before another order is signed", async 
   assert.equal((await client.pay(basic)).request.sequence_number, 1n);
 });
 
+test("repeating an abandoned transfer pays once, unless it is tagged", async () => {
+  for (const tag of [false, true]) {
+    const client = await abandoned(transfer(payment("1", 50n)));
+    assert.equal((await client.pay({ ...basic, tag })).request.sequence_number, tag ? 1n : 0n);
+  }
+});
+
+test("an abandoned transfer to a closed account is not completed", async () => {
+  const client = await abandoned(transfer(payment("2", 7n)));
+  for (const validator of [0, 1, 2])
+    client.faults[validator] = ({ QueryAccount }) =>
+      QueryAccount?.account === "2"
+        ? client.state(validator, "2", QueryAccount.nonce, { closed: true, owner: null })
+        : undefined;
+  assert.equal((await client.pay(basic)).request.sequence_number, 0n);
+});
+
 test("a skip cancels an abandoned transfer", async () => {
   const client = await abandoned(transfer(payment("2", 7n)));
   const { request } = await client.run({ account: "0", key: alice, operation: () => ({ Skip: {} }), save() {} });

@@ -97,7 +97,13 @@ Task<Outcome<Completed>> AccountDriver::run(Operation operation) {
   for (int number = 1;; ++number) {
     // Skipping is how a single owner cancels an abandoned order.
     const bool cancels = std::holds_alternative<Skip>(operation) && !is_member();
+    abandoned_.clear();
     ZEF_CO_TRY(co_await prepare(cancels ? Abandoned::leave : Abandoned::complete));
+    // Without a tag, an equal abandoned transfer is an earlier attempt at this one.
+    for (const Request& request : abandoned_)
+      if (request.operation == operation && request.sequence_number < chain_.next && !tagged_ && !is_member() &&
+          tag_of(operation) == nullptr)
+        if (auto done = co_await find_executed(quorum_, request); !never_happened(done)) co_return done;
     auto done = co_await run_prepared(operation);
     if (!shared_ || !never_happened(done) || number == numbers_max) co_return done;
   }

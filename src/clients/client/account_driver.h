@@ -235,6 +235,7 @@ class AccountDriver {
   std::optional<Membership> membership_;
   PublicKey group_key_;  // of membership_
   AccountStorage* storage_;
+  std::vector<Request> abandoned_;  // those that complete_abandoned() last tried
   std::optional<RequestOrder> pending_;
   std::optional<Proof> proof_;           // of pending_; the chain is the one after it
   std::optional<Certificate> lock_;      // of pending_, a LockInto that is not decided

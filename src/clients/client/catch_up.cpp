@@ -151,9 +151,13 @@ struct CreditsQuery : Broadcast {
 
 Task<bool> bring_listed(QuorumDriver::Impl& driver, CreditsQuery& query, ValidatorConnection& lister) {
   const auto credits = co_await driver.list_credits(lister, query.account, query.deadline);
+  std::map<Uid, SequenceNumber> newest;  // uploading a sender's newest missing credit delivers its earlier ones
+  for (const ReceivedCredit& credit : credits)
+    if (!query.known.contains({credit.sender, credit.sequence_number}))
+      newest[credit.sender] = std::max(newest[credit.sender], credit.sequence_number);
   for (const ReceivedCredit& credit : credits) {
     const CreditId id(credit.sender, credit.sequence_number);
-    if (query.known.contains(id)) continue;
+    if (query.known.contains(id) || id.second != newest[id.first]) continue;
     if (id.second.value() >= SequenceNumber::max || driver.past(query.deadline)) break;
     const auto [entry, first] = query.uploads.try_emplace(id, driver.executor);
     CreditsQuery::Upload& upload = entry->second;

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "client/account_driver.h"
+#include "client/closed_recipients.h"
 #include "client/groups.h"
 #include "client/instance_driver.h"
 #include "client/verdict.h"
@@ -149,12 +150,17 @@ Task<std::vector<RequestOrder>> AccountDriver::held_orders(AccountSummary found)
 // second. Fails if a new order would fare no better.
 Task<Outcome<void>> AccountDriver::complete_abandoned(AccountSummary found) {
   if (mutant("abandoned_order_ignored")) co_return Outcome<void>{};
+  abandoned_.clear();
   std::vector<RequestOrder> orders = co_await held_orders(found);
   const AccountFacts facts{found.owner, found.proven_balance, found.next, found.head};
   std::erase_if(orders, [&](const RequestOrder& order) {
     return (!order.approved && !completes_when_abandoned(order.request)) ||
            order.request.epoch > quorum_.network().epoch || !check_operation(quorum_.network(), facts, order.request);
   });
+  for (auto order = orders.begin(); order != orders.end();) {
+    const bool burns = !order->approved && co_await pays_closed_account(quorum_.executor(), quorum_, order->request);
+    order = burns ? orders.erase(order) : order + 1;
+  }
   bool is_votable = false;  // some order is, at every validator without another vote
   for (RequestOrder& order : orders) {
     if (const auto* lock = std::get_if<LockInto>(&order.request.operation)) {
@@ -172,6 +178,7 @@ Task<Outcome<void>> AccountDriver::complete_abandoned(AccountSummary found) {
   const Votes votes(quorum_.network().committee, now);
   std::erase_if(orders,
                 [&](const auto& order) { return !votes.can_win(hash_of(quorum_.network().id, order.request)); });
+  for (const RequestOrder& order : orders) abandoned_.push_back(order.request);
   for (const bool insist : {false, true})
     for (const RequestOrder& order : orders) {
       auto certificate = co_await quorum_.claim_and_submit(order, insist);

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include "base/mutant.h"
+#include "client/closed_recipients.h"
 #include "client/standings.h"
 #include "protocol/group.h"
 #include "protocol/request_rules.h"
@@ -70,11 +71,13 @@ std::vector<RequestOrder> disclosed_orders(QuorumDriver::Impl& driver, const Sta
 Task<bool> complete_disclosed(QuorumDriver::Impl& driver, std::shared_ptr<StandingsQuery> query, AccountSummary state) {
   if (mutant("disclosed_order_stays_open")) co_return false;
   co_await query->wait(driver.executor.now() + driver.options.standing_time);
-  for (const RequestOrder& order : disclosed_orders(driver, query->standings, state))
+  for (const RequestOrder& order : disclosed_orders(driver, query->standings, state)) {
+    if (co_await pays_closed_account(driver.executor, driver, order.request)) continue;
     if (auto certificate = co_await driver.claim_and_submit(order, false)) {
       const auto proof = std::make_shared<const Proof>(Proof{state.account, {}, std::move(*certificate), {}});
       co_return (co_await driver.execute(proof)).has_value();
     }
+  }
   co_return false;
 }
 

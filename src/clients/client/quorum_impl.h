@@ -56,11 +56,12 @@ struct QuorumDriver::Impl {
   void broadcast(Broadcast& query, Whom whom, const AskOne& ask);
 
   // ---- submit.cpp
-  Task<Outcome<Certificate>> submit(const RequestOrder& order);       // which outlives the task
-  Task<Outcome<void>> claim(const RequestOrder& order, bool insist);  // likewise
+  Task<Outcome<Certificate>> submit(const RequestOrder& order);  // which outlives the task
+  Task<Outcome<void>> claim(const RequestOrder& order, bool insist, bool is_patient = false);  // likewise
   Task<Outcome<Certificate>> claim_and_submit(const RequestOrder& order, bool insist);
   Task<std::optional<Request>> find_pending(RequestOrder question);
-  Task<Asked<void>> claim_one(std::shared_ptr<Submission> submission, ValidatorConnection& validator, Duration time);
+  Task<Asked<void>> claim_one(std::shared_ptr<Submission> submission, ValidatorConnection& validator, Duration time,
+                              Duration response_time);
   std::shared_ptr<Submission> make_submission(const RequestOrder& order);
   void on_first_vote(const std::shared_ptr<Submission>& submission, ValidatorConnection& validator,
                      Result<Bytes> answer);

@@ -116,6 +116,38 @@ TEST_F(RivalOrders, a_wallet_adds_no_vote_to_an_order_that_cannot_win) {
   EXPECT_TRUE(at(0).voted().empty());
 }
 
+TEST_F(RivalOrders, repeating_an_abandoned_transfer_pays_once) {
+  vote(0, transfer(100));
+  EXPECT_EQ(pay(100).value().request.sequence_number, SequenceNumber(0));
+  EXPECT_EQ(received(), 100);
+  ASSERT_TRUE(pay(100));
+  EXPECT_EQ(received(), 200);
+}
+
+TEST_F(RivalOrders, a_tagged_transfer_does_not_repeat_an_equal_abandoned_one) {
+  vote(0, transfer(100));
+  wallet->tag_transfers(true);
+  ASSERT_TRUE(pay(100));
+  EXPECT_EQ(received(), 200);
+}
+
+TEST_F(RivalOrders, an_abandoned_transfer_to_a_closed_account_is_completed_by_neither_wallet_nor_sweep) {
+  const Operation burning = protocol::testing::pay(Uid::genesis(2), 100);
+  vote(0, order(burning));
+  ASSERT_TRUE(net.run(net.account(*driver, 2)->close(true)));
+  EXPECT_EQ(change_epoch().finished, 0U);
+  vote(0, order(burning, Epoch(1)));
+  EXPECT_EQ(pay(5).value().request.sequence_number, SequenceNumber(0));
+}
+
+TEST_F(RivalOrders, a_wallet_finishes_and_pays_although_all_validators_are_distant) {
+  for (const std::size_t position : {0, 1, 2}) vote(position, transfer(100));
+  for (const auto& validator : net.validators)
+    validator->set_delays([] { return Duration(std::chrono::milliseconds(1200)); });
+  ASSERT_TRUE(pay(5));
+  EXPECT_EQ(received(), 105);
+}
+
 TEST_F(RivalOrders, a_skip_cancels_an_abandoned_transfer) {
   vote(0, transfer(100));
   ASSERT_TRUE(net.run(wallet->run(Skip{})));

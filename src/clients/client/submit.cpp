@@ -168,11 +168,11 @@ std::shared_ptr<Submission> QuorumDriver::Impl::make_submission(const RequestOrd
 
 // One validator's verified vote. `time` limits the retries and the help for a validator that lags.
 Task<Asked<void>> QuorumDriver::Impl::claim_one(std::shared_ptr<Submission> submission, ValidatorConnection& validator,
-                                                Duration time) {
+                                                Duration time, Duration response_time) {
   Backoff delays = backoff();
   submission->deadline = executor.now() + time;
   for (int helps = 0;;) {
-    auto vote = co_await ask_for_vote(submission, validator, options.claim_time_max);
+    auto vote = co_await ask_for_vote(submission, validator, response_time);
     if (vote && validator.check_vote(*vote)) co_return Asked<void>{};
     if (vote) co_return fail(ErrorKind::corrupt, validator.info().name + " returned an invalid signature");
     const auto* refusal = std::get_if<Refusal>(&vote.error());
@@ -190,19 +190,20 @@ Task<Asked<void>> QuorumDriver::Impl::claim_one(std::shared_ptr<Submission> subm
 // A request goes to a validator only while the earlier validators without a vote for it weigh at most f. All rival votes
 // are therefore among those that the last request to get a vote has passed, and that request can still reach a quorum
 // (model/claim_model.h).
-Task<Outcome<void>> QuorumDriver::Impl::claim(const RequestOrder& order, bool insist) {
+Task<Outcome<void>> QuorumDriver::Impl::claim(const RequestOrder& order, bool insist, bool is_patient) {
   std::optional pass(co_await turnstile.enter(false));
   const std::size_t first = shard_of(order.request.account).value() + order.request.sequence_number.value();
   const auto submission = make_submission(order);
   const Weight faulty_max = network.committee.faulty_max();
   const Weight missing_max = faulty_max + (mutant("claim_window_wide") ? 1 : 0);
   Weight votes = 0, missing = 0;
-  bool number_may_be_used = false;
+  bool number_may_be_used = false, was_silent = false;
   for (std::size_t i = 0; i < validators.size() && missing <= missing_max; ++i) {
     ValidatorConnection& validator = *validators[(first + i) % validators.size()];
     if (validator.weight() == 0) continue;
     const auto voted =
-        co_await claim_one(submission, validator, insist ? options.query_time_max : options.claim_time_max);
+        co_await claim_one(submission, validator, insist ? options.query_time_max : options.claim_time_max,
+                           is_patient ? options.query_time_max : options.claim_time_max);
     if (voted) {
       votes += validator.weight();
       if (votes > faulty_max) co_return Outcome<void>{};
@@ -213,6 +214,7 @@ Task<Outcome<void>> QuorumDriver::Impl::claim(const RequestOrder& order, bool in
         !holds_any<PreviousRequestPending>(*refusal))
       continue;
     missing += validator.weight();
+    was_silent |= refusal == nullptr;
     if (refusal == nullptr || is_transient(*refusal)) {
       submission->verdict.add_silent(describe_complaint(voted.error()));
       continue;
@@ -223,6 +225,9 @@ Task<Outcome<void>> QuorumDriver::Impl::claim(const RequestOrder& order, bool in
   }
   pass.reset();  // an execution needs one of its own
   if (number_may_be_used && !submission->verdict.decided()) co_await end_if_number_is_used(*this, submission);
+  // The short timeout passes a stopped validator quickly, but also a distant one whose vote is needed.
+  if (insist && was_silent && !is_patient && !submission->verdict.decided())
+    co_return co_await claim(order, insist, true);
   co_return std::unexpected(submission->verdict.without_quorum("voted for the operation"));
 }
 
@@ -237,13 +242,22 @@ Task<Outcome<Certificate>> QuorumDriver::Impl::claim_and_submit(const RequestOrd
 Task<std::optional<Request>> QuorumDriver::Impl::find_pending(RequestOrder question) {
   const auto submission = make_submission(question);
   Verdict verdict(network);
-  for (const auto& validator : validators) {
-    const auto vote = co_await ask_for_vote(submission, *validator, options.claim_time_max);
-    const auto* refusal = vote ? nullptr : std::get_if<Refusal>(&vote.error());
-    if (refusal == nullptr || !std::holds_alternative<PreviousRequestPending>(*refusal)) continue;
-    verdict.add(validator->weight(), *refusal);
-    if (const auto decided = verdict.decided()) co_return std::get<PreviousRequestPending>(*decided->refusal).pending;
-  }
+  std::set<ValidatorIndex> responded;
+  Weight without_request = 0;
+  for (const Duration time : {options.claim_time_max, options.query_time_max})
+    for (const auto& validator : validators) {
+      if (responded.contains(validator->index()) || without_request >= network.committee.quorum()) continue;
+      const auto vote = co_await ask_for_vote(submission, *validator, time);
+      const auto* refusal = vote ? nullptr : std::get_if<Refusal>(&vote.error());
+      if (refusal == nullptr) continue;
+      responded.insert(validator->index());
+      if (!std::holds_alternative<PreviousRequestPending>(*refusal)) {
+        without_request += validator->weight();
+        continue;
+      }
+      verdict.add(validator->weight(), *refusal);
+      if (const auto decided = verdict.decided()) co_return std::get<PreviousRequestPending>(*decided->refusal).pending;
+    }
   co_return std::nullopt;
 }
 

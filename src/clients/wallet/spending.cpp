@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/parallel.h"
+#include "client/groups.h"
 #include "client/tags.h"
 #include "net/flow.h"
 #include "protocol/effects.h"
@@ -86,6 +87,10 @@ Task<Outcome<Balance>> Spending::settled_balance() {
     if (!finished && after && after->pending) co_return std::unexpected(finished.error());
   }
   auto summary = co_await quorum_.query_account(account_);
+  if (summary && has_votes(*summary) && !options_.dry_run) {
+    ZEF_CO_TRY(co_await wallet_.finish_others(account_));
+    summary = co_await quorum_.query_account(account_);
+  }
   if (summary) co_return summary->balance;
   summary.error().message += "; nothing more was signed";
   co_return std::unexpected(std::move(summary.error()));

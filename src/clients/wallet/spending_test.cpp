@@ -84,6 +84,16 @@ TEST_F(SpendingRules, a_pending_operation_is_completed_before_the_balance_is_rea
   EXPECT_TRUE(all->balance == before - 700 - all->fee);
 }
 
+TEST_F(SpendingRules, everything_is_what_an_abandoned_transfer_leaves) {
+  const Request abandoned{first_epoch, own, SequenceNumber(0), alice->account(own)->chain.head,
+                          *transfer_of(to(other, 700))};
+  ASSERT_TRUE(net[0].answer(SubmitOrder{net.network.order(abandoned, net.key(0))}));
+  const auto all = net.run(spending.everything(payment(1)));
+  ASSERT_TRUE(all && all->payment);
+  EXPECT_EQ(net.run(alice->transfer(own, {*all->payment})).value().request.sequence_number, SequenceNumber(1));
+  EXPECT_TRUE(balance() == 0);
+}
+
 TEST_F(SpendingRules, one_unopened_recipient_among_several_needs_consent) {
   const std::vector<Uid> recipients{other, *Uid::parse("1/0"), other};
   EXPECT_EQ(net.run(check_recipients(alice.wallet(), alice.quorum(), recipients, false)).error().kind,

@@ -320,6 +320,11 @@ Task<Outcome<Completed>> Wallet::close(Uid account, bool burn_balance) {
   co_return co_await driver->close(burn_balance);
 }
 
+Task<Outcome<void>> Wallet::finish_others(Uid account) {
+  ZEF_CO_TRY_ASSIGN(const auto& driver, impl_->driver_of(account));
+  co_return co_await driver->finish_others();
+}
+
 Task<Outcome<AccountView>> Wallet::adopt(Uid account_uid, std::string label) {
   if (!impl_->quorum) co_return failed(FailureKind::unavailable, not_connected);
   ZEF_CO_TRY_ASSIGN(const auto& summary, co_await impl_->quorum->query_account(account_uid));

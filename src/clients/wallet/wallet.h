@@ -341,6 +341,8 @@ class Wallet {
   // Everything pending on any account, but for those that are locked into an instance (drive()); how many there were.
   // The first failure is reported, the others are tried.
   [[nodiscard]] Task<Outcome<std::size_t>> finish_pending();
+  // Completes the operation that another copy of the key started, as happens before signing.
+  [[nodiscard]] Task<Outcome<void>> finish_others(Uid account);
 
   struct Impl;
 
