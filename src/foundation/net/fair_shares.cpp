@@ -20,7 +20,7 @@ bool FairShares::admits(FlowId flow, std::size_t capacity, std::size_t weight) c
   if (found == sources_.end()) return true;
   const Source& source = found->second;
   const std::size_t own = held_by(flow);
-  if (own == 0 && source.flows.size() * weight < idle_flows_max) return true;
+  if (own == 0 && source.flows.size() * weight < (weight == 1 ? idle_flows_max : capacity)) return true;
   if (own * source.flows.size() * sources_.size() + weight > capacity) return false;
   // The idle flows of one address can exceed twice the capacity, which must not cost other addresses their share.
   return held_ < 2 * capacity || source.held * sources_.size() < capacity;

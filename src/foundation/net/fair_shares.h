@@ -24,7 +24,7 @@ struct FlowId {
 
 class FairShares {
  public:
-  // An address can create idle flows at will. It gets this many, divided by the weight.
+  // An address can create idle flows at will. It gets this many at weight 1; heavier ones must fit the capacity.
   static constexpr std::size_t idle_flows_max = 8192;
 
   // Admits every flow until `capacity` is used. Beyond that, admits idle flows and flows below their share.

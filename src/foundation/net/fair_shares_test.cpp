@@ -33,7 +33,7 @@ TEST_F(FairSharesTest, more_connections_take_nothing_from_another_address) {
 
 TEST_F(FairSharesTest, heavy_queries_on_new_connections_are_bounded_and_light_ones_pass) {
   for (std::uint64_t i = 0; i < 1000; ++i) fill({1, i}, 20);
-  EXPECT_LE(shares.held(), FairShares::idle_flows_max + 200);
+  EXPECT_LE(shares.held(), 300U);  // twice the capacity in shares, and once in idle flows
   EXPECT_EQ(fill({1, 1000}), 1U);
 }
 

@@ -25,7 +25,7 @@ using namespace protocol;
 
 constexpr std::uint32_t retry_after_ms = 100;
 constexpr std::size_t listings_per_page = 8;  // the limits on listings are this multiple of those on pages
-constexpr std::size_t queued_max = 16'384;    // pages and listings that have left their clients' PageQueues
+constexpr std::size_t queued_max = 16'384;    // queries in all FairQueues
 
 // A query that the balancer has yet to answer.
 struct Call {
@@ -200,6 +200,9 @@ struct Balancer::State {
     const std::size_t weight =
         has_slot || mutant("admission_ignores_bytes") ? 1 : admission.weight(body.size(), sizes.expected(call.kind));
     if (!has_slot && !worker->admitted.admits(call.client, admission.room(route->begins), weight)) {
+      // The weight is only an estimate for the kind, so an idle connection waits for its turn instead.
+      if (weight > 1 && worker->admitted.held_by(call.client) + queued.held_by(call.client) == 0)
+        return enqueue({call.connection(), call.request_id, call.route, to_bytes(body)});
       admission.refused();
       return shed(call, body, admission.retry_after_ms());
     }
