@@ -231,7 +231,7 @@ export class Client extends Reader {
         tried.push("");
         const done = !(await operation(state.next)).Skip && (await completeAbandoned(this, state, key));
         if (done) completed.push(done);
-        if (this.network.epoch > 0n) await this.move(account); // votes of an earlier epoch may lapse (E5)
+        else if (this.network.epoch > 0n) await this.move(account); // votes of an earlier epoch may lapse (E5)
       }
     }
     throw new Unavailable(`other copies of the key keep signing for account ${account}; retry later`);
