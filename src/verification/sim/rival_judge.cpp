@@ -34,8 +34,17 @@ void RivalJudge::voted(std::size_t validator, const Request& request, Epoch epoc
       request.sequence_number >= chains_[request.account].next)
     check_claim(validator, request, number.epochs[epoch]);
   number.epochs[epoch].cast.emplace(validator, hash);
-  if (std::holds_alternative<Transfer>(request.operation) || std::holds_alternative<Skip>(request.operation))
-    number.transfers.insert(hash);
+  if (std::holds_alternative<Skip>(request.operation)) number.transfers.try_emplace(hash);
+  if (const auto* transfer = std::get_if<Transfer>(&request.operation)) number.transfers.try_emplace(hash, *transfer);
+}
+
+// E12, and step 1 of "Claim a sequence number": nobody completes a transfer to a closed account.
+bool RivalJudge::must_complete(const Number& number, const Hash& abandoned) const {
+  const auto found = number.transfers.find(abandoned);
+  return found != number.transfers.end() && std::ranges::none_of(found->second.payments, [&](const Payment& payment) {
+           const auto* recipient = std::get_if<Account>(&payment.recipient);
+           return recipient != nullptr && closed_.contains(recipient->uid);
+         });
 }
 
 void RivalJudge::bound(std::size_t validator, const Place& place, Epoch epoch, std::span<const RequestOrder> orders) {
@@ -45,6 +54,7 @@ void RivalJudge::bound(std::size_t validator, const Place& place, Epoch epoch, s
 }
 
 void RivalJudge::executed(const Request& request) {
+  if (std::holds_alternative<CloseAccount>(request.operation)) closed_.insert(request.account);
   Chain& chain = chains_[request.account];
   chain.next = std::max(chain.next, SequenceNumber(request.sequence_number.value() + 1));
   chain.numbers.erase(chain.numbers.begin(), chain.numbers.lower_bound(chain.next));
@@ -117,7 +127,7 @@ bool RivalJudge::is_blocked(const Number& number, const Request* own, bool by_bo
   return std::ranges::none_of(taken, [&](const auto& entry) {
     const auto& [hash, weight] = entry;
     return weight + free >= newest.committee.quorum() &&
-           (hash == own_hash || weight > newest.committee.faulty_max() || number.transfers.contains(hash) ||
+           (hash == own_hash || weight > newest.committee.faulty_max() || must_complete(number, hash) ||
             number.group_orders.contains(hash));
   });
 }
@@ -154,7 +164,7 @@ void RivalJudge::check_swept(const std::function<bool(const Uid&)>& has_honest_o
   for (auto& [account, chain] : chains_) {
     Number& number = chain.numbers[chain.next];
     const bool disclosed = std::ranges::any_of(number.epochs[before].cast, [&](const auto& vote) {
-      return number.transfers.contains(vote.second) && committees_.weight(before, vote.first) > 0 &&
+      return must_complete(number, vote.second) && committees_.weight(before, vote.first) > 0 &&
              (before != first_epoch || unsigned_ != vote.first);
     });
     if (disclosed && number.epochs[newest].cast.empty() && has_honest_owner(account) && !excuses(account, nullptr))

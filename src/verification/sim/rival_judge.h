@@ -49,7 +49,8 @@ class RivalJudge {
   struct Number {
     std::map<protocol::Epoch, Votes> epochs;
     // A wallet that has lost such a request recovers it from a single vote.
-    std::set<protocol::Hash> transfers, group_orders;   // skips count as transfers
+    std::map<protocol::Hash, protocol::Transfer> transfers;  // a skip counts as an empty one
+    std::set<protocol::Hash> group_orders;
     std::map<std::size_t, protocol::Balance> balances;  // the highest that each validator has reported
   };
   struct Chain {
@@ -60,6 +61,7 @@ class RivalJudge {
   Number& number_at(const Place& place) { return chains_[place.account].numbers[place.at]; }
   void check_claim(std::size_t validator, const protocol::Request& request, const Votes& votes);
   void check_funds(const protocol::Request& request);
+  [[nodiscard]] bool must_complete(const Number& number, const protocol::Hash& abandoned) const;
   [[nodiscard]] bool is_blocked(const Number& number, const protocol::Request* own, bool by_bounds) const;
   [[nodiscard]] bool is_undecidable(const Votes& votes, protocol::Epoch epoch) const;
   [[nodiscard]] client::Weight faulty_weight(protocol::Epoch epoch) const;
@@ -69,6 +71,7 @@ class RivalJudge {
   const std::vector<bool>& byzantine_;
   Journal& journal_;
   std::map<protocol::Uid, Chain> chains_;
+  std::set<protocol::Uid> closed_;
   std::set<protocol::Uid> wallets_;
   std::optional<std::size_t> unsigned_;
 };
