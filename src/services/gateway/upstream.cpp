@@ -7,6 +7,8 @@ namespace zef::gateway {
 namespace {
 
 constexpr std::size_t light_queries_max = 8;  // in flight, of one flow of a heavy address
+constexpr Duration light_retry_min = std::chrono::milliseconds(10);
+constexpr Duration light_retry_max = std::chrono::milliseconds(640);
 // Of one kind at a time: as many as a balancer serves per connection.
 constexpr std::size_t page_slots = 4;  // also for retries
 constexpr std::size_t listing_slots = 32;
@@ -42,8 +44,13 @@ Task<Result<Bytes>> Upstream::call_in_turn(net::FlowId flow, Lane lane, const By
   const balancer::Queueing queueing = balancer::queueing_of(kind);
   if (queueing == balancer::Queueing::none) {
     auto response = co_await call(lane, query);
-    const bool refused = response && balancer::is_overloaded(*response);
-    if (!refused || lane == light || query.size() > balancer::small_query_bytes_max) co_return response;
+    const auto is_refused = [&] { return response && balancer::is_overloaded(*response); };
+    // A flood's first queries and retries use the light connection too, and can briefly exhaust its share.
+    for (Duration delay = light_retry_min; lane == light && is_refused() && delay <= light_retry_max; delay *= 2) {
+      co_await sleep_for(executor_, delay);
+      response = co_await call(lane, query);
+    }
+    if (!is_refused() || lane == light || query.size() > balancer::small_query_bytes_max) co_return response;
     // The refusal may be another flow's fault, since a flood that is refused at once has little in flight.
     lane = light;
   }

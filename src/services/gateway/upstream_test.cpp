@@ -51,6 +51,16 @@ TEST_F(UpstreamTest, a_flood_is_refused_and_others_reach_the_balancer_on_another
   for (std::size_t i = 50; i < received.size(); ++i) EXPECT_NE(received[i].connection, flooded) << i;
 }
 
+TEST_F(UpstreamTest, a_light_query_is_retried_for_a_bounded_time) {
+  send("10.0.0.1", QueryNetwork{});
+  for (std::size_t attempt = 0; attempt < 8; ++attempt) {
+    ASSERT_EQ(received.size(), attempt + 1);
+    server.respond(received.back().connection, received.back().id, codec::encode(Answer(Refused{Overloaded{}})));
+    executor.advance(std::chrono::seconds(1));
+  }
+  EXPECT_EQ(refused, 1U);
+}
+
 TEST_F(UpstreamTest, a_page_overtakes_the_backlog_of_another_address) {
   send("10.0.0.1", QueryReceived{Uid::genesis(0), 0, 1}, 40);
   const Query wanted = QueryReceived{Uid::genesis(1), 0, 1};
