@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "protocol/effects.h"
 #include "protocol/votes.h"
 #include "sim/frames.h"
 
