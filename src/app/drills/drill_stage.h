@@ -25,7 +25,7 @@ struct DrillFlags {
   std::uint64_t outage_s = 10;
   std::uint64_t bearable_ms = 1000;
   std::vector<int> store_pids;
-  std::optional<std::uint64_t> flush_delay_ms;         // of the workers' logs: 25 on a store that is no folder
+  std::optional<std::uint64_t> flush_delay_ms;         // of the workers' logs: 25 unless the store is a directory
   std::optional<std::uint64_t> checkpoint_every_ms{};  // short, where history must reach the books
   bool gateway = false;                                // the validator has one
   bool json = false;

@@ -176,7 +176,7 @@ Task<Outcome<void>> AccountDriver::settle_refused(Failure why) {
   }
   const Request request = pending_->request;
   auto proof = co_await quorum_.fetch_proof(request.account, request.sequence_number);
-  if (!proof && why.kind == FailureKind::out_of_date)  // whoever has executed it is away
+  if (!proof && why.kind == FailureKind::out_of_date)  // the validators that executed it are offline
     co_return std::unexpected(unknown_fate(request));
   if (!proof) co_return std::unexpected(as_undecided(std::move(why)));
   const auto requests = requests_of(quorum_.network(), *proof);

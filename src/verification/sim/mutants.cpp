@@ -113,7 +113,7 @@ constexpr Mutant mutant_table[] = {
      "a change of owner counts as done if its object has changed, whoever did that",
      {"", 1, "one owner", "two workers log records"}},
     {"pass_foreign_seal",
-     "a rescuer goes on past the SEAL of another one",
+     "a rescuer continues past the SEAL of another one",
      {"single", 15, "I6", "change of the committee does not come"}},
     {"rescue_without_seal",
      "shards of a worker are given away before it is sealed",
