@@ -129,7 +129,9 @@ class Network(Server):
             arguments += ("--no-gateway",)
         super().__init__("net", "up", "--dir", self.dir, "--json", *arguments, err=os.path.join(folder, "net.err"),
                          **options)
-        self.ready()
+        if "validators" not in self.ready():
+            self.kill()
+            raise AssertionError(f"the network did not start: {self.line}; {self.errors()}")
 
     def pids(self):
         found = []

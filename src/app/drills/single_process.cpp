@@ -5,6 +5,7 @@
 #include <csignal>
 
 #include "codec/json.h"
+#include "localnet/ports.h"
 #include "net/system_rng.h"
 
 namespace zef::drills {

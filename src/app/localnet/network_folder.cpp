@@ -1,13 +1,8 @@
 #include "localnet/network_folder.h"
 
-#include <arpa/inet.h>
 #include <fmt/core.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
 
-#include <fstream>
 #include <limits>
-#include <set>
 
 #include "client/genesis_file.h"
 #include "codec/json.h"
@@ -18,6 +13,7 @@
 #include "files/files.h"
 #include "files/private_file.h"
 #include "localnet/new_genesis.h"
+#include "localnet/ports.h"
 #include "net/certificates.h"
 #include "net/system_rng.h"
 #include "store/open_store.h"
@@ -183,38 +179,7 @@ Result<void> write_random_secret(const fs::path& path) {
   return files::write_private_file(path, as_bytes(secret.hex() + "\n"));
 }
 
-// ---- ports
-
-bool is_free(std::uint16_t port) {
-  const files::Descriptor socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  if (!socket.valid()) return false;
-  const int on = 1;
-  ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(port);
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  return ::bind(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 &&
-         ::listen(socket.get(), 1) == 0;
-}
-
 }  // namespace
-
-// Below the range from which the machine takes the ports of outgoing connections: one of these could sit on a
-// balancer's port while it restarts.
-Result<std::vector<std::uint16_t>> free_ports(std::size_t count, Rng& rng) {
-  std::uint32_t first_outgoing = 32768;
-  std::ifstream("/proc/sys/net/ipv4/ip_local_port_range") >> first_outgoing;
-  constexpr std::uint32_t lowest = 10'000;
-  const std::uint32_t end = first_outgoing > lowest + 1000 && first_outgoing < 65536 ? first_outgoing : 65535;
-  std::set<std::uint16_t> chosen;
-  for (std::size_t tries = 0; chosen.size() < count && tries < 100 * count + 1000; ++tries) {
-    const auto port = static_cast<std::uint16_t>(lowest + rng.below(end - lowest));
-    if (!chosen.contains(port) && is_free(port)) chosen.insert(port);
-  }
-  if (chosen.size() < count) return fail(ErrorKind::io, "cannot find enough free ports on 127.0.0.1");
-  return std::vector<std::uint16_t>(chosen.begin(), chosen.end());
-}
 
 protocol::FeeSchedule default_fees() {
   return {.base = 100,

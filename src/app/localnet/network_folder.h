@@ -165,9 +165,6 @@ class NetworkFolder {
   std::optional<files::FileLock> lock_;
 };
 
-// Ports of 127.0.0.1 that nobody listens at, and that no outgoing connection takes.
-[[nodiscard]] Result<std::vector<std::uint16_t>> free_ports(std::size_t count, Rng& rng);
-
 // The key of a genesis account of a network that has a seed.
 [[nodiscard]] crypto::SigningKey derive_account_key(ByteView seed, std::uint64_t account);
 

@@ -6,6 +6,7 @@
 
 #include "codec/json.h"
 #include "files/files.h"
+#include "localnet/ports.h"
 #include "net/system_rng.h"
 
 namespace zef::localnet {
