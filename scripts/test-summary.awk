@@ -1,5 +1,5 @@
 # Condenses the output of ctest: a line of progress every 30 seconds, failed tests with their output, the slowest tests
-# and the totals.
+# and the totals. The end of the last failed test's output is repeated, for logs that are read from the end.
 
 function now() { srand(); return srand() }
 BEGIN { started = printed = now() }
@@ -12,6 +12,7 @@ BEGIN { started = printed = now() }
   seconds[name] = $(NF - 1) + 0
   failing = !/ Passed +[0-9.]+ sec$/ && !/\*\*\*Skipped/
   if (failing) {
+    kept = 0
     outcome = $0
     sub(/.*\*\*\*/, "", outcome)
     printf "\nFAILED %s: %s\n", name, outcome
@@ -35,4 +36,6 @@ BEGIN { started = printed = now() }
   next
 }
 /^The following tests did not run:|^\t *[0-9]+ - .* \((Skipped|Disabled)\)$/ { next }  # scripts/check-skips lists them
+failing && NF > 0 { output[++kept] = $0 }
 failing || NF > 0 { print; fflush() }
+END { for (line = kept > 12 ? kept - 11 : 1; line <= kept; line++) print output[line] }
