@@ -278,10 +278,11 @@ export async function tryClaim(voting, time, insist) {
   const answers = validators.map(() => null);
   let votes = 0n;
   let missing = 0n;
-  for (let i = 0; i < validators.length && missing <= faulty; ++i) {
+  const known = members.network.epoch; // a later committee has another claim order
+  for (let i = 0; i < validators.length && missing <= faulty && members.network.epoch === known; ++i) {
     const validator = Number((first + BigInt(i)) % BigInt(validators.length));
     const { weight } = validators[validator];
-    if (members.isAsked(validator)) answers[validator] = await within(2 * time, voting.ask(validator, time)).catch(() => null);
+    if (members.isAsked(validator)) answers[validator] = await within(2 * time, voting.ask(validator, time, true)).catch(() => null);
     if (await voting.signatureIn(validator, answers[validator])) votes += weight;
     else missing += weight;
     if (votes > faulty) return { claimed: true, refusal: null };

@@ -2,6 +2,7 @@
 // Votes for an order, from the committee of one epoch. Validators that refuse because they lag are given what they lack.
 
 import { bring, bringCredits, teach } from "./catch_up.js";
+import { isTransient } from "./errors.js";
 import { sleep } from "./gateways.js";
 import { epochOf } from "./network.js";
 
@@ -32,10 +33,14 @@ export class Voting {
     return { value: this.value, votes: [...votes].sort((a, b) => a[0] - b[0]) }; // a copy: late votes still come
   }
 
-  /** One validator's last answer. @param {number} validator @param {number} [timeout] for each answer */
-  async ask(validator, timeout) {
+  /**
+   * One validator's last answer.
+   * @param {number} validator @param {number} [timeout] for each answer @param {boolean} [claims] it is a step of a claim
+   */
+  async ask(validator, timeout, claims = false) {
     for (let helps = 0; ; ++helps) {
-      const answer = await this.members.ask(validator, { SubmitOrder: { order: this.order } }, timeout);
+      const obstacle = claims ? await this.#leave(validator, timeout) : null;
+      const answer = obstacle ?? (await this.members.ask(validator, { SubmitOrder: { order: this.order } }, timeout));
       if (helps === helpsMax || !(await this.#help(validator, answer, helps === 0).catch(() => false))) return answer;
       await sleep(25 * 2 ** helps); // effects take a moment
     }
@@ -50,6 +55,23 @@ export class Voting {
   }
 
   /**
+   * A member that the account has not left would vote in the earlier epoch, outside that epoch's claim order. Its standing
+   * ends such votes (E3). Returns its refusal if it may still give one.
+   * @param {number} validator @param {number} [timeout]
+   */
+  async #leave(validator, timeout) {
+    const { request } = this.order;
+    if (request.epoch >= this.epoch) return null;
+    const epoch = this.epoch - 1n;
+    const seat = this.client.network.at(epoch).validators[validator];
+    if (!seat?.weight || seat.public_key !== this.members.committee.validators[validator].public_key) return null;
+    const query = { AskStanding: { account: request.account, epoch, aborted: null } };
+    const answer = await this.members.ask(validator, query, timeout);
+    const why = answer.Refused?.why ?? {};
+    return why.WrongEpoch || why.InactiveAccount || isTransient(why) ? answer : null;
+  }
+
+  /**
    * Whether the validator may vote when it is asked again.
    * @param {number} validator @param {any} answer @param {boolean} isFirst then a credit may have arrived by itself
    */
@@ -57,8 +79,8 @@ export class Voting {
     const { account, sequence_number } = this.order.request;
     const why = answer.Refused?.why ?? {};
     // A validator repeats its vote of an earlier epoch until the account has moved.
-    const votedIn = answer.Voted && epochOf(answer.Voted.vote.value);
-    if (why.WrongEpoch || votedIn < this.epoch) return this.#move(validator, why.WrongEpoch?.current ?? votedIn);
+    const votedIn = answer.Voted ? epochOf(answer.Voted.vote.value) : this.epoch;
+    if (why.WrongEpoch || votedIn !== this.epoch) return this.#move(validator, why.WrongEpoch?.current ?? votedIn);
     if (why.InsufficientFunds) return (await bringCredits(this.members, account, validator)) || isFirst;
     const lags = why.InactiveAccount || why.InvalidOwner || why.UnexpectedSequenceNumber?.expected < sequence_number;
     return !!lags && bring(this.members, validator, account, sequence_number);

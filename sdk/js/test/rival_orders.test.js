@@ -19,6 +19,20 @@ test("a claim stops after more than f refusals, and its order stays pending", as
   assert.ok((await client.finish(saved)).proof);
 });
 
+test("a claim in a new epoch sends no order to a member that could still vote in the old one", async () => {
+  const client = await Committee.make();
+  const left = new Set();
+  const early = [];
+  client.faults = [0, 1, 2, 3].map((validator) => (query) => {
+    if (query.AskStanding) left.add(validator);
+    if (query.SubmitOrder) early.push(!left.has(validator));
+    return query.SubmitOrder && refuse({ NotSupportedYet: {} });
+  });
+  const save = () => client.adopt().then(() => client.meet(true));
+  await assert.rejects(client.pay({ ...basic, save }));
+  assert.deepEqual(new Set(early), new Set([false]));
+});
+
 test("nothing is signed until a quorum has the funds", async () => {
   const client = await Committee.make({ timeout: 500 });
   let poorReads = Infinity;

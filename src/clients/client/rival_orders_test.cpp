@@ -59,6 +59,16 @@ TEST_F(RivalOrders, a_claim_stops_after_more_than_f_refusals_of_any_kind) {
   }
 }
 
+TEST_F(RivalOrders, a_claim_in_a_new_epoch_causes_no_vote_in_the_old_one) {
+  const ShowEpochs shown{{net.change({})}};
+  for (const std::size_t position : {1, 2, 3}) (void)at(position).answer(shown);
+  ASSERT_TRUE(net.run(driver->claim(transfer(5), true)));
+  for (const auto& validator : net.validators) {
+    const Answer answer = validator->answer(AskStanding{payer, first_epoch, {}}).value();
+    EXPECT_TRUE(std::get<SignedStanding>(answer).standing.pending.empty());
+  }
+}
+
 TEST_F(RivalOrders, a_signed_order_that_is_refused_for_now_is_reported_as_pending) {
   for (const Refusal& refusal :
        std::vector<Refusal>{InsufficientFunds{0, 1}, InactiveAccount{payer}, InvalidOwner{}, WrongEpoch{first_epoch}}) {

@@ -27,6 +27,23 @@ Task<Asked<Vote>> ask_for_vote(const std::shared_ptr<Submission>& submission, Va
   return validator.vote({submission, &submission->query}, {submission, &submission->value}, timeout);
 }
 
+// A member that the account has not left would vote in the earlier epoch, outside that epoch's claim order. Its standing
+// ends such votes (E3).
+Task<Asked<Vote>> ask_for_claimed_vote(std::shared_ptr<Submission> submission, ValidatorConnection& validator,
+                                       Duration timeout) {
+  const Request& request = submission->request();
+  const QuorumDriver::Impl* old = submission->driver.previous;
+  if (old != nullptr && request.epoch <= old->network.epoch &&
+      old->network.committee.is_member(validator.info().public_key) && !mutant("claim_before_leaving")) {
+    const auto answer = co_await validator.ask(AskStanding{request.account, old->network.epoch, {}}, timeout);
+    if (!answer) co_return std::unexpected<Complaint>(answer.error());
+    const auto* refused = std::get_if<Refused>(&*answer);
+    if (refused != nullptr && (is_transient(refused->why) || holds_any<WrongEpoch, InactiveAccount>(refused->why)))
+      co_return std::unexpected<Complaint>(refused->why);
+  }
+  co_return co_await ask_for_vote(submission, validator, timeout);
+}
+
 // The signature, if the response is this validator's vote for the value. BCS is canonical, so comparing bytes is exact,
 // and the value need not be decoded again for each validator.
 std::optional<BatchSignature> signature_of_vote(ByteView response, ByteView encoded_value, ValidatorIndex validator) {
@@ -172,7 +189,7 @@ Task<Asked<void>> QuorumDriver::Impl::claim_one(std::shared_ptr<Submission> subm
   Backoff delays = backoff();
   submission->deadline = executor.now() + time;
   for (int helps = 0;;) {
-    auto vote = co_await ask_for_vote(submission, validator, response_time);
+    auto vote = co_await ask_for_claimed_vote(submission, validator, response_time);
     if (vote && validator.check_vote(*vote)) co_return Asked<void>{};
     if (vote) co_return fail(ErrorKind::corrupt, validator.info().name + " returned an invalid signature");
     const auto* refusal = std::get_if<Refusal>(&vote.error());
@@ -198,7 +215,8 @@ Task<Outcome<void>> QuorumDriver::Impl::claim(const RequestOrder& order, bool in
   const Weight missing_max = faulty_max + (mutant("claim_window_wide") ? 1 : 0);
   Weight votes = 0, missing = 0;
   bool number_may_be_used = false, was_silent = false;
-  for (std::size_t i = 0; i < validators.size() && missing <= missing_max; ++i) {
+  const Impl* known = &newest();  // a later committee has another claim order
+  for (std::size_t i = 0; i < validators.size() && missing <= missing_max && &newest() == known; ++i) {
     ValidatorConnection& validator = *validators[(first + i) % validators.size()];
     if (validator.weight() == 0) continue;
     const auto voted =
@@ -226,7 +244,7 @@ Task<Outcome<void>> QuorumDriver::Impl::claim(const RequestOrder& order, bool in
   pass.reset();  // an execution needs one of its own
   if (number_may_be_used && !submission->verdict.decided()) co_await end_if_number_is_used(*this, submission);
   // The short timeout passes a stopped validator quickly, but also a distant one whose vote is needed.
-  if (insist && was_silent && !is_patient && !submission->verdict.decided())
+  if (insist && was_silent && !is_patient && &newest() == known && !submission->verdict.decided())
     co_return co_await claim(order, insist, true);
   co_return std::unexpected(submission->verdict.without_quorum("voted for the operation"));
 }
