@@ -1,5 +1,6 @@
 #include "sim/flood_world.h"
 
+#include "base/parallel.h"
 #include "client/retry.h"
 #include "sim/flooder.h"
 #include "sim/genesis.h"
@@ -126,6 +127,14 @@ class FloodWorld {
       co_await expect<SignedAccountState>(attacker, advance(attacker, burns(100)), until);
     co_await expect<Voted>(attacker, order_of(attacker, burns(100)), until);
   }
+  // As a shop does at its start: more queries at once than the validator admits.
+  Task<> read_in_bulk(Client& client) {
+    constexpr std::size_t queries = 200;
+    const MonotonicTime until = client_.now() + duration;
+    co_await in_parallel(client_, queries, queries, [&](std::size_t) {
+      return expect<SignedAccountState>(client, QueryAccount{client.state.account, {}}, until);
+    });
+  }
   Task<> keep_paying(Client& client) {
     for (;; ++payments_) {
       co_await sleep_for(client_, rng_.between(deadline / 10, deadline));
@@ -151,6 +160,7 @@ class FloodWorld {
     Client far(*this, network_.new_site(), payer);
     Client reader(*this, network_.new_site(), long_history);
     co_await store_large_values(attacker, reader);
+    co_await read_in_bulk(reader);
     for (Client* client : {&near, &far})  // a certificate moves the account into the newest epoch (E7)
       co_await expect<SignedAccountState>(*client, advance(*client, Skip{}), client_.now() + deadline);
     Generator generator(rules_, pool_, {.owner = &attacker.key, .validators = {}}, rng_.fork());

@@ -11,6 +11,7 @@ namespace {
 constexpr Duration flood_phase = std::chrono::milliseconds(1500);
 constexpr std::size_t flood_queries = 160;  // in flight: more than twice a scaled queue
 constexpr std::size_t flood_explorers = 4;
+constexpr std::size_t flood_amplification = 4;
 
 }  // namespace
 
@@ -37,9 +38,9 @@ Task<> Flooder::run() {
     std::list<net::RpcClient> clients;
     const auto connect = [&]() -> net::RpcClient& { return clients.emplace_back(process_, *transport_, validator); };
     TaskScope phase;
-    for (std::size_t i = 0; i < flood_explorers; ++i) phase.spawn(explore(connect()));
     if (!largest_.empty()) {
       const Bytes query = choose();
+      if (rng_.chance(300'000)) co_await feint(connect(), query.front());
       const std::size_t connections = std::size_t{1} << rng_.pick(6);
       const bool reads = rng_.chance(800'000);
       world_.journal.count("floods of questions");
@@ -53,6 +54,7 @@ Task<> Flooder::run() {
         for (std::size_t k = 0; k < flood_queries / connections; ++k) phase.spawn(repeat(client, query));
       }
     }
+    for (std::size_t i = 0; i < flood_explorers; ++i) phase.spawn(explore(connect()));
     co_await sleep_for(process_, std::max(flood_phase, world_.pause));
   }
 }
@@ -67,9 +69,20 @@ Task<> Flooder::explore(net::RpcClient& validator) {
     Bytes query = join(queries, {{"", &shape, value}});
     const MonotonicTime began = process_.now();
     const auto response = co_await validator.call(query, flood_phase);
-    if (response && response->size() >= largest_[kind].response_bytes)
-      largest_[kind] = {std::move(query), response->size(), process_.now() - began};
+    if (!response) continue;
+    if (Probe& smallest = smallest_[kind]; smallest.query.empty() || response->size() < smallest.response_bytes)
+      smallest = {query, response->size(), {}};
+    const bool amplifies = response->size() > flood_amplification * query.size();
+    if (Probe& largest = largest_[{kind, amplifies}]; response->size() >= largest.response_bytes)
+      largest = {std::move(query), response->size(), process_.now() - began};
   }
+}
+
+// Makes the validator expect small responses to this kind.
+Task<> Flooder::feint(net::RpcClient& validator, std::size_t kind) {
+  TaskScope small;
+  for (std::size_t i = 0; i < flood_queries / 8; ++i) small.spawn(repeat(validator, smallest_.at(kind).query));
+  co_await sleep_for(process_, flood_phase / 2);
 }
 
 Bytes Flooder::choose() {

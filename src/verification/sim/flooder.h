@@ -40,6 +40,7 @@ class Flooder {
   Task<> run();
   Task<> explore(net::RpcClient& validator);
   [[nodiscard]] Bytes choose();
+  Task<> feint(net::RpcClient& validator, std::size_t kind);
   Task<> repeat(net::RpcClient& validator, Bytes query);
   Task<> send_unread(net::Address validator, Bytes query, std::size_t count);
 
@@ -48,8 +49,9 @@ class Flooder {
   SimRng rng_;
   SimExecutor& process_;
   std::unique_ptr<net::Transport> transport_;
-  std::map<std::size_t, Probe> largest_;  // by kind
-  TaskScope scope_;                       // last: its task uses everything above
+  std::map<std::size_t, Probe> smallest_;                  // by kind
+  std::map<std::pair<std::size_t, bool>, Probe> largest_;  // by kind, and whether the query is much smaller
+  TaskScope scope_;                                        // last: its task uses everything above
 };
 
 }  // namespace zef::sim

@@ -31,6 +31,7 @@ Front::~Front() { process_.kill(); }
 void Front::on_query(net::ConnectionId connection, std::uint64_t id, ByteView body) {
   if (invent_group_order_ && lie_with_group_order(connection, id, body)) return;
   if (withholds_ && withhold_vote(connection, id, body)) return;
+  if (votes_always_ && vote_blindly(connection, id, body)) return;
   if (rng_.chance(honest_chance_)) return forward(connection, id, body, Twist::none);
   if (rng_.chance(400'000)) return forward(connection, id, body, Twist::generated);
   if (rng_.chance(150'000)) return server_->forget(connection);  // silence
@@ -58,6 +59,15 @@ void Front::forward(net::ConnectionId connection, std::uint64_t id, ByteView bod
     if (refused && std::holds_alternative<Unavailable>(refused->why)) return make_up_standing(caller, *leaves);
     respond(caller, std::move(*answer));
   });
+}
+
+bool Front::vote_blindly(net::ConnectionId connection, std::uint64_t id, ByteView body) {
+  const auto query = codec::decode<Query>(body);
+  const auto* submit = query ? std::get_if<SubmitOrder>(&*query) : nullptr;
+  if (submit == nullptr) return false;
+  const Request& request = submit->order.request;
+  server_->respond(connection, id, codec::encode(vote(value_of(request, request.epoch))));
+  return true;
 }
 
 bool Front::withhold_vote(net::ConnectionId connection, std::uint64_t id, ByteView body) {

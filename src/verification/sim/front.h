@@ -30,6 +30,8 @@ class Front {
   void set_honest_chance(std::uint64_t millionths) { honest_chance_ = millionths; }
   // From now on it follows the rounds of instances, and never votes in them. The spoiler votes with its key instead.
   void withhold_instance_votes() { withholds_ = true; }
+  // With more than f of the weight, this certifies both sides of a double spend.
+  void vote_for_every_order() { votes_always_ = true; }
   // From now on it names invented group orders in standings: often, and for the account `target` always and without delay.
   // That genesis account must be unused.
   using InventOrder = std::function<protocol::RequestOrder(const protocol::Standing&)>;
@@ -49,6 +51,7 @@ class Front {
     protocol::Uid subject;
   };
   // False: the query is left to the other lies.
+  bool vote_blindly(net::ConnectionId connection, std::uint64_t id, ByteView body);
   bool withhold_vote(net::ConnectionId connection, std::uint64_t id, ByteView body);
   bool lie_with_group_order(net::ConnectionId connection, std::uint64_t id, ByteView body);
   [[nodiscard]] Bytes with_group_order(protocol::Standing standing) const;
@@ -90,6 +93,7 @@ class Front {
   std::unique_ptr<net::RpcClient> inner_;
   std::unique_ptr<net::RpcServer> server_;
   std::uint64_t honest_chance_ = 400'000;
+  bool votes_always_ = false;
   bool withholds_ = false;
   InventOrder invent_group_order_;
   protocol::Uid target_;

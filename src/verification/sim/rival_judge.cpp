@@ -17,6 +17,9 @@ void RivalJudge::sent(std::size_t validator, const Sent& sent) {
     if (submit->order.approved) number.group_orders.insert(hash_of(rules().id, request));
     const Epoch newest = rules().newest().epoch;
     if (!sent.hostile && wallets_.contains(request.account)) check_funds(request);
+    if (restored_.contains(request.account) && number.submitted.insert(hash_of(rules().id, request)).second &&
+        !sent.hostile)
+      check_no_rival(request, number);
     for (const Epoch epoch : {std::min(request.epoch, newest), newest}) number.epochs[epoch].unclaimed |= sent.hostile;
   } else if (const auto voted = sent.hostile ? message_in<Voted>(sent) : std::nullopt) {
     if (const Request* request = request_in(voted->vote.value))
@@ -32,7 +35,7 @@ void RivalJudge::voted(std::size_t validator, const Request& request, Epoch epoc
   Number& number = number_at({request.account, request.sequence_number});
   const Hash hash = hash_of(rules().id, request);
   if (wallets_.contains(request.account) && request.epoch == epoch &&
-      request.sequence_number >= chains_[request.account].next)
+      request.sequence_number >= chains_[request.account].next && !has_claimed(number, hash))
     check_claim(validator, request, number.epochs[epoch]);
   number.epochs[epoch].cast.emplace(validator, hash);
   if (std::holds_alternative<Skip>(request.operation)) number.transfers.try_emplace(hash);
@@ -76,24 +79,46 @@ void RivalJudge::check_funds(const Request& request) {
                                  request.sequence_number.value(), request.account.text()));
 }
 
+// Every quorum shows the wallet one of the votes of more than f weight.
+void RivalJudge::check_no_rival(const Request& request, Number& number) {
+  const Epoch newest = rules().newest().epoch;
+  if (!is_calm_ || faulty_weight(newest) > 0 || request.epoch != newest || amount_spent(request) == Amount(0)) return;
+  client::Weight abandoned = 0;
+  for (const auto& [validator, hash] : number.epochs[newest].cast)
+    if (must_complete(number, hash)) abandoned += committees_.weight(newest, validator);
+  if (abandoned > rules().newest().committee.faulty_max())
+    journal_.violation(
+        "rival", request.account.text(),
+        fmt::format("a wallet signs a rival of an abandoned order of account {}", request.account.text()));
+}
+
+// Whether the request may have votes of more than f weight in some epoch. It then goes to all validators, of which some
+// may still vote in an earlier one.
+bool RivalJudge::has_claimed(const Number& number, const Hash& request) const {
+  return std::ranges::any_of(number.epochs, [&](const auto& entry) {
+    const auto& [epoch, votes] = entry;
+    client::Weight won = faulty_weight(epoch);
+    for (const auto& [validator, hash] : votes.cast)
+      if (hash == request) won += committees_.weight(epoch, validator);
+    return won > rules().in(epoch).committee.faulty_max();
+  });
+}
+
 // The invariant of model/claim_model.h. A Byzantine validator may have voted for anything.
 void RivalJudge::check_claim(std::size_t validator, const Request& request, const Votes& votes) {
   const Committee& committee = rules().in(request.epoch).committee;
   const Hash hash = hash_of(rules().id, request);
   const std::size_t first = shard_of(request.account).value() + request.sequence_number.value();
-  client::Weight won = 0, passed = 0;
-  bool earlier = true;
+  client::Weight passed = 0;
   for (std::size_t i = 0; i < committee.size(); ++i) {
     const ValidatorIndex index(static_cast<std::uint16_t>((first + i) % committee.size()));
     const std::size_t other = committees_.member(request.epoch, index);
-    earlier &= other != validator;
+    if (other == validator) break;
     if (const auto vote = votes.cast.find(other);
-        byzantine_[other] || (vote != votes.cast.end() && vote->second == hash))
-      won += committee.find(index)->weight;
-    else if (earlier)
+        !byzantine_[other] && (vote == votes.cast.end() || vote->second != hash))
       passed += committee.find(index)->weight;
   }
-  if (!votes.unclaimed && won <= committee.faulty_max() && passed > committee.faulty_max())
+  if (!votes.unclaimed && passed > committee.faulty_max())
     journal_.violation("claim", request.account.text(),
                        fmt::format("request {} of account {} gets a vote after missing votes of more than f weight",
                                    request.sequence_number.value(), request.account.text()));

@@ -25,6 +25,9 @@ class RivalJudge {
   void watch_wallets(const protocol::Uid& account) { wallets_.insert(account); }
   // This validator starts below store format 3, and gives no standing for a vote of that time ("Older stores").
   void set_unsigned(std::size_t validator) { unsigned_ = validator; }
+  // One wallet at a time signs for this account, and may have lost its earlier orders.
+  void watch_restores(const protocol::Uid& account) { restored_.insert(account); }
+  void faults_stopped() { is_calm_ = true; }
 
   // ---- what honest validators do
   void sent(std::size_t validator, const Sent& sent);  // a frame between a client and a balancer
@@ -51,6 +54,7 @@ class RivalJudge {
     // A wallet that has lost such a request recovers it from a single vote.
     std::map<protocol::Hash, protocol::Transfer> transfers;  // a skip counts as an empty one
     std::set<protocol::Hash> group_orders;
+    std::set<protocol::Hash> submitted;
     std::map<std::size_t, protocol::Balance> balances;  // the highest that each validator has reported
   };
   struct Chain {
@@ -59,7 +63,9 @@ class RivalJudge {
   };
 
   Number& number_at(const Place& place) { return chains_[place.account].numbers[place.at]; }
+  [[nodiscard]] bool has_claimed(const Number& number, const protocol::Hash& request) const;
   void check_claim(std::size_t validator, const protocol::Request& request, const Votes& votes);
+  void check_no_rival(const protocol::Request& request, Number& number);
   void check_funds(const protocol::Request& request);
   [[nodiscard]] bool must_complete(const Number& number, const protocol::Hash& abandoned) const;
   [[nodiscard]] bool is_blocked(const Number& number, const protocol::Request* own, bool by_bounds) const;
@@ -74,6 +80,8 @@ class RivalJudge {
   std::set<protocol::Uid> closed_;
   std::set<protocol::Uid> wallets_;
   std::optional<std::size_t> unsigned_;
+  std::set<protocol::Uid> restored_;
+  bool is_calm_ = false;
 };
 
 }  // namespace zef::sim

@@ -11,8 +11,26 @@ void RoundJudge::executed(const Request& request) {
     participants_.emplace(start->new_id, start->accounts.size());
 }
 
+void RoundJudge::check_consent(const Sent& sent) {
+  const auto confirms = [](const Proposal& proposal) { return std::holds_alternative<Confirmed>(proposal.decision); };
+  if (const auto submit = message_in<SubmitProposal>(sent))
+    if (confirms(submit->proposal) && delegates_.contains({submit->proposal.instance, submit->delegate}))
+      consented_.insert(submit->proposal.instance);
+  const auto voted = message_in<Voted>(sent);
+  if (!voted) return;
+  if (const auto* lock = std::get_if<Lock>(&voted->vote.value.kind))
+    if (const auto* into = std::get_if<LockInto>(&lock->request.operation))
+      delegates_.emplace(into->instance, into->delegate);
+  const auto* vote = std::get_if<PreCommit>(&voted->vote.value.kind);
+  if (vote != nullptr && confirms(vote->proposal) && !consented_.contains(vote->proposal.instance))
+    journal_.violation("E9", vote->proposal.instance.text(),
+                       fmt::format("a validator votes to confirm instance {}, which no owner has proposed",
+                                   vote->proposal.instance.text()));
+}
+
 // A proposer asks for the timeout of each round in which it has reached no decision.
 void RoundJudge::sent(const Sent& sent) {
+  check_consent(sent);
   constexpr Round first_long_round{4};  // earlier ones may end while a leader waits for a silent validator
   const auto ask = counts_ && !sent.hostile ? message_in<AskTimeout>(sent) : std::nullopt;
   if (!ask || ask->round < first_long_round) return;

@@ -1,10 +1,11 @@
 // The oracle for the rounds of instances (L3, E9): once the faults have stopped, an honest proposer needs no more rounds
-// than lie between two of its own, whatever the others do.
+// than lie between two of its own, whatever the others do. No instance is confirmed unless an owner has proposed it.
 //
 // Thread rule: the simulation's thread.
 #pragma once
 
 #include <map>
+#include <set>
 
 #include "sim/committees.h"
 
@@ -27,12 +28,16 @@ class RoundJudge {
     std::size_t rounds = 0;
   };
 
+  void check_consent(const Sent& sent);
+
   const Committees& committees_;
   Journal& journal_;
   bool counts_ = false;
   MonotonicTime last_round_{};
   std::map<protocol::Uid, std::size_t> participants_;
   std::map<std::pair<protocol::Uid, protocol::PublicKey>, Progress> proposers_;
+  std::set<std::pair<protocol::Uid, protocol::PublicKey>> delegates_;  // by instance
+  std::set<protocol::Uid> consented_;
 };
 
 }  // namespace zef::sim

@@ -53,14 +53,15 @@ Task<void> Spoiler::start_instances() {
     const Epoch epoch = rules().newest().epoch;
     if (ready() || workload.swept < epoch) continue;
     co_await process_.quorum.learn_epochs();
-    const auto instance = co_await start_instance();
-    const Round head_start(static_cast<std::uint32_t>(process_.rng.between(1, head_start_rounds_max)));
+    const bool abandons = process_.rng.chance(250'000);  // only members act in it
+    const auto instance = co_await start_instance(abandons);
+    const Round head_start(abandons ? 0 : static_cast<std::uint32_t>(process_.rng.between(1, head_start_rounds_max)));
     if (instance) co_await spoil({.instance = *instance, .head_start = head_start});
     ready_in_ = epoch;
   }
 }
 
-Task<client::Outcome<Uid>> Spoiler::start_instance() {
+Task<client::Outcome<Uid>> Spoiler::start_instance(bool abandons) {
   std::vector<Participant> participants;
   for (client::AccountDriver& wallet : wallets_) {
     ZEF_CO_TRY(co_await wallet.run(Skip{}));  // takes in how the last instance ended
@@ -70,7 +71,8 @@ Task<client::Outcome<Uid>> Spoiler::start_instance() {
   ZEF_CO_TRY_ASSIGN(const auto& started, co_await wallets_.front().start_instance(payments, participants));
   const Uid instance = started_by(started.request).new_id;
   const PublicKey delegate =
-      world_.clients.workload.add_dishonest_delegate(world_.genesis.account_seeds[accounts_.front()]);
+      abandons ? wallets_.back().chain().owner
+               : world_.clients.workload.add_dishonest_delegate(world_.genesis.account_seeds[accounts_.front()]);
   client::InstanceDriver instances(process_.quorum);
   for (client::AccountDriver& wallet : wallets_) {
     ZEF_CO_TRY_ASSIGN(const auto& lock,

@@ -46,7 +46,7 @@ class Spoiler {
 
   Task<void> follow_offers();
   Task<void> start_instances();
-  Task<client::Outcome<protocol::Uid>> start_instance();
+  Task<client::Outcome<protocol::Uid>> start_instance(bool abandons);
   Task<void> spoil(Target target);
   // False: the instance is decided, or can no longer be.
   Task<bool> look(Target& target);

@@ -6,10 +6,8 @@
 #include <bitset>
 #include <utility>
 
-#include "ledger/epochs.h"
 #include "ledger/ownership.h"
 #include "ledger/pool.h"
-#include "ledger/public_urls.h"
 #include "ledger/roster.h"
 #include "ledger/shard_map.h"
 #include "sim/scaled_limits.h"
@@ -217,51 +215,15 @@ void Validator::make_controllers(std::size_t count, int workers_min, int workers
       std::vector<Site>(first, first + static_cast<std::ptrdiff_t>(count)), workers_min, workers_max, options_.pool);
 }
 
-namespace {
-
-Task<void> initialise(store::ObjectStore& store, Rng& rng, ledger::StoreIdentity identity, ledger::StoreFormat format,
-                      std::vector<std::string> names, const protocol::Network& rules, bool& done) {
-  const auto made = co_await ledger::initialise_store(store, rng, identity, std::move(names), format);
-  ZEF_CHECK(made);
-  const auto told = co_await ledger::write_public_urls(store, {"certified", "states"});
-  ZEF_CHECK(told);
-  const auto known = co_await ledger::write_epochs(store, rules);
-  ZEF_CHECK(known);
-  done = true;
-}
-
-Task<void> raise_to_newest(store::ObjectStore& store, bool& done) {
-  done = (co_await ledger::raise_format(store)).has_value();
-}
-
-}  // namespace
-
-// Its operations complete at once.
-std::unique_ptr<store::ObjectStore> Validator::store_without_faults() {
-  return store::make_memory_store(supervisor_,
-                                  std::shared_ptr<store::MemoryState>(&bucket_.state(), [](store::MemoryState*) {}),
-                                  {.immediate = true});
-}
-
 void Validator::upgrade_store() {
   options_.format = ledger::newest_format;
   if (!started()) return;
-  const auto store = store_without_faults();
-  bool done = false;
-  TaskScope scope;
-  scope.spawn(raise_to_newest(*store, done));
-  ZEF_CHECK(done);
+  raise_store_format();
   for (std::size_t slot = 0; slot < count_; ++slot) crash_worker(slot, restart_min, false);
 }
 
 void Validator::start(const protocol::Network& rules) {
-  std::vector<std::string> names;
-  for (std::size_t i = 0; i < count_; ++i) names.push_back(slots_[i].name);
-  const auto store = store_without_faults();
-  bool done = false;
-  TaskScope scope;
-  scope.spawn(initialise(*store, rng_, {rules.id, place_}, options_.format, std::move(names), rules, done));
-  ZEF_CHECK(done);
+  initialise_store(rules);
   for (std::size_t i = 0; i < count_ && !platform_; ++i) start_worker(i);
   if (platform_) {
     ++starts_;

@@ -95,6 +95,7 @@ class Validator {
   void tidy_up();
   // Raises the store to the newest format, and restarts the workers.
   void upgrade_store();
+  [[nodiscard]] bool accepts_epochs();  // by the present format of its store
   // None: nullptr.
   [[nodiscard]] Controllers* controllers() { return controllers_.get(); }
 
@@ -136,6 +137,8 @@ class Validator {
   void start_worker(std::size_t slot);
   void start_balancer();
   [[nodiscard]] std::unique_ptr<store::ObjectStore> store_without_faults();
+  void initialise_store(const protocol::Network& rules);
+  void raise_store_format();
   void ended(std::size_t slot, const WorkerProcess* process);
   void restart_later(std::size_t slot, Duration down);
   void make_controllers(std::size_t count, int workers_min, int workers_max);

@@ -233,6 +233,7 @@ void World::make_validators() {
     if (!genesis_.byzantine[i]) continue;
     fronts_.push_back(std::make_unique<Front>(schedule_, network_, rng_.fork(), rules_, *validators_.back(), pool_,
                                               generated_key_, journal_));
+    if (beyond_f()) fronts_.back()->vote_for_every_order();
     if (beyond_f()) fronts_.back()->set_honest_chance(100'000);
   }
 }
@@ -264,9 +265,11 @@ void World::make_clients() {
   if (beyond_f()) return;
   if (groups()) make_shared_accounts();
   if (!calm()) make_relayer_and_spoiler();
-  for (account = first_careless(); account < first_generated() && genesis_.committees.size() > 1; ++account)
+  for (account = first_careless(); account < first_generated() && genesis_.committees.size() > 1; ++account) {
+    rival_judge_.watch_restores(Uid::genesis(account));
     careless_.push_back(std::make_unique<CarelessOwner>(user_world(), committees_, all_addresses_, account,
                                                         genesis_.account_seeds[account], rng_.fork()));
+  }
   if (rounds()) return;
   shop_ = std::make_unique<Shop>(
       user_world(), std::vector(workload_.book.begin(), workload_.book.begin() + shop_accounts), rng_.fork());
@@ -432,8 +435,11 @@ void World::run() {
   journal_.event("the faults stop");
   if (beyond_f()) return;
   if (shared_ && group_plan_->outdated) shared_->upgrade(*validators_[*group_plan_->outdated]);
+  // A single process raises its format only at its operator's request, and follows no epoch before that.
+  if (operators_ && is_single(1) && !validators_[1]->accepts_epochs()) validators_[1]->upgrade_store();
   liveness_.faults_stopped();
   round_judge_.faults_stopped();
+  rival_judge_.faults_stopped();
   let_users_finish();
   if (broken()) return;
   for (const auto& user : users_) user->pay_once_more();
