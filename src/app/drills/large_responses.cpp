@@ -1,6 +1,7 @@
 #include "drills/large_responses.h"
 
 #include "drills/demo_double_spend.h"
+#include "protocol/group.h"
 
 namespace zef::drills {
 namespace {
@@ -62,6 +63,7 @@ class LargeValues {
             {"QueryTotals", QueryTotals{}},
             {"QueryOwned", owned},
             {"QueryInstance", QueryInstance{instance}},
+            {"QueryTimeout", QueryTimeout{instance}},
             {"SubmitProposal", SubmitProposal{.proposal = proposal, .signature = signature, .locks = {any}}},
             {"SubmitInstanceCertificate", SubmitInstanceCertificate{.instance = instance, .certificate = any}},
             {"AskTimeout", AskTimeout{.instance = instance, .signature = signature, .lock = any}},
@@ -71,7 +73,7 @@ class LargeValues {
             {"ShowEpochs", ShowEpochs{{network_.epochs->decisions().front()}}},
             {"QueryBehind", QueryBehind{shard_of(account), Epoch(1), {}}},
             {"QueryBound", QueryBound{shard_of(account), first_epoch, {}}},
-            {"AskPending", AskPending{.asking = {account, chain_.next}}},
+            {"AskPending", ask_pending(network_.id, {account, chain_.next}, key_)},
             {"ShowStandings",
              ShowStandings{account, {SignedStanding{.standing = {.account = account}, .signature = signature}}}},
             {"AskStanding", AskStanding{account, first_epoch, {}}}};  // last: the account leaves its epoch
