@@ -25,5 +25,26 @@ TEST(CatchUp, uploads_a_missing_credit_whatever_another_validator_lists) {
   EXPECT_LT(net.executor.now() - began, std::chrono::seconds(1));
 }
 
+TEST(CatchUp, reads_a_sender_once_for_all_its_missing_credits) {
+  LocalNetwork net;
+  const auto quorum = net.driver();
+  net.set_away(2, true);
+  {
+    const auto earlier = net.driver();
+    const auto sender = net.account(*earlier, 5);
+    for (int i = 0; i < 20; ++i) ASSERT_TRUE(net.run(sender->transfer(to(Uid::genesis(1), 10'000))));
+  }
+  net.set_away(2, false);
+  net[3].set_fault(Fault::poor);
+  int reads = 0;
+  net[2].intercept([&](const Query& query) -> std::optional<Answer> {
+    const auto* read = std::get_if<QueryAccount>(&query);
+    if (read != nullptr && read->account == Uid::genesis(5)) ++reads;
+    return std::nullopt;
+  });
+  ASSERT_TRUE(net.run(net.account(*quorum, 1)->transfer(to(Uid::genesis(7), 1'195'000))));
+  EXPECT_EQ(reads, 1);
+}
+
 }  // namespace
 }  // namespace zef::client

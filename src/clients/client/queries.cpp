@@ -1,6 +1,9 @@
 // Questions to several validators at once: states backed by more than f equal answers, proofs verified here.
 #include <fmt/core.h>
 
+#include <map>
+#include <set>
+
 #include "client/quorum_impl.h"
 #include "protocol/effects.h"
 
@@ -192,6 +195,19 @@ std::optional<Hash> backed_pending(const Network& network, const ReportedStates&
   return std::nullopt;
 }
 
+// Whether more than f weight, and so an honest validator, reports votes for different requests at one number.
+bool shows_split_votes(const Network& network, const ReportedStates& reported) {
+  std::map<SequenceNumber, std::pair<Weight, std::set<Hash>>> votes;
+  for (const auto& [index, state] : reported.states) {
+    if (!state.pending) continue;
+    auto& [weight, requests] = votes[state.next];
+    weight += network.committee.find(index)->weight;
+    requests.insert(*state.pending);
+    if (weight > network.committee.faulty_max() && requests.size() > 1) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 Task<ReportedStates> QuorumDriver::Impl::ask_states(Uid account) {
@@ -200,6 +216,8 @@ Task<ReportedStates> QuorumDriver::Impl::ask_states(Uid account) {
   co_await query->wait_for_weight(network.committee.quorum(),
                                   executor.now() + std::max(options.query_time_max, options.busy_time_max));
   co_await query->wait(executor.now() + options.straggler_time);  // the others may know more
+  // Which request can still win depends on every vote, and a further vote for another can make the split permanent.
+  if (shows_split_votes(network, query->reported)) co_await query->wait(executor.now() + options.query_time_max / 2);
   query->abandon();
   query->reported.weight = query->weight();
   co_return query->reported;  // a copy, which later responses do not change

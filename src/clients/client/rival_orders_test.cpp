@@ -126,6 +126,15 @@ TEST_F(RivalOrders, a_wallet_adds_no_vote_to_an_order_that_cannot_win) {
   EXPECT_TRUE(at(0).voted().empty());
 }
 
+TEST_F(RivalOrders, a_wallet_that_sees_split_votes_waits_for_a_slow_validator) {
+  for (const std::size_t position : {1, 2, 3}) vote(position, transfer(100 * position));
+  at(3).set_delays([] { return Duration(std::chrono::milliseconds(900)); });
+  const auto paid = pay(5);
+  ASSERT_FALSE(paid);
+  EXPECT_TRUE(paid.error().message.contains("can pay again in the network's next epoch")) << paid.error().message;
+  EXPECT_TRUE(at(0).voted().empty());
+}
+
 TEST_F(RivalOrders, repeating_an_abandoned_transfer_pays_once) {
   vote(0, transfer(100));
   EXPECT_EQ(pay(100).value().request.sequence_number, SequenceNumber(0));
