@@ -27,6 +27,10 @@ constexpr std::uint32_t retry_after_ms = 100;
 constexpr std::size_t listings_per_page = 8;  // the limits on listings are this multiple of those on pages
 constexpr std::size_t queued_max = 16'384;    // queries in all FairQueues
 
+// A query counts once more for each full KiB in a FairQueue, and for each 4 KiB while it waits for a worker.
+std::size_t queue_weight(ByteView query) { return 1 + query.size() / 1024; }
+std::size_t retry_weight(ByteView query) { return 1 + query.size() / 4096; }
+
 // A query that the balancer has yet to answer.
 struct Call {
   net::FlowId client;
@@ -34,6 +38,7 @@ struct Call {
   Route route;
   std::size_t kind = 0;
   net::FairQueue* queue = nullptr;  // in which a page or listing holds a slot
+  std::size_t queue_weight = 0;
 
   [[nodiscard]] net::ConnectionId connection() const { return net::ConnectionId{client.number}; }
 };
@@ -90,6 +95,7 @@ struct Balancer::State {
   net::FairShares queued;
   net::FairShares retries;
   ResponseSizes sizes;
+  ResponseSizes queued_sizes;                                      // the same estimate, of the queries in FairQueues
   std::unordered_map<net::ConnectionId, std::uint64_t> addresses;  // of open connections
   std::map<net::ConnectionId, MonotonicTime> traffic;  // when each client was last heard, or answered in a drain
   net::RpcServer server;
@@ -163,12 +169,14 @@ struct Balancer::State {
   // A worker cannot tell clients apart, so they take turns here and its own queues stay short.
   void enqueue(PageQueue::Question page) {
     Call call{client_of(page.connection), page.request_id, page.to, kind_of(page.body)};
-    if (!queued.admits(call.client, queued_max)) return shed(call, page.body);
+    call.queue_weight = queue_weight(page.body);
+    if (!queued.admits(call.client, queued_max, call.queue_weight)) return shed(call, page.body);
+    queued_sizes.add(call.kind, page.body.size());
     const auto* shard = std::get_if<ToShard>(&call.route);
     const ledger::WorkerHead* owner = shard != nullptr ? owner_of(shard->shard) : nullptr;
     call.queue = &queues[{owner != nullptr ? owner->worker : ledger::WorkerId{}, call.kind}];
     call.queue->set_slots(slots_for(call.kind));
-    queued.take(call.client);
+    queued.take(call.client, call.queue_weight);
     held_bytes += page.body.size();
     call.queue->add(call.client, [this, call, body = std::move(page.body)] {
       held_bytes -= body.size();
@@ -180,7 +188,8 @@ struct Balancer::State {
     if (mutant("pages_in_arrival_order")) return queued_max;
     const std::size_t most =
         options.pages_per_worker_max * (queueing_of(kind) == Queueing::page ? 1 : listings_per_page);
-    return std::min(1 + options.admission.bytes_max / 2 / sizes.expected(kind), most);
+    return std::min(1 + options.admission.bytes_max / 2 / std::max(sizes.expected(kind), queued_sizes.expected(kind)),
+                    most);
   }
 
   void refuse(net::ConnectionId connection, std::uint64_t request_id, ByteView body, Refusal reason) {
@@ -227,7 +236,7 @@ struct Balancer::State {
   }
 
   void retry_later(const Call& call, Bytes body) {
-    if (!retries.admits(call.client, options.retried_max)) return shed(call, body);
+    if (!retries.admits(call.client, options.retried_max, retry_weight(body))) return shed(call, body);
     scope.spawn(retry(call, std::move(body)));
   }
   void shed(const Call& call, ByteView body, std::uint32_t delay_ms = retry_after_ms) {
@@ -242,7 +251,7 @@ struct Balancer::State {
     if (!is_overloaded(answer)) sizes.add(call.kind, answer.size());
     if (draining) note_traffic(call.connection());
     if (call.queue != nullptr) {
-      queued.release(call.client);
+      queued.release(call.client, call.queue_weight);
       call.queue->set_slots(slots_for(call.kind));
       call.queue->finish();
     }
@@ -260,7 +269,7 @@ struct Balancer::State {
   }
 
   Task<> retry(Call call, Bytes body) {
-    retries.take(call.client);
+    retries.take(call.client, retry_weight(body));
     held_bytes += body.size();
     const auto map_changed = retrying.emplace(retrying.end(), executor);
     const MonotonicTime began = executor.now();
@@ -279,7 +288,7 @@ struct Balancer::State {
     }
     held_bytes -= body.size();
     retrying.erase(map_changed);
-    retries.release(call.client);
+    retries.release(call.client, retry_weight(body));
     if (!answer) {
       ++metrics.given_up;
       answer = refusal(Unavailable{cause.empty() ? "no worker is serving this account's shard" : cause});

@@ -91,6 +91,19 @@ TEST_F(Fairness, pages_of_many_connections_wait_at_the_balancer_and_take_turns) 
   EXPECT_EQ(at_worker.size(), 1U) << "large pages get fewer slots";
 }
 
+TEST_F(Fairness, large_queries_of_one_address_fill_neither_the_memory_nor_the_worker) {
+  Bytes junk(16U << 10);
+  junk.front() = static_cast<std::uint8_t>(Query(ShowEpochs{}).index());
+  for (int i = 0; i < 200; ++i) {
+    net::RpcClient& client = clients.emplace_back(executor, *transport, address);
+    for (int k = 0; k < 64; ++k) client.call(junk, std::chrono::hours(1), [](const Result<Bytes>&) {});
+    executor.advance(std::chrono::milliseconds(1));
+  }
+  EXPECT_LT(balancer.metrics().held_bytes, 80U << 20);
+  EXPECT_LE(at_worker.size(), 8U);
+  EXPECT_EQ(send(AskEpochs{}, 1), 1U);
+}
+
 TEST_F(Fairness, listings_wait_in_the_queue_of_their_client) {
   for (const Query& query :
        {Query(AskEpochs{}), Query(QueryInstance{account}), Query(QueryBehind{}), Query(QueryBound{})}) {

@@ -3,7 +3,7 @@
 // who asks for thousands of pages waits for himself, not others for him.
 //
 // Thread rule: one thread. Memory: 1,024 questions of each connection, counted by bytes(); beyond Limits::bytes_max,
-// only Limits::asked_max of each.
+// only Limits::asked_max short ones of each.
 #pragma once
 
 #include <algorithm>
@@ -41,7 +41,11 @@ class PageQueue {
   bool add(Question question) {
     constexpr std::size_t waiting_max = 1024;
     const net::ConnectionId connection = question.connection;
-    std::deque<Question>& waiting = clients_[connection].waiting;
+    constexpr std::size_t short_bytes_max = 256;
+    auto& [asked, waiting] = clients_[connection];
+    if (bytes_ >= limits_.bytes_max && question.body.size() > short_bytes_max &&
+        (asked >= limits_.asked_max || !handlers_.reads(connection)))
+      return false;
     if (waiting.size() >= (bytes_ < limits_.bytes_max ? waiting_max : limits_.asked_max)) return false;
     bytes_ += question.body.size();
     waiting.push_back(std::move(question));
