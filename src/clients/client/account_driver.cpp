@@ -126,9 +126,9 @@ Task<Outcome<Completed>> AccountDriver::open(PublicKey owner, Amount funding) {
   co_return co_await run_prepared(std::move(request.operation));
 }
 
-Task<Outcome<Completed>> AccountDriver::rotate(crypto::SigningKey new_key) {
+Task<Outcome<Completed>> AccountDriver::rotate(crypto::SigningKey new_key, bool is_stolen) {
   const Turn turn = co_await take_turn();
-  ZEF_CO_TRY(co_await prepare());
+  ZEF_CO_TRY(co_await prepare(is_stolen ? Abandoned::leave : Abandoned::complete));
   const PublicKey new_owner = new_key.public_key();
   next_key_ = std::move(new_key);
   co_return co_await run_prepared(ChangeOwner{new_owner});

@@ -120,7 +120,8 @@ class AccountDriver {
   // Opens an account owned by `owner`; its UID stands in the result's request.
   [[nodiscard]] Task<Outcome<Completed>> open(PublicKey owner, Amount funding);
   // Hands the account to a new key that signs from then on. The caller keeps the new key safe *before* calling.
-  [[nodiscard]] Task<Outcome<Completed>> rotate(crypto::SigningKey new_key);
+  // If the old key `is_stolen`, an abandoned transfer may be the thief's, and is not completed first.
+  [[nodiscard]] Task<Outcome<Completed>> rotate(crypto::SigningKey new_key, bool is_stolen = false);
   // Refuses (invalid) if a quorum shows a balance that would be destroyed, unless told so.
   [[nodiscard]] Task<Outcome<Completed>> close(bool burn_balance);
   // As run, but the certificate is not executed: whoever gets it may do that (or the next run does).

@@ -169,7 +169,7 @@ class Rekey {
     const PublicKey owner = spare_keys_.back();
     spare_keys_.pop_back();
     ZEF_CO_TRY_ASSIGN(auto& key, or_storage(impl_.find_key(owner)));
-    const auto done = co_await driver->rotate(std::move(key.value()));
+    const auto done = co_await driver->rotate(std::move(key.value()), /*is_stolen=*/true);
     if (!done) {
       if (!driver->pending()) spare_keys_.push_back(owner);
       co_return std::unexpected(done.error());

@@ -41,6 +41,21 @@ class Rekeying : public ::testing::Test {
   const crypto::RecoveryPhrase stolen = **alice->phrase();
 };
 
+TEST_F(Rekeying, voids_a_transfer_of_the_thief_that_has_one_vote) {
+  Person thief(alice, directory / "thief");
+  int orders = 0;
+  for (const auto& validator : net.validators)
+    validator->intercept([&](const Query& query) -> std::optional<Answer> {
+      if (!std::holds_alternative<SubmitOrder>(query) || orders++ == 0) return std::nullopt;
+      return Refused{Unavailable{}};
+    });
+  ASSERT_FALSE(net.run(thief->transfer(a, to(c, 900'000))));
+  for (const auto& validator : net.validators) validator->intercept(nullptr);
+  begin();
+  EXPECT_TRUE(finish().finished());
+  EXPECT_GT(net[0].account(a)->balance, 900'000);
+}
+
 TEST_F(Rekeying, moves_known_pending_unknown_and_empty_accounts) {
   Person thief(alice, directory / "thief");
   const Uid gift = net.run(bob->open_account(c, Amount(5000), {}, *alice->make_key()))->uid;
