@@ -366,7 +366,7 @@ Task<Outcome<void>> Wallet::Impl::sync_operations(Uid account_uid, SyncReport& r
   co_return co_await sync_history(std::move(account_uid), next, report);
 }
 
-Task<Outcome<SequenceNumber>> Wallet::Impl::sync_state(Uid account_uid, SyncReport& report) {
+Task<Outcome<SequenceNumber>> Wallet::Impl::sync_state(Uid account_uid, SyncReport& report, bool completes_abandoned) {
   ZEF_CO_TRY_ASSIGN(AccountDriver * driver, driver_of(account_uid));
   auto summary = co_await driver->refresh();
   // Another member or copy may begin its next operation as soon as one is finished.
@@ -376,8 +376,8 @@ Task<Outcome<SequenceNumber>> Wallet::Impl::sync_state(Uid account_uid, SyncRepo
     if (!summary && summary.error().kind == FailureKind::other_pending) {
       ZEF_CO_TRY(co_await follow_owner(account_uid));  // the order may be that of a newer group
       ZEF_CO_TRY_ASSIGN(driver, driver_of(account_uid));
-    } else if (!claimed && summary && driver->is_member() && has_votes(*summary)) {  // too few to stop a refresh
-      claimed = true;
+    } else if (!claimed && summary && (driver->is_member() || completes_abandoned) && has_votes(*summary)) {
+      claimed = true;  // too few votes to stop a refresh
     } else {
       break;
     }

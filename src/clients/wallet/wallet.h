@@ -281,7 +281,12 @@ class Wallet {
   // a tag derived from the reference, by which copies and restored backups find it in the account's history. A transfer
   // of 256 payments has no space for the tag, so its reference is known to this file only.
   [[nodiscard]] Task<Outcome<Completed>> transfer_once(Uid from, std::vector<Payment> payments, std::string reference);
-  // As find_reference, but a reference that this file lacks is also searched in the current history of `from`.
+  // For a payment that depends on earlier ones: it is signed only if `check` has passed on all the history before it.
+  using HistoryCheck = std::function<Task<Outcome<void>>()>;
+  [[nodiscard]] Task<Outcome<Completed>> transfer_once(Uid from, std::vector<Payment> payments, std::string reference,
+                                                       HistoryCheck check);
+  // As find_reference, but a reference that this file lacks is also searched in the current history of `from`. An
+  // abandoned transfer is completed first, since the next operation would pay it.
   [[nodiscard]] Task<Outcome<std::optional<ReferencedPayment>>> recall_reference(Uid from, std::string reference);
   // Searches only the history of `from`, and changes neither the wallet nor the account. Needs no unlock().
   [[nodiscard]] Task<Outcome<std::optional<ReferencedPayment>>> peek_reference(Uid from, std::string reference);

@@ -91,7 +91,7 @@ struct Wallet::Impl {
   Task<Outcome<void>> sync_operations(Uid account, SyncReport& report);
   Task<Outcome<void>> sync_history(Uid uid, SequenceNumber to, SyncReport& report);
   // Adopts the network's state of the account, and returns its next sequence number.
-  Task<Outcome<SequenceNumber>> sync_state(Uid account, SyncReport& report);
+  Task<Outcome<SequenceNumber>> sync_state(Uid account, SyncReport& report, bool completes_abandoned = false);
   // Adds the accounts that these certified requests opened for, or handed to, keys of this wallet.
   Outcome<void> take_accounts(const std::vector<Request>& requests, SyncReport& report);
   Task<Outcome<void>> sync_credits(Uid account, SyncReport& report);

@@ -58,19 +58,21 @@ constexpr int referenced_attempts_max = 32;
 class ReferencedTransfer {
  public:
   ReferencedTransfer(Wallet& wallet, Wallet::Impl& impl, Uid from, Transfer transfer, std::string reference,
-                     bool everything)
+                     bool everything, Wallet::HistoryCheck check)
       : wallet_(wallet),
         impl_(impl),
         from_(std::move(from)),
         wanted_(std::move(transfer)),
         reference_(std::move(reference)),
-        everything_(everything) {}
+        everything_(everything),
+        check_(std::move(check)) {}
 
   Task<Outcome<Completed>> run() {
     for (int attempt = 0; attempt < referenced_attempts_max; ++attempt) {
       ZEF_CO_TRY(co_await claim_pending());
       ZEF_CO_TRY_ASSIGN(auto& earlier, co_await finish_earlier());
       if (earlier) co_return std::move(*earlier);
+      if (check_) ZEF_CO_TRY(co_await check_history());
       auto done = co_await sign();
       if (done || done.error().kind == FailureKind::unavailable) co_return done;
       ZEF_CO_TRY_ASSIGN(const auto& saved, or_storage(wallet_.find_reference(reference_)));
@@ -122,6 +124,12 @@ class ReferencedTransfer {
     co_return Completed{std::move(before->request), std::move(*proof), fee, {}};
   }
 
+  Task<Outcome<void>> check_history() {
+    ZEF_CO_TRY_ASSIGN(const auto& view, or_storage(wallet_.account(from_)));
+    ZEF_CO_TRY_ASSIGN(checked_, or_storage(impl_.file->first_missing(from_, view.chain.next)));
+    co_return co_await check_();
+  }
+
   Task<Outcome<Completed>> sign() {
     behind_ = false;
     Transfer transfer = std::get<Transfer>(wanted_);
@@ -132,7 +140,7 @@ class ReferencedTransfer {
       if (everything_) transfer.payments.back() = tag_of_everything(transfer.payments.back());
       check = [this, tag = transfer.payments.back()](const Request& request) -> Result<void> {
         ZEF_TRY_ASSIGN(const bool allowed, may_sign(*impl_.file, request, tag));
-        behind_ = !allowed;
+        behind_ = !allowed || (checked_ && checked_ != request.sequence_number);
         if (behind_) return fail(ErrorKind::refused, "the account's history must be searched for this payment first");
         return {};
       };
@@ -150,11 +158,13 @@ class ReferencedTransfer {
   Operation wanted_;
   std::string reference_;
   bool everything_;
-  bool behind_ = false;  // may_sign() refused the last attempt
+  Wallet::HistoryCheck check_;
+  std::optional<SequenceNumber> checked_;  // the end of the history on which check_ has passed
+  bool behind_ = false;                    // may_sign() refused the last attempt
 };
 
 Task<Outcome<Completed>> run_referenced(Wallet& wallet, Wallet::Impl& impl, Uid from, std::vector<Payment> payments,
-                                        std::string reference, bool everything) {
+                                        std::string reference, bool everything, Wallet::HistoryCheck check = {}) {
   ZEF_CO_TRY_ASSIGN(auto& transfer, transfer_of(payments));
   if (!impl.references_under_way.insert(reference).second)
     co_return failed(FailureKind::unavailable,
@@ -162,7 +172,8 @@ Task<Outcome<Completed>> run_referenced(Wallet& wallet, Wallet::Impl& impl, Uid 
   const AtExit under_way([&] { impl.references_under_way.erase(reference); });
   const Turnstile::Pass turn = co_await impl.turn_to_pay(from);
   ZEF_CO_TRY(impl.signer_of(from));
-  ReferencedTransfer payment(wallet, impl, std::move(from), std::move(transfer), reference, everything);
+  ReferencedTransfer payment(wallet, impl, std::move(from), std::move(transfer), reference, everything,
+                             std::move(check));
   co_return co_await payment.run();
 }
 
@@ -200,7 +211,8 @@ Result<std::optional<ReferencedPayment>> Wallet::find_reference(const std::strin
 Task<Outcome<std::optional<ReferencedPayment>>> Wallet::recall_reference(Uid from, std::string reference) {
   if (auto known = or_storage(find_reference(reference)); !known || *known) co_return known;
   SyncReport report;
-  ZEF_CO_TRY(co_await impl_->sync_operations(from, report));
+  ZEF_CO_TRY_ASSIGN(const SequenceNumber next, co_await impl_->sync_state(from, report, true));
+  ZEF_CO_TRY(co_await impl_->sync_history(from, next, report));
   WalletFile& file = *impl_->file;
   ZEF_CO_TRY_ASSIGN(const auto& number,
                     or_storage(find_either_tag(file, from, reference_tag(impl_->network.id, from, reference))));
@@ -237,6 +249,12 @@ Task<Outcome<std::optional<ReferencedPayment>>> Wallet::peek_reference(Uid from,
 
 Task<Outcome<Completed>> Wallet::transfer_once(Uid from, std::vector<Payment> payments, std::string reference) {
   return run_referenced(*this, *impl_, std::move(from), std::move(payments), std::move(reference), false);
+}
+
+Task<Outcome<Completed>> Wallet::transfer_once(Uid from, std::vector<Payment> payments, std::string reference,
+                                               HistoryCheck check) {
+  return run_referenced(*this, *impl_, std::move(from), std::move(payments), std::move(reference), false,
+                        std::move(check));
 }
 
 Task<Outcome<Completed>> Wallet::transfer_all_once(Uid from, Payment payment, std::string reference) {

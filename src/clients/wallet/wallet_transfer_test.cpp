@@ -133,6 +133,27 @@ TEST_F(References, pay_once_from_an_older_backup) {
   EXPECT_EQ(paid(), 600U + 2 * tag);
 }
 
+TEST_F(References, a_backup_does_not_report_an_abandoned_payment_as_unpaid) {
+  Person restored(alice, folder / "restored");
+  abandon_after_one_vote("refund", 300);
+  const auto found = net.run(restored->recall_reference(a, "refund")).value();
+  EXPECT_TRUE(found && found->done);
+  EXPECT_EQ(paid(), 300U + tag);
+}
+
+TEST_F(References, a_history_check_sees_a_payment_that_is_completed_just_before_signing) {
+  Person restored(alice, folder / "restored");
+  abandon_after_one_vote("refund", 300);
+  const Wallet::HistoryCheck is_first = [&]() -> Task<Outcome<void>> {
+    if (restored->account(a)->chain.next == SequenceNumber(0)) co_return Outcome<void>{};
+    co_return failed(FailureKind::invalid, "refunded already");
+  };
+  const auto second = net.run(restored->transfer_once(a, to(b, 300), "another key", is_first));
+  ASSERT_FALSE(second);
+  EXPECT_EQ(second.error().message, "refunded already");
+  EXPECT_EQ(paid(), 300U + tag);
+}
+
 TEST_F(References, find_the_payment_that_emptied_the_account) {
   Person restored(alice, folder / "restored");
   ASSERT_TRUE(pay("all", 1'000'000 - tag));

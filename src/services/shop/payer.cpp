@@ -229,7 +229,8 @@ Task<Payer::Paid> Payer::repeat(const std::string& key, const Lookup& earlier, c
   co_return co_await transfer(key, request.account, single_payment(request).value(), earlier.reference);
 }
 
-Task<Payer::Paid> Payer::pay_new(const PaymentOrder& order, const std::string& reference, const Token& token) {
+Task<Payer::Paid> Payer::pay_new(const PaymentOrder& order, const std::string& reference, const Token& token,
+                                 wallet::Wallet::HistoryCheck check) {
   ZEF_CO_TRY(co_await check_recipient(*session_.quorum, recipient_of(order.payment), order.new_account));
   const auto day = std::chrono::floor<std::chrono::days>(session_.loop.wall_now()).time_since_epoch().count();
   ZEF_CO_TRY_ASSIGN(const bool allowed,
@@ -237,11 +238,12 @@ Task<Payer::Paid> Payer::pay_new(const PaymentOrder& order, const std::string& r
   if (!allowed)
     co_return problem(403, "LimitReached",
                       fmt::format("the payment would exceed this token's limit of {} per day", token.a_day.value()));
-  co_return co_await transfer(order.key, order.from, order.payment, reference);
+  co_return co_await transfer(order.key, order.from, order.payment, reference, std::move(check));
 }
 
-Task<Payer::Paid> Payer::transfer(const std::string& key, Uid from, protocol::Payment payment, std::string reference) {
-  const auto done = co_await session_.wallet->transfer_once(from, {payment}, reference);
+Task<Payer::Paid> Payer::transfer(const std::string& key, Uid from, protocol::Payment payment, std::string reference,
+                                  wallet::Wallet::HistoryCheck check) {
+  const auto done = co_await session_.wallet->transfer_once(from, {payment}, reference, std::move(check));
   if (done) {
     if (as_text(payment.memo).starts_with(refund_memo_prefix)) static_cast<void>(co_await refunds_.update(from));
     co_return payment_json(key, done->request, true, session_.network);
@@ -292,7 +294,21 @@ Task<Payer::Paid> Payer::refund_once(RefundOrder order, Uid account, const Token
   if (view.pending && is_refund_for(order, *view.pending, false))
     co_return problem(503, "UnderWay", "another refund of this invoice is in progress: retry shortly", 2);
   ZEF_CO_TRY_ASSIGN(const auto& payment, plan_refund(order));
-  co_return co_await pay_new(payment, earlier.reference, token);
+  order.amount = payment.payment.amount;
+  std::optional<Problem> obstacle;
+  Paid paid =
+      co_await pay_new(payment, earlier.reference, token, [&] { return recheck_refund(order, account, obstacle); });
+  co_return obstacle ? std::unexpected(std::move(*obstacle)) : std::move(paid);
+}
+
+// Just before it signs, the wallet may complete a refund that another copy abandoned.
+Task<client::Outcome<void>> Payer::recheck_refund(const RefundOrder& order, Uid account,
+                                                  std::optional<Problem>& obstacle) {
+  const auto updated = or_problem(co_await refunds_.update(account));
+  const auto planned = updated ? plan_refund(order) : std::unexpected(updated.error());
+  if (planned) co_return client::Outcome<void>{};
+  obstacle = planned.error();
+  co_return client::failed(client::FailureKind::invalid, "the invoice's refunds have changed");
 }
 
 std::expected<PaymentOrder, Problem> Payer::plan_refund(const RefundOrder& order) {

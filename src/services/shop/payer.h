@@ -50,12 +50,16 @@ class Payer {
   Task<> respond(std::string key, Task<Paid> work, rest::Reply reply);
   Task<Paid> pay_once(PaymentOrder order, const Token& token);
   Task<Paid> refund_once(RefundOrder order, protocol::Uid account, const Token& token);
+  Task<client::Outcome<void>> recheck_refund(const RefundOrder& order, protocol::Uid account,
+                                             std::optional<rest::Problem>& obstacle);
   // For an invoice that the state file lacks, as after a restore.
   Task<Paid> repeat_refund(RefundOrder order, const Token& token, Problem otherwise);
   std::expected<PaymentOrder, Problem> plan_refund(const RefundOrder& order);
-  Task<Paid> pay_new(const PaymentOrder& order, const std::string& reference, const Token& token);
+  Task<Paid> pay_new(const PaymentOrder& order, const std::string& reference, const Token& token,
+                     wallet::Wallet::HistoryCheck check = {});
   Task<Paid> repeat(const std::string& key, const Lookup& earlier, const PaymentMatcher& matches);
-  Task<Paid> transfer(const std::string& key, protocol::Uid from, protocol::Payment payment, std::string reference);
+  Task<Paid> transfer(const std::string& key, protocol::Uid from, protocol::Payment payment, std::string reference,
+                      wallet::Wallet::HistoryCheck check = {});
 
   Uses uses_in_wallet(const std::string& key);
   // Also searches the ledger: the token's own payments in `accounts`, and those of other names if the key is in use.
