@@ -31,10 +31,10 @@ struct RivalOrders : ::testing::Test {
   }
   Outcome<Completed> pay(std::uint64_t amount) { return net.run(wallet->transfer(to(payee, amount))); }
   Balance received() { return net.run(driver->query_account(payee)).value().balance - 1'000'000; }
-  SweepReport change_epoch(const std::vector<std::size_t>& replaced = {}) {
+  SweepReport change_epoch(const std::vector<std::size_t>& replaced = {}, Sweeper::Options options = {}) {
     const ShowEpochs shown{{net.change(replaced)}};
     for (const auto& validator : net.validators) (void)validator->answer(shown);
-    Sweeper sweeper(*driver, {});
+    Sweeper sweeper(*driver, std::move(options));
     return net.run(sweeper.run());
   }
   void refuse_orders(std::size_t position, const Refusal& refusal) {
@@ -206,6 +206,25 @@ TEST_F(RivalOrders, only_the_owner_obtains_an_order_of_the_newest_epoch) {
   };
   EXPECT_EQ(std::get<PendingOrder>(ask(0)).order, open);
   EXPECT_EQ(std::get<Refused>(ask(1)).why, Refusal(NotFound{}));
+}
+
+TEST_F(RivalOrders, a_sweep_adds_no_vote_to_a_lock_that_has_lost_its_number) {
+  const Completed started =
+      net.run(net.account(*driver, 2)->start_instance(AtomicSwap{}, {{payer, {}}, {payee, {}}})).value();
+  RequestOrder lock =
+      order(LockInto{std::get<StartInstance>(started.request.operation).new_id, net.key(0).public_key()});
+  lock.proof = started.proof;
+  vote(0, lock);
+  for (const std::size_t position : {1, 2}) vote(position, transfer(100));
+  at(3).intercept([&](const Query& query) -> std::optional<Answer> {
+    const auto* ask = std::get_if<AskStanding>(&query);
+    if (ask == nullptr || ask->account != payer) return std::nullopt;
+    return Refused{Overloaded{100}};
+  });
+  EXPECT_EQ(change_epoch({}, {.member = &net.network.validator_key(0)}).ended, 1U);
+  at(3).intercept(nullptr);
+  ASSERT_TRUE(pay(5));
+  EXPECT_EQ(received(), 105);
 }
 
 TEST_F(RivalOrders, a_sweep_voids_disclosed_transfers_by_completing_one) {

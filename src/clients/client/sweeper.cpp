@@ -259,7 +259,8 @@ Task<std::string> Sweeper::free_locked(Uid account, Request request, std::option
   (void)co_await old.execute(*start);  // members that have left hear of it in no other way
   if (order) {
     order->proof = *start;
-    if (const auto lock = co_await old.submit(*order)) (void)co_await instances_.show_locks(into->instance, {*lock});
+    if (const auto lock = co_await old.claim_and_submit(*order, true))
+      (void)co_await instances_.show_locks(into->instance, {*lock});
   }
   const auto view = co_await instances_.end(into->instance, *options_.member, options_.instance_time_max);
   if (!view) co_return view.error().message;
