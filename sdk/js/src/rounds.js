@@ -84,7 +84,11 @@ class Leader {
       return 0;
     }
     if (this.it.commit) return 0;
-    if (!proposer) this.missing = `round ${round} is led by account ${this.leaderOf(round)}`;
+    if (!proposer && this.it.epoch < this.it.client.network.epoch)
+      this.missing =
+        `round ${round} has another proposer: since the epoch changed, owners take turns with committee members, ` +
+        "whose sweep also ends the instance";
+    else if (!proposer) this.missing = `round ${round} is led by account ${this.leaderOf(round)}`;
     return this.endRound(round);
   }
 

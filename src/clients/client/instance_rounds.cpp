@@ -211,7 +211,12 @@ Task<Duration> InstanceDriver::Impl::step(std::shared_ptr<Drive> drive) {
     co_return Duration::zero();
   }
   if (drive->view.decided) co_return Duration::zero();
-  if (!proposer)
+  if (!proposer && network.epoch < network.newest().epoch)
+    drive->missing = fmt::format(
+        "round {} has another proposer: since the epoch changed, owners take turns with committee members, whose sweep "
+        "also ends the instance",
+        round.value());
+  else if (!proposer)
     drive->missing = fmt::format("round {} is led by account {}", round.value(),
                                  drive->view.terms.accounts[leader_of(drive->view.terms, round)].account.text());
   co_return co_await end_round(drive, round);
