@@ -119,6 +119,7 @@ Task<std::expected<void, Problem>> Payer::recall(std::vector<Uid> accounts, std:
     if (const auto view = session_.wallet->account(account); !view || !view->announced) continue;
     const auto recalled = co_await session_.wallet->recall_reference(account, reference);
     if (!recalled) co_return key_unchecked(recalled.error());
+    if (*recalled) static_cast<void>(co_await refunds_.update(account));  // it may have been completed just now
   }
   co_return std::expected<void, Problem>();
 }
