@@ -26,6 +26,14 @@ struct RivalOrders : ::testing::Test {
   RequestOrder transfer(std::uint64_t amount, Epoch epoch = first_epoch) {
     return order(protocol::testing::pay(payee, amount), epoch);
   }
+  RequestOrder new_lock() {
+    const Completed started =
+        net.run(net.account(*driver, 2)->start_instance(AtomicSwap{}, {{payer, {}}, {payee, {}}})).value();
+    RequestOrder lock =
+        order(LockInto{std::get<StartInstance>(started.request.operation).new_id, net.key(0).public_key()});
+    lock.proof = started.proof;
+    return lock;
+  }
   void vote(std::size_t position, const RequestOrder& order) {
     EXPECT_TRUE(std::holds_alternative<Voted>(at(position).answer(SubmitOrder{order}).value()));
   }
@@ -209,12 +217,7 @@ TEST_F(RivalOrders, only_the_owner_obtains_an_order_of_the_newest_epoch) {
 }
 
 TEST_F(RivalOrders, a_sweep_adds_no_vote_to_a_lock_that_has_lost_its_number) {
-  const Completed started =
-      net.run(net.account(*driver, 2)->start_instance(AtomicSwap{}, {{payer, {}}, {payee, {}}})).value();
-  RequestOrder lock =
-      order(LockInto{std::get<StartInstance>(started.request.operation).new_id, net.key(0).public_key()});
-  lock.proof = started.proof;
-  vote(0, lock);
+  vote(0, new_lock());
   for (const std::size_t position : {1, 2}) vote(position, transfer(100));
   at(3).intercept([&](const Query& query) -> std::optional<Answer> {
     const auto* ask = std::get_if<AskStanding>(&query);
@@ -225,6 +228,16 @@ TEST_F(RivalOrders, a_sweep_adds_no_vote_to_a_lock_that_has_lost_its_number) {
   at(3).intercept(nullptr);
   ASSERT_TRUE(pay(5));
   EXPECT_EQ(received(), 105);
+}
+
+TEST_F(RivalOrders, a_sweep_ends_the_instance_that_withholds_a_deciding_standing) {
+  vote(0, new_lock());
+  for (const std::size_t position : {1, 2}) vote(position, transfer(100));
+  vote(3, transfer(200));
+  EXPECT_TRUE(change_epoch({index_at(0)}).stuck.at(0).why.contains("--key"));
+  Sweeper sweeper(*driver, {.member = &net.network.validator_key(0)});
+  EXPECT_TRUE(net.run(sweeper.run()).stuck.empty());
+  EXPECT_EQ(received(), 100);
 }
 
 TEST_F(RivalOrders, a_sweep_voids_disclosed_transfers_by_completing_one) {

@@ -196,6 +196,14 @@ Task<void> Sweeper::finish_bound(Uid account, std::size_t& existing) {
   const auto may_pass = [&] { return !finished && finished.error().kind == FailureKind::unavailable; };
   for (int attempt = 1; attempt < finish_attempts_max && may_pass(); ++attempt)
     finished = co_await quorum_.finish_bound(account);
+  // E9: an outgoing member that voted for a lock withholds its standing, which may be the one that narrows the bound.
+  if (may_pass() && finished.error().refusal && !mutant("lock_withholds_standing"))
+    for (Refusal& held : co_await quorum_.holds_on(account)) {
+      const std::string obstacle = co_await free_held(account, std::move(held));
+      finished = co_await quorum_.finish_bound(account);
+      if (!may_pass()) break;
+      if (!obstacle.empty()) finished.error().message += "; " + obstacle;
+    }
   if (finished) {
     report_.finished += *finished ? 1 : 0;
     co_return;
