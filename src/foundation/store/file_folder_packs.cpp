@@ -6,10 +6,10 @@
 //       exist (append_to_pack). Otherwise it abandons the pack and creates a file.
 //   P3  Any other writer opens the group's directory, then looks into the pack, then links its file into that open
 //       directory (link_temp). If the pack holds the key, the key is taken.
-//   P4  A reader of an undecided record makes the check of P2 itself. If the directory exists, the reader links a copy
-//       of the record, and the first link decides (get_packed).
+//   P4  A reader of an undecided record links a copy of it, and the first link decides (get_packed). Syncing the pack
+//       would prove nothing: after a failed sync, Linux keeps the unwritten pages and reports success.
 //
-// Each side writes before it reads what the other writes, so at least one sees the other. If the check of P2 or P4 finds
+// Each side writes before it reads what the other writes, so at least one sees the other. If the check of P2 finds
 // no directory, every later link goes into a directory made after the record, so its writer has seen the record (P3): no
 // file with other bytes can appear. If the check finds one, link() alone decides. A power cut may lose the commit mark,
 // but then the record is undecided and P4 finds the same bytes.
@@ -138,15 +138,9 @@ StoreResult<std::optional<Object>> FileFolder::get_packed(const std::string& key
   if (!pack) return get_file(key, std::nullopt);  // a copy may have replaced the pack since the caller looked
   ZEF_TRY_ASSIGN(auto& object, pack->read(place->index));
   if (!object) return std::nullopt;
-  if (!object->committed) {
-    if (!has_no_group(root_, key)) {
-      ZEF_TRY(unpack(key, object->bytes));
-      return get_file(key, std::nullopt);
-    }
-    if (options_.fsync && ::fdatasync(pack->file().get()) != 0)
-      return std::unexpected(failed(errno, "sync", place->path));
-  }
-  return Object{std::move(object->bytes), tag_of(object->hash)};
+  if (object->committed) return Object{std::move(object->bytes), tag_of(object->hash)};
+  ZEF_TRY(unpack(key, object->bytes));  // P4
+  return get_file(key, std::nullopt);
 }
 
 StoreResult<std::monostate> FileFolder::unpack(const std::string& key, ByteView bytes) {

@@ -74,6 +74,15 @@ class FilePack : public ::testing::Test {
   const std::string pack = path + "/log/~00000000000000.pack";
 };
 
+TEST_F(FilePack, an_undecided_record_that_was_reported_survives_the_loss_of_its_pages) {
+  leave_last_undecided(2);
+  Client client(path, {});
+  EXPECT_FALSE(append_text(client, 1));
+  set_pack_bytes(pack_bytes().replace(record_at(1), 2 * block, 2 * block, '\0'));
+  Client restarted(path, {});
+  EXPECT_EQ(read(restarted, 1), text(1));
+}
+
 TEST_F(FilePack, holds_256_objects_that_behave_like_any_other) {
   append_texts(600);
   EXPECT_EQ(files_of_log(), 3U);
@@ -172,8 +181,6 @@ TEST_F(FilePack, a_record_that_lost_to_a_file_never_shows) {
 TEST_F(FilePack, a_reader_decides_a_record_that_a_sealer_may_have_missed) {
   leave_last_undecided(2);
   Client client(path);
-  EXPECT_EQ(read(client, 1), text(1));
-  EXPECT_EQ(files_of_log(), 1U);
   std::filesystem::create_directory(path + "/log/~0000000000000");
   EXPECT_EQ(read(client, 1), text(1));
   EXPECT_TRUE(std::filesystem::exists(path + "/log/~0000000000000/0000000000000001"));
