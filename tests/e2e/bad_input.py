@@ -234,9 +234,9 @@ class Stores(Cases):
             file.truncate()
             file.write(data)
 
-    def worker_refuses_damage(self, store, *words):
+    def worker_refuses_damage(self, store, *words, advice="restore this object"):
         before = {path: content(path) for path in self.log(store) + self.packs(store)}
-        self.refuses(corrupt, ["Nothing was changed", "restore this object", *words], *self.worker(store))
+        self.refuses(corrupt, ["Nothing was changed", advice, *words], *self.worker(store))
         for path, data in before.items():
             self.assertEqual(content(path), data, "a damaged log was changed")
 
@@ -313,7 +313,7 @@ class Stores(Cases):
         key, offset, _ = packed_slots(pack)[1]
         for place, words in ((offset + 20, [key]), (offset + 90, [key]), (3, [os.path.basename(pack)])):
             self.change(pack, lambda _: original[:place] + bytes([original[place] ^ 1]) + original[place + 1:])
-            self.worker_refuses_damage(store, "damaged", *words)
+            self.worker_refuses_damage(store, "damaged", *words, advice="Do not restore")
         self.change(pack, lambda _: original[:offset + 90])
         self.worker_refuses_damage(store, key, "missing")
         os.remove(pack)
@@ -322,7 +322,7 @@ class Stores(Cases):
     def test_damaged_head_and_name_of_the_store(self):
         store = self.copy_of_store()
         self.change(glob.glob(f"{store}/workers/*/head")[0], lambda data: data[:5])
-        self.worker_refuses_damage(store, "head")
+        self.worker_refuses_damage(store, "head", advice="Do not restore")
         store = self.copy_of_store()
         self.change(f"{store}/network", lambda data: b"junk")
         self.worker_refuses_damage(store, "network")

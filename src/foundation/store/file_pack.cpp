@@ -49,10 +49,11 @@ struct PackRecordHeader {
 };
 
 std::unexpected<StoreError> damaged_pack(std::string_view part, std::string_view path) {
-  return store_fail(StoreErrorKind::corrupt,
-                    fmt::format("{} of the pack {} is damaged. Nothing was changed; restore this object from a copy of "
-                                "the pack made after its last write, then restart. An older copy lacks votes",
-                                part, path));
+  return store_fail(
+      StoreErrorKind::corrupt,
+      fmt::format("{} of the pack {} is damaged. Nothing was changed. Do not restore it from a copy, which may lack "
+                  "votes: the validator needs a new key (docs/operate/runbooks/lost-store.md)",
+                  part, path));
 }
 
 template <class Header>

@@ -41,6 +41,19 @@ std::string_view entry_fault(const ShardEntry& entry) {
 
 }  // namespace
 
+std::unexpected<Error> corrupt_object(std::string_view key, std::string_view what) {
+  const bool tracks_votes =
+      key.starts_with(folder_of(group_key(0))) || key.ends_with("/head") || key == ballot_key() || key == format_key();
+  return fail(
+      ErrorKind::corrupt,
+      fmt::format("{}: {}. Nothing was changed{}", key, what,
+                  tracks_votes
+                      ? ". Do not restore it from a copy: an older version can make the key sign twice. If the object "
+                        "is damaged or lost, the validator needs a new key (docs/operate/runbooks/lost-store.md)"
+                      : "; restore this object, and no other, from a copy of the store (never a whole .pack file), "
+                        "then restart"));
+}
+
 Task<Result<std::optional<store::Object>>> get_object(store::ObjectStore& store, std::string key,
                                                       std::optional<store::Range> range) {
   auto got = co_await store.get(key, range);

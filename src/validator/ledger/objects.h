@@ -19,13 +19,8 @@
 
 namespace zef::ledger {
 
-[[nodiscard]] inline std::unexpected<Error> corrupt_object(std::string_view key, std::string_view what) {
-  return fail(
-      ErrorKind::corrupt,
-      fmt::format(
-          "{}: {}. Nothing was changed; restore this object, and no other, from a copy of the store, then restart", key,
-          what));
-}
+// Advises restoring the object only if no older version of it can hide a vote.
+[[nodiscard]] std::unexpected<Error> corrupt_object(std::string_view key, std::string_view what);
 
 [[nodiscard]] inline std::unexpected<Error> store_error(std::string_view key, store::StoreError error) {
   Error out = store::to_error(std::move(error));
