@@ -52,6 +52,14 @@ std::optional<CheckpointName> name_in(std::string_view key) {
   return CheckpointName{*worker, number};
 }
 
+// Reports a damaged object. What depends on it is kept, and the pass continues with the rest.
+template <class T>
+bool skips_damage(const Result<T>& step) {
+  if (step || step.error().kind != ErrorKind::corrupt || mutant("damage_stops_collection")) return false;
+  log::warning("ledger", "garbage collection skips a damaged object: {}", step.error().message);
+  return true;
+}
+
 struct Deletions {
   store::ObjectStore& store;
   const std::vector<std::string>& keys;
@@ -128,8 +136,10 @@ Task<Result<std::vector<GarbageCollector::SealedLog>>> GarbageCollector::sealed_
     if (finished_.contains(worker)) continue;
     logs_left_ = noted_ && result.size() == noted_logs_per_pass_max;
     if (logs_left_) break;
-    ZEF_CO_TRY_ASSIGN(const auto& head, co_await read_head(parts_.store, worker));
-    if (const auto* sealed = std::get_if<Sealed>(&head.value.state)) result.push_back({worker, sealed->at});
+    const auto head = co_await read_head(parts_.store, worker);
+    if (skips_damage(head)) continue;
+    ZEF_CO_TRY(head);
+    if (const auto* sealed = std::get_if<Sealed>(&head->value.state)) result.push_back({worker, sealed->at});
   }
   co_return result;
 }
@@ -141,13 +151,16 @@ Task<Result<void>> GarbageCollector::collect(Slot confirmed) {
   ZEF_CO_TRY(co_await look_at_formats());
 
   const auto own = needed_from_.find(parts_.self);
-  if (own != needed_from_.end())
-    ZEF_CO_TRY(co_await trim(parts_.self, std::min(mutant("delete_covered") ? confirmed : own->second, confirmed),
-                             std::nullopt));
+  if (own != needed_from_.end()) {
+    const auto trimmed = co_await trim(
+        parts_.self, std::min(mutant("delete_covered") ? confirmed : own->second, confirmed), std::nullopt);
+    if (!skips_damage(trimmed)) ZEF_CO_TRY(trimmed);
+  }
   for (const SealedLog& log : sealed) {
     const auto needed = needed_from_.find(log.worker);
     const Slot garbage_end = needed == needed_from_.end() ? log.end : std::min(needed->second, log.end);
-    ZEF_CO_TRY(co_await trim(log.worker, garbage_end, log.end));
+    const auto trimmed = co_await trim(log.worker, garbage_end, log.end);
+    if (!skips_damage(trimmed)) ZEF_CO_TRY(trimmed);
   }
   if (noted_ && mutant("notes_read_after_map")) {
     ZEF_CO_TRY_ASSIGN(const auto& late, co_await read_garbage_notes(parts_.store));
@@ -166,7 +179,7 @@ Task<Result<void>> GarbageCollector::collect(Slot confirmed) {
       swept = {.tag = now.tag, .clean = true};
       if (auto done = co_await delete_checkpoints(now.value, swept); !done) {
         swept = {};
-        co_return done;
+        if (!skips_damage(done)) co_return done;
       }
     }
     book_bytes += swept.book_bytes;
@@ -333,8 +346,9 @@ Task<Result<void>> GarbageCollector::delete_unnamed(std::string prefix, const Na
       bool over = named.newest.contains(name->worker) && name->number < named.newest.at(name->worker);
       if (!over && !named.owners.contains(name->worker)) {
         if (!sealed.contains(name->worker)) {
-          ZEF_CO_TRY_ASSIGN(const auto& head, co_await read_head(parts_.store, name->worker));
-          sealed[name->worker] = std::holds_alternative<Sealed>(head.value.state);
+          const auto head = co_await read_head(parts_.store, name->worker);
+          if (!skips_damage(head)) ZEF_CO_TRY(head);
+          sealed[name->worker] = head && std::holds_alternative<Sealed>(head->value.state);
         }
         over = sealed.at(name->worker);
       }

@@ -111,6 +111,14 @@ TEST(Garbage, a_live_log_is_trimmed_behind_its_checkpoints) {
   EXPECT_EQ(next->recovered, life->confirmed);
 }
 
+TEST(Garbage, a_damaged_head_of_an_ended_worker_does_not_stop_the_collection) {
+  GarbageWorld world;
+  ASSERT_TRUE(world.state->put_if_absent(head_key(testing::worker_id(9)), store::content(to_bytes("rot"))));
+  const auto life = world.live(steady);
+  EXPECT_EQ(world.head(life->id).trim, 128U);
+  EXPECT_LE(world.count("checkpoints/"), 8U);
+}
+
 TEST(Garbage, nothing_goes_before_the_grace_period_is_over) {
   GarbageWorld world;
   WorkerLife::Plan plan = steady;
