@@ -247,22 +247,24 @@ TEST_F(ControllerTest, a_worker_in_a_long_turn_keeps_its_shards) {
 }
 
 // A shard whose messages keep its worker's loop for ever: it goes with every rescue.
-TEST_F(ControllerTest, what_stops_a_worker_does_not_go_through_all_of_them) {
+TEST_F(ControllerTest, what_stops_a_worker_takes_twice_as_long_to_reach_each_next_one) {
   cluster.begin(6);
   controller.start();
   executor.advance(seconds(10));
   std::set<WorkerId> stopped;
+  std::vector<int> stopped_at_s;
   for (int i = 0; i < 4 * 60 * 10; ++i) {
     const WorkerId owner = cluster.shard_owners()[5];
     for (int ordinal = 0; ordinal < 6; ++ordinal) {
       if (cluster.worker_of(ordinal)->id != owner) continue;
       cluster.worker_of(ordinal)->takes_connections = true;
       cluster.worker_of(ordinal)->stopped = true;
-      stopped.insert(owner);
+      if (stopped.insert(owner).second) stopped_at_s.push_back(i / 10);
     }
     executor.advance(milliseconds(100));
   }
-  EXPECT_EQ(stopped.size(), 2U);
+  ASSERT_EQ(stopped.size(), 5U);
+  for (std::size_t i = 0; i < 4; ++i) EXPECT_NEAR(stopped_at_s[i + 1] - stopped_at_s[i], 10U << i, 3);
 }
 
 // It sees at first what it saw last, and nobody's answers.

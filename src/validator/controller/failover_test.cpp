@@ -97,11 +97,21 @@ class Site {
     return std::nullopt;
   }
 
+  // One of the first workers loses the store, and gets an order that it cannot log.
+  void cut_off(std::size_t worker) {
+    paths.at(1 + worker)->fail_all(store::StoreError{store::StoreErrorKind::unavailable, "no route"});
+    protocol::testing::Chain owner(network, account_at(names[worker], 8 * names.size()).value());
+    net::RpcClient client(executor, *transport_, validator.find(names[worker])->client_address());
+    const protocol::Query order = protocol::SubmitOrder{owner.order(protocol::Skip{})};
+    EXPECT_FALSE(executor.run_until(client.call(codec::encode(order), 1s)));
+  }
+
   std::vector<std::string> names;  // of those that run
   const protocol::testing::TestNetwork network;
   // Before the validator, whose workers use them.
   zef::testing::SeededRng rng{3};
   std::unique_ptr<store::MeteredStore> counter;
+  std::vector<store::FaultyStore*> paths;  // to the store: the controller's, then those of the workers
   worker::testing::TestValidator validator;
   zef::testing::ManualExecutor& executor = validator.executor();
 
@@ -109,8 +119,10 @@ class Site {
   // All processes share one meter.
   std::unique_ptr<store::ObjectStore> slow(std::unique_ptr<store::ObjectStore> inner) {
     if (!counter) counter = std::make_unique<store::MeteredStore>(std::move(inner), executor);
-    return std::make_unique<store::FaultyStore>(*counter, executor, rng,
-                                                store::FaultPlan{.delay_min = 30ms, .delay_max = 30ms});
+    auto path = std::make_unique<store::FaultyStore>(*counter, executor, rng,
+                                                     store::FaultPlan{.delay_min = 30ms, .delay_max = 30ms});
+    paths.push_back(path.get());
+    return path;
   }
   std::unique_ptr<store::ObjectStore> store_;
   std::unique_ptr<net::Transport> transport_ = validator.transport().transport();
@@ -124,6 +136,24 @@ class Site {
 Task<> drain_into(worker::Worker& worker, bool& done) {
   EXPECT_TRUE(co_await worker.drain());
   done = true;
+}
+
+TEST(Failover, takes_the_shards_of_a_worker_that_alone_has_lost_the_store) {
+  Site site(3);
+  site.cut_off(0);
+  std::erase(site.names, "w0");
+  const Duration took = site.time_until_served();
+  EXPECT_GT(took, 15s);
+  EXPECT_LT(took, 30s);
+}
+
+TEST(Failover, does_not_happen_when_all_workers_lose_the_store) {
+  Site site(2);
+  for (const std::size_t worker : {0, 1}) site.cut_off(worker);
+  site.executor.advance(1min);
+  for (store::FaultyStore* path : site.paths) path->fail_all(std::nullopt);
+  site.executor.advance(1min);
+  EXPECT_EQ(site.active_heads(), 2U);
 }
 
 TEST(Failover, takes_under_a_second_also_for_the_heirs_of_heirs) {

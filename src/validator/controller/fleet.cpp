@@ -53,6 +53,7 @@ void Fleet::start() {
   scope_.spawn(find_again_and_again());
   scope_.spawn(ask_again_and_again());
   scope_.spawn(watch_roster());
+  scope_.spawn(watch_store_access());
 }
 
 Task<> Fleet::find_again_and_again() {

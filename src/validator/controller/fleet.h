@@ -85,6 +85,9 @@ class Fleet final : public Workers {
   Task<> ask_again_and_again();
   Task<Result<void>> find();
   Task<> watch_roster();
+  Task<> watch_store_access();
+  Task<std::optional<bool>> can_write(std::shared_ptr<Member> member, bool tests);
+  Task<std::set<WorkerId>> find_cut_off();
   void meet(ledger::WorkerHead head);
   void forget(WorkerId sealed);
   Task<> examine(std::shared_ptr<Member> member);
@@ -116,6 +119,7 @@ class Fleet final : public Workers {
   const WorkerId me_;  // as a rescuer; never a worker
   std::map<WorkerId, std::shared_ptr<Member>> members_;
   std::set<WorkerId> sealed_;
+  std::optional<WorkerId> cut_off_;  // from the store, and due for failover
   std::function<void()> on_gone_;
   MonotonicTime expected_until_{};
   std::map<std::pair<WorkerId, WorkerId>, std::shared_ptr<Batch>> batches_;

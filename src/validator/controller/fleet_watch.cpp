@@ -75,6 +75,7 @@ std::vector<GoneWorker> Fleet::gone() {
     if (member->gone) out.push_back({.worker = id});
   for (const ledger::WorkerHead& head : map().workers)
     if (!std::holds_alternative<ledger::Active>(head.state)) out.push_back({.worker = head.worker, .sealed = true});
+  if (cut_off_ && members_.contains(*cut_off_)) out.push_back({.worker = *cut_off_, .sealed = true});
   return out;
 }
 

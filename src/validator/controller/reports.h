@@ -36,7 +36,7 @@ struct WorkerReport {
 // A worker that cannot serve any more, by stronger evidence than silence.
 struct GoneWorker {
   WorkerId worker;
-  bool sealed = false;  // its head says so; else nothing listens at its address, or another worker does
+  bool sealed = false;  // or cut off from the store; else nothing listens at its address, or another worker does
 };
 
 // The worker that owns a shard, by the map; zeros: nobody yet. 1024 of them.

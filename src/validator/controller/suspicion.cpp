@@ -64,12 +64,11 @@ unsigned Suspicion::links(const Seen& seen, MonotonicTime now) const {
   return now - seen.heir_since < options_.heir_for ? seen.links : 0;
 }
 
-// Nothing: for ever, or until it is no heir any more.
-std::optional<Duration> Suspicion::patience(const Seen& seen, MonotonicTime now) const {
+Duration Suspicion::patience(const Seen& seen, MonotonicTime now) const {
   if (seen.gone) return options_.stall;
   const unsigned heir = links(seen, now);
   if (seen.reached && now - *seen.reached < options_.stall)
-    return heir > 0 ? std::nullopt : std::optional(options_.busy_max);
+    return options_.busy_max * (1U << std::min(heir, options_.doublings_max));
   return options_.stall * (1U << std::min(heir, options_.doublings_max));
 }
 
@@ -77,8 +76,7 @@ bool Suspicion::suspect(const WorkerId& worker, MonotonicTime now) const {
   const auto found = seen_.find(worker);
   if (found == seen_.end()) return false;
   if (found->second.dead) return true;
-  const auto limit = patience(found->second, now);
-  return limit && now - found->second.since >= *limit;
+  return now - found->second.since >= patience(found->second, now);
 }
 
 bool Suspicion::alive(const WorkerId& worker, MonotonicTime now) const {

@@ -2,8 +2,8 @@
 // monotonic clock only; a wrong suspicion costs availability, never safety (docs/internals/shard-map.md, "Takeover").
 //
 // A process that still takes connections is busy, not dead, and has more time. What stopped one worker may go with its
-// shards to the next: who has just got shards of a suspect is given more time if it dies, and is left alone if it is
-// busy, so that one bad shard cannot stop one worker after the other.
+// shards to the next: the timeouts of a worker that has just received shards of a suspect double with each earlier heir,
+// so that one bad shard cannot quickly stop one worker after the other.
 //
 // A process that is gone needs no time, heir or not. Its failover starts at once, for one worker in `stall`: should the
 // evidence be wrong for many, they are sealed no faster than silent ones.
@@ -24,7 +24,7 @@ struct SuspicionOptions {
   Duration stall = std::chrono::seconds(3);             // silence of one that takes no connections
   Duration busy_max = std::chrono::seconds(10);         // of one that does
   Duration heir_for = std::chrono::minutes(5);          // how long shards of a suspect count against who has got them
-  unsigned doublings_max = 4;                           // of `stall`, for the heir of an heir of an heir ...
+  unsigned doublings_max = 4;                           // of both, for the heir of an heir of an heir ...
   Duration abandoned_after = std::chrono::seconds(30);  // silence of one that owns nothing
   Duration stood_still = std::chrono::seconds(1);       // without a look: it was the observer that was stopped
 };
@@ -71,7 +71,7 @@ class Suspicion {
     bool dead = false;  // suspect without any silence
   };
   [[nodiscard]] unsigned links(const Seen& seen, MonotonicTime now) const;
-  [[nodiscard]] std::optional<Duration> patience(const Seen& seen, MonotonicTime now) const;
+  [[nodiscard]] Duration patience(const Seen& seen, MonotonicTime now) const;
 
   SuspicionOptions options_;
   std::unordered_map<WorkerId, Seen> seen_;

@@ -125,16 +125,16 @@ TEST(Suspicion, who_got_shards_of_one_that_lives_is_no_heir) {
   EXPECT_TRUE(suspicion.suspect(heir, start + seconds(3)));
 }
 
-TEST(Suspicion, a_busy_heir_is_left_alone) {
+TEST(Suspicion, a_frozen_heir_gets_twice_the_time) {
   Suspicion suspicion;
   suspicion.look_for(worker, start);
   suspicion.inherits(heir, worker, start + seconds(3));
-  for (int second = 4; second < 300; ++second) {
+  for (int second = 4; second < 23; ++second) {
     suspicion.reached(heir, start + seconds(second));
     EXPECT_FALSE(suspicion.suspect(heir, start + seconds(second)));
   }
-  suspicion.reached(heir, start + seconds(303));
-  EXPECT_TRUE(suspicion.suspect(heir, start + seconds(303)));
+  suspicion.reached(heir, start + seconds(23));
+  EXPECT_TRUE(suspicion.suspect(heir, start + seconds(23)));
 }
 
 }  // namespace
