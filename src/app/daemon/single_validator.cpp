@@ -13,8 +13,6 @@ namespace {
 
 using LifeState = worker::OnDemand::State;
 
-// With the drain, within Kubernetes' default of 30 s.
-constexpr Duration single_rest_time_max = std::chrono::seconds(22);
 constexpr Duration single_drain_time_max = std::chrono::seconds(2);  // of each kind of port
 
 net::Address inside_address() { return {net::MemoryNetwork::inside_host, 0}; }
@@ -25,11 +23,6 @@ std::string causes_only(const std::string& lines) {
   for (const std::string& line : terminal::split_value(lines, '\n'))
     if (!line.empty()) causes += line.substr(0, line.find(':')) + "\n";
   return causes;
-}
-
-Task<> set_when_done(Task<Result<void>> task, Result<void>& outcome, Event& done) {
-  outcome = co_await std::move(task);
-  done.set();
 }
 
 }  // namespace
@@ -110,13 +103,7 @@ Task<Result<void>> SingleValidator::rest_for_good() {
 
 Task<Result<void>> SingleValidator::stop() {
   net::Loop& loop = parts_.process.loop;
-  Result<void> outcome =
-      fail(ErrorKind::unavailable,
-           "the validator did not come to rest in time; nothing is lost, and the next wake replays its WAL");
-  Event rested(loop);
-  TaskScope scope;
-  scope.spawn(set_when_done(rest_for_good(), outcome, rested));
-  co_await rested.wait_for(single_rest_time_max);
+  const Result<void> outcome = co_await rest_for_good();
   co_await gateway_->drain(single_drain_time_max);
   const auto drained = std::make_shared<Event>(loop);
   balancer_.drain([drained] { drained->set(); });

@@ -55,7 +55,7 @@ class SingleValidator {
   [[nodiscard]] Result<Addresses> listen();
   // Checks and probes the store. It takes no shard.
   [[nodiscard]] Task<Result<void>> start();
-  // Rests for good, and closes the ports. Errors: unavailable (the store did not respond in time).
+  // Rests for good, and closes the ports. The caller limits the time.
   [[nodiscard]] Task<Result<void>> stop();
 
   [[nodiscard]] Metrics metrics() const;

@@ -4,6 +4,9 @@
 
 #include <csignal>
 #include <cstdlib>
+#include <string_view>
+
+#include "terminal/command.h"
 
 namespace zef::terminal {
 
@@ -23,5 +26,15 @@ ServerSignals::ServerSignals(net::Loop& loop)
     : StopSignals(loop, {SIGTERM, SIGINT}, [this] {
         if (!serving_) ::_exit(EXIT_SUCCESS);
       }) {}
+
+void ServerSignals::exit_within(std::chrono::seconds limit) {
+  (void)std::signal(SIGALRM, [](int /*signal*/) {
+    constexpr std::string_view message =
+        "zef: the shutdown did not finish in time. Nothing acknowledged is lost: the next worker replays the WAL\n";
+    [[maybe_unused]] const auto written = ::write(STDERR_FILENO, message.data(), message.size());
+    ::_exit(static_cast<int>(ExitCode::unavailable));
+  });
+  ::alarm(static_cast<unsigned>(limit.count()));
+}
 
 }  // namespace zef::terminal

@@ -38,6 +38,8 @@ class ServerSignals : public StopSignals {
  public:
   explicit ServerSignals(net::Loop& loop);
   void serving() { serving_ = true; }
+  // Ends the process with status 3 after this time, whatever its threads are waiting for.
+  static void exit_within(std::chrono::seconds limit);
 
  private:
   bool serving_ = false;

@@ -198,6 +198,8 @@ Task<Result<ExitCode>> serve_worker(Process& process, worker::Worker& worker, co
               {"shards", worker.shard_count()},
               {"replayed", worker.replayed_records()}});
   co_await process.stop.asked().wait();
+  constexpr std::chrono::seconds stop_time_max(25);  // platforms allow 30 s
+  ServerSignals::exit_within(stop_time_max + std::chrono::seconds(flags.successor_wait_s));
   const WorkerProfile profile = window.so_far();
   log::info("cli", "worker {} is draining", flags.tuning.options.name);
   process.pages->draining();
