@@ -94,6 +94,7 @@ Task<Result<void>> OnDemand::check_store() {
   if (seat) identity = co_await ledger::check_identity(world_.store, {network.id, *seat});
   const auto lost = co_await has_lost_votes(world_.store, network, key_.public_key());
   if (lost.value_or(false)) last_faults_.push_back({cause::lost_votes, lost_votes_detail});
+  const auto id = co_await ledger::read_store_id(world_.store);
   co_await done.wait();  // it deletes its object
   ZEF_CO_TRY(seat);
   ZEF_CO_TRY(identity);
@@ -101,6 +102,7 @@ Task<Result<void>> OnDemand::check_store() {
     co_return fail(probed->error().kind,
                    "the store does not meet a validator's requirements: " + probed->error().message);
   ZEF_CO_TRY(lost);
+  ZEF_CO_TRY_ASSIGN(options_.worker.store_id, id);
   co_return Result<void>{};
 }
 
@@ -239,6 +241,7 @@ Task<> OnDemand::live() {
   checking_head_ = false;
   const ledger::WorkerIdentity gone{.id = worker_->id()};
   const ledger::Slot slots = worker_->slots_confirmed();
+  if (slots > 0 && !mutant("wake_forgets_predecessor")) options_.worker.predecessor = worker_->footprint();
   worker_.reset();
 
   // Sealing comes after the worker has dropped its requests: a watch on the store must see the last ones succeed, or it

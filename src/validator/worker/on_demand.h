@@ -2,8 +2,9 @@
 //
 //   resting -> waking -> awake -> falling_asleep -> resting       a wake or a life that fails -> backing_off -> resting
 //
-// Each wake is an ordinary takeover by a new worker, so nothing here is needed for safety but the probe: no write reaches
-// the store before the probe has passed. At rest there is no worker, no timer and no store request.
+// Each wake is an ordinary takeover by a new worker. No write reaches the store before the probe has passed, or if the
+// store lacks what the previous worker left (ledger/footprint.h).
+// At rest there is no worker, no timer and no store request.
 //
 // Thread rule: one executor. Destroying it at any moment is a crash. Handlers are never called inside a worker's call,
 // but for on_taken.

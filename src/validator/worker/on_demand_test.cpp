@@ -112,6 +112,83 @@ TEST_F(OnDemandTest, rests_with_nothing_left_to_replay_and_asks_the_store_nothin
   EXPECT_EQ(worker.totals().fees_credited, worker.totals().fees);
 }
 
+struct Rollback : OnDemandTest {
+  using Backup = std::map<std::string, Bytes>;
+  Backup backup(const std::string& prefix = "") {
+    Backup objects;
+    for (const std::string& key : keys(prefix)) objects[key] = validator.bucket()->get(key, {}).value()->bytes;
+    return objects;
+  }
+  void restore(const Backup& objects, const std::string& prefix = "") {
+    for (const std::string& key : keys(prefix)) ASSERT_TRUE(validator.bucket()->del(key));
+    for (const auto& [key, bytes] : objects) ASSERT_TRUE(validator.bucket()->put_if_absent(key, store::content(bytes)));
+  }
+  bool votes(Instance& instance, std::uint64_t amount) {
+    const auto answer = ask(instance, SubmitOrder{Chain(net, 1).order(pay(net.uid(5), amount))});
+    return answer && std::holds_alternative<Voted>(*answer);
+  }
+  void expect_blocked(Instance& instance, const std::string& cause) {
+    const Backup before = backup();
+    const auto visit = executor.run_until(instance.life.enter());
+    ASSERT_FALSE(visit);
+    EXPECT_THAT(visit.error().message, HasSubstr(cause));
+    EXPECT_TRUE(backup() == before);
+    executor.advance(options.back_off_max);
+  }
+};
+
+TEST_F(Rollback, during_a_rest_blocks_wakes_until_the_right_store_is_back) {
+  const auto instance = launch();
+  const Backup unused = backup(), old_group = backup("shards/07");
+  execute(*instance);
+  const Backup before_vote = backup();
+  ASSERT_TRUE(votes(*instance, 10));
+  executor.advance(seconds(30));
+  const Backup right = backup();
+
+  restore(old_group, "shards/07");
+  expect_blocked(*instance, "shards/07 lacks");
+  restore(unused);
+  expect_blocked(*instance, "/head is missing");
+  restore(before_vote);
+  expect_blocked(*instance, "is lost, although");
+  short_life();  // of a process that remembers nothing
+  expect_blocked(*instance, "ends the WAL after");
+  restore(right);
+  EXPECT_FALSE(votes(*instance, 11));
+  EXPECT_TRUE(votes(*instance, 10));
+}
+
+TEST_F(Rollback, at_any_moment_of_a_rest_and_a_wake_gives_no_rival_a_vote) {
+  const Backup unused = backup();
+  options.idle_time = seconds(1);
+  for (Duration delay{}; delay < seconds(6); delay += round_trip) {
+    restore(unused);
+    const auto instance = launch();
+    ASSERT_TRUE(ask(*instance, QueryAccount{net.uid(0), {}}));
+    const Backup before_vote = backup();
+    ASSERT_TRUE(votes(*instance, 10));
+    executor.run_while_not([&] { return instance->life.state() != OnDemand::State::awake; });
+    bool restored = false;
+    const TimerId timer = executor.after(delay, [&] {
+      restore(before_vote);
+      restored = true;
+    });
+    EXPECT_FALSE(votes(*instance, 11)) << delay.count();
+    executor.cancel(timer);
+    if (!restored) return;
+  }
+  FAIL() << "the delays do not cover the wake";
+}
+
+TEST_F(Rollback, to_another_store_blocks_the_first_wake) {
+  restore({{"id", Bytes(16, 1)}}, "id");
+  const auto instance = launch();
+  executor.advance(seconds(10));
+  restore({{"id", Bytes(16, 2)}}, "id");
+  expect_blocked(*instance, "the wrong store");
+}
+
 TEST_F(OnDemandTest, does_not_rest_during_a_visit) {
   const auto instance = launch();
   auto visit = executor.run_until(instance->life.enter());

@@ -3,6 +3,7 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "crypto/keys.h"
+#include "ledger/objects.h"
 #include "ledger/seat.h"
 #include "worker/lost_votes_record.h"
 #include "worker/succession.h"
@@ -85,12 +86,42 @@ HealthWatch::Parts Worker::health_parts() {
           .publication_failure = [this] { return publication_ ? publication_->failure() : std::string(); }};
 }
 
+ledger::Footprint Worker::footprint() {
+  ledger::Footprint footprint{self_.id, slots_confirmed(), {}};
+  shards_.for_each([&](ShardId id, const OwnedShard& shard) { footprint.epochs.emplace(id, shard.epoch); });
+  return footprint;
+}
+
+// Worker ids are random, so a predecessor's head identifies the store too.
+Task<Result<void>> Worker::check_remembered() {
+  if (options_.predecessor)
+    co_return co_await ledger::check_wal_reaches(world_.executor, world_.store, *options_.predecessor);
+  if (options_.store_id) co_return co_await ledger::check_store_id(world_.store, *options_.store_id);
+  co_return Result<void>{};
+}
+
+Task<Result<ledger::Survey>> Worker::survey_remembered_store() {
+  std::optional<Result<void>> checked;
+  std::optional<Result<ledger::Survey>> survey;
+  co_await in_parallel(world_.executor, 2, 2, [&](std::size_t i) {
+    return i == 0 ? ledger::await_into(check_remembered(), checked)
+                  : ledger::await_into(ledger::survey_map(world_.executor, world_.store), survey);
+  });
+  ZEF_CO_TRY(*checked);
+  if (*survey && options_.predecessor)
+    for (const ledger::ShardGroup& group : (*survey)->groups)
+      for (std::size_t i = 0; i < group.entries.size(); ++i)
+        ZEF_CO_TRY(
+            ledger::check_entry_follows(*options_.predecessor, ledger::shard_in(group.group, i), group.entries[i]));
+  co_return std::move(*survey);
+}
+
 // All reads come before the first write, so that a single worker makes them while the store is being probed.
 Task<Result<std::vector<ledger::OwnedShard>>> Worker::take_over(ValidatorIndex index) {
   ZEF_CO_TRY(co_await lost_votes_.look());
   ledger::TakeoverPlan plan{.all_shards = options_.single};
   if (options_.single) {
-    ZEF_CO_TRY_ASSIGN(auto& survey, co_await ledger::survey_map(world_.executor, world_.store));
+    ZEF_CO_TRY_ASSIGN(auto& survey, co_await survey_remembered_store());
     plan.survey = std::move(survey);
   }
   if (options_.predecessor_wait > Duration::zero())
@@ -102,6 +133,11 @@ Task<Result<std::vector<ledger::OwnedShard>>> Worker::take_over(ValidatorIndex i
   ZEF_CO_TRY(co_await books_.declare_format(index));
   ZEF_CO_TRY_ASSIGN(auto& owned,
                     co_await ledger::begin_worker(world_.executor, world_.store, world_.rng, self_, std::move(plan)));
+  // Again, for a rollback before this worker's head was written. A later one removes that head.
+  ZEF_CO_TRY(co_await check_remembered());
+  if (options_.predecessor)
+    for (const auto& [shard, entry] : owned)
+      ZEF_CO_TRY(ledger::check_entry_follows(*options_.predecessor, shard, entry));
   if (options_.on_taken) options_.on_taken();
   if (options_.single && !books_.writes_newest_format()) {
     if (options_.raise_format)

@@ -11,7 +11,9 @@
 #include "base/log_digest.h"
 #include "crypto/signer.h"
 #include "ledger/directory.h"
+#include "ledger/footprint.h"
 #include "ledger/garbage.h"
+#include "ledger/store_id.h"
 #include "ledger/takeover.h"
 #include "net/rpc.h"
 #include "protocol/genesis.h"
@@ -43,7 +45,7 @@ struct WorkerOptions {
   Checkpointer::Options checkpoints;
   Duration garbage_grace = std::chrono::hours(1);  // kept so long after nobody needs it; zero: for ever
   MoveOptions moves;
-  Duration drain_time_max = std::chrono::seconds(30);  // for giving all shards away
+  Duration drain_time_max = std::chrono::seconds(20);  // for giving all shards away
   double cores = 1;                                    // CPU that this process may use: what a controller reckons with
   std::uint64_t queries_max = 0;  // a second, if not the processor is what limits them; 0: not known
   // What this process has used, for reports; without it they say zero.
@@ -63,6 +65,9 @@ struct WorkerOptions {
   // sightings of garbage in the store.
   bool single = false;
   bool raise_format = false;  // of a single worker: the operator says that no earlier release can start any more (G3)
+  // Of a single worker: what the store must still hold, as its process remembers it.
+  std::optional<ledger::StoreId> store_id;
+  std::optional<ledger::Footprint> predecessor;
   std::function<void()> on_taken;  // the map names this worker, which has yet to load its shards
   StageClock::Clocks clocks;       // to count where processor time goes; none: it is not counted
   // Where a signature costs more than that of a key in this process: no more than one is asked for in this time.
@@ -130,6 +135,7 @@ class Worker {
   // seals its log, which has at least slots_confirmed() slots.
   Task<Result<void>> rest(Duration publication_time_max);
   [[nodiscard]] ledger::Slot slots_confirmed() const { return log_ ? log_->slots_confirmed() : 0; }
+  [[nodiscard]] ledger::Footprint footprint();
   // Whether a single worker is collecting garbage or publishing after its start.
   [[nodiscard]] bool tidying() const { return tidying_; }
 
@@ -198,6 +204,8 @@ class Worker {
 
   // worker.cpp
   Task<Result<std::vector<ledger::OwnedShard>>> take_over(protocol::ValidatorIndex index);
+  Task<Result<void>> check_remembered();
+  Task<Result<ledger::Survey>> survey_remembered_store();
   void start_background_work(protocol::ValidatorIndex index);
   HealthWatch::Parts health_parts();
   void tell_others_of_lost_votes();

@@ -224,6 +224,8 @@ Task<> Platform::visit(Instance& instance, std::optional<ledger::WorkerId> froze
   const bool replaced = frozen && !is_active(*frozen);
   if (replaced) world_.journal.count("single: replaced while frozen");
   const auto entered = co_await instance.life.enter();
+  if (!entered && entered.error().message.contains("rolled back"))
+    world_.journal.violation("rollback", world_.name, "a false alarm: " + entered.error().message);
   if (entered && replaced && instance.life.worker()->id() == *frozen)
     world_.journal.violation("freshness", world_.name, world_.name + ": a replaced worker takes queries after a pause");
   co_await sleep_for(instance.executor, milliseconds(100));

@@ -1,0 +1,27 @@
+// What a worker has left in its store for certain. A process that outlives the worker keeps this in memory, and so
+// detects a store that was emptied or rolled back (docs/internals/single-process.md, "Waking").
+//
+// Thread rule: that of the store.
+#pragma once
+
+#include <map>
+
+#include "ledger/takeover.h"
+
+namespace zef::ledger {
+
+struct Footprint {
+  WorkerId worker;
+  Slot slots = 0;                                     // confirmed
+  std::map<protocol::ShardId, std::uint64_t> epochs;  // at which it owned its shards
+};
+
+// Checks that the worker's head exists and that its WAL reaches the confirmed slots. Reads only.
+// Errors: refused (the store has lost them), and those of the store.
+Task<Result<void>> check_wal_reaches(Executor& executor, store::ObjectStore& store, const Footprint& footprint);
+
+// Checks that the entry is the worker's own or a later one. Errors: refused.
+[[nodiscard]] Result<void> check_entry_follows(const Footprint& footprint, protocol::ShardId shard,
+                                               const ShardEntry& entry);
+
+}  // namespace zef::ledger
