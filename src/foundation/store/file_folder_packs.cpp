@@ -1,5 +1,5 @@
 // How a pack (file_pack.h) and the files of other writers share a key. No step waits for a lock, so a paused writer
-// cannot delay the SEAL that fences it.
+// delays the SEAL that fences it by at most 127 ms.
 //
 //   P1  A file with the key takes precedence over a record.
 //   P2  The pack's writer writes and syncs a record, then commits it only if the directory of the key's group does not
@@ -22,6 +22,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <thread>
 
 #include "base/check.h"
 #include "store/errors.h"
@@ -32,6 +33,7 @@ namespace zef::store {
 namespace {
 
 constexpr std::size_t pack_writers_max = 64;  // one for each WAL that this process writes
+constexpr std::chrono::milliseconds commit_pause_max(64);
 
 // Whether the group certainly has no directory.
 bool has_no_group(const files::Descriptor& root, const std::string& key) {
@@ -107,7 +109,7 @@ std::optional<PackWriter> FileFolder::start_pack(const PackPlace& place) {
   ZEF_CHECK(::getrandom(nonce.bytes.data(), PackNonce::size, 0) == static_cast<ssize_t>(PackNonce::size));
   const auto temp = write_temp(PackWriter::empty_pack(nonce, place.index));
   if (!temp) return std::nullopt;
-  // The lock only tells remove_if_unused() that records may follow. It ends with the descriptor.
+  // The lock only tells other processes that records may follow. It ends with the descriptor.
   files::Descriptor file(::fcntl(temp->file.get(), F_DUPFD_CLOEXEC, 0));
   if (!file.valid() || ::flock(file.get(), LOCK_EX | LOCK_NB) != 0) return std::nullopt;
   const auto directory = link_temp(*temp, place.path);
@@ -134,13 +136,19 @@ StoreResult<bool> FileFolder::is_packed(const std::string& key) {
 StoreResult<std::optional<Object>> FileFolder::get_packed(const std::string& key) {
   const auto place = pack_place_of(layout_, key);
   if (!place) return std::nullopt;
-  ZEF_TRY_ASSIGN(auto& pack, open_pack(place->path, O_RDONLY));
-  if (!pack) return get_file(key, std::nullopt);  // a copy may have replaced the pack since the caller looked
-  ZEF_TRY_ASSIGN(auto& object, pack->read(place->index));
-  if (!object) return std::nullopt;
-  if (object->committed) return Object{std::move(object->bytes), tag_of(object->hash)};
-  ZEF_TRY(unpack(key, object->bytes));  // P4
-  return get_file(key, std::nullopt);
+  for (std::chrono::milliseconds pause(1);; pause *= 2) {
+    ZEF_TRY_ASSIGN(auto& pack, open_pack(place->path, O_RDONLY));
+    if (!pack) return get_file(key, std::nullopt);  // a copy may have replaced the pack since the caller looked
+    ZEF_TRY_ASSIGN(auto& object, pack->read(place->index));
+    if (!object) return std::nullopt;
+    if (object->committed) return Object{std::move(object->bytes), tag_of(object->hash)};
+    // A copy makes a live writer abandon its pack, so it gets a moment to commit.
+    if (pause > commit_pause_max || !has_no_group(root_, key) || ::flock(pack->file().get(), LOCK_SH | LOCK_NB) == 0) {
+      ZEF_TRY(unpack(key, object->bytes));  // P4
+      return get_file(key, std::nullopt);
+    }
+    std::this_thread::sleep_for(pause);
+  }
 }
 
 StoreResult<std::monostate> FileFolder::unpack(const std::string& key, ByteView bytes) {
