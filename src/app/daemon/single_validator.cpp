@@ -103,11 +103,13 @@ Task<Result<void>> SingleValidator::rest_for_good() {
 
 Task<Result<void>> SingleValidator::stop() {
   net::Loop& loop = parts_.process.loop;
+  const MonotonicTime close_by = loop.now() + stop_time_max - std::chrono::seconds(1);
+  const auto drain_time = [&] { return std::clamp(close_by - loop.now(), Duration::zero(), single_drain_time_max); };
   const Result<void> outcome = co_await rest_for_good();
-  co_await gateway_->drain(single_drain_time_max);
+  co_await gateway_->drain(drain_time());
   const auto drained = std::make_shared<Event>(loop);
   balancer_.drain([drained] { drained->set(); });
-  co_await drained->wait_for(single_drain_time_max);
+  co_await drained->wait_for(drain_time());
   co_return outcome;
 }
 

@@ -55,7 +55,8 @@ class SingleValidator {
   [[nodiscard]] Result<Addresses> listen();
   // Checks and probes the store. It takes no shard.
   [[nodiscard]] Task<Result<void>> start();
-  // Rests for good, and closes the ports. The caller limits the time.
+  // Rests for good, and closes the ports. The caller ends the process after stop_time_max.
+  static constexpr std::chrono::seconds stop_time_max{8};  // platforms allow 10 s
   [[nodiscard]] Task<Result<void>> stop();
 
   [[nodiscard]] Metrics metrics() const;

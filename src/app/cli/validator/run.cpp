@@ -127,8 +127,7 @@ Task<Result<void>> serve_single(Process& process, SingleValidator& validator, co
   log::info("cli", "the validator is listening on {}{}; it takes its shards at the first query", http.url(real.http),
             real.binary ? " and " + net::to_string(*real.binary) : "");
   co_await process.stop.asked().wait();
-  constexpr std::chrono::seconds stop_time_max(8);  // platforms allow 10 s
-  ServerSignals::exit_within(stop_time_max);
+  ServerSignals::exit_within(SingleValidator::stop_time_max);
   process.pages->draining();
   co_return co_await validator.stop();
 }
