@@ -33,32 +33,37 @@ Task<Result<bool>> holds_segment(store::ObjectStore& store, std::string key) {
 }
 
 // A sealer notices a hole further back by itself.
-Task<Result<void>> check_last_slots(Executor& executor, store::ObjectStore& store, const Footprint& footprint) {
+Task<Result<Slot>> check_last_slots(Executor& executor, store::ObjectStore& store, const Footprint& footprint) {
   ZEF_CO_TRY_ASSIGN(const auto& head, co_await read_reaching_head(store, footprint));
-  if (std::holds_alternative<Sealed>(head.state) || head.trim >= footprint.slots) co_return Result<void>{};
+  if (std::holds_alternative<Sealed>(head.state) || head.trim >= footprint.slots) co_return head.trim;
   const std::size_t count = std::min<Slot>(footprint.slots - head.trim, slots_in_flight_max);
   const auto slot_at = [&](std::size_t i) { return footprint.slots - 1 - i; };
   const auto read = [&](std::size_t i) { return holds_segment(store, slot_key(footprint.worker, slot_at(i))); };
   ZEF_CO_TRY_ASSIGN(const auto& found, co_await gather<bool>(executor, count, count, read));
   const auto missing = std::ranges::find(found, false);
-  if (missing == found.end()) co_return Result<void>{};
+  if (missing == found.end()) co_return head.trim;
   const Slot slot = slot_at(static_cast<std::size_t>(missing - found.begin()));
   ZEF_CO_TRY_ASSIGN(const auto& now, co_await read_reaching_head(store, footprint));
-  if (now.trim > slot) co_return Result<void>{};  // another instance has collected it meanwhile
+  if (now.trim > slot) co_return head.trim;  // another instance has collected it meanwhile
   co_return rolled_back(slot_key(footprint.worker, slot), "is lost, although the store confirmed it");
 }
 
 }  // namespace
 
-Task<Result<void>> check_wal_reaches(Executor& executor, store::ObjectStore& store, const Footprint& footprint) {
+Task<Result<Slot>> check_wal_reaches(Executor& executor, store::ObjectStore& store, const Footprint& footprint) {
   co_return co_await patiently(&executor, [&] { return check_last_slots(executor, store, footprint); });
 }
 
-Result<void> check_entry_follows(const Footprint& footprint, protocol::ShardId shard, const ShardEntry& entry) {
+Result<void> check_entry_follows(const Footprint& footprint, protocol::ShardId shard, const ShardEntry& entry,
+                                 Slot trim) {
   const auto known = footprint.epochs.find(shard);
-  if (known == footprint.epochs.end() || entry.epoch > known->second ||
-      (entry.epoch == known->second && entry.owner == footprint.worker))
-    return {};
+  if (known == footprint.epochs.end()) return {};
+  const auto own = std::ranges::find(entry.lineage, known->second, &LineageEntry::epoch);
+  if (own != entry.lineage.end() && own->worker == footprint.worker) {
+    if (own->from >= trim) return {};
+    return rolled_back(group_key(group_of(shard)), fmt::format("needs deleted WAL slots for shard {}", shard.value()));
+  }
+  if (!entry.lineage.empty() && entry.lineage.front().epoch > known->second) return {};  // a checkpoint has replaced it
   return rolled_back(
       group_key(group_of(shard)),
       fmt::format("lacks this process's ownership of shard {} at shard epoch {}", shard.value(), known->second));

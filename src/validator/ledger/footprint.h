@@ -13,15 +13,16 @@ namespace zef::ledger {
 struct Footprint {
   WorkerId worker;
   Slot slots = 0;                                     // confirmed
-  std::map<protocol::ShardId, std::uint64_t> epochs;  // at which it owned its shards
+  std::map<protocol::ShardId, std::uint64_t> epochs;  // at which it took its shards, at its start
 };
 
-// Checks that the worker's head exists and that its WAL reaches the confirmed slots. Reads only.
+// Checks that the worker's head exists and that its WAL reaches the confirmed slots. Returns its `trim`.
 // Errors: refused (the store has lost them), and those of the store.
-Task<Result<void>> check_wal_reaches(Executor& executor, store::ObjectStore& store, const Footprint& footprint);
+Task<Result<Slot>> check_wal_reaches(Executor& executor, store::ObjectStore& store, const Footprint& footprint);
 
-// Checks that the entry is the worker's own or a later one. Errors: refused.
+// Checks that the entry's lineage includes the worker's WAL from `trim` or later, or starts after that worker.
+// Errors: refused.
 [[nodiscard]] Result<void> check_entry_follows(const Footprint& footprint, protocol::ShardId shard,
-                                               const ShardEntry& entry);
+                                               const ShardEntry& entry, Slot trim = 0);
 
 }  // namespace zef::ledger

@@ -115,8 +115,9 @@ Result<ShardGroup> decode_group(std::size_t group, ByteView bytes) {
   auto decoded = decode_object<ShardGroup>(key, bytes);
   if (!decoded) return decoded;
   if (decoded->version != map_version)
-    return corrupt_object(key, fmt::format("unsupported shard map version {} (this program reads version {})",
-                                           decoded->version, map_version));
+    return fail(ErrorKind::corrupt, fmt::format("{}: unsupported shard map version {} (this program reads version {}). "
+                                                "Use the release that wrote it; never restore it from a copy",
+                                                key, decoded->version, map_version));
   if (decoded->group != group || decoded->entries.size() != group_size)
     return corrupt_object(key, "wrong group number or size for this part of the shard map");
   for (std::size_t i = 0; i < group_size; ++i)
@@ -147,8 +148,9 @@ Result<WorkerHead> decode_head(const WorkerId& worker, ByteView bytes) {
   auto decoded = decode_object<WorkerHead>(key, bytes);
   if (!decoded) return decoded;
   if (decoded->version != head_version)
-    return corrupt_object(key, fmt::format("unsupported worker head version {} (this program reads version {})",
-                                           decoded->version, head_version));
+    return fail(ErrorKind::corrupt, fmt::format("{}: unsupported worker head version {} (this program reads version "
+                                                "{}). Use the release that wrote it; never restore it from a copy",
+                                                key, decoded->version, head_version));
   if (decoded->worker != worker) return corrupt_object(key, "contains the head of a different worker");
   return decoded;
 }

@@ -148,6 +148,8 @@ TEST_F(Rollback, during_a_rest_blocks_wakes_until_the_right_store_is_back) {
 
   restore(old_group, "shards/07");
   expect_blocked(*instance, "shards/07 lacks");
+  restore({});
+  expect_blocked(*instance, "emptied or rolled back");
   restore(unused);
   expect_blocked(*instance, "/head is missing");
   restore(before_vote);
@@ -179,6 +181,26 @@ TEST_F(Rollback, at_any_moment_of_a_rest_and_a_wake_gives_no_rival_a_vote) {
     if (!restored) return;
   }
   FAIL() << "the delays do not cover the wake";
+}
+
+TEST_F(Rollback, of_the_map_to_before_a_collected_vote_blocks_wakes) {
+  options.worker.garbage_grace = options.worker.checkpoints.every = seconds(1);
+  const auto instance = launch();
+  execute(*instance);
+  const Backup old_map = backup("shards/");
+  ASSERT_TRUE(votes(*instance, 10));
+  for (int i = 0; i < 1000 && validator.map().workers.at(0).trim == 0; ++i) {
+    execute(*instance);
+    executor.advance(seconds(1));
+  }
+  executor.advance(seconds(30));
+  restore(old_map, "shards/");
+  for (int wake = 0; wake < 2; ++wake) {
+    const auto visit = executor.run_until(instance->life.enter());
+    ASSERT_FALSE(visit);
+    EXPECT_THAT(visit.error().message, HasSubstr("needs deleted WAL slots"));
+    executor.advance(options.back_off_max);
+  }
 }
 
 TEST_F(Rollback, to_another_store_blocks_the_first_wake) {

@@ -86,16 +86,18 @@ HealthWatch::Parts Worker::health_parts() {
           .publication_failure = [this] { return publication_ ? publication_->failure() : std::string(); }};
 }
 
-ledger::Footprint Worker::footprint() {
-  ledger::Footprint footprint{self_.id, slots_confirmed(), {}};
-  shards_.for_each([&](ShardId id, const OwnedShard& shard) { footprint.epochs.emplace(id, shard.epoch); });
-  return footprint;
-}
-
 // Worker ids are random, so a predecessor's head identifies the store too.
-Task<Result<void>> Worker::check_remembered() {
-  if (options_.predecessor)
-    co_return co_await ledger::check_wal_reaches(world_.executor, world_.store, *options_.predecessor);
+Task<Result<void>> Worker::check_remembered(std::span<const ledger::OwnedShard> taken) {
+  if (const auto& last = options_.predecessor) {
+    ZEF_CO_TRY_ASSIGN(const ledger::Slot trim,
+                      co_await ledger::check_wal_reaches(world_.executor, world_.store, *last));
+    for (const auto& [shard, entry] : taken)
+      if (auto follows = ledger::check_entry_follows(*last, shard, entry, trim); !follows) {
+        ZEF_CO_TRY(co_await ledger::check_active(world_.store, self_.id));  // a successor may have raised `trim`
+        co_return follows;
+      }
+    co_return Result<void>{};
+  }
   if (options_.store_id) co_return co_await ledger::check_store_id(world_.store, *options_.store_id);
   co_return Result<void>{};
 }
@@ -134,10 +136,8 @@ Task<Result<std::vector<ledger::OwnedShard>>> Worker::take_over(ValidatorIndex i
   ZEF_CO_TRY_ASSIGN(auto& owned,
                     co_await ledger::begin_worker(world_.executor, world_.store, world_.rng, self_, std::move(plan)));
   // Again, for a rollback before this worker's head was written. A later one removes that head.
-  ZEF_CO_TRY(co_await check_remembered());
-  if (options_.predecessor)
-    for (const auto& [shard, entry] : owned)
-      ZEF_CO_TRY(ledger::check_entry_follows(*options_.predecessor, shard, entry));
+  ZEF_CO_TRY(co_await check_remembered(owned));
+  for (const auto& [shard, entry] : owned) taken_at_.emplace(shard, entry.epoch);
   if (options_.on_taken) options_.on_taken();
   if (options_.single && !books_.writes_newest_format()) {
     if (options_.raise_format)
@@ -151,9 +151,13 @@ Task<Result<std::vector<ledger::OwnedShard>>> Worker::take_over(ValidatorIndex i
 }
 
 Task<Result<void>> Worker::start() {
-  ZEF_CO_TRY_ASSIGN(const auto& index,
-                    co_await ledger::find_seat(world_.store, network_, key_.public_key(), options_.newcomer));
-  ZEF_CO_TRY(co_await ledger::check_identity(world_.store, {network_.id, index}));
+  const auto seat = co_await ledger::find_seat(world_.store, network_, key_.public_key(), options_.newcomer);
+  Result<void> identity;
+  if (seat) identity = co_await ledger::check_identity(world_.store, {network_.id, *seat});
+  // Their errors advise initialising the store, which must never happen to an emptied one.
+  if (!seat || (!identity && identity.error().kind == ErrorKind::refused)) ZEF_CO_TRY(co_await check_remembered());
+  ZEF_CO_TRY(identity);
+  ZEF_CO_TRY_ASSIGN(const ValidatorIndex index, seat);
   ZEF_CO_TRY(co_await epochs_.look());
 
   ZEF_CO_TRY_ASSIGN(client_address_, clients_.listen(options_.client_address));

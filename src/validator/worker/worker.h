@@ -135,7 +135,7 @@ class Worker {
   // seals its log, which has at least slots_confirmed() slots.
   Task<Result<void>> rest(Duration publication_time_max);
   [[nodiscard]] ledger::Slot slots_confirmed() const { return log_ ? log_->slots_confirmed() : 0; }
-  [[nodiscard]] ledger::Footprint footprint();
+  [[nodiscard]] ledger::Footprint footprint() const { return {self_.id, slots_confirmed(), taken_at_}; }
   // Whether a single worker is collecting garbage or publishing after its start.
   [[nodiscard]] bool tidying() const { return tidying_; }
 
@@ -204,7 +204,7 @@ class Worker {
 
   // worker.cpp
   Task<Result<std::vector<ledger::OwnedShard>>> take_over(protocol::ValidatorIndex index);
-  Task<Result<void>> check_remembered();
+  Task<Result<void>> check_remembered(std::span<const ledger::OwnedShard> taken = {});
   Task<Result<ledger::Survey>> survey_remembered_store();
   void start_background_work(protocol::ValidatorIndex index);
   HealthWatch::Parts health_parts();
@@ -259,6 +259,7 @@ class Worker {
   TimerId fee_timer_ = TimerId::none;
   MonotonicTime leader_asked_ = world_.executor.now();
   bool tidying_ = false;
+  std::map<protocol::ShardId, std::uint64_t> taken_at_;  // shard epochs of the takeover
   bool serving_ = false;
   bool stopped_ = false;                                      // fenced: nothing leaves any more
   MonotonicTime told_if_before_;                              // what was asked before is a slow answer
