@@ -93,6 +93,12 @@ void Schedule::add_cost(SimExecutor& process, Duration cost) {
 }
 
 void Schedule::fire(std::uint32_t slot) {
+  // The timer of a paused process keeps its id, so that it can still be cancelled.
+  if (const Item& due = slots_[slot].item; due.callback && due.process->alive_ && due.process->still_until_ > now_) {
+    due_.push_back({due.process->still_until_, ++order_, slot});
+    std::ranges::push_heap(due_, std::greater<>());
+    return;
+  }
   Item item = std::exchange(slots_[slot].item, {});
   ++slots_[slot].generation;
   if (slots_[slot].generation == 0) slots_[slot].generation = 1;

@@ -40,6 +40,18 @@ TEST(Schedule, cancelled_timers_do_not_fire_and_their_places_are_used_again) {
   EXPECT_EQ(fired, 1);
 }
 
+TEST(Schedule, a_timer_that_fell_due_in_a_pause_can_be_cancelled) {
+  Schedule schedule;
+  SimExecutor& process = schedule.make_process();
+  bool fired = false;
+  const TimerId timer = process.after(milliseconds(2), [&] { fired = true; });
+  process.after(milliseconds(1), [&] { process.cancel(timer); });
+  process.stand_still(milliseconds(5));
+  while (schedule.step()) {
+  }
+  EXPECT_FALSE(fired);
+}
+
 TEST(Schedule, a_killed_process_runs_nothing_and_lets_go_of_what_waits) {
   Schedule schedule;
   SimExecutor& process = schedule.make_process();
