@@ -18,6 +18,9 @@ thread_local std::uint64_t picoseconds = 0;
 Duration cost_so_far() { return std::chrono::nanoseconds(picoseconds / 1000); }
 void count_signature() { picoseconds += signature_ps; }
 
+Uncounted::Uncounted() : before_(picoseconds) {}
+Uncounted::~Uncounted() { picoseconds = before_; }
+
 }  // namespace zef::sim
 
 // For all of the program: what else allocates (arrays, aligned objects) does so by malloc, too.

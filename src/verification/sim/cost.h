@@ -12,4 +12,16 @@ namespace zef::sim {
 [[nodiscard]] Duration cost_so_far();
 void count_signature();
 
+// Leaves out the work done during its lifetime: that of checkers, which run inside the calls of the observed process.
+class Uncounted {
+ public:
+  Uncounted();
+  Uncounted(const Uncounted&) = delete;
+  Uncounted& operator=(const Uncounted&) = delete;
+  ~Uncounted();
+
+ private:
+  std::uint64_t before_;
+};
+
 }  // namespace zef::sim

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "net/memory_connection.h"
+#include "sim/cost.h"
 
 namespace zef::sim {
 
@@ -89,7 +90,8 @@ class End final : public net::MemoryEnd {
     ++network_.counters.frames;
     const auto other = other_.lock();
     const bool hostile = network_.hostile.contains(is_listener_ && other ? other->site_ : site_);
-    if (network_.on_sent) network_.on_sent({listening_, number_, !is_listener_, frame, hostile});
+    if (const Uncounted checkers; network_.on_sent)
+      network_.on_sent({listening_, number_, !is_listener_, frame, hostile});
     if (!other || silent_ || other->silent_) return;
     if (network_.rng.chance(network_.weather.cut_chance)) {
       ++network_.counters.cuts;
