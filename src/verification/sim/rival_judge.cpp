@@ -38,6 +38,7 @@ void RivalJudge::voted(std::size_t validator, const Request& request, Epoch epoc
       request.sequence_number >= chains_[request.account].next && !has_claimed(number, hash))
     check_claim(validator, request, number.epochs[epoch]);
   number.epochs[epoch].cast.emplace(validator, hash);
+  number.epochs[epoch].cast_at.emplace(validator, journal_.now());
   if (std::holds_alternative<Skip>(request.operation)) number.transfers.try_emplace(hash);
   if (const auto* transfer = std::get_if<Transfer>(&request.operation)) number.transfers.try_emplace(hash, *transfer);
 }
@@ -79,13 +80,16 @@ void RivalJudge::check_funds(const Request& request) {
                                  request.sequence_number.value(), request.account.text()));
 }
 
-// Every quorum shows the wallet one of the votes of more than f weight.
+// Every quorum shows the wallet one of the votes of more than f weight, if they precede its last read.
 void RivalJudge::check_no_rival(const Request& request, Number& number) {
   const Epoch newest = rules().newest().epoch;
   if (!is_calm_ || faulty_weight(newest) > 0 || request.epoch != newest || amount_spent(request) == Amount(0)) return;
   client::Weight abandoned = 0;
-  for (const auto& [validator, hash] : number.epochs[newest].cast)
-    if (must_complete(number, hash)) abandoned += committees_.weight(newest, validator);
+  const Votes& votes = number.epochs[newest];
+  const MonotonicTime before_read = journal_.now() - std::chrono::seconds(1);
+  for (const auto& [validator, hash] : votes.cast)
+    if (must_complete(number, hash) && votes.cast_at.at(validator) <= before_read)
+      abandoned += committees_.weight(newest, validator);
   if (abandoned > rules().newest().committee.faulty_max())
     journal_.violation(
         "rival", request.account.text(),

@@ -46,6 +46,7 @@ class RivalJudge {
   // One unexecuted sequence number in one epoch.
   struct Votes {
     std::map<std::size_t, protocol::Hash> cast;  // by validator
+    std::map<std::size_t, MonotonicTime> cast_at;
     std::map<std::size_t, std::vector<protocol::Hash>> bounds;
     bool unclaimed = false;  // a hostile client has submitted an order
   };
