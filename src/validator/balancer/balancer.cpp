@@ -26,6 +26,7 @@ using namespace protocol;
 constexpr std::uint32_t retry_after_ms = 100;
 constexpr std::size_t listings_per_page = 8;  // the limits on listings are this multiple of those on pages
 constexpr std::size_t queued_max = 16'384;    // queries in all FairQueues
+constexpr std::size_t short_query_bytes_max = 2048;
 
 // A query counts once more for each full KiB in a FairQueue, and for each 4 KiB while it waits for a worker.
 std::size_t queue_weight(ByteView query) { return 1 + query.size() / 1024; }
@@ -90,8 +91,9 @@ struct Balancer::State {
   QueryLog queries;
   PageQueue pages;
   PageQueue listings;
-  // By worker and kind, so that a stalled worker or a flooded kind delays no other.
-  std::map<std::pair<ledger::WorkerId, std::size_t>, net::FairQueue> queues;
+  // By worker and kind, so that a stalled worker or a flooded kind delays no other. Long queries wait apart: a repeated
+  // long order holds its slot until the signing budget allows a response.
+  std::map<std::tuple<ledger::WorkerId, std::size_t, bool>, net::FairQueue> queues;
   net::FairShares queued;
   net::FairShares retries;
   ResponseSizes sizes;
@@ -174,7 +176,8 @@ struct Balancer::State {
     queued_sizes.add(call.kind, page.body.size());
     const auto* shard = std::get_if<ToShard>(&call.route);
     const ledger::WorkerHead* owner = shard != nullptr ? owner_of(shard->shard) : nullptr;
-    call.queue = &queues[{owner != nullptr ? owner->worker : ledger::WorkerId{}, call.kind}];
+    call.queue = &queues[{owner != nullptr ? owner->worker : ledger::WorkerId{}, call.kind,
+                          page.body.size() > short_query_bytes_max}];
     call.queue->set_slots(slots_for(call.kind));
     queued.take(call.client, call.queue_weight);
     held_bytes += page.body.size();

@@ -104,6 +104,19 @@ TEST_F(Fairness, large_queries_of_one_address_fill_neither_the_memory_nor_the_wo
   EXPECT_EQ(send(AskEpochs{}, 1), 1U);
 }
 
+TEST_F(Fairness, a_short_order_does_not_queue_behind_long_ones) {
+  Transfer transfer;
+  transfer.payments.resize(256, {Account{account}, Amount(1), {}});
+  const Query long_order = SubmitOrder{{.request = {.account = account, .operation = transfer}}};
+  send(long_order, 10);
+  respond(8000);
+  for (int i = 0; i < 60; ++i) send(long_order, 1);
+  const std::size_t before = at_worker.size();
+  ASSERT_LT(before, 60U);
+  send(SubmitOrder{{.request = {.account = account, .operation = Skip{}}}}, 1);
+  EXPECT_EQ(at_worker.size(), before + 1);
+}
+
 TEST_F(Fairness, listings_wait_in_the_queue_of_their_client) {
   for (const Query& query :
        {Query(AskEpochs{}), Query(QueryInstance{account}), Query(QueryBehind{}), Query(QueryBound{})}) {
