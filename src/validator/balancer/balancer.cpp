@@ -15,6 +15,7 @@
 #include "base/mutant.h"
 #include "base/parallel.h"
 #include "ledger/addressee.h"
+#include "ledger/totals_call.h"
 #include "ledger/transport_refusal.h"
 #include "net/fair_queue.h"
 
@@ -329,14 +330,22 @@ struct Balancer::State {
       owners.emplace(owner->worker, shard);
     }
     std::vector<ShardId> shards;
-    for (const auto& [id, shard] : owners) shards.push_back(shard);
+    std::vector<Bytes> calls;
+    const bool totals = body == codec::encode(Query(QueryTotals{}));
+    for (const auto& [id, shard] : owners) {
+      shards.push_back(shard);
+      calls.push_back(totals ? ledger::encode_totals_call([&](ShardId one) { return owner_of(one)->worker == id; })
+                             : body);
+    }
     std::vector<Result<Bytes>> responses(shards.size(), fail(ErrorKind::unavailable, "no worker"));
     co_await in_parallel(executor, shards.size(), shards.size(),
-                         [&](std::size_t i) { return call_owner(shards[i], body, responses[i]); });
+                         [&](std::size_t i) { return call_owner(shards[i], calls[i], body, responses[i]); });
     co_return combine_responses(body, responses);
   }
-  Task<> call_owner(ShardId shard, const Bytes& body, Result<Bytes>& response) {
-    if (Worker* worker = worker_of(shard)) response = co_await worker->client->call(body, options.answer_time_max);
+  Task<> call_owner(ShardId shard, const Bytes& call, const Bytes& query, Result<Bytes>& response) {
+    if (Worker* worker = worker_of(shard)) response = co_await worker->client->call(call, options.answer_time_max);
+    if (call != query && response && is_malformed(*response))  // a worker of an earlier release
+      co_await call_owner(shard, query, query, response);
   }
 
   // What each worker has answered lately. One that stands still keeps its connections: whoever has taken its shards

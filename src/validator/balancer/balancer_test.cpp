@@ -244,6 +244,16 @@ TEST_F(BalancerTest, sums_the_totals_of_all_workers) {
   EXPECT_EQ(std::get<Totals>(answer).balances, supply_of(net.genesis()));
 }
 
+TEST_F(BalancerTest, the_totals_include_shards_that_have_just_moved_to_a_new_worker) {
+  validator.start_all();
+  const ledger::WorkerId newcomer = validator.start("w2").id();
+  start();
+  const Totals before = std::get<Totals>(ask(QueryTotals{}));
+  worker::Worker& giver = *validator.find(worker_of(net.uid(0)));
+  ASSERT_TRUE(validator.executor().run_until(giver.give({shard_of(net.uid(0))}, newcomer)));
+  EXPECT_EQ(std::get<Totals>(ask(QueryTotals{})), before);
+}
+
 TEST_F(BalancerTest, lists_the_accounts_of_keys_over_all_workers_and_after_a_restart) {
   validator.start_all();
   start();

@@ -84,6 +84,10 @@ bool is_overloaded(ByteView answer) {
   return answer.size() >= 2 && is_refusal(answer) && answer[1] == index_in<Overloaded, Refusal>();
 }
 
+bool is_malformed(ByteView answer) {
+  return answer.size() >= 2 && is_refusal(answer) && answer[1] == index_in<Malformed, Refusal>();
+}
+
 bool is_refusal(ByteView answer) { return !answer.empty() && answer[0] == index_in<Refused, Answer>(); }
 
 std::optional<std::string> cause_of_unavailable(ByteView answer) {

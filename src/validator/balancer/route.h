@@ -35,6 +35,7 @@ enum class Queueing : std::uint8_t {
 [[nodiscard]] bool echoes_stored_values(std::size_t kind);
 
 [[nodiscard]] bool is_overloaded(ByteView answer);
+[[nodiscard]] bool is_malformed(ByteView answer);
 [[nodiscard]] bool is_refusal(ByteView answer);
 
 // Whether an answer says that the worker cannot serve this now, but another one, or the same a little later, can.

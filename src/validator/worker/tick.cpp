@@ -323,6 +323,11 @@ void Tick::handle_proof(const FromClient& message, const Prepared& prepared) {
   finish_client(message.caller, prepared.shard, std::move(outcome));
 }
 
+void Tick::answer_totals(Caller caller) {
+  ++metrics_.queries;
+  answer(caller, parts_.shards.totals());
+}
+
 // The shard knows the hash of the newest request; the others are read.
 void Tick::testify(Caller caller, ShardId id, const AskTestimony& query) {
   const auto state = parts_.shards.find(id)->shard.account(query.account);

@@ -69,7 +69,9 @@ class Tick {
   [[nodiscard]] bool empty() const { return messages_.empty() && !parts_.delivery.has_work(); }
   // What may be left afterwards (not empty()): effects between shards of this worker, so many that they take more
   // turns.
-  void run(MonotonicTime now);  // `now` times rounds of instances (L5)
+  void run(MonotonicTime now);
+  // Between two runs, for the shards that are here now.
+  void answer_totals(Caller caller);  // `now` times rounds of instances (L5)
   // With a key in this process: to be called whenever the WAL confirms a slot.
   void sign_held() { signing_.sign_held(); }
 

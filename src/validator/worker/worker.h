@@ -183,6 +183,7 @@ class Worker {
   net::RpcServer::Handlers client_handlers();
   HistoryDesk::Worker desk_handlers();
   void on_client_call(Caller caller, ByteView body);
+  void sum_totals(Caller caller, ByteView call);
   Task<> learn_epochs(Caller caller, protocol::ShowEpochs shown);
   Task<> list_owned(Caller caller, protocol::QueryOwned query);
   void on_peer_call(Caller caller, ByteView body);

@@ -2,6 +2,7 @@
 #include "base/log.h"
 #include "base/overload.h"
 #include "ledger/addressee.h"
+#include "ledger/totals_call.h"
 #include "ledger/transport_refusal.h"
 #include "protocol/log_facts.h"
 #include "protocol/owned_pages.h"
@@ -63,6 +64,7 @@ void Worker::on_client_call(Caller caller, ByteView body) {
   if (!serving_) return refuse(Unavailable{"this worker is starting"});
   if (releases_.size() >= options_.releases_max || log_->backlog_bytes() >= options_.log.backlog_bytes_max)
     return refuse(Overloaded{retry_after_ms});
+  if (ledger::is_totals_call(body)) return sum_totals(caller, body);
   const Stage before = stages_.enter(Stage::decode);
   auto query = codec::decode<Query>(body);
   if (auto* shown = query ? std::get_if<ShowEpochs>(&*query) : nullptr) {
@@ -79,6 +81,14 @@ void Worker::on_client_call(Caller caller, ByteView body) {
   }
   stages_.enter(before);
   if (!query) refuse(Malformed{std::string(to_string(query.error()))});
+}
+
+void Worker::sum_totals(Caller caller, ByteView call) {
+  if (!std::ranges::equal(call, ledger::encode_totals_call([this](ShardId id) { return serves(id); })))
+    return respond(caller, refusal(Moved{}));
+  caller.asked = world_.executor.now();
+  tick_->answer_totals(caller);
+  release();
 }
 
 Task<> Worker::learn_epochs(Caller caller, ShowEpochs shown) {
