@@ -23,11 +23,21 @@ class ServerStore {
   // `threads`: for disk calls. The directory of a file:// store is created by the first write, never by reads.
   [[nodiscard]] static Result<std::unique_ptr<ServerStore>> open(Executor& executor, Rng& rng, const std::string& url,
                                                                  std::size_t threads = FileOptions{}.threads);
-  [[nodiscard]] ObjectStore& store() { return *top_; }
+  [[nodiscard]] ObjectStore& store() { return joined_ ? *joined_ : *top_; }
+  [[nodiscard]] const std::string& url() const { return url_; }
   [[nodiscard]] ObjectStore& without_retries() { return *watched_; }
   [[nodiscard]] const StoreMetrics& metrics() const { return metered_->metrics(); }
   // Zeros if nothing is hedged.
   [[nodiscard]] HedgeMetrics hedges() const { return hedging_ ? hedging_->metrics() : HedgeMetrics{}; }
+
+  // From now on store() is `joined`, which keeps some of its keys in `companion`. Everything else here is about this
+  // store alone.
+  void join(std::unique_ptr<ServerStore> companion, std::unique_ptr<ObjectStore> joined) {
+    companion_ = std::move(companion);
+    joined_ = std::move(joined);
+  }
+  [[nodiscard]] ServerStore* companion() { return companion_.get(); }
+  [[nodiscard]] ObjectStore& without_companion() { return *top_; }
 
   // When the keys that a service lent expire, unless it renews them; nothing: they do not.
   [[nodiscard]] std::optional<WallTime> keys_end() const { return keys_ ? keys_->keys_end() : std::nullopt; }
@@ -62,6 +72,8 @@ class ServerStore {
   const KeyHolder* keys_ = nullptr;
   HedgingStore* hedging_ = nullptr;  // over a network only
   std::unique_ptr<ObjectStore> top_;
+  std::unique_ptr<ServerStore> companion_;
+  std::unique_ptr<ObjectStore> joined_;
 };
 
 }  // namespace zef::store

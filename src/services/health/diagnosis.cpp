@@ -42,6 +42,7 @@ Finding finding_of(const std::string& who, const Fault& fault) {
     return failure(Cause::signer_unavailable,
                    fmt::format("{} cannot sign, because the signer or key is unavailable: {}", who, fault.detail));
   if (fault.cause == "store") return failure(Cause::store_refuses_writes, fmt::format("{}: {}", who, fault.detail));
+  if (fault.cause == "damage") return failure(Cause::store_damaged, fmt::format("{}: {}", who, fault.detail));
   if (fault.cause == "lost_votes")
     return failure(Cause::lost_votes, fmt::format("{} stopped voting because of lost votes: {}", who, fault.detail));
   if (fault.cause == "publication")
@@ -199,7 +200,7 @@ void diagnose_peers(const Observation& seen, Purpose purpose, Findings& found) {
 
 }  // namespace
 
-bool stops_payments(std::string_view cause) { return cause != "publication"; }
+bool stops_payments(std::string_view cause) { return cause != "publication" && cause != "damage"; }
 
 std::vector<Fault> parse_faults(std::string_view body) {
   std::vector<Fault> faults;

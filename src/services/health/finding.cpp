@@ -28,9 +28,12 @@ CauseInfo info_of(Cause cause) {
       return {
           "store_foreign", store,
           "Check --store, --store-id and --genesis. If the store was lost, follow docs/operate/runbooks/lost-store.md"};
+    case Cause::anchor_unusable:
+      return {"anchor_unusable", store, "Check --anchor and its credentials (docs/operate/rollback-protection.md)"};
     case Cause::store_damaged:
       return {"store_damaged", store,
-              "Use the validator's own release. Never restore an older copy (docs/operate/runbooks/lost-store.md)"};
+              "Use the validator's own release, and keep its workers running. Never restore an older copy "
+              "(docs/operate/runbooks/store-damaged.md)"};
     case Cause::store_refuses_writes:
       return {"store_refuses_writes", store,
               "Check free space, quotas, write permission and the provider's status "

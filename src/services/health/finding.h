@@ -34,6 +34,7 @@ enum class Cause {
   store_unreachable,
   store_not_initialised,
   store_foreign,
+  anchor_unusable,
   store_damaged,
   store_refuses_writes,
   store_unsafe,

@@ -15,6 +15,7 @@
 #include "base/mutant.h"
 #include "base/parallel.h"
 #include "ledger/addressee.h"
+#include "ledger/lasting_refusal.h"
 #include "ledger/totals_call.h"
 #include "ledger/transport_refusal.h"
 #include "net/fair_queue.h"
@@ -308,6 +309,10 @@ struct Balancer::State {
     Worker* worker = nullptr;
     if (const auto* shard = std::get_if<ToShard>(&route)) {
       worker = worker_of(shard->shard);
+      if (const std::string* damage = worker == nullptr ? directory.damage_of(shard->shard) : nullptr) {
+        refresh_route(route);
+        co_return refusal(Unavailable{ledger::blocked_shard_refusal(*damage)});
+      }
     } else {
       for (std::size_t i = 0; i < shard_count && !worker; ++i)
         worker = worker_of(ShardId(static_cast<std::uint16_t>(i)));

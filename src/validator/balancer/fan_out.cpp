@@ -15,8 +15,9 @@ std::optional<Bytes> combine_responses(ByteView query, std::span<const Result<By
   OwnedPages pages;
   for (const Result<Bytes>& response : responses) {
     if (!response) return std::nullopt;
-    // A worker of an earlier release refuses as Malformed, and the client must learn that at once.
-    if (owned != nullptr && is_refusal(*response) && !asks_for_another_try(*response)) return *response;
+    // The client must learn at once of a blocked shard, or that a worker of an earlier release refuses as Malformed.
+    if ((owned != nullptr || !is_overloaded(*response)) && is_refusal(*response) && !asks_for_another_try(*response))
+      return *response;
     auto answer = codec::decode<Answer>(*response);
     if (!answer) return std::nullopt;
     if (owned == nullptr) {

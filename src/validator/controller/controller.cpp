@@ -251,6 +251,7 @@ std::vector<PlacedShard> Controller::placed_shards() const {
       shards[load.shard.value()].bytes = load.bytes;
     }
   }
+  std::erase_if(shards, [this](const PlacedShard& one) { return workers_.is_blocked(one.shard); });
   return shards;
 }
 
@@ -302,6 +303,7 @@ Task<void> Controller::carry_out(Rescue rescue) {
   if (!done)
     log::warning("controller", "failover failed: worker {} could not take over from worker {}: {}", who.second.hex(),
                  who.first.hex(), done.error().message);
+  if (!done && done.error().kind == ErrorKind::corrupt) co_await sleep_for(executor_, std::chrono::seconds(10));
   rescues_.erase(who);
   map_is_old_ = true;
 }

@@ -48,6 +48,8 @@ class Workers {
   virtual void expect_more() {}
   // Reads the map.
   virtual Task<Result<ShardOwners>> owners() = 0;
+  // Whether that read found the shard's group damaged, so that its owner cannot change.
+  [[nodiscard]] virtual bool is_blocked(ShardId /*shard*/) const { return false; }
   // A planned move; done when the map names the new owner.
   virtual Task<Result<void>> move(Move move) = 0;
   // The rescuer seals the victim's log, unless that has been done, and takes these shards, as far as they are still the

@@ -104,6 +104,7 @@ void Fleet::meet(ledger::WorkerHead head) {
 }
 
 void Fleet::forget(WorkerId sealed) {
+  if (cut_off_ == sealed && !mutant("cut_off_worker_runs_on")) scope_.spawn(tell(sealed, peer::Fence{sealed}));
   sealed_.insert(sealed);
   members_.erase(sealed);
 }
@@ -259,6 +260,10 @@ Task<Result<ShardOwners>> Fleet::owners() {
   co_return out;
 }
 
+bool Fleet::is_blocked(ShardId shard) const {
+  return !map().damaged.empty() && map().damaged.contains(ledger::group_key(ledger::group_of(shard)));
+}
+
 // ---- what they are told
 
 Task<Result<void>> Fleet::command(WorkerId worker, peer::PeerRequest request) {
@@ -275,7 +280,9 @@ Task<Result<void>> Fleet::command(WorkerId worker, peer::PeerRequest request) {
 
 Task<Result<void>> Fleet::retire(WorkerId worker, bool away) { return command(worker, peer::Retire{away}); }
 
-Task<> Fleet::tell_to_look(WorkerId worker) { (void)co_await command(worker, peer::LookAtMap{}); }
+Task<Result<void>> Fleet::scrub(WorkerId worker) { return command(worker, peer::Scrub{}); }
+
+Task<> Fleet::tell(WorkerId worker, peer::PeerRequest request) { (void)co_await command(worker, std::move(request)); }
 
 bool Fleet::has_ended(WorkerId worker) const {
   const auto found = members_.find(worker);
@@ -393,7 +400,7 @@ Task<Result<void>> Fleet::rescue(Rescue rescue) {
   for (const ShardId shard : rescue.shards) mine->owners[shard] = rescue.by;
   co_await mine->done.wait();
   if (mine->failure) co_return std::unexpected(*mine->failure);
-  scope_.spawn(tell_to_look(rescue.by));
+  scope_.spawn(tell(rescue.by, peer::LookAtMap{}));
   co_return Result<void>{};
 }
 

@@ -72,9 +72,12 @@ class Fleet final : public Workers {
   Task<Result<void>> dismiss(WorkerId worker) override;
   void expect_more() override;
   Task<Result<ShardOwners>> owners() override;
+  [[nodiscard]] bool is_blocked(ShardId shard) const override;
   Task<Result<void>> move(Move move) override;
   Task<Result<void>> rescue(Rescue rescue) override;
   Task<Result<void>> retire(WorkerId worker, bool away) override;
+  // Tells the worker to scrub and repair its stored state now.
+  Task<Result<void>> scrub(WorkerId worker);
   // Several shards of one worker; returns how many the map gives to the receiver in the end.
   Task<Result<std::size_t>> give(WorkerId from, WorkerId to, std::vector<ShardId> shards);
 
@@ -109,7 +112,7 @@ class Fleet final : public Workers {
   Task<Result<std::vector<ledger::OwnedShard>>> make_move(WorkerId from, WorkerId to, std::vector<ShardId> shards);
   Task<Result<void>> command(WorkerId worker, peer::PeerRequest request);
   Task<> deal(WorkerId victim, std::shared_ptr<Batch> dealing);
-  Task<> tell_to_look(WorkerId worker);
+  Task<> tell(WorkerId worker, ledger::peer::PeerRequest request);
 
   Executor& executor_;
   Rng& rng_;

@@ -39,7 +39,7 @@ Task<std::vector<std::uint64_t>> record_takeover(Executor& executor, store::Obje
   times.push_back(milliseconds_in(executor.wall_now().time_since_epoch()));
   if (!got) co_return times;
   const store::Content bytes = ledger::encode_object(times);
-  auto put = *got ? ledger::replace_object(store, takeovers_key, bytes, (*got)->tag)
+  auto put = *got ? ledger::write_object(store, takeovers_key, bytes, (*got)->tag)
                   : ledger::create_object(store, takeovers_key, bytes);
   (void)co_await std::move(put);  // a lease that flaps is taken again
   co_return times;
@@ -64,7 +64,7 @@ Task<Result<bool>> lease_holder_responds(Executor& executor, Rng& rng, store::Ob
     first = first.value_or(found.counter);
     if (!released && !is_knock(found))
       ZEF_CO_TRY(
-          co_await ledger::replace_object(store, lease_key, ledger::encode_object(knock_on(found, rng)), got->tag));
+          co_await ledger::write_object(store, lease_key, ledger::encode_object(knock_on(found, rng)), got->tag));
     co_await sleep_for(executor, lease_probe_every);
   }
 }

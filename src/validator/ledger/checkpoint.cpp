@@ -263,7 +263,7 @@ bool publish_in(ShardEntry& entry, const WorkerId& self, const Publication& publ
   } else if (open.from == at.slot && entry.lineage.size() == 1) {
     return true;
   }
-  entry.lineage = {LineageEntry{self, publication.epoch, at.slot, std::nullopt}};
+  entry.lineage = {LineageEntry{self, publication.epoch, at.slot, std::nullopt, open.id}};
   entry.nonce = random_id<decltype(entry.nonce)>(rng);
   changed = true;
   return true;
@@ -318,11 +318,40 @@ Task<Result<void>> load_pieces(Executor& executor, store::ObjectStore& store, pr
   co_return Result<void>{};
 }
 
+struct Loaders {
+  const LoadPart& part;
+  const LoadPiece& piece;
+  const LoadBooks& books;
+};
+
+Task<Result<void>> load_chain(Executor& executor, store::ObjectStore& store, const OwnedShard& owned,
+                              const std::map<CheckpointName, Result<Checkpoint>>& read, Loaders load) {
+  const std::vector<CheckpointName>& chain = owned.entry.checkpoint->objects;
+  for (const CheckpointName& wanted : chain) {
+    if (!read.at(wanted)) co_return std::unexpected(read.at(wanted).error());
+    const Checkpoint& object = *read.at(wanted);
+    const auto books = object.books().find(owned.shard);
+    if (wanted == chain.back() && books != object.books().end()) {
+      if (load.books) load.books(owned.shard, books->second);
+      if (chain.size() > 1 && !object.holds(owned.shard)) break;  // nothing has changed this shard since
+    }
+    ZEF_CO_TRY_ASSIGN(auto& part, object.part(owned.shard));
+    const std::string wanted_key = checkpoint_key(group_of(owned.shard), wanted.worker, wanted.number);
+    if (part.whole != (wanted == chain.front()))
+      co_return corrupt_object(wanted_key,
+                               fmt::format("shard {} does not follow the previous checkpoint", owned.shard.value()));
+    ZEF_CO_TRY(co_await load_pieces(executor, store, owned.shard, part.pieces, load.piece));
+    if (auto loaded = load.part(owned.shard, std::move(part)); !loaded)
+      co_return in_shard(wanted_key, owned.shard, loaded.error());
+  }
+  co_return Result<void>{};
+}
+
 }  // namespace
 
 Task<Result<void>> load_checkpoints(Executor& executor, store::ObjectStore& store,
                                     const std::vector<OwnedShard>& shards, LoadPart load, LoadPiece load_piece,
-                                    LoadBooks load_books) {
+                                    LoadBooks load_books, BlockedShards* blocked) {
   // Group by group, and in it whatever any of its shards needs, so that each object is read once.
   std::vector<std::pair<std::size_t, CheckpointName>> names;
   std::map<std::size_t, std::vector<const OwnedShard*>> by_group;
@@ -339,33 +368,17 @@ Task<Result<void>> load_checkpoints(Executor& executor, store::ObjectStore& stor
     return checkpoint_key(group, name.worker, name.number);
   };
   ReadAhead objects(executor, store, key_of, 0, names.size(), checkpoint_reads_in_flight);
-  std::map<CheckpointName, Checkpoint> read;
+  std::map<CheckpointName, Result<Checkpoint>> read;
   for (std::size_t i = 0; i < names.size(); ++i) {
     const auto [group, name] = names[i];
     const std::string key = key_of(i);
-    ZEF_CO_TRY_ASSIGN(auto& bytes, co_await next_existing(executor, store, objects, key,
-                                                          "missing, although the shard map refers to it"));
-    ZEF_CO_TRY_ASSIGN(auto& decoded, Checkpoint::decode(group, name, std::move(bytes)));
-    read.emplace(name, std::move(decoded));
+    ZEF_CO_TRY_ASSIGN(auto& bytes, co_await allowing_damage(next_existing(
+                                       executor, store, objects, key, "missing, although the shard map refers to it")));
+    read.emplace(name, bytes ? Checkpoint::decode(group, name, std::move(*bytes)) : std::unexpected(bytes.error()));
     if (i + 1 < names.size() && names[i + 1].first == group) continue;
     for (const OwnedShard* owned : by_group.at(group)) {
-      const std::vector<CheckpointName>& chain = owned->entry.checkpoint->objects;
-      for (const CheckpointName& wanted : chain) {
-        const Checkpoint& object = read.at(wanted);
-        const auto books = object.books().find(owned->shard);
-        if (wanted == chain.back() && books != object.books().end()) {
-          if (load_books) load_books(owned->shard, books->second);
-          if (chain.size() > 1 && !object.holds(owned->shard)) break;  // nothing has changed this shard since
-        }
-        ZEF_CO_TRY_ASSIGN(auto& part, object.part(owned->shard));
-        const std::string wanted_key = checkpoint_key(group, wanted.worker, wanted.number);
-        if (part.whole != (wanted == chain.front()))
-          co_return corrupt_object(
-              wanted_key, fmt::format("shard {} does not follow the previous checkpoint", owned->shard.value()));
-        ZEF_CO_TRY(co_await load_pieces(executor, store, owned->shard, part.pieces, load_piece));
-        if (auto loaded = load(owned->shard, std::move(part)); !loaded)
-          co_return in_shard(wanted_key, owned->shard, loaded.error());
-      }
+      const auto loaded = co_await load_chain(executor, store, *owned, read, {load, load_piece, load_books});
+      if (!loaded) ZEF_CO_TRY(block(blocked, owned->shard, loaded.error()));
     }
     read.clear();
   }

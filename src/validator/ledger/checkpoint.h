@@ -121,14 +121,14 @@ Task<Result<std::vector<protocol::ShardId>>> publish_checkpoint(Executor& execut
 
 // Reads the checkpoints of these shards, where they have any, and hands over the parts of each, in the order of its
 // chain; the pieces of its history before them, each in a turn of its own. Fails with corrupt, naming the object, if
-// one is missing or damaged, or with what `load` says.
+// one is missing or damaged, or with what `load` says. With `blocked`, damage only adds shards there.
 using LoadPart = std::function<Result<void>(protocol::ShardId shard, Checkpoint::Part part)>;
 using LoadPiece = std::function<Result<void>(protocol::ShardId shard, const Section& piece, Bytes history)>;
 // At last, of each shard whose newest checkpoint lists books.
 using LoadBooks = std::function<void(protocol::ShardId shard, BookList books)>;
 Task<Result<void>> load_checkpoints(Executor& executor, store::ObjectStore& store,
                                     const std::vector<OwnedShard>& shards, LoadPart load, LoadPiece load_piece,
-                                    LoadBooks load_books = {});
+                                    LoadBooks load_books = {}, BlockedShards* blocked = nullptr);
 
 // The lists of books in a checkpoint; none if it was written without.
 Task<Result<BookLists>> read_book_lists(store::ObjectStore& store, std::size_t group, CheckpointName name);

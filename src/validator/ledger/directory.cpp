@@ -72,7 +72,7 @@ Task<> Directory::run() {
 }
 
 void Directory::adopt() {
-  const auto& [entries, workers] = snapshot();
+  const auto& [entries, workers, damaged] = snapshot();
   std::map<WorkerId, int> index;
   for (std::size_t i = 0; i < workers.size(); ++i)
     if (std::holds_alternative<Active>(workers[i].state)) index.emplace(workers[i].worker, static_cast<int>(i));
@@ -87,6 +87,12 @@ const WorkerHead* Directory::owner_of(protocol::ShardId shard) const {
   if (shard.value() >= worker_of_shard_.size()) return nullptr;
   const int index = worker_of_shard_[shard.value()];
   return index < 0 ? nullptr : &snapshot().workers[static_cast<std::size_t>(index)];
+}
+
+const std::string* Directory::damage_of(protocol::ShardId shard) const {
+  const auto& damaged = snapshot().damaged;
+  const auto found = damaged.empty() ? damaged.end() : damaged.find(group_key(group_of(shard)));
+  return found == damaged.end() ? nullptr : &found->second;
 }
 
 const ShardEntry* Directory::entry_of(protocol::ShardId shard) const {

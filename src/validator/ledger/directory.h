@@ -37,6 +37,8 @@ class Directory {
   [[nodiscard]] const WorkerHead* owner_of(protocol::ShardId shard) const;
   // The map's entry, whoever owns it; nullptr before the first refresh.
   [[nodiscard]] const ShardEntry* entry_of(protocol::ShardId shard) const;
+  // What is wrong with the shard's group of the map; nullptr if it is intact.
+  [[nodiscard]] const std::string* damage_of(protocol::ShardId shard) const;
   [[nodiscard]] const MapSnapshot& snapshot() const { return map_.snapshot(); }
   [[nodiscard]] bool known() const { return !snapshot().entries.empty(); }
 

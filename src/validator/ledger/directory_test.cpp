@@ -96,7 +96,7 @@ TEST(DirectoryCost, a_worker_that_is_being_sealed_is_seen_by_some_soon_and_by_al
   head.value.state = Sealing{};
   ASSERT_TRUE(
       validator.executor
-          .run_until(validator.store.put_if_match(head_key(dead), store::content(codec::encode(head.value)), head.tag))
+          .run_until(validator.store.put_if_match(head_key(dead), store::content(encode_head(head.value)), head.tag))
           .has_value());
   validator.executor.advance(seconds(20));
   EXPECT_GE(validator.that_know_of(dead), 1U);

@@ -37,19 +37,4 @@ Task<Result<void>> write_epochs(store::ObjectStore& store, const Network& networ
   co_return Result<void>{};
 }
 
-Task<Result<void>> cast_vote(store::ObjectStore& store, CastVote vote) {
-  const std::string key = ballot_key();
-  for (;;) {
-    ZEF_CO_TRY_ASSIGN(const auto& got, co_await get_object(store, key));
-    ZEF_CO_TRY_ASSIGN(const auto& ballot, got ? decode_object<Ballot>(key, got->bytes) : Ballot());
-    const auto voted = vote(ballot);
-    if (!voted) co_return fail(ErrorKind::refused, voted.error());
-    if (got && *voted == ballot) co_return Result<void>{};
-    const store::Content bytes = encode_object(*voted);
-    auto put = got ? replace_object(store, key, bytes, got->tag) : create_object(store, key, bytes);
-    ZEF_CO_TRY_ASSIGN(const bool written, co_await std::move(put));
-    if (written) co_return Result<void>{};
-  }
-}
-
 }  // namespace zef::ledger

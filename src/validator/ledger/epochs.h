@@ -1,10 +1,8 @@
-// The decisions on epochs (docs/reference/epoch-rules.md) and the validator's own votes for the next one, in its store. An epoch is there
+// The decisions on epochs (docs/reference/epoch-rules.md), in a validator's store. An epoch is there
 // before anything depends on it: whoever replays records has read it first.
 //
 // Thread rule: that of the store.
 #pragma once
-
-#include <functional>
 
 #include "base/result.h"
 #include "base/task.h"
@@ -22,9 +20,5 @@ Task<Result<void>> keep_epochs(store::ObjectStore& store, const protocol::Networ
 
 // All that the network knows, into a new store.
 Task<Result<void>> write_epochs(store::ObjectStore& store, const protocol::Network& network);
-
-// Changes the ballot by compare-and-set, before the vote may leave. What `vote` refuses is `refused`.
-using CastVote = std::function<std::expected<protocol::Ballot, std::string>(protocol::Ballot)>;
-Task<Result<void>> cast_vote(store::ObjectStore& store, CastVote vote);
 
 }  // namespace zef::ledger

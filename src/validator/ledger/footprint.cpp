@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "ledger/objects.h"
+#include "ledger/rollback.h"
 
 namespace zef::ledger {
 namespace {
@@ -67,6 +68,14 @@ Result<void> check_entry_follows(const Footprint& footprint, protocol::ShardId s
   return rolled_back(
       group_key(group_of(shard)),
       fmt::format("lacks this process's ownership of shard {} at shard epoch {}", shard.value(), known->second));
+}
+
+Task<bool> anchor_covers(Executor& executor, store::ObjectStore& store, const Footprint& footprint) {
+  const auto read = co_await both(&executor, read_owners(store), read_watermark(store, footprint.worker));
+  if (!read || read->second.value.slots < footprint.slots) co_return false;
+  for (const auto& [shard, epoch] : footprint.epochs)
+    if (read->first.value.shards[shard.value()].epoch < epoch) co_return false;
+  co_return (co_await check_not_rolled_back(executor, store)).has_value();
 }
 
 }  // namespace zef::ledger

@@ -2,7 +2,7 @@
 // stored form that not all of them read is written only once all do (docs/reference/compatibility.md, "During an upgrade").
 //
 // A worker says what it reads before it owns anything. When every owner of a shard has said so for a while, the store's
-// format is raised, for ever. New stores begin with the newest one.
+// format is raised, for ever.
 //
 // Thread rule: that of the store.
 #pragma once
@@ -22,8 +22,11 @@ enum class StoreFormat : std::uint32_t {
   epochs =
       3,  // accounts may be in several epochs (docs/reference/epoch-rules.md), and votes have their owners' signatures
   revised_rules = 4,  // shards log shard::RulesRevised, and the records and effects that depend on it
+  anchored = 5,       // the store has an anchor (ledger/anchor.h); only upgrade_store raises a store to it
 };
-inline constexpr StoreFormat newest_format = StoreFormat::revised_rules;
+inline constexpr StoreFormat newest_format = StoreFormat::anchored;
+// Of new stores, and the highest to which workers raise a store themselves.
+inline constexpr StoreFormat default_format = StoreFormat::revised_rules;
 
 // What a worker says of itself.
 struct WorkerFormat {
@@ -33,9 +36,10 @@ struct WorkerFormat {
   static constexpr auto fields = codec::fields<&WorkerFormat::reads, &WorkerFormat::began>;
 };
 
+// An anchor implies format 5 where `format` is damaged, lost or below the default.
 Task<Result<StoreFormat>> read_format(store::ObjectStore& store);
-// To this format at least. Idempotent.
-Task<Result<void>> raise_format(store::ObjectStore& store, StoreFormat to = newest_format);
+// To this format at least. Format 5 also replaces a damaged object. Idempotent.
+Task<Result<void>> raise_format(store::ObjectStore& store, StoreFormat to = default_format);
 
 // Says what this worker reads; the store's format at this moment.
 Task<Result<StoreFormat>> declare_format(store::ObjectStore& store, WorkerId self);

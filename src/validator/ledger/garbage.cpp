@@ -27,6 +27,7 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/parallel.h"
+#include "ledger/anchor.h"
 #include "ledger/checkpoint.h"
 #include "ledger/formats.h"
 #include "ledger/ownership.h"
@@ -55,7 +56,7 @@ std::optional<CheckpointName> name_in(std::string_view key) {
 // Reports a damaged object. What depends on it is kept, and the pass continues with the rest.
 template <class T>
 bool skips_damage(const Result<T>& step) {
-  if (step || step.error().kind != ErrorKind::corrupt || mutant("damage_stops_collection")) return false;
+  if (step || !is_damage(step.error()) || mutant("damage_stops_collection")) return false;
   log::warning("ledger", "garbage collection skips a damaged object: {}", step.error().message);
   return true;
 }
@@ -110,16 +111,25 @@ bool GarbageCollector::old_enough(const std::string& key) {
 }
 
 Task<Result<void>> GarbageCollector::read_view() {
+  ZEF_CO_TRY_ASSIGN(const auto& owners, co_await read_owners(parts_.store));  // A1: before the map
   for (std::size_t group = 0; group < group_count; ++group) {
-    ZEF_CO_TRY_ASSIGN(auto& got, co_await read_group_unless(parts_.store, group, groups_[group].tag));
-    if (!got) continue;
-    groups_[group] = std::move(*got);
-    needed_from_.clear();  // also if a later group cannot be read
+    auto got = co_await read_group_unless(parts_.store, group, groups_[group].tag);
+    unreliable_[group] = skips_damage(got);
+    if (unreliable_[group]) continue;
+    if (!got) co_return std::unexpected(std::move(got.error()));
+    if (*got) {
+      groups_[group] = std::move(**got);
+      needed_from_.clear();  // also if a later group cannot be read
+    }
+    for (std::size_t i = 0; i < group_size && !unreliable_[group] && !mutant("collect_by_stale_map"); ++i)
+      unreliable_[group] =
+          skips_damage(check_follows(owners.value, shard_in(group, i), groups_[group].value.entries[i]));
   }
   if (!needed_from_.empty()) co_return Result<void>{};
   for (const auto& group : groups_) {
     for (const ShardEntry& entry : group.value.entries) {
       for (const LineageEntry& line : entry.lineage) {
+        if (line.empty()) continue;
         const auto [at, added] = needed_from_.emplace(line.worker, line.from);
         if (!added) at->second = std::min(at->second, line.from);
       }
@@ -147,7 +157,7 @@ Task<Result<std::vector<GarbageCollector::SealedLog>>> GarbageCollector::sealed_
 Task<Result<void>> GarbageCollector::collect(Slot confirmed) {
   ZEF_CO_TRY_ASSIGN(const auto& sealed, co_await sealed_logs());  // before the map
   ZEF_CO_TRY(co_await read_view());
-  all_logs_ = groups_.front().value.entries.front().owner == parts_.self;
+  all_logs_ = !unreliable_[0] && groups_.front().value.entries.front().owner == parts_.self;
   ZEF_CO_TRY(co_await look_at_formats());
 
   const auto own = needed_from_.find(parts_.self);
@@ -170,7 +180,7 @@ Task<Result<void>> GarbageCollector::collect(Slot confirmed) {
   for (std::size_t group = 0; group < group_count; ++group) {
     const Versioned<ShardGroup>& now = groups_[group];
     Swept& swept = swept_[group];
-    if (now.value.entries.front().owner != parts_.self) {
+    if (unreliable_[group] || now.value.entries.front().owner != parts_.self) {
       swept = {};
       continue;
     }
@@ -212,6 +222,7 @@ Task<Result<void>> GarbageCollector::delete_probes() {
 }
 
 Task<Result<void>> GarbageCollector::trim(WorkerId worker, Slot garbage_end, std::optional<Slot> sealed_at) {
+  if (unreliable_.any()) co_return Result<void>{};  // the right version of that group may need any slot
   const Slot ripe = std::min(old_enough(worker, garbage_end), garbage_end);
   const bool whole_log = sealed_at && ripe == *sealed_at;
   const Slot end = whole_log ? ripe : ripe - ripe % archive_slots;
@@ -228,6 +239,10 @@ Task<Result<void>> GarbageCollector::trim(WorkerId worker, Slot garbage_end, std
       ++metrics_.archives;
     }
     head.value.trim = end;
+    for (std::size_t group = 0; group < group_count; ++group) {
+      head.value.trim_revisions[group] = groups_[group].value.revision;
+      if (groups_[group].value.version == anchored_map_version) head.value.version = anchored_head_version;
+    }
     ZEF_CO_TRY_ASSIGN(const bool raised, co_await replace_head(parts_.store, parts_.rng, std::move(head)));
     if (!raised) co_return Result<void>{};  // somebody else's turn; see next time
   }
@@ -266,15 +281,15 @@ Task<Result<bool>> GarbageCollector::needs_archives(WorkerId worker) {
 }
 
 Task<Result<void>> GarbageCollector::look_at_formats() {
-  if (newest_format_) co_return Result<void>{};
+  if (format_raised_) co_return Result<void>{};
   ZEF_CO_TRY_ASSIGN(const auto& format, co_await read_format(parts_.store));
   has_books_ = format >= StoreFormat::books;
-  newest_format_ = format == newest_format;
-  if (newest_format_) co_return Result<void>{};
+  format_raised_ = format >= default_format;
+  if (format_raised_) co_return Result<void>{};
   // G3: an earlier release may have run between two short lives, and may run again.
   if (noted_ && mutant("short_life_raises_format")) co_return co_await raise_format(parts_.store);
-  if (noted_) co_return Result<void>{};
-  std::uint32_t all_read = static_cast<std::uint32_t>(newest_format);
+  if (noted_ || unreliable_.any()) co_return Result<void>{};
+  std::uint32_t all_read = static_cast<std::uint32_t>(default_format);
   std::set<WorkerId> owners;
   for (const auto& group : groups_)
     for (const ShardEntry& entry : group.value.entries) owners.insert(entry.owner);

@@ -10,6 +10,7 @@
 #pragma once
 
 #include <array>
+#include <bitset>
 #include <deque>
 #include <map>
 #include <set>
@@ -75,6 +76,7 @@ class GarbageCollector {
   Duration grace_;
   // Our map of one moment.
   std::vector<Versioned<ShardGroup>> groups_{group_count};
+  std::bitset<group_count> unreliable_;  // damaged, or older than the anchor
   std::array<Swept, group_count> swept_;
   std::map<WorkerId, Slot> needed_from_;  // lowest slot that any lineage covers
   bool all_logs_ = false;                 // the first shard of all was ours in the last pass
@@ -84,7 +86,7 @@ class GarbageCollector {
   std::optional<Sightings> noted_;  // during a pass with notes, in the place of the two maps above
   bool logs_left_ = false;          // that pass did not reach all sealed logs
   bool has_books_ = false;
-  bool newest_format_ = false;
+  bool format_raised_ = false;
   std::optional<MonotonicTime> all_read_it_since_;
   Metrics metrics_;
 };

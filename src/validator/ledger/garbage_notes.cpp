@@ -42,8 +42,7 @@ Task<Result<void>> write_garbage_notes(store::ObjectStore& store, Rng& rng, Garb
                                        std::optional<store::Tag> tag) {
   notes.nonce = random_id<decltype(notes.nonce)>(rng);
   const store::Content bytes = encode_object(notes);
-  auto put =
-      tag ? replace_object(store, garbage_notes_key, bytes, *tag) : create_object(store, garbage_notes_key, bytes);
+  auto put = tag ? write_object(store, garbage_notes_key, bytes, *tag) : create_object(store, garbage_notes_key, bytes);
   ZEF_CO_TRY(co_await std::move(put));
   co_return Result<void>{};
 }

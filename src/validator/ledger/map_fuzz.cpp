@@ -3,8 +3,9 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "ledger/anchor.h"
 #include "ledger/garbage_notes.h"
-#include "ledger/shard_map.h"
+#include "ledger/objects.h"
 
 namespace {
 
@@ -22,5 +23,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   check<zef::ledger::WorkerHead>(bytes);
   check<zef::ledger::StoreIdentity>(bytes);
   check<zef::ledger::GarbageNotes>(bytes);
+  check<zef::ledger::Owners>(bytes);
+  check<zef::ledger::Watermark>(bytes);
+  (void)zef::ledger::decode_owners(bytes);
+  if (const auto group = zef::ledger::decode_group(0, bytes))
+    if (!zef::ledger::decode_group(0, zef::ledger::encode_group(*group))) std::abort();
+  if (const auto head = zef::ledger::decode_head({}, bytes))
+    if (!zef::ledger::decode_head({}, zef::ledger::encode_head(*head))) std::abort();
   return 0;
 }

@@ -12,6 +12,7 @@
 #include "base/parallel.h"
 #include "base/result.h"
 #include "base/task.h"
+#include "ledger/blocked.h"
 #include "ledger/read_ahead.h"
 #include "ledger/segment.h"
 #include "ledger/shard_map.h"
@@ -21,6 +22,8 @@ namespace zef::ledger {
 
 // Advises restoring the object only if no older version of it can hide a vote.
 [[nodiscard]] std::unexpected<Error> corrupt_object(std::string_view key, std::string_view what);
+// For an object that is older than other objects prove it to be.
+[[nodiscard]] std::unexpected<Error> stale_object(std::string_view key, std::string_view what);
 
 [[nodiscard]] inline std::unexpected<Error> store_error(std::string_view key, store::StoreError error) {
   Error out = store::to_error(std::move(error));
@@ -44,7 +47,11 @@ template <class T>
 Task<Result<std::optional<store::Object>>> get_object(store::ObjectStore& store, std::string key,
                                                       std::optional<store::Range> range = std::nullopt);
 Task<Result<bool>> create_object(store::ObjectStore& store, std::string key, store::Content bytes);
-Task<Result<bool>> replace_object(store::ObjectStore& store, std::string key, store::Content bytes, store::Tag tag);
+// Replaces the version `tag`, or creates the object if there is no tag. write_version returns the new tag.
+Task<Result<bool>> write_object(store::ObjectStore& store, std::string key, store::Content bytes,
+                                std::optional<store::Tag> tag);
+Task<Result<std::optional<store::Tag>>> write_version(store::ObjectStore& store, std::string key, store::Content bytes,
+                                                      std::optional<store::Tag> tag);
 Task<Result<std::vector<std::string>>> list_objects(store::ObjectStore& store, std::string prefix, std::string after,
                                                     std::size_t limit);
 
@@ -69,6 +76,9 @@ struct Versioned {
   store::Tag tag;
 };
 
+[[nodiscard]] Bytes encode_group(const ShardGroup& group);
+[[nodiscard]] Bytes encode_head(const WorkerHead& head);
+
 // A group of the map, with the shape that every change keeps: 64 entries, an owner's open lineage entry last, epochs
 // ascending. not_found: the store was never initialised.
 [[nodiscard]] Result<ShardGroup> decode_group(std::size_t group, ByteView bytes);
@@ -78,12 +88,15 @@ Task<Result<Versioned<ShardGroup>>> read_group(store::ObjectStore& store, std::s
 Task<Result<std::optional<Versioned<ShardGroup>>>> read_group_unless(store::ObjectStore& store, std::size_t group,
                                                                      store::Tag known);
 
-// Compare-and-set of a group, under a new nonce. False: the group has changed.
-Task<Result<bool>> replace_group(store::ObjectStore& store, Rng& rng, ShardGroup& next, store::Tag tag);
+// Compare-and-set of a group, under a new nonce and revision. Gives new ranges their ids. False: the group has changed.
+Task<Result<bool>> replace_group(store::ObjectStore& store, Rng& rng, ShardGroup& next, std::optional<store::Tag> tag);
 
 // A worker's head. Every owner in the map has one: it is made before the map names its worker, and stays.
 [[nodiscard]] Result<WorkerHead> decode_head(const WorkerId& worker, ByteView bytes);
 Task<Result<Versioned<WorkerHead>>> read_head(store::ObjectStore& store, WorkerId worker);
+
+// Stands in for a damaged or lost head: Sealing, with nothing trimmed.
+[[nodiscard]] WorkerHead substitute_head(const WorkerId& worker);
 
 // Compare-and-set of a head, under a new nonce. False: the head has changed.
 Task<Result<bool>> replace_head(store::ObjectStore& store, Rng& rng, Versioned<WorkerHead> head);
@@ -135,6 +148,32 @@ Task<Result<Bytes>> next_existing(Executor& executor, store::ObjectStore& store,
 template <class T>
 Task<> await_into(Task<T> task, std::optional<T>& out) {
   out.emplace(co_await std::move(task));
+}
+
+// Moves an error about a damaged object into the inner result.
+template <class T>
+Task<Result<Result<T>>> allowing_damage(Task<Result<T>> task) {
+  Result<T> result = co_await std::move(task);
+  if (!result && !is_damage(result.error())) co_return Result<Result<T>>(std::unexpect, std::move(result.error()));
+  co_return Result<Result<T>>(std::in_place, std::move(result));
+}
+
+// Runs two flows concurrently, or in turn without an executor. Returns both values, or the first flow's error first.
+template <class A, class B>
+Task<Result<std::pair<A, B>>> both(Executor* executor, Task<Result<A>> first, Task<Result<B>> second) {
+  std::optional<Result<A>> a;
+  std::optional<Result<B>> b;
+  const auto run = [&](std::size_t i) {
+    return i == 0 ? await_into(std::move(first), a) : await_into(std::move(second), b);
+  };
+  if (executor != nullptr) {
+    co_await in_parallel(*executor, 2, 2, run);
+  } else {
+    co_await run(0);
+    co_await run(1);
+  }
+  if (!*a || !*b) co_return std::unexpected(*a ? b->error() : a->error());
+  co_return std::pair(std::move(**a), std::move(**b));
 }
 
 // Runs all `count` flows to their end, `width` at a time. Returns their values in order, or the error of the lowest index.

@@ -65,8 +65,8 @@ void give_entry(ShardEntry& entry, const WorkerId& next_owner, Slot closed_at, S
   if (entry.owner != WorkerId{}) {
     LineageEntry& open = entry.lineage.back();
     ZEF_CHECK(open.worker == entry.owner && !open.to);  // decode_group has checked it
-    open.to = closed_at;
-    if (open.from >= closed_at) entry.lineage.pop_back();  // its owner wrote nothing
+    open.to = std::max(open.from, closed_at);
+    if (open.empty() && (open.id == 0 || mutant("empty_range_dropped"))) entry.lineage.pop_back();
   }
   entry.owner = next_owner;
   ++entry.epoch;
@@ -99,7 +99,8 @@ Task<Result<std::vector<OwnedShard>>> rescue(Executor& executor, store::ObjectSt
   if (!at) co_return std::unexpected(at.error());
   std::vector<protocol::ShardId> all;
   for (std::uint16_t i = 0; i < protocol::shard_count; ++i) all.emplace_back(i);
-  ZEF_CO_TRY_ASSIGN(const auto& entries, co_await read_entries(executor, store, std::move(all)));
+  BlockedShards unreadable;  // they stay with the victim until their group is repaired
+  ZEF_CO_TRY_ASSIGN(const auto& entries, co_await read_entries(executor, store, std::move(all), &unreadable));
   std::vector<OwnerChange> changes;
   std::vector<WorkerId> heirs;
   for (const auto& [shard, entry] : entries) {
@@ -108,13 +109,14 @@ Task<Result<std::vector<OwnedShard>>> rescue(Executor& executor, store::ObjectSt
     changes.push_back({shard, victim, entry.epoch, next, *at});
     if (std::ranges::find(heirs, next) == heirs.end()) heirs.push_back(next);
   }
-  const auto read = [&](std::size_t i) { return read_head_patiently(&executor, store, heirs[i]); };
+  const auto read = [&](std::size_t i) { return allowing_damage(read_head_patiently(&executor, store, heirs[i])); };
   ZEF_CO_TRY_ASSIGN(const auto& heads,
-                    co_await gather<Versioned<WorkerHead>>(executor, heirs.size(), requests_in_flight, read));
+                    co_await gather<Result<Versioned<WorkerHead>>>(executor, heirs.size(), requests_in_flight, read));
   // What an heir has deleted cannot hold records of an epoch that is to come. One that was sealed meanwhile gets none.
   std::map<WorkerId, Slot> first_slots;
   for (const auto& head : heads)
-    if (std::holds_alternative<Active>(head.value.state)) first_slots.emplace(head.value.worker, head.value.trim);
+    if (head && std::holds_alternative<Active>(head->value.state))
+      first_slots.emplace(head->value.worker, head->value.trim);
   std::erase_if(changes, [&](const OwnerChange& change) { return !first_slots.contains(change.next_owner); });
   for (OwnerChange& change : changes) change.from = first_slots.at(change.next_owner);
   ZEF_CO_TRY_ASSIGN(auto& changed, co_await change_owners(executor, store, rng, std::move(changes)));
@@ -125,17 +127,20 @@ Task<Result<std::vector<OwnedShard>>> rescue(Executor& executor, store::ObjectSt
 }
 
 Task<Result<std::vector<OwnedShard>>> read_entries(Executor& executor, store::ObjectStore& store,
-                                                   std::vector<protocol::ShardId> shards) {
+                                                   std::vector<protocol::ShardId> shards, BlockedShards* blocked) {
   std::set<std::size_t> wanted;
   for (const protocol::ShardId shard : shards) wanted.insert(group_of(shard));
   const std::vector<std::size_t> order(wanted.begin(), wanted.end());
-  const auto read = [&](std::size_t i) { return read_group_patiently(&executor, store, order[i]); };
+  const auto read = [&](std::size_t i) { return allowing_damage(read_group_patiently(&executor, store, order[i])); };
   ZEF_CO_TRY_ASSIGN(const auto& groups,
-                    co_await gather<Versioned<ShardGroup>>(executor, order.size(), requests_in_flight, read));
+                    co_await gather<Result<Versioned<ShardGroup>>>(executor, order.size(), requests_in_flight, read));
   std::vector<OwnedShard> out;
   for (const protocol::ShardId shard : shards) {
     const auto at = static_cast<std::size_t>(std::ranges::find(order, group_of(shard)) - order.begin());
-    out.push_back({shard, groups[at].value.entries[shard.value() % group_size]});
+    if (groups[at])
+      out.push_back({shard, groups[at]->value.entries[shard.value() % group_size]});
+    else
+      ZEF_CO_TRY(block(blocked, shard, groups[at].error()));
   }
   co_return out;
 }

@@ -43,9 +43,10 @@ using ChooseOwner = std::function<WorkerId(protocol::ShardId shard)>;
 Task<Result<std::vector<OwnedShard>>> rescue(Executor& executor, store::ObjectStore& store, Rng& rng, WorkerId rescuer,
                                              WorkerId victim, ChooseOwner choose);
 
-// The entries of these shards as they stand now, in their order.
+// The entries of these shards as they stand now, in their order. With `blocked`, those of a damaged group are left out.
 Task<Result<std::vector<OwnedShard>>> read_entries(Executor& executor, store::ObjectStore& store,
-                                                   std::vector<protocol::ShardId> shards);
+                                                   std::vector<protocol::ShardId> shards,
+                                                   BlockedShards* blocked = nullptr);
 
 // The ids of all workers that ever were: their heads stay for ever. Some LISTs for each worker that lives, one for some
 // hundred that do not.

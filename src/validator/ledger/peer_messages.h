@@ -98,6 +98,16 @@ struct LookAtMap {  // -> CommandAnswer
   static constexpr auto fields = codec::fields<>;
 };
 
+// To a worker that cannot learn from the store that it was sealed: stop at once.
+struct Fence {  // no response
+  WorkerId worker;
+  static constexpr auto fields = codec::fields<&Fence::worker>;
+};
+// Scrub now, and repair what is damaged. The response does not wait for that.
+struct Scrub {  // -> CommandAnswer
+  static constexpr auto fields = codec::fields<>;
+};
+
 // ---- reports
 
 struct AskReport {  // -> Report
@@ -175,6 +185,7 @@ inline constexpr const char* store = "store";
 inline constexpr const char* signer = "signer";
 inline constexpr const char* lost_votes = "lost_votes";
 inline constexpr const char* publication = "publication";
+inline constexpr const char* damage = "damage";  // to stored objects; the shards that do not need them are served
 }  // namespace cause
 struct Fault {
   std::string cause;
@@ -191,8 +202,8 @@ struct Health {
       codec::fields<&Health::worker, &Health::clock_ms, &Health::leader_silent_ms, &Health::faults>;
 };
 
-using PeerRequest =
-    std::variant<DeliverEffects, Give, Take, HandedOver, AskReport, Retire, LookAtMap, AskStore, AskHealth>;
+using PeerRequest = std::variant<DeliverEffects, Give, Take, HandedOver, AskReport, Retire, LookAtMap, AskStore,
+                                 AskHealth, Scrub, Fence>;
 
 // Decodes the response to a call.
 template <class Answer>

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/log.h"
 #include "base/mutant.h"
 #include "ledger/follow.h"
 #include "ledger/objects.h"
@@ -38,10 +39,12 @@ struct Span {
   std::vector<WaitingRecord> waiting;
   bool read_to_end = false;
   bool handed_off = false;  // its last record says so: it was closed by a move, and its log may go on
+  bool open = false;        // its end is ReplayOptions::open_ends
+  [[nodiscard]] bool ends_with_seal_at(Slot slot) const { return line.to == slot && !handed_off && !open; }
 };
 
 struct ShardReplay {
-  protocol::ShardId shard;
+  OwnedShard owned;
   std::vector<Span> spans;
   std::size_t current = 0;  // the first span that is not read to its end
 };
@@ -49,47 +52,58 @@ struct ShardReplay {
 // One log, with the spans that lie in it.
 struct LogReplay {
   WorkerId worker;
-  Slot from = 0;
   Slot to = 0;
   std::unordered_map<std::uint16_t, std::vector<std::pair<std::size_t, std::size_t>>> spans;  // shard -> (replay, span)
 };
 
 class Replay {
  public:
-  Replay(std::vector<OwnedShard> shards, ReplayRecord deliver);
+  Replay(std::vector<OwnedShard> shards, ReplayRecord deliver, const ReplayOptions& options);
 
   Task<Result<std::uint64_t>> run(Executor& executor, store::ObjectStore& store);
 
  private:
   void sort_logs();
   Task<Result<void>> read_log(Executor& executor, store::ObjectStore& store, const LogReplay& log);
+  Task<Result<void>> read_slots(Executor& executor, store::ObjectStore& store, const LogReplay& log,
+                                const WorkerHead& head, Slot& slot);
+  // The log's spans of the shards that are not blocked.
+  [[nodiscard]] std::vector<std::pair<const OwnedShard*, Span*>> spans_in(const LogReplay& log);
+  [[nodiscard]] bool is_blocked(protocol::ShardId shard) const {
+    return blocked_ != nullptr && blocked_->contains(shard);
+  }
   Result<void> take_segment(const LogReplay& log, Segment segment);
   Result<void> end_log(const LogReplay& log);
-  [[nodiscard]] bool ends_by_moves(const LogReplay& log) const;
+  [[nodiscard]] bool needs_seal(const LogReplay& log);
   Result<void> hand_over(protocol::ShardId shard, const ReadPlace& place, ByteView body);
 
   std::vector<ShardReplay> shards_;
   std::vector<LogReplay> logs_;
   ReplayRecord deliver_;
+  BlockedShards* blocked_;
   std::uint64_t count_ = 0;
 };
 
-Replay::Replay(std::vector<OwnedShard> shards, ReplayRecord deliver) : deliver_(std::move(deliver)) {
+Replay::Replay(std::vector<OwnedShard> shards, ReplayRecord deliver, const ReplayOptions& options)
+    : deliver_(std::move(deliver)), blocked_(options.blocked) {
   std::map<WorkerId, std::size_t> log_of;
   for (OwnedShard& owned : shards) {
-    ShardReplay replay{owned.shard, {}, 0};
-    for (LineageEntry& line : owned.entry.lineage) {
-      if (!line.to) continue;
+    ShardReplay replay;
+    for (LineageEntry line : owned.entry.lineage) {
+      const bool open = !line.to;
+      if (const auto end = options.open_ends.find(line.worker); open && end != options.open_ends.end())
+        line.to = std::max(line.from, end->second);
+      if (!line.to || line.empty()) continue;
       const auto [at, added] = log_of.emplace(line.worker, logs_.size());
-      if (added) logs_.push_back({line.worker, line.from, *line.to, {}});
+      if (added) logs_.push_back({line.worker, *line.to, {}});
       LogReplay& log = logs_[at->second];
-      log.from = std::min(log.from, line.from);
       log.to = std::max(log.to, *line.to);
       log.spans[owned.shard.value()].emplace_back(shards_.size(), replay.spans.size());
       const auto& checkpoint = owned.entry.checkpoint;
       const bool cut = checkpoint && checkpoint->epoch == line.epoch && checkpoint->slot == line.from;
-      replay.spans.push_back({line, cut ? checkpoint->record : 0, {}, false});
+      replay.spans.push_back({.line = line, .first_record = cut ? checkpoint->record : 0, .open = open});
     }
+    replay.owned = std::move(owned);
     shards_.push_back(std::move(replay));
   }
   sort_logs();
@@ -125,10 +139,11 @@ void Replay::sort_logs() {
 }
 
 Result<void> Replay::hand_over(protocol::ShardId shard, const ReadPlace& place, ByteView body) {
-  auto done = deliver_(shard, place, body);
-  if (!done)
-    return fail(done.error().kind, fmt::format("{}, record {}: {}", slot_key(place.worker, place.slot), place.index,
-                                               done.error().message));
+  if (is_blocked(shard)) return {};
+  if (const auto done = deliver_(shard, place, body); !done)
+    return block(blocked_, shard,
+                 {done.error().kind, fmt::format("{}, record {}: {}", slot_key(place.worker, place.slot), place.index,
+                                                 done.error().message)});
   ++count_;
   return {};
 }
@@ -150,21 +165,25 @@ Result<void> Replay::take_segment(const LogReplay& log, Segment segment) {
       if (span_index > shard.current)
         span.waiting.push_back({place, std::move(record.body)});
       else
-        ZEF_TRY(hand_over(shard.shard, place, record.body));
+        ZEF_TRY(hand_over(shard.owned.shard, place, record.body));
       break;
     }
   }
   return {};
 }
 
-// Whether all that is wanted of this log's end was closed by moves: then no SEAL need be there.
-bool Replay::ends_by_moves(const LogReplay& log) const {
+std::vector<std::pair<const OwnedShard*, Span*>> Replay::spans_in(const LogReplay& log) {
+  std::vector<std::pair<const OwnedShard*, Span*>> found;
   for (const auto& [shard_value, spans] : log.spans)
-    for (const auto& [shard_index, span_index] : spans) {
-      const Span& span = shards_[shard_index].spans[span_index];
-      if (*span.line.to == log.to && !span.handed_off) return false;
-    }
-  return true;
+    for (const auto& [shard_index, span_index] : spans)
+      if (ShardReplay& shard = shards_[shard_index]; !is_blocked(shard.owned.shard))
+        found.emplace_back(&shard.owned, &shard.spans[span_index]);
+  return found;
+}
+
+bool Replay::needs_seal(const LogReplay& log) {
+  return !mutant("rescue_without_seal") &&
+         std::ranges::any_of(spans_in(log), [&](const auto& one) { return one.second->ends_with_seal_at(log.to); });
 }
 
 // All spans of this log are complete. Moves their shards on, over what was read early too.
@@ -177,7 +196,7 @@ Result<void> Replay::end_log(const LogReplay& log) {
       while (shard.current < shard.spans.size()) {
         Span& span = shard.spans[shard.current];
         for (WaitingRecord& record : std::exchange(span.waiting, {}))
-          ZEF_TRY(hand_over(shard.shard, record.place, record.body));
+          ZEF_TRY(hand_over(shard.owned.shard, record.place, record.body));
         if (!span.read_to_end) break;
         ++shard.current;
       }
@@ -186,29 +205,65 @@ Result<void> Replay::end_log(const LogReplay& log) {
   return {};
 }
 
+// The head vouches for a SEAL that is damaged, which still fences, or lost, which is written again. A segment in its
+// place may hold a vote of a zombie.
+Task<Result<void>> check_seal(store::ObjectStore& store, const WorkerHead& head, Slot slot) {
+  const std::string key = slot_key(head.worker, slot);
+  const bool vouched = head.state == decltype(head.state)(Sealed{slot}) && !mutant("lost_seal_stays");
+  for (;;) {
+    ZEF_CO_TRY_ASSIGN(const auto& got, co_await get_object(store, key));
+    if (got) {
+      const auto decoded = decode_slot_of(head.worker, slot, got->bytes);
+      if (decoded && std::holds_alternative<Segment>(*decoded))
+        co_return corrupt_object(key, "the SEAL that ends this WAL is missing");
+      if (!vouched || got->bytes.size() != encode_seal({}).size()) ZEF_CO_TRY(decoded);
+      co_return Result<void>{};
+    }
+    if (!vouched) co_return corrupt_object(key, fmt::format("missing; the WAL extends to slot {}", slot));
+    log::warning("ledger", "{}: the store has lost this SEAL, which is being written again", key);
+    ZEF_CO_TRY(co_await create_object(store, key, store::content(encode_seal({head.worker, {}, slot}))));
+  }
+}
+
+// A damaged slot blocks the shards that need it. Reading continues with the next range that starts after it.
 Task<Result<void>> Replay::read_log(Executor& executor, store::ObjectStore& store, const LogReplay& log) {
-  // Slots below `trim` may be deleted, as no lineage covered them: an entry that begins there was made later, when its
-  // worker was beyond them already, and has no records in them. A late PUT may have brought one back.
-  ZEF_CO_TRY_ASSIGN(const auto& head, co_await read_head_patiently(&executor, store, log.worker));
-  const Slot from = std::max(log.from, head.value.trim);
-  if (from > log.to) co_return Result<void>{};
+  ZEF_CO_TRY_ASSIGN(const auto& read, co_await allowing_damage(read_head_patiently(&executor, store, log.worker)));
+  const WorkerHead head = read ? read->value : substitute_head(log.worker);
+  for (const auto& [owned, span] : spans_in(log)) {
+    const auto first = first_needed_slot(*owned, span->line, head);
+    if (!first) ZEF_CO_TRY(block(blocked_, owned->shard, first.error()));
+    if (first && std::exchange(span->line.from, *first) != *first) span->first_record = 0;
+  }
+  for (Slot unread = 0;;) {
+    Slot slot = log.to + 1;
+    for (const auto& [owned, span] : spans_in(log))
+      if (span->line.from >= unread) slot = std::min(slot, span->line.from);
+    if (slot > log.to) co_return Result<void>{};
+    const auto done = co_await read_slots(executor, store, log, head, slot);
+    if (done || blocked_ == nullptr || !is_damage(done.error())) co_return done;
+    for (const auto& [owned, span] : spans_in(log))
+      if (span->line.from <= slot && (slot < *span->line.to || span->ends_with_seal_at(slot)))
+        ZEF_CO_TRY(block(blocked_, owned->shard, done.error()));
+    unread = slot + 1;
+  }
+}
+
+// Reads from `slot` to the end. After an error, `slot` is the one that failed.
+Task<Result<void>> Replay::read_slots(Executor& executor, store::ObjectStore& store, const LogReplay& log,
+                                      const WorkerHead& head, Slot& slot) {
   ReadAhead slots(
-      executor, store, [worker = log.worker](Slot slot) { return slot_key(worker, slot); }, from, log.to + 1,
+      executor, store, [worker = log.worker](Slot one) { return slot_key(worker, one); }, slot, log.to + 1,
       segments_in_flight);
   std::optional<crypto::Hash> previous;
-  if (from == 0) previous.emplace();
+  if (slot == 0) previous.emplace();
   std::optional<RecordNumber> next_record;
-  if (from == 0) next_record = 0;
+  if (slot == 0) next_record = 0;
   const std::string if_missing = fmt::format("missing; the WAL extends to slot {}", log.to);
-  for (Slot slot = from; slot <= log.to; ++slot) {
-    if (slot == log.to && (ends_by_moves(log) || mutant("rescue_without_seal"))) break;
+  for (; slot < log.to; ++slot) {
     const std::string key = slot_key(log.worker, slot);
     ZEF_CO_TRY_ASSIGN(const auto& bytes, co_await next_existing(executor, store, slots, key, if_missing));
     ZEF_CO_TRY_ASSIGN(auto& decoded, decode_slot_of(log.worker, slot, bytes));
-    const bool seal = std::holds_alternative<Seal>(decoded);
-    if (slot == log.to && !seal) co_return corrupt_object(key, "the SEAL that ends this WAL is missing");
-    if (slot == log.to) break;
-    if (seal)
+    if (std::holds_alternative<Seal>(decoded))
       co_return corrupt_object(key, fmt::format("unexpected SEAL inside the WAL, which extends to slot {}", log.to));
     Segment& segment = std::get<Segment>(decoded);
     if (previous && segment.header.previous != *previous)
@@ -220,7 +275,12 @@ Task<Result<void>> Replay::read_log(Executor& executor, store::ObjectStore& stor
     next_record = segment.header.first_record + segment.header.record_count;
     ZEF_CO_TRY(take_segment(log, std::move(segment)));
   }
-  co_return Result<void>{};
+  if (!needs_seal(log)) co_return Result<void>{};
+  if (const auto last = co_await slots.next(); last && *last)
+    if (const auto decoded = decode_slot_of(log.worker, slot, (*last)->bytes);
+        decoded && std::holds_alternative<Seal>(*decoded))
+      co_return Result<void>{};
+  co_return co_await patiently(&executor, [&] { return check_seal(store, head, slot); });
 }
 
 Task<Result<std::uint64_t>> Replay::run(Executor& executor, store::ObjectStore& store) {
@@ -234,9 +294,21 @@ Task<Result<std::uint64_t>> Replay::run(Executor& executor, store::ObjectStore& 
 
 }  // namespace
 
+// A range starts below `trim` only if it was created after the collector had read the map. Its worker was beyond those
+// slots by then. Before format 5 there are no revisions, and only a checkpoint shows that a range is older.
+Result<Slot> first_needed_slot(const OwnedShard& owned, const LineageEntry& range, const WorkerHead& head) {
+  if (range.from >= head.trim) return range.from;
+  const std::uint64_t collected_at = head.trim_revisions[group_of(owned.shard)];
+  const bool cut = owned.entry.checkpoint && owned.entry.checkpoint->epoch == range.epoch;
+  if ((collected_at == 0 ? !cut : range.revision > collected_at) || mutant("replay_skips_trimmed")) return head.trim;
+  return stale_object(group_key(group_of(owned.shard)),
+                      fmt::format("shard {} needs {}, which a later checkpoint has replaced", owned.shard.value(),
+                                  slot_key(range.worker, range.from)));
+}
+
 Task<Result<std::uint64_t>> replay_lineage(Executor& executor, store::ObjectStore& store,
-                                           std::vector<OwnedShard> shards, ReplayRecord replay) {
-  Replay run(std::move(shards), std::move(replay));
+                                           std::vector<OwnedShard> shards, ReplayRecord replay, ReplayOptions options) {
+  Replay run(std::move(shards), std::move(replay), options);
   co_return co_await run.run(executor, store);
 }
 

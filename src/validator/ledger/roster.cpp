@@ -26,8 +26,8 @@ Task<Result<void>> try_join_roster(Executor& executor, store::ObjectStore& store
   if (ids.size() == roster_size_max) ids.erase(ids.begin());
   ids.push_back(worker);
   const store::Content bytes = encode_object(ids);
-  auto put = got ? replace_object(store, roster_key, bytes, got->tag) : create_object(store, roster_key, bytes);
-  ZEF_CO_TRY_ASSIGN(const bool written, co_await std::move(put));
+  ZEF_CO_TRY_ASSIGN(const bool written,
+                    co_await write_object(store, roster_key, bytes, got ? std::optional(got->tag) : std::nullopt));
   if (written) co_return Result<void>{};
   co_await sleep_for(executor, std::chrono::milliseconds(rng.below(roster_jitter_ms_max)));
   co_return fail(ErrorKind::unavailable, "roster: other workers keep changing it");

@@ -3,16 +3,24 @@
 // no slot that a probe has seen can vanish. find_seal puts a SEAL only at a slot below which it has seen every slot
 // taken, and a SEAL is never deleted: the victim's own put_if_absent at k finds it and fences
 // (WorkerLog::settle_exists), so slot k is never confirmed, nor any after it.
+//
+// A slot that is known to have been confirmed counts as taken, even if the store has lost it. The SEAL goes beyond the
+// hole, and replay blocks the shards that need the slot until it is restored.
 #include "ledger/seal.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <charconv>
 #include <limits>
 #include <optional>
+#include <ranges>
 #include <utility>
 
+#include "base/log.h"
 #include "base/mutant.h"
+#include "ledger/anchor.h"
+#include "ledger/checksummed.h"
 #include "ledger/objects.h"
 #include "ledger/read_ahead.h"
 
@@ -53,37 +61,43 @@ Task<Slot> skip_segments(Executor& executor, store::ObjectStore& store, WorkerId
   }
 }
 
-// Slot `free` is not taken. If one so far behind it is that its worker must have seen `free` in the store, the store
-// has lost an object, and with it votes that clients have seen: nobody may go on from there.
-Task<Result<void>> check_nothing_is_lost(Sealer sealer, WorkerId victim, Slot free) {
+// The slots that segments beyond `slot` prove to have been confirmed; at least `slot`.
+Task<Result<Slot>> confirmed_beyond(Sealer sealer, WorkerId victim, Slot slot) {
   const std::string prefix = folder_of(slot_key(victim, 0));
-  ZEF_CO_TRY_ASSIGN(const auto& behind,
-                    co_await list_objects(sealer.store, prefix, slot_key(victim, free + slots_in_flight_max - 1), 1));
-  if (behind.empty()) co_return Result<void>{};
-  // Its worker may live after all, and have written both since `free` was looked for.
-  const auto now = co_await sealer.store.get(slot_key(victim, free));
-  if (!now) co_return store_error(prefix, now.error());
-  if (*now) co_return Result<void>{};
-  co_return fail(
-      ErrorKind::corrupt,
-      fmt::format(
-          "{} is missing although {} exists: the store has lost part of the WAL. Restore that object, then restart",
-          slot_key(victim, free), behind.front()));
+  ZEF_CO_TRY_ASSIGN(const auto& keys,
+                    co_await list_objects(sealer.store, prefix, slot_key(victim, slot), slots_in_flight_max));
+  // The count only grows from slot to slot, so the last intact header decides.
+  for (const std::string& key : std::views::reverse(keys)) {
+    Slot later = 0;
+    std::from_chars(key.data() + prefix.size(), key.data() + key.size(), later, 16);
+    if (key != slot_key(victim, later)) continue;
+    ZEF_CO_TRY_ASSIGN(const auto& got,
+                      co_await allowing_damage(get_object(sealer.store, key, store::Range{0, slot_header_size})));
+    const ByteView header = got && *got ? ByteView((*got)->bytes) : ByteView();
+    const auto seal = is_seal(header);
+    slot = std::max(slot, seal.value_or(false) ? later : confirmed_before(later, header));
+    if (seal) break;
+  }
+  co_return slot;
+}
+
+// The first slot from `slot` on that may be free or hold a SEAL, and is not known to have been confirmed.
+Task<Result<Slot>> skip_confirmed(Sealer sealer, WorkerId victim, Slot slot, bool reads_ahead) {
+  for (;; reads_ahead = true) {
+    if (reads_ahead && sealer.executor != nullptr)
+      slot = co_await skip_segments(*sealer.executor, sealer.store, victim, slot);
+    ZEF_CO_TRY_ASSIGN(const Slot confirmed,
+                      co_await patiently(sealer.executor, [&] { return confirmed_beyond(sealer, victim, slot); }));
+    if (std::exchange(slot, confirmed) == confirmed) co_return slot;
+  }
 }
 
 // The first slot that holds anyone's SEAL, or is free and gets ours.
 Task<Result<Slot>> find_seal(Sealer sealer, WorkerId victim, Slot from) {
-  Slot slot = from;
-  if (sealer.executor != nullptr) slot = co_await skip_segments(*sealer.executor, sealer.store, victim, from);
+  ZEF_CO_TRY_ASSIGN(Slot slot, co_await skip_confirmed(sealer, victim, from, true));
   if (mutant("takeover_without_seal")) co_return slot;
-  Patience patience(sealer.executor);
-  std::optional<Slot> checked;
-  for (;;) {
+  for (Patience patience(sealer.executor);;) {
     const std::string key = slot_key(victim, slot);
-    if (checked != slot) {
-      ZEF_CO_TRY(co_await patiently(sealer.executor, [&] { return check_nothing_is_lost(sealer, victim, slot); }));
-      checked = slot;
-    }
     // A SEAL of this rescuer at this slot has always the same bytes, so sending it again is harmless.
     const auto put =
         co_await create_object(sealer.store, key, store::content(encode_seal({victim, sealer.rescuer, slot})));
@@ -99,42 +113,94 @@ Task<Result<Slot>> find_seal(Sealer sealer, WorkerId victim, Slot from) {
     const auto* seal = std::get_if<Seal>(&decoded);
     const bool passes = mutant("pass_foreign_seal") && seal && seal->rescuer != sealer.rescuer;
     if (seal && !passes) co_return slot;
-    ++slot;
+    ZEF_CO_TRY_ASSIGN(slot, co_await skip_confirmed(sealer, victim, slot + 1, false));
   }
+}
+
+struct LogState {
+  WorkerHead head;
+  std::optional<store::Tag> tag;
+  Anchored<Watermark> watermark;
+  bool damaged = false;  // `head` is a substitute
+};
+
+// A damaged head can be replaced only if there is a watermark, which is never below the lost `trim`.
+Task<Result<LogState>> read_log_state(Sealer sealer, WorkerId victim) {
+  ZEF_CO_TRY_ASSIGN(auto& read, co_await both(sealer.executor, get_object(sealer.store, head_key(victim)),
+                                              read_watermark(sealer.store, victim)));
+  auto& [got, watermark] = read;
+  auto head = got ? decode_head(victim, got->bytes)
+                  : corrupt_object(head_key(victim), "missing, although the shard map refers to this worker");
+  if (!head && (!watermark.intact || mutant("damaged_head_stays"))) co_return std::unexpected(std::move(head.error()));
+  co_return LogState{head.value_or(substitute_head(victim)), got ? std::optional(got->tag) : std::nullopt,
+                     std::move(watermark), !head};
+}
+
+// Writes the SEAL and closes the watermark. Nothing: the watermark has changed, and may now lie beyond that SEAL.
+Task<Result<std::optional<Slot>>> close_log(Sealer sealer, const LogState& log, Slot known) {
+  const WorkerId victim = log.head.worker;
+  const Watermark& anchored = log.watermark.value;
+  if (!mutant("seal_ignores_watermark")) known = std::max(known, anchored.slots);
+  ZEF_CO_TRY_ASSIGN(const Slot slot, co_await find_seal(sealer, victim, std::max(log.head.trim, known)));
+  if (!log.watermark.tag && log.head.version != anchored_head_version) co_return slot;
+  if (anchored.closed && anchored.slots == slot) co_return slot;
+  ZEF_CO_TRY_ASSIGN(const bool closed, co_await patiently(sealer.executor, [&] {
+                      return write_object(sealer.store, watermark_key(victim),
+                                          encode_checksummed(Watermark{slot, true}), log.watermark.tag);
+                    }));
+  co_return closed ? std::optional(slot) : std::nullopt;
 }
 
 }  // namespace
 
 Task<Result<Slot>> seal_worker(Sealer sealer, WorkerId victim, Slot known) {
-  Patience patience(sealer.executor);
-  for (;;) {
-    Result<bool> step;  // what came of a write that failed is told by reading the head again
-    auto head = co_await read_head(sealer.store, victim);
-    if (!head) {
-      step = std::unexpected(std::move(head.error()));
-    } else if (const auto* sealed = std::get_if<Sealed>(&head->value.state)) {
-      co_return sealed->at;
-    } else if (mutant("rescue_without_seal") && sealer.executor != nullptr) {
-      co_return co_await skip_segments(*sealer.executor, sealer.store, victim, head->value.trim);
-    } else if (std::holds_alternative<Active>(head->value.state)) {
-      head->value.state = Sealing{};
+  for (Patience patience(sealer.executor);;) {
+    ZEF_CO_TRY_ASSIGN(auto& log, co_await patiently(sealer.executor, [&] { return read_log_state(sealer, victim); }));
+    WorkerHead& head = log.head;
+    if (const auto* sealed = std::get_if<Sealed>(&head.state)) co_return sealed->at;
+    if (mutant("rescue_without_seal") && sealer.executor != nullptr)
+      co_return co_await skip_segments(*sealer.executor, sealer.store, victim, head.trim);
+    if (log.damaged) {
+      log::warning("ledger", "{} is damaged or missing, and is being replaced", head_key(victim));
+    } else if (std::holds_alternative<Active>(head.state)) {
+      head.state = Sealing{};
     } else {
-      ZEF_CO_TRY_ASSIGN(const Slot slot, co_await find_seal(sealer, victim, std::max(head->value.trim, known)));
-      head->value.state = Sealed{slot};
+      ZEF_CO_TRY_ASSIGN(const auto slot, co_await close_log(sealer, log, known));
+      if (!slot) continue;
+      head.state = Sealed{*slot};
     }
-    if (head) step = co_await replace_head(sealer.store, sealer.rng, *head);
-    if (step && *step && std::holds_alternative<Sealed>(head->value.state))
-      co_return std::get<Sealed>(head->value.state).at;
-    if (!step) ZEF_CO_TRY(co_await patience.retry(step.error()));
+    head.nonce = random_id<decltype(head.nonce)>(sealer.rng);
+    const auto written =
+        co_await write_object(sealer.store, head_key(victim), store::content(encode_head(head)), log.tag);
+    if (const auto* sealed = std::get_if<Sealed>(&head.state); sealed != nullptr && written.value_or(false))
+      co_return sealed->at;
+    if (!written) ZEF_CO_TRY(co_await patience.retry(written.error()));  // the next read shows its outcome
   }
+}
+
+Task<Result<Slot>> measure_log(Sealer reader, WorkerHead head) {
+  if (const auto* sealed = std::get_if<Sealed>(&head.state)) co_return sealed->at;
+  ZEF_CO_TRY_ASSIGN(const auto& watermark, co_await read_watermark(reader.store, head.worker));
+  co_return co_await skip_confirmed(reader, head.worker, std::max(head.trim, watermark.value.slots), true);
 }
 
 Task<Result<void>> check_active(store::ObjectStore& store, WorkerId self) {
   ZEF_CO_TRY_ASSIGN(auto& got, co_await get_object(store, head_key(self)));
-  if (!got) co_return fail(ErrorKind::fenced, "this worker's head is missing: the store was emptied or replaced");
-  ZEF_CO_TRY_ASSIGN(const auto& head, decode_head(self, got->bytes));
-  if (!std::holds_alternative<Active>(head.state))
+  if (!got)
+    co_return fail(ErrorKind::fenced,
+                   fmt::format("this worker's head is missing: the store was emptied or replaced, or has lost {}",
+                               head_key(self)));
+  const auto head = decode_head(self, got->bytes);
+  if (head && !std::holds_alternative<Active>(head->state))
     co_return fail(ErrorKind::fenced, "another process has sealed this worker's WAL");
+  if (head && head->version != anchored_head_version) co_return Result<void>{};
+  ZEF_CO_TRY_ASSIGN(const auto& watermark, co_await read_watermark(store, self));
+  if (watermark.value.closed && !mutant("closed_watermark_ignored"))
+    co_return fail(ErrorKind::fenced, "another process has closed this worker's watermark");
+  if (!head && watermark.intact)
+    co_return fail(ErrorKind::fenced,
+                   fmt::format("{} is damaged, and this worker's successor will replace it", head_key(self)));
+  ZEF_CO_TRY(head);
   co_return Result<void>{};
 }
 

@@ -15,7 +15,7 @@ namespace zef::ledger {
 namespace {
 
 constexpr std::array<std::uint8_t, 8> segment_magic = {'Z', 'E', 'F', 'L', 'O', 'G', '1', 0};
-constexpr std::uint16_t segment_version = 1;
+constexpr std::uint8_t segment_version = 1;
 constexpr std::uint8_t kind_segment = 1;
 constexpr std::uint8_t kind_seal = 2;
 constexpr std::uint8_t as_it_is = 0;
@@ -28,7 +28,8 @@ constexpr std::size_t segment_compress_from = 4096;
 
 // What follows the magic, up to the CRC.
 struct SlotHeader {
-  std::uint16_t version = segment_version;
+  std::uint8_t version = segment_version;
+  std::uint8_t unconfirmed = 0;
   std::uint8_t kind = kind_segment;
   std::uint8_t compression = as_it_is;
   SegmentHeader segment;
@@ -36,8 +37,9 @@ struct SlotHeader {
   std::uint32_t raw_length = 0;
   crypto::Hash payload_hash;
   static constexpr auto fields =
-      codec::fields<&SlotHeader::version, &SlotHeader::kind, &SlotHeader::compression, &SlotHeader::segment,
-                    &SlotHeader::payload_length, &SlotHeader::raw_length, &SlotHeader::payload_hash>;
+      codec::fields<&SlotHeader::version, &SlotHeader::unconfirmed, &SlotHeader::kind, &SlotHeader::compression,
+                    &SlotHeader::segment, &SlotHeader::payload_length, &SlotHeader::raw_length,
+                    &SlotHeader::payload_hash>;
 };
 
 // `stored` is the payload as it is written: compressed if it is shorter than `raw_length`.
@@ -45,7 +47,8 @@ Bytes encode_slot(std::uint8_t kind, const SegmentHeader& header, ByteView store
   Bytes out;
   out.reserve(slot_header_size + stored.size());
   append(out, segment_magic);
-  codec::encode_into(out, SlotHeader{.kind = kind,
+  codec::encode_into(out, SlotHeader{.unconfirmed = header.unconfirmed,
+                                     .kind = kind,
                                      .compression = stored.size() < raw_length ? zstd : as_it_is,
                                      .segment = header,
                                      .payload_length = static_cast<std::uint32_t>(stored.size()),
@@ -63,7 +66,8 @@ Result<SlotHeader> read_header(ByteView bytes) {
   if (!std::ranges::equal(bytes.first(segment_magic.size()), segment_magic))
     return corrupt("wrong magic number: not a WAL segment");
   codec::Reader reader(bytes.subspan(segment_magic.size(), slot_header_size - segment_magic.size()));
-  const auto header = codec::read<SlotHeader>(reader);
+  auto header = codec::read<SlotHeader>(reader);
+  header.segment.unconfirmed = header.unconfirmed;
   const auto crc = reader.fixed<std::uint32_t>();
   if (header.version != segment_version)
     return corrupt(
@@ -73,6 +77,7 @@ Result<SlotHeader> read_header(ByteView bytes) {
     return corrupt(fmt::format("unknown kind {}", header.kind));
   if (header.compression != as_it_is && header.compression != zstd)
     return corrupt(fmt::format("unknown compression {}", header.compression));
+  if (header.unconfirmed > slots_in_flight_max) return corrupt("too many unconfirmed slots");
   if (header.raw_length > payload_bytes_max)
     return corrupt(fmt::format("payload of {} bytes exceeds the limit", header.raw_length));
   const bool lengths_fit = header.compression == zstd ? header.payload_length < header.raw_length
@@ -146,6 +151,12 @@ Bytes encode_seal(const Seal& seal) {
 Result<bool> is_seal(ByteView beginning) {
   ZEF_TRY_ASSIGN(const auto& header, read_header(beginning));
   return header.kind == kind_seal;
+}
+
+Slot confirmed_before(Slot slot, ByteView beginning) {
+  const auto header = read_header(beginning);
+  const bool recorded = header && header->segment.slot == slot && header->unconfirmed > 0;
+  return slot + 1 - std::min<Slot>(slot + 1, recorded ? header->unconfirmed : slots_in_flight_max);
 }
 
 crypto::Hash segment_hash(ByteView bytes) {

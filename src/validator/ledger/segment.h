@@ -4,7 +4,8 @@
 //
 //   offset size header
 //   0      8    magic "ZEFLOG1\0"
-//   8      2    format version, 1
+//   8      1    format version, 1
+//   9      1    unconfirmed slots when this one was sent, itself included; 0 before store format 5, and in a SEAL
 //   10     1    kind: 1 segment, 2 SEAL
 //   11     1    payload is 0 as it is, 1 zstd-compressed (only where that is shorter)
 //   12     4    number of records (SEAL: 0)
@@ -41,7 +42,8 @@ struct SegmentHeader {
   Slot slot = 0;
   RecordNumber first_record = 0;
   std::uint32_t record_count = 0;
-  crypto::Hash previous;  // hash of the previous segment; zeros for slot 0
+  crypto::Hash previous;         // hash of the previous segment; zeros for slot 0
+  std::uint8_t unconfirmed = 0;  // stored apart from the other fields
   friend bool operator==(const SegmentHeader&, const SegmentHeader&) = default;
   static constexpr auto fields =
       codec::fields<&SegmentHeader::record_count, &SegmentHeader::worker, &SegmentHeader::slot,
@@ -65,6 +67,8 @@ struct Seal {
 
 // Whether a slot holds a SEAL, from its first slot_header_size bytes. Corrupt as above, as far as they tell.
 [[nodiscard]] Result<bool> is_seal(ByteView beginning);
+// How many slots were confirmed, at least, when the segment in `slot` was sent (F3). `beginning` may be damaged.
+[[nodiscard]] Slot confirmed_before(Slot slot, ByteView beginning);
 // What the next segment's header holds as `previous`. Takes encoded segments only.
 [[nodiscard]] crypto::Hash segment_hash(ByteView bytes);
 

@@ -6,6 +6,7 @@
 #include <numeric>
 #include <set>
 
+#include "base/log.h"
 #include "base/parallel.h"
 #include "ledger/objects.h"
 
@@ -66,7 +67,7 @@ Task<Result<void>> initialise_store(store::ObjectStore& store, Rng& rng, const S
   ZEF_CO_TRY(co_await check_identity(store, expected));
   if (format > StoreFormat::places && made) ZEF_CO_TRY(co_await raise_format(store, format));
   for (std::size_t group = 0; group < group_count; ++group) {
-    const store::Content bytes = encode_object(first_group(group, worker_names, rng));
+    const store::Content bytes = store::content(encode_group(first_group(group, worker_names, rng)));
     ZEF_CO_TRY_ASSIGN(const bool created, co_await create_object(store, group_key(group), bytes));
     if (!created) ZEF_CO_TRY(co_await read_group(store, group));
   }
@@ -88,7 +89,8 @@ Task<void> read_one_head(store::ObjectStore& store, WorkerId worker, Result<Work
 std::vector<WorkerId> MapReader::owners_with(const std::vector<Versioned<ShardGroup>>& changed) const {
   std::vector<const ShardEntry*> entries;
   for (const ShardEntry& entry : snapshot_.entries) entries.push_back(&entry);
-  entries.resize(protocol::shard_count);
+  const ShardEntry unowned;
+  entries.resize(protocol::shard_count, &unowned);
   for (const Versioned<ShardGroup>& group : changed)
     for (std::size_t i = 0; i < group_size; ++i) entries[group.value.group * group_size + i] = &group.value.entries[i];
   std::set<WorkerId> owners;
@@ -108,7 +110,8 @@ std::vector<std::size_t> MapReader::choose_heads(const std::vector<WorkerId>& ow
   for (std::size_t i = 0; i < owners.size(); ++i) {
     const auto known = std::ranges::lower_bound(snapshot_.workers, owners[i], {}, &WorkerHead::worker);
     const bool was_active = known != snapshot_.workers.end() && known->worker == owners[i] &&
-                            std::holds_alternative<Active>(known->state) && !doubted.contains(owners[i]);
+                            std::holds_alternative<Active>(known->state) && !doubted.contains(owners[i]) &&
+                            (snapshot_.damaged.empty() || !snapshot_.damaged.contains(head_key(owners[i])));
     (was_active ? active : chosen).push_back(i);
     if (was_active) heads[i] = *known;
   }
@@ -139,22 +142,42 @@ Task<Result<bool>> MapReader::read_for(std::set<protocol::ShardId> shards) {
 Task<Result<bool>> MapReader::read_groups(std::vector<std::size_t> wanted, std::size_t active_heads,
                                           std::set<WorkerId> doubted) {
   using MaybeGroup = std::optional<Versioned<ShardGroup>>;
-  const auto read = [&](std::size_t i) { return read_group_unless(store_, wanted[i], tags_[wanted[i]]); };
-  ZEF_CO_TRY_ASSIGN(auto& groups, co_await gather<MaybeGroup>(executor_, wanted.size(), map_reads_in_flight, read));
+  const auto read = [&](std::size_t i) {
+    return allowing_damage(read_group_unless(store_, wanted[i], tags_[wanted[i]]));
+  };
+  ZEF_CO_TRY_ASSIGN(auto& groups,
+                    co_await gather<Result<MaybeGroup>>(executor_, wanted.size(), map_reads_in_flight, read));
+  if (groups.size() == group_count && std::ranges::none_of(groups, [](const auto& group) { return group.has_value(); }))
+    co_return std::unexpected(groups.front().error());
   std::vector<Versioned<ShardGroup>> changed;
-  for (MaybeGroup& group : groups)
-    if (group) changed.push_back(std::move(*group));
+  auto damaged = snapshot_.damaged;
+  std::erase_if(damaged, [](const auto& object) { return object.first.ends_with("/head"); });  // all are read again
+  for (std::size_t i = 0; i < wanted.size(); ++i) {
+    damaged.erase(group_key(wanted[i]));
+    if (!groups[i])
+      damaged.emplace(group_key(wanted[i]), groups[i].error().message);
+    else if (*groups[i])
+      changed.push_back(std::move(**groups[i]));
+  }
   const std::vector<WorkerId> owners = owners_with(changed);
   std::vector<Result<WorkerHead>> heads(owners.size());
   const std::vector<std::size_t> chosen = choose_heads(owners, active_heads, doubted, heads);
   co_await in_parallel(executor_, chosen.size(), map_reads_in_flight,
                        [&](std::size_t i) { return read_one_head(store_, owners[chosen[i]], heads[chosen[i]]); });
   std::vector<WorkerHead> workers;
-  for (auto& head : heads) {
-    if (!head) co_return std::unexpected(std::move(head.error()));
-    workers.push_back(std::move(*head));
+  for (std::size_t i = 0; i < owners.size(); ++i) {
+    if (!heads[i]) {
+      if (!is_damage(heads[i].error())) co_return std::unexpected(std::move(heads[i].error()));
+      damaged.emplace(head_key(owners[i]), heads[i].error().message);
+      const auto known = std::ranges::find(snapshot_.workers, owners[i], &WorkerHead::worker);
+      heads[i] = known != snapshot_.workers.end() ? *known : substitute_head(owners[i]);
+    }
+    workers.push_back(std::move(*heads[i]));
   }
-  if (changed.empty() && workers == snapshot_.workers) co_return false;
+  if (changed.empty() && workers == snapshot_.workers && damaged == snapshot_.damaged) co_return false;
+  for (const auto& [key, why] : damaged)
+    if (!snapshot_.damaged.contains(key)) log::warning("ledger", "{}", why);
+  snapshot_.damaged = std::move(damaged);
   snapshot_.workers = std::move(workers);
   snapshot_.entries.resize(protocol::shard_count);
   for (Versioned<ShardGroup>& group : changed) {
@@ -168,6 +191,8 @@ Task<Result<bool>> MapReader::read_groups(std::vector<std::size_t> wanted, std::
 Task<Result<MapSnapshot>> read_map(Executor& executor, store::ObjectStore& store) {
   MapReader reader(executor, store);
   ZEF_CO_TRY(co_await reader.read());
+  if (const auto& damaged = reader.snapshot().damaged; !damaged.empty())
+    co_return fail(ErrorKind::corrupt, damaged.begin()->second);
   co_return std::move(reader).take();
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <array>
+#include <map>
 #include <optional>
 #include <set>
 #include <utility>
@@ -22,6 +23,11 @@ struct LineageEntry {
   std::uint64_t epoch = 0;
   Slot from = 0;
   std::optional<Slot> to;
+  // From format 5 on; stored after the group's other fields, and set by replace_group.
+  std::uint64_t id = 0;        // random; a checkpoint keeps it
+  std::uint64_t revision = 0;  // of the group, when the range was created; 0 once a checkpoint has cut it
+  // Format 5 keeps an empty range, because the anchor may name it.
+  [[nodiscard]] bool empty() const { return to == from; }
   friend bool operator==(const LineageEntry&, const LineageEntry&) = default;
   static constexpr auto fields =
       codec::fields<&LineageEntry::worker, &LineageEntry::epoch, &LineageEntry::from, &LineageEntry::to>;
@@ -55,18 +61,24 @@ struct ShardEntry {
   FixedBytes<struct EntryNonceTag, 16> nonce;  // of the last change: an ambiguous compare-and-set is judged by it
   std::vector<LineageEntry> lineage;           // ascending epochs; the owner's open entry is last
   std::optional<ShardCheckpoint> checkpoint;   // the lineage is what came after it; none: nothing is before the lineage
+  // Of the owner's range; 0 without an owner, and before format 5.
+  [[nodiscard]] std::uint64_t range_id() const { return owner == WorkerId{} ? 0 : lineage.back().id; }
   friend bool operator==(const ShardEntry&, const ShardEntry&) = default;
   static constexpr auto fields = codec::fields<&ShardEntry::owner, &ShardEntry::assigned_to, &ShardEntry::epoch,
                                                &ShardEntry::nonce, &ShardEntry::lineage, &ShardEntry::checkpoint>;
 };
 
 inline constexpr std::uint32_t map_version = 2;
+inline constexpr std::uint32_t anchored_map_version = 3;
+inline constexpr std::uint32_t head_version = 1;
+inline constexpr std::uint32_t anchored_head_version = 2;
 
 struct ShardGroup {
   std::uint32_t version = map_version;
   std::uint32_t group = 0;
   FixedBytes<struct GroupNonceTag, 16> nonce;  // of the last write: equal bytes are the same write
   std::vector<ShardEntry> entries;             // 64
+  std::uint64_t revision = 0;                  // from format 5 on: grows with every write
   friend bool operator==(const ShardGroup&, const ShardGroup&) = default;
   static constexpr auto fields =
       codec::fields<&ShardGroup::version, &ShardGroup::group, &ShardGroup::nonce, &ShardGroup::entries>;
@@ -87,7 +99,7 @@ struct Sealed {
   friend bool operator==(const Sealed&, const Sealed&) = default;
 };
 struct WorkerHead {
-  std::uint32_t version = 1;
+  std::uint32_t version = head_version;
   WorkerId worker;
   std::string name;              // "w0"
   std::string client_address;    // host:port for balancers
@@ -95,6 +107,8 @@ struct WorkerHead {
   std::variant<Active, Sealing, Sealed> state;
   Slot trim = 0;  // slots below are deleted
   FixedBytes<struct HeadNonceTag, 16> nonce;
+  std::array<std::uint64_t, group_count>
+      trim_revisions{};  // from format 5 on: of the groups from which `trim` was derived
   friend bool operator==(const WorkerHead&, const WorkerHead&) = default;
   static constexpr auto fields =
       codec::fields<&WorkerHead::version, &WorkerHead::worker, &WorkerHead::name, &WorkerHead::client_address,
@@ -105,7 +119,11 @@ struct WorkerHead {
 struct MapSnapshot {
   std::vector<ShardEntry> entries;  // 1024, by shard
   std::vector<WorkerHead> workers;  // of the owners that it names
+  // Damaged or missing objects, by key. The snapshot has the last intact version of each. If there was none, a group's
+  // shards have no owner, and a head is Sealing.
+  std::map<std::string, std::string> damaged{};
 };
+// Errors: corrupt (any object), and those of the store.
 Task<Result<MapSnapshot>> read_map(Executor& executor, store::ObjectStore& store);
 
 template <class T>
@@ -151,7 +169,7 @@ struct StoreIdentity {
 // Makes the identity and the map (shards dealt to the names in contiguous ranges), or checks what is there. Idempotent;
 // several processes may call it at once. Stores of earlier releases have the format StoreFormat::places.
 Task<Result<void>> initialise_store(store::ObjectStore& store, Rng& rng, const StoreIdentity& identity,
-                                    std::vector<std::string> worker_names, StoreFormat format = newest_format);
+                                    std::vector<std::string> worker_names, StoreFormat format = default_format);
 // refused: another's store, or nobody's.
 Task<Result<void>> check_identity(store::ObjectStore& store, const StoreIdentity& identity);
 // Whose store it is. refused: nobody's.

@@ -34,6 +34,8 @@ struct Takeover : Sealer {
   bool all_shards = false;
   std::map<WorkerId, Predecessor> sealed;
   std::set<WorkerId> others;  // alive, of other names
+  std::map<WorkerId, Error> unsealable;
+  BlockedShards* blocked = nullptr;
 };
 
 auto sealed_at_start() { return fail(ErrorKind::fenced, "this worker was sealed by another process during start-up"); }
@@ -50,11 +52,18 @@ Task<Result<void>> try_put_head(Takeover& takeover, store::Content bytes) {
   co_return fail(ErrorKind::refused, fmt::format("{}: this worker id has already been used", key));
 }
 
-Task<Result<void>> put_head(Takeover& takeover) {
+Task<Result<void>> put_head(Takeover& takeover, bool anchored) {
   const WorkerIdentity& self = takeover.self;
-  WorkerHead head{1, self.id, self.name, self.client_address, self.internal_address, Active{}, 0, {}};
+  WorkerHead head{anchored ? anchored_head_version : head_version,
+                  self.id,
+                  self.name,
+                  self.client_address,
+                  self.internal_address,
+                  Active{},
+                  0,
+                  {}};
   head.nonce = random_id<decltype(head.nonce)>(takeover.rng);
-  const store::Content bytes = store::content(codec::encode(head));
+  const store::Content bytes = store::content(encode_head(head));
   co_return co_await patiently(takeover.executor, [&] { return try_put_head(takeover, bytes); });
 }
 
@@ -73,6 +82,10 @@ Task<Result<void>> meet_owner(Takeover& takeover, const WorkerHead& head) {
   const auto* sealed = std::get_if<Sealed>(&head.state);
   Result<Slot> at = sealed != nullptr ? sealed->at : 0;
   if (sealed == nullptr) at = co_await seal_worker(takeover, head.worker);
+  if (!at && is_damage(at.error()) && takeover.blocked != nullptr) {
+    takeover.unsealable.emplace(head.worker, at.error());
+    co_return Result<void>{};
+  }
   ZEF_CO_TRY(at);
   takeover.sealed.emplace(head.worker, Predecessor{*at, predecessor});
   log::info("ledger", "worker {} takes over from worker {}, sealed at slot {}", takeover.self.id.hex(),
@@ -110,12 +123,13 @@ Task<Result<void>> meet_newcomer(Takeover& takeover, WorkerId newcomer) {
 }
 
 // What becomes of an entry in our takeover.
-enum class Claim { leave, take, meet_owner_first };
+enum class Claim { leave, take, block, meet_owner_first };
 Claim claim_of(const Takeover& takeover, const ShardEntry& entry) {
   const bool assigned =
       entry.assigned_to == takeover.self.name || (takeover.all_shards && !mutant("wake_leaves_other_names"));
   if (entry.owner == WorkerId{}) return assigned ? Claim::take : Claim::leave;
   if (entry.owner == takeover.self.id || takeover.others.contains(entry.owner)) return Claim::leave;
+  if (takeover.unsealable.contains(entry.owner)) return assigned ? Claim::block : Claim::leave;
   const auto sealed = takeover.sealed.find(entry.owner);
   if (sealed == takeover.sealed.end()) return Claim::meet_owner_first;
   return assigned || sealed->second.same_name ? Claim::take : Claim::leave;
@@ -137,7 +151,7 @@ Task<Result<ShardGroup>> take_group(Takeover& takeover, Versioned<ShardGroup> go
       const Claim claim = claim_of(takeover, entry);
       if (claim == Claim::meet_owner_first) newcomer = entry.owner;
       if (newcomer) break;
-      if (claim == Claim::leave) continue;
+      if (claim != Claim::take) continue;
       const auto sealed = takeover.sealed.find(entry.owner);
       give_entry(entry, takeover.self.id, sealed == takeover.sealed.end() ? 0 : sealed->second.at, 0,
                  random_id<decltype(entry.nonce)>(takeover.rng));
@@ -160,46 +174,67 @@ Task<Result<ShardGroup>> take_group(Takeover& takeover, Versioned<ShardGroup> go
 }  // namespace
 
 Task<Result<Survey>> survey_map(Executor& executor, store::ObjectStore& store) {
-  const auto group = [&](std::size_t i) { return read_group_patiently(&executor, store, i); };
+  const auto group = [&](std::size_t i) { return allowing_damage(read_group_patiently(&executor, store, i)); };
   ZEF_CO_TRY_ASSIGN(auto& groups,
-                    co_await gather<Versioned<ShardGroup>>(executor, group_count, reads_in_flight, group));
+                    co_await gather<Result<Versioned<ShardGroup>>>(executor, group_count, reads_in_flight, group));
   Survey survey;
   std::set<WorkerId> distinct;
-  for (Versioned<ShardGroup>& one : groups) {
-    for (const ShardEntry& entry : one.value.entries)
+  for (std::size_t number = 0; number < group_count; ++number) {
+    auto& one = groups[number];
+    if (!one) {
+      for (std::size_t i = 0; i < group_size; ++i) survey.unreadable.emplace(shard_in(number, i), one.error());
+      continue;
+    }
+    for (const ShardEntry& entry : one->value.entries)
       if (entry.owner != WorkerId{}) distinct.insert(entry.owner);
-    survey.groups.push_back(std::move(one.value));
-    survey.tags.push_back(std::move(one.tag));
+    survey.groups.push_back(std::move(one->value));
+    survey.tags.push_back(std::move(one->tag));
   }
+  if (survey.groups.empty()) co_return std::unexpected(groups.front().error());
   const std::vector<WorkerId> owners(distinct.begin(), distinct.end());
-  const auto head = [&](std::size_t i) { return read_head_patiently(&executor, store, owners[i]); };
+  const auto head = [&](std::size_t i) { return allowing_damage(read_head_patiently(&executor, store, owners[i])); };
   ZEF_CO_TRY_ASSIGN(auto& heads,
-                    co_await gather<Versioned<WorkerHead>>(executor, owners.size(), reads_in_flight, head));
-  for (Versioned<WorkerHead>& one : heads) survey.owners.push_back(std::move(one.value));
+                    co_await gather<Result<Versioned<WorkerHead>>>(executor, owners.size(), reads_in_flight, head));
+  for (std::size_t i = 0; i < owners.size(); ++i)
+    survey.owners.push_back(heads[i] ? std::move(heads[i]->value) : substitute_head(owners[i]));
   co_return survey;
 }
 
 Task<Result<std::vector<OwnedShard>>> begin_worker(Executor& executor, store::ObjectStore& store, Rng& rng,
                                                    WorkerIdentity self, TakeoverPlan plan) {
-  Takeover takeover{{&executor, store, rng, self.id}, self, plan.all_shards, {}, {}};
+  Takeover takeover{{&executor, store, rng, self.id}, self, plan.all_shards, {}, {}, {}, plan.blocked};
   // The head comes first: nobody may be named in the map who cannot be sealed.
-  ZEF_CO_TRY(co_await put_head(takeover));
+  ZEF_CO_TRY(co_await put_head(takeover, plan.anchored));
   if (!plan.survey) {
     ZEF_CO_TRY_ASSIGN(auto& survey, co_await survey_map(executor, store));
     plan.survey = std::move(survey);
   }
+  if (plan.all_shards || plan.blocked == nullptr)
+    for (const auto& [shard, why] : plan.survey->unreadable) ZEF_CO_TRY(block(plan.blocked, shard, why));
   ZEF_CO_TRY(co_await seal_predecessors(takeover, plan));
   const auto take = [&](std::size_t group) {
     return take_group(takeover, {std::move(plan.survey->groups[group]), std::move(plan.survey->tags[group])});
   };
-  ZEF_CO_TRY_ASSIGN(auto& taken, co_await gather<ShardGroup>(executor, group_count, reads_in_flight, take));
+  ZEF_CO_TRY_ASSIGN(auto& taken,
+                    co_await gather<ShardGroup>(executor, plan.survey->groups.size(), reads_in_flight, take));
   std::vector<OwnedShard> owned;
-  for (ShardGroup& group : taken)
-    for (std::size_t i = 0; i < group_size; ++i)
-      if (group.entries[i].owner == self.id) owned.push_back({shard_in(group.group, i), std::move(group.entries[i])});
-
-  ZEF_CO_TRY_ASSIGN(const auto& head, co_await read_head_patiently(&executor, store, self.id));
-  if (!std::holds_alternative<Active>(head.value.state)) co_return sealed_at_start();
+  for (ShardGroup& group : taken) {
+    for (std::size_t i = 0; i < group_size; ++i) {
+      ShardEntry& entry = group.entries[i];
+      if (claim_of(takeover, entry) == Claim::block)
+        ZEF_CO_TRY(block(plan.blocked, shard_in(group.group, i), takeover.unsealable.at(entry.owner)));
+      if (entry.owner == self.id) owned.push_back({shard_in(group.group, i), std::move(entry)});
+    }
+  }
+  std::optional<Result<Versioned<WorkerHead>>> head;
+  std::optional<Result<void>> checked;
+  co_await in_parallel(executor, plan.check_taken ? 2 : 1, 2, [&](std::size_t i) {
+    return i == 0 ? await_into(read_head_patiently(&executor, store, self.id), head)
+                  : await_into(plan.check_taken(owned), checked);
+  });
+  ZEF_CO_TRY(*head);
+  if (!std::holds_alternative<Active>((*head)->value.state)) co_return sealed_at_start();
+  if (checked) ZEF_CO_TRY(*checked);
   co_return owned;
 }
 

@@ -4,6 +4,7 @@
 
 #include <functional>
 
+#include "ledger/blocked.h"
 #include "ledger/shard_map.h"
 #include "ledger/worker_log.h"
 
@@ -26,9 +27,10 @@ struct OwnedShard {
 // The shard map and the heads of its owners, as a starting worker has read them before its first write. It may be
 // arbitrarily old: a group is only replaced in the version that was read, and a Sealed head stays so.
 struct Survey {
-  std::vector<ShardGroup> groups;
-  std::vector<store::Tag> tags;  // of the groups
-  std::vector<WorkerHead> owners;
+  std::vector<ShardGroup> groups;  // the intact ones
+  std::vector<store::Tag> tags;    // of the groups
+  std::vector<WorkerHead> owners;  // with substitutes for damaged heads
+  BlockedShards unreadable{};      // the shards of the other groups
 };
 Task<Result<Survey>> survey_map(Executor& executor, store::ObjectStore& store);
 
@@ -38,6 +40,11 @@ struct TakeoverPlan {
   // Called with each Active predecessor of the survey, after the worker's own head is put. On an error the worker seals
   // itself, and no other.
   std::function<Task<Result<void>>(WorkerHead)> may_seal{};
+  // Called with the shards that were taken, beside the last read of the worker's own head.
+  std::function<Task<Result<void>>(const std::vector<OwnedShard>&)> check_taken{};
+  bool anchored = false;  // the store has format 5
+  // Receives the worker's shards that damage keeps it from taking. Null: any damage is an error.
+  BlockedShards* blocked = nullptr;
 };
 
 // Puts the head (Active), seals every predecessor (a worker of this name that the map names as an owner) and takes over
@@ -61,9 +68,19 @@ using ReplayRecord = std::function<Result<void>(protocol::ShardId shard, const R
 
 // Reads the lineage of all these shards (each log once, closed entries only) and hands every shard's records over, in
 // the order of its epochs and, within one, of its log. Returns how many. Fails with corrupt, naming the object, on a
-// missing or damaged slot; some records may have been handed over by then, and nothing in the store is changed.
+// missing or damaged slot; some records may have been handed over by then. Its only write replaces a lost SEAL.
+struct ReplayOptions {
+  BlockedShards* blocked = nullptr;      // these shards are skipped, and damage adds to them instead of failing
+  std::map<WorkerId, Slot> open_ends{};  // the open ranges of these workers are read too, up to here
+};
 Task<Result<std::uint64_t>> replay_lineage(Executor& executor, store::ObjectStore& store,
-                                           std::vector<OwnedShard> shards, ReplayRecord replay);
+                                           std::vector<OwnedShard> shards, ReplayRecord replay,
+                                           ReplayOptions options = {});
+
+// The first slot of the range that can hold its records (A3). Errors: corrupt (the entry is stale, and needs slots that
+// were deleted).
+[[nodiscard]] Result<Slot> first_needed_slot(const OwnedShard& owned, const LineageEntry& range,
+                                             const WorkerHead& head);
 
 // Seals one's own log and head after the last record is durable: a drained worker's successor need not. The search for
 // the first free slot begins at `search_from`: WorkerLog::slots_confirmed(), or 0. It does not wait, so it gives up

@@ -3,7 +3,7 @@
 #include <fmt/core.h>
 
 #include "crypto/batch_signer.h"
-#include "ledger/epochs.h"
+#include "ledger/ballot_store.h"
 #include "ledger/seat.h"
 #include "ledger/shard_map.h"
 

@@ -112,7 +112,9 @@ void WorkerLog::arm_timer() {
 void WorkerLog::send_front() {
   Pending front = std::move(pending_.front());
   pending_.pop_front();
-  const SegmentHeader header{worker_, next_slot_, next_frozen_, front.count, previous_};
+  SegmentHeader header{worker_, next_slot_, next_frozen_, front.count, previous_};
+  if (records_unconfirmed_ && !mutant("segment_without_confirmed_count"))
+    header.unconfirmed = static_cast<std::uint8_t>(flights_.size() + 1);
   store::Content bytes = store::content(encode_segment(header, front.payload));
   previous_ = segment_hash(*bytes);
   flights_.push_back({.slot = next_slot_,

@@ -61,6 +61,9 @@ class WorkerLog {
   // to 5 s apart, so it goes on when the trouble is over.
   void on_trouble(std::move_only_function<void(const Error& why)> callback) { on_trouble_ = std::move(callback); }
 
+  // From now on, segments have the header of store format 5.
+  void record_unconfirmed_slots() { records_unconfirmed_ = true; }
+
   // Buffers a record and returns its number. It is sent with its turn's others, soon.
   RecordNumber append(const LogRecord& record) { return append(record.shard, record.shard_epoch, record.body); }
   RecordNumber append(protocol::ShardId shard, std::uint64_t shard_epoch, ByteView body);
@@ -161,6 +164,7 @@ class WorkerLog {
   RecordNumber appended_ = 0;
   RecordNumber confirmed_ = 0;
   std::size_t backlog_ = 0;
+  bool records_unconfirmed_ = false;
   bool fenced_ = false;
   Error fenced_by_;
   Metrics metrics_;

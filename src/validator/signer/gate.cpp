@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "crypto/batch_signer.h"
 #include "crypto/verify.h"
+#include "ledger/ballot_store.h"
 #include "ledger/external_key.h"
 #include "ledger/objects.h"
 #include "ledger/pool.h"
@@ -120,13 +121,11 @@ Task<Result<Answer>> Gate::handle(const SignBallot& request, const std::string& 
 // E2: the ballot is stored before the vote leaves, so the signer signs no vote that the ballot does not record.
 Task<Result<void>> Gate::check_ballot(crypto::Hash leaf) {
   if (options_.store_id) ZEF_CO_TRY(co_await ledger::check_store_id(parts_.store, *options_.store_id));
-  ZEF_CO_TRY_ASSIGN(const auto& ballot,
-                    co_await ledger::read_object<protocol::Ballot>(parts_.store, ledger::ballot_key()));
+  ZEF_CO_TRY_ASSIGN(const auto& ballot, co_await ledger::read_ballot(parts_.store));
   const auto is_leaf = [&](const auto& vote) { return protocol::signing_leaf(parts_.network, vote) == leaf; };
-  if (ballot && ballot->approved && is_leaf(protocol::Approve{ballot->round, *ballot->approved}))
-    co_return Result<void>{};
-  if (ballot && ballot->lock && ballot->lock->what.round == ballot->round &&
-      is_leaf(protocol::Adopt{ballot->round, ballot->lock->what.next}))
+  if (ballot.approved && is_leaf(protocol::Approve{ballot.round, *ballot.approved})) co_return Result<void>{};
+  if (ballot.lock && ballot.lock->what.round == ballot.round &&
+      is_leaf(protocol::Adopt{ballot.round, ballot.lock->what.next}))
     co_return Result<void>{};
   co_return fail(ErrorKind::refused, "the signer's store does not record this vote: check that --store names it");
 }

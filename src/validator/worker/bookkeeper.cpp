@@ -57,7 +57,7 @@ Task<Result<void>> Bookkeeper::declare_format(ValidatorIndex validator) {
 }
 
 Task<Result<void>> Bookkeeper::look_at_format() {
-  if (format_ == ledger::newest_format) co_return Result<void>{};
+  if (format_ >= ledger::default_format) co_return Result<void>{};  // the map shows an upgrade to format 5
   ZEF_CO_TRY_ASSIGN(const auto& format, co_await ledger::read_format(parts_.store));
   if (format <= format_) co_return Result<void>{};
   format_ = format;

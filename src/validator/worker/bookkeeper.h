@@ -45,7 +45,7 @@ class Bookkeeper {
   [[nodiscard]] bool writes_books() const { return format_ >= ledger::StoreFormat::books; }
   // False: some worker may not read what epochs need (docs/reference/epoch-rules.md).
   [[nodiscard]] bool writes_epochs() const { return format_ >= ledger::StoreFormat::epochs; }
-  [[nodiscard]] bool writes_newest_format() const { return format_ == ledger::newest_format; }
+  [[nodiscard]] ledger::StoreFormat format() const { return format_; }
   // Lets the shard log the records that the store's format allows.
   void allow_records(shard::Shard& shard) const {
     if (writes_epochs()) shard.keep_signatures();

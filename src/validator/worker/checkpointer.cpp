@@ -383,6 +383,8 @@ Task<Result<void>> Checkpointer::publish(std::size_t group, std::vector<Taken> t
         publications.push_back({shard, chain.epoch, {}, chain.objects});
   const auto done = co_await ledger::publish_checkpoint(parts_.executor, parts_.store, parts_.rng, parts_.self, group,
                                                         std::move(publications));
+  if (parts_.on_unexpected_map && (done ? done->size() < taken.size() : ledger::is_damage(done.error())))
+    parts_.on_unexpected_map(group);
   if (!done && books && object) {
     InDoubt doubt{.object = *object, .books = *books};
     for (const Taken* it : listed) doubt.shards.push_back({it->epoch, {it->shard, it->end}});

@@ -45,7 +45,8 @@ class Checkpointer {
     ShardTable& shards;
     ledger::WorkerLog& log;
     std::function<bool()> note_confirmed;
-    Bookkeeper* books = nullptr;  // without, checkpoints say where records stand
+    Bookkeeper* books = nullptr;                                 // without, checkpoints say where records stand
+    std::function<void(std::size_t group)> on_unexpected_map{};  // the group is damaged, or names another owner
   };
   struct Metrics {
     std::uint64_t objects = 0, whole_shards = 0, changed_shards = 0, bytes = 0, failures = 0;

@@ -5,14 +5,13 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "ledger/seal.h"
-#include "store/errors.h"
+#include "worker/lost_votes_record.h"
 
 namespace zef::worker {
 
 Task<Result<void>> LostVotes::look() {
-  const auto found = co_await parts_.store.get(object_);
-  if (!found) co_return std::unexpected(store::to_error(found.error()));
-  if (*found && !std::exchange(confirmed_, true))
+  ZEF_CO_TRY_ASSIGN(const bool found, co_await has_lost_votes(parts_.executor, parts_.store, object_));
+  if (found && !std::exchange(confirmed_, true))
     log::error("worker",
                "this validator does not vote, because its store has lost votes. Replace its key "
                "(docs/operate/runbooks/lost-store.md)");
@@ -48,6 +47,8 @@ Task<> LostVotes::confirm(protocol::Uid account, protocol::SequenceNumber number
   while (!co_await parts_.store.put_if_absent(object_, store::content(to_bytes("1"))))
     co_await sleep_for(parts_.executor, retry_delay);
   if (parts_.on_recorded) parts_.on_recorded();
+  while (!co_await parts_.store.put_if_absent(ledger::anchor_prefix + object_, store::content(to_bytes("1"))))
+    co_await sleep_for(parts_.executor, retry_delay);
 }
 
 }  // namespace zef::worker

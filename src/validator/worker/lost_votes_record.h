@@ -5,10 +5,9 @@
 
 #include <string>
 
-#include "base/task.h"
+#include "ledger/anchor.h"
+#include "ledger/objects.h"
 #include "protocol/genesis.h"
-#include "store/errors.h"
-#include "store/object_store.h"
 
 namespace zef::worker {
 
@@ -17,11 +16,12 @@ namespace zef::worker {
   return founding.committee.index_of(key) ? "lost-votes" : "lost-votes-" + key.hex();
 }
 
-inline Task<Result<bool>> has_lost_votes(store::ObjectStore& store, const protocol::Network& founding,
-                                         protocol::PublicKey key) {
-  const auto found = co_await store.get(lost_votes_object(founding, key));
-  if (!found) co_return std::unexpected(store::to_error(found.error()));
-  co_return found->has_value();
+// The anchor has a copy of the object.
+inline Task<Result<bool>> has_lost_votes(Executor& executor, store::ObjectStore& store, std::string object) {
+  ZEF_CO_TRY_ASSIGN(const auto& found,
+                    co_await ledger::both(&executor, ledger::get_object(store, object),
+                                          ledger::get_object(store, ledger::anchor_prefix + object)));
+  co_return found.first || (found.second && !mutant("lost_votes_not_anchored"));
 }
 
 inline constexpr const char* lost_votes_detail =

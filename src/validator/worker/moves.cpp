@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
+#include "ledger/objects.h"
 #include "ledger/seal.h"
 #include "worker/delivery.h"
 #include "worker/tick.h"
@@ -26,7 +27,8 @@ OwnedShard* Moves::leaving(ShardId shard) {
   return found == leaving_.end() ? nullptr : &found->second;
 }
 
-Task<Result<Moves::Arriving>> Moves::load(const std::vector<ledger::OwnedShard>& shards) {
+Task<Result<Moves::Arriving>> Moves::load(const std::vector<ledger::OwnedShard>& shards,
+                                          ledger::BlockedShards* blocked) {
   ZEF_CO_TRY(co_await parts_.books.look_at_format());
   ZEF_CO_TRY(co_await parts_.epochs.look());
   Arriving arriving;
@@ -56,8 +58,8 @@ Task<Result<Moves::Arriving>> Moves::load(const std::vector<ledger::OwnedShard>&
   const auto load_books = [&arriving](ShardId id, ledger::BookList books) {
     arriving.at(id).owned.books = std::move(books);
   };
-  ZEF_CO_TRY(
-      co_await ledger::load_checkpoints(parts_.executor, parts_.store, shards, load_part, load_piece, load_books));
+  ZEF_CO_TRY(co_await ledger::load_checkpoints(parts_.executor, parts_.store, shards, load_part, load_piece, load_books,
+                                               blocked));
   co_return arriving;
 }
 
@@ -78,7 +80,9 @@ Result<void> Moves::replay(OwnedShard& owned, const ledger::ReadPlace& place, By
 }
 
 // The first record of each epoch: this worker serves the shard from here on.
-void Moves::begin(ShardId shard, OwnedShard owned, std::uint64_t epoch) {
+void Moves::begin(const ledger::OwnedShard& one, OwnedShard owned) {
+  const ShardId shard = one.shard;
+  const std::uint64_t epoch = one.entry.epoch;
   ZEF_CHECK((known_[shard.value()] < epoch || mutant("resume_without_epoch")) && !parts_.shards.find(shard));
   known_[shard.value()] = epoch;
   if (parts_.books.writes_books()) owned.shard.forget_old_requests();
@@ -87,6 +91,7 @@ void Moves::begin(ShardId shard, OwnedShard owned, std::uint64_t epoch) {
   const auto applied = owned.shard.replay(adopted);
   ZEF_CHECK(applied);
   owned.epoch = epoch;
+  owned.adopted = one.entry;
   parts_.shards.add(shard, std::move(owned));
   parts_.log.append({.shard = shard, .shard_epoch = epoch, .body = codec::encode(adopted)});
   parts_.delivery.touch(shard);
@@ -102,29 +107,63 @@ void Moves::arrive(const ledger::OwnedShard& one, Arrival arrival) {
     arrival.objects.resize(arrival.parts);
     parts_.checkpoints.loaded(one.shard, one.entry.epoch, std::move(arrival.objects), listing, arrival.whole_bytes,
                               arrival.changes_bytes);
-    if (one.entry.lineage.size() > 1) parts_.checkpoints.has_closed_lineage(one.shard);
+    if (std::ranges::any_of(one.entry.lineage, [](const auto& range) { return range.to && !range.empty(); }))
+      parts_.checkpoints.has_closed_lineage(one.shard);
   } else if (!arrival.owned.books.empty()) {
     // They may have been merged since. Where there were none, the journal has all that books told later.
     arrival.owned.listed_in = checkpoint->objects.back();
   }
-  begin(one.shard, std::move(arrival.owned), one.entry.epoch);
+  begin(one, std::move(arrival.owned));
 }
 
 // ---- what the map gives
 
-Task<Result<void>> Moves::adopt(std::vector<ledger::OwnedShard> owned) {
-  std::erase_if(owned, [this](const ledger::OwnedShard& one) {
-    return one.entry.epoch <= known_[one.shard.value()] || leaving_.contains(one.shard);
-  });
-  ZEF_CO_TRY_ASSIGN(auto& arriving, co_await load(owned));
+Task<Result<Moves::Arriving>> Moves::load_and_replay(const std::vector<ledger::OwnedShard>& shards,
+                                                     ledger::BlockedShards& blocked) {
+  ZEF_CO_TRY_ASSIGN(auto& arriving, co_await load(shards, &blocked));
   const auto deliver = [this, &arriving](ShardId id, const ledger::ReadPlace& place, ByteView body) {
     bool handed_off = false;
     return replay(arriving.at(id).owned, place, body, handed_off);
   };
-  ZEF_CO_TRY_ASSIGN(const auto count, co_await ledger::replay_lineage(parts_.executor, parts_.store, owned, deliver));
+  ZEF_CO_TRY_ASSIGN(const auto count,
+                    co_await ledger::replay_lineage(parts_.executor, parts_.store, shards, deliver, {&blocked}));
   replayed_ += count;
-  for (const ledger::OwnedShard& one : owned) arrive(one, std::move(arriving.at(one.shard)));
+  co_return std::move(arriving);
+}
+
+Task<Result<void>> Moves::adopt(std::vector<ledger::OwnedShard> owned) {
+  std::erase_if(owned, [this](const ledger::OwnedShard& one) {
+    return one.entry.epoch <= known_[one.shard.value()] || leaving_.contains(one.shard) ||
+           parts_.shards.find(one.shard);
+  });
+  ledger::BlockedShards blocked;
+  ZEF_CO_TRY_ASSIGN(auto& read,
+                    co_await ledger::both(&parts_.executor, parts_.anchoring.read(), load_and_replay(owned, blocked)));
+  auto& [owners, arriving] = read;
+  for (const auto& [shard, entry] : owned)  // a stale entry is the better explanation of a missing object
+    if (auto follows = ledger::check_follows(owners.value, shard, entry); !follows)
+      blocked.insert_or_assign(shard, std::move(follows.error()));
+  std::erase_if(owned, [&](const ledger::OwnedShard& one) { return blocked.contains(one.shard); });
+  ZEF_CO_TRY_ASSIGN(auto& refused, co_await parts_.anchoring.claim(std::move(owners), owned));
+  blocked.merge(refused);
+  for (const ledger::OwnedShard& one : owned)
+    if (!blocked.contains(one.shard)) arrive(one, std::move(arriving.at(one.shard)));
   handlers_.on_came();
+  co_return co_await note_blocked(std::move(blocked));
+}
+
+Task<Result<void>> Moves::note_blocked(ledger::BlockedShards blocked) {
+  if (blocked.empty()) co_return Result<void>{};
+  // A successor's claims and garbage collection look like damage to a worker that was replaced meanwhile.
+  if (!mutant("zombie_reports_damage"))
+    ZEF_CO_TRY(co_await ledger::patiently(&parts_.executor,
+                                          [this] { return ledger::check_active(parts_.store, parts_.self.id); }));
+  log::error("worker", "{} shards of {} are blocked, and will be retried: {}", blocked.size(), parts_.self.name,
+             blocked.begin()->second.message);
+  if (parts_.shards.blocked().empty()) blocked_delays_.reset();
+  retry_blocked_at_ = parts_.executor.now() + blocked_delays_.take();
+  for (auto& [shard, why] : blocked)
+    if (!parts_.shards.find(shard)) parts_.shards.blocked().insert_or_assign(shard, std::move(why));
   co_return Result<void>{};
 }
 
@@ -157,6 +196,10 @@ Task<> Moves::look_at_map() {
     return parts_.executor.now() - session.second->since > 2 * options_.prepare_time_max;
   });
   if (!parts_.directory.known()) co_return;
+  std::erase_if(parts_.shards.blocked(), [this](const auto& blocked) {
+    const ledger::WorkerHead* owner = parts_.directory.owner_of(blocked.first);
+    return owner != nullptr && owner->worker != parts_.self.id;
+  });
   co_await adopt_named();
   if (!draining()) co_await rescue_sealed();
 }
@@ -166,12 +209,17 @@ Task<> Moves::adopt_named() {
   const auto& entries = parts_.directory.snapshot().entries;
   for (std::size_t i = 0; i < entries.size(); ++i) {
     const ShardId shard(static_cast<std::uint16_t>(i));
-    if (entries[i].owner == parts_.self.id && entries[i].epoch > known_[i] && !being_received_.contains(shard))
-      named.push_back(shard);
+    if (entries[i].owner != parts_.self.id || entries[i].epoch <= known_[i] || being_received_.contains(shard))
+      continue;
+    if (!parts_.shards.blocked().contains(shard) || parts_.executor.now() >= retry_blocked_at_) named.push_back(shard);
   }
   if (named.empty()) co_return;
-  auto owned = co_await ledger::read_entries(parts_.executor, parts_.store, std::move(named));
-  if (!owned) co_return;  // looked at again soon
+  ledger::BlockedShards unreadable;
+  auto owned = co_await ledger::read_entries(parts_.executor, parts_.store, std::move(named), &unreadable);
+  if (!owned || !co_await note_blocked(std::move(unreadable))) co_return;  // looked at again soon
+  for (const ledger::OwnedShard& one : *owned)
+    if (one.entry.owner != parts_.self.id && parts_.shards.blocked().erase(one.shard) > 0)
+      parts_.directory.refresh_soon();
   std::erase_if(*owned, [this](const ledger::OwnedShard& one) {
     return one.entry.owner != parts_.self.id || being_received_.contains(one.shard);
   });
@@ -181,6 +229,8 @@ Task<> Moves::adopt_named() {
     log::error("worker", "cannot replay the shards assigned to {}: {}", parts_.self.name, adopted.error().message);
     co_return;
   }
+  std::erase_if(shards, [this](ShardId shard) { return !parts_.shards.find(shard); });
+  if (shards.empty()) co_return;
   log::info("worker", "{} adopted {} shards assigned by the shard map", parts_.self.name, shards.size());
   // Else whoever takes over from this one soon would read the other's log again, and all of this one's too.
   scope_.spawn(shorten_tails(std::move(shards)));
@@ -207,6 +257,8 @@ Task<> Moves::rescue_sealed() {
                                                  [live](ShardId shard) { return live[shard.value() % live.size()]; });
     if (!changed) log::warning("worker", "failover of worker {} failed: {}", victim.hex(), changed.error().message);
     sealed_since_.erase(victim);
+    if (changed ? !parts_.directory.snapshot().damaged.empty() : ledger::is_damage(changed.error()))
+      sealed_since_[victim] = now + std::chrono::seconds(30);  // only a repair can help
     parts_.directory.refresh_soon();
   }
 }

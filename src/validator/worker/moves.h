@@ -15,12 +15,14 @@
 #include <memory>
 #include <set>
 
+#include "base/backoff.h"
 #include "ledger/directory.h"
 #include "ledger/follow.h"
 #include "ledger/ownership.h"
 #include "ledger/peer_messages.h"
 #include "net/rpc.h"
 #include "protocol/genesis.h"
+#include "worker/anchoring.h"
 #include "worker/checkpointer.h"
 #include "worker/epoch_keeper.h"
 #include "worker/release.h"
@@ -60,6 +62,7 @@ class Moves {
     Checkpointer& checkpoints;
     Bookkeeper& books;
     EpochKeeper& epochs;
+    Anchoring& anchoring;
   };
   struct Handlers {
     std::function<void()> on_came;             // the tick has something to do
@@ -68,7 +71,7 @@ class Moves {
   Moves(Parts parts, Handlers handlers, MoveOptions options);
 
   // Loads the checkpoints of these shards, replays the lineage behind them and serves them. Entries that this worker
-  // has begun before, at their epoch or a later one, are left out.
+  // has begun before, at their epoch or a later one, are left out. Damage blocks the shards that it affects.
   Task<Result<void>> adopt(std::vector<ledger::OwnedShard> owned);
   // Begins to watch the map and the own head.
   void start() { scope_.spawn(watch()); }
@@ -116,6 +119,8 @@ class Moves {
   Task<> look_at_map();
   Task<> adopt_named();
   Task<> rescue_sealed();
+  // Returns the shards that this worker may now serve.
+  Task<Result<std::vector<ledger::OwnedShard>>> take_and_claim(std::vector<ledger::OwnerChange> changes);
   struct Draining;
   Task<std::vector<ledger::WorkerId>> find_siblings(Draining& state);
   Task<> give_some(std::vector<protocol::ShardId> shards, ledger::WorkerId to, std::shared_ptr<Draining> state);
@@ -127,13 +132,15 @@ class Moves {
   std::vector<protocol::ShardId> freeze(const std::vector<protocol::ShardId>& shards);
   Task<> settle(std::vector<protocol::ShardId> shards, ledger::Slot end, MonotonicTime cancel_at);
   // Of the shards handed over, takes out those of which the map says what became; true if none is left.
-  bool sort_out(const std::vector<ledger::OwnedShard>& entries);
-  void come_back(protocol::ShardId shard, std::uint64_t epoch);
-  void begin(protocol::ShardId shard, OwnedShard owned, std::uint64_t epoch);
+  Task<bool> sort_out(const std::vector<ledger::OwnedShard>& entries);
+  void come_back(const ledger::OwnedShard& one);
+  void begin(const ledger::OwnedShard& one, OwnedShard owned);
   void arrive(const ledger::OwnedShard& one, Arrival arrival);
 
   // All shards as their checkpoints have them, or as the genesis has.
-  Task<Result<Arriving>> load(const std::vector<ledger::OwnedShard>& shards);
+  Task<Result<Arriving>> load(const std::vector<ledger::OwnedShard>& shards, ledger::BlockedShards* blocked = nullptr);
+  Task<Result<Arriving>> load_and_replay(const std::vector<ledger::OwnedShard>& shards, ledger::BlockedShards& blocked);
+  Task<Result<void>> note_blocked(ledger::BlockedShards blocked);
   Result<void> replay(OwnedShard& owned, const ledger::ReadPlace& place, ByteView body, bool& handed_off) const;
 
   Parts parts_;
@@ -148,6 +155,8 @@ class Moves {
   std::set<protocol::ShardId> being_received_;
   std::map<ledger::WorkerId, MonotonicTime> sealed_since_;  // owners in the map whose head is not Active
   std::uint64_t replayed_ = 0;
+  Backoff blocked_delays_{std::chrono::seconds(1), std::chrono::minutes(1)};
+  MonotonicTime retry_blocked_at_;
   // When it was last known that nobody had sealed this worker.
   struct Unsealed {
     MonotonicTime at;

@@ -100,11 +100,11 @@ Task<> Moves::settle(std::vector<ShardId> shards, ledger::Slot end, MonotonicTim
     std::erase_if(shards, [this](ShardId shard) { return !leaving_.contains(shard); });
     if (shards.empty()) break;
     if (const auto entries = co_await ledger::read_entries(parts_.executor, parts_.store, shards))
-      if (sort_out(*entries)) break;
+      if (co_await sort_out(*entries)) break;
     std::erase_if(shards, [this](ShardId shard) { return !leaving_.contains(shard); });
     if (parts_.executor.now() >= cancel_at) {
       if (mutant("resume_without_epoch")) {
-        for (const ShardId shard : shards) come_back(shard, leaving_.at(shard).epoch);
+        for (const ShardId shard : shards) come_back({shard, leaving_.at(shard).adopted});
         break;
       }
       std::vector<ledger::OwnerChange> changes;
@@ -113,7 +113,7 @@ Task<> Moves::settle(std::vector<ShardId> shards, ledger::Slot end, MonotonicTim
       // Done, lost or in doubt: the entries tell, when they are read again.
       (void)co_await ledger::change_owners(parts_.executor, parts_.store, parts_.rng, std::move(changes));
       if (const auto entries = co_await ledger::read_entries(parts_.executor, parts_.store, shards))
-        if (sort_out(*entries)) break;
+        if (co_await sort_out(*entries)) break;
     }
     co_await sleep_for(parts_.executor, settle_pause);
   }
@@ -121,7 +121,8 @@ Task<> Moves::settle(std::vector<ShardId> shards, ledger::Slot end, MonotonicTim
   handlers_.on_came();
 }
 
-bool Moves::sort_out(const std::vector<ledger::OwnedShard>& entries) {
+Task<bool> Moves::sort_out(const std::vector<ledger::OwnedShard>& entries) {
+  std::vector<ledger::OwnedShard> cancelled;
   bool all = true;
   for (const ledger::OwnedShard& one : entries) {
     const auto found = leaving_.find(one.shard);
@@ -130,18 +131,30 @@ bool Moves::sort_out(const std::vector<ledger::OwnedShard>& entries) {
     if (one.entry.owner == parts_.self.id && one.entry.epoch == epoch) {
       all = false;  // unchanged
     } else if (one.entry.owner == parts_.self.id && one.entry.epoch == epoch + 1) {
-      come_back(one.shard, epoch + 1);  // nobody but us names us at this epoch: our cancelling
+      cancelled.push_back(one);  // nobody but us names us at this epoch: our cancelling
     } else {
       leaving_.erase(found);
     }
   }
-  return all;
+  if (cancelled.empty()) co_return all;
+  auto owners = co_await parts_.anchoring.read();
+  if (!owners) co_return false;
+  Result<ledger::BlockedShards> refused;
+  if (!mutant("cancelled_move_not_anchored")) refused = co_await parts_.anchoring.claim(std::move(*owners), cancelled);
+  if (!refused) co_return false;
+  for (const ledger::OwnedShard& one : cancelled) {
+    if (refused->contains(one.shard))
+      leaving_.erase(one.shard);  // see adopt_named
+    else
+      come_back(one);
+  }
+  co_return all;
 }
 
-void Moves::come_back(ShardId shard, std::uint64_t epoch) {
-  auto node = leaving_.extract(shard);
-  log::info("worker", "the move of shard {} was cancelled by {}", shard.value(), parts_.self.name);
-  begin(shard, std::move(node.mapped()), epoch);
+void Moves::come_back(const ledger::OwnedShard& one) {
+  auto node = leaving_.extract(one.shard);
+  log::info("worker", "the move of shard {} was cancelled by {}", one.shard.value(), parts_.self.name);
+  begin(one, std::move(node.mapped()));
 }
 
 // ---- draining

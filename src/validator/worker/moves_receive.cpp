@@ -25,23 +25,23 @@ Task<TakeAnswer> Moves::prepare(Take take) {
   auto entries = co_await ledger::read_entries(parts_.executor, parts_.store, shards);
   if (!entries) co_return TakeAnswer{entries.error().message};
   ledger::LogFollower::Shards wanted;
+  const auto giver = co_await ledger::read_head(parts_.store, take.giver);
+  if (!giver) co_return TakeAnswer{giver.error().message};
   ledger::Slot from = std::numeric_limits<ledger::Slot>::max();
   for (std::size_t i = 0; i < shards.size(); ++i) {
     const ledger::ShardEntry& entry = (*entries)[i].entry;
     const std::uint64_t epoch = take.shards[i].epoch;
     if (entry.owner != take.giver || entry.epoch != epoch)
       co_return TakeAnswer{"the shard map lists a different owner or epoch"};
-    from = std::min(from, entry.lineage.back().from);
+    const auto needed = ledger::first_needed_slot((*entries)[i], entry.lineage.back(), giver->value);
+    if (!needed) co_return TakeAnswer{needed.error().message};
+    from = std::min(from, *needed);
     ledger::LogPosition first{.slot = entry.lineage.back().from, .record = 0};
     if (entry.checkpoint && entry.checkpoint->epoch == epoch)
       first = {entry.checkpoint->slot, entry.checkpoint->record};
     if (!wanted.emplace(shards[i], ledger::LogFollower::Wanted{epoch, first}).second)
       co_return TakeAnswer{"a shard is listed twice"};
   }
-  // Slots that its worker has deleted hold no records of epochs that came later.
-  const auto giver = co_await ledger::read_head(parts_.store, take.giver);
-  if (!giver) co_return TakeAnswer{giver.error().message};
-  from = std::max(from, giver->value.trim);
   auto loaded = co_await load(*entries);
   if (!loaded) co_return TakeAnswer{loaded.error().message};
   session->arriving = std::move(*loaded);
@@ -61,6 +61,17 @@ Task<TakeAnswer> Moves::prepare(Take take) {
     if (auto read = co_await session->follower->catch_up(); !read) co_return TakeAnswer{read.error().message};
   sessions_[{take.giver, take.move}] = session;
   co_return TakeAnswer{};
+}
+
+Task<Result<std::vector<ledger::OwnedShard>>> Moves::take_and_claim(std::vector<ledger::OwnerChange> changes) {
+  ZEF_CO_TRY_ASSIGN(auto& read, co_await ledger::both(&parts_.executor, parts_.anchoring.read(),
+                                                      ledger::change_owners(parts_.executor, parts_.store, parts_.rng,
+                                                                            std::move(changes))));
+  std::vector<ledger::OwnedShard>& made = read.second.made;
+  if (mutant("move_not_anchored")) co_return made;
+  ZEF_CO_TRY_ASSIGN(const auto& refused, co_await parts_.anchoring.claim(std::move(read.first), made));
+  std::erase_if(made, [&](const ledger::OwnedShard& one) { return refused.contains(one.shard); });  // see adopt_named
+  co_return std::move(made);
 }
 
 // The hand-overs are read from the giver's log, and with them everything before: its word is not needed for safety.
@@ -84,7 +95,7 @@ Task<HandedOverAnswer> Moves::receive(HandedOver handed) {
     changes.push_back({shard, handed.giver, session->follower->epoch_of(shard), parts_.self.id, handed.end,
                        parts_.log.slots_confirmed()});
   }
-  const auto changed = co_await ledger::change_owners(parts_.executor, parts_.store, parts_.rng, changes);
+  const auto changed = co_await take_and_claim(changes);
   for (const ledger::OwnerChange& change : changes) being_received_.erase(change.shard);
   if (!changed) {  // the map tells whether it happened: adopt_named then reads all of it again
     log::warning("worker", "the outcome of a move from worker {} is unknown: {}", handed.giver.hex(),
@@ -93,7 +104,7 @@ Task<HandedOverAnswer> Moves::receive(HandedOver handed) {
     co_return HandedOverAnswer{};
   }
   HandedOverAnswer answer;
-  for (const ledger::OwnedShard& one : changed->made) {
+  for (const ledger::OwnedShard& one : *changed) {
     if (one.entry.owner != parts_.self.id || one.entry.epoch <= known_[one.shard.value()]) continue;
     arrive(one, std::move(session->arriving.at(one.shard)));
     ++answer.taken;

@@ -92,9 +92,12 @@ Task<Result<void>> OnDemand::check_store() {
   const auto seat = co_await ledger::find_seat(world_.store, network, key_.public_key(), options_.worker.newcomer);
   Result<void> identity;
   if (seat) identity = co_await ledger::check_identity(world_.store, {network.id, *seat});
-  const auto lost = co_await has_lost_votes(world_.store, network, key_.public_key());
+  const auto lost =
+      co_await has_lost_votes(world_.executor, world_.store, lost_votes_object(network, key_.public_key()));
   if (lost.value_or(false)) last_faults_.push_back({cause::lost_votes, lost_votes_detail});
   const auto id = co_await ledger::read_store_id(world_.store);
+  Result<void> anchored;
+  if (options_.check_anchor) anchored = co_await options_.check_anchor();
   co_await done.wait();  // it deletes its object
   ZEF_CO_TRY(seat);
   ZEF_CO_TRY(identity);
@@ -102,6 +105,7 @@ Task<Result<void>> OnDemand::check_store() {
     co_return fail(probed->error().kind,
                    "the store does not meet a validator's requirements: " + probed->error().message);
   ZEF_CO_TRY(lost);
+  ZEF_CO_TRY(anchored);
   ZEF_CO_TRY_ASSIGN(options_.worker.store_id, id);
   co_return Result<void>{};
 }
@@ -235,7 +239,9 @@ Task<> OnDemand::live() {
   const State ended_in = std::exchange(state_, State::falling_asleep);
 
   last_faults_ = worker_->faults();
-  std::erase_if(last_faults_, [](const Fault& fault) { return fault.cause != std::string_view(cause::lost_votes); });
+  std::erase_if(last_faults_, [](const Fault& fault) {
+    return fault.cause != std::string_view(cause::lost_votes) && fault.cause != std::string_view(cause::damage);
+  });
   if (handlers_.on_gone) handlers_.on_gone(*worker_);
   of_worker_.clear();
   checking_head_ = false;

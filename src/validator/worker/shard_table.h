@@ -32,6 +32,7 @@ struct OwnedShard {
   std::optional<ledger::CheckpointName> listed_in;
   Executed came_with{};       // what had been done before this worker had it
   bool worth_saving = false;  // it has logged more than fee totals and acknowledgements since its state was last taken
+  ledger::ShardEntry adopted{};  // a version of its entry at this epoch, for repairs
 };
 
 class ShardTable {
@@ -39,6 +40,7 @@ class ShardTable {
   [[nodiscard]] OwnedShard* find(protocol::ShardId id) { return shards_[id.value()].get(); }
   [[nodiscard]] const OwnedShard* find(protocol::ShardId id) const { return shards_[id.value()].get(); }
   OwnedShard& add(protocol::ShardId id, OwnedShard owned) {
+    blocked_.erase(id);
     shards_[id.value()] = std::make_unique<OwnedShard>(std::move(owned));
     shards_[id.value()]->came_with = executed_by(shards_[id.value()]->shard);
     return *shards_[id.value()];
@@ -51,6 +53,9 @@ class ShardTable {
     add_done(done_before_, out);
     return out;
   }
+  // Shards that this worker should serve, but cannot.
+  [[nodiscard]] ledger::BlockedShards& blocked() { return blocked_; }
+  [[nodiscard]] const ledger::BlockedShards& blocked() const { return blocked_; }
   // By this worker, also for shards that it has no more.
   [[nodiscard]] Executed done() const {
     Executed done = done_before_;
@@ -79,6 +84,7 @@ class ShardTable {
   }
 
   std::array<std::unique_ptr<OwnedShard>, protocol::shard_count> shards_;
+  ledger::BlockedShards blocked_;
   Executed done_before_;  // for shards that have left
 };
 

@@ -131,6 +131,8 @@ Tick::Prepared Tick::prepare_query(Query& query) {
     return std::move(prepared);
   };
   OwnedShard* owned = parts_.shards.find(prepared.shard);
+  if (!owned && parts_.shards.blocked().contains(prepared.shard))
+    return refuse(Unavailable{ledger::blocked_shard_refusal(parts_.shards.blocked().at(prepared.shard).message)});
   misled_ |= owned == nullptr;
   if (!owned) return refuse(Moved{prepared.shard});
   ++owned->work;                                        // questions and what is refused cost time too
@@ -410,7 +412,7 @@ DeliveryResult Tick::apply_batch(const shard::EffectBatch& effects, std::span<co
 }
 
 DeliveryResult Tick::not_mine(ShardId source, ShardId destination) {
-  misled_ = true;
+  misled_ |= !parts_.shards.blocked().contains(destination);
   return {source, destination, NotMine{}};
 }
 

@@ -6,7 +6,6 @@
 #include "ledger/objects.h"
 #include "ledger/seat.h"
 #include "worker/lost_votes_record.h"
-#include "worker/succession.h"
 
 namespace zef::worker {
 namespace {
@@ -81,73 +80,23 @@ HealthWatch::Parts Worker::health_parts() {
           .key = key_,
           .lost_votes = lost_votes_,
           .test_store = options_.store_trouble,
-          .known_store_trouble = options_.known_store_trouble,
+          .known_store_trouble =
+              [this] {
+                const std::string known = options_.known_store_trouble ? options_.known_store_trouble() : "";
+                return known.empty() && anchoring_ ? anchoring_->watermark().trouble() : known;
+              },
           .log_writing = [this] { return log_ ? log_->writing() : Duration::zero(); },
           .publication_failure = [this] { return publication_ ? publication_->failure() : std::string(); }};
 }
 
-// Worker ids are random, so a predecessor's head identifies the store too.
-Task<Result<void>> Worker::check_remembered(std::span<const ledger::OwnedShard> taken) {
-  if (const auto& last = options_.predecessor) {
-    ZEF_CO_TRY_ASSIGN(const ledger::Slot trim,
-                      co_await ledger::check_wal_reaches(world_.executor, world_.store, *last));
-    for (const auto& [shard, entry] : taken)
-      if (auto follows = ledger::check_entry_follows(*last, shard, entry, trim); !follows) {
-        ZEF_CO_TRY(co_await ledger::check_active(world_.store, self_.id));  // a successor may have raised `trim`
-        co_return follows;
-      }
-    co_return Result<void>{};
-  }
-  if (options_.store_id) co_return co_await ledger::check_store_id(world_.store, *options_.store_id);
-  co_return Result<void>{};
-}
-
-Task<Result<ledger::Survey>> Worker::survey_remembered_store() {
-  std::optional<Result<void>> checked;
-  std::optional<Result<ledger::Survey>> survey;
-  co_await in_parallel(world_.executor, 2, 2, [&](std::size_t i) {
-    return i == 0 ? ledger::await_into(check_remembered(), checked)
-                  : ledger::await_into(ledger::survey_map(world_.executor, world_.store), survey);
-  });
-  ZEF_CO_TRY(*checked);
-  if (*survey && options_.predecessor)
-    for (const ledger::ShardGroup& group : (*survey)->groups)
-      for (std::size_t i = 0; i < group.entries.size(); ++i)
-        ZEF_CO_TRY(
-            ledger::check_entry_follows(*options_.predecessor, ledger::shard_in(group.group, i), group.entries[i]));
-  co_return std::move(*survey);
-}
-
-// All reads come before the first write, so that a single worker makes them while the store is being probed.
-Task<Result<std::vector<ledger::OwnedShard>>> Worker::take_over(ValidatorIndex index) {
-  ZEF_CO_TRY(co_await lost_votes_.look());
-  ledger::TakeoverPlan plan{.all_shards = options_.single};
-  if (options_.single) {
-    ZEF_CO_TRY_ASSIGN(auto& survey, co_await survey_remembered_store());
-    plan.survey = std::move(survey);
-  }
-  if (options_.predecessor_wait > Duration::zero())
-    plan.may_seal = [this, index](ledger::WorkerHead running) {
-      return check_succession(
-          {world_.executor, world_.client_transport, world_.internal_transport, health_, options_.predecessor_wait},
-          {network_.id, index}, self_, std::move(running));
-    };
-  ZEF_CO_TRY(co_await books_.declare_format(index));
-  ZEF_CO_TRY_ASSIGN(auto& owned,
-                    co_await ledger::begin_worker(world_.executor, world_.store, world_.rng, self_, std::move(plan)));
-  // Again, for a rollback before this worker's head was written. A later one removes that head.
-  ZEF_CO_TRY(co_await check_remembered(owned));
-  for (const auto& [shard, entry] : owned) taken_at_.emplace(shard, entry.epoch);
-  if (options_.on_taken) options_.on_taken();
-  if (options_.single && !books_.writes_newest_format()) {
-    if (options_.raise_format)
-      ZEF_CO_TRY(co_await ledger::raise_format(world_.store));
-    else
-      log::warning("worker",
-                   "the store has the format of an earlier release, which lacks newer features: start once with "
-                   "--raise-format when no earlier release can start on this store any more");
-  }
-  co_return std::move(owned);
+std::vector<Fault> Worker::faults() const {
+  std::vector<Fault> faults = health_.faults();
+  if (!blocked().empty())
+    faults.push_back(
+        {cause::damage, fmt::format("{} shards are blocked: {}", blocked().size(), blocked().begin()->second.message)});
+  else if (std::string damage = scrubber_ ? scrubber_->damage() : ""; !damage.empty())
+    faults.push_back({cause::damage, std::move(damage)});
+  return faults;
 }
 
 Task<Result<void>> Worker::start() {
@@ -170,13 +119,20 @@ Task<Result<void>> Worker::start() {
   if (mutant("reused_worker_id")) self_.id.bytes.fill(static_cast<std::uint8_t>(options_.name.back()));
   ZEF_CO_TRY_ASSIGN(auto& owned, co_await take_over(index));
   log_ = std::make_unique<ledger::WorkerLog>(log_executor_, world_.store, self_.id, options_.log);
+  anchoring_ = std::make_unique<Anchoring>(
+      Anchoring::Parts{world_.executor, world_.store, world_.rng, self_.id, *log_, [this] { release(); }, stopper()},
+      options_.watermark, books_.format() >= ledger::StoreFormat::anchored);
+  const auto check_group = [this](std::size_t group) {
+    if (scrubber_ && anchoring_->watermark().started()) scrubber_->check_group_soon(group);
+  };
   const auto note_confirmed = [this] {
     release();
     return !stopped_;
   };
-  checkpointer_ = std::make_unique<Checkpointer>(
-      Checkpointer::Parts{world_.executor, world_.store, world_.rng, self_.id, shards_, *log_, note_confirmed, &books_},
-      options_.checkpoints);
+  checkpointer_ =
+      std::make_unique<Checkpointer>(Checkpointer::Parts{world_.executor, world_.store, world_.rng, self_.id, shards_,
+                                                         *log_, note_confirmed, &books_, check_group},
+                                     options_.checkpoints);
 
   log_->on_confirmed([this](ledger::RecordNumber) {
     health_.wrote();
@@ -192,22 +148,29 @@ Task<Result<void>> Worker::start() {
       [this] { release(); }, options_.signing_period, dynamic_cast<const crypto::SigningKey*>(&key_) != nullptr});
   moves_ = std::make_unique<Moves>(
       Moves::Parts{world_.executor, world_.rng, world_.store, world_.internal_transport, network_, genesis_, directory_,
-                   self_, shards_, *log_, *tick_, delivery_, *checkpointer_, books_, epochs_},
+                   self_, shards_, *log_, *tick_, delivery_, *checkpointer_, books_, epochs_, *anchoring_},
       Moves::Handlers{.on_came = [this] { schedule_tick(); }, .on_sealed = stopper()}, options_.moves);
   ZEF_CO_TRY(co_await moves_->adopt(owned));
+  if (shards_.size() == 0 && !blocked().empty()) co_return std::unexpected(blocked().begin()->second);
+  std::erase_if(taken_at_, [this](const auto& taken) { return !serves(taken.first); });
+  release();                                                 // starts the watermark's first read beside the first write
   if (!options_.single) ZEF_CO_TRY(co_await log_->drain());  // its first response waits for these records anyway
   ZEF_CO_TRY(co_await save_long_lineage(owned));
   start_background_work(index);
   replayed_at_start_ = moves_->replayed();
-  log::info("worker", "{} serves {} shards as worker {} at {}; {} records replayed", options_.name, owned.size(),
+  log::info("worker", "{} serves {} shards as worker {} at {}; {} records replayed", options_.name, shards_.size(),
             self_.id.hex(), self_.client_address, moves_->replayed());
   co_return Result<void>{};
 }
 
 void Worker::start_background_work(ValidatorIndex index) {
+  scrubber_ = std::make_unique<Scrubber>(Scrubber::Parts{world_.executor, world_.store, world_.rng, self_.id, shards_,
+                                                         *log_, directory_, *checkpointer_, *anchoring_, stopper()},
+                                         options_.scrub_period);
   directory_.on_change([this] {
     delivery_.forget_gone_workers();
     check_ownership();
+    if (!stopped_) scrubber_->compare_with_directory();
     moves_->look_soon();
   });
   directory_.start();
@@ -241,7 +204,7 @@ Task<> Worker::collect_garbage() {
     co_await sleep_for(world_.executor, garbage_period(options_.garbage_grace));
     if (stopped_ || !serving_) co_return;
     (void)co_await books_.look_at_format();  // a later time will do
-    if (const auto done = co_await garbage_->collect(log_->slots_confirmed()); !done)
+    if (const auto done = co_await garbage_->collect(anchoring_->watermark().slots()); !done)
       log::warning("worker", "garbage collection stopped early: {}", done.error().message);
   }
 }
@@ -252,7 +215,7 @@ Task<> Worker::tidy_up() {
   for (bool first = true; !stopped_ && serving_; first = false) {
     tidying_ = first;
     const Duration since_last = first ? graces_between_wake_passes * options_.garbage_grace : Duration::zero();
-    const auto ran = co_await garbage_->collect_with_notes(log_->slots_confirmed(), since_last);
+    const auto ran = co_await garbage_->collect_with_notes(anchoring_->watermark().slots(), since_last);
     if (!ran) log::warning("worker", "garbage collection stopped early: {}", ran.error().message);
     if (first && ran.value_or(true) && serving_) co_await publication_->flush(wake_publication_time_max);
     tidying_ = false;
@@ -298,7 +261,8 @@ void Worker::check_ownership() {
   bool lost = false;
   shards_.for_each([&](ShardId id, const OwnedShard& shard) {
     const ledger::ShardEntry* entry = directory_.entry_of(id);
-    lost |= entry && entry->epoch > shard.epoch && entry->owner != self_.id;
+    // With an anchor, the scrubber tells a takeover from a stale map.
+    lost |= shard.adopted.range_id() == 0 && entry && entry->epoch > shard.epoch && entry->owner != self_.id;
   });
   for (const ledger::WorkerHead& head : directory_.snapshot().workers)
     lost |= head.worker == self_.id && !std::holds_alternative<ledger::Active>(head.state);
@@ -329,6 +293,7 @@ Task<Result<void>> Worker::drain() {
   if (publication_ && !stopped_ && shards_.size() > 0) co_await publication_->flush(last_publication_time_max);
   if (publication_) publication_->stop();
   if (log_) co_await save_for_successor();
+  if (scrubber_) co_await scrubber_->finish();
   if (std::exchange(stopped_, true)) co_return fail(ErrorKind::fenced, "fenced while draining");
   // A long log has many slots: the search for the first free one begins where ours are known to end.
   co_return co_await ledger::seal_self(world_.store, world_.rng, self_, slots_confirmed());
@@ -349,6 +314,7 @@ Task<Result<void>> Worker::rest(Duration publication_time_max) {
   ZEF_CO_TRY(co_await log_->drain());
   release();
   co_await save_for_successor();  // first: a platform may end the process before the public bucket responds
+  co_await scrubber_->finish();
   // Records that were replayed are those of a predecessor that ended without publishing.
   if (!stopped_ && (done().operations > 0 || replayed_at_start_ > 0))
     co_await publication_->flush(publication_time_max);

@@ -26,6 +26,7 @@
 #include "worker/moves.h"
 #include "worker/pacer.h"
 #include "worker/publication.h"
+#include "worker/scrubber.h"
 #include "worker/stages.h"
 #include "worker/tick.h"
 
@@ -39,6 +40,8 @@ struct WorkerOptions {
   net::Address client_advertised;
   net::Address internal_advertised;
   ledger::WorkerLog::Options log;
+  ledger::WatermarkWriter::Options watermark;
+  Duration scrub_period = std::chrono::hours(1);
   ledger::Directory::Options directory;
   Pacer::Options pacing;
   Delivery::Options delivery;
@@ -123,7 +126,7 @@ class Worker {
   ~Worker();
 
   // Listens, takes its shards over, replays, and serves once this has returned. Errors: refused (the key is not of the
-  // committee, a foreign store), io (a busy port), corrupt (a damaged log), unavailable (the store), fenced.
+  // committee, a foreign store), io (a busy port), corrupt (all its shards are blocked), unavailable (the store), fenced.
   Task<Result<void>> start();
   // Called once when this process must stop at once: another one has taken its log over.
   void on_fatal(std::move_only_function<void(Error why)> callback) { fatal_ = std::move(callback); }
@@ -140,7 +143,8 @@ class Worker {
   [[nodiscard]] bool tidying() const { return tidying_; }
 
   // What keeps this worker from doing its job, by what is known; no request is made.
-  [[nodiscard]] std::vector<Fault> faults() const { return health_.faults(); }
+  [[nodiscard]] std::vector<Fault> faults() const;
+  [[nodiscard]] const ledger::BlockedShards& blocked() const { return shards_.blocked(); }
   // The same after a real write and a real signature, unless one has succeeded within `fresh_for`. Takes 4 s at most.
   Task<Health> check_health(Duration fresh_for);
 
@@ -203,10 +207,14 @@ class Worker {
     return [this](Error why) { stop_at_once(std::move(why)); };
   }
 
-  // worker.cpp
+  // worker_takeover.cpp
   Task<Result<std::vector<ledger::OwnedShard>>> take_over(protocol::ValidatorIndex index);
   Task<Result<void>> check_remembered(std::span<const ledger::OwnedShard> taken = {});
+  Task<Result<void>> unless_anchored(Result<void> remembered);
+  Task<Result<void>> check_taken(std::span<const ledger::OwnedShard> taken);
   Task<Result<ledger::Survey>> survey_remembered_store();
+
+  // worker.cpp
   void start_background_work(protocol::ValidatorIndex index);
   HealthWatch::Parts health_parts();
   void tell_others_of_lost_votes();
@@ -248,11 +256,13 @@ class Worker {
   net::Address client_address_;
   net::Address internal_address_;
   std::unique_ptr<ledger::WorkerLog> log_;
+  std::unique_ptr<Anchoring> anchoring_;
   std::unique_ptr<Tick> tick_;
   std::unique_ptr<Checkpointer> checkpointer_;
   std::unique_ptr<ledger::GarbageCollector> garbage_;
   std::move_only_function<void(Error)> fatal_;
   std::unique_ptr<Moves> moves_;
+  std::unique_ptr<Scrubber> scrubber_;
   std::unique_ptr<Publication> publication_;
   std::unique_ptr<Converter> converter_;
   std::uint64_t reports_ = 0;

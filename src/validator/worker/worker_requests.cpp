@@ -2,6 +2,7 @@
 #include "base/log.h"
 #include "base/overload.h"
 #include "ledger/addressee.h"
+#include "ledger/lasting_refusal.h"
 #include "ledger/totals_call.h"
 #include "ledger/transport_refusal.h"
 #include "protocol/log_facts.h"
@@ -70,7 +71,9 @@ void Worker::on_client_call(Caller caller, ByteView body) {
   if (auto* shown = query ? std::get_if<ShowEpochs>(&*query) : nullptr) {
     scope_.spawn(learn_epochs(caller, std::move(*shown)));
   } else if (auto* owned = query ? std::get_if<QueryOwned>(&*query) : nullptr) {
-    if (owner_queries_begun_ - owner_queries_ended_ < owner_queries_max)
+    if (!blocked().empty())
+      refuse(Unavailable{ledger::blocked_shard_refusal(blocked().begin()->second.message)});
+    else if (owner_queries_begun_ - owner_queries_ended_ < owner_queries_max)
       scope_.spawn(list_owned(caller, std::move(*owned)));
     else
       refuse(Overloaded{retry_after_ms});
@@ -84,6 +87,8 @@ void Worker::on_client_call(Caller caller, ByteView body) {
 }
 
 void Worker::sum_totals(Caller caller, ByteView call) {
+  if (!blocked().empty())
+    return respond(caller, refusal(Unavailable{ledger::blocked_shard_refusal(blocked().begin()->second.message)}));
   if (!std::ranges::equal(call, ledger::encode_totals_call([this](ShardId id) { return serves(id); })))
     return respond(caller, refusal(Moved{}));
   caller.asked = world_.executor.now();
@@ -129,41 +134,51 @@ void Worker::on_peer_call(Caller caller, ByteView body) {
   }
   const auto answer = [&](const auto& what) { respond_to_peer(caller, codec::encode(what)); };
   constexpr const char* not_serving = "the worker is starting or draining";
-  std::visit(Overload{[&](DeliverEffects& effects) {
-                        if (!serving_) return answer(DeliveryResults{});
-                        for (const shard::EffectBatch& batch : effects.batches)
-                          pacer_.add_effects(batch.effects.size());
-                        tick_->add(caller, std::move(effects));
-                      },
-                      [&](AskReport&) { answer(report()); },
-                      [&](AskStore&) { scope_.spawn(answer_when_done(caller, state_of_store())); },
-                      [&](AskHealth& ask) {
-                        if (ask.from_leader) leader_asked_ = world_.executor.now();
-                        scope_.spawn(answer_when_done(caller, check_health(freshness_of(ask))));
-                      },
-                      [&](Give& give) {
-                        if (!serving_) return answer(CommandAnswer{not_serving});
-                        answer(CommandAnswer{});
-                        scope_.spawn(give_asked({give.shards.begin(), give.shards.end()}, give.to));
-                      },
-                      [&](Retire& retire) {
-                        if (!serving_) return answer(CommandAnswer{not_serving});
-                        moves_->retire(retire.away);
-                        answer(CommandAnswer{});
-                      },
-                      [&](LookAtMap&) {
-                        directory_.refresh_soon();
-                        answer(CommandAnswer{});
-                      },
-                      [&](Take& take) {
-                        if (!serving_) return answer(TakeAnswer{not_serving});
-                        scope_.spawn(answer_when_done(caller, moves_->prepare(std::move(take))));
-                      },
-                      [&](HandedOver& handed) {
-                        if (!serving_) return answer(HandedOverAnswer{});
-                        scope_.spawn(answer_when_done(caller, moves_->receive(std::move(handed))));
-                      }},
-             *request);
+  std::visit(
+      Overload{[&](DeliverEffects& effects) {
+                 if (!serving_) return answer(DeliveryResults{});
+                 for (const shard::EffectBatch& batch : effects.batches) pacer_.add_effects(batch.effects.size());
+                 tick_->add(caller, std::move(effects));
+               },
+               [&](AskReport&) { answer(report()); },
+               [&](AskStore&) { scope_.spawn(answer_when_done(caller, state_of_store())); },
+               [&](AskHealth& ask) {
+                 if (ask.from_leader) leader_asked_ = world_.executor.now();
+                 scope_.spawn(answer_when_done(caller, check_health(freshness_of(ask))));
+               },
+               [&](Give& give) {
+                 if (!serving_) return answer(CommandAnswer{not_serving});
+                 answer(CommandAnswer{});
+                 scope_.spawn(give_asked({give.shards.begin(), give.shards.end()}, give.to));
+               },
+               [&](Retire& retire) {
+                 if (!serving_) return answer(CommandAnswer{not_serving});
+                 moves_->retire(retire.away);
+                 answer(CommandAnswer{});
+               },
+               [&](LookAtMap&) {
+                 directory_.refresh_soon();
+                 answer(CommandAnswer{});
+               },
+               [&](Fence& fence) {
+                 if (fence.worker == self_.id)
+                   stop_at_once({ErrorKind::fenced,
+                                 "a controller has failed this worker over, because it cannot write to the store"});
+               },
+               [&](Scrub&) {
+                 if (!serving_) return answer(CommandAnswer{not_serving});
+                 scrubber_->scrub_soon();
+                 answer(CommandAnswer{});
+               },
+               [&](Take& take) {
+                 if (!serving_) return answer(TakeAnswer{not_serving});
+                 scope_.spawn(answer_when_done(caller, moves_->prepare(std::move(take))));
+               },
+               [&](HandedOver& handed) {
+                 if (!serving_) return answer(HandedOverAnswer{});
+                 scope_.spawn(answer_when_done(caller, moves_->receive(std::move(handed))));
+               }},
+      *request);
 }
 
 Task<StoreState> Worker::state_of_store() {
@@ -218,7 +233,7 @@ void Worker::release() {
   if (stopped_) return;
   const Stage before = stages_.enter(Stage::send);
   told_if_before_ = log::enabled(log::Level::debug) ? MonotonicTime::max() : world_.executor.now() - slow_from;
-  releases_.release(log_->confirmed(), [this](Release item) { leave(item); });
+  releases_.release(anchoring_->watermark().releasable(), [this](Release item) { leave(item); });
   stages_.enter(before);
 }
 // For the service log: what was answered, how late, and the newest slot in the store then. A refusal does not say

@@ -117,7 +117,7 @@ class WorkerLife {
     auto head = co_await read_head(store_, id);
     if (!head) co_return std::unexpected(std::move(head.error()));
     head->value.trim = plan_.options.first_slot;
-    const auto put = co_await store_.put_if_match(head_key(id), store::content(codec::encode(head->value)), head->tag);
+    const auto put = co_await store_.put_if_match(head_key(id), store::content(encode_head(head->value)), head->tag);
     ZEF_CHECK(put.has_value());
     co_return Result<void>{};
   }

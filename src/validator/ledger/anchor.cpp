@@ -1,0 +1,96 @@
+#include "ledger/anchor.h"
+
+#include <algorithm>
+
+#include "ledger/checksummed.h"
+#include "ledger/objects.h"
+
+namespace zef::ledger {
+namespace {
+
+template <class T>
+Task<Result<Anchored<T>>> read_anchored(store::ObjectStore& store, std::string key,
+                                        std::optional<T> (*decode)(ByteView)) {
+  ZEF_CO_TRY_ASSIGN(auto& got, co_await get_object(store, std::move(key)));
+  if (!got) co_return Anchored<T>{};
+  std::optional<T> value = decode(got->bytes);
+  if (!value) co_return Anchored<T>{.tag = std::move(got->tag)};
+  co_return Anchored<T>{std::move(*value), std::move(got->tag), true};
+}
+
+}  // namespace
+
+std::string watermark_key(const WorkerId& worker) {
+  return fmt::format("{}watermarks/{}", anchor_prefix, worker.hex());
+}
+
+std::optional<Owners> decode_owners(ByteView bytes) {
+  auto owners = decode_checksummed<Owners>(bytes);
+  if (owners && (owners->is_marker() ? !owners->enrolment : owners->shards.size() != protocol::shard_count))
+    return std::nullopt;
+  return owners;
+}
+
+Task<Result<Anchored<Owners>>> read_owners_or_marker(store::ObjectStore& store) {
+  return read_anchored<Owners>(store, owners_key, decode_owners);
+}
+
+Task<Result<Anchored<Owners>>> read_owners(store::ObjectStore& store) {
+  auto owners = co_await read_owners_or_marker(store);
+  if (owners && owners->value.is_marker())
+    co_return fail(ErrorKind::refused, "this store has an external anchor: pass its URL as --anchor or ZEF_ANCHOR");
+  co_return owners;
+}
+
+Task<Result<Anchored<Watermark>>> read_watermark(store::ObjectStore& store, WorkerId worker) {
+  return read_anchored<Watermark>(store, watermark_key(worker), decode_checksummed<Watermark>);
+}
+
+Task<Result<bool>> write_owners(store::ObjectStore& store, Rng& rng, Anchored<Owners> owners) {
+  owners.value.nonce = rng.next_u64();
+  return write_object(store, owners_key, encode_checksummed(owners.value), std::move(owners.tag));
+}
+
+// A later epoch alone proves nothing, nor does the same owner: a map that was rolled back can grow again.
+Result<void> check_follows(const Owners& owners, protocol::ShardId shard, const ShardEntry& entry) {
+  const AnchoredOwner& anchored = owners.shards[shard.value()];
+  if (anchored.epoch == 0 || (mutant("later_epoch_suffices") && entry.epoch >= anchored.epoch)) return {};
+  const auto range = std::ranges::find(entry.lineage, anchored.epoch, &LineageEntry::epoch);
+  if (range != entry.lineage.end() && range->worker == anchored.worker &&
+      (range->id == anchored.range || mutant("same_owner_suffices")))
+    return {};
+  // A later owner has saved a checkpoint since the anchor was read.
+  if (!entry.lineage.empty() && entry.lineage.front().epoch > anchored.epoch) return {};
+  return stale_object(group_key(group_of(shard)),
+                      fmt::format("worker {} served shard {} at shard epoch {}, and the map lacks that",
+                                  anchored.worker.hex(), shard.value(), anchored.epoch));
+}
+
+bool raise_owner(Owners& owners, protocol::ShardId shard, const ShardEntry& entry) {
+  AnchoredOwner& anchored = owners.shards[shard.value()];
+  if (entry.range_id() == 0 || entry.epoch <= anchored.epoch || mutant("owner_not_anchored")) return false;
+  anchored = {entry.epoch, entry.owner, entry.range_id()};
+  return true;
+}
+
+Task<Result<BlockedShards>> anchor_owners(Executor& executor, store::ObjectStore& store, Rng& rng,
+                                          Anchored<Owners> owners, std::span<const OwnedShard> shards) {
+  for (Patience patience(&executor);;) {
+    BlockedShards blocked;
+    bool changed = false;
+    for (const auto& [shard, entry] : shards) {
+      if (auto follows = check_follows(owners.value, shard, entry))
+        changed |= raise_owner(owners.value, shard, entry);
+      else
+        blocked.emplace(shard, std::move(follows.error()));
+    }
+    if (!changed) co_return blocked;
+    const auto written = co_await write_owners(store, rng, std::move(owners));
+    if (written && *written) co_return blocked;
+    if (!written) ZEF_CO_TRY(co_await patience.retry(written.error()));
+    ZEF_CO_TRY_ASSIGN(auto& fresh, co_await patiently(&executor, [&] { return read_owners(store); }));
+    owners = std::move(fresh);
+  }
+}
+
+}  // namespace zef::ledger

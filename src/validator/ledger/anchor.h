@@ -1,0 +1,77 @@
+// The anchor: a second record of who has served each shard and how long each WAL is. It never leads the store, so a
+// store that lacks what the anchor records has lost it (docs/internals/anchor.md).
+//
+// Its objects are the store's keys under `anchor/`. ExternalAnchor (ledger/external_anchor.h) keeps them elsewhere.
+//
+// Thread rule: that of the store.
+#pragma once
+
+#include <span>
+
+#include "ledger/store_id.h"
+#include "ledger/takeover.h"
+
+namespace zef::ledger {
+
+inline constexpr const char* anchor_prefix = "anchor/";
+inline constexpr const char* owners_key = "anchor/owners";
+inline constexpr const char* anchored_ballot_key = "anchor/ballot";
+[[nodiscard]] std::string watermark_key(const WorkerId& worker);
+
+// The newest lineage range under which a shard may have been served. Epoch 0: none.
+struct AnchoredOwner {
+  std::uint64_t epoch = 0;
+  WorkerId worker;
+  std::uint64_t range = 0;  // LineageEntry::id
+  static constexpr auto fields = codec::fields<&AnchoredOwner::epoch, &AnchoredOwner::worker, &AnchoredOwner::range>;
+};
+
+// Binds a store and an external anchor to each other.
+struct Enrolment {
+  FixedBytes<struct EnrolmentIdTag, 16> id;
+  StoreId store;
+  std::vector<std::string> store_urls;
+  static constexpr auto fields = codec::fields<&Enrolment::id, &Enrolment::store, &Enrolment::store_urls>;
+};
+
+struct Owners {
+  std::uint64_t nonce = 0;
+  std::optional<Enrolment> enrolment{};
+  // By shard. Empty in the marker that an enrolled store keeps in this object's place.
+  std::vector<AnchoredOwner> shards = std::vector<AnchoredOwner>(protocol::shard_count);
+  [[nodiscard]] bool is_marker() const { return shards.empty(); }
+  static constexpr auto fields = codec::fields<&Owners::nonce, &Owners::enrolment, &Owners::shards>;
+};
+[[nodiscard]] std::optional<Owners> decode_owners(ByteView bytes);
+
+struct Watermark {
+  Slot slots = 0;       // confirmed
+  bool closed = false;  // the WAL is sealed
+  static constexpr auto fields = codec::fields<&Watermark::slots, &Watermark::closed>;
+};
+
+// An object of the anchor as it was read. One that is missing or damaged has the default value, which proves nothing.
+template <class T>
+struct Anchored {
+  T value{};
+  std::optional<store::Tag> tag{};  // nothing: missing
+  bool intact = false;
+};
+
+// Errors: refused (the store is enrolled, and this is not its external anchor), and those of the store.
+Task<Result<Anchored<Owners>>> read_owners(store::ObjectStore& store);
+Task<Result<Anchored<Owners>>> read_owners_or_marker(store::ObjectStore& store);
+Task<Result<Anchored<Watermark>>> read_watermark(store::ObjectStore& store, WorkerId worker);
+// Compare-and-set under a new nonce. False: the object has changed.
+Task<Result<bool>> write_owners(store::ObjectStore& store, Rng& rng, Anchored<Owners> owners);
+
+// Checks that the entry descends from the anchored owner (A2). Errors: corrupt.
+[[nodiscard]] Result<void> check_follows(const Owners& owners, protocol::ShardId shard, const ShardEntry& entry);
+// Records the entry's owner, unless it is recorded already or the entry predates format 5. Returns whether it did.
+bool raise_owner(Owners& owners, protocol::ShardId shard, const ShardEntry& entry);
+
+// Anchors the owners of these entries (A4), and returns the shards that fail check_follows. `owners` may be of any age.
+Task<Result<BlockedShards>> anchor_owners(Executor& executor, store::ObjectStore& store, Rng& rng,
+                                          Anchored<Owners> owners, std::span<const OwnedShard> shards);
+
+}  // namespace zef::ledger

@@ -1,0 +1,65 @@
+#include "ledger/ballot_store.h"
+
+#include "ledger/anchor.h"
+#include "ledger/checksummed.h"
+#include "ledger/objects.h"
+
+namespace zef::ledger {
+namespace {
+
+using protocol::Ballot;
+
+Task<Result<Anchored<Ballot>>> read_ballot_at(store::ObjectStore& store, std::string key) {
+  ZEF_CO_TRY_ASSIGN(auto& got, co_await get_object(store, key));
+  if (!got) co_return Anchored<Ballot>{};
+  if (auto ballot = decode_checksummed<Ballot>(got->bytes))
+    co_return Anchored<Ballot>{std::move(*ballot), got->tag, true};
+  if (auto plain = codec::decode<Ballot>(got->bytes); plain && key == ballot_key())
+    co_return Anchored<Ballot>{std::move(*plain), got->tag, true};
+  co_return Anchored<Ballot>{.tag = got->tag};
+}
+
+// False: another vote was stored meanwhile.
+Task<Result<bool>> try_cast_vote(store::ObjectStore& store, const CastVote& vote, bool anchored) {
+  ZEF_CO_TRY_ASSIGN(const auto& copy, co_await read_ballot_at(store, anchored_ballot_key));
+  ZEF_CO_TRY_ASSIGN(const auto& own, co_await read_ballot_at(store, ballot_key()));
+  if ((own.tag || copy.tag) && !own.intact && !copy.intact)
+    co_return corrupt_object(ballot_key(), "damaged or missing, and the anchor has no intact copy");
+  // Both are asked before either is written, because a signer signs what the store's ballot records.
+  const auto next_own = vote(own.intact ? own.value : copy.value);
+  const auto next_copy = vote(copy.intact ? copy.value : own.value);
+  if (!next_own || !next_copy) co_return fail(ErrorKind::refused, (next_own ? next_copy : next_own).error());
+  if (!own.intact || *next_own != own.value) {
+    const auto written = co_await write_object(
+        store, ballot_key(), anchored ? encode_checksummed(*next_own) : encode_object(*next_own), own.tag);
+    if (!written || !*written) co_return written;
+  }
+  if (!anchored || (copy.intact && *next_copy == copy.value) || mutant("ballot_not_anchored")) co_return true;
+  co_return co_await write_object(store, anchored_ballot_key, encode_checksummed(*next_copy), copy.tag);
+}
+
+}  // namespace
+
+Task<Result<Ballot>> read_ballot(store::ObjectStore& store) {
+  ZEF_CO_TRY_ASSIGN(auto& ballot, co_await read_ballot_at(store, ballot_key()));
+  if (ballot.tag && !ballot.intact) co_return corrupt_object(ballot_key(), "damaged");
+  co_return std::move(ballot.value);
+}
+
+Task<Result<void>> cast_vote(store::ObjectStore& store, CastVote vote) {
+  ZEF_CO_TRY_ASSIGN(const auto& owners, co_await read_owners(store));
+  ZEF_CO_TRY_ASSIGN(const StoreFormat format, co_await read_format(store));
+  for (;;) {
+    ZEF_CO_TRY_ASSIGN(const bool cast,
+                      co_await try_cast_vote(store, vote, owners.tag || format >= StoreFormat::anchored));
+    if (cast) co_return Result<void>{};
+  }
+}
+
+Task<Result<void>> copy_ballot(store::ObjectStore& store, store::ObjectStore& anchor) {
+  ZEF_CO_TRY_ASSIGN(const auto& ballot, co_await read_ballot(store));
+  if (ballot != Ballot()) ZEF_CO_TRY(co_await create_object(anchor, anchored_ballot_key, encode_checksummed(ballot)));
+  co_return Result<void>{};
+}
+
+}  // namespace zef::ledger

@@ -1,0 +1,26 @@
+// The validator's votes on the next epoch. From format 5 on, the store and the anchor each hold a ballot with a checksum,
+// and both must allow a vote (A9). A damaged one is replaced from the other.
+//
+// Thread rule: that of the store.
+#pragma once
+
+#include <functional>
+
+#include "base/result.h"
+#include "base/task.h"
+#include "protocol/ballot.h"
+#include "store/object_store.h"
+
+namespace zef::ledger {
+
+// The store's ballot; an empty one if there is none. Errors: corrupt, and those of the store.
+Task<Result<protocol::Ballot>> read_ballot(store::ObjectStore& store);
+
+// Changes the ballot by compare-and-set, before the vote may be signed. What `vote` refuses is `refused`.
+using CastVote = std::function<std::expected<protocol::Ballot, std::string>(protocol::Ballot)>;
+Task<Result<void>> cast_vote(store::ObjectStore& store, CastVote vote);
+
+// Gives the store's ballot to an anchor that has none.
+Task<Result<void>> copy_ballot(store::ObjectStore& store, store::ObjectStore& anchor);
+
+}  // namespace zef::ledger

@@ -1,0 +1,177 @@
+#include "ledger/external_anchor.h"
+
+#include <algorithm>
+
+#include "ledger/ballot_store.h"
+#include "ledger/checksummed.h"
+#include "ledger/objects.h"
+#include "ledger/rollback.h"
+#include "ledger/seal.h"
+#include "ledger/upgrade.h"
+
+namespace zef::ledger {
+namespace {
+
+constexpr const char* lost_anchor_message =
+    "missing or damaged in the external anchor. Check --anchor. If the anchor is lost and the store was not restored, "
+    "enrol the store again with 'zef store anchor' (docs/operate/rollback-protection.md)";
+
+std::unexpected<Error> refuse_anchor(std::string_view why) {
+  return fail(ErrorKind::refused, fmt::format("{} (docs/operate/rollback-protection.md)", why));
+}
+
+bool lists_url(const Enrolment& enrolment, const std::string& url) {
+  return std::ranges::count(enrolment.store_urls, url) > 0 || mutant("any_store_url");
+}
+
+Result<void> check_belongs(const Owners& external, const Owners& internal, std::optional<StoreId> store) {
+  if (!external.enrolment || external.is_marker())
+    return refuse_anchor("the anchor's URL names a store, not an anchor");
+  if (external.enrolment->store != store)
+    return refuse_anchor(
+        fmt::format("this anchor belongs to the store with the id {}: check --store and the anchor's URL",
+                    external.enrolment->store.hex()));
+  if (internal.is_marker() && internal.enrolment->id != external.enrolment->id)
+    return refuse_anchor(
+        "this store is enrolled in another anchor: check the anchor's URL, and that the store is no old copy");
+  return {};
+}
+
+Task<Result<void>> check_stopped(Executor& executor, store::ObjectStore& store) {
+  ZEF_CO_TRY_ASSIGN(const auto& map, co_await read_map(executor, store));
+  for (const WorkerHead& head : map.workers)
+    if (!std::holds_alternative<Sealed>(head.state))
+      co_return refuse_anchor(fmt::format(
+          "worker {} has not stopped: stop the validator with SIGTERM first. After a crash, start it and stop it",
+          head.name));
+  co_return Result<void>{};
+}
+
+// Copies what the store holds now into the anchor. It seals the owners, which cannot stop in order without their anchor.
+Task<Result<void>> fill_anchor(const AnchorPair& pair, Rng& rng, Owners& owners) {
+  ZEF_CO_TRY_ASSIGN(const auto& map, co_await read_map(pair.executor, pair.store));
+  for (const WorkerHead& head : map.workers) {
+    ZEF_CO_TRY_ASSIGN(const Slot end,
+                      co_await seal_worker({&pair.executor, pair.store, rng, random_id<WorkerId>(rng)}, head.worker));
+    ZEF_CO_TRY(co_await put_unless(pair.anchor, watermark_key(head.worker), encode_checksummed(Watermark{end, true}),
+                                   [end](ByteView present) -> Result<bool> {
+                                     return decode_checksummed<Watermark>(present).value_or(Watermark{}).slots > end;
+                                   }));
+  }
+  for (std::uint16_t i = 0; i < protocol::shard_count; ++i) raise_owner(owners, protocol::ShardId(i), map.entries[i]);
+  constexpr std::size_t records_max = 1000;
+  ZEF_CO_TRY_ASSIGN(const auto& records, co_await list_objects(pair.store, "lost-votes", "", records_max));
+  for (const std::string& key : records)
+    ZEF_CO_TRY(co_await create_object(pair.anchor, anchor_prefix + key, store::content(to_bytes("1"))));
+  co_return co_await copy_ballot(pair.store, pair.anchor);
+}
+
+Task<Result<void>> write_unless_changed(store::ObjectStore& store, Rng& rng, Anchored<Owners> owners) {
+  ZEF_CO_TRY_ASSIGN(const bool written, co_await write_owners(store, rng, std::move(owners)));
+  if (!written) co_return refuse_anchor("a worker has changed the anchor meanwhile: repeat this command");
+  co_return Result<void>{};
+}
+
+}  // namespace
+
+store::ObjectStore& ExternalAnchor::holder_of(std::string_view key) const {
+  return key.starts_with(anchor_prefix) ? *anchor_ : *store_;
+}
+
+Task<store::StoreResult<store::PutIfAbsent>> ExternalAnchor::put_if_absent(std::string key, store::Content bytes) {
+  ObjectStore& holder = holder_of(key);
+  return holder.put_if_absent(std::move(key), std::move(bytes));
+}
+
+Task<store::StoreResult<store::PutIfAbsent>> ExternalAnchor::append(std::string key, store::Content bytes) {
+  return store_->append(std::move(key), std::move(bytes));
+}
+
+Task<store::StoreResult<store::PutIfMatch>> ExternalAnchor::put_if_match(std::string key, store::Content bytes,
+                                                                         store::Tag tag) {
+  ObjectStore& holder = holder_of(key);
+  return holder.put_if_match(std::move(key), std::move(bytes), std::move(tag));
+}
+
+Task<store::StoreResult<std::optional<store::Object>>> ExternalAnchor::get(std::string key,
+                                                                           std::optional<store::Range> range) {
+  if (key == owners_key && !mutant("lost_anchor_is_empty")) return get_owners();
+  ObjectStore& holder = holder_of(key);
+  return holder.get(std::move(key), range);
+}
+
+Task<store::StoreResult<std::optional<store::Object>>> ExternalAnchor::get_owners() {
+  auto got = co_await anchor_->get(owners_key);
+  if (got && (!*got || !decode_owners((*got)->bytes)))
+    co_return store::store_fail(store::StoreErrorKind::denied, lost_anchor_message);
+  co_return got;
+}
+
+Task<store::StoreResult<std::monostate>> ExternalAnchor::del(std::string key) {
+  ObjectStore& holder = holder_of(key);
+  return holder.del(std::move(key));
+}
+
+Task<store::StoreResult<std::vector<std::string>>> ExternalAnchor::list(std::string prefix, std::string start_after,
+                                                                        std::size_t limit) {
+  ObjectStore& holder = holder_of(prefix);
+  return holder.list(std::move(prefix), std::move(start_after), limit);
+}
+
+Task<Result<void>> check_enrolment(AnchorPair pair) {
+  ZEF_CO_TRY_ASSIGN(const auto& read, co_await both(&pair.executor, read_owners_or_marker(pair.anchor),
+                                                    read_owners_or_marker(pair.store)));
+  const auto& [external, internal] = read;
+  if (!external.intact && internal.value.is_marker())
+    co_return fail(ErrorKind::refused, fmt::format("{}: {}", owners_key, lost_anchor_message));
+  if (!external.intact)
+    co_return refuse_anchor("this store has no external anchor: enrol it with 'zef store anchor', or remove --anchor");
+  ZEF_CO_TRY_ASSIGN(const auto& id, co_await read_store_id(pair.store));
+  ZEF_CO_TRY(check_belongs(external.value, internal.value, id));
+  if (!internal.value.is_marker())
+    co_return refuse_anchor(
+        fmt::format("{} in the store lacks the enrolment, so the store may be an old copy. Keep --anchor, and run 'zef "
+                    "store anchor' with the same URL, which checks that",
+                    owners_key));
+  if (!lists_url(*external.value.enrolment, pair.store_url))
+    co_return refuse_anchor(
+        "the anchor does not list this store URL, which may name a lagging replica: check --store, or add the URL with "
+        "'zef store anchor'");
+  co_return Result<void>{};
+}
+
+Task<Result<void>> enrol(AnchorPair pair, Rng& rng, bool same_objects) {
+  ZEF_CO_TRY_ASSIGN(const StoreId id, co_await assign_store_id(pair.store, rng));
+  ZEF_CO_TRY_ASSIGN(const auto& foreign, co_await read_store_id(pair.anchor));
+  if (foreign) co_return refuse_anchor("the anchor's URL names a store: choose an empty directory or bucket");
+  ZEF_CO_TRY_ASSIGN(auto& external, co_await read_owners_or_marker(pair.anchor));
+  ZEF_CO_TRY_ASSIGN(auto& internal, co_await read_owners_or_marker(pair.store));
+  const bool marked = internal.value.is_marker();
+  if (external.intact) {
+    ZEF_CO_TRY(check_belongs(external.value, internal.value, id));
+    if (marked && lists_url(*external.value.enrolment, pair.store_url)) co_return Result<void>{};
+    ExternalAnchor joined(pair.store, pair.anchor);
+    ZEF_CO_TRY(co_await check_nothing_stale(pair.executor, joined));
+    if (!same_objects && (marked || internal.intact || !lists_url(*external.value.enrolment, pair.store_url)))
+      ZEF_CO_TRY(co_await check_stopped(pair.executor, pair.store));
+  } else {
+    external.value.enrolment = {.id = random_id<decltype(Enrolment::id)>(rng), .store = id, .store_urls = {}};
+  }
+  if (!marked && (internal.intact || !external.intact)) {  // the validator has run on its internal anchor
+    ZEF_CO_TRY(co_await check_stopped(pair.executor, pair.store));
+    ZEF_CO_TRY(co_await upgrade_store(pair.executor, pair.store, rng));
+    ZEF_CO_TRY_ASSIGN(internal, co_await read_owners(pair.store));
+    ZEF_CO_TRY(co_await check_nothing_stale(pair.executor, pair.store));
+    ZEF_CO_TRY(co_await fill_anchor(pair, rng, external.value));
+  } else if (!external.intact) {  // it replaces another external anchor
+    ZEF_CO_TRY(co_await fill_anchor(pair, rng, external.value));
+  }
+  Enrolment& enrolment = *external.value.enrolment;
+  internal.value = {.enrolment = Enrolment{enrolment.id, id, {}}, .shards = {}};
+  if (!lists_url(enrolment, pair.store_url)) enrolment.store_urls.push_back(pair.store_url);
+  // The marker comes first: it stops the use of any other anchor, and a repeated call finds this one still empty.
+  if (!marked || !external.intact) ZEF_CO_TRY(co_await write_unless_changed(pair.store, rng, std::move(internal)));
+  co_return co_await write_unless_changed(pair.anchor, rng, std::move(external));
+}
+
+}  // namespace zef::ledger

@@ -1,0 +1,53 @@
+// An anchor outside the store, which a restored backup does not roll back (docs/operate/rollback-protection.md).
+//
+// Thread rule: that of the stores.
+#pragma once
+
+#include "ledger/anchor.h"
+#include "store/store_ref.h"
+
+namespace zef::ledger {
+
+// A store whose keys under `anchor/` are kept in another store. An internal anchor is rebuilt when it is lost; here a
+// read of missing or damaged `owners` is denied.
+class ExternalAnchor final : public store::ObjectStore {
+ public:
+  ExternalAnchor(store::StoreRef store, store::StoreRef anchor)
+      : store_(std::move(store)), anchor_(std::move(anchor)) {}
+
+  Task<store::StoreResult<store::PutIfAbsent>> put_if_absent(std::string key, store::Content bytes) override;
+  Task<store::StoreResult<store::PutIfAbsent>> append(std::string key, store::Content bytes) override;
+  Task<store::StoreResult<store::PutIfMatch>> put_if_match(std::string key, store::Content bytes,
+                                                           store::Tag tag) override;
+  Task<store::StoreResult<std::optional<store::Object>>> get(std::string key,
+                                                             std::optional<store::Range> range) override;
+  Task<store::StoreResult<std::monostate>> del(std::string key) override;
+  Task<store::StoreResult<std::vector<std::string>>> list(std::string prefix, std::string start_after,
+                                                          std::size_t limit) override;
+  Task<store::StoreResult<std::monostate>> check_settings() override { return store_->check_settings(); }
+
+ private:
+  [[nodiscard]] ObjectStore& holder_of(std::string_view key) const;
+  Task<store::StoreResult<std::optional<store::Object>>> get_owners();
+
+  store::StoreRef store_;
+  store::StoreRef anchor_;
+};
+
+// The two stores, each by itself.
+struct AnchorPair {
+  Executor& executor;
+  store::ObjectStore& store;
+  store::ObjectStore& anchor;
+  std::string store_url;
+};
+
+// Checks that the store is enrolled in this anchor under this URL (A6). Errors: refused, and those of the stores.
+Task<Result<void>> check_enrolment(AnchorPair pair);
+
+// Enrols the store of a stopped validator and upgrades it, or adds the store's URL to an intact anchor. With
+// `same_objects` the operator declares that URL another path to the same objects, and the validator may be running.
+// Idempotent. Errors: refused, and those of the stores.
+Task<Result<void>> enrol(AnchorPair pair, Rng& rng, bool same_objects = false);
+
+}  // namespace zef::ledger

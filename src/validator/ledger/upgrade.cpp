@@ -1,0 +1,58 @@
+#include "ledger/upgrade.h"
+
+#include "ledger/anchor.h"
+#include "ledger/ballot_store.h"
+#include "ledger/objects.h"
+
+namespace zef::ledger {
+namespace {
+
+Task<Result<void>> check_owners_read_anchors(Executor& executor, store::ObjectStore& store) {
+  ZEF_CO_TRY_ASSIGN(const auto& map, co_await read_map(executor, store));
+  for (const WorkerHead& head : map.workers) {
+    if (!std::holds_alternative<Active>(head.state) || head.version == anchored_head_version) continue;
+    ZEF_CO_TRY_ASSIGN(const auto& declared, co_await read_worker_format(store, head.worker));
+    if (!declared || declared->reads < std::to_underlying(StoreFormat::anchored))
+      co_return fail(
+          ErrorKind::refused,
+          fmt::format(
+              "worker {} last ran an earlier release: start this release in every process of the validator first",
+              head.name));
+  }
+  co_return Result<void>{};
+}
+
+Task<Result<std::monostate>> upgrade_group(store::ObjectStore& store, Rng& rng, std::size_t group) {
+  for (;;) {
+    ZEF_CO_TRY_ASSIGN(auto& got, co_await read_group(store, group));
+    if (std::exchange(got.value.version, anchored_map_version) == anchored_map_version) co_return std::monostate{};
+    ZEF_CO_TRY(co_await replace_group(store, rng, got.value, std::move(got.tag)));
+  }
+}
+
+}  // namespace
+
+Task<Result<void>> upgrade_store(Executor& executor, store::ObjectStore& store, Rng& rng) {
+  ZEF_CO_TRY(co_await check_initialised(store));
+  ZEF_CO_TRY(co_await read_format(store));  // refuses the store of a later release
+  ZEF_CO_TRY(co_await check_owners_read_anchors(executor, store));
+  ZEF_CO_TRY_ASSIGN(const auto& owners, co_await read_owners_or_marker(store));
+  if (!owners.tag) ZEF_CO_TRY(co_await write_owners(store, rng, owners));
+  ZEF_CO_TRY(co_await copy_ballot(store, store));
+  ZEF_CO_TRY(co_await raise_format(store, StoreFormat::anchored));
+  ZEF_CO_TRY(co_await gather<std::monostate>(executor, group_count, group_count,
+                                             [&](std::size_t group) { return upgrade_group(store, rng, group); }));
+  co_return Result<void>{};
+}
+
+Task<Result<void>> upgrade_head(store::ObjectStore& store, Rng& rng, WorkerId self) {
+  for (;;) {
+    ZEF_CO_TRY_ASSIGN(auto& head, co_await read_head(store, self));
+    if (!std::holds_alternative<Active>(head.value.state))
+      co_return fail(ErrorKind::fenced, "another process has sealed this worker's WAL");
+    if (std::exchange(head.value.version, anchored_head_version) == anchored_head_version) co_return Result<void>{};
+    ZEF_CO_TRY(co_await replace_head(store, rng, std::move(head)));
+  }
+}
+
+}  // namespace zef::ledger

@@ -1,0 +1,19 @@
+// Raises a store to format 5, which has an anchor. Only an operator does this: balancers, controllers and signers read
+// the map and the heads too, but do not declare which formats they know.
+//
+// Thread rule: that of the store.
+#pragma once
+
+#include "ledger/shard_map.h"
+
+namespace zef::ledger {
+
+// Creates the anchor, raises the format and rewrites the groups of the map. Running workers anchor their shards when
+// they next read the map. Idempotent. Errors: refused (a worker of an earlier release runs), and those of the store.
+Task<Result<void>> upgrade_store(Executor& executor, store::ObjectStore& store, Rng& rng);
+
+// Gives a running worker's head the version that obliges a sealer to close its watermark. Errors: fenced, and those of
+// the store.
+Task<Result<void>> upgrade_head(store::ObjectStore& store, Rng& rng, WorkerId self);
+
+}  // namespace zef::ledger

@@ -1,0 +1,103 @@
+#include "ledger/watermark_writer.h"
+
+#include "ledger/checksummed.h"
+#include "ledger/objects.h"
+
+namespace zef::ledger {
+
+WatermarkWriter::WatermarkWriter(Parts parts, Options options)
+    : parts_(std::move(parts)), options_(options), due_(parts_.executor) {}
+
+void WatermarkWriter::start() {
+  if (std::exchange(started_, true)) return;
+  releasable_ = parts_.log.confirmed();
+  scope_.spawn(run());
+}
+
+// On either clock, because the monotonic one may stand still while a machine is suspended.
+Duration WatermarkWriter::lease_age() const {
+  if (!seen_open_) return Duration::max();
+  return std::max<Duration>(parts_.executor.now() - seen_open_->first,
+                            std::chrono::abs(parts_.executor.wall_now() - seen_open_->second));
+}
+
+// After an idle time, the lease is renewed by a read that runs beside the next WAL write.
+bool WatermarkWriter::is_due() const {
+  if (parts_.log.slots_confirmed() > slots_) return true;
+  return !options_.wait && parts_.log.appended() > releasable_ && lease_age() > options_.lease / 2;
+}
+
+RecordNumber WatermarkWriter::releasable() {
+  const RecordNumber confirmed = parts_.log.confirmed();
+  if (!started_) return confirmed;
+  const bool waits = options_.wait && !mutant("anchor_wait_ignored");
+  if (confirmed > releasable_ && !waits && (lease_age() < options_.lease || mutant("lease_never_ends")))
+    releasable_ = confirmed;
+  if (idle_ && is_due()) {
+    idle_ = false;
+    due_.set();
+  }
+  return releasable_;
+}
+
+std::string WatermarkWriter::trouble() const {
+  const Duration waited = parts_.executor.now() - updating_since_.value_or(parts_.executor.now());
+  if (waited < options_.lease / 3) return "";
+  return fmt::format("the anchor has not confirmed a request for {} s{}", waited / std::chrono::seconds(1),
+                     failure_.empty() ? "" : ": " + failure_);
+}
+
+// Renews the lease. All slots that were confirmed when the lease began are anchored.
+Task<Result<void>> WatermarkWriter::update() {
+  const std::string key = watermark_key(parts_.self);
+  for (;;) {
+    const std::pair sent(parts_.executor.now(), parts_.executor.wall_now());
+    const Slot slots = parts_.log.slots_confirmed();
+    const RecordNumber records = parts_.log.confirmed();
+    std::optional<store::Tag> written;
+    if (slots > slots_) {
+      ZEF_CO_TRY_ASSIGN(written,
+                        co_await write_version(parts_.store, key, encode_checksummed(Watermark{slots, false}), tag_));
+    }
+    if (written) {
+      tag_ = std::move(written);
+      slots_ = slots;
+    } else {
+      ZEF_CO_TRY_ASSIGN(auto& found, co_await read_watermark(parts_.store, parts_.self));
+      if (found.value.closed && !mutant("closed_watermark_ignored"))
+        co_return fail(ErrorKind::fenced, "another process has closed this worker's watermark");
+      tag_ = std::move(found.tag);
+      slots_ = std::min(slots, found.value.slots);
+    }
+    if (slots_ < slots) continue;
+    seen_open_ = sent;
+    releasable_ = std::max(releasable_, records);
+    co_return Result<void>{};
+  }
+}
+
+Task<> WatermarkWriter::run() {
+  for (Backoff delays(std::chrono::milliseconds(50), std::chrono::seconds(2));;) {
+    idle_ = !updating_since_ && !is_due();
+    due_.reset();
+    if (idle_) co_await due_.wait();
+    const MonotonicTime began = parts_.executor.now();
+    const Slot before = slots_;
+    updating_since_ = updating_since_.value_or(began);
+    auto updated = co_await update();
+    if (!updated && updated.error().kind == ErrorKind::fenced) co_return parts_.on_fenced(std::move(updated.error()));
+    failure_ = updated ? "" : updated.error().message;
+    if (!updated) {
+      co_await sleep_for(parts_.executor, delays.take());
+      continue;
+    }
+    delays.reset();
+    updating_since_.reset();
+    parts_.on_progress();
+    if (const Duration left = began + options_.period - parts_.executor.now();
+        slots_ > before && !options_.wait && left > Duration::zero())
+      co_await sleep_for(parts_.executor, left);
+  }
+}
+
+}  // namespace zef::ledger

@@ -1,0 +1,61 @@
+// Keeps a worker's watermark in the anchor, and decides how far its output may run ahead of it (A5). A closed watermark
+// fences the worker, even if a rollback has erased the SEAL.
+//
+// Thread rule: one executor. The callbacks must not destroy this object.
+#pragma once
+
+#include "ledger/anchor.h"
+#include "ledger/worker_log.h"
+
+namespace zef::ledger {
+
+class WatermarkWriter {
+ public:
+  struct Options {
+    Duration period = std::chrono::seconds(5);  // between two writes
+    Duration lease = std::chrono::seconds(30);  // for which output may leave after the watermark was seen open
+    bool wait = false;                          // output leaves only when its slot is anchored
+  };
+  struct Parts {
+    Executor& executor;
+    store::ObjectStore& store;
+    WorkerId self;
+    const WorkerLog& log;
+    std::function<void()> on_progress;  // releasable() may have grown
+    std::function<void(Error)> on_fenced;
+  };
+  WatermarkWriter(Parts parts, Options options);
+
+  // Until this is called the store has no anchor, and all confirmed records are releasable.
+  void start();
+  [[nodiscard]] bool started() const { return started_; }
+
+  // Output that depends on the records below this number may leave. Also starts the request that is due, so call it
+  // whenever the log has grown.
+  [[nodiscard]] RecordNumber releasable();
+  // The slots that a sealer is sure to know of, even if the head is lost.
+  [[nodiscard]] Slot slots() const { return started_ ? slots_ : parts_.log.slots_confirmed(); }
+  // Why the anchor does not take the watermark; empty if it does.
+  [[nodiscard]] std::string trouble() const;
+
+ private:
+  Task<> run();
+  Task<Result<void>> update();
+  [[nodiscard]] bool is_due() const;
+  [[nodiscard]] Duration lease_age() const;
+
+  Parts parts_;
+  Options options_;
+  bool started_ = false;
+  Slot slots_ = 0;                 // anchored
+  std::optional<store::Tag> tag_;  // of the watermark; nothing: it is missing
+  RecordNumber releasable_ = 0;
+  std::optional<std::pair<MonotonicTime, WallTime>> seen_open_;  // when that request was sent
+  std::optional<MonotonicTime> updating_since_;
+  std::string failure_;
+  bool idle_ = false;
+  Event due_;
+  TaskScope scope_;  // last: its task uses everything above
+};
+
+}  // namespace zef::ledger

@@ -1,0 +1,40 @@
+// A worker's use of the anchor: it claims shards there before it serves them (A4), and keeps a watermark from its first
+// claim in a store of format 5 (A5).
+//
+// Thread rule: one executor.
+#pragma once
+
+#include "ledger/watermark_writer.h"
+
+namespace zef::worker {
+
+class Anchoring {
+ public:
+  // All must outlive it.
+  struct Parts {
+    Executor& executor;
+    store::ObjectStore& store;
+    Rng& rng;
+    ledger::WorkerId self;
+    ledger::WorkerLog& log;
+    std::function<void()> on_progress;
+    std::function<void(Error)> on_fenced;
+  };
+  // `anchored`: the worker's head has the version of format 5 already.
+  Anchoring(Parts parts, ledger::WatermarkWriter::Options options, bool anchored);
+
+  Task<Result<ledger::Anchored<ledger::Owners>>> read();
+  // Returns the shards that must not be served. `owners` may be of any age.
+  Task<Result<ledger::BlockedShards>> claim(ledger::Anchored<ledger::Owners> owners,
+                                            std::span<const ledger::OwnedShard> shards);
+
+  [[nodiscard]] ledger::WatermarkWriter& watermark() { return watermark_; }
+
+ private:
+  void start();
+
+  Parts parts_;
+  ledger::WatermarkWriter watermark_;
+};
+
+}  // namespace zef::worker

@@ -1,0 +1,97 @@
+#include "worker/scrub.h"
+
+#include "books/book.h"
+#include "ledger/anchor.h"
+#include "ledger/ballot_store.h"
+#include "ledger/objects.h"
+#include "ledger/ownership.h"
+#include "ledger/seal.h"
+#include "worker/slices.h"
+
+namespace zef::worker {
+namespace {
+
+// Adds damage to the findings, one for each object, and returns any other error.
+template <class T>
+Result<void> note_finding(std::set<std::string>& found, const Result<T>& step) {
+  if (step) return {};
+  if (!ledger::is_damage(step.error())) return std::unexpected(step.error());
+  const std::string& line = step.error().message;
+  const std::string key = line.substr(0, line.find_first_of(":, "));
+  if (const auto next = found.lower_bound(key); next == found.end() || !next->starts_with(key)) found.insert(line);
+  return {};
+}
+
+}  // namespace
+
+Task<Result<ScrubReport>> scrub_shards(Executor& executor, store::ObjectStore& store,
+                                       std::vector<ledger::OwnedShard> shards,
+                                       std::map<ledger::WorkerId, ledger::Slot> open_ends) {
+  ScrubReport report;
+  const auto discard = [](const auto&...) { return Result<void>{}; };
+  const auto list = [&](protocol::ShardId shard, const ledger::BookList& books) {
+    for (const ledger::BookName& book : books)
+      report.books.emplace(ledger::book_key(ledger::group_of(shard), book.worker, book.number), book);
+  };
+  // One group at a time, which bounds the memory.
+  for (std::size_t group = 0; group < ledger::group_count; ++group) {
+    std::vector<ledger::OwnedShard> part;
+    std::ranges::copy_if(shards, std::back_inserter(part),
+                         [&](const auto& one) { return ledger::group_of(one.shard) == group; });
+    ZEF_CO_TRY(co_await ledger::load_checkpoints(executor, store, part, discard, discard, list, &report.blocked));
+  }
+  ZEF_CO_TRY(co_await ledger::replay_lineage(executor, store, std::move(shards), discard,
+                                             {&report.blocked, std::move(open_ends)}));
+  co_return report;
+}
+
+Task<Result<void>> scrub_book(Executor& executor, store::ObjectStore& store, std::string key, ledger::BookName book) {
+  constexpr std::size_t parts_per_turn = 256;
+  ZEF_CO_TRY_ASSIGN(auto& bytes, co_await ledger::get_book(store, key, std::nullopt));
+  auto reader = books::BookReader::open(std::move(bytes), book.hash);
+  if (!reader) co_return ledger::corrupt_object(key, reader.error().message);
+  for (std::size_t parts = 1;; ++parts) {
+    const auto part = reader->next_part();
+    if (!part) co_return ledger::corrupt_object(key, part.error().message);
+    if (!*part) co_return Result<void>{};
+    if (parts % parts_per_turn == 0) co_await next_turn(executor);
+  }
+}
+
+Task<Result<void>> scrub_store(Executor& executor, store::ObjectStore& store, Rng& rng, std::set<std::string>& found) {
+  using namespace ledger;
+  ZEF_CO_TRY_ASSIGN(const StoreFormat format, co_await read_format(store));
+  ZEF_CO_TRY_ASSIGN(const auto& owners, co_await read_owners(store));  // A1: before the map
+  if (!owners.intact && format >= StoreFormat::anchored)
+    found.insert(fmt::format("{}: damaged or missing; the workers rebuild it", owners_key));
+  ZEF_CO_TRY(note_finding(found, co_await read_ballot(store)));
+  ZEF_CO_TRY_ASSIGN(const auto& survey, co_await survey_map(executor, store));
+  for (const auto& [shard, why] : survey.unreadable) found.insert(why.message);
+  std::map<WorkerId, Slot> ends;
+  for (const WorkerHead& owner : survey.owners) {
+    const auto head = co_await read_head(store, owner.worker);
+    ZEF_CO_TRY(note_finding(found, head));
+    if (!head) continue;
+    ZEF_CO_TRY_ASSIGN(ends[owner.worker], co_await measure_log({&executor, store, rng, {}}, head->value));
+  }
+  std::vector<ledger::OwnedShard> shards;
+  for (const ShardGroup& group : survey.groups) {
+    for (std::size_t i = 0; i < group_size; ++i) {
+      const auto follows = check_follows(owners.value, shard_in(group.group, i), group.entries[i]);
+      ZEF_CO_TRY(note_finding(found, follows));
+      if (follows) shards.push_back({shard_in(group.group, i), group.entries[i]});
+    }
+  }
+  ZEF_CO_TRY_ASSIGN(const auto& report, co_await scrub_shards(executor, store, std::move(shards), ends));
+  // An object may have been collected since the map was read, so a finding must recur with a fresh entry.
+  std::vector<protocol::ShardId> suspects;
+  for (const auto& [shard, why] : report.blocked) suspects.push_back(shard);
+  ZEF_CO_TRY_ASSIGN(auto& fresh, co_await read_entries(executor, store, std::move(suspects)));
+  ZEF_CO_TRY_ASSIGN(const auto& again, co_await scrub_shards(executor, store, std::move(fresh), ends));
+  for (const auto& [shard, why] : again.blocked) ZEF_CO_TRY(note_finding(found, Result<void>(std::unexpected(why))));
+  for (const auto& [key, book] : report.books)
+    ZEF_CO_TRY(note_finding(found, co_await scrub_book(executor, store, key, book)));
+  co_return Result<void>{};
+}
+
+}  // namespace zef::worker

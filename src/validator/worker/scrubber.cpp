@@ -1,0 +1,233 @@
+#include "worker/scrubber.h"
+
+#include "base/log.h"
+#include "ledger/objects.h"
+#include "ledger/ownership.h"
+#include "ledger/seal.h"
+
+namespace zef::worker {
+
+using protocol::ShardId;
+
+namespace {
+
+// Whether `stored` is a version of the entry under which the shard was adopted. An upgrade adds the range's id.
+bool is_same_ownership(const ledger::ShardEntry& adopted, const ledger::ShardEntry& stored) {
+  return stored.owner == adopted.owner && stored.epoch == adopted.epoch &&
+         (adopted.range_id() == 0 || stored.range_id() == adopted.range_id());
+}
+
+}  // namespace
+
+Scrubber::Scrubber(Parts parts, Duration period)
+    : parts_(std::move(parts)),
+      period_(period),
+      next_scrub_(parts_.executor.now() + period),
+      wanted_(parts_.executor),
+      finished_(parts_.executor) {
+  scope_.spawn(run());
+}
+
+void Scrubber::scrub_soon() {
+  next_scrub_ = parts_.executor.now();
+  wanted_.set();
+}
+
+void Scrubber::check_group_soon(std::size_t group) {
+  wanted_groups_.set(group);
+  wanted_.set();
+}
+
+void Scrubber::compare_with_directory() {
+  parts_.shards.for_each([this](ShardId id, const OwnedShard& owned) {
+    if (parts_.directory.entry_of(id)->range_id() != owned.adopted.range_id()) check_group_soon(ledger::group_of(id));
+  });
+  for (std::size_t group = 0; group < ledger::group_count; ++group)
+    if (parts_.directory.damage_of(ledger::shard_in(group, 0)) != nullptr) check_group_soon(group);
+  if (parts_.directory.snapshot().damaged.contains(ledger::head_key(parts_.self))) scrub_soon();
+}
+
+Task<> Scrubber::finish() {
+  finishing_ = true;
+  wanted_.set();
+  co_await finished_.wait();
+}
+
+std::string Scrubber::damage() const {
+  if (const auto& map = parts_.directory.snapshot().damaged; !map.empty()) return map.begin()->second;
+  return unrepaired_.empty() && !damaged_books_.empty() ? damaged_books_.begin()->second : unrepaired_;
+}
+
+Task<> Scrubber::run() {
+  Backoff delays(std::chrono::seconds(1), std::chrono::minutes(1));
+  for (bool last = false; !last;) {
+    last = finishing_;
+    wanted_.reset();
+    const MonotonicTime now = parts_.executor.now();
+    const bool full = !last && now >= next_scrub_ && !mutant("never_scrubs");
+    if (now >= next_scrub_) next_scrub_ = now + period_;
+    const Groups groups = std::exchange(wanted_groups_, {});
+    Result<void> done;
+    if (full || groups.any()) done = co_await pass(full ? ~Groups() : groups, full);
+    if (!done && done.error().kind == ErrorKind::fenced) {
+      parts_.on_fenced(std::move(done.error()));
+      break;
+    }
+    if (done) delays.reset();
+    const Duration pause = done ? next_scrub_ - parts_.executor.now() : delays.take();
+    if (!done) {
+      if (!store::is_store_outage(done.error()))
+        log::warning("worker", "the scrub stopped early: {}", done.error().message);
+      wanted_groups_ |= groups;
+      if (full) next_scrub_ = now;
+      wanted_.reset();  // the failure itself may have asked for another pass
+    }
+    if (!finishing_ && pause > Duration::zero()) co_await wanted_.wait_for(pause);
+  }
+  finished_.set();
+}
+
+Task<Result<void>> Scrubber::pass(Groups groups, bool full) {
+  if (full) {
+    auto active = co_await ledger::check_active(parts_.store, parts_.self);
+    if (!active && !ledger::is_damage(active.error())) co_return active;
+    unrepaired_ = active ? "" : active.error().message;
+  }
+  std::vector<ledger::OwnedShard> own;
+  for (std::size_t group = 0; group < ledger::group_count; ++group) {
+    for (bool current = !groups.test(group); !current;) {
+      ZEF_CO_TRY_ASSIGN(current, co_await repair_group(group, own));
+    }
+  }
+  // This anchors the shards after an upgrade, and rebuilds a lost internal anchor.
+  ZEF_CO_TRY_ASSIGN(auto& owners, co_await parts_.anchoring.read());
+  ZEF_CO_TRY_ASSIGN(const auto& refused, co_await parts_.anchoring.claim(std::move(owners), own));
+  for (const ledger::OwnedShard& one : own)
+    if (still_serves(one) && !refused.contains(one.shard)) parts_.shards.find(one.shard)->adopted = one.entry;
+  if (!full) co_return Result<void>{};
+  if (parts_.anchoring.watermark().started())
+    ZEF_CO_TRY(co_await ledger::raise_format(parts_.store, ledger::StoreFormat::anchored));
+  co_return co_await repair_objects(std::move(own));
+}
+
+bool Scrubber::still_serves(const ledger::OwnedShard& one) const {
+  const OwnedShard* owned = parts_.shards.find(one.shard);
+  return owned != nullptr && owned->epoch == one.entry.epoch;
+}
+
+// The copy may be stale, which only the anchor of format 5 can detect.
+std::optional<ledger::ShardGroup> Scrubber::last_good_copy(std::size_t group) const {
+  if (!parts_.directory.known() || mutant("damaged_group_stays")) return std::nullopt;
+  ledger::ShardGroup copy{.group = static_cast<std::uint32_t>(group)};
+  for (std::size_t i = 0; i < ledger::group_size; ++i)
+    copy.entries.push_back(*parts_.directory.entry_of(ledger::shard_in(group, i)));
+  const auto anchored = [](const ledger::ShardEntry& entry) { return entry.range_id() != 0; };
+  return std::ranges::any_of(copy.entries, anchored) ? std::optional(std::move(copy)) : std::nullopt;
+}
+
+// Returns true, and adds this worker's entries to `own`, if there was nothing to repair or no way to do it. Otherwise
+// the group has been written or has changed, and must be read again.
+Task<Result<bool>> Scrubber::repair_group(std::size_t group, std::vector<ledger::OwnedShard>& own) {
+  std::vector<ledger::OwnedShard> served;  // before the read, so that the map cannot lag behind them
+  parts_.shards.for_each([&](ShardId id, const OwnedShard& owned) {
+    if (ledger::group_of(id) == group) served.push_back({id, owned.adopted});
+  });
+  const std::string key = ledger::group_key(group);
+  ZEF_CO_TRY_ASSIGN(const auto& got, co_await ledger::get_object(parts_.store, key));
+  auto stored = got ? ledger::decode_group(group, got->bytes) : ledger::corrupt_object(key, "missing");
+  std::optional<ledger::ShardGroup> next = stored ? std::move(*stored) : last_good_copy(group);
+  if (!next) {
+    unrepaired_ = stored.error().message;
+    co_return true;
+  }
+  const auto entry_of = [&](ShardId id) -> ledger::ShardEntry& {
+    return next->entries[id.value() % ledger::group_size];
+  };
+  const auto is_stale = [&](const ledger::OwnedShard& one) {
+    return still_serves(one) && one.entry.range_id() != 0 &&
+           (!stored || !is_same_ownership(one.entry, entry_of(one.shard))) && !mutant("stale_entry_stays");
+  };
+  if (stored && std::ranges::none_of(served, is_stale)) {
+    for (const ledger::OwnedShard& one : served)
+      if (is_same_ownership(one.entry, entry_of(one.shard))) own.push_back({one.shard, entry_of(one.shard)});
+    co_return true;
+  }
+  // Nobody can have taken a shard that an Active worker still serves.
+  if (!mutant("zombie_repairs")) ZEF_CO_TRY(co_await ledger::check_active(parts_.store, parts_.self));
+  std::vector<ShardId> rewritten;
+  for (const ledger::OwnedShard& one : served) {
+    if (!is_stale(one)) continue;
+    entry_of(one.shard) = one.entry;
+    for (ledger::LineageEntry& range : entry_of(one.shard).lineage) range.revision = 0;
+    rewritten.push_back(one.shard);
+  }
+  // The clock exceeds the revisions of all lost versions, should one of them come back.
+  const auto clock =
+      static_cast<std::uint64_t>(parts_.executor.wall_now().time_since_epoch() / std::chrono::microseconds(1));
+  next->revision = std::max(next->revision, clock);
+  next->version = ledger::anchored_map_version;
+  for (const ShardId shard : rewritten)
+    parts_.checkpoints.save_whole(shard);  // even if the write's outcome stays unknown
+  ZEF_CO_TRY_ASSIGN(const bool written, co_await ledger::replace_group(parts_.store, parts_.rng, *next,
+                                                                       got ? std::optional(got->tag) : std::nullopt));
+  if (!written) co_return false;
+  log::warning("worker", "{} was {}, and has been repaired from memory", key, stored ? "stale" : "damaged or missing");
+  parts_.directory.refresh_soon();
+  ZEF_CO_TRY(co_await save_in_full(std::move(rewritten)));
+  co_return false;
+}
+
+// A full checkpoint needs none of the earlier checkpoints and slots.
+Task<Result<void>> Scrubber::save_in_full(std::vector<ShardId> shards) {
+  std::map<std::size_t, std::vector<ShardId>> groups;
+  for (const ShardId shard : shards) groups[ledger::group_of(shard)].push_back(shard);
+  for (const auto& [group, its] : groups) {
+    {
+      ZEF_CO_TRY_ASSIGN([[maybe_unused]] const auto& held, co_await parts_.checkpoints.hold_saves(group));
+      for (const ShardId shard : its) parts_.checkpoints.save_whole(shard);
+    }
+    ZEF_CO_TRY(co_await parts_.checkpoints.save(group));
+  }
+  co_return Result<void>{};
+}
+
+Task<Result<void>> Scrubber::repair_objects(std::vector<ledger::OwnedShard> own) {
+  const auto scrub = [this](std::vector<ledger::OwnedShard> entries) {
+    std::erase_if(entries, [this](const ledger::OwnedShard& one) { return !still_serves(one); });
+    return scrub_shards(parts_.executor, parts_.store, std::move(entries),
+                        {{parts_.self, parts_.log.slots_confirmed()}});
+  };
+  ZEF_CO_TRY_ASSIGN(const auto& report, co_await scrub(std::move(own)));
+  if (!report.blocked.empty()) {
+    std::vector<ShardId> shards;
+    for (const auto& [shard, why] : report.blocked) shards.push_back(shard);
+    const std::string& why = report.blocked.begin()->second.message;
+    log::warning("worker", "{}. Saving {} shards from memory to repair that", why.substr(0, why.find(". ")),
+                 shards.size());
+    ZEF_CO_TRY(co_await save_in_full(shards));
+    ZEF_CO_TRY_ASSIGN(auto& entries, co_await ledger::read_entries(parts_.executor, parts_.store, shards));
+    ZEF_CO_TRY_ASSIGN(const auto& again, co_await scrub(std::move(entries)));
+    if (!again.blocked.empty()) unrepaired_ = again.blocked.begin()->second.message;
+  }
+  ZEF_CO_TRY(co_await scrub_books(report));
+  if (const std::string left = damage(); !left.empty()) log::error("worker", "cannot repair {}", left);
+  co_return Result<void>{};
+}
+
+// Each book has its hour in the month, so the schedule survives restarts and moves. A damaged one is read every time.
+Task<Result<void>> Scrubber::scrub_books(const ScrubReport& report) {
+  constexpr std::uint64_t turns = 720;
+  const auto turn = static_cast<std::uint64_t>(parts_.executor.wall_now().time_since_epoch() / period_);
+  std::map<std::string, std::string> damaged;
+  for (const auto& [key, book] : report.books) {
+    if (codec::Reader(book.hash.view()).fixed<std::uint64_t>() % turns != turn % turns && !damaged_books_.contains(key))
+      continue;
+    auto read = co_await scrub_book(parts_.executor, parts_.store, key, book);
+    if (!read && !ledger::is_damage(read.error())) co_return read;
+    if (!read) damaged.emplace(key, read.error().message);
+  }
+  damaged_books_ = std::move(damaged);
+  co_return Result<void>{};
+}
+
+}  // namespace zef::worker

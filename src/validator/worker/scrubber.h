@@ -1,0 +1,67 @@
+// Finds damage to a worker's stored state while the worker still has that state in memory, and repairs it
+// (docs/internals/anchor.md, "Scrubbing and repair").
+//
+// Thread rule: one executor.
+#pragma once
+
+#include <bitset>
+
+#include "ledger/directory.h"
+#include "worker/anchoring.h"
+#include "worker/checkpointer.h"
+#include "worker/scrub.h"
+
+namespace zef::worker {
+
+class Scrubber {
+ public:
+  // All must outlive it.
+  struct Parts {
+    Executor& executor;
+    store::ObjectStore& store;
+    Rng& rng;
+    ledger::WorkerId self;
+    ShardTable& shards;
+    const ledger::WorkerLog& log;
+    ledger::Directory& directory;
+    Checkpointer& checkpoints;
+    Anchoring& anchoring;
+    std::function<void(Error)> on_fenced;
+  };
+  // Scrubs once in each `period` from now on.
+  Scrubber(Parts parts, Duration period);
+
+  void scrub_soon();
+  // Checks the groups in which the directory differs from what this worker serves.
+  void compare_with_directory();
+  void check_group_soon(std::size_t group);
+  // Waits for the work that is pending, and starts no more.
+  Task<> finish();
+
+  // Damage that this worker could not repair; empty if there is none.
+  [[nodiscard]] std::string damage() const;
+
+ private:
+  using Groups = std::bitset<ledger::group_count>;
+  Task<> run();
+  Task<Result<void>> pass(Groups groups, bool full);
+  Task<Result<bool>> repair_group(std::size_t group, std::vector<ledger::OwnedShard>& own);
+  Task<Result<void>> save_in_full(std::vector<protocol::ShardId> shards);
+  Task<Result<void>> repair_objects(std::vector<ledger::OwnedShard> own);
+  Task<Result<void>> scrub_books(const ScrubReport& report);
+  [[nodiscard]] std::optional<ledger::ShardGroup> last_good_copy(std::size_t group) const;
+  [[nodiscard]] bool still_serves(const ledger::OwnedShard& one) const;
+
+  Parts parts_;
+  Duration period_;
+  MonotonicTime next_scrub_;
+  Groups wanted_groups_;
+  bool finishing_ = false;
+  std::string unrepaired_;
+  std::map<std::string, std::string> damaged_books_;  // by key
+  Event wanted_;
+  Event finished_;
+  TaskScope scope_;  // last: its task uses everything above
+};
+
+}  // namespace zef::worker
