@@ -21,11 +21,11 @@ Result<void> Process::join_validator(const std::filesystem::path& tls, const std
   return {};
 }
 
-Result<void> Process::open_store(const StoreFlags& flags) {
+Result<void> Process::open_store(const StoreFlags& flags, const std::string& anchor) {
   ZEF_TRY_ASSIGN(auto& opened, store::ServerStore::open(loop, rng, flags.url, flags.threads));
   store = std::move(opened);
   store->log_trouble();
-  return {};
+  return attach_anchor(loop, rng, *store, anchor);
 }
 
 Result<void> Process::open_metrics(const MetricsFlags& flags, std::string role, std::string name, bool needs_store) {

@@ -12,6 +12,7 @@
 
 #include "controller/driver.h"
 #include "costs/process_register.h"
+#include "daemon/anchor_setup.h"
 #include "daemon/server_flags.h"
 #include "daemon/server_pages.h"
 #include "daemon/store_guard.h"
@@ -45,7 +46,7 @@ struct Process {
   // Sets `internal` and `certificate`.
   [[nodiscard]] Result<void> join_validator(const std::filesystem::path& tls, const std::string& name);
   // Sets `store`, and logs its outages from now on.
-  [[nodiscard]] Result<void> open_store(const StoreFlags& flags);
+  [[nodiscard]] Result<void> open_store(const StoreFlags& flags, const std::string& anchor = "");
   // Sets `pages`. Call it after open_store(). With `needs_store`, /readyz fails while the store is unavailable.
   [[nodiscard]] Result<void> open_metrics(const MetricsFlags& flags, std::string role, std::string name,
                                           bool needs_store);

@@ -139,7 +139,7 @@ void describe_process(metrics::Figures& page, const ProcessState& state) {
 
 void describe_faults(metrics::Figures& page, const std::vector<ledger::peer::Fault>& faults) {
   std::map<std::string, bool> causes{
-      {"store", false}, {"signer", false}, {"lost_votes", false}, {"publication", false}};
+      {"store", false}, {"signer", false}, {"lost_votes", false}, {"publication", false}, {"damage", false}};
   for (const ledger::peer::Fault& fault : faults) causes[fault.cause] = true;
   for (const auto& [cause, present] : causes)
     page.gauge("zef_fault", "1 while the worker has a fault with this cause; otherwise 0", present, {{"cause", cause}});

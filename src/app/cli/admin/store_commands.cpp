@@ -4,10 +4,12 @@
 #include "cli/commands.h"
 #include "cli/wallet/session.h"
 #include "client/genesis_file.h"
+#include "daemon/anchor_setup.h"
 #include "daemon/server_flags.h"
 #include "daemon/store_setup.h"
 #include "ledger/public_urls.h"
 #include "ledger/shard_map.h"
+#include "ledger/upgrade.h"
 #include "store/open_store.h"
 
 namespace zef::cli {
@@ -119,6 +121,41 @@ Result<void> run_id(const StoreFlags& flags) {
   return {};
 }
 
+struct UpgradeFlags {
+  StoreFlags store;
+  StoreGuard guard;
+
+  void add_to(CLI::App& app) {
+    store.add_to(app);
+    guard.add_pin_to(app);
+  }
+  [[nodiscard]] Result<void> open(StoreAccess& access) const {
+    ZEF_TRY(access.reach(store.url, store.threads));
+    return access.run(guard.check_pin(*access.server));
+  }
+};
+
+Result<void> run_upgrade(const UpgradeFlags& flags) {
+  StoreAccess access;
+  ZEF_TRY(flags.open(access));
+  ZEF_TRY(access.run(ledger::upgrade_store(access.loop, access.store(), access.rng)));
+  print_out("the store has format {}\n", std::to_underlying(ledger::newest_format));
+  return {};
+}
+
+struct EnrolFlags : UpgradeFlags {
+  std::string url;
+  bool same_objects = false;
+};
+
+Result<void> run_enrol(const EnrolFlags& flags) {
+  StoreAccess access;
+  ZEF_TRY(flags.open(access));
+  ZEF_TRY(enrol_store(flags.store.url, flags.url, flags.same_objects));
+  print_out("the store is enrolled: pass the anchor's URL as --anchor or ZEF_ANCHOR, and never back the anchor up\n");
+  return {};
+}
+
 struct PublishFlags {
   StoreFlags store;
   PublicFlags published;
@@ -178,6 +215,24 @@ void add_store_commands(Program& program) {
   auto [id_app, identified] =
       add_command(program, group, "id", "Print the store's id, assigning one first if the store has none", run_id);
   identified.add_to(id_app);
+
+  auto [upgrading, upgrade] = add_command(
+      program, group, "upgrade",
+      "Raise the store to the newest format. All of the validator's processes must run this release", run_upgrade);
+  upgrade.add_to(upgrading);
+
+  auto [enrolling, enrol] = add_command(
+      program, group, "anchor",
+      "Upgrade a stopped validator's store and enrol it in an external anchor. Never run this on a restored store",
+      run_enrol);
+  enrolling
+      .add_option("url", enrol.url,
+                  "URL of the anchor: a directory, or a bucket under another account, that is never backed up")
+      ->required();
+  enrolling.add_flag("--confirm-same-objects", enrol.same_objects,
+                     "Add --store to an enrolment while the validator runs. It must be another path to the same "
+                     "objects, not a replica");
+  enrol.add_to(enrolling);
 
   auto [publishing, publish] = add_command(
       program, group, "publish", "Show or set where the validator publishes its books for auditors", run_publish);

@@ -3,6 +3,7 @@
 #include <sys/timex.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "books/public_files.h"
 #include "client/genesis_file.h"
@@ -15,6 +16,7 @@
 #include "signer/remote_signer.h"
 #include "store/conformance_probe.h"
 #include "store/errors.h"
+#include "worker/scrub.h"
 
 namespace zef::cli {
 
@@ -69,6 +71,7 @@ void Doctor::examine(std::optional<Result<daemon::KeyFlags::Secret>> secret) {
   if (store_readable_) {
     check_store_writes();
     check_validator();
+    if (check_anchor()) check_objects();
     check_publication();
   }
   check_signature(std::move(secret));
@@ -173,6 +176,53 @@ void Doctor::check_store_writes() {
   if (probed) return (void)report_.add(health::passed(Check::store, "it accepts writes and enforces their conditions"));
   report_.add(health::diagnose_store_error(
       probed.error(), probed.error().kind == ErrorKind::refused ? Cause::store_unsafe : Cause::store_refuses_writes));
+}
+
+bool Doctor::check_anchor() {
+  report_.begin(Check::store, "reading the anchor");
+  store::ServerStore& server = *access_->store;
+  Result<void> usable = daemon::attach_anchor(loop(), access_->rng, server, flags_.anchor);
+  if (usable) usable = run_within(loop(), step_time_max, daemon::check_anchor(loop(), server));
+  if (!usable && flags_.anchor.empty() && store::is_store_outage(usable.error()))
+    return report_.add(health::diagnose_store_error(usable.error(), Cause::store_unreachable));
+  if (!usable) return report_.add(health::failure(Cause::anchor_unusable, usable.error().message));
+  if (server.companion() != nullptr) {
+    if (const std::string trouble = net::run_flow(loop(), server.companion()->trouble()); !trouble.empty())
+      return report_.add(health::failure(Cause::anchor_unusable, "the anchor: " + trouble));
+    return report_.add(health::passed(Check::votes,
+                                      "the external anchor detects a restored backup; the last 5 s before a crash are "
+                                      "protected only with --anchor-wait"));
+  }
+  const bool internal =
+      run_within(loop(), step_time_max, ledger::read_format(server.store())).value_or(ledger::default_format) >=
+      ledger::StoreFormat::anchored;
+  return report_.add(health::passed(
+      Check::votes,
+      internal
+          ? "not protected against a restored backup: see 'zef store anchor'"
+          : "not protected against lost writes or a restored backup: see 'zef store upgrade' and 'zef store anchor'"));
+}
+
+void Doctor::check_objects() {
+  constexpr std::size_t findings_max = 10;
+  report_.begin(Check::store, "verifying the stored objects");
+  std::set<std::string> found;
+  const auto done = run_within(loop(), std::chrono::seconds(flags_.timeout_s / 4 + 1),
+                               worker::scrub_store(loop(), access_->store->store(), access_->rng, found));
+  if (!done && !store::is_store_outage(done.error())) found.insert(done.error().message);
+  if (found.empty())
+    return (void)report_.add(
+        health::passed(Check::store, done ? "the shard map, checkpoints, WAL and books are intact"
+                                          : "no damage found, but not all objects were verified: raise --timeout-s"));
+  bool repairing = false;
+  if (access_->fleet)
+    for (const controller::FleetMember& member : access_->fleet->members())
+      if (member.report) repairing |= net::run_flow(loop(), access_->fleet->scrub(member.head.worker)).has_value();
+  for (const std::string& line : found | std::views::take(findings_max))
+    report_.add(health::failure(
+        Cause::store_damaged,
+        repairing ? line.substr(0, line.find(". ")) + ". The workers are attempting a repair: run 'zef doctor' again"
+                  : line));
 }
 
 void Doctor::check_validator() {

@@ -10,6 +10,7 @@
 
 #include "cli/admin/status_reader.h"
 #include "cli/doctor/report.h"
+#include "daemon/anchor_setup.h"
 #include "daemon/store_guard.h"
 #include "daemon/validator_key.h"
 #include "net/certificates.h"
@@ -21,6 +22,7 @@ struct DoctorFlags : InspectionFlags {
   daemon::StoreGuard guard;
   daemon::KeyFlags key;
   std::string signer;
+  std::string anchor;
   bool newcomer = false;
   net::PublicTlsFiles public_certificate;
   std::filesystem::path bundle;
@@ -45,6 +47,8 @@ class Doctor {
   bool check_store_reads();
   void check_store_writes();
   void check_validator();
+  bool check_anchor();
+  void check_objects();
   void check_signature(std::optional<Result<daemon::KeyFlags::Secret>> secret);
   void check_key(const crypto::Signer& key, health::Cause if_it_fails);
   void check_publication();

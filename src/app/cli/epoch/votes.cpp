@@ -61,8 +61,12 @@ Result<void> vote(const protocol::Network& network, const Voter& voter, const Ca
   const auto& key = voting.key;
   ZEF_TRY(access.open(voter.store));
   ZEF_TRY(access.run(voter.guard.check_pin(*access.server)));
+  ZEF_TRY(daemon::attach_anchor(access.loop, access.rng, *access.server, voter.anchor));
+  ZEF_TRY(access.run(daemon::check_anchor(access.loop, *access.server)));
   if (voter.may_have_left && !newest.committee.is_member(key->public_key())) return {};
-  ZEF_TRY_ASSIGN(const bool lost, access.run(worker::has_lost_votes(access.store(), network, key->public_key())));
+  ZEF_TRY_ASSIGN(const bool lost,
+                 access.run(worker::has_lost_votes(access.loop, access.store(),
+                                                   worker::lost_votes_object(network, key->public_key()))));
   if (lost) {
     const std::string why = fmt::format(
         "the store records lost votes of the key {}, so it may have forgotten an epoch vote too, and that key signs "
@@ -95,10 +99,12 @@ Result<std::vector<Voter>> voters_of(const VoterFlags& flags) {
       return terminal::invalid_usage(
           "--signer needs --tls, and --approver-key with a key that 'zef signer --approver' permits to vote");
     const daemon::KeyFlags approver{.key = flags.signer.approver_key.string(), .passphrase = flags.key.passphrase};
-    return std::vector<Voter>{{flags.store, flags.guard, approver, /*may_have_left=*/false, flags.signer}};
+    return std::vector<Voter>{
+        {flags.store, flags.guard, approver, /*may_have_left=*/false, flags.signer, flags.anchor}};
   }
   if (!flags.signer.approver_key.empty()) return terminal::invalid_usage("--approver-key needs --signer");
-  if (flags.dir.empty()) return std::vector<Voter>{{flags.store, flags.guard, flags.key, /*may_have_left=*/false}};
+  if (flags.dir.empty())
+    return std::vector<Voter>{{flags.store, flags.guard, flags.key, /*may_have_left=*/false, {}, flags.anchor}};
   std::vector<Voter> voters;
   ZEF_TRY_ASSIGN(const auto& folder, localnet::NetworkFolder::view(flags.dir));
   for (std::size_t i = 0; i < folder.settings.validators; ++i) {
@@ -123,6 +129,7 @@ void VoterFlags::add_to(CLI::App& app) {
       "Path of network.json, which lists the validators' addresses. If given, a decided epoch is announced to them");
   app.add_option("--store", store, "URL of the object store of the validator that votes");
   guard.add_pin_to(app);
+  daemon::add_anchor_option(app, anchor);
   key.add_to(app);
   app.add_option("--signer", signer.address,
                  "Address of the 'zef signer' that signs the vote, as HOST:PORT. An alternative to --key");

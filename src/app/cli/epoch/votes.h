@@ -25,6 +25,7 @@ struct VoterFlags {
   daemon::StoreGuard guard;
   daemon::KeyFlags key;
   VoteSigner signer;
+  std::string anchor;
   void add_to(CLI::App& app);
 };
 
@@ -34,6 +35,7 @@ struct Voter {
   daemon::KeyFlags key;  // with a signer: the approver's
   bool may_have_left;    // one of a local network's folder, which keeps those that were replaced
   VoteSigner signer{};
+  std::string anchor{};
 };
 
 // Who votes, and the newest epoch that their stores know.

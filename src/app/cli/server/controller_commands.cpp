@@ -28,6 +28,7 @@ constexpr Duration smoothing = std::chrono::seconds(10);
 constexpr unsigned refresh_seconds = 5;
 
 struct ControllerFlags : ProcessFlags {
+  std::string anchor;
   std::string name = "controller";
   std::filesystem::path tls;
   std::filesystem::path workers_file;
@@ -105,6 +106,7 @@ struct ControllerProcess : Process {
 Task<Result<ExitCode>> serve_controller(ControllerProcess& process, controller::ControllerOptions options,
                                         const ControllerFlags& flags, LogShipping& shipping) {
   ZEF_CO_TRY(co_await flags.guard.admit(process.loop, *process.store));
+  ZEF_CO_TRY(co_await admit_anchored(process.loop, *process.store));
   controller::Fleet fleet(process.loop, process.rng, process.store->store(), *process.internal,
                           {.pool = flags.pool, .report_every = milliseconds(flags.report_ms), .smoothing = smoothing});
   controller::Controller controller(process.loop, process.rng, process.store->store(), fleet, *process.driver,
@@ -157,7 +159,7 @@ Result<ExitCode> run_controller(const ControllerFlags& flags) {
   if (driver == nullptr) driver = std::make_unique<controller::FixedDriver>(flags.workers_min);
   process.driver = std::move(driver);
   ZEF_TRY(process.join_validator(flags.tls, flags.name));
-  ZEF_TRY(process.open_store(flags.store));
+  ZEF_TRY(process.open_store(flags.store, flags.anchor));
   ZEF_TRY_ASSIGN(auto& network, NetworkAccess::open(process.loop, flags.genesis, flags.network));
   process.network = std::move(network);
   ZEF_TRY(process.open_metrics(flags.metrics, "controller", flags.name, /*needs_store=*/false));
@@ -182,6 +184,7 @@ void add_controller_commands(Program& program) {
       ->required();
   app.add_option("--name", flags.name,
                  "Name of this process, which selects NAME.pem and NAME.key in the --tls directory");
+  add_anchor_option(app, flags.anchor);
   add_ranged(app, "--workers-min", flags.workers_min, 1, 1024, "Minimum number of workers that the autoscaler keeps");
   add_ranged(app, "--workers-max", flags.workers_max, 1, 1024, "Maximum number of workers that the autoscaler starts");
   app.add_option(

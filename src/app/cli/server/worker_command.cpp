@@ -231,10 +231,11 @@ Result<ExitCode> run_named_worker(const WorkerFlags& flags, const std::string& c
   Process process;
   const auto clients = net::make_tcp_transport(process.loop);
   ZEF_TRY(process.join_validator(flags.tls, certificate));
-  ZEF_TRY(process.open_store(flags.store));
+  ZEF_TRY(process.open_store(flags.store, flags.tuning.anchor));
   ZEF_TRY(process.open_metrics(flags.metrics, "worker", flags.tuning.options.name, /*needs_store=*/true));
   // Before the key is opened: a signer waits for the store too.
   ZEF_TRY(run_flow(process.loop, flags.guard.admit(process.loop, *process.store)));
+  ZEF_TRY(run_flow(process.loop, admit_anchored(process.loop, *process.store, flags.tuning.options.name)));
 
   worker::WorkerOptions options =
       flags.tuning.options_for(process, flags.store, /*key_is_local=*/flags.signer.empty() && flags.key.is_file());
@@ -270,6 +271,10 @@ Result<ExitCode> run_worker(const WorkerFlags& flags) {
 }  // namespace
 
 void WorkerTuning::add_to(CLI::App& app) {
+  add_anchor_option(app, anchor);
+  app.add_flag("--anchor-wait", options.watermark.wait,
+               "Hold every response until the anchor has recorded its WAL slot. This adds one write to each, and "
+               "protects the last seconds before a crash too. Needs store format 5");
   app.add_flag("--newcomer", options.newcomer,
                "Accept a key that joins the committee in the next epoch. Until then the worker executes certificates "
                "but does not vote (docs/operate/reconfiguration.md)");

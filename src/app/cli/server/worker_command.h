@@ -19,6 +19,7 @@ struct WorkerTuning {
   std::uint64_t garbage_grace_s = 3600;
   std::uint64_t publish_every_ms = 300'000;
 
+  std::string anchor;
   void add_to(CLI::App& app);
   // All options but the addresses. The process has opened its store, and outlives the worker. `key_is_local`: the key is
   // in this process's memory.

@@ -88,6 +88,7 @@ Result<SingleValidator::Options> single_options(const SingleFlags& flags, Proces
   options.life.worker.raise_format = flags.raise_format;
   options.life.idle_time = std::chrono::seconds(flags.rest_after_s);
   options.life.admit = [&flags, &process] { return flags.guard.admit(process.loop, *process.store); };
+  options.life.check_anchor = [&process] { return admit_anchored(process.loop, *process.store); };
   if (flags.listen != "off") {
     ZEF_TRY_ASSIGN(options.balancer.address, listen_address("--listen", flags.listen));
   }
@@ -154,7 +155,7 @@ Result<void> run_single(const SingleFlags& flags) {
                                : net::make_tcp_transport(process.loop, flags.certificate);
   if (!outside) return std::unexpected(outside.error());
   ZEF_TRY_ASSIGN(const auto& key, flags.key.open(process.loop, std::move(secret)));
-  ZEF_TRY(process.open_store(flags.store));
+  ZEF_TRY(process.open_store(flags.store, flags.tuning.anchor));
   ZEF_TRY(process.open_metrics(flags.metrics, "validator", "w0", /*needs_store=*/true));
   flags.guard.warn_unless_pinned();
   flags.key.warn_of_unspendable_fees(genesis, key->public_key());

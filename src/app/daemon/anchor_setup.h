@@ -1,0 +1,30 @@
+// The external anchor of a process or command (docs/operate/rollback-protection.md).
+//
+// Thread rule: the executor's thread.
+#pragma once
+
+#include <string>
+
+#include "store/server_store.h"
+#include "terminal/command.h"
+
+namespace zef::daemon {
+
+void add_anchor_option(CLI::App& app, std::string& url);
+
+// Makes `server.store()` keep its anchor at this URL; does nothing for an empty one. Makes no request.
+[[nodiscard]] Result<void> attach_anchor(Executor& executor, Rng& rng, store::ServerStore& server,
+                                         const std::string& url);
+
+// Checks that the attached anchor, or its absence, is what the store records. Errors: refused, and those of the stores.
+[[nodiscard]] Task<Result<void>> check_anchor(Executor& executor, store::ServerStore& server);
+
+// Before a server's first write: check_anchor, and that the store is no old copy. `worker`: the name of a worker.
+[[nodiscard]] Task<Result<void>> admit_anchored(Executor& executor, store::ServerStore& server,
+                                                std::string worker = "");
+
+// Upgrades the initialised store of a stopped validator to format 5, and enrols it (ledger::enrol). Idempotent.
+[[nodiscard]] Result<void> enrol_store(const std::string& store_url, const std::string& anchor_url,
+                                       bool same_objects = false);
+
+}  // namespace zef::daemon
