@@ -92,7 +92,7 @@ const WorkerHead* Directory::owner_of(protocol::ShardId shard) const {
 const std::string* Directory::damage_of(protocol::ShardId shard) const {
   const auto& damaged = snapshot().damaged;
   const auto found = damaged.empty() ? damaged.end() : damaged.find(group_key(group_of(shard)));
-  return found == damaged.end() ? nullptr : &found->second;
+  return found == damaged.end() ? nullptr : &found->second.message;
 }
 
 const ShardEntry* Directory::entry_of(protocol::ShardId shard) const {

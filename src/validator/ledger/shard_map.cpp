@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <numeric>
+#include <ranges>
 #include <set>
 
 #include "base/log.h"
@@ -155,7 +156,7 @@ Task<Result<bool>> MapReader::read_groups(std::vector<std::size_t> wanted, std::
   for (std::size_t i = 0; i < wanted.size(); ++i) {
     damaged.erase(group_key(wanted[i]));
     if (!groups[i])
-      damaged.emplace(group_key(wanted[i]), groups[i].error().message);
+      damaged.emplace(group_key(wanted[i]), groups[i].error());
     else if (*groups[i])
       changed.push_back(std::move(**groups[i]));
   }
@@ -168,15 +169,17 @@ Task<Result<bool>> MapReader::read_groups(std::vector<std::size_t> wanted, std::
   for (std::size_t i = 0; i < owners.size(); ++i) {
     if (!heads[i]) {
       if (!is_damage(heads[i].error())) co_return std::unexpected(std::move(heads[i].error()));
-      damaged.emplace(head_key(owners[i]), heads[i].error().message);
+      damaged.emplace(head_key(owners[i]), heads[i].error());
       const auto known = std::ranges::find(snapshot_.workers, owners[i], &WorkerHead::worker);
       heads[i] = known != snapshot_.workers.end() ? *known : substitute_head(owners[i]);
     }
     workers.push_back(std::move(*heads[i]));
   }
-  if (changed.empty() && workers == snapshot_.workers && damaged == snapshot_.damaged) co_return false;
+  if (changed.empty() && workers == snapshot_.workers &&
+      std::ranges::equal(std::views::keys(damaged), std::views::keys(snapshot_.damaged)))
+    co_return false;
   for (const auto& [key, why] : damaged)
-    if (!snapshot_.damaged.contains(key)) log::warning("ledger", "{}", why);
+    if (!snapshot_.damaged.contains(key)) log::warning("ledger", "{}", why.message);
   snapshot_.damaged = std::move(damaged);
   snapshot_.workers = std::move(workers);
   snapshot_.entries.resize(protocol::shard_count);
@@ -192,7 +195,7 @@ Task<Result<MapSnapshot>> read_map(Executor& executor, store::ObjectStore& store
   MapReader reader(executor, store);
   ZEF_CO_TRY(co_await reader.read());
   if (const auto& damaged = reader.snapshot().damaged; !damaged.empty())
-    co_return fail(ErrorKind::corrupt, damaged.begin()->second);
+    co_return std::unexpected(damaged.begin()->second);
   co_return std::move(reader).take();
 }
 

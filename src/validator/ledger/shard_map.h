@@ -121,9 +121,9 @@ struct MapSnapshot {
   std::vector<WorkerHead> workers;  // of the owners that it names
   // Damaged or missing objects, by key. The snapshot has the last intact version of each. If there was none, a group's
   // shards have no owner, and a head is Sealing.
-  std::map<std::string, std::string> damaged{};
+  std::map<std::string, Error> damaged{};
 };
-// Errors: corrupt (any object), and those of the store.
+// Errors: corrupt or not_found (any object), and those of the store.
 Task<Result<MapSnapshot>> read_map(Executor& executor, store::ObjectStore& store);
 
 template <class T>

@@ -138,7 +138,7 @@ TEST_F(ShardMapTest, entries_that_no_change_could_have_made_are_corruption) {
   const auto fault = [&](ShardEntry entry) {
     ShardGroup bad = good;
     bad.entries[9] = std::move(entry);
-    const auto decoded = decode_group(0, codec::encode(bad));
+    const auto decoded = decode_group(0, encode_group(bad));
     return decoded ? std::string() : decoded.error().message;
   };
   const auto entry = [](WorkerId owner, std::uint64_t epoch, std::vector<LineageEntry> lineage) {
@@ -153,10 +153,10 @@ TEST_F(ShardMapTest, entries_that_no_change_could_have_made_are_corruption) {
   EXPECT_NE(fault(entry(a, 2, {{b, 2, 0, Slot{4}}, {a, 2, 0, std::nullopt}})), "");
   EXPECT_NE(fault(entry(a, 2, {{b, 1, 4, Slot{4}}, {a, 2, 0, std::nullopt}})), "");
   ShardGroup other = good;
-  other.version = map_version + 1;
+  other.version = anchored_map_version + 1;
   const auto newer = decode_group(0, codec::encode(other));
   ASSERT_FALSE(newer.has_value());
-  EXPECT_NE(newer.error().message.find(fmt::format("version {}", map_version + 1)), std::string::npos);
+  EXPECT_NE(newer.error().message.find(fmt::format("version {}", anchored_map_version + 1)), std::string::npos);
   EXPECT_FALSE(decode_group(1, codec::encode(good)).has_value());
 }
 

@@ -4,7 +4,9 @@
 
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
-#include "ledger/shard_map.h"
+#include "ledger/ballot_store.h"
+#include "ledger/objects.h"
+#include "ledger/upgrade.h"
 #include "protocol/testing/fixture.h"
 #include "store/memory_store.h"
 
@@ -35,6 +37,18 @@ TEST_F(EpochVoting, signs_what_the_ballot_allows) {
   EXPECT_EQ(vote->first, protocol::ValidatorIndex(3));
   EXPECT_EQ(vote->second, net.sign(protocol::Approve{protocol::Round(0), next}, net.validator_key(3)));
   EXPECT_FALSE(approve(net.next_epoch({1}).what.next).has_value());
+}
+
+TEST_F(EpochVoting, the_anchor_remembers_a_ballot_that_the_store_loses) {
+  ASSERT_TRUE(executor.run_until(upgrade_store(executor, *store, rng)));
+  const protocol::NewEpoch next = net.next_epoch({0}).what.next;
+  ASSERT_TRUE(approve(next).has_value());
+  for (const store::Content& bytes : {store::Content(), encode_object(protocol::Ballot()), store::content(Bytes(3))}) {
+    ASSERT_TRUE(executor.run_until(store->del(ballot_key())));
+    if (bytes) ASSERT_TRUE(executor.run_until(store->put_if_absent(ballot_key(), bytes)));
+    EXPECT_FALSE(approve(net.next_epoch({1}).what.next).has_value());
+    EXPECT_TRUE(approve(next).has_value());
+  }
 }
 
 TEST_F(EpochVoting, refuses_a_key_without_a_vote_and_the_store_of_another_validator) {

@@ -204,25 +204,36 @@ Task<> Moves::look_at_map() {
   if (!draining()) co_await rescue_sealed();
 }
 
+bool Moves::is_here(ShardId shard) const {
+  return parts_.shards.find(shard) != nullptr || leaving_.contains(shard) || being_received_.contains(shard);
+}
+
 Task<> Moves::adopt_named() {
   std::vector<ShardId> named;
   const auto& entries = parts_.directory.snapshot().entries;
   for (std::size_t i = 0; i < entries.size(); ++i) {
     const ShardId shard(static_cast<std::uint16_t>(i));
-    if (entries[i].owner != parts_.self.id || entries[i].epoch <= known_[i] || being_received_.contains(shard))
-      continue;
+    if (entries[i].owner != parts_.self.id || is_here(shard)) continue;
     if (!parts_.shards.blocked().contains(shard) || parts_.executor.now() >= retry_blocked_at_) named.push_back(shard);
   }
   if (named.empty()) co_return;
-  ledger::BlockedShards unreadable;
-  auto owned = co_await ledger::read_entries(parts_.executor, parts_.store, std::move(named), &unreadable);
-  if (!owned || !co_await note_blocked(std::move(unreadable))) co_return;  // looked at again soon
+  const auto left_at = known_;  // before the read
+  ledger::BlockedShards blocked;
+  auto owned = co_await ledger::read_entries(parts_.executor, parts_.store, std::move(named), &blocked);
+  if (!owned) co_return;  // looked at again soon
+  for (const auto& [shard, entry] : *owned)
+    if (entry.owner == parts_.self.id && entry.epoch <= left_at[shard.value()])
+      blocked.emplace(shard, ledger::stale_object(ledger::group_key(ledger::group_of(shard)),
+                                                  fmt::format("lacks the move of shard {}", shard.value()))
+                                 .error());
+  if (!co_await note_blocked(std::move(blocked))) co_return;
   for (const ledger::OwnedShard& one : *owned)
     if (one.entry.owner != parts_.self.id && parts_.shards.blocked().erase(one.shard) > 0)
       parts_.directory.refresh_soon();
   std::erase_if(*owned, [this](const ledger::OwnedShard& one) {
     return one.entry.owner != parts_.self.id || being_received_.contains(one.shard);
   });
+  if (owned->empty()) co_return;
   std::vector<ShardId> shards;
   for (const ledger::OwnedShard& one : *owned) shards.push_back(one.shard);
   if (const auto adopted = co_await adopt(std::move(*owned)); !adopted) {

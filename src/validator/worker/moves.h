@@ -117,6 +117,7 @@ class Moves {
   Task<> watch();
   [[nodiscard]] bool ought_to_look_at_head();
   Task<> look_at_map();
+  [[nodiscard]] bool is_here(protocol::ShardId shard) const;  // served, or in a move
   Task<> adopt_named();
   Task<> rescue_sealed();
   // Returns the shards that this worker may now serve.

@@ -54,7 +54,7 @@ Task<> Scrubber::finish() {
 }
 
 std::string Scrubber::damage() const {
-  if (const auto& map = parts_.directory.snapshot().damaged; !map.empty()) return map.begin()->second;
+  if (const auto& map = parts_.directory.snapshot().damaged; !map.empty()) return map.begin()->second.message;
   return unrepaired_.empty() && !damaged_books_.empty() ? damaged_books_.begin()->second : unrepaired_;
 }
 

@@ -1,0 +1,140 @@
+// What workers repair, and what damage costs where they cannot.
+#include "worker/scrubber.h"
+
+#include "ledger/objects.h"
+#include "ledger/seal.h"
+#include "ledger/upgrade.h"
+#include "worker/testing/anchored_workers.h"
+
+namespace zef::worker {
+namespace {
+
+struct Repair : testing::AnchoredWorkers {
+  void SetUp() override {
+    AnchoredWorkers::SetUp();
+    validator.options().scrub_period = std::chrono::minutes(1);
+    validator.options().garbage_grace = std::chrono::seconds(20);
+    validator.start_all();
+    first_version = get(group);
+    validator.start(home);
+    pay_times(1);
+    ASSERT_TRUE(votes(5));
+    pass(35);
+  }
+  std::string checkpoint() {
+    const ledger::CheckpointName name = entry().checkpoint.value().objects.front();
+    return ledger::checkpoint_key(ledger::group_of(shard), name.worker, name.number);
+  }
+  std::set<std::string> findings() {
+    std::set<std::string> found;
+    EXPECT_TRUE(run(scrub_store(executor, joined, rng, found)));
+    return found;
+  }
+  void expect_whole_after_a_crash() {
+    crash_all();
+    validator.start_all();
+    expect_vote_remembered();
+    EXPECT_EQ(validator.find(home)->shard_count() + validator.find(other)->shard_count(), protocol::shard_count);
+    EXPECT_THAT(findings(), ::testing::IsEmpty());
+  }
+  void expect_found_and_repaired(const std::string& key) {
+    EXPECT_THAT(findings(), ::testing::ElementsAre(::testing::StartsWith(key)));
+    pass(61);
+    expect_whole_after_a_crash();
+  }
+
+  Bytes first_version;
+};
+
+TEST_F(Repair, of_a_damaged_checkpoint) {
+  rot(checkpoint());
+  expect_found_and_repaired(checkpoint());
+}
+
+TEST_F(Repair, of_a_damaged_group) {
+  rot(group);
+  expect_found_and_repaired(group);
+}
+
+TEST_F(Repair, of_a_lost_group) {
+  lose(group);
+  expect_found_and_repaired(group);
+}
+
+TEST_F(Repair, of_a_stale_group) {
+  put(group, first_version);
+  expect_found_and_repaired(group);
+}
+
+TEST_F(Repair, of_a_damaged_head) {
+  rot(ledger::head_key(entry().owner));
+  expect_whole_after_a_crash();
+}
+
+TEST_F(Repair, of_a_lost_seal) {
+  validator.start(home);
+  const ledger::WorkerId worker = entry().owner;
+  crash_all();
+  lose(ledger::slot_key(worker, run(ledger::seal_worker({&executor, joined, rng, {}}, worker)).value()));
+  expect_whole_after_a_crash();
+}
+
+TEST_F(Repair, of_a_lost_format) {
+  const Bytes format = get(ledger::format_key());
+  lose(ledger::format_key());
+  EXPECT_EQ(run(ledger::read_format(joined)).value(), ledger::StoreFormat::anchored);
+  pass(61);
+  EXPECT_EQ(get(ledger::format_key()), format);
+}
+
+TEST_F(Repair, is_not_for_a_worker_that_was_replaced) {
+  const auto zombie = validator.detach(home);
+  const ledger::WorkerId successor = validator.start(home).id();
+  for (int i = 0; i < 30; ++i) {
+    pass(1);
+    ASSERT_EQ(entry().owner, successor);
+  }
+}
+
+TEST_F(Repair, after_a_crash_a_damaged_checkpoint_blocks_only_the_shards_in_it) {
+  crash_all();
+  rot(checkpoint());
+  validator.start_all();
+  expect_blocked_by(checkpoint());
+  EXPECT_GT(validator.find(home)->shard_count(), 512 - ledger::group_size);
+}
+
+TEST_F(Repair, the_collector_keeps_what_the_right_version_of_a_stale_group_needs) {
+  crash_all();
+  const Bytes right = get(group);
+  put(group, first_version);
+  validator.start_all();
+  pass(100);
+  crash_all();
+  put(group, right);
+  expect_whole_after_a_crash();
+}
+
+struct StoreUpgrade : testing::TwoWorkers {};
+
+TEST_F(StoreUpgrade, running_workers_anchor_their_shards_and_rebuild_a_lost_anchor) {
+  auto& executor = validator.executor();
+  zef::testing::SeededRng rng(1);
+  const auto store = store::make_memory_store(executor, validator.bucket());
+  const auto anchored = [&] {
+    const auto owners = executor.run_until(ledger::read_owners(*store));
+    return std::ranges::count(owners->value.shards, 1U, &ledger::AnchoredOwner::epoch);
+  };
+  validator.options().scrub_period = std::chrono::minutes(1);
+  validator.start_all();
+  ASSERT_TRUE(executor.run_until(ledger::upgrade_store(executor, *store, rng)));
+  executor.advance(std::chrono::seconds(5));
+  EXPECT_EQ(anchored(), 1024);
+  EXPECT_GT(executor.run_until(ledger::read_watermark(*store, validator.find("w0")->id()))->value.slots, 0U);
+  ASSERT_TRUE(validator.bucket()->del(ledger::owners_key));
+  executor.advance(std::chrono::minutes(1));
+  EXPECT_EQ(anchored(), 1024);
+}
+
+}  // namespace
+}  // namespace zef::worker
