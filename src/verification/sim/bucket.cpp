@@ -44,7 +44,7 @@ class BucketStore final : public store::ObjectStore {
   Task<StoreResult<PutIfAbsent>> put_if_absent(std::string key, Content bytes) override {
     return call<PutIfAbsent>(
         [bucket = &bucket_, key = std::move(key), bytes = std::move(bytes)] {
-          auto outcome = bucket->state_->put_if_absent(key, bytes);
+          auto outcome = bucket->written(key, bucket->state_->put_if_absent(key, bytes));
           if (outcome && std::holds_alternative<store::Created>(*outcome) && bucket->on_created_)
             bucket->on_created_(key, *bytes);
           return outcome;
@@ -52,16 +52,19 @@ class BucketStore final : public store::ObjectStore {
         true);
   }
   Task<StoreResult<PutIfMatch>> put_if_match(std::string key, Content bytes, Tag tag) override {
-    return call<PutIfMatch>([bucket = &bucket_, key = std::move(key), bytes = std::move(bytes),
-                             tag = std::move(tag)] { return bucket->state_->put_if_match(key, bytes, tag); },
-                            true);
+    return call<PutIfMatch>(
+        [bucket = &bucket_, key = std::move(key), bytes = std::move(bytes), tag = std::move(tag)] {
+          return bucket->written(key, bucket->state_->put_if_match(key, bytes, tag));
+        },
+        true);
   }
   Task<StoreResult<std::optional<Object>>> get(std::string key, std::optional<Range> range) override {
     return call<std::optional<Object>>(
         [bucket = &bucket_, key = std::move(key), range] { return bucket->state_->get(key, range); }, false);
   }
   Task<StoreResult<std::monostate>> del(std::string key) override {
-    return call<std::monostate>([bucket = &bucket_, key = std::move(key)] { return bucket->state_->del(key); }, true);
+    return call<std::monostate>(
+        [bucket = &bucket_, key = std::move(key)] { return bucket->written(key, bucket->state_->del(key)); }, true);
   }
   Task<StoreResult<std::vector<std::string>>> list(std::string prefix, std::string start_after,
                                                    std::size_t limit) override {
@@ -76,7 +79,8 @@ class BucketStore final : public store::ObjectStore {
   template <class T, class Act>
   Task<StoreResult<T>> call(Act act, bool writes) {
     co_return co_await from_callback<StoreResult<T>>([this, &act, writes](auto done) {
-      const Bucket::Fault fault = bucket_.draw(writes);
+      const Bucket::Fault fault =
+          bucket_.cut_off_.contains(&process_) ? Bucket::Fault::lost_before : bucket_.draw(writes);
       const BucketWeather& weather = bucket_.weather_;
       const Duration there = bucket_.rng_.between(weather.delay_min, weather.delay_max) / 2;
       const Duration back = bucket_.rng_.between(weather.delay_min, weather.delay_max) / 2;

@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 
 #include "sim/random.h"
 #include "sim/schedule.h"
@@ -38,6 +39,10 @@ class Bucket {
   void on_created(std::function<void(const std::string& key, ByteView bytes)> callback) {
     on_created_ = std::move(callback);
   }
+  // Called after each write or deletion that reached the bucket, whatever its outcome.
+  void on_written(std::function<void(const std::string& key)> callback) { on_written_ = std::move(callback); }
+  // No request of this process arrives any more.
+  void cut_off(const SimExecutor& process) { cut_off_.insert(&process); }
   [[nodiscard]] store::MemoryState& state() { return *state_; }
   [[nodiscard]] std::uint64_t faults() const { return faults_; }
 
@@ -45,12 +50,18 @@ class Bucket {
   friend class BucketStore;
   enum class Fault { none, lost_before, lost_after, late, throttled, unavailable };
   Fault draw(bool writes);
+  auto written(const std::string& key, auto outcome) {
+    if (on_written_) on_written_(key);
+    return outcome;
+  }
 
   SimRng rng_;
   SimExecutor& machine_;  // never dies
   std::shared_ptr<store::MemoryState> state_;
   BucketWeather weather_;
   std::function<void(const std::string&, ByteView)> on_created_;
+  std::function<void(const std::string&)> on_written_;
+  std::set<const SimExecutor*> cut_off_;
   std::uint64_t faults_ = 0;
 };
 

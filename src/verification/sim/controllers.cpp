@@ -47,6 +47,7 @@ class Controllers::Watched final : public controller::Workers {
   Task<Result<void>> dismiss(controller::WorkerId worker) override { return fleet_.dismiss(worker); }
   void expect_more() override { fleet_.expect_more(); }
   Task<Result<controller::ShardOwners>> owners() override { return fleet_.owners(); }
+  [[nodiscard]] bool is_blocked(protocol::ShardId shard) const override { return fleet_.is_blocked(shard); }
   Task<Result<void>> move(controller::Move move) override {
     tell(Command::move);
     return fleet_.move(move);

@@ -33,18 +33,14 @@ class FleetWorld {
         [this](std::size_t, Controllers::Command command) { failovers_ += command == Controllers::Command::rescue; });
     validator_.start(rules_);
     settle();
-    WorldResult result;
-    for (; result.faults < events.size() && journal_.violations().empty(); ++result.faults) {
-      std::swap(events[result.faults], events[rng_.between(result.faults, events.size() - 1)]);  // each one once
-      (this->*events[result.faults])();
+    std::size_t faults = 0;
+    for (; faults < events.size() && journal_.violations().empty(); ++faults) {
+      std::swap(events[faults], events[rng_.between(faults, events.size() - 1)]);  // each one once
+      (this->*events[faults])();
       settle();
     }
-    result.seed = options_.seed;
-    result.digest = journal_.digest();
-    result.steps = schedule_.steps();
-    result.virtual_time = schedule_.now().time_since_epoch();
-    result.violations = journal_.violations();
-    result.counters = journal_.counters();
+    WorldResult result = result_of(options_, schedule_, journal_);
+    result.faults = faults;
     if (options_.traced) result.trace = journal_.trace("", events.size());
     return result;
   }

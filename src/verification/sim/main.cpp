@@ -142,12 +142,12 @@ int main(int argc, char** argv) {
   app.add_option("--validators", flags.run.world.validators, "4 to 10; 0: by the seed")
       ->check(CLI::Range(0, 10))
       ->capture_default_str();
-  app.add_option(
-         "--scenario", flags.run.world.scenario,
-         "calm, beyond_f, epochs, copies, single, collectors, pool, fleet, legacy, groups, rounds, flood; by default "
-         "everything")
+  app.add_option("--scenario", flags.run.world.scenario,
+                 "calm, beyond_f, epochs, copies, single, collectors, pool, fleet, legacy, groups, rounds, flood, "
+                 "storage; by default "
+                 "everything")
       ->check(CLI::IsMember({"calm", "beyond_f", "epochs", "copies", "single", "collectors", "pool", "fleet", "legacy",
-                             "groups", "rounds", "flood"}));
+                             "groups", "rounds", "flood", "storage"}));
   app.add_option("--jobs", flags.run.jobs, "Seeds at a time; 0: as many as there are cores")->capture_default_str();
   app.add_option("--minutes", flags.minutes, "Soak: seed after seed for that long");
   app.add_flag("--trace", flags.run.world.traced, "Print what happened");

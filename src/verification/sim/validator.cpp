@@ -7,11 +7,10 @@
 #include <utility>
 
 #include "ledger/ownership.h"
-#include "ledger/pool.h"
+#include "ledger/rollback.h"
 #include "ledger/roster.h"
 #include "ledger/shard_map.h"
-#include "sim/scaled_limits.h"
-#include "sim/slow_signer.h"
+#include "sim/validator_processes.h"
 
 namespace zef::sim {
 
@@ -21,136 +20,9 @@ constexpr Duration restart_min = std::chrono::milliseconds(50);
 constexpr Duration restart_max = std::chrono::milliseconds(800);
 constexpr std::size_t stale_queries_max = 200;  // for one stalled worker
 
-// As the server commands open it; or writes soon give up, as what stands above has to be right with or without retries.
-store::RetryOptions retry_options(bool patient) {
-  const store::RetryPolicy reads{.deadline = std::chrono::seconds(30)};
-  const store::RetryPolicy impatient{.deadline = std::chrono::milliseconds(50)};
-  return {.put = patient ? store::RetryPolicy{} : impatient, .get = reads, .del = {}, .list = reads};
-}
-
 }  // namespace
 
 std::string worker_host(std::size_t validator, std::size_t slot) { return fmt::format("v{}-w{}", validator, slot); }
-
-// In the order of need: what stands below goes first.
-struct Validator::WorkerProcess {
-  WorkerProcess(Validator& v, SimExecutor& e, std::size_t slot, SimRng random)
-      : executor(e),
-        rng(random),
-        store(v.bucket_.open(e), e, rng, retry_options(random.chance(700'000))),
-        clients(v.network_.transport(e, v.sites_[slot])),
-        internal(v.network_.transport(e, v.sites_[slot])),
-        signer(e, rng.fork(), v.key_, v.options_.scaled ? scaled_free_period : Duration::zero()),
-        worker({e, rng, store, *clients, *internal}, v.genesis_, key_of(v, signer), options_of(v, slot, e, rng)) {}
-  ~WorkerProcess() { executor.kill(); }
-
-  // Some validators have their key in another process.
-  static bool has_slow_signer(const Validator& validator) { return validator.index_ % 4 == 2; }
-  static const crypto::Signer& key_of(const Validator& validator, const SlowSigner& signer) {
-    if (has_slow_signer(validator)) return signer;
-    return validator.key_;
-  }
-
-  // With retries, as the server commands open it.
-  static Result<std::shared_ptr<store::ObjectStore>> open_public(Bucket& bucket, SimExecutor& executor, SimRng& rng) {
-    return std::make_shared<store::RetryingStore>(bucket.open(executor), executor, rng, retry_options(true));
-  }
-
-  static worker::WorkerOptions options_of(Validator& validator, std::size_t slot, SimExecutor& executor, SimRng& rng) {
-    worker::WorkerOptions options;
-    options.usage = [&validator, cpu = Duration{}, since = validator.supervisor_.now()]() mutable {
-      const MonotonicTime now = validator.supervisor_.now();
-      const std::uint64_t percent = std::min<std::uint64_t>(validator.load_percent_ / validator.count_, 100);
-      cpu += (now - std::exchange(since, now)) * static_cast<Duration::rep>(percent) / 100;
-      worker::WorkerOptions::Usage usage;
-      usage.cpu = cpu;
-      return usage;
-    };
-    options.name = validator.slots_[slot].name;
-    options.client_address = {worker_host(validator.index_, slot), 0};
-    options.internal_address = {worker_host(validator.index_, slot) + "-internal", 0};
-    if (validator.options_.pool) {
-      options.name = ledger::pool_worker_name(rng);
-      options.client_address.port = 7001;
-      options.internal_address.port = 7002;
-    }
-    if (has_slow_signer(validator)) options.signing_period = std::chrono::milliseconds(5);
-    if (validator.index_ % 3 != 0) {  // as if one query were a high load
-      options.pacing = {.busy_from = 1, .batch_max = 8, .delay_per_query = std::chrono::milliseconds(4)};
-      options.delivery.peers.batches_wanted = 8;
-    }
-    options.fee_period = validator.options_.fee_period;
-    options.directory.period = validator.options_.map_period;
-    options.directory.period_min = std::chrono::milliseconds(400);
-    options.checkpoints.every = validator.options_.checkpoint_period;
-    options.checkpoints.log_slots = validator.index_ % 2 == 0 ? 0 : 64;        // as on a disk, and as over a network
-    if (validator.index_ % 2 == 0) options.checkpoints.piece_bytes = 1;        // as if all accounts were busy
-    if (validator.index_ % 3 != 0) options.checkpoints.skipped_slots_max = 8;  // or these short logs are never trimmed
-    options.garbage_grace = validator.options_.garbage_grace;
-    options.newcomer = validator.options_.newcomer;
-    options.books = {.merge_from = 3, .memory_bytes = 1U << 20};
-    if (validator.publishes())
-      options.publication = {.every = validator.options_.publish_period,
-                             .tables_every = 3 * validator.options_.publish_period,
-                             .open = [&validator, &executor, &rng](const std::string& url) {
-                               return open_public(url == "certified" ? validator.certified_ : validator.states_,
-                                                  executor, rng);
-                             }};
-    options.conversion = {.pause = validator.options_.conversion_pause, .book_bytes = 4U << 10};
-    options.moves.cancel_after = std::chrono::seconds(1);
-    options.moves.rescue_after = std::chrono::seconds(1);
-    options.drain_time_max = std::chrono::seconds(2);
-    options.segment_cache_bytes = 4U << 20;
-    options.history = {.questions_max = 8,  // so that a few questions are too many
-                       .wait_max = std::chrono::seconds(1),
-                       .reads_max = 3,
-                       .bytes_per_turn = 4U << 10,
-                       .unsent_bytes_max = 16U << 10};
-    options.validator_roots = 64;  // verifying costs less here than clearing, and missing in, the usual sizes
-    options.client_roots = 64;
-    if (validator.options_.scaled) scale_down(options);
-    return options;
-  }
-
-  SimExecutor& executor;
-  SimRng rng;
-  store::RetryingStore store;
-  std::unique_ptr<net::Transport> clients;
-  std::unique_ptr<net::Transport> internal;
-  SlowSigner signer;  // of some validators
-  worker::Worker worker;
-  bool serving = false;
-  bool draining = false;
-  TaskScope scope;
-};
-
-struct Validator::BalancerProcess {
-  BalancerProcess(Validator& v, SimExecutor& e, SimRng random)
-      : executor(e),
-        rng(random),
-        store(v.bucket_.open(e), e, rng, retry_options(true)),
-        transport(v.network_.transport(e, v.sites_.back())),
-        balancer(e, rng, store, *transport, options_of(v)) {}
-  ~BalancerProcess() { executor.kill(); }
-
-  static balancer::Options options_of(const Validator& validator) {
-    balancer::Options options;
-    options.address = validator.inner_address_;
-    options.directory.period = validator.options_.map_period;
-    options.directory.period_min = std::chrono::milliseconds(400);
-    options.answer_time_max = std::chrono::seconds(2);
-    options.hold_time_max = std::chrono::seconds(4);
-    options.pages_per_client_max = 16;  // more than a worker takes here
-    if (validator.options_.scaled) scale_down(options);
-    return options;
-  }
-
-  SimExecutor& executor;
-  SimRng rng;
-  store::RetryingStore store;
-  std::unique_ptr<net::Transport> transport;
-  balancer::Balancer balancer;
-};
 
 Validator::Validator(Schedule& schedule, Network& network, SimRng rng, const protocol::Genesis& genesis,
                      const crypto::SigningKey& key, std::size_t index, std::size_t place,
@@ -216,7 +88,7 @@ void Validator::make_controllers(std::size_t count, int workers_min, int workers
 }
 
 void Validator::upgrade_store() {
-  options_.format = ledger::newest_format;
+  options_.format = ledger::default_format;
   if (!started()) return;
   raise_store_format();
   for (std::size_t slot = 0; slot < count_; ++slot) crash_worker(slot, restart_min, false);
@@ -240,18 +112,19 @@ void Validator::tidy_up() {
   controllers_->start();
 }
 
-namespace {
-
-template <class Process, class Ended, class Serving>
-Task<void> run_worker(Process& process, Ended ended, Serving serving) {
-  const auto started = co_await process.worker.start();
-  if (!started) co_return ended();
+Task<> Validator::run_worker(std::size_t slot, WorkerProcess& process) {
+  Result<void> started;
+  if (options_.checks_rollback)
+    started = co_await ledger::check_not_rolled_back(process.executor, process.store, slots_[slot].name);
+  if (started) started = co_await process.worker.start();
+  if (!started) {
+    note_alarm(started.error());
+    co_return ended(slot, &process);
+  }
   process.serving = true;
-  serving();
+  if (on_serving_) on_serving_();
   (void)co_await ledger::join_roster(process.executor, process.store, process.rng, process.worker.id());
 }
-
-}  // namespace
 
 void Validator::start_worker(std::size_t slot) {
   ++starts_;
@@ -260,11 +133,8 @@ void Validator::start_worker(std::size_t slot) {
   where.process = std::make_unique<WorkerProcess>(*this, schedule_.make_process(), slot, rng_.fork());
   WorkerProcess* process = where.process.get();
   process->executor.serve_as(fmt::format("worker {} of validator {}", slot, index_));
-  const auto end = [this, slot, process] { ended(slot, process); };
-  process->worker.on_fatal([end](const Error&) { end(); });
-  process->scope.spawn(run_worker(*process, end, [this] {
-    if (on_serving_) on_serving_();
-  }));
+  process->worker.on_fatal([this, slot, process](const Error&) { ended(slot, process); });
+  process->scope.spawn(run_worker(slot, *process));
 }
 
 // A process is never destroyed inside one of its own calls; from this moment on it does nothing any more.
@@ -368,6 +238,15 @@ bool Validator::complete() const {
   return served.all();
 }
 
+std::vector<const worker::Worker*> Validator::workers() const {
+  std::vector<const worker::Worker*> found;
+  if (platform_ && platform_->only_worker() != nullptr) found.push_back(platform_->only_worker());
+  for_each_process([&](const WorkerProcess& process) {
+    if (process.serving) found.push_back(&process.worker);
+  });
+  return found;
+}
+
 bool Validator::all_have_shards() const {
   for (std::size_t i = 0; i < count_; ++i)
     if (!slots_[i].process || slots_[i].process->worker.shard_count() == 0) return false;
@@ -424,6 +303,11 @@ void Validator::stall_worker(std::size_t slot, Duration time) {
   stale_routes_.push_back(
       {schedule_.now() + time, stale_queries_max,
        std::make_unique<net::RpcClient>(supervisor_, *stale_transport_, process->worker.client_address())});
+}
+
+ledger::WorkerId Validator::cut_off_store(std::size_t slot) {
+  bucket_.cut_off(slots_[slot].process->executor);
+  return slots_[slot].process->worker.id();
 }
 
 void Validator::on_query(ByteView query) {

@@ -32,13 +32,27 @@ struct ValidatorOptions {
   Duration garbage_grace = std::chrono::seconds(2);      // zero: kept for ever
   Duration publish_period{};                             // of its books, for auditors; zero: never
   bool newcomer = false;                                 // it comes in with a later epoch
-  ledger::StoreFormat format = ledger::newest_format;    // of its store at first: it is changed while it runs
+  ledger::StoreFormat format = ledger::default_format;   // of its store at first: it is changed while it runs
   Journal* single = nullptr;  // it is one process on a platform, whose checkers report there; no controllers
   bool behind_front = false;  // somebody else listens at the public address, and asks the balancer when he likes
   // Needs controllers. Workers have random names and reuse their slot's address, and a platform follows the load.
   bool pool = false;
   Duration conversion_pause = std::chrono::milliseconds(200);  // before each group of a format 1 store
   bool scaled = false;                                         // has the limits of sim/scaled_limits.h
+  std::optional<Duration> anchored_after{};                    // its operator upgrades the store to format 5 then
+  bool anchor_wait = false;
+  bool checks_rollback = false;  // at each start, as with an external anchor
+  bool watches_store = false;    // its workers notice an outage even while they are idle, as real ones do
+  Duration scrub_period = std::chrono::hours(1);
+  Journal* false_alarms = nullptr;  // its store keeps everything, so a blocked shard is reported here
+
+  // Of four current stores, two have format 5 from the start, and one is upgraded under load.
+  void use_anchor_by(std::uint64_t number, Journal& journal) {
+    false_alarms = &journal;
+    if (format != ledger::default_format || number % 4 == 0) return;
+    anchored_after = std::chrono::seconds(number % 4 == 1 ? 3 : 0);
+    anchor_wait = checks_rollback = number % 8 == 2;
+  }
 
   // Makes the conversion to books slow enough that the collector deletes slots whose history is still unconverted.
   void start_in_format_1() {
@@ -84,6 +98,8 @@ class Validator {
   [[nodiscard]] const std::vector<Site>& sites() const { return sites_; }
   // Every slot has a worker that serves, and each shard is served by one process.
   [[nodiscard]] bool complete() const;
+  // All that have begun to serve, those that were replaced included.
+  [[nodiscard]] std::vector<const worker::Worker*> workers() const;
   // Every slot that is to run has a worker with shards.
   [[nodiscard]] bool all_have_shards() const;
   // Summed over the workers; of use while complete() only.
@@ -93,7 +109,7 @@ class Validator {
   // Nobody but a controller gives a shard another owner that was given to a process which was dead by then. Where there
   // is none, one may have to tidy up at the end.
   void tidy_up();
-  // Raises the store to the newest format, and restarts the workers.
+  // Raises the store to the default format, and restarts the workers.
   void upgrade_store();
   [[nodiscard]] bool accepts_epochs();  // by the present format of its store
   // None: nullptr.
@@ -112,6 +128,8 @@ class Validator {
   // A query that reached the balancer also reaches the workers that stand still, as through a balancer with an old map.
   // It wakes a single process.
   void on_query(ByteView query);
+  // The process loses its path to the store for ever.
+  ledger::WorkerId cut_off_store(std::size_t slot);
   void crash_balancer(Duration down, bool power);
   // Some of a worker's shards are to go to another one, as a controller decides.
   void move_shards(std::size_t from, std::size_t to);
@@ -139,6 +157,10 @@ class Validator {
   [[nodiscard]] std::unique_ptr<store::ObjectStore> store_without_faults();
   void initialise_store(const protocol::Network& rules);
   void raise_store_format();
+  Task<> anchor_later();
+  Task<> watch_for_false_alarms();
+  void note_alarm(const Error& why) const;
+  Task<> run_worker(std::size_t slot, WorkerProcess& process);
   void ended(std::size_t slot, const WorkerProcess* process);
   void restart_later(std::size_t slot, Duration down);
   void make_controllers(std::size_t count, int workers_min, int workers_max);

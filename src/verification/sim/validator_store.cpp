@@ -1,8 +1,10 @@
-// What a simulated validator's operator does directly in its store, without faults or delay.
+// What a simulated validator's operator does in its store, and the alarms that reach that operator.
 #include "ledger/epochs.h"
 #include "ledger/public_urls.h"
 #include "ledger/shard_map.h"
+#include "ledger/upgrade.h"
 #include "sim/validator.h"
+#include "worker/worker.h"
 
 namespace zef::sim {
 namespace {
@@ -36,6 +38,32 @@ void Validator::initialise_store(const protocol::Network& rules) {
   run_at_once(ledger::initialise_store(*store, rng_, {rules.id, place_}, std::move(names), options_.format));
   run_at_once(ledger::write_public_urls(*store, {"certified", "states"}));
   run_at_once(ledger::write_epochs(*store, rules));
+  if (options_.anchored_after == Duration::zero())
+    run_at_once(ledger::upgrade_store(supervisor_, *store, rng_));
+  else if (options_.anchored_after)
+    rescuers_.spawn(anchor_later());
+  if (options_.false_alarms != nullptr) rescuers_.spawn(watch_for_false_alarms());
+}
+
+// Under load, and repeated until the store's faults let it finish.
+Task<> Validator::anchor_later() {
+  co_await sleep_for(supervisor_, *options_.anchored_after);
+  while (!co_await ledger::upgrade_store(supervisor_, *rescuers_store_, rng_))
+    co_await sleep_for(supervisor_, std::chrono::milliseconds(500));
+}
+
+// A blocked shard is not retried within a second.
+Task<> Validator::watch_for_false_alarms() {
+  for (;;) {
+    co_await sleep_for(supervisor_, std::chrono::milliseconds(200));
+    for (const worker::Worker* worker : workers())
+      if (!worker->blocked().empty()) note_alarm(worker->blocked().begin()->second);
+  }
+}
+
+void Validator::note_alarm(const Error& why) const {
+  if (options_.false_alarms != nullptr && (ledger::is_damage(why) || why.message.contains("rolled back")))
+    options_.false_alarms->violation("rollback", fmt::format("validator {}", index_), "a false alarm: " + why.message);
 }
 
 void Validator::raise_store_format() { run_at_once(ledger::raise_format(*store_without_faults())); }

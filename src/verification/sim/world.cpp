@@ -24,6 +24,7 @@
 #include "sim/shared_accounts.h"
 #include "sim/shop.h"
 #include "sim/spoiler.h"
+#include "sim/storage_world.h"
 #include "sim/world_plan.h"
 
 namespace zef::sim {
@@ -223,6 +224,7 @@ void World::make_validators() {
     if (i % 3 == options().seed % 3 && validator.checkpoint_period > Duration::zero() && !beyond_f())
       validator.publish_period = milliseconds(rng_.between(700, 3000));
     if (is_single(i)) validator.single = &journal_;
+    validator.use_anchor_by(options().seed + i, journal_);
     validator.scaled = options().seed % 5 < 2;
     validator.behind_front = genesis_.byzantine[i];
     validators_.push_back(std::make_unique<Validator>(schedule_, network_, rng_.fork(), genesis_.genesis,
@@ -486,6 +488,7 @@ WorldResult World::result() const {
 WorldResult run_world(const WorldOptions& options) {
   if (options.scenario == "collectors") return run_collectors(options.seed);
   if (options.scenario == "fleet") return run_fleet_world(options);
+  if (options.scenario == "storage") return run_storage_world(options);
   if (options.scenario == "flood") return run_flood_world(options);
   World world(options);
   world.run();

@@ -26,7 +26,8 @@ struct WorldOptions {
   // validators are one process on a platform; "collectors": no network, but sim/collectors.h; "pool": everything, and
   // all validators are pools; "fleet": see fleet_world.h; "legacy": everything, the committee stays, and all stores
   // start in format 1; "groups": a small network with shared accounts, whose committee changes (shared_accounts.h);
-  // "rounds": a small network whose sweeps meet the spoiler (spoiler.h); "flood": see flood_world.h.
+  // "rounds": a small network whose sweeps meet the spoiler (spoiler.h); "flood": see flood_world.h;
+  // "storage": see storage_world.h.
   std::string scenario;
   bool traced = false;
   std::string about;   // of the trace: only lines with this
@@ -46,6 +47,17 @@ struct WorldResult {
   std::map<std::string, std::uint64_t> counters;
   std::vector<std::string> trace;  // with `traced` only: what led to the first violation, or the end of the run
 };
+
+// What every kind of world reports.
+[[nodiscard]] inline WorldResult result_of(const WorldOptions& options, const Schedule& schedule,
+                                           const Journal& journal) {
+  return {.seed = options.seed,
+          .digest = journal.digest(),
+          .steps = schedule.steps(),
+          .virtual_time = schedule.now().time_since_epoch(),
+          .violations = journal.violations(),
+          .counters = journal.counters()};
+}
 
 [[nodiscard]] WorldResult run_world(const WorldOptions& options);
 

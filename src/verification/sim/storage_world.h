@@ -1,0 +1,19 @@
+// The scenario "storage": one validator with an anchor, a store that loses what it acknowledged (storage_faults.h), and an
+// owner who never stops asking for a second vote (rival_voter.h). Workers crash, freeze, move shards and lose their path
+// to the store. The seed chooses what the store does:
+//
+// - nothing wrong: no shard may ever be blocked;
+// - one fault, which the running workers must repair before they all crash;
+// - one fault at any moment, which may also hit the internal anchor;
+// - many faults, or faults and rollbacks, with an external anchor.
+//
+// Thread rule: one thread a world.
+#pragma once
+
+#include "sim/world.h"
+
+namespace zef::sim {
+
+[[nodiscard]] WorldResult run_storage_world(const WorldOptions& options);
+
+}  // namespace zef::sim
