@@ -89,6 +89,13 @@ groups:
         annotations:
           summary: '{{ $labels.name }} of {{ $labels.validator }} cannot read from or write to its object store'
           runbook: docs/operate/runbooks/store-trouble.md
+      - alert: ZefStoreDamaged
+        expr: max by (validator) (zef_fault{cause="damage"}) > 0
+        for: 3m
+        labels: {severity: page}
+        annotations:
+          summary: 'The store of {{ $labels.validator }} has a damaged, missing or stale object that cannot be repaired'
+          runbook: docs/operate/runbooks/store-damaged.md
       # Without a leading controller, the workers' own counts decide.
       - alert: ZefShardsUnserved
         expr: >-

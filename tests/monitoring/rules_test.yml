@@ -168,6 +168,7 @@ tests:
       - {series: 'zef_network_peer_answers{peer="b"}', values: '1x40'}
       - {series: 'zef_network_peer_votes{peer="b"}', values: '0x40'}
       - {series: 'zef_network_peer_answers{peer="c"}', values: '0x40'}
+      - {series: 'zef_fault{validator="a",role="worker",name="w3",cause="damage"}', values: '1x40'}
       - {series: 'zef_checkpoint_age_seconds{validator="a",name="w0"}', values: '1000x40'}
     alert_rule_test:
       - eval_time: 1m
@@ -189,6 +190,13 @@ tests:
               summary: 'w1 of a cannot read from or write to its object store'
               runbook: docs/operate/runbooks/store-trouble.md
       - {eval_time: 20m, alertname: ZefPublicationFails}
+      - eval_time: 4m
+        alertname: ZefStoreDamaged
+        exp_alerts:
+          - exp_labels: {severity: page, validator: a}
+            exp_annotations:
+              summary: 'The store of a has a damaged, missing or stale object that cannot be repaired'
+              runbook: docs/operate/runbooks/store-damaged.md
       - eval_time: 31m
         alertname: ZefPublicationFails
         exp_alerts:
