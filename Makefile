@@ -117,7 +117,7 @@ lint: setup-lint ## check format, and run the linters and type checkers; THOROUG
 	@scripts/format --check
 	@scripts/lint
 
-model: setup-build ## search all states of the instance protocol, of the fencing of logs, and of changes of the committee
+model: setup-build ## search all states of the instance protocol, of the fencing of logs, of the anchor, and of changes of the committee
 	@scripts/build release zef_model_search
 	@scripts/cached build/release/zef_model
 

@@ -1,4 +1,4 @@
-// The search of the models of epochs (docs/internals/epochs-model.md): breadth first, so that what it finds is as short as can be.
+// The search of the models of epochs and of the anchor: breadth first, so that what it finds is as short as can be.
 //
 // A model has a State; `first()`; `width()`, `pack(state, row)` and `unpack(row)`, where interchangeable validators are
 // brought into one order; `for_each_step(state, found, describe)`; and `conflict(state)` and `refusal(state)`, which say
@@ -64,10 +64,12 @@ Finding told(const Model& model, const SeenStates& seen, std::uint32_t place, co
   return {problem(state).value() + ", after these steps:" + steps, static_cast<int>(path.size()) - 1};
 }
 
+enum class AtRefusal : std::uint8_t { proceed, stop };
+
 // All states that up to `steps_max` steps lead to; `each` sees every one. Stops at a conflict; a refusal is told, the first
-// one, and the search goes on.
+// one, and `at_refusal` decides whether the search continues.
 template <class Model, class Each>
-SearchResult search(const Model& model, int steps_max, const Each& each) {
+SearchResult search(const Model& model, int steps_max, const Each& each, AtRefusal at_refusal = AtRefusal::proceed) {
   SearchResult result;
   SeenStates seen(model.width());
   std::vector<std::uint64_t> row(model.width());
@@ -86,6 +88,7 @@ SearchResult search(const Model& model, int steps_max, const Each& each) {
     }
     if (!result.refusal && model.refusal(state))
       result.refusal = told(model, seen, place, [&](const auto& end) { return model.refusal(end); });
+    if (result.refusal && at_refusal == AtRefusal::stop) break;
     each(state);
     if (result.depth == steps_max) continue;
     model.for_each_step(

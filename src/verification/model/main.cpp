@@ -1,8 +1,10 @@
 // zef_model: searches all states of the instance protocol (docs/internals/instances-model.md), of the fencing of a worker's log
-// (docs/internals/fencing-model.md), and of accounts whose committee changes (docs/internals/epochs-model.md).
+// (docs/internals/fencing-model.md), of accounts whose committee changes (docs/internals/epochs-model.md), and of the
+// anchor (docs/internals/anchor-model.md).
 //
-//   zef_model [--model instances|fencing|epochs] [--rule NAME] [--rounds 3] [--slots 3] [--in-flight 3] [--json]
+//   zef_model [--model instances|fencing|epochs|anchor] [--rule NAME] [--rounds 3] [--slots 3] [--in-flight 3] [--json]
 //   zef_model --search NAME [bounds of this search of epochs] [--rule NAME] [--json]
+//   zef_model --anchor BOUNDS [--rule NAME] [--json]
 //
 // Tells what it finds, and as its last line one JSON object (with --json nothing else). Exit: 0 if the properties hold,
 // 1 if one fails, 2 for wrong flags. With a rule other than as_written only the models that know it are searched; --broken
@@ -11,6 +13,7 @@
 #include <cstdlib>
 #include <string>
 
+#include "model/anchor/searches.h"
 #include "model/epochs_searches.h"
 #include "model/fencing_model.h"
 #include "model/instance_model.h"
@@ -23,12 +26,15 @@ struct Flags {
   bool instances = true;
   bool fencing = true;
   bool epochs = true;
+  bool anchor = true;
   Rule rule = Rule::as_written;
   int rounds = 3;
   fencing::Rule fencing_rule = fencing::Rule::as_written;
   fencing::Bounds bounds;
   epochs::Rule epochs_rule = epochs::Rule::as_written;
   std::optional<epochs::Search> search;  // of epochs, and nothing else
+  anchor::Rule anchor_rule = anchor::Rule::as_written;
+  std::optional<std::string_view> anchor_bounds;
   bool json_only = false;
 };
 
@@ -40,16 +46,19 @@ std::string listed(const Names& names) {
 }
 
 int usage() {
-  std::fprintf(stderr,
-               "usage: zef_model [--model instances|fencing|epochs] [--rule NAME] [--rounds 1..%d] [--slots 1..%d] "
-               "[--in-flight 1..%d] [--json]\n"
-               "       zef_model --search NAME [--committees 012,234|any] [--numbers 1..3] [--requests 1..3] "
-               "[--narrowing on|off] [--signed valid,credited,later,invalid,unfunded,lock,approved,invented (up to 4)] "
-               "[--outdated 01] [--rounds N] [--steps N] [--rule NAME] [--json]\n"
-               "rules of instances:%s\nrules of fencing:%s\nrules of epochs:%s\nsearches of epochs:%s\n",
-               rounds_max, fencing::slots_max, fencing::slots_max, listed(all_rules()).c_str(),
-               listed(fencing::all_rules()).c_str(), listed(epochs::all_rules()).c_str(),
-               listed(epochs::all_subjects()).c_str());
+  std::fprintf(
+      stderr,
+      "usage: zef_model [--model instances|fencing|epochs|anchor] [--rule NAME] [--rounds 1..%d] [--slots 1..%d] "
+      "[--in-flight 1..%d] [--json]\n"
+      "       zef_model --search NAME [--committees 012,234|any] [--numbers 1..3] [--requests 1..3] "
+      "[--narrowing on|off] [--signed valid,credited,later,invalid,unfunded,lock,approved,invented (up to 4)] "
+      "[--outdated 01] [--rounds N] [--steps N] [--rule NAME] [--json]\n"
+      "       zef_model --anchor BOUNDS (such as rollback,slots=2,moves) [--rule NAME] [--json]\n"
+      "rules of instances:%s\nrules of fencing:%s\nrules of epochs:%s\nsearches of epochs:%s\n"
+      "rules of anchor:%s\n",
+      rounds_max, fencing::slots_max, fencing::slots_max, listed(all_rules()).c_str(),
+      listed(fencing::all_rules()).c_str(), listed(epochs::all_rules()).c_str(), listed(epochs::all_subjects()).c_str(),
+      listed(anchor::all_rules()).c_str());
   return 2;
 }
 
@@ -57,13 +66,16 @@ bool set_rule(Flags& flags, const std::string& name) {
   const auto rule = rule_named(name);
   const auto fencing_rule = fencing::rule_named(name);
   const auto epochs_rule = epochs::rule_named(name);
+  const auto anchor_rule = anchor::rule_named(name);
   flags.instances = flags.instances && rule;
   flags.fencing = flags.fencing && fencing_rule;
   flags.epochs = flags.epochs && epochs_rule;
+  flags.anchor = flags.anchor && anchor_rule;
   flags.rule = rule.value_or(Rule::as_written);
   flags.fencing_rule = fencing_rule.value_or(fencing::Rule::as_written);
   flags.epochs_rule = epochs_rule.value_or(epochs::Rule::as_written);
-  return flags.instances || flags.fencing || flags.epochs;
+  flags.anchor_rule = anchor_rule.value_or(anchor::Rule::as_written);
+  return flags.instances || flags.fencing || flags.epochs || flags.anchor;
 }
 
 bool set_number(int& number, const char* word, int max) {
@@ -75,7 +87,7 @@ bool set_search(Flags& flags, const std::string& name) {
   const auto subject = epochs::subject_named(name);
   if (!subject) return false;
   flags.search = epochs::search_of(*subject);
-  flags.instances = flags.fencing = false;
+  flags.instances = flags.fencing = flags.anchor = false;
   return flags.epochs;
 }
 
@@ -106,9 +118,15 @@ bool set(Flags& flags, const std::string& flag, const char* word) {
     flags.instances = flags.instances && value == "instances";
     flags.fencing = flags.fencing && value == "fencing";
     flags.epochs = flags.epochs && value == "epochs";
-    return flags.instances || flags.fencing || flags.epochs;
+    flags.anchor = flags.anchor && value == "anchor";
+    return flags.instances || flags.fencing || flags.epochs || flags.anchor;
   }
   if (flag == "--rule" || flag == "--broken") return set_rule(flags, value);
+  if (flag == "--anchor") {
+    flags.anchor_bounds = word;
+    flags.instances = flags.fencing = flags.epochs = false;
+    return flags.anchor && anchor::parse_bounds(word);
+  }
   if (flag == "--search") return set_search(flags, value);
   if (flags.search) return set_bound(*flags.search, flag, word);
   if (flag == "--rounds") return set_number(flags.rounds, word, rounds_max);
@@ -155,6 +173,21 @@ std::string steps_to(const std::optional<epochs::Finding>& finding) {
   return std::to_string(finding ? finding->steps : 0);
 }
 
+// Prints the result of one search, and returns it as JSON.
+std::string reported(const Flags& flags, const char* model, const std::string& bounds,
+                     const epochs::SearchResult& result) {
+  if (!flags.json_only) {
+    std::printf("%s: %llu states, %s\n", model, static_cast<unsigned long long>(result.states), bounds.c_str());
+    for (const auto& finding : {result.refusal, result.conflict})
+      if (finding) std::printf("%s\n", finding->text.c_str());
+    std::fflush(stdout);
+  }
+  return "{\"search\": \"" + bounds + "\", \"states\": " + std::to_string(result.states) +
+         ", \"transitions\": " + std::to_string(result.transitions) + ", \"depth\": " + std::to_string(result.depth) +
+         ", \"conflict_steps\": " + steps_to(result.conflict) + ", \"refusal_steps\": " + steps_to(result.refusal) +
+         "}";
+}
+
 // Nothing: there is no such search.
 std::optional<std::string> searched_epochs(const Flags& flags, bool& holds) {
   std::string found;
@@ -162,21 +195,21 @@ std::optional<std::string> searched_epochs(const Flags& flags, bool& holds) {
     const auto result = epochs::run(one, flags.epochs_rule);
     if (!result) return std::nullopt;
     holds = holds && result->holds();
-    if (!flags.json_only) {
-      std::printf("epochs: %llu states, %s\n", static_cast<unsigned long long>(result->states),
-                  epochs::flags_of(one).c_str());
-      for (const auto& finding : {result->refusal, result->conflict})
-        if (finding) std::printf("%s\n", finding->text.c_str());
-      std::fflush(stdout);
-    }
-    found += (found.empty() ? "{\"search\": \"" : ", {\"search\": \"") + epochs::flags_of(one) +
-             "\", \"states\": " + std::to_string(result->states) +
-             ", \"transitions\": " + std::to_string(result->transitions) +
-             ", \"depth\": " + std::to_string(result->depth) + ", \"conflict_steps\": " + steps_to(result->conflict) +
-             ", \"refusal_steps\": " + steps_to(result->refusal) + "}";
+    found += (found.empty() ? "" : ", ") + reported(flags, "epochs", epochs::flags_of(one), *result);
   }
   return "\"epochs\": {\"rule\": \"" + std::string(epochs::name_of(flags.epochs_rule)) + "\", \"searches\": [" + found +
          "]}";
+}
+
+std::string searched_anchor(const Flags& flags, bool& holds) {
+  std::string found;
+  const anchor::Rule rule = flags.anchor_rule;
+  for (const auto bounds : flags.anchor_bounds ? std::vector{*flags.anchor_bounds} : anchor::searches_of(rule)) {
+    const anchor::SearchResult result = anchor::search(anchor::parse_bounds(bounds).value(), rule);
+    holds = holds && result.holds();
+    found += (found.empty() ? "" : ", ") + reported(flags, "anchor", std::string(bounds), result);
+  }
+  return "\"anchor\": {\"rule\": \"" + std::string(anchor::name_of(rule)) + "\", \"searches\": [" + found + "]}";
 }
 
 }  // namespace
@@ -201,6 +234,7 @@ int main(int count, char** words) {
     if (!searched) return usage();
     found += (found.empty() ? "" : ", ") + *searched;
   }
+  if (flags.anchor) found += (found.empty() ? "" : ", ") + searched_anchor(flags, holds);
   std::printf("{%s}\n", found.c_str());
   return holds ? 0 : 1;
 }

@@ -33,6 +33,11 @@ class Seen {
     parents_.push_back(parent);
     return slot;
   }
+  // The place of the row, which is added if it is new.
+  std::uint32_t intern(Row row) {
+    const std::uint32_t place = add(row, none);
+    return place == none ? find(row) : place;
+  }
   [[nodiscard]] std::size_t size() const { return parents_.size(); }
   // Until the next one is added.
   [[nodiscard]] Row at(std::uint32_t place) const { return Row(words_).subspan(place * width_, width_); }

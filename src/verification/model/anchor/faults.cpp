@@ -1,0 +1,81 @@
+// Storage faults. A backup is a step of its own at any time, so restoring it can bring back every earlier version.
+#include <utility>
+
+#include "model/anchor/steps.h"
+
+namespace zef::model::anchor {
+namespace {
+
+// Exchanges the objects that the fault affects with those in the backup.
+void swap_with_backup(State& state, Fault fault) {
+  Backup& backup = state.backup;
+  const Small worker = backup.worker;
+  if (fault == Fault::rollback) std::swap(state.store, backup.store);
+  if (fault == Fault::group) std::swap(state.store.group, backup.store.group);
+  if (fault == Fault::head) std::swap(state.store.heads[worker], backup.store.heads[worker]);
+  if (fault == Fault::owners) std::swap(state.anchor.owners, backup.anchor.owners);
+  if (fault == Fault::watermark) std::swap(state.anchor.watermarks[worker], backup.anchor.watermarks[worker]);
+}
+
+}  // namespace
+
+// The validator must survive the loss of a SEAL or of an object of the anchor without an alarm.
+State Steps::after_fault() const {
+  State next = now_;
+  ++next.history.faults;
+  const Fault fault = bounds_.fault;
+  if (fault != Fault::seal && fault != Fault::owners && fault != Fault::watermark) next.history.damaged = true;
+  return next;
+}
+
+void Steps::revert() const {
+  State next = after_fault();
+  swap_with_backup(next, bounds_.fault);
+  if (next.store == now_.store && next.anchor == now_.anchor) return;
+  if (next.history.faults < bounds_.faults) step(next, "FAULT: the backup and the current version change places");
+  next.backup = {};
+  step(next, "FAULT: the backup is restored");
+}
+
+void Steps::lose(Small worker) const {
+  const auto lose_if = [&](bool applies, std::string_view object, const auto& remove) {
+    if (!applies) return;
+    State next = after_fault();
+    remove(next);
+    if (next.store != now_.store || next.anchor != now_.anchor) step(next, "FAULT: the store loses {}", object);
+  };
+  const auto its = [&](const std::string& object) { return describe_ ? letter(worker) + ("'s " + object) : ""; };
+  const Fault fault = bounds_.fault;
+  lose_if(fault == Fault::group && worker == 0, "the group", [](State& next) { next.store.group = {}; });
+  lose_if(fault == Fault::owners && worker == 0, "owners", [](State& next) { next.anchor.owners = {}; });
+  lose_if(fault == Fault::head, its("head"), [&](State& next) { next.store.heads[worker] = {Head::lost}; });
+  lose_if(fault == Fault::watermark, its("watermark"), [&](State& next) { next.anchor.watermarks[worker] = {}; });
+  for (Small slot = 0; slot <= slots_max && (fault == Fault::slot || fault == Fault::seal); ++slot)
+    lose_if(now_.store.slots[worker][slot] == (fault == Fault::slot ? Slot::segment : Slot::seal),
+            its("slot " + std::to_string(slot)), [&](State& next) { next.store.slots[worker][slot] = Slot::free; });
+  for (Small number = 1; number <= now_.history.checkpoints && fault == Fault::checkpoint; ++number)
+    lose_if(now_.history.saved[number].worker == worker, its("checkpoint " + std::to_string(number)),
+            [&](State& next) { next.store.checkpoints &= static_cast<Small>(~bit(number)); });
+}
+
+void Steps::inject_fault() const {
+  const Fault fault = bounds_.fault;
+  if (fault == Fault::none || now_.history.faults == bounds_.faults) return;
+  if (now_.backup.taken) return revert();
+  for (Small worker = 0; worker < bounds_.workers; ++worker) lose(worker);
+  if (fault == Fault::slot || fault == Fault::seal || fault == Fault::checkpoint) return;  // they have one version
+  const bool per_worker = fault == Fault::head || fault == Fault::watermark;
+  for (Small worker = 0; worker < (per_worker ? bounds_.workers : 1); ++worker) {
+    State next = now_;
+    next.backup = {.taken = true, .worker = worker};
+    swap_with_backup(next, fault);
+    next.store = now_.store;
+    next.anchor = now_.anchor;
+    if (per_worker)
+      step(next, "a backup of {}'s object is taken", letter(worker));
+    else
+      step(next, "a backup is taken");
+  }
+}
+
+}  // namespace zef::model::anchor
