@@ -65,7 +65,7 @@ void Steps::inject_fault() const {
   for (Small worker = 0; worker < bounds_.workers; ++worker) lose(worker);
   if (fault == Fault::slot || fault == Fault::seal || fault == Fault::checkpoint) return;  // they have one version
   const bool per_worker = fault == Fault::head || fault == Fault::watermark;
-  for (Small worker = 0; worker < (per_worker ? bounds_.workers : 1); ++worker) {
+  for (Small worker = 0; worker < (per_worker ? bounds_.workers : Small{1}); ++worker) {
     State next = now_;
     next.backup = {.taken = true, .worker = worker};
     swap_with_backup(next, fault);

@@ -48,13 +48,13 @@ enum class Fault : std::uint8_t { none, rollback, group, head, slot, seal, check
 // state.h has the maxima.
 struct Bounds {
   Fault fault = Fault::none;
-  int faults = 1;  // the second may bring back what the first has replaced
-  int workers = 2;
-  int victims = 1;  // the first so many workers may be sealed
-  int rescuers = 1;
-  int changes = 1;  // of owner
-  int slots = 1;    // in all WALs together
-  int checkpoints = 0;
+  std::uint8_t faults = 1;  // the second may bring back what the first has replaced
+  std::uint8_t workers = 2;
+  std::uint8_t victims = 1;  // the first so many workers may be sealed
+  std::uint8_t rescuers = 1;
+  std::uint8_t changes = 1;  // of owner
+  std::uint8_t slots = 1;    // in all WALs together
+  std::uint8_t checkpoints = 0;
   bool moves = false;
   bool collector = false;
   bool repair = false;

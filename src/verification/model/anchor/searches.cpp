@@ -95,7 +95,7 @@ constexpr std::pair<bool Bounds::*, std::string_view> feature_names[] = {
 };
 
 struct Limit {
-  int Bounds::* field;
+  Small Bounds::* field;
   int min;
   int max;
 };
@@ -119,7 +119,7 @@ bool set_bound(Bounds& bounds, std::string_view word) {
   const auto limit = find_rule(limit_names, word.substr(0, word.size() - 1));
   if (!limit) return false;
   const int value = word.back() - '0';
-  bounds.*limit->field = value;
+  bounds.*limit->field = static_cast<Small>(value);
   return value >= limit->min && value <= limit->max;
 }
 
