@@ -117,6 +117,10 @@ zef_version(zef_daemon)
 zef_module(localnet OPTIMIZE none USES base files codec crypto protocol net store ledger worker controller client wallet
   terminal daemon)
 
+# A validator's directory: its key, configuration and store, and their replacement after the store is lost.
+zef_module(setup OPTIMIZE none USES base files codec crypto protocol net store ledger client wallet reconfig config terminal
+  daemon localnet)
+
 # The demo, benchmarks and drills, with the load and the untrusted clients that they need.
 zef_module(drills OPTIMIZE none HOT "/(bench_load|core_cost|made_transfers|scale_cost|scale_cluster)\\.cpp$"
   USES base files codec crypto protocol net http rest store costs ledger books audit signer worker controller client wallet
@@ -124,7 +128,7 @@ zef_module(drills OPTIMIZE none HOT "/(bench_load|core_cost|made_transfers|scale
 
 # The commands of the program `zef`.
 zef_module(cli OPTIMIZE none USES base files codec crypto protocol net http rest store costs ledger logs books audit signer worker
-  balancer gateway controller client health metrics wallet shop reconfig config terminal daemon localnet drills)
+  balancer gateway controller client health metrics wallet shop reconfig config terminal daemon localnet setup drills)
 zef_program(zef NAME zef MODULE cli)
 target_link_options(zef PRIVATE "LINKER:-Map=${PROJECT_BINARY_DIR}/zef.map")  # for tests/build/inline_copies.py
 if(NOT ZEF_SANITIZE)

@@ -20,6 +20,7 @@ void add_genesis_commands(terminal::Program& program);
 void add_config_commands(terminal::Program& program);
 void add_validator_init(terminal::Program& program, CLI::App& group);
 void add_validator_join(terminal::Program& program, CLI::App& group);
+void add_validator_recover(terminal::Program& program, CLI::App& group);
 void add_keys_commands(terminal::Program& program);
 void add_store_commands(terminal::Program& program);
 void add_status_command(terminal::Program& program);

@@ -136,6 +136,7 @@ std::shared_ptr<const Configuration> register_commands(Program& program) {
   add_validator_commands(program);
   add_validator_init(program, *app.get_subcommand("validator"));
   add_validator_join(program, *app.get_subcommand("validator"));
+  add_validator_recover(program, *app.get_subcommand("validator"));
   add_genesis_commands(program);
   add_config_commands(program);
   add_keys_commands(program);

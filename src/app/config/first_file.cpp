@@ -15,12 +15,48 @@ std::string in_style_of(const File& file, std::string_view text) {
   return styled;
 }
 
+// Replaces the value of an entry, and any comment after it.
+Result<void> replace_value(File& file, const Entry& entry, const std::string& value) {
+  std::size_t start = 0;
+  for (std::uint32_t line = 1; line < entry.line; ++line) start = file.text.find('\n', start) + 1;
+  const std::string line = file.text.substr(start, file.text.find_first_of("\r\n", start) - start);
+  const std::size_t equals = line.find('=');
+  if (!parse_file(file.path, line) || !line.substr(0, equals).contains(entry.key))
+    return fail(ErrorKind::invalid_input, fmt::format("{}: write '{}' and its value on one line of their own, then "
+                                                      "repeat this command",
+                                                      file.place_of(entry), entry.key));
+  file.text.replace(start + equals, line.size() - equals, "= " + value);
+  return {};
+}
+
 }  // namespace
 
 std::string with_keys(const File& file, const NewKeys& keys) {
   std::string lines;
   for (const auto& [key, value] : keys) lines += fmt::format("{} = {}\n", key, value);
   return in_style_of(file, lines) + file.text;
+}
+
+Result<std::string> with_changes(const File& file, NewKeys keys, const Listeners& before, const Listeners& after) {
+  File changed = file;
+  for (const Entry& entry : file.entries) {
+    const auto moves = [&](const char* key, const std::string& from, const std::string& to) {
+      return entry.key == key && from != to && entry.values == std::vector{from};
+    };
+    const auto given = std::ranges::find(keys, entry.key, &NewKeys::value_type::first);
+    if (given != keys.end()) ZEF_TRY(replace_value(changed, entry, given->second));
+    if (moves("listen", before.clients, after.clients))
+      ZEF_TRY(replace_value(changed, entry, toml_string(after.clients)));
+    if (moves("balancer", before.balancer, after.balancer))
+      ZEF_TRY(replace_value(changed, entry, "[" + toml_string(after.balancer) + "]"));
+  }
+  const auto is_at_top = [&](const std::string& key) {
+    return std::ranges::any_of(file.entries, [&](const Entry& one) { return one.table.empty() && one.key == key; });
+  };
+  if (!is_at_top("validator"))
+    changed.text += in_style_of(file, "\n[validator]\nlisten = " + toml_string(after.clients) + "\n");
+  std::erase_if(keys, [&](const auto& one) { return is_at_top(one.first); });
+  return with_keys(changed, keys);
 }
 
 std::string first_file(const File& draft, const NewKeys& keys, const Listeners& listeners) {

@@ -1,4 +1,4 @@
-// The text that `zef validator init` and `zef validator join` write into a configuration file. Pure.
+// The text that `zef validator init`, `join` and `recover` write into a configuration file. Pure.
 #pragma once
 
 #include <string>
@@ -22,5 +22,9 @@ struct Listeners {
 [[nodiscard]] std::string first_file(const File& draft, const NewKeys& keys, const Listeners& listeners);
 // The text of `file` with further keys, which it does not have yet. The operator's lines are kept as they are.
 [[nodiscard]] std::string with_keys(const File& file, const NewKeys& keys);
+// The text of `file` with new values for `keys`, in every table that has them and at the top level. Listeners that are
+// still as in `before` move to `after`. Errors: invalid_input (such a value does not have one line to itself).
+[[nodiscard]] Result<std::string> with_changes(const File& file, NewKeys keys, const Listeners& before,
+                                               const Listeners& after);
 
 }  // namespace zef::config

@@ -27,6 +27,24 @@ std::string settings_of(const std::string& name, std::string_view text, const En
   return fmt::format("{}", fmt::join(words, " "));
 }
 
+std::string with_new_key(std::string_view text) {
+  const auto changed =
+      with_changes(*parse_file("z.toml", text), {{"key", "'new'"}}, {"a:1", "b:1", ""}, {"a:2", "b:2", ""});
+  return changed ? *changed : changed.error().message;
+}
+
+TEST(Changes, reach_every_table_and_keep_the_other_lines) {
+  EXPECT_EQ(
+      with_new_key("# mine\r\nsigner.key='old'\r\n[validator]\r\nlisten = 'a:1'\r\n[worker]\r\nlisten = 'a:7'"),
+      "key = 'new'\r\n# mine\r\nsigner.key= 'new'\r\n[validator]\r\nlisten = \"a:2\"\r\n[worker]\r\nlisten = 'a:7'");
+  EXPECT_EQ(with_new_key("key = 'old'"), "key = 'new'\n[validator]\nlisten = \"a:2\"\n");
+}
+
+TEST(Changes, refuse_a_value_without_a_line_of_its_own) {
+  EXPECT_TRUE(with_new_key("signer = {key = 'old', pool = true}").starts_with("z.toml:1: write 'key'"));
+  EXPECT_TRUE(with_new_key("key = \"\"\"\nold\"\"\"").starts_with("z.toml:1: write 'key'"));
+}
+
 TEST(Schema, the_stronger_source_wins) {
   const std::string_view text = "store = 'top'\n[worker]\nstore = 'table'";
   const Environment both{{"ZEF_STORE", "short"}, {"ZEF_WORKER_STORE", "long"}};

@@ -1,10 +1,8 @@
 // How commands find and open the object stores of validators.
 #pragma once
 
+#include "daemon/store_access.h"
 #include "localnet/network_folder.h"
-#include "net/flow.h"
-#include "net/system_rng.h"
-#include "store/server_store.h"
 #include "terminal/command.h"
 
 namespace zef::cli {
@@ -33,27 +31,6 @@ struct NamedStore {
   return stores;
 }
 
-// One store with the event loop that drives it.
-struct StoreAccess {
-  net::Loop loop;
-  net::SystemRng rng;
-  std::unique_ptr<store::ServerStore> server;
-
-  [[nodiscard]] Result<void> open(const std::string& url, std::size_t threads = store::FileOptions().threads) {
-    ZEF_TRY_ASSIGN(auto& opened, store::ServerStore::open(loop, rng, url, threads));
-    server = std::move(opened);
-    return {};
-  }
-  // Like open(), but fails within seconds if the store is unreachable.
-  [[nodiscard]] Result<void> reach(const std::string& url, std::size_t threads = store::FileOptions().threads) {
-    ZEF_TRY(open(url, threads));
-    return run(server->reach());
-  }
-  [[nodiscard]] store::ObjectStore& store() const { return server->store(); }
-  template <class T>
-  [[nodiscard]] T run(Task<T> task) {
-    return net::run_flow(loop, std::move(task));
-  }
-};
+using daemon::StoreAccess;
 
 }  // namespace zef::cli

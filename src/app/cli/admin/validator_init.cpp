@@ -9,17 +9,17 @@
 #include "cli/admin/store_access.h"
 #include "cli/admin/validator_directory.h"
 #include "cli/commands.h"
-#include "crypto/sealed.h"
 #include "daemon/store_setup.h"
 #include "daemon/validator_key.h"
 #include "files/files.h"
-#include "files/private_file.h"
 #include "ledger/reserved_store.h"
 #include "reconfig/descriptor.h"
+#include "setup/new_key.h"
 
 namespace zef::cli {
 
 using namespace daemon;
+using namespace setup;
 using namespace terminal;
 
 namespace {
@@ -39,13 +39,10 @@ struct ValidatorInitFlags {
 };
 
 // What this run uses: the flags, else the configuration, else the defaults.
-struct InitPlan {
+struct InitPlan : KeyPlan {
   StoreFlags store;
   StoreGuard guard;
-  KeyFlags key;
   std::filesystem::path tls;
-  bool generates_key = false;
-  bool generates_passphrase = false;
 };
 
 Result<InitPlan> plan_init(const ValidatorInitFlags& flags, const ValidatorDirectory& directory) {
@@ -130,48 +127,6 @@ Result<void> check_store_for(const InitPlan& plan, const ValidatorInitFlags& fla
   return check_new_store(plan.store);
 }
 
-Result<void> write_random_passphrase(const std::filesystem::path& path) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  constexpr std::size_t length = 64;
-  crypto::SecretBytes text(length + 1);
-  net::SystemRng().fill({text.data(), length});
-  for (std::size_t i = 0; i < length; ++i)
-    text.data()[i] = static_cast<std::uint8_t>(digits[text.data()[i] % digits.size()]);
-  text.data()[length] = '\n';
-  return files::write_private_file(path, text.view());
-}
-
-Task<Result<crypto::Signature>> await_signature(Executor& executor, const crypto::Signer& key, Bytes message) {
-  Event done(executor);
-  Result<crypto::Signature> signature;
-  key.request(message, [&](Result<crypto::Signature> result) {
-    signature = std::move(result);
-    done.set();
-  });
-  co_await done.wait();
-  co_return signature;
-}
-
-// Generates or opens the key, and has it sign the descriptor.
-Result<void> sign_descriptor(const InitPlan& plan, reconfig::Descriptor& descriptor) {
-  if (plan.generates_passphrase) ZEF_TRY(write_random_passphrase(plan.key.passphrase.file));
-  ZEF_TRY_ASSIGN(auto& secret, plan.key.read_secret());
-  if (plan.generates_key) ZEF_TRY(crypto::write_sealed_file(plan.key.key, crypto::SigningKey::generate(), *secret));
-  net::Loop loop;
-  ZEF_TRY_ASSIGN(const auto& key, plan.key.open(loop, std::move(secret)));
-  if (descriptor.public_key != protocol::PublicKey() && descriptor.public_key != key->public_key())
-    return fail(ErrorKind::refused,
-                fmt::format("this directory was set up for the key {}, not for {}: restore that key, or use a new "
-                            "directory and a new store",
-                            descriptor.public_key.hex(), key->public_key().hex()));
-  descriptor.public_key = key->public_key();
-  descriptor.remote_key = !plan.key.is_file();
-  if (descriptor.reward_key == protocol::PublicKey()) descriptor.reward_key = descriptor.public_key;
-  ZEF_TRY_ASSIGN(descriptor.signature,
-                 net::run_flow(loop, await_signature(loop, *key, reconfig::signed_bytes_of(descriptor))));
-  return {};
-}
-
 // The id to pin. A store that is in use keeps its id; its workers refuse any key but their validator's.
 Result<ledger::StoreId> claim_store(const InitPlan& plan, const protocol::PublicKey& key) {
   ZEF_TRY_ASSIGN(const auto& pinned, plan.guard.pinned());
@@ -181,18 +136,6 @@ Result<ledger::StoreId> claim_store(const InitPlan& plan, const protocol::Public
   ZEF_TRY_ASSIGN(const bool initialised, access.run(ledger::is_initialised(access.store())));
   return access.run(initialised ? ledger::assign_store_id(access.store(), access.rng)
                                 : ledger::reserve_store(access.store(), access.rng, key));
-}
-
-// Behind a tls:// or https:// address there is usually a proxy, whose port says nothing about ours.
-config::Listeners listeners_for(const std::string& address, const std::string& signer) {
-  net::Address own{.host = "0.0.0.0", .port = 7000};
-  if (const auto plain = net::parse_address(address); plain && !address.contains("://")) own = *plain;
-  const bool is_ipv6 = own.host.contains(':');
-  const bool is_loopback = own.host.starts_with("127.") || own.host == "::1" || own.host == "localhost";
-  const auto on = [&](const char* host) {
-    return net::to_string({.host = is_loopback ? own.host : host, .port = own.port});
-  };
-  return {.clients = on(is_ipv6 ? "::" : "0.0.0.0"), .balancer = on(is_ipv6 ? "::1" : "127.0.0.1"), .signer = signer};
 }
 
 Result<void> write_configuration(const InitPlan& plan, const ValidatorInitFlags& flags,
@@ -233,7 +176,7 @@ void tell_next_steps(const ValidatorInitFlags& flags, const ValidatorDirectory& 
 Result<void> init_validator(const ValidatorInitFlags& flags) {
   if (!flags.signer.empty()) ZEF_TRY(attributed_to("--signer", net::parse_address(flags.signer)));
   if (!is_present(flags.directory)) ZEF_TRY(files::make_folder(flags.directory));
-  ZEF_TRY_ASSIGN(const auto& directory, ValidatorDirectory::open(flags.directory));
+  ZEF_TRY_ASSIGN(const auto& directory, open_validator_directory(flags.directory));
   ZEF_TRY_ASSIGN(auto& descriptor, draft_descriptor(flags, directory));
   ZEF_TRY_ASSIGN(const auto& plan, plan_init(flags, directory));
   ZEF_TRY(check_store_for(plan, flags, directory));

@@ -2,8 +2,6 @@
 // no server does, so that an old copy of a reserved store is never initialised unnoticed.
 #include <fmt/core.h>
 
-#include <algorithm>
-
 #include "cli/admin/store_access.h"
 #include "cli/admin/validator_directory.h"
 #include "cli/commands.h"
@@ -20,6 +18,7 @@
 namespace zef::cli {
 
 using namespace daemon;
+using namespace setup;
 using namespace terminal;
 
 namespace {
@@ -94,15 +93,6 @@ Result<void> check_installed_genesis(const std::filesystem::path& path, const pr
                           path.string()));
 }
 
-std::string how_to_start(const ValidatorDirectory& directory) {
-  const std::string config = visible(shell_word(directory.config_path()));
-  if (directory.setting("signer").empty()) return "start it with: zef validator --config " + config;
-  return fmt::format(
-      "start it with these commands, each with --config {}: zef signer, zef worker --name w0, zef worker --name w1, "
-      "zef balancer and zef controller\n'zef validator' would open the key itself, without the signer",
-      config);
-}
-
 void print_joined(const JoinFlags& flags, const ValidatorDirectory& directory, const protocol::Genesis& genesis,
                   const StoreSetup& setup, const protocol::Seat& seat) {
   if (flags.json)
@@ -123,12 +113,11 @@ Result<void> join_network(const JoinFlags& flags) {
                             flags.directory.string()));
   };
   if (!is_present(flags.directory / "zef.toml")) return not_set_up();
-  ZEF_TRY_ASSIGN(const auto& directory, ValidatorDirectory::open(flags.directory));
+  ZEF_TRY_ASSIGN(const auto& directory, open_validator_directory(flags.directory));
   StoreSetup setup;
   setup.store.url = directory.setting("store");
   setup.guard.id = directory.setting("store-id");
-  setup.workers = std::clamp<std::uint64_t>(
-      whole_number<std::uint64_t>(directory.setting("workers-min")).value_or(setup.workers), 1, protocol::shard_count);
+  setup.workers = directory.initial_workers();
   if (setup.guard.id.empty() || !is_present(directory.descriptor_path())) return not_set_up();
   ZEF_TRY_ASSIGN(const auto& own, reconfig::read_descriptor(directory.descriptor_path()));
 
@@ -139,8 +128,8 @@ Result<void> join_network(const JoinFlags& flags) {
   const protocol::Network network(genesis);
   ZEF_TRY_ASSIGN(const auto& addresses, client::read_network_file(given.network, network));
   ZEF_TRY(reconfig::check_meant_for(own, genesis.network_name));
-  const std::filesystem::path genesis_path = directory.setting("genesis", directory / "genesis.json");
-  const std::filesystem::path network_path = directory.setting("network", directory / "network.json");
+  const std::filesystem::path genesis_path = directory.genesis_path();
+  const std::filesystem::path network_path = directory.network_path();
   ZEF_TRY(check_installed_genesis(genesis_path, network.id));
 
   const auto founder = network.committee.index_of(own.public_key);

@@ -17,6 +17,7 @@
 #include "reconfig/changes.h"
 #include "reconfig/readiness.h"
 #include "reconfig/review.h"
+#include "reconfig/swept.h"
 
 namespace zef::cli {
 
@@ -58,32 +59,10 @@ void warn_of_rewards(WalletSession& session, const protocol::NewEpoch& now, cons
   }
 }
 
-// A validator may say for ever that it has accounts behind, or nothing: as many of them as may be Byzantine hold up nobody.
 Result<void> check_swept(WalletSession& session, bool leave_behind) {
-  client::Sweeper sweeper(*session.quorum, {});
-  auto counts = session.run("counting accounts in earlier epochs", sweeper.count());
-  const protocol::Network& newest = session.network.newest();
-  counts.resize(newest.committee.size());  // it may just have come to be
-  unsigned __int128 weight = 0;
-  std::uint64_t most = 0;
-  for (std::size_t i = 0; i < counts.size(); ++i) {
-    const protocol::ValidatorInfo& validator = newest.committee.validators()[i];
-    if (validator.weight == 0 || counts[i] == 0) continue;
-    weight += validator.weight;
-    most = std::max(most, counts[i].value_or(0));
-    print_err("warning: {} {}\n", visible(validator.name),
-              counts[i] ? fmt::format("has {} accounts in earlier epochs", grouped(*counts[i]))
-                        : "did not report whether it has accounts in earlier epochs");
-  }
-  if (weight <= newest.committee.faulty_max() || leave_behind) return {};
-  if (most == 0)
-    return fail(ErrorKind::unavailable,
-                "too few validators reported whether all accounts are in the current epoch: retry");
-  return fail(ErrorKind::refused,
-              fmt::format("{} accounts are not in epoch {} yet: run 'zef epoch sweep' first, because a swap or "
-                          "settlement left in an earlier epoch could never be decided. If the remaining accounts only "
-                          "wait for owners who never finish a payment, add --leave-behind",
-                          grouped(most), newest.epoch.value()));
+  const auto warn = [](const std::string& line) { print_hazards({line}); };
+  const auto swept = session.run("counting accounts in earlier epochs", reconfig::check_swept(*session.quorum, warn));
+  return leave_behind ? Result<void>() : swept;
 }
 
 // Another epoch ends narrowing (E12), and any client may have moved the accounts, so that no sweep seemed necessary.
@@ -91,11 +70,7 @@ void settle_bounds(WalletSession& session) {
   client::Sweeper sweeper(*session.quorum, {});
   const client::SweepReport report =
       session.run("checking accounts bound to earlier requests", sweeper.settle_bounds());
-  if (const std::size_t count = report.unfinished.size() + report.stuck.size(); count > 0)
-    print_err(
-        "warning: {} accounts are still bound to requests of an earlier epoch, and may be unable to "
-        "pay after the next one begins: 'zef epoch sweep' lists them\n",
-        grouped(count));
+  print_hazards({reconfig::bound_accounts_hazard(report)});
 }
 
 Result<void> draft(const DraftFlags& flags) {

@@ -8,7 +8,7 @@
 #include "cli/commands.h"
 #include "cli/epoch/flags.h"
 #include "client/groups.h"
-#include "client/leveller.h"
+#include "reconfig/newcomer.h"
 #include "reconfig/proposal.h"
 #include "reconfig/readiness.h"
 
@@ -17,16 +17,6 @@ namespace zef::cli {
 using namespace terminal;
 
 namespace {
-
-// As it would be: there the newcomers have their keys.
-protocol::Network with_seats(const protocol::Network& newest, const protocol::NewEpoch& next) {
-  std::vector<protocol::ValidatorInfo> validators;
-  validators.reserve(next.seats.size());
-  for (const protocol::Seat& seat : next.seats) validators.push_back(seat.validator);
-  protocol::Network proposed = newest;
-  proposed.committee = protocol::Committee(std::move(validators));
-  return proposed;
-}
 
 codec::Json level_as_json(const std::string& name, const client::LevelReport& report) {
   codec::Json left = codec::Json::array();
@@ -45,18 +35,16 @@ Result<ExitCode> follow_epochs(const EpochFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& proposal, reconfig::read_proposal(flags.file, session->network.newest()));
   const protocol::NewEpoch& next = proposal.next;
   const protocol::Network& newest = session->network.newest();
-  const protocol::Network proposed = with_seats(newest, next);
-  protocol::RootCaches caches = protocol::make_caches(proposed.committee, 1024, 1, 0);
   codec::Json newcomers = codec::Json::array();
   bool level = true;
   for (std::size_t place = 0; place < next.seats.size(); ++place) {
     const protocol::Seat& seat = next.seats[place];
     if (seat.validator.weight == 0 || newest.committee.is_member(seat.validator.public_key)) continue;
-    ZEF_TRY_ASSIGN(const auto& address, net::parse_public_address(seat.address));
-    client::ValidatorConnection newcomer(session->loop, *session->transport, proposed, caches,
-                                         protocol::ValidatorIndex(static_cast<std::uint16_t>(place)), address);
-    const auto report = session->run("catching up " + visible(seat.validator.name),
-                                     client::bring_level(*session->quorum, newcomer, flags.rate));
+    ZEF_TRY(net::parse_public_address(seat.address));
+    const protocol::ValidatorIndex index(static_cast<std::uint16_t>(place));
+    const auto report =
+        session->run("catching up " + visible(seat.validator.name),
+                     reconfig::catch_up(*session->quorum, *session->transport, next, index, flags.rate));
     if (!report) return report_unsigned(report.error(), flags.json);
     level = level && report->left.empty();
     newcomers.push_back(level_as_json(seat.validator.name, *report));
@@ -74,7 +62,7 @@ using Support = client::GroupSupport;
 
 // Of each seat with weight, in their order.
 std::vector<Support> support_of_seats(WalletSession& session, const protocol::NewEpoch& next) {
-  const protocol::Network proposed = with_seats(session.network.newest(), next);
+  const protocol::Network proposed = reconfig::with_seats(session.network.newest(), next);
   protocol::RootCaches caches = protocol::make_caches(proposed.committee, 1, 1, 0);
   std::deque<client::ValidatorConnection> connections;
   std::vector<client::ValidatorConnection*> seats;

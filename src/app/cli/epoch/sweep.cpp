@@ -7,6 +7,7 @@
 #include "client/sweeper.h"
 #include "daemon/validator_key.h"
 #include "localnet/network_folder.h"
+#include "reconfig/swept.h"
 
 namespace zef::cli {
 
@@ -59,7 +60,7 @@ Result<ExitCode> sweep(const SweepFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& key, member_key(flags, session->network));
   client::Sweeper::Options options;
   options.accounts_per_second = flags.rate;
-  options.at_once = 512;  // the more of them share a write and a signature, the less each costs
+  options.at_once = reconfig::sweep_at_once;
   options.member = key ? &*key : nullptr;
   client::Sweeper sweeper(*session->quorum, std::move(options));
   const client::SweepReport report = session->run("migrating accounts", sweeper.run());

@@ -42,6 +42,7 @@ constexpr std::pair<std::string_view, std::string_view> example_table[] = {
     {"zef validator", "--config alpha/zef.toml"},
     {"zef validator init", "alpha --name alpha --address alpha.example.com:7000"},
     {"zef validator join", "alpha --genesis genesis.json"},
+    {"zef validator recover", "alpha --store file:///var/lib/zef/store-2"},
     {"zef config check", "alpha/zef.toml"},
     {"zef relay", "--to https://node.example.com --listen 0.0.0.0:7000"},
     {"zef drill hosted", "--rounds 1"},

@@ -1,0 +1,34 @@
+#include "setup/interim_validator.h"
+
+#include <csignal>
+
+namespace zef::setup {
+
+InterimValidator::InterimValidator(net::Loop& loop, const std::filesystem::path& config,
+                                   const std::filesystem::path& log)
+    : loop_(loop),
+      process_(loop, log.parent_path().filename(),
+               {localnet::ProcessKind::worker, "validator", log, {"validator", "--config=" + config.string()}},
+               /*restart_delay=*/std::chrono::milliseconds(500), [] {}) {}
+
+Result<void> InterimValidator::start() {
+  process_.want();
+  for (poll(); !process_.ready(); poll())
+    if (auto failure = process_.start_failure()) {
+      stop();
+      return std::unexpected(std::move(*failure));
+    }
+  return {};
+}
+
+void InterimValidator::stop() {
+  process_.release();
+  while (process_.signal(SIGTERM)) poll();
+}
+
+void InterimValidator::poll() {
+  loop_.turn(std::chrono::milliseconds(20));
+  process_.poll();
+}
+
+}  // namespace zef::setup

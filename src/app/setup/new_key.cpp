@@ -1,0 +1,54 @@
+#include "setup/new_key.h"
+
+#include "crypto/sealed.h"
+#include "files/private_file.h"
+#include "net/flow.h"
+#include "net/system_rng.h"
+
+namespace zef::setup {
+namespace {
+
+Result<void> write_random_passphrase(const std::filesystem::path& path) {
+  constexpr std::string_view digits = "0123456789abcdef";
+  constexpr std::size_t length = 64;
+  crypto::SecretBytes text(length + 1);
+  net::SystemRng().fill({text.data(), length});
+  for (std::size_t i = 0; i < length; ++i)
+    text.data()[i] = static_cast<std::uint8_t>(digits[text.data()[i] % digits.size()]);
+  text.data()[length] = '\n';
+  return files::write_private_file(path, text.view());
+}
+
+Task<Result<crypto::Signature>> await_signature(Executor& executor, const crypto::Signer& key, Bytes message) {
+  Event done(executor);
+  Result<crypto::Signature> signature;
+  key.request(message, [&](Result<crypto::Signature> result) {
+    signature = std::move(result);
+    done.set();
+  });
+  co_await done.wait();
+  co_return signature;
+}
+
+}  // namespace
+
+Result<void> sign_descriptor(const KeyPlan& plan, reconfig::Descriptor& descriptor) {
+  if (plan.generates_passphrase) ZEF_TRY(write_random_passphrase(plan.key.passphrase.file));
+  ZEF_TRY_ASSIGN(auto& secret, plan.key.read_secret());
+  if (plan.generates_key) ZEF_TRY(crypto::write_sealed_file(plan.key.key, crypto::SigningKey::generate(), *secret));
+  net::Loop loop;
+  ZEF_TRY_ASSIGN(const auto& key, plan.key.open(loop, std::move(secret)));
+  if (descriptor.public_key != protocol::PublicKey() && descriptor.public_key != key->public_key())
+    return fail(ErrorKind::refused,
+                fmt::format("this directory was set up for the key {}, not for {}: restore that key, or use a new "
+                            "directory and a new store",
+                            descriptor.public_key.hex(), key->public_key().hex()));
+  descriptor.public_key = key->public_key();
+  descriptor.remote_key = !plan.key.is_file();
+  if (descriptor.reward_key == protocol::PublicKey()) descriptor.reward_key = descriptor.public_key;
+  ZEF_TRY_ASSIGN(descriptor.signature,
+                 net::run_flow(loop, await_signature(loop, *key, reconfig::signed_bytes_of(descriptor))));
+  return {};
+}
+
+}  // namespace zef::setup

@@ -1,0 +1,43 @@
+#include "setup/peers.h"
+
+#include "client/genesis_file.h"
+#include "client/network_file.h"
+#include "reconfig/readiness.h"
+
+namespace zef::setup {
+
+Result<std::unique_ptr<Peers>> Peers::open(const ValidatorDirectory& directory) {
+  for (const auto& path : {directory.genesis_path(), directory.network_path()})
+    if (!is_present(path))
+      return fail(ErrorKind::not_found, path.string() + " is missing: copy it from another operator");
+  ZEF_TRY_ASSIGN(auto& genesis, client::read_known_genesis(directory.genesis_path()));
+  std::unique_ptr<Peers> peers(new Peers(std::move(genesis)));
+  ZEF_TRY_ASSIGN(const auto& file, client::read_network_file(directory.network_path(), peers->network));
+  for (const client::Endpoint& endpoint : file.validators) peers->addresses_.push_back(endpoint.address);
+  ZEF_TRY(peers->connect(directory.network_path()));
+  return peers;
+}
+
+Result<void> Peers::learn_epochs() {
+  if (run(quorum->learn_epochs(quorum->options().query_time_max))) return {};
+  return fail(ErrorKind::unavailable,
+              "too few validators responded to determine the current epoch, and a recovery needs a quorum: retry, or "
+              "get an up-to-date network.json.epochs file from another operator");
+}
+
+bool Peers::is_member(const protocol::PublicKey& key) const { return network.newest().committee.is_member(key); }
+
+protocol::NewEpoch Peers::unchanged() const { return protocol::same_again(network.newest(), addresses_); }
+
+std::string Peers::why_not_ready(protocol::NewEpoch next, protocol::ValidatorIndex index) {
+  for (std::size_t i = 0; i < next.seats.size(); ++i)  // only seats with weight are queried
+    next.seats[i].validator.weight = i == index.value() ? 1 : 0;
+  return run(reconfig::ask_if_ready(loop, *transport, network.newest(), std::move(next))).at(0).trouble;
+}
+
+void Peers::pause(Duration time) {
+  Event never(loop);
+  (void)run(never.wait_for(time));
+}
+
+}  // namespace zef::setup

@@ -1,0 +1,275 @@
+#include "setup/recovery.h"
+
+#include <algorithm>
+
+#include "client/account_driver.h"
+#include "client/sweeper.h"
+#include "files/files.h"
+#include "reconfig/descriptor.h"
+#include "reconfig/newcomer.h"
+#include "reconfig/proposal.h"
+#include "reconfig/swept.h"
+#include "setup/interim_validator.h"
+#include "setup/recovery_install.h"
+#include "setup/recovery_plan.h"
+
+namespace zef::setup {
+namespace {
+
+constexpr Duration poll_period = std::chrono::seconds(1);
+constexpr int attempts_max = 5;  // of a catch-up, and of a sweep
+
+Result<crypto::SigningKey> open_key_file(const daemon::KeyFlags& flags) {
+  if (!flags.is_file()) return fail(ErrorKind::refused, "a key in an HSM or a KMS cannot sign for an account");
+  ZEF_TRY_ASSIGN(const auto& secret, flags.read_secret());
+  return flags.open_file(secret);
+}
+
+// What keeps the validator `name` from being up to date; empty if nothing does.
+std::string remainder_of(const client::SweepReport& report, const std::string& name) {
+  for (const auto* accounts : {&report.left, &report.unfinished})
+    if (!accounts->empty())
+      return fmt::format("account {}: {}", accounts->front().account.text(), accounts->front().why);
+  if (report.lagging.contains(name)) return fmt::format("{} has {} accounts behind", name, report.lagging.at(name));
+  return std::ranges::count(report.silent, name) > 0 ? name + " does not respond" : "";
+}
+
+class Recovery {
+ public:
+  Recovery(const ValidatorDirectory& directory, Peers& peers, std::vector<RecoveryRecord> records,
+           const RecoveryOutput& output)
+      : directory_(directory),
+        peers_(peers),
+        output_(output),
+        records_(std::move(records)),
+        record_(records_.back()),
+        path_(record_.path(directory)),
+        validator_(peers.loop, directory.config_path(), path_ / "validator.log") {}
+
+  Result<void> run() {
+    output_.progress("the new key is " + record_.new_key.flags(directory_).key);
+    ZEF_TRY(install_store(directory_, peers_, record_));
+    output_.progress("the new store has the id " + record_.store_id->hex());
+    ZEF_TRY(install_configuration(directory_, record_));
+    output_.progress(directory_.config_path().string() + " names the new key and store");
+    if (record_.complete) {
+      output_.progress("this recovery was completed earlier; to recover again, name another empty --store");
+      return transfer_reward();
+    }
+    ZEF_TRY(obtain_seat());
+    auto finished = finish();
+    if (!finished)
+      finished.error().message += ". The new key is in the committee: start the validator, then repeat this command";
+    return finished;
+  }
+
+ private:
+  [[nodiscard]] bool is_seated() const { return peers_.is_member(record_.new_key.public_key); }
+  [[nodiscard]] protocol::Epoch epoch() const { return peers_.network.newest().epoch; }
+  [[nodiscard]] const protocol::ValidatorInfo& seat() const {
+    return peers_.network.newest().committee.validators()[record_.seat.value()];
+  }
+  [[nodiscard]] protocol::NewEpoch with_new_key() const {
+    protocol::NewEpoch next = peers_.unchanged();
+    protocol::Seat& own = next.seats.at(record_.seat.value());
+    own.validator.public_key = record_.new_key.public_key;
+    if (!is_seated()) own.address = record_.address;
+    return next;
+  }
+
+  Result<void> obtain_seat() {
+    (void)peers_.learn_epochs();  // a quorum may need the new validator
+    if (record_.seat.value() >= peers_.network.newest().committee.size())
+      return fail(ErrorKind::unavailable, "no known epoch has this validator's seat: retry when a quorum responds");
+    ZEF_TRY(serve());
+    output_.progress("the new validator serves at " + record_.address);
+    ZEF_TRY(peers_.learn_epochs());
+    while (!is_seated()) {  // once more for each other proposal that is adopted first
+      if (!peers_.is_member(record_.old_key.public_key))
+        return fail(ErrorKind::refused,
+                    fmt::format("in epoch {}, the seat of {} is vacant or has a key that is not this recovery's: "
+                                "contact the other operators",
+                                epoch().value(), seat().name));
+      const protocol::Epoch current = epoch();
+      if (!record_.caught_up) ZEF_TRY(catch_up());
+      ZEF_TRY(propose(current));
+      while (epoch() == current) {
+        peers_.pause(poll_period);
+        (void)peers_.learn_epochs();  // the wait outlasts an outage
+        ZEF_TRY(serve());
+      }
+    }
+    output_.progress(fmt::format("the new key is in the committee of epoch {}", epoch().value()));
+    return {};
+  }
+
+  std::string why_not_serving() {
+    if (peers_.why_not_ready(with_new_key(), record_.seat).empty()) return "";
+    (void)peers_.run(reconfig::show_epochs(*peers_.quorum, *peers_.transport, with_new_key(), record_.seat));
+    return peers_.why_not_ready(with_new_key(), record_.seat);
+  }
+
+  // K3. Returns once the new key responds at the public address, from the operator's servers or from the interim one.
+  Result<void> serve() {
+    for (std::string reported; !why_not_serving().empty(); peers_.pause(poll_period)) {
+      auto started = validator_.start();
+      const std::string why = why_not_serving();
+      if (why.empty()) break;
+      if (!started && started.error().kind == ErrorKind::io)
+        started.error().message += ". Stop any process of the old validator, then repeat this command";
+      ZEF_TRY(started);
+      if (std::exchange(reported, why) != why)
+        output_.warning(
+            fmt::format("waiting for the validator at {}, which {}. If that address leads to other "
+                        "machines, start their servers with the settings in {}",
+                        record_.address, why, directory_.config_path().string()));
+    }
+    return {};
+  }
+
+  Result<void> catch_up() {
+    output_.progress("catching up with the other validators");
+    for (int attempt = 1;; ++attempt) {
+      const auto report =
+          peers_.run(reconfig::catch_up(*peers_.quorum, *peers_.transport, with_new_key(), record_.seat, 0));
+      if (report && report->left.empty()) {
+        record_.caught_up = true;
+        ZEF_TRY(record_.save(directory_));
+        output_.progress(fmt::format("caught up on {} accounts", terminal::grouped(report->compared)));
+        return {};
+      }
+      if (attempt == attempts_max)
+        return fail(ErrorKind::unavailable,
+                    fmt::format("the catch-up is incomplete, so repeat this command: {}",
+                                report ? "account " + report->left[0].account.text() + ": " + report->left[0].why
+                                       : report.error().message));
+      peers_.pause(poll_period);
+      ZEF_TRY(serve());
+    }
+  }
+
+  // What `zef epoch draft` requires of the current epoch.
+  Result<void> finish_current_epoch() {
+    if (epoch() == protocol::first_epoch) return {};
+    const auto check = [&] { return peers_.run(reconfig::check_swept(*peers_.quorum, output_.warning)); };
+    client::Sweeper sweeper(*peers_.quorum, {});
+    const bool swept = peers_.run(reconfig::check_swept(*peers_.quorum, [](const std::string&) {})).has_value();
+    const client::SweepReport report = peers_.run(swept ? sweeper.settle_bounds() : sweeper.run());
+    if (const std::string text = reconfig::bound_accounts_hazard(report); !text.empty()) output_.warning(text);
+    auto checked = swept ? Result<void>() : check();
+    if (!checked && checked.error().kind == ErrorKind::refused)
+      checked.error().message += fmt::format(" to 'zef epoch draft --replace {} --out {}'. Then repeat this command",
+                                             (path_ / "descriptor.json").string(), (path_ / "proposal.json").string());
+    return checked;
+  }
+
+  // K4. A file that is still valid is kept, because it may hold votes.
+  Result<void> propose(protocol::Epoch current) {
+    const std::filesystem::path file = path_ / "proposal.json";
+    const auto existing = reconfig::read_proposal(file, peers_.network.newest());
+    if (!existing || existing->next.seats.at(record_.seat.value()).validator.public_key != record_.new_key.public_key) {
+      if (epoch() == current) ZEF_TRY(finish_current_epoch());
+      if (epoch() != current) return {};
+      reconfig::EpochProposal proposal{};
+      proposal.network = peers_.network.id;
+      proposal.next = with_new_key();
+      if (const auto good = protocol::check_next(peers_.network.newest(), proposal.next); !good)
+        return fail(ErrorKind::invalid_input, good.error());
+      ZEF_TRY(reconfig::write_proposal(file, proposal));
+    }
+    output_.progress(
+        fmt::format("send {} to the other operators, and confirm the key through another channel:", file.string()));
+    output_.progress(fmt::format("  {} signs with the new key {}", seat().name, record_.new_key.public_key.hex()));
+    output_.progress(fmt::format(
+        "waiting for a quorum to run 'zef epoch approve', then 'zef epoch adopt', for epoch {}", epoch().value() + 1));
+    return {};
+  }
+
+  // K5.
+  Result<void> finish() {
+    ZEF_TRY_ASSIGN(const auto& descriptor, reconfig::read_descriptor(path_ / "descriptor.json"));
+    ZEF_TRY(files::write_file(directory_.descriptor_path(), as_bytes(reconfig::text_of(descriptor))));
+    ZEF_TRY(files::write_file(directory_.joined_path(), as_bytes(peers_.network.id.hex() + "\n")));
+    const Result<void> swept = sweep();
+    ZEF_TRY(transfer_reward());  // which must not wait for other people's accounts
+    ZEF_TRY(swept);
+    record_.complete = true;
+    return record_.save(directory_);
+  }
+
+  Result<void> sweep() {
+    const auto key = open_key_file(record_.new_key.flags(directory_));  // only needed to end abandoned instances
+    for (int attempt = 1;; ++attempt) {
+      (void)peers_.run(peers_.quorum->teach_all());
+      client::Sweeper sweeper(*peers_.quorum, {.at_once = reconfig::sweep_at_once, .member = key ? &*key : nullptr});
+      const client::SweepReport report = peers_.run(sweeper.run());
+      const std::string remainder = remainder_of(report, seat().name);
+      if (remainder.empty()) {
+        ZEF_TRY(peers_.run(reconfig::check_swept(*peers_.quorum, output_.warning)));
+        for (const auto& one : report.stuck)
+          output_.warning(fmt::format("account {} has migrated, but cannot pay: {}", one.account.text(), one.why));
+        output_.progress(fmt::format("all accounts have migrated to epoch {}", epoch().value()));
+        return {};
+      }
+      if (attempt == attempts_max) return fail(ErrorKind::unavailable, "the sweep is incomplete: " + remainder);
+      peers_.pause(poll_period);
+      ZEF_TRY(serve());
+    }
+  }
+
+  // Only an outage is an error: the validator works without its fees.
+  Result<void> transfer_reward() {
+    if (!is_seated()) ZEF_TRY(peers_.learn_epochs());
+    if (!is_seated()) return fail(ErrorKind::refused, "the key of this recovery has since left the committee");
+    const protocol::Uid account = seat().reward_account;
+    const auto state = peers_.run(peers_.quorum->query_account(account));
+    if (!state) return std::unexpected(client::as_error(state.error()));
+    const auto owner = std::ranges::find_if(
+        records_, [&](const RecoveryRecord& one) { return state->owner == one.old_key.public_key; });
+    const bool transfers = owner != records_.end() && !state->closed;
+    auto given = transfers ? give(account, owner->old_key) : Result<void>();
+    if (!given && given.error().kind == ErrorKind::unavailable) return given;
+    if (!given)
+      output_.warning(
+          fmt::format("keep the old key, which still owns the reward account {}: {}. Repeating this "
+                      "command retries the transfer",
+                      account.text(), given.error().message));
+    else if (transfers || state->owner == record_.new_key.public_key)
+      output_.progress(fmt::format("the new key owns the reward account {}", account.text()));
+    return {};
+  }
+
+  // Nothing is saved: a repeated run signs the same request, or finishes the one that the validators hold.
+  Result<void> give(const protocol::Uid& account, const RecordedKey& owner) {
+    ZEF_TRY_ASSIGN(auto& new_key, open_key_file(record_.new_key.flags(directory_)));
+    ZEF_TRY_ASSIGN(auto& old_key, open_key_file(owner.flags(directory_)));
+    client::ChainState chain{};
+    chain.account = account;
+    chain.owner = owner.public_key;
+    client::AccountDriver driver(*peers_.quorum, chain, std::move(old_key));
+    driver.share();
+    const auto rotated = peers_.run(driver.rotate(std::move(new_key), /*is_stolen=*/true));
+    (void)peers_.run(peers_.quorum->finish_background(poll_period));
+    if (rotated || driver.chain().owner == record_.new_key.public_key) return {};
+    return std::unexpected(client::as_error(rotated.error()));
+  }
+
+  const ValidatorDirectory& directory_;
+  Peers& peers_;
+  const RecoveryOutput& output_;
+  std::vector<RecoveryRecord> records_;
+  RecoveryRecord& record_;  // the last of them
+  std::filesystem::path path_;
+  InterimValidator validator_;
+};
+
+}  // namespace
+
+Result<void> recover(const ValidatorDirectory& directory, const RecoveryRequest& request,
+                     const RecoveryOutput& output) {
+  ZEF_TRY_ASSIGN(const auto& peers, Peers::open(directory));
+  ZEF_TRY_ASSIGN(auto& records, plan_recovery(directory, *peers, request));
+  return Recovery(directory, *peers, std::move(records), output).run();
+}
+
+}  // namespace zef::setup

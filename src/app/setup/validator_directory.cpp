@@ -1,0 +1,79 @@
+#include "setup/validator_directory.h"
+
+#include <algorithm>
+
+#include "daemon/store_setup.h"
+#include "files/files.h"
+#include "net/transport.h"
+
+namespace zef::setup {
+
+Result<ValidatorDirectory> ValidatorDirectory::open(const std::filesystem::path& path, const Reader& reader) {
+  ZEF_TRY_ASSIGN(auto& lock, files::FileLock::take(path / ".lock"));
+  ValidatorDirectory directory(path, std::move(lock));
+  if (is_present(directory.config_path())) {
+    ZEF_TRY_ASSIGN(directory.file_, reader.read(reader.schema, directory.config_path()));
+  }
+  for (const config::Command& role : reader.roles) {
+    const auto collect = [&](const config::Environment& environment, auto& values) -> Result<void> {
+      ZEF_TRY_ASSIGN(const auto& settings, reader.schema.settings_for(role, directory.file_, environment));
+      for (const config::Setting& setting : settings)
+        if (!setting.values.empty()) values.emplace(setting.key, setting.values.front());
+      return {};
+    };
+    ZEF_TRY(collect({}, directory.written_));
+    ZEF_TRY(collect(reader.environment, directory.settings_));
+  }
+  for (const config::Entry& entry : directory.file_.entries)  // such as a `network` that no role uses yet
+    if (entry.table.empty() && !entry.values.empty()) directory.written_.emplace(entry.key, entry.values.front());
+  return directory;
+}
+
+std::string ValidatorDirectory::setting(const std::string& key, const std::string& otherwise) const {
+  return settings_.contains(key) ? settings_.at(key) : otherwise;
+}
+
+std::string ValidatorDirectory::written(const std::string& key) const {
+  return written_.contains(key) ? written_.at(key) : "";
+}
+
+std::uint64_t ValidatorDirectory::initial_workers() const {
+  const auto configured = terminal::whole_number<std::uint64_t>(setting("workers-min"));
+  return std::clamp<std::uint64_t>(configured.value_or(daemon::StoreSetup().workers), 1, protocol::shard_count);
+}
+
+std::string ValidatorDirectory::spelling_of(const std::filesystem::path& path) const {
+  std::error_code ignored;
+  const auto whole = std::filesystem::absolute(path, ignored).lexically_normal();
+  const auto inside = whole.lexically_relative(std::filesystem::absolute(path_ / "", ignored).lexically_normal());
+  return inside.empty() || *inside.begin() == ".." ? whole.string() : inside.string();
+}
+
+Result<void> ValidatorDirectory::write(const std::string& text) const {
+  ZEF_TRY(config::parse_file(config_path(), text));
+  if (file_.path.empty()) return files::write_file(config_path(), as_bytes(text));
+  std::error_code error;
+  const auto real = std::filesystem::canonical(config_path(), error);  // a link stays a link
+  if (error) return fail(ErrorKind::io, config_path().string() + ": " + error.message());
+  const auto mode = std::filesystem::status(real, error).permissions() & std::filesystem::perms::all;
+  return files::write_file(real, as_bytes(text), static_cast<::mode_t>(mode));
+}
+
+bool is_present(const std::filesystem::path& path) {
+  std::error_code ignored;
+  return std::filesystem::exists(std::filesystem::symlink_status(path, ignored));
+}
+
+// Behind a tls:// or https:// address there is usually a proxy, whose port says nothing about ours.
+config::Listeners listeners_for(const std::string& address, const std::string& signer) {
+  net::Address own{.host = "0.0.0.0", .port = 7000};
+  if (const auto plain = net::parse_address(address); plain && !address.contains("://")) own = *plain;
+  const bool is_ipv6 = own.host.contains(':');
+  const bool is_loopback = own.host.starts_with("127.") || own.host == "::1" || own.host == "localhost";
+  const auto on = [&](const char* host) {
+    return net::to_string({.host = is_loopback ? own.host : host, .port = own.port});
+  };
+  return {.clients = on(is_ipv6 ? "::" : "0.0.0.0"), .balancer = on(is_ipv6 ? "::1" : "127.0.0.1"), .signer = signer};
+}
+
+}  // namespace zef::setup

@@ -1,0 +1,49 @@
+#include "reconfig/newcomer.h"
+
+namespace zef::reconfig {
+namespace {
+
+// An address that does not parse leads nowhere.
+struct NewcomerLink {
+  NewcomerLink(client::QuorumDriver& quorum, net::Transport& transport, const protocol::NewEpoch& next,
+               protocol::ValidatorIndex index)
+      : proposed(with_seats(quorum.network().newest(), next)),
+        caches(protocol::make_caches(proposed.committee, 1024, 1, 0)),
+        connection(quorum.executor(), transport, proposed, caches, index,
+                   net::parse_public_address(next.seats.at(index.value()).address).value_or(net::Address())) {}
+
+  protocol::Network proposed;
+  protocol::RootCaches caches;
+  client::ValidatorConnection connection;
+};
+
+}  // namespace
+
+protocol::Network with_seats(const protocol::Network& newest, const protocol::NewEpoch& next) {
+  std::vector<protocol::ValidatorInfo> validators;
+  validators.reserve(next.seats.size());
+  for (const protocol::Seat& seat : next.seats) validators.push_back(seat.validator);
+  protocol::Network proposed = newest;
+  proposed.committee = protocol::Committee(std::move(validators));
+  return proposed;
+}
+
+Task<client::Outcome<client::LevelReport>> catch_up(client::QuorumDriver& quorum, net::Transport& transport,
+                                                    protocol::NewEpoch next, protocol::ValidatorIndex index,
+                                                    double accounts_per_second) {
+  NewcomerLink link(quorum, transport, next, index);
+  co_return co_await client::bring_level(quorum, link.connection, accounts_per_second);
+}
+
+Task<bool> show_epochs(client::QuorumDriver& quorum, net::Transport& transport, protocol::NewEpoch next,
+                       protocol::ValidatorIndex index) {
+  NewcomerLink link(quorum, transport, next, index);
+  for (std::size_t i = 0; i < quorum.network().epoch.value(); ++i) {
+    protocol::ShowEpochs shown;
+    shown.decisions.push_back(quorum.network().epochs->decisions().at(i));
+    if (!co_await link.connection.ask(std::move(shown), quorum.options().query_time_max)) co_return false;
+  }
+  co_return true;
+}
+
+}  // namespace zef::reconfig

@@ -1,0 +1,45 @@
+#include "reconfig/swept.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace zef::reconfig {
+
+Task<Result<void>> check_swept(client::QuorumDriver& quorum, std::function<void(const std::string&)> warn) {
+  client::Sweeper sweeper(quorum, {});
+  auto counts = co_await sweeper.count();
+  const protocol::Network& newest = quorum.network().newest();
+  counts.resize(newest.committee.size());  // an epoch may have begun meanwhile
+  unsigned __int128 weight = 0;
+  std::uint64_t most = 0;
+  for (std::size_t i = 0; i < counts.size(); ++i) {
+    const protocol::ValidatorInfo& validator = newest.committee.validators()[i];
+    if (validator.weight == 0 || counts[i] == 0) continue;
+    weight += validator.weight;
+    most = std::max(most, counts[i].value_or(0));
+    warn(counts[i] ? fmt::format("{} has {} accounts in earlier epochs", validator.name, fmt::group_digits(*counts[i]))
+                   : validator.name + " did not report whether it has accounts in earlier epochs");
+  }
+  if (weight <= newest.committee.faulty_max()) co_return Result<void>{};
+  if (most == 0)
+    co_return fail(ErrorKind::unavailable,
+                   "too few validators reported whether all accounts are in the current epoch: retry");
+  co_return fail(
+      ErrorKind::refused,
+      fmt::format("{} accounts are not in epoch {} yet: run 'zef epoch sweep' first, because a swap or "
+                  "settlement left in an earlier epoch could never be decided. If the remaining accounts only "
+                  "wait for owners who never finish a payment, add --leave-behind",
+                  fmt::group_digits(most), newest.epoch.value()));
+}
+
+std::string bound_accounts_hazard(const client::SweepReport& report) {
+  const std::size_t count = report.unfinished.size() + report.stuck.size();
+  if (count == 0) return "";
+  return fmt::format(
+      "{} accounts are still bound to requests of an earlier epoch, and may be unable to pay after the next one "
+      "begins: 'zef epoch sweep' lists them",
+      fmt::group_digits(count));
+}
+
+}  // namespace zef::reconfig

@@ -1,0 +1,241 @@
+"""`zef validator recover` on four validators. docs.py runs the runbook's ordinary path."""
+
+import contextlib
+import json
+import os
+import re
+import shutil
+import signal
+import subprocess
+import threading
+import tomllib
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from docs_shell import free_port
+from support import alive, done, remove, wait_until, zef
+from support import run as run_zef
+from validator_setup import Case, contents, variables
+
+OTHERS = ("beta", "gamma", "delta")
+NETWORK = ("--genesis", "genesis.json", "--network", "network.json")
+SECRET = ("--passphrase-file", "beta/passphrase")
+WAITING = "waiting for a quorum"
+
+
+def settings():
+    return tomllib.loads(Path("alpha/zef.toml").read_text())
+
+
+def pay(sender):
+    done("wallet", "transfer", sender, (sender + 1) % 10, 1000, "--wallet", "wallet.sqlite", *NETWORK, *SECRET)
+
+
+def adopt(proposal):
+    for vote in (("approve", "--yes"), ("adopt",)):
+        for name in OTHERS:
+            done("epoch", *vote, proposal, "--config", f"{name}/zef.toml")
+
+
+@contextlib.contextmanager
+def payments():
+    """Every payment must succeed."""
+    stop = threading.Event()
+
+    def keep_paying():
+        count = 0
+        while not stop.is_set():
+            pay(count % 10)
+            count += 1
+        return count
+
+    with ThreadPoolExecutor() as pool:
+        paid = pool.submit(keep_paying)
+        try:
+            yield
+        finally:
+            stop.set()
+        print(paid.result(), "payments during the recovery")
+
+
+class Run:
+    """One run of the command, from a shell that names the validator's configuration."""
+
+    def __init__(self, flags, **environment):
+        command = [zef, "validator", "recover", "alpha", *flags]
+        env = variables(ZEF_CONFIG="alpha/zef.toml", **environment)
+        with open("recover.out", "w") as output:
+            self.process = subprocess.Popen(command, env=env, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
+
+    def output(self):
+        return Path("recover.out").read_text()
+
+    def reach(self, step):
+        """Waits for a file to exist, or for a pattern in the output."""
+
+        def reached():
+            return step.exists() if isinstance(step, Path) else re.search(step, self.output())
+
+        with contextlib.suppress(AssertionError):
+            wait_until(lambda: self.process.poll() is not None or reached(), step)
+        assert reached(), f"did not reach {step}:\n{self.output()}"
+        return self
+
+    def finish(self):
+        self.reach("the validator is recovered")
+        assert self.process.wait() == 0, self.output()
+        return self.output()
+
+    def kill(self):
+        """Also waits for the run's validator, which the kernel kills."""
+        pid = self.process.pid
+        if self.process.poll() is not None:
+            return
+        os.kill(pid, signal.SIGSTOP)
+        children = subprocess.run(["ps", "-o", "pid=", "--ppid", str(pid)], capture_output=True).stdout.split()
+        self.process.kill()
+        self.process.wait()
+        wait_until(lambda: not any(alive(int(child)) for child in children), "the run's validator exits")
+
+
+class Committee(Case):
+    def found_committee(self, *flags_of_alpha):
+        names = ("alpha", *OTHERS)
+        for name in names:
+            self.init(name, *(flags_of_alpha if name == "alpha" else ()))
+        funded = ("--accounts", 100, "--balance", 10**9, "--wallet", "wallet.sqlite", *SECRET)
+        done("genesis", "create", *(f"{name}/descriptor.json" for name in names), "--out", "genesis.json", *funded)
+        self.servers = {}
+        for name in names:
+            done("validator", "join", name, "--genesis", "genesis.json")
+            self.publish(name, f"{name}-public")
+            self.start(name)
+        pay(0)
+        done("wallet", "transfer", 50, 100, 10**6, "--wallet", "wallet.sqlite", *NETWORK, *SECRET)  # alpha's fees
+
+    def start(self, name):
+        self.servers[name] = self.serve("validator", "--config", f"{name}/zef.toml")
+
+    def publish(self, name, directory):
+        urls = ("--certified", self.url(f"{directory}/certified"), "--states", self.url(f"{directory}/states"))
+        done("store", "publish", *urls, "--config", f"{name}/zef.toml")
+
+    def url(self, name):
+        return f"file://{self.root}/{name}"
+
+    def recover(self, *flags, **environment):
+        run = Run(flags, **environment)
+        self.addCleanup(run.kill)
+        return run
+
+    def assert_recovered(self, epoch):
+        """With delta stopped, each payment needs the new key's vote."""
+        key = f"alpha/{settings()['key']}"
+        status = done("epoch", "status", *NETWORK, "--json").json
+        own = status["validators"][0]
+        self.assertEqual((status["epoch"], own["key"], own["behind"]), (epoch, done("keys", "show", key).out.strip(), 0))
+        self.assertEqual(json.loads(done("validator", "init", "alpha").out)["public_key"], own["key"])
+        self.servers["delta"].stop()
+        for sender in (0, 50):
+            pay(sender)
+        fees = ("--wallet", "fees.sqlite", "--passphrase-file", f"alpha/{settings()['passphrase-file']}")
+        done("wallet", "create", *fees, "--genesis", "genesis.json")
+        done("wallet", "import", key, "--account", 100, *fees, *NETWORK)
+        done("wallet", "transfer", 100, 0, 1000, *fees, *NETWORK)
+
+
+class Killed(Committee):
+    def test_it_finishes_although_it_is_killed_at_every_step_under_load(self):
+        self.found_committee()
+        self.servers["alpha"].kill()
+        before = contents("alpha")
+        flags = ("--store", self.url("new"))
+        with payments():
+            files = [Path("alpha/recovery-1", name) for name in ("passphrase", "validator.key", "progress.json")]
+            files += [Path("new/id"), Path("new/newcomer")]
+            # A run may get further before its signal arrives. The next one then skips those steps.
+            for step in (*files, "has the id", "names the new key", "serves at", f"caught up|{WAITING}", WAITING):
+                self.recover(*flags).reach(step).kill()
+            done("epoch", "approve", "alpha/recovery-1/proposal.json", "--yes", "--config", "beta/zef.toml")
+            run = self.recover(*flags).reach(WAITING)
+            self.assertEqual(len(json.loads(Path("alpha/recovery-1/proposal.json").read_text())["approved"]), 1)
+            run.kill()
+            adopt("alpha/recovery-1/proposal.json")
+            for step in ("is in the committee", "have migrated|completed earlier", "owns the reward account"):
+                self.recover(*flags).reach(step).kill()
+            self.recover(*flags).finish()
+        after = contents("alpha")
+        self.assertEqual({path.name for path in before if before[path] != after[path]}, {"zef.toml", "descriptor.json"})
+        self.assertEqual(after[Path("alpha/zef.before-recovery-1.toml")], before[Path("alpha/zef.toml")])
+        self.assertEqual([path.name for path in Path("alpha").glob("recovery-*")], ["recovery-1"])
+        self.publish("alpha", "new-public")
+        self.start("alpha")
+        self.assert_recovered(1)
+        for name in ("alpha", "beta"):
+            self.servers[name].stop()
+        audit = run_zef("audit", "new-public", "beta-public", "--genesis", "genesis.json")
+        self.assertIn(audit.status, (0, 8), audit)  # 8: a slow shutdown has not published everything
+
+
+class Mistakes(Committee):
+    def test_mistakes_are_refused_and_a_second_loss_is_recovered(self):
+        self.found_committee()
+        command, new = ("validator", "recover", "alpha", "--store"), self.url("new")
+        self.refused(4, "stop it first", *command, new)
+        self.servers["alpha"].stop()
+        remove("alpha/store")
+        before = contents("alpha")
+        self.refused(2, "name the directory of the validator", "validator", "recover", "other", "--store", new)
+        for old in ("alpha/store", "alpha/../alpha/store/", "alpha/store/inside"):
+            self.refused(4, "overlaps the validator's old store", *command, self.url(old))
+        self.refused(4, "not empty", *command, self.url("beta/store"))
+        self.refused(2, "--store", *command, "no-url")
+        self.refused(2, "the address of beta", *command, new, "--address", f"127.0.0.1:{self.ports[1]}")
+        old_key = ("--key", "alpha/validator.key", "--passphrase-file", "alpha/passphrase")
+        self.refused(4, "needs a new key", *command, new, *old_key)
+        self.servers["delta"].stop()
+        self.refused(3, "needs a quorum", *command, new)
+        self.start("delta")
+        self.assertEqual((contents("alpha"), contents("new")), (before, {}))
+
+        run = self.recover("--store", new).reach(WAITING)
+        self.refused(4, ".lock", *command, new)
+        run.kill()
+        remove("new")
+        self.refused(4, "no longer at", *command, new)
+        self.refused(4, "recovery-1/abandoned", *command, self.url("second"))
+        Path("alpha/recovery-1/abandoned").touch()
+        run = self.recover("--store", self.url("second"), ZEF_STORE_ID=settings()["store-id"]).reach(WAITING)
+        adopt("alpha/recovery-2/proposal.json")
+        self.assertIn("ZEF_STORE_ID overrides", run.finish())
+        self.start("alpha")
+        self.assert_recovered(1)
+
+
+class Changes(Committee):
+    def test_a_new_address_a_rival_proposal_a_lost_key_and_the_operators_own_servers(self):
+        self.found_committee()
+        self.servers["alpha"].stop()
+        shutil.move("alpha/validator.key", "mislaid.key")
+        address = f"127.0.0.1:{free_port(self.ports)}"
+        run = self.recover("--store", self.url("new"), "--address", address).reach(WAITING)
+        done("epoch", "draft", "--out", "fees.json", "--fees-by", 10, *NETWORK)
+        adopt("fees.json")
+        run.reach("for epoch 2")
+        adopt("alpha/recovery-1/proposal.json")
+        self.assertIn("keep the old key", run.finish())
+        self.assertEqual(settings()["validator"]["listen"], address)
+
+        shutil.move("mislaid.key", "alpha/validator.key")
+        self.recover("--store", self.url("second")).reach(WAITING).kill()
+        for role in (("worker", "--name", "w0"), ("worker", "--name", "w1"), ("balancer",), ("controller",)):
+            self.serve(*role, "--config", "alpha/zef.toml")
+        run = self.recover("--store", self.url("second")).reach(WAITING)
+        adopt("alpha/recovery-2/proposal.json")
+        run.finish()
+        self.assert_recovered(3)
+
+
+if __name__ == "__main__":
+    unittest.main()
