@@ -131,6 +131,8 @@ Tick::Prepared Tick::prepare_query(Query& query) {
     return std::move(prepared);
   };
   OwnedShard* owned = parts_.shards.find(prepared.shard);
+  if (!owned && parts_.shards.blocked().contains(prepared.shard))
+    return refuse(Unavailable{ledger::blocked_shard_refusal(parts_.shards.blocked().at(prepared.shard).message)});
   misled_ |= owned == nullptr;
   if (!owned) return refuse(Moved{prepared.shard});
   ++owned->work;                                        // questions and what is refused cost time too
@@ -323,6 +325,11 @@ void Tick::handle_proof(const FromClient& message, const Prepared& prepared) {
   finish_client(message.caller, prepared.shard, std::move(outcome));
 }
 
+void Tick::answer_totals(Caller caller) {
+  ++metrics_.queries;
+  answer(caller, parts_.shards.totals());
+}
+
 // The shard knows the hash of the newest request; the others are read.
 void Tick::testify(Caller caller, ShardId id, const AskTestimony& query) {
   const auto state = parts_.shards.find(id)->shard.account(query.account);
@@ -405,7 +412,7 @@ DeliveryResult Tick::apply_batch(const shard::EffectBatch& effects, std::span<co
 }
 
 DeliveryResult Tick::not_mine(ShardId source, ShardId destination) {
-  misled_ = true;
+  misled_ |= !parts_.shards.blocked().contains(destination);
   return {source, destination, NotMine{}};
 }
 
