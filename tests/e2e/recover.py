@@ -134,7 +134,9 @@ class Committee(Case):
         key = f"alpha/{settings()['key']}"
         status = done("epoch", "status", *NETWORK, "--json").json
         own = status["validators"][0]
-        self.assertEqual((status["epoch"], own["key"], own["behind"]), (epoch, done("keys", "show", key).out.strip(), 0))
+        self.assertEqual(
+            (status["epoch"], own["key"], own["behind"]), (epoch, done("keys", "show", key).out.strip(), 0)
+        )
         self.assertEqual(json.loads(done("validator", "init", "alpha").out)["public_key"], own["key"])
         self.servers["delta"].stop()
         for sender in (0, 50):
@@ -147,13 +149,16 @@ class Committee(Case):
 
 class Killed(Committee):
     def test_it_finishes_although_it_is_killed_at_every_step_under_load(self):
-        self.found_committee()
+        self.found_committee("--anchor", self.url("alpha/anchor"))
         self.servers["alpha"].kill()
         before = contents("alpha")
-        flags = ("--store", self.url("new"))
+        command = ("validator", "recover", "alpha", "--store", self.url("new"))
+        self.refused(2, "add --anchor", *command)
+        self.refused(4, "old anchor", *command, "--anchor", self.url("alpha/anchor"))
+        flags = ("--store", self.url("new"), "--anchor", self.url("new-anchor"))
         with payments():
             files = [Path("alpha/recovery-1", name) for name in ("passphrase", "validator.key", "progress.json")]
-            files += [Path("new/id"), Path("new/newcomer")]
+            files += [Path("new/id"), Path("new/newcomer"), Path("new-anchor/anchor/owners")]
             # A run may get further before its signal arrives. The next one then skips those steps.
             for step in (*files, "has the id", "names the new key", "serves at", f"caught up|{WAITING}", WAITING):
                 self.recover(*flags).reach(step).kill()

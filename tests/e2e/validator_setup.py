@@ -62,6 +62,7 @@ class Setup(Case):
         done("config", "check", f"{name}/zef.toml")
         self.refused(2, "ca.key is missing", "keys", "certificates", f"{name}/tls", "--workers", 3)
         self.refused(4, "--store differs", "validator", "init", name, "--store", f"file://{self.root}/other")
+        self.refused(4, "zef store anchor", "validator", "init", name, "--anchor", f"file://{self.root}/anchor")
         self.assertEqual(contents(name), before)
         os.remove(f"{name}/validator.key")
         self.refused(4, "restore the key", "validator", "init", name)
@@ -89,6 +90,26 @@ class Setup(Case):
         os.remove("alpha/joined")
         self.refused(4, "--key-is-unused", "validator", "init", "alpha")
         self.assertEqual(contents("alpha/store"), {})
+
+    def test_an_external_anchor_is_set_up_once(self):
+        anchor = ("--anchor", f"file://{self.root}/anchor")
+        init_beta = ("validator", "init", "beta", "--name", "beta", "--address", "127.0.0.1:1")
+        self.refused(2, "overlaps the store", *init_beta, "--anchor", f"file://{self.root}/beta/store/anchor")
+        self.init("alpha", *anchor)
+        done("genesis", "create", "alpha/descriptor.json", "--out", "genesis.json")
+        join = ("validator", "join", "alpha", "--genesis", "genesis.json")
+        for command in (join, join, ("validator", "init", "alpha", *anchor), ("config", "check", "alpha/zef.toml")):
+            done(*command)
+        self.refused(4, "not empty", *init_beta, *anchor)
+        self.refused(4, "--anchor differs", "validator", "init", "alpha", "--anchor", f"file://{self.root}/other")
+        worker = ("worker", "--name", "w0", "--config", "alpha/zef.toml")
+        self.serve(*worker).kill()
+        remove("anchor")
+        done(*join)
+        os.remove("alpha/joined")
+        for command in (worker, join, ("store", "init", "--validator", 0, "--config", "alpha/zef.toml")):
+            self.refused(4, "zef store anchor", *command)
+        self.assertEqual(contents("anchor"), {})
 
     def test_descriptors_and_geneses_that_do_not_fit_are_refused(self):
         self.init("alpha")

@@ -3,7 +3,9 @@
 #include <fmt/core.h>
 
 #include "controller/kubernetes_api.h"
+#include "daemon/anchor_setup.h"
 #include "ledger/epochs.h"
+#include "ledger/objects.h"
 #include "ledger/seat.h"
 #include "net/flow.h"
 #include "net/system_rng.h"
@@ -43,6 +45,13 @@ struct NewStore {
     if (setup.epochs != nullptr) ZEF_CO_TRY(co_await ledger::write_epochs(store, *setup.epochs));
     co_return id;
   }
+
+  Result<void> enrol_if_unused(const StoreSetup& setup) {
+    ZEF_TRY_ASSIGN(const auto& workers, net::run_flow(loop, ledger::list_objects(server->store(), "workers/", "", 1)));
+    if (workers.empty()) return enrol_store(setup.store.url, setup.anchor);
+    ZEF_TRY(attach_anchor(loop, rng, *server, setup.anchor));
+    return net::run_flow(loop, check_anchor(loop, *server));
+  }
 };
 
 }  // namespace
@@ -66,7 +75,9 @@ Result<void> check_new_store(const StoreFlags& flags) {
 Result<ledger::StoreId> initialise(const StoreSetup& setup) {
   ZEF_CHECK(!setup.newcomer || setup.epochs != nullptr);
   NewStore made;
-  return net::run_flow(made.loop, made.set_up(setup));
+  ZEF_TRY_ASSIGN(const auto& id, net::run_flow(made.loop, made.set_up(setup)));
+  if (!setup.anchor.empty()) ZEF_TRY(made.enrol_if_unused(setup));
+  return id;
 }
 
 Result<void> check_setup_window(const std::string& until, WallTime now) {

@@ -27,9 +27,11 @@ struct StoreSetup {
   std::uint64_t workers = 2;                  // named w0, w1, ...
   const protocol::Network* epochs = nullptr;  // recorded in the store
   bool newcomer = false;                      // needs `epochs`
+  std::string anchor{};                       // URL of the external anchor; empty: none
 };
 
-// check_new_store, then ledger::set_up_store. Idempotent.
+// check_new_store, then ledger::set_up_store, then the enrolment in the anchor. Idempotent. Enrolling means trusting the
+// store, so the enrolment of one that workers have used is only checked.
 [[nodiscard]] Result<ledger::StoreId> initialise(const StoreSetup& setup);
 
 // What keeps a job that is run again from initialising a lost store.

@@ -56,7 +56,8 @@ Result<void> install_store(const ValidatorDirectory& directory, Peers& peers, Re
                               .identity = {peers.network.id, record.seat},
                               .workers = directory.initial_workers(),
                               .epochs = &peers.network,
-                              .newcomer = true}));
+                              .newcomer = true,
+                              .anchor = record.anchor}));
   record.initialised = true;
   return record.save(directory);
 }

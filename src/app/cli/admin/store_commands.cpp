@@ -65,6 +65,7 @@ struct InitFlags {
   std::uint64_t workers = 2;
   bool newcomer = false;
   std::filesystem::path network;
+  std::string anchor;
   UnattendedSetup unattended;
 };
 
@@ -99,7 +100,8 @@ Result<void> run_init(const InitFlags& flags) {
                                              .identity = identity,
                                              .workers = flags.workers,
                                              .epochs = session ? &session->network : nullptr,
-                                             .newcomer = flags.newcomer},
+                                             .newcomer = flags.newcomer,
+                                             .anchor = flags.anchor},
                                             flags.unattended));
   if (session) print_out("the latest known epoch is {}\n", session->network.newest().epoch.value());
   const std::string name =
@@ -208,6 +210,8 @@ void add_store_commands(Program& program) {
   app.add_option("--config-map", flags.unattended.config_map,
                  "In a Kubernetes pod: name of the ConfigMap that records the store's id. If the ConfigMap exists, the "
                  "store is only checked against that id");
+  app.add_option("--anchor", flags.anchor,
+                 "URL of an external anchor in which to enrol the new store (docs/operate/rollback-protection.md)");
   flags.published.add_to(app);
   flags.store.add_to(app);
   flags.guard.add_pin_to(app);

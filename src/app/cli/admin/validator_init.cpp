@@ -15,6 +15,7 @@
 #include "ledger/reserved_store.h"
 #include "reconfig/descriptor.h"
 #include "setup/new_key.h"
+#include "setup/new_stores.h"
 
 namespace zef::cli {
 
@@ -30,6 +31,7 @@ struct ValidatorInitFlags {
   std::string address;
   std::string network_name;
   std::string store;
+  std::string anchor;
   KeyFlags key;
   bool key_is_unused = false;
   std::string reward_key;
@@ -42,6 +44,7 @@ struct ValidatorInitFlags {
 struct InitPlan : KeyPlan {
   StoreFlags store;
   StoreGuard guard;
+  std::string anchor;
   std::filesystem::path tls;
 };
 
@@ -63,6 +66,7 @@ Result<InitPlan> plan_init(const ValidatorInitFlags& flags, const ValidatorDirec
   const std::string local_store = std::filesystem::absolute(directory / "store", ignored).lexically_normal();
   ZEF_TRY_ASSIGN(plan.store.url, choose("store", flags.store, false, "file://" + local_store));
   ZEF_TRY_ASSIGN(plan.key.key, choose("key", flags.key.key, flags.key.is_file(), directory / "validator.key"));
+  ZEF_TRY_ASSIGN(plan.anchor, choose("anchor", flags.anchor, false, ""));
   ZEF_TRY(choose("signer", flags.signer, false, ""));
   plan.guard.id = directory.setting("store-id");
   plan.tls = directory.setting("tls", directory / "tls");
@@ -127,6 +131,22 @@ Result<void> check_store_for(const InitPlan& plan, const ValidatorInitFlags& fla
   return check_new_store(plan.store);
 }
 
+// `zef validator join` enrols the store. Enrolling one that is in use means trusting it, which takes its own command.
+Result<void> check_anchor_for(const InitPlan& plan, const ValidatorInitFlags& flags,
+                              const ValidatorDirectory& directory) {
+  if (plan.anchor.empty()) return {};
+  ZEF_TRY(check_anchor_is_apart(plan.anchor, plan.store.url));
+  StoreAccess access;
+  ZEF_TRY(access.reach(plan.store.url));
+  ZEF_TRY_ASSIGN(const bool initialised, access.run(ledger::is_initialised(access.store())));
+  if (!initialised) return check_empty_store("--anchor", plan.anchor);
+  if (flags.anchor.empty() || flags.anchor == directory.setting("anchor")) return {};
+  return fail(ErrorKind::refused,
+              fmt::format("this store has joined a network already: enrol it with 'zef store anchor', and set 'anchor' "
+                          "in {} (docs/operate/rollback-protection.md)",
+                          directory.config_path().string()));
+}
+
 // The id to pin. A store that is in use keeps its id; its workers refuse any key but their validator's.
 Result<ledger::StoreId> claim_store(const InitPlan& plan, const protocol::PublicKey& key) {
   ZEF_TRY_ASSIGN(const auto& pinned, plan.guard.pinned());
@@ -147,6 +167,7 @@ Result<void> write_configuration(const InitPlan& plan, const ValidatorInitFlags&
   };
   add("store", plan.store.url);
   add("store-id", id.hex());
+  if (!plan.anchor.empty()) add("anchor", plan.anchor);
   add("genesis", "genesis.json");
   add("network", "network.json");
   add("tls", directory.spelling_of(plan.tls));
@@ -180,6 +201,7 @@ Result<void> init_validator(const ValidatorInitFlags& flags) {
   ZEF_TRY_ASSIGN(auto& descriptor, draft_descriptor(flags, directory));
   ZEF_TRY_ASSIGN(const auto& plan, plan_init(flags, directory));
   ZEF_TRY(check_store_for(plan, flags, directory));
+  ZEF_TRY(check_anchor_for(plan, flags, directory));
   ZEF_TRY(sign_descriptor(plan, descriptor));
   ZEF_TRY_ASSIGN(const auto& id, claim_store(plan, descriptor.public_key));
   ZEF_TRY(write_configuration(plan, flags, directory, descriptor.address, id));
@@ -211,6 +233,10 @@ void add_validator_init(Program& program, CLI::App& group) {
                  "Public address at which clients reach the validator, as HOST:PORT, tls://HOST:PORT or https://HOST");
   app.add_option("--store", flags.store,
                  "URL of an empty object store (docs/operate/object-stores.md). Default: the subdirectory 'store'")
+      ->check(not_empty());
+  app.add_option("--anchor", flags.anchor,
+                 "URL of an empty bucket or directory that is never backed up, with which the validator detects a "
+                 "rolled-back store (docs/operate/rollback-protection.md). Default: no external anchor")
       ->check(not_empty());
   flags.key.add_to(app)->description(
       "Existing signing key: an encrypted key file, or the URI of a key in an HSM or a cloud KMS "

@@ -149,6 +149,7 @@ Result<void> join_network(const JoinFlags& flags) {
   setup.identity = {network.id, joined.index};
   setup.newcomer = !founder;
   if (session) setup.epochs = &session->network;
+  if (!is_present(directory.joined_path())) setup.anchor = directory.setting("anchor");  // never replaces a lost one
   ZEF_TRY(initialise(setup));
 
   ZEF_TRY(files::write_file(directory.joined_path(), as_bytes(network.id.hex() + "\n")));

@@ -53,6 +53,10 @@ void add_validator_recover(Program& program, CLI::App& group) {
   app.add_option("--store", flags.store, "URL of an empty object store, apart from the old one")
       ->required()
       ->check(not_empty());
+  app.add_option(
+         "--anchor", flags.anchor,
+         "URL of an empty bucket or directory for the new store's external anchor. Required if the old store has one")
+      ->check(not_empty());
   app.add_option("--address", flags.address,
                  "New public address of the validator, as HOST:PORT, tls://HOST:PORT or https://HOST. Default: keep "
                  "the address")
