@@ -39,6 +39,8 @@ spec:
           env:
             - {name: ZEF_STORE, value: "gcs://BUCKET/validator?auth=identity"}
             - {name: ZEF_STORE_ID, value: STORE_ID_HEX}
+            # The external anchor, such as gcs://OTHER_BUCKET/anchor?auth=identity. Empty: none.
+            - {name: ZEF_ANCHOR, value: ""}
             - name: GENESIS
               valueFrom:
                 secretKeyRef: {name: zef-genesis, key: latest}

@@ -12,6 +12,9 @@ param location string = resourceGroup().location
 @maxLength(32)
 param storeId string = ''
 
+@description('URL of the external anchor, in another storage account to which the identity may write. Empty: none.')
+param anchor string = ''
+
 @description('The output of `make image`, in a registry.')
 param image string = ''
 
@@ -127,6 +130,7 @@ resource app 'Microsoft.App/containerApps@2024-03-01' = if (!empty(storeId)) {
             { name: 'PORT', value: '8080' }
             { name: 'ZEF_STORE', value: store }
             { name: 'ZEF_STORE_ID', value: storeId }
+            { name: 'ZEF_ANCHOR', value: anchor }
             { name: 'AZURE_CLIENT_ID', value: identity.properties.clientId }
             { name: 'GENESIS', value: genesis }
             { name: 'VALIDATOR_KEY', secretRef: 'validator-key' }
@@ -145,4 +149,5 @@ resource app 'Microsoft.App/containerApps@2024-03-01' = if (!empty(storeId)) {
 }
 
 output store string = store
+output principal string = identity.properties.principalId
 output address string = 'https://${name}.${apps.properties.defaultDomain}'

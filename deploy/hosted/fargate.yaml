@@ -14,6 +14,11 @@ Parameters:
     Default: ""
     AllowedPattern: ^([0-9a-f]{32})?$
     Description: The store's id. Leave it empty to create everything except the tasks, so that the store can be initialised
+  AnchorBucket:
+    Type: String
+    Default: ""
+    AllowedPattern: ^[a-z0-9.-]*$
+    Description: Name of a bucket in this region, under another account, for the external anchor. Leave it empty for none
   Image: {Type: String, Default: "", Description: "The output of `make image`, in a registry"}
   Architecture: {Type: String, Default: X86_64, AllowedValues: [X86_64, ARM64]}
   WorkersMin: {Type: Number, Default: 2, MinValue: 1}
@@ -21,6 +26,7 @@ Parameters:
 
 Conditions:
   Serves: !Not [!Equals [!Ref StoreId, ""]]
+  Anchored: !Not [!Equals [!Ref AnchorBucket, ""]]
 
 Resources:
   # A validator that loses its store needs a new key, so the bucket outlives the stack.
@@ -62,6 +68,19 @@ Resources:
                 Action: ["s3:GetObject", "s3:PutObject", "s3:DeleteObject"]
                 Resource: !Sub ${Store.Arn}/validator/*
               - {Effect: Allow, Action: ["s3:ListBucket", "s3:GetBucketVersioning"], Resource: !GetAtt Store.Arn}
+        - !If
+          - Anchored
+          - PolicyName: anchor
+            PolicyDocument:
+              Version: "2012-10-17"
+              Statement:
+                - Effect: Allow
+                  Action: ["s3:GetObject", "s3:PutObject", "s3:DeleteObject"]
+                  Resource: !Sub arn:${AWS::Partition}:s3:::${AnchorBucket}/anchor/*
+                - Effect: Allow
+                  Action: ["s3:ListBucket", "s3:GetBucketVersioning"]
+                  Resource: !Sub arn:${AWS::Partition}:s3:::${AnchorBucket}
+          - !Ref AWS::NoValue
 
   # What starts the tasks. The tasks themselves cannot read the secrets of other roles.
   ExecutionRole:
@@ -200,6 +219,8 @@ Resources:
           Environment:
             - {Name: ZEF_STORE, Value: !Sub "s3://${Store}/validator?region=${AWS::Region}"}
             - {Name: ZEF_STORE_ID, Value: !Ref StoreId}
+            - Name: ZEF_ANCHOR
+              Value: !If [Anchored, !Sub "s3://${AnchorBucket}/anchor?region=${AWS::Region}", ""]
           Secrets:
             - {Name: GENESIS, ValueFrom: !Sub "${Genesis}:genesis.json::"}
             - {Name: VALIDATOR_KEY, ValueFrom: !Sub "${Keys}:validator.key::"}
@@ -248,6 +269,8 @@ Resources:
           Environment:
             - {Name: ZEF_STORE, Value: !Sub "s3://${Store}/validator?region=${AWS::Region}"}
             - {Name: ZEF_STORE_ID, Value: !Ref StoreId}
+            - Name: ZEF_ANCHOR
+              Value: !If [Anchored, !Sub "s3://${AnchorBucket}/anchor?region=${AWS::Region}", ""]
           Secrets:
             - {Name: GENESIS, ValueFrom: !Sub "${Genesis}:genesis.json::"}
             - {Name: NETWORK, ValueFrom: !Sub "${Genesis}:network.json::"}
@@ -365,6 +388,11 @@ Resources:
 Outputs:
   Store:
     Value: !Sub s3://${Store}/validator?region=${AWS::Region}
+  Anchor:
+    Condition: Anchored
+    Value: !Sub s3://${AnchorBucket}/anchor?region=${AWS::Region}
+  TaskRole:
+    Value: !GetAtt TaskRole.Arn
   Genesis:
     Value: !Ref Genesis
   Keys:

@@ -11,6 +11,8 @@ data:
   store: s3://example-bucket/validator-0?endpoint=https://s3.example.org
   # The id printed by `zef store init` or `zef store id`. Servers refuse any other store. Empty: no check.
   store-id: ""
+  # URL of the external anchor in which the store is enrolled (docs/operate/rollback-protection.md). Empty: none.
+  anchor: ""
   # Maximum write-ahead log writes per second and worker. Lower values cut the store's bill and add latency. 0: no limit.
   flushes-per-second: "40"
   workers-min: "1"

@@ -116,6 +116,9 @@ spec:
             - name: ZEF_STORE_ID
               valueFrom:
                 configMapKeyRef: {name: zef, key: store-id, optional: true}
+            - name: ZEF_ANCHOR
+              valueFrom:
+                configMapKeyRef: {name: zef, key: anchor, optional: true}
           envFrom:
             - secretRef: {name: zef-store-credentials}
           ports:

@@ -76,7 +76,7 @@ class Commands(Files):
     def setUp(self):
         self.home = pathlib.Path(temporary_folder())
         self.addCleanup(remove, self.home)
-        store = f"file://{self.home}/store"
+        store, self.anchor = f"file://{self.home}/store", f"file://{self.home}/anchor"
         os.close(os.open(self.home / "passphrase", os.O_CREAT, 0o600))
         (self.home / "passphrase").write_text("a secret\n")
         secret = ("--passphrase-file", self.home / "passphrase")
@@ -85,7 +85,7 @@ class Commands(Files):
         done("keys", "certificates", self.home / "tls")
         key = self.home / "validator.key"
         done("genesis", "create", "--out", genesis, "--validator", f"alpha:{key}", "--account", f"{key}:1000")
-        done("store", "init", "--genesis", genesis, "--validator", 0, "--store", store)
+        done("store", "init", "--genesis", genesis, "--validator", 0, "--store", store, "--anchor", self.anchor)
         network = done("genesis", "check", genesis, "--json").json["network"]
         validators = [{"index": 0, "name": "alpha", "address": "127.0.0.1:1"}]
         (self.home / "network.json").write_text(json.dumps({"network": network, "validators": validators}))
@@ -97,6 +97,8 @@ class Commands(Files):
         own = pathlib.Path(temporary_folder())
         self.addCleanup(remove, own)
         environment = {"PATH": f"{source}/deploy/image:{os.path.dirname(zef)}", "PORT": "0", **self.settings}
+        if "ZEF_ANCHOR" in variables:  # a role that needs it does not start without it
+            environment["ZEF_ANCHOR"] = self.anchor
         for name, variable in re.findall(r"^/var/lib/zef/(\S+)=(\w+)$", "\n".join(command), re.M):
             self.assertIn(variable, variables)
             environment[variable] = next(self.home.rglob(name)).read_text()

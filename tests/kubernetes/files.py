@@ -14,7 +14,7 @@ from support import done, remove, temporary_folder, zef
 
 least = {"image": {"repository": "registry.example.org/zef"}, "store": {"url": "s3://bucket", "id": "0" * 32}}
 everything = {
-    "store": {"url": "s3://bucket/a?region=x-1&checksum=off"},
+    "store": {"url": "s3://bucket/a?region=x-1&checksum=off", "anchor": "s3://other/$(a)"},
     "init": {"enabled": True, "index": 0},
     "validator": {"name": 'a "b": $c', "newcomer": True},
     "signer": {"enabled": True, "serviceAccountAnnotations": {"example.org/role": "signs"}},
@@ -83,6 +83,13 @@ class Chart(unittest.TestCase):
             self.assertEqual(objects["PrometheusRule", "zef-alerts"]["spec"], yaml.safe_load(file))
         self.assertIn("panels", json.loads(objects["ConfigMap", "zef-dashboard"]["data"]["zef.json"]))
 
+    def test_the_anchor_reaches_the_servers_and_the_job(self):
+        objects = rendered(everything)
+        settings = tomllib.loads(objects["ConfigMap", "zef-config"]["data"]["zef.toml"])
+        self.assertEqual(settings["anchor"], "s3://other/$(a)")
+        self.assertIn("--anchor=s3://other/$$(a)", container_of(objects["Job", "zef-init"])["args"])
+        self.assertNotIn("anchor", rendered({})["ConfigMap", "zef-config"]["data"]["zef.toml"])
+
     def test_wrong_values_are_named(self):
         for values, words in [
             ({"image": {"repository": ""}}, "set image.repository"),
@@ -96,6 +103,9 @@ class Chart(unittest.TestCase):
             ({"signers": {"enabled": True}}, "signers"),
             ({"balancer": {"tls": {"only": True}}}, "needs balancer.tls.secret"),
             ({"settings": {"store": "s3://other"}}, "use store.url"),
+            ({"settings": {"anchor": "s3://other"}}, "store.anchor"),
+            ({"store": {"anchor": "s3://bucket"}}, "the store itself"),
+            ({"store": {"anchor": "file:///srv/anchor"}}, "store/anchor"),
         ]:
             with self.subTest(values):
                 outcome = template(values, check=False)

@@ -14,6 +14,7 @@ validator:
 store:
   url: ""  # Required: s3://, azure:// or gcs://.
   id: ""  # Printed by `zef validator init` and `zef store id`. Required, unless the job below creates the store.
+  anchor: ""  # URL of the external anchor, which detects a rolled-back store: a bucket that is never backed up.
   credentialsSecret: ""  # Secret with variables such as AWS_ACCESS_KEY_ID. Empty: use a workload identity.
 
 # A job that checks and initialises the store before any server is installed. Never use it for a key that has voted.

@@ -15,8 +15,9 @@
 {{- end -}}
 {{- if and .balancer.tls.only (not .balancer.tls.secret) }}{{ fail "balancer.tls.only needs balancer.tls.secret" }}{{ end -}}
 {{- if and .gateway.ingress.host (not .gateway.enabled) }}{{ fail "gateway.ingress.host needs gateway.enabled" }}{{ end -}}
-{{- range $key := list "store" "store-id" -}}
-{{- if hasKey $.Values.settings $key }}{{ fail (printf "remove settings.%s: use store.url and store.id" $key) }}{{ end -}}
+{{- if eq .store.url (.store.anchor | default "") }}{{ fail "store.anchor is the store itself: name another bucket" }}{{ end -}}
+{{- range $key := list "store" "store-id" "anchor" -}}
+{{- if hasKey $.Values.settings $key }}{{ fail (printf "remove settings.%s: use store.url, store.id and store.anchor" $key) }}{{ end -}}
 {{- end -}}
 {{- end -}}
 {{- end }}
@@ -44,6 +45,9 @@ pin-refusal-file: /var/lib/zef/pin-refused
 store: {{ toJson .Values.store.url }}
 {{- with .Values.store.id }}
 store-id: {{ toJson . }}
+{{- end }}
+{{- with .Values.store.anchor }}
+anchor: {{ toJson . }}
 {{- end }}
 wait-for-store: true
 genesis: /etc/zef/genesis/genesis.json

@@ -10,6 +10,9 @@ args:
   - --workers={{ eq .Values.worker.mode "pool" | ternary 1 .Values.worker.min }}
   # Kubernetes would expand $(NAME).
   - {{ printf "--store=%s" .Values.store.url | replace "$" "$$" | toJson }}
+  {{- with .Values.store.anchor }}
+  - {{ printf "--anchor=%s" . | replace "$" "$$" | toJson }}
+  {{- end }}
   {{- if .Values.store.id }}
   - --store-id={{ .Values.store.id }}
   {{- else }}
