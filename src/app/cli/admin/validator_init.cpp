@@ -9,17 +9,18 @@
 #include "cli/admin/store_access.h"
 #include "cli/admin/validator_directory.h"
 #include "cli/commands.h"
-#include "crypto/sealed.h"
 #include "daemon/store_setup.h"
 #include "daemon/validator_key.h"
 #include "files/files.h"
-#include "files/private_file.h"
 #include "ledger/reserved_store.h"
 #include "reconfig/descriptor.h"
+#include "setup/new_key.h"
+#include "setup/new_stores.h"
 
 namespace zef::cli {
 
 using namespace daemon;
+using namespace setup;
 using namespace terminal;
 
 namespace {
@@ -30,6 +31,7 @@ struct ValidatorInitFlags {
   std::string address;
   std::string network_name;
   std::string store;
+  std::string anchor;
   KeyFlags key;
   bool key_is_unused = false;
   std::string reward_key;
@@ -39,13 +41,11 @@ struct ValidatorInitFlags {
 };
 
 // What this run uses: the flags, else the configuration, else the defaults.
-struct InitPlan {
+struct InitPlan : KeyPlan {
   StoreFlags store;
   StoreGuard guard;
-  KeyFlags key;
+  std::string anchor;
   std::filesystem::path tls;
-  bool generates_key = false;
-  bool generates_passphrase = false;
 };
 
 Result<InitPlan> plan_init(const ValidatorInitFlags& flags, const ValidatorDirectory& directory) {
@@ -66,6 +66,7 @@ Result<InitPlan> plan_init(const ValidatorInitFlags& flags, const ValidatorDirec
   const std::string local_store = std::filesystem::absolute(directory / "store", ignored).lexically_normal();
   ZEF_TRY_ASSIGN(plan.store.url, choose("store", flags.store, false, "file://" + local_store));
   ZEF_TRY_ASSIGN(plan.key.key, choose("key", flags.key.key, flags.key.is_file(), directory / "validator.key"));
+  ZEF_TRY_ASSIGN(plan.anchor, choose("anchor", flags.anchor, false, ""));
   ZEF_TRY(choose("signer", flags.signer, false, ""));
   plan.guard.id = directory.setting("store-id");
   plan.tls = directory.setting("tls", directory / "tls");
@@ -130,46 +131,20 @@ Result<void> check_store_for(const InitPlan& plan, const ValidatorInitFlags& fla
   return check_new_store(plan.store);
 }
 
-Result<void> write_random_passphrase(const std::filesystem::path& path) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  constexpr std::size_t length = 64;
-  crypto::SecretBytes text(length + 1);
-  net::SystemRng().fill({text.data(), length});
-  for (std::size_t i = 0; i < length; ++i)
-    text.data()[i] = static_cast<std::uint8_t>(digits[text.data()[i] % digits.size()]);
-  text.data()[length] = '\n';
-  return files::write_private_file(path, text.view());
-}
-
-Task<Result<crypto::Signature>> await_signature(Executor& executor, const crypto::Signer& key, Bytes message) {
-  Event done(executor);
-  Result<crypto::Signature> signature;
-  key.request(message, [&](Result<crypto::Signature> result) {
-    signature = std::move(result);
-    done.set();
-  });
-  co_await done.wait();
-  co_return signature;
-}
-
-// Generates or opens the key, and has it sign the descriptor.
-Result<void> sign_descriptor(const InitPlan& plan, reconfig::Descriptor& descriptor) {
-  if (plan.generates_passphrase) ZEF_TRY(write_random_passphrase(plan.key.passphrase.file));
-  ZEF_TRY_ASSIGN(auto& secret, plan.key.read_secret());
-  if (plan.generates_key) ZEF_TRY(crypto::write_sealed_file(plan.key.key, crypto::SigningKey::generate(), *secret));
-  net::Loop loop;
-  ZEF_TRY_ASSIGN(const auto& key, plan.key.open(loop, std::move(secret)));
-  if (descriptor.public_key != protocol::PublicKey() && descriptor.public_key != key->public_key())
-    return fail(ErrorKind::refused,
-                fmt::format("this directory was set up for the key {}, not for {}: restore that key, or use a new "
-                            "directory and a new store",
-                            descriptor.public_key.hex(), key->public_key().hex()));
-  descriptor.public_key = key->public_key();
-  descriptor.remote_key = !plan.key.is_file();
-  if (descriptor.reward_key == protocol::PublicKey()) descriptor.reward_key = descriptor.public_key;
-  ZEF_TRY_ASSIGN(descriptor.signature,
-                 net::run_flow(loop, await_signature(loop, *key, reconfig::signed_bytes_of(descriptor))));
-  return {};
+// `zef validator join` enrols the store. Enrolling one that is in use means trusting it, which takes its own command.
+Result<void> check_anchor_for(const InitPlan& plan, const ValidatorInitFlags& flags,
+                              const ValidatorDirectory& directory) {
+  if (plan.anchor.empty()) return {};
+  ZEF_TRY(check_anchor_is_apart(plan.anchor, plan.store.url));
+  StoreAccess access;
+  ZEF_TRY(access.reach(plan.store.url));
+  ZEF_TRY_ASSIGN(const bool initialised, access.run(ledger::is_initialised(access.store())));
+  if (!initialised) return check_empty_store("--anchor", plan.anchor);
+  if (flags.anchor.empty() || flags.anchor == directory.setting("anchor")) return {};
+  return fail(ErrorKind::refused,
+              fmt::format("this store has joined a network already: enrol it with 'zef store anchor', and set 'anchor' "
+                          "in {} (docs/operate/rollback-protection.md)",
+                          directory.config_path().string()));
 }
 
 // The id to pin. A store that is in use keeps its id; its workers refuse any key but their validator's.
@@ -183,18 +158,6 @@ Result<ledger::StoreId> claim_store(const InitPlan& plan, const protocol::Public
                                 : ledger::reserve_store(access.store(), access.rng, key));
 }
 
-// Behind a tls:// or https:// address there is usually a proxy, whose port says nothing about ours.
-config::Listeners listeners_for(const std::string& address, const std::string& signer) {
-  net::Address own{.host = "0.0.0.0", .port = 7000};
-  if (const auto plain = net::parse_address(address); plain && !address.contains("://")) own = *plain;
-  const bool is_ipv6 = own.host.contains(':');
-  const bool is_loopback = own.host.starts_with("127.") || own.host == "::1" || own.host == "localhost";
-  const auto on = [&](const char* host) {
-    return net::to_string({.host = is_loopback ? own.host : host, .port = own.port});
-  };
-  return {.clients = on(is_ipv6 ? "::" : "0.0.0.0"), .balancer = on(is_ipv6 ? "::1" : "127.0.0.1"), .signer = signer};
-}
-
 Result<void> write_configuration(const InitPlan& plan, const ValidatorInitFlags& flags,
                                  const ValidatorDirectory& directory, const std::string& address,
                                  const ledger::StoreId& id) {
@@ -204,6 +167,7 @@ Result<void> write_configuration(const InitPlan& plan, const ValidatorInitFlags&
   };
   add("store", plan.store.url);
   add("store-id", id.hex());
+  if (!plan.anchor.empty()) add("anchor", plan.anchor);
   add("genesis", "genesis.json");
   add("network", "network.json");
   add("tls", directory.spelling_of(plan.tls));
@@ -233,10 +197,11 @@ void tell_next_steps(const ValidatorInitFlags& flags, const ValidatorDirectory& 
 Result<void> init_validator(const ValidatorInitFlags& flags) {
   if (!flags.signer.empty()) ZEF_TRY(attributed_to("--signer", net::parse_address(flags.signer)));
   if (!is_present(flags.directory)) ZEF_TRY(files::make_folder(flags.directory));
-  ZEF_TRY_ASSIGN(const auto& directory, ValidatorDirectory::open(flags.directory));
+  ZEF_TRY_ASSIGN(const auto& directory, open_validator_directory(flags.directory));
   ZEF_TRY_ASSIGN(auto& descriptor, draft_descriptor(flags, directory));
   ZEF_TRY_ASSIGN(const auto& plan, plan_init(flags, directory));
   ZEF_TRY(check_store_for(plan, flags, directory));
+  ZEF_TRY(check_anchor_for(plan, flags, directory));
   ZEF_TRY(sign_descriptor(plan, descriptor));
   ZEF_TRY_ASSIGN(const auto& id, claim_store(plan, descriptor.public_key));
   ZEF_TRY(write_configuration(plan, flags, directory, descriptor.address, id));
@@ -268,6 +233,10 @@ void add_validator_init(Program& program, CLI::App& group) {
                  "Public address at which clients reach the validator, as HOST:PORT, tls://HOST:PORT or https://HOST");
   app.add_option("--store", flags.store,
                  "URL of an empty object store (docs/operate/object-stores.md). Default: the subdirectory 'store'")
+      ->check(not_empty());
+  app.add_option("--anchor", flags.anchor,
+                 "URL of an empty bucket or directory that is never backed up, with which the validator detects a "
+                 "rolled-back store (docs/operate/rollback-protection.md). Default: no external anchor")
       ->check(not_empty());
   flags.key.add_to(app)->description(
       "Existing signing key: an encrypted key file, or the URI of a key in an HSM or a cloud KMS "
