@@ -163,7 +163,7 @@ TEST(BeginWorker, a_predecessor_without_a_head_is_corruption_and_changes_nothing
   EXPECT_EQ(world.object(group_key(0)), group);
 }
 
-TEST(BeginWorker, a_lost_slot_of_a_log_that_was_not_sealed_is_corruption_and_nothing_is_changed) {
+TEST(BeginWorker, a_lost_slot_of_a_log_that_was_not_sealed_is_corruption_until_it_is_restored) {
   World world;
   const auto first = world.live({.rounds = 12});
   for (const Slot lost : {Slot{0}, Slot{3}}) {
@@ -172,7 +172,7 @@ TEST(BeginWorker, a_lost_slot_of_a_log_that_was_not_sealed_is_corruption_and_not
     const auto second = world.live();
     EXPECT_EQ(second->ended->error().kind, ErrorKind::corrupt);
     EXPECT_NE(second->ended->error().message.find(slot_key(first->id, lost)), std::string::npos);
-    EXPECT_EQ(world.map().entries[0].owner, first->id);
+    EXPECT_FALSE(world.state->get(slot_key(first->id, lost), std::nullopt).value()) << "the SEAL is beyond the hole";
     // Restored, it goes on.
     ASSERT_TRUE(world.state->put_if_absent(slot_key(first->id, lost), store::content(kept)));
   }

@@ -101,6 +101,8 @@ constexpr std::pair<std::string_view, std::string_view> example_table[] = {
     {"zef keys certificates", "tls --workers 8"},
     {"zef store init", "--genesis genesis.json --validator 0 --store file:///srv/zef"},
     {"zef store id", "--store file:///srv/zef"},
+    {"zef store upgrade", "--store file:///srv/zef"},
+    {"zef store anchor", "file:///mnt/anchor --store file:///srv/zef"},
     {"zef store publish", "--store file:///srv/zef --certified file:///pub/certified --states file:///pub/states"},
     {"zef status", "--dir town --validator 0"},
     {"zef doctor", "--config zef.toml --bundle diagnostics.json"},
