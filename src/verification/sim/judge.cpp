@@ -205,9 +205,13 @@ Task<void> Judge::bring_up(const std::vector<Uid>& accounts, std::size_t& at, st
 }
 
 void Judge::finish(const std::vector<Uid>& known) {
-  std::set<Uid> all(known.begin(), known.end());
-  for (const auto& [place, hash] : certified_) all.insert(place.account);
-  const std::vector<Uid> accounts(all.begin(), all.end());
+  // A certificate that is still in flight may add an account.
+  const auto list_accounts = [&] {
+    std::set<Uid> all(known.begin(), known.end());
+    for (const auto& [place, hash] : certified_) all.insert(place.account);
+    return std::vector<Uid>(all.begin(), all.end());
+  };
+  std::vector<Uid> accounts = list_accounts();
   bool equal = false;
   for (int round = 0; round < rounds_max && !equal; ++round) {
     std::size_t at = 0;
@@ -215,6 +219,7 @@ void Judge::finish(const std::vector<Uid>& known) {
     for (std::size_t i = 0; i < flows_at_a_time; ++i) scope_.spawn(bring_up(accounts, at, left));
     if (!world_.schedule.run_until([&] { return left == 0; }, std::chrono::minutes(20))) break;
     if (!await_quiet(std::chrono::minutes(3))) continue;
+    accounts = list_accounts();
     equal = all_equal(accounts);
   }
   for (std::size_t v = 0; v < world_.validators.size(); ++v)
