@@ -143,7 +143,7 @@ Task<Result<std::optional<Slot>>> close_log(Sealer sealer, const LogState& log, 
   if (!mutant("seal_ignores_watermark")) known = std::max(known, anchored.slots);
   ZEF_CO_TRY_ASSIGN(const Slot slot, co_await find_seal(sealer, victim, std::max(log.head.trim, known)));
   if (!log.watermark.tag && log.head.version != anchored_head_version) co_return slot;
-  if (anchored.closed && anchored.slots == slot) co_return slot;
+  if (anchored.closed) co_return slot;  // it is final: what a zombie wrote after losing its SEAL is never anchored
   ZEF_CO_TRY_ASSIGN(const bool closed, co_await patiently(sealer.executor, [&] {
                       return write_object(sealer.store, watermark_key(victim),
                                           encode_checksummed(Watermark{slot, true}), log.watermark.tag);

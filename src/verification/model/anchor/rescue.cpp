@@ -45,7 +45,7 @@ void Steps::seal(Small index) const {
       }
       slots[slot] = Slot::seal;
       rescuer.phase = Rescuer::close;
-      if (rescuer.watermark == Watermark{slot, true} || broken(Rule::watermark_left_open)) {
+      if (rescuer.watermark.closed || broken(Rule::watermark_left_open)) {
         rescuer.phase = Rescuer::mark_sealed;
         rescuer.watermark = {};
       }
