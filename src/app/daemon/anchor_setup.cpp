@@ -1,33 +1,18 @@
 #include "daemon/anchor_setup.h"
 
-#include <filesystem>
-
-#include "ledger/external_anchor.h"
+#include "base/log.h"
+#include "daemon/store_location.h"
+#include "ledger/objects.h"
 #include "ledger/rollback.h"
 #include "net/flow.h"
 #include "net/system_rng.h"
 #include "store/conformance_probe.h"
-#include "store/open_store.h"
 
 namespace zef::daemon {
 namespace {
 
-// One spelling for each place: a directory's path is normalised, and a prefix ends with a slash.
-std::string normalised_url(const std::string& url) {
-  if (const auto directory = store::directory_of_store(url))
-    return "file://" + (std::filesystem::path(*directory) / "").lexically_normal().string();
-  const std::size_t settings = std::min(url.find('?'), url.size());
-  const std::string place = url.substr(0, settings);
-  return place + (place.ends_with('/') ? "" : "/") + url.substr(settings);
-}
-
-bool lies_inside(const std::string& inner, const std::string& outer) {
-  const auto settings = [](const std::string& url) { return url.substr(std::min(url.find('?'), url.size())); };
-  return inner.starts_with(outer.substr(0, outer.find('?'))) && settings(inner) == settings(outer);
-}
-
 ledger::AnchorPair pair_of(Executor& executor, store::ServerStore& server) {
-  return {executor, server.without_companion(), server.companion()->store(), normalised_url(server.url())};
+  return {executor, server.without_companion(), server.companion()->store(), canonical_url(server.url())};
 }
 
 }  // namespace
@@ -41,9 +26,8 @@ void add_anchor_option(CLI::App& app, std::string& url) {
 
 Result<void> attach_anchor(Executor& executor, Rng& rng, store::ServerStore& server, const std::string& url) {
   if (url.empty()) return {};
-  if (url.starts_with("memory:") || lies_inside(normalised_url(url), normalised_url(server.url())))
-    return terminal::invalid_usage(
-        "the anchor must be durable and lie outside the store, so that no backup of the store includes it");
+  if (url.starts_with("memory:")) return terminal::invalid_usage("a memory: anchor would end with its process");
+  ZEF_TRY(check_anchor_is_apart(url, server.url()));
   ZEF_TRY_ASSIGN(auto& anchor, terminal::attributed_to("--anchor", store::ServerStore::open(executor, rng, url, 1)));
   auto joined = std::make_unique<ledger::ExternalAnchor>(server.store(), anchor->store());
   server.join(std::move(anchor), std::move(joined));
@@ -52,18 +36,29 @@ Result<void> attach_anchor(Executor& executor, Rng& rng, store::ServerStore& ser
 
 Task<Result<void>> check_anchor(Executor& executor, store::ServerStore& server) {
   if (server.companion() != nullptr) co_return co_await ledger::check_enrolment(pair_of(executor, server));
-  ZEF_CO_TRY(co_await ledger::read_owners(server.store()));
+  ZEF_CO_TRY_ASSIGN(const auto& owners, co_await ledger::read_owners(server.store()));
+  if (!owners.intact && co_await ledger::read_format(server.store()) == ledger::StoreFormat::anchored)
+    log::warning("store", "{} is damaged or missing. If this store has an external anchor, restart with --anchor",
+                 ledger::owners_key);
   co_return Result<void>{};
 }
 
 // A copy of the store includes an internal anchor, so only an external one can expose it.
-Task<Result<void>> admit_anchored(Executor& executor, store::ServerStore& server, std::string worker) {
-  ZEF_CO_TRY(co_await check_anchor(executor, server));
-  if (server.companion() == nullptr) co_return Result<void>{};
-  co_return co_await ledger::check_not_rolled_back(executor, server.store(), std::move(worker));
+Task<Result<void>> admit_anchored(Executor& executor, store::ServerStore& server, std::string worker, bool waits) {
+  for (;;) {
+    std::optional<Result<void>> matches, current;
+    co_await in_parallel(executor, server.companion() != nullptr ? 2 : 1, 2, [&](std::size_t i) {
+      return i == 0 ? ledger::await_into(check_anchor(executor, server), matches)
+                    : ledger::await_into(ledger::check_not_rolled_back(executor, server.store(), worker), current);
+    });
+    const Result<void>& admitted = *matches && current ? *current : *matches;
+    if (admitted || !waits || !store::is_store_outage(admitted.error())) co_return admitted;
+    log::warning("store", "waiting for the anchor: {}", admitted.error().message);
+    co_await sleep_for(executor, std::chrono::seconds(5));
+  }
 }
 
-Result<void> enrol_store(const std::string& store_url, const std::string& anchor_url, bool same_objects) {
+Result<void> enrol_store(const std::string& store_url, const std::string& anchor_url, ledger::Confirmed confirmed) {
   if (anchor_url.empty()) return terminal::invalid_usage("the anchor's URL is empty");
   net::Loop loop;
   net::SystemRng rng;
@@ -77,7 +72,7 @@ Result<void> enrol_store(const std::string& store_url, const std::string& anchor
   if (!usable)
     return fail(usable.error().kind,
                 "the anchor cannot be used; check its URL and credentials: " + usable.error().message);
-  return net::run_flow(loop, ledger::enrol(pair_of(loop, *server), rng, same_objects));
+  return net::run_flow(loop, ledger::enrol(pair_of(loop, *server), rng, confirmed));
 }
 
 }  // namespace zef::daemon

@@ -5,6 +5,7 @@
 
 #include <string>
 
+#include "ledger/external_anchor.h"
 #include "store/server_store.h"
 #include "terminal/command.h"
 
@@ -20,11 +21,12 @@ void add_anchor_option(CLI::App& app, std::string& url);
 [[nodiscard]] Task<Result<void>> check_anchor(Executor& executor, store::ServerStore& server);
 
 // Before a server's first write: check_anchor, and that the store is no old copy. `worker`: the name of a worker.
-[[nodiscard]] Task<Result<void>> admit_anchored(Executor& executor, store::ServerStore& server,
-                                                std::string worker = "");
+// `waits`: retry an outage without a limit.
+[[nodiscard]] Task<Result<void>> admit_anchored(Executor& executor, store::ServerStore& server, std::string worker = "",
+                                                bool waits = false);
 
 // Upgrades the initialised store of a stopped validator to format 5, and enrols it (ledger::enrol). Idempotent.
 [[nodiscard]] Result<void> enrol_store(const std::string& store_url, const std::string& anchor_url,
-                                       bool same_objects = false);
+                                       ledger::Confirmed confirmed = {});
 
 }  // namespace zef::daemon

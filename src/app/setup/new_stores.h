@@ -10,12 +10,6 @@
 
 namespace zef::setup {
 
-[[nodiscard]] bool is_same_store(const std::string& one, const std::string& other);
-// Whether either location contains the other. An empty URL overlaps nothing.
-[[nodiscard]] bool stores_overlap(const std::string& one, const std::string& other);
-// Errors: invalid_input (a backup of the store would include the anchor).
-[[nodiscard]] Result<void> check_anchor_is_apart(const std::string& anchor, const std::string& store);
-
 // Checks that the location is empty and fit for a validator. Errors, which name `flag`: refused, and the store's.
 [[nodiscard]] Result<void> check_empty_store(const char* flag, const std::string& url);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "crypto/sealed.h"
+#include "daemon/store_location.h"
 #include "files/files.h"
 #include "setup/new_key.h"
 #include "setup/new_stores.h"
@@ -16,7 +17,7 @@ using terminal::invalid_usage;
 Result<bool> continues(const ValidatorDirectory& directory, const RecoveryRecord& record,
                        const RecoveryRequest& request) {
   const std::filesystem::path abandoned = record.path(directory) / "abandoned";
-  const bool same_store = is_same_store(request.store, record.store);
+  const bool same_store = daemon::is_same_store(request.store, record.store);
   if (is_present(abandoned) || (record.complete && !same_store)) return false;
   const auto differs = [&](const char* flag, const std::string& before) {
     return fail(ErrorKind::refused,
@@ -28,7 +29,7 @@ Result<bool> continues(const ValidatorDirectory& directory, const RecoveryRecord
   };
   const auto given = RecordedKey::of(directory, {.key = request.key, .passphrase = {request.passphrase_file}}, {});
   if (!same_store) return differs("--store", record.store);
-  if (!request.anchor.empty() && !is_same_store(request.anchor, record.anchor))
+  if (!request.anchor.empty() && !daemon::is_same_store(request.anchor, record.anchor))
     return differs("--anchor", record.anchor);
   if (!request.address.empty() && request.address != record.address) return differs("--address", record.address);
   const daemon::KeyFlags key = record.new_key.flags(directory);
@@ -42,14 +43,14 @@ Result<bool> continues(const ValidatorDirectory& directory, const RecoveryRecord
 Result<void> check_locations(const ValidatorDirectory& directory, const RecoveryRequest& request) {
   for (const auto& [flag, url] : {std::pair("--store", request.store), {"--anchor", request.anchor}})
     for (const char* old : {"store", "anchor"})
-      if (stores_overlap(url, directory.written(old)))
+      if (daemon::stores_overlap(url, directory.written(old)))
         return fail(ErrorKind::refused,
                     fmt::format("{} overlaps the validator's old {}, which a recovery leaves alone: name another "
                                 "bucket, prefix or directory",
                                 flag, old));
   if (request.anchor.empty() && !directory.setting("anchor").empty())
     return invalid_usage("this validator has an external anchor: add --anchor with an empty location for the new one");
-  return check_anchor_is_apart(request.anchor, request.store);
+  return daemon::check_anchor_is_apart(request.anchor, request.store);
 }
 
 // The key in the configuration. It may have been lost with the store.

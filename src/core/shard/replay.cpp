@@ -89,9 +89,9 @@ struct Shard::Replay {
 
   Result<void> operator()(const Entered& record) const {
     AccountRecord* account = state.find(record.account);
-    if (account == nullptr || !account->owner || record.epoch.value() <= account->epoch ||
-        state.network->find(record.epoch) == nullptr)
+    if (account == nullptr || !account->owner || record.epoch.value() <= account->epoch)
       return corrupt_log("account enters an epoch that it cannot enter");
+    if (state.network->find(record.epoch) == nullptr) return corrupt_log("account enters an unknown epoch");
     state.apply_entrance(*account, record.epoch, {record.bound.begin(), record.bound.end()});
     return {};
   }

@@ -161,13 +161,16 @@ void Controller::observe() {
   for (const auto& [owner, count] : owned) {
     if (owner != WorkerId{}) suspicion_.look_for(owner, now);
     const bool suspect = suspicion_.suspect(owner, now);
-    if (suspect || owner == WorkerId{}) orphans += count;
+    if (suspect || owner == WorkerId{}) {
+      orphans += count;
+      map_is_old_ |= owns_something(owner);
+    }
     if (suspect) suspects.push_back(owner);
     remembered.insert(owner);
   }
   for (const auto& [shard, move] : moves_) remembered.insert(move.from);
   suspicion_.forget_all_but(remembered);
-  if (suspects != status_.suspects || orphans != 0) map_is_old_ = true;
+  if (suspects != status_.suspects) map_is_old_ = true;
   for (const WorkerId& suspect : suspects)
     if (!contains(status_.suspects, suspect))
       log::warning("controller", "worker {} owns shards and is not responding", suspect.hex());
@@ -192,7 +195,11 @@ int Controller::takers() const {
   }));
 }
 
-bool Controller::owns_something(const WorkerId& worker) const { return contains(owners_, worker); }
+bool Controller::owns_something(const WorkerId& worker) const {
+  for (std::size_t i = 0; i < owners_.size(); ++i)
+    if (owners_[i] == worker && !workers_.is_blocked(ShardId(static_cast<std::uint16_t>(i)))) return true;
+  return false;
+}
 
 // At every tick while something happens, else now and then. False: it cannot be read, and nothing is known.
 Task<bool> Controller::read_map() {

@@ -48,7 +48,7 @@ class Workers {
   virtual void expect_more() {}
   // Reads the map.
   virtual Task<Result<ShardOwners>> owners() = 0;
-  // Whether that read found the shard's group damaged, so that its owner cannot change.
+  // Whether damage keeps the shard from moving: its group is unreadable, or its running owner cannot load it.
   [[nodiscard]] virtual bool is_blocked(ShardId /*shard*/) const { return false; }
   // A planned move; done when the map names the new owner.
   virtual Task<Result<void>> move(Move move) = 0;

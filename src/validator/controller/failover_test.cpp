@@ -8,6 +8,7 @@
 #include "ledger/objects.h"
 #include "ledger/pool.h"
 #include "ledger/roster.h"
+#include "ledger/upgrade.h"
 #include "store/faulty_store.h"
 #include "store/metered_store.h"
 #include "worker/testing/test_validator.h"
@@ -65,6 +66,10 @@ class Site {
     EXPECT_TRUE(executor.run_until(ledger::join_roster(executor, *store_, rng, validator.start(name).id())));
     names.push_back(name);
     return name;
+  }
+  void upgrade() {
+    ASSERT_TRUE(executor.run_until(ledger::upgrade_store(executor, *store_, rng)));
+    executor.advance(2min);
   }
   void kill(std::string name) {
     validator.crash(name);
@@ -165,6 +170,41 @@ TEST(Failover, takes_under_a_second_also_for_the_heirs_of_heirs) {
     EXPECT_LT(took, 1s) << name;
     site.executor.advance(4s);
   }
+}
+
+TEST(Failover, with_an_anchor_takes_two_more_round_trips_and_two_for_the_second_heir) {
+  for (const int heirs : {1, 2}) {
+    std::vector<Duration> took;
+    for (const bool anchored : {false, true}) {
+      Site site(heirs + 1);
+      if (anchored)
+        site.upgrade();
+      else
+        site.executor.advance(2min);
+      site.kill("w0");
+      took.push_back(site.time_until_served());
+      RecordProperty(fmt::format("round_trips_{}_{}", heirs, anchored), static_cast<int>(took.back() / 30ms));
+    }
+    EXPECT_LE(took[1] - took[0], 2 * heirs * 30ms);
+  }
+}
+
+TEST(Failover, blocked_shards_are_not_planned_to_move_but_leave_a_dead_owner) {
+  Site site(3);
+  const std::string group = ledger::group_key(0);
+  const Bytes old = site.validator.bucket()->get(group, std::nullopt).value()->bytes;
+  site.upgrade();
+  site.validator.bucket()->damage(group, old);
+  site.validator.start("w0");
+  site.executor.advance(1min);
+  const WorkerId owner = site.fleet.map().entries[0].owner;
+  EXPECT_EQ(site.served(), protocol::shard_count - ledger::group_size);
+  EXPECT_TRUE(site.fleet.is_blocked(ShardId(0)));
+  EXPECT_FALSE(site.fleet.is_blocked(ShardId(ledger::group_size)));
+  site.kill(*std::ranges::find(site.names, owner, [&](const auto& name) { return site.validator.find(name)->id(); }));
+  site.executor.advance(15s);
+  EXPECT_NE(site.fleet.map().entries[0].owner, owner);
+  EXPECT_EQ(site.served(), protocol::shard_count - ledger::group_size);
 }
 
 TEST(Failover, a_firewall_that_refuses_for_all_seals_nobody_sooner_than_silence) {

@@ -261,7 +261,12 @@ Task<Result<ShardOwners>> Fleet::owners() {
 }
 
 bool Fleet::is_blocked(ShardId shard) const {
-  return !map().damaged.empty() && map().damaged.contains(ledger::group_key(ledger::group_of(shard)));
+  if (!map().damaged.empty() && map().damaged.contains(ledger::group_key(ledger::group_of(shard)))) return true;
+  const auto owner = members_.find(map().entries.at(shard.value()).owner);
+  if (owner == members_.end() || cut_off_ == owner->first) return false;
+  const Member& member = *owner->second;
+  return member.damaged && !member.gone && heard_lately(member) &&
+         !std::ranges::binary_search(member.what.shards, shard, {}, &ShardLoad::shard);
 }
 
 // ---- what they are told

@@ -11,7 +11,8 @@ struct Fleet::Member {
   bool asking = false;
   std::optional<MonotonicTime> reached;  // when its process last took a connection while it did not answer
   bool examining = false;
-  bool gone = false;  // since its last report, its address refused connections or was another worker's
+  bool gone = false;     // since its last report, its address refused connections or was another worker's
+  bool damaged = false;  // its last health response named damage
 };
 
 }  // namespace zef::controller

@@ -22,6 +22,7 @@ Task<std::optional<bool>> Fleet::can_write(std::shared_ptr<Member> member, bool 
   const auto health = peer::decode_answer<peer::Health>(
       co_await member->client->call(codec::encode(peer::PeerRequest(ask)), options_.report_time_max));
   if (!health || health->worker != member->what.head.worker) co_return std::nullopt;
+  member->damaged = std::ranges::count(health->faults, std::string_view(peer::cause::damage), &peer::Fault::cause) > 0;
   co_return std::ranges::count(health->faults, std::string_view(peer::cause::store), &peer::Fault::cause) == 0;
 }
 

@@ -59,8 +59,12 @@ Result<void> check_follows(const Owners& owners, protocol::ShardId shard, const 
   if (range != entry.lineage.end() && range->worker == anchored.worker &&
       (range->id == anchored.range || mutant("same_owner_suffices")))
     return {};
-  // A later owner has saved a checkpoint since the anchor was read.
-  if (!entry.lineage.empty() && entry.lineage.front().epoch > anchored.epoch) return {};
+  // A later owner has saved a checkpoint since this version of the anchor. A lineage from before format 5 also starts
+  // later and later without that, as it drops empty ranges.
+  if (!entry.lineage.empty() && entry.lineage.front().epoch > anchored.epoch) {
+    const LineageEntry& first = entry.lineage.front();
+    if ((first.id != 0 && first.revision == 0) || mutant("any_later_lineage_suffices")) return {};
+  }
   return stale_object(group_key(group_of(shard)),
                       fmt::format("worker {} served shard {} at shard epoch {}, and the map lacks that",
                                   anchored.worker.hex(), shard.value(), anchored.epoch));

@@ -19,12 +19,32 @@ Task<Result<Anchored<Ballot>>> read_ballot_at(store::ObjectStore& store, std::st
   co_return Anchored<Ballot>{.tag = got->tag};
 }
 
+Result<void> check_one_intact(const Anchored<Ballot>& own, const Anchored<Ballot>& copy) {
+  if (own.intact || copy.intact || (!own.tag && !copy.tag)) return {};
+  return corrupt_object(ballot_key(), "damaged or missing, and the anchor has no intact copy");
+}
+
+// Grows with every vote.
+auto progress_of(const Ballot& ballot) {
+  return std::tuple(ballot.number, ballot.round, ballot.approved.has_value(),
+                    ballot.lock ? std::optional(ballot.lock->what.round) : std::nullopt);
+}
+
+// Leaves the later of this ballot and the stored one at the key, with a checksum.
+Task<Result<void>> advance_ballot(store::ObjectStore& store, std::string key, Ballot ballot) {
+  for (;;) {
+    ZEF_CO_TRY_ASSIGN(const auto& stored, co_await read_ballot_at(store, key));
+    const Ballot& later = std::ranges::max(stored.value, ballot, {}, progress_of);
+    ZEF_CO_TRY_ASSIGN(const bool written, co_await write_object(store, key, encode_checksummed(later), stored.tag));
+    if (written) co_return Result<void>{};
+  }
+}
+
 // False: another vote was stored meanwhile.
 Task<Result<bool>> try_cast_vote(store::ObjectStore& store, const CastVote& vote, bool anchored) {
   ZEF_CO_TRY_ASSIGN(const auto& copy, co_await read_ballot_at(store, anchored_ballot_key));
   ZEF_CO_TRY_ASSIGN(const auto& own, co_await read_ballot_at(store, ballot_key()));
-  if ((own.tag || copy.tag) && !own.intact && !copy.intact)
-    co_return corrupt_object(ballot_key(), "damaged or missing, and the anchor has no intact copy");
+  ZEF_CO_TRY(check_one_intact(own, copy));
   // Both are asked before either is written, because a signer signs what the store's ballot records.
   const auto next_own = vote(own.intact ? own.value : copy.value);
   const auto next_copy = vote(copy.intact ? copy.value : own.value);
@@ -57,9 +77,12 @@ Task<Result<void>> cast_vote(store::ObjectStore& store, CastVote vote) {
 }
 
 Task<Result<void>> copy_ballot(store::ObjectStore& store, store::ObjectStore& anchor) {
-  ZEF_CO_TRY_ASSIGN(const auto& ballot, co_await read_ballot(store));
-  if (ballot != Ballot()) ZEF_CO_TRY(co_await create_object(anchor, anchored_ballot_key, encode_checksummed(ballot)));
-  co_return Result<void>{};
+  ZEF_CO_TRY_ASSIGN(const auto& own, co_await read_ballot_at(store, ballot_key()));
+  ZEF_CO_TRY_ASSIGN(const auto& copy, co_await read_ballot_at(store, anchored_ballot_key));
+  ZEF_CO_TRY(check_one_intact(own, copy));
+  const Ballot& latest = std::ranges::max(own.value, copy.value, {}, progress_of);
+  ZEF_CO_TRY(co_await advance_ballot(store, ballot_key(), latest));
+  co_return co_await advance_ballot(anchor, anchored_ballot_key, latest);
 }
 
 }  // namespace zef::ledger

@@ -20,7 +20,8 @@ Task<Result<protocol::Ballot>> read_ballot(store::ObjectStore& store);
 using CastVote = std::function<std::expected<protocol::Ballot, std::string>(protocol::Ballot)>;
 Task<Result<void>> cast_vote(store::ObjectStore& store, CastVote vote);
 
-// Gives the store's ballot to an anchor that has none.
+// Writes the latest ballot of the store and its internal anchor to the store and to `anchor`. Even an empty one gets a
+// checksum, which keeps earlier releases from voting without the anchor.
 Task<Result<void>> copy_ballot(store::ObjectStore& store, store::ObjectStore& anchor);
 
 }  // namespace zef::ledger

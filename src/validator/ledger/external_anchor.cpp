@@ -5,6 +5,7 @@
 #include "ledger/ballot_store.h"
 #include "ledger/checksummed.h"
 #include "ledger/objects.h"
+#include "ledger/ownership.h"
 #include "ledger/rollback.h"
 #include "ledger/seal.h"
 #include "ledger/upgrade.h"
@@ -12,6 +13,7 @@
 namespace zef::ledger {
 namespace {
 
+constexpr std::size_t anchor_keys_max = 1'000'000;
 constexpr const char* lost_anchor_message =
     "missing or damaged in the external anchor. Check --anchor. If the anchor is lost and the store was not restored, "
     "enrol the store again with 'zef store anchor' (docs/operate/rollback-protection.md)";
@@ -47,22 +49,42 @@ Task<Result<void>> check_stopped(Executor& executor, store::ObjectStore& store) 
   co_return Result<void>{};
 }
 
+// An anchor that has lost only `owners` can still expose a restored store.
+Task<Result<void>> check_watermarks(const AnchorPair& pair, Rng& rng, const MapSnapshot& map) {
+  const auto lacks = [](const std::string& key) {
+    return refuse_anchor(fmt::format("the store is older than {} in the anchor, so it must not be enrolled", key));
+  };
+  ZEF_CO_TRY_ASSIGN(const auto& keys,
+                    co_await list_objects(pair.anchor, folder_of(watermark_key({})), "", anchor_keys_max));
+  ZEF_CO_TRY_ASSIGN(const auto& workers, co_await list_workers(pair.store));
+  for (const std::string& key : keys)
+    if (!std::ranges::binary_search(workers, key, {}, watermark_key)) co_return lacks(key);
+  for (const WorkerHead& head : map.workers) {
+    ZEF_CO_TRY_ASSIGN(const auto& watermark, co_await read_watermark(pair.anchor, head.worker));
+    ZEF_CO_TRY_ASSIGN(const Slot end, co_await measure_log({&pair.executor, pair.store, rng, {}}, head));
+    if (watermark.value.slots > end) co_return lacks(watermark_key(head.worker));
+  }
+  co_return Result<void>{};
+}
+
 // Copies what the store holds now into the anchor. It seals the owners, which cannot stop in order without their anchor.
 Task<Result<void>> fill_anchor(const AnchorPair& pair, Rng& rng, Owners& owners) {
   ZEF_CO_TRY_ASSIGN(const auto& map, co_await read_map(pair.executor, pair.store));
+  ZEF_CO_TRY(co_await check_watermarks(pair, rng, map));
   for (const WorkerHead& head : map.workers) {
     ZEF_CO_TRY_ASSIGN(const Slot end,
                       co_await seal_worker({&pair.executor, pair.store, rng, random_id<WorkerId>(rng)}, head.worker));
     ZEF_CO_TRY(co_await put_unless(pair.anchor, watermark_key(head.worker), encode_checksummed(Watermark{end, true}),
-                                   [end](ByteView present) -> Result<bool> {
-                                     return decode_checksummed<Watermark>(present).value_or(Watermark{}).slots > end;
-                                   }));
+                                   [](ByteView) { return false; }));
   }
   for (std::uint16_t i = 0; i < protocol::shard_count; ++i) raise_owner(owners, protocol::ShardId(i), map.entries[i]);
-  constexpr std::size_t records_max = 1000;
-  ZEF_CO_TRY_ASSIGN(const auto& records, co_await list_objects(pair.store, "lost-votes", "", records_max));
-  for (const std::string& key : records)
-    ZEF_CO_TRY(co_await create_object(pair.anchor, anchor_prefix + key, store::content(to_bytes("1"))));
+  for (const std::string prefix : {"", anchor_prefix}) {
+    ZEF_CO_TRY_ASSIGN(const auto& records,
+                      co_await list_objects(pair.store, prefix + "lost-votes", "", anchor_keys_max));
+    for (const std::string& key : records)
+      ZEF_CO_TRY(co_await create_object(pair.anchor, anchor_prefix + key.substr(prefix.size()),
+                                        store::content(to_bytes("1"))));
+  }
   co_return co_await copy_ballot(pair.store, pair.anchor);
 }
 
@@ -140,7 +162,7 @@ Task<Result<void>> check_enrolment(AnchorPair pair) {
   co_return Result<void>{};
 }
 
-Task<Result<void>> enrol(AnchorPair pair, Rng& rng, bool same_objects) {
+Task<Result<void>> enrol(AnchorPair pair, Rng& rng, Confirmed confirmed) {
   ZEF_CO_TRY_ASSIGN(const StoreId id, co_await assign_store_id(pair.store, rng));
   ZEF_CO_TRY_ASSIGN(const auto& foreign, co_await read_store_id(pair.anchor));
   if (foreign) co_return refuse_anchor("the anchor's URL names a store: choose an empty directory or bucket");
@@ -149,11 +171,15 @@ Task<Result<void>> enrol(AnchorPair pair, Rng& rng, bool same_objects) {
   const bool marked = internal.value.is_marker();
   if (external.intact) {
     ZEF_CO_TRY(check_belongs(external.value, internal.value, id));
-    if (marked && lists_url(*external.value.enrolment, pair.store_url)) co_return Result<void>{};
     ExternalAnchor joined(pair.store, pair.anchor);
     ZEF_CO_TRY(co_await check_nothing_stale(pair.executor, joined));
-    if (!same_objects && (marked || internal.intact || !lists_url(*external.value.enrolment, pair.store_url)))
+    if (marked && lists_url(*external.value.enrolment, pair.store_url)) co_return Result<void>{};
+    if (!confirmed.same_objects && (marked || internal.intact || !lists_url(*external.value.enrolment, pair.store_url)))
       ZEF_CO_TRY(co_await check_stopped(pair.executor, pair.store));
+  } else if (marked && !confirmed.anchor_lost) {
+    co_return refuse_anchor(
+        "this store has an external anchor already, but not at this URL: check the URL. Only if that anchor is lost, "
+        "the validator is stopped and the store was not restored, add --confirm-anchor-lost");
   } else {
     external.value.enrolment = {.id = random_id<decltype(Enrolment::id)>(rng), .store = id, .store_urls = {}};
   }
@@ -169,9 +195,11 @@ Task<Result<void>> enrol(AnchorPair pair, Rng& rng, bool same_objects) {
   Enrolment& enrolment = *external.value.enrolment;
   internal.value = {.enrolment = Enrolment{enrolment.id, id, {}}, .shards = {}};
   if (!lists_url(enrolment, pair.store_url)) enrolment.store_urls.push_back(pair.store_url);
-  // The marker comes first: it stops the use of any other anchor, and a repeated call finds this one still empty.
-  if (!marked || !external.intact) ZEF_CO_TRY(co_await write_unless_changed(pair.store, rng, std::move(internal)));
-  co_return co_await write_unless_changed(pair.anchor, rng, std::move(external));
+  // In each case, the order lets a repeated call finish an interrupted one.
+  if (marked && !external.intact) ZEF_CO_TRY(co_await write_unless_changed(pair.store, rng, internal));
+  ZEF_CO_TRY(co_await write_unless_changed(pair.anchor, rng, std::move(external)));
+  if (!marked) ZEF_CO_TRY(co_await write_unless_changed(pair.store, rng, internal));
+  co_return Result<void>{};
 }
 
 }  // namespace zef::ledger

@@ -45,9 +45,15 @@ struct AnchorPair {
 // Checks that the store is enrolled in this anchor under this URL (A6). Errors: refused, and those of the stores.
 Task<Result<void>> check_enrolment(AnchorPair pair);
 
-// Enrols the store of a stopped validator and upgrades it, or adds the store's URL to an intact anchor. With
-// `same_objects` the operator declares that URL another path to the same objects, and the validator may be running.
-// Idempotent. Errors: refused, and those of the stores.
-Task<Result<void>> enrol(AnchorPair pair, Rng& rng, bool same_objects = false);
+// What only the operator can know.
+struct Confirmed {
+  bool same_objects =
+      false;                 // the store's URL is another path to the enrolled objects, so the validator may be running
+  bool anchor_lost = false;  // the store's external anchor is lost, and the store is current
+};
+
+// Enrols the store of a stopped validator and upgrades it, or adds the store's URL to an intact anchor. Idempotent.
+// Errors: refused, and those of the stores.
+Task<Result<void>> enrol(AnchorPair pair, Rng& rng, Confirmed confirmed = {});
 
 }  // namespace zef::ledger

@@ -48,8 +48,7 @@ Staleness compare_with_anchor(const Survey& survey, const Owners& owners, const 
 }
 
 Task<Result<Staleness>> find_stale(Executor& executor, store::ObjectStore& store, std::string name) {
-  ZEF_CO_TRY_ASSIGN(const auto& read, co_await both(&executor, patiently(&executor, [&] { return read_owners(store); }),
-                                                    survey_map(executor, store)));
+  ZEF_CO_TRY_ASSIGN(const auto& read, co_await both(&executor, read_owners(store), survey_map(executor, store)));
   const auto& [owners, survey] = read;
   const auto find = [&](std::size_t i) {
     return patiently(&executor, [&, i] { return find_lost_slot(store, survey.owners[i]); });

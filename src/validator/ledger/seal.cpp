@@ -136,6 +136,15 @@ Task<Result<LogState>> read_log_state(Sealer sealer, WorkerId victim) {
                      std::move(watermark), !head};
 }
 
+// False: the head has changed.
+Task<Result<bool>> mark_head(Sealer sealer, LogState& log, decltype(WorkerHead::state) state) {
+  log.head.state = state;
+  log.head.nonce = random_id<decltype(log.head.nonce)>(sealer.rng);
+  ZEF_CO_TRY_ASSIGN(log.tag, co_await write_version(sealer.store, head_key(log.head.worker),
+                                                    store::content(encode_head(log.head)), log.tag));
+  co_return log.tag.has_value();
+}
+
 // Writes the SEAL and closes the watermark. Nothing: the watermark has changed, and may now lie beyond that SEAL.
 Task<Result<std::optional<Slot>>> close_log(Sealer sealer, const LogState& log, Slot known) {
   const WorkerId victim = log.head.worker;
@@ -156,25 +165,20 @@ Task<Result<std::optional<Slot>>> close_log(Sealer sealer, const LogState& log, 
 Task<Result<Slot>> seal_worker(Sealer sealer, WorkerId victim, Slot known) {
   for (Patience patience(sealer.executor);;) {
     ZEF_CO_TRY_ASSIGN(auto& log, co_await patiently(sealer.executor, [&] { return read_log_state(sealer, victim); }));
-    WorkerHead& head = log.head;
-    if (const auto* sealed = std::get_if<Sealed>(&head.state)) co_return sealed->at;
+    if (const auto* sealed = std::get_if<Sealed>(&log.head.state)) co_return sealed->at;
     if (mutant("rescue_without_seal") && sealer.executor != nullptr)
-      co_return co_await skip_segments(*sealer.executor, sealer.store, victim, head.trim);
-    if (log.damaged) {
-      log::warning("ledger", "{} is damaged or missing, and is being replaced", head_key(victim));
-    } else if (std::holds_alternative<Active>(head.state)) {
-      head.state = Sealing{};
-    } else {
+      co_return co_await skip_segments(*sealer.executor, sealer.store, victim, log.head.trim);
+    if (log.damaged) log::warning("ledger", "{} is damaged or missing, and is being replaced", head_key(victim));
+    Result<bool> marked = true;
+    if (log.damaged || std::holds_alternative<Active>(log.head.state))
+      marked = co_await mark_head(sealer, log, Sealing{});
+    if (marked.value_or(false)) {
       ZEF_CO_TRY_ASSIGN(const auto slot, co_await close_log(sealer, log, known));
       if (!slot) continue;
-      head.state = Sealed{*slot};
+      marked = co_await mark_head(sealer, log, Sealed{*slot});
+      if (marked.value_or(false)) co_return *slot;
     }
-    head.nonce = random_id<decltype(head.nonce)>(sealer.rng);
-    const auto written =
-        co_await write_object(sealer.store, head_key(victim), store::content(encode_head(head)), log.tag);
-    if (const auto* sealed = std::get_if<Sealed>(&head.state); sealed != nullptr && written.value_or(false))
-      co_return sealed->at;
-    if (!written) ZEF_CO_TRY(co_await patience.retry(written.error()));  // the next read shows its outcome
+    if (!marked) ZEF_CO_TRY(co_await patience.retry(marked.error()));  // the next read shows its outcome
   }
 }
 

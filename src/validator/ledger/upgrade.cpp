@@ -22,10 +22,10 @@ Task<Result<void>> check_owners_read_anchors(Executor& executor, store::ObjectSt
   co_return Result<void>{};
 }
 
-Task<Result<std::monostate>> upgrade_group(store::ObjectStore& store, Rng& rng, std::size_t group) {
+Task<Result<ShardGroup>> upgrade_group(store::ObjectStore& store, Rng& rng, std::size_t group) {
   for (;;) {
     ZEF_CO_TRY_ASSIGN(auto& got, co_await read_group(store, group));
-    if (std::exchange(got.value.version, anchored_map_version) == anchored_map_version) co_return std::monostate{};
+    if (std::exchange(got.value.version, anchored_map_version) == anchored_map_version) co_return std::move(got.value);
     ZEF_CO_TRY(co_await replace_group(store, rng, got.value, std::move(got.tag)));
   }
 }
@@ -40,8 +40,16 @@ Task<Result<void>> upgrade_store(Executor& executor, store::ObjectStore& store, 
   if (!owners.tag) ZEF_CO_TRY(co_await write_owners(store, rng, owners));
   ZEF_CO_TRY(co_await copy_ballot(store, store));
   ZEF_CO_TRY(co_await raise_format(store, StoreFormat::anchored));
-  ZEF_CO_TRY(co_await gather<std::monostate>(executor, group_count, group_count,
-                                             [&](std::size_t group) { return upgrade_group(store, rng, group); }));
+  ZEF_CO_TRY_ASSIGN(auto& groups,
+                    co_await gather<ShardGroup>(executor, group_count, group_count,
+                                                [&](std::size_t group) { return upgrade_group(store, rng, group); }));
+  if (owners.value.enrolment) co_return Result<void>{};
+  // A validator that is stopped or at rest is protected from now on, not from its next start.
+  std::vector<OwnedShard> entries;
+  for (ShardGroup& group : groups)
+    for (std::size_t i = 0; i < group_size; ++i)
+      entries.push_back({shard_in(group.group, i), std::move(group.entries[i])});
+  ZEF_CO_TRY(co_await anchor_owners(executor, store, rng, owners, entries));
   co_return Result<void>{};
 }
 

@@ -8,8 +8,8 @@
 
 namespace zef::ledger {
 
-// Creates the anchor, raises the format and rewrites the groups of the map. Running workers anchor their shards when
-// they next read the map. Idempotent. Errors: refused (a worker of an earlier release runs), and those of the store.
+// Creates the anchor, raises the format, rewrites the map and anchors its owners. Running workers start their watermarks
+// when they next read the map. Idempotent. Errors: refused (a worker of an earlier release runs), and those of the store.
 Task<Result<void>> upgrade_store(Executor& executor, store::ObjectStore& store, Rng& rng);
 
 // Gives a running worker's head the version that obliges a sealer to close its watermark. Errors: fenced, and those of

@@ -5,6 +5,7 @@
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
 #include "ledger/ballot_store.h"
+#include "ledger/external_anchor.h"
 #include "ledger/objects.h"
 #include "ledger/upgrade.h"
 #include "protocol/testing/fixture.h"
@@ -49,6 +50,21 @@ TEST_F(EpochVoting, the_anchor_remembers_a_ballot_that_the_store_loses) {
     EXPECT_FALSE(approve(net.next_epoch({1}).what.next).has_value());
     EXPECT_TRUE(approve(next).has_value());
   }
+}
+
+TEST_F(EpochVoting, an_enrolment_keeps_the_ballot_of_the_internal_anchor) {
+  ASSERT_TRUE(executor.run_until(upgrade_store(executor, *store, rng)));
+  EXPECT_FALSE(executor.run_until(read_object<protocol::Ballot>(*store, ballot_key())))
+      << "as earlier releases read it";
+  const protocol::NewEpoch next = net.next_epoch({0}).what.next;
+  ASSERT_TRUE(approve(next).has_value());
+  ASSERT_TRUE(executor.run_until(store->del(ballot_key())));
+  auto anchor = store::make_memory_store(executor);
+  ASSERT_TRUE(executor.run_until(enrol({executor, *store, *anchor, "s3://store"}, rng)));
+  ASSERT_TRUE(executor.run_until(store->del(ballot_key())));
+  store = std::make_unique<ExternalAnchor>(std::move(store), std::move(anchor));
+  EXPECT_FALSE(approve(net.next_epoch({1}).what.next).has_value());
+  EXPECT_TRUE(approve(next).has_value());
 }
 
 TEST_F(EpochVoting, refuses_a_key_without_a_vote_and_the_store_of_another_validator) {

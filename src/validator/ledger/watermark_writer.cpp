@@ -66,6 +66,7 @@ Task<Result<void>> WatermarkWriter::update() {
       ZEF_CO_TRY_ASSIGN(auto& found, co_await read_watermark(parts_.store, parts_.self));
       if (found.value.closed && !mutant("closed_watermark_ignored"))
         co_return fail(ErrorKind::fenced, "another process has closed this worker's watermark");
+      if (found.value.slots < slots_) parts_.on_lost();
       tag_ = std::move(found.tag);
       slots_ = std::min(slots, found.value.slots);
     }

@@ -23,6 +23,7 @@ class WatermarkWriter {
     const WorkerLog& log;
     std::function<void()> on_progress;  // releasable() may have grown
     std::function<void(Error)> on_fenced;
+    std::function<void()> on_lost;  // the anchor has lost what it confirmed
   };
   WatermarkWriter(Parts parts, Options options);
 

@@ -7,7 +7,8 @@ namespace zef::worker {
 
 Anchoring::Anchoring(Parts parts, ledger::WatermarkWriter::Options options, bool anchored)
     : parts_(std::move(parts)),
-      watermark_({parts_.executor, parts_.store, parts_.self, parts_.log, parts_.on_progress, parts_.on_fenced},
+      watermark_({parts_.executor, parts_.store, parts_.self, parts_.log, parts_.on_progress, parts_.on_fenced,
+                  parts_.on_lost},
                  options) {
   if (anchored) start();
 }

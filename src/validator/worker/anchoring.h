@@ -19,6 +19,7 @@ class Anchoring {
     ledger::WorkerLog& log;
     std::function<void()> on_progress;
     std::function<void(Error)> on_fenced;
+    std::function<void()> on_lost;
   };
   // `anchored`: the worker's head has the version of format 5 already.
   Anchoring(Parts parts, ledger::WatermarkWriter::Options options, bool anchored);

@@ -202,6 +202,7 @@ TEST_F(Anchor, a_closed_watermark_fences_a_zombie_whose_seal_was_rolled_back) {
 }
 
 TEST_F(Anchor, a_lost_external_anchor_stops_every_start_until_the_store_is_enrolled_again) {
+  const Backup old = back_up();
   validator.start_all();
   ASSERT_TRUE(votes(5));
   crash_all();
@@ -209,7 +210,12 @@ TEST_F(Anchor, a_lost_external_anchor_stops_every_start_until_the_store_is_enrol
   EXPECT_FALSE(run(ledger::check_enrolment(pair())));
   EXPECT_FALSE(validator.try_start(home));
   crash_all();
-  ASSERT_TRUE(run(ledger::enrol(pair(), rng)));
+  EXPECT_FALSE(run(ledger::enrol(pair(), rng))) << "the URL may be mistyped";
+  const Backup right = back_up();
+  restore(old);
+  EXPECT_FALSE(run(ledger::enrol(pair(), rng, {.anchor_lost = true}))) << "the watermarks are left";
+  restore(right);
+  ASSERT_TRUE(run(ledger::enrol(pair(), rng, {.anchor_lost = true})));
   EXPECT_TRUE(run(ledger::check_enrolment(pair())));
   validator.start_all();
   expect_vote_remembered();
@@ -227,7 +233,7 @@ TEST_F(Anchor, another_url_is_added_only_for_a_current_store_of_a_stopped_valida
   validator.start(home);
   EXPECT_FALSE(run(ledger::check_enrolment(pair("s3://replica"))));
   EXPECT_FALSE(run(ledger::enrol(pair("s3://replica"), rng)));
-  EXPECT_TRUE(run(ledger::enrol(pair("s3://alias"), rng, /*same_objects=*/true)));
+  EXPECT_TRUE(run(ledger::enrol(pair("s3://alias"), rng, {.same_objects = true})));
   stop(home);
   const Backup current = back_up();
   restore(lagging);

@@ -128,6 +128,11 @@ Task<Result<Moves::Arriving>> Moves::load_and_replay(const std::vector<ledger::O
   ZEF_CO_TRY_ASSIGN(const auto count,
                     co_await ledger::replay_lineage(parts_.executor, parts_.store, shards, deliver, {&blocked}));
   replayed_ += count;
+  for (auto& [shard, why] : blocked)
+    if (why.message.contains("unknown epoch"))
+      why.message =
+          fmt::format("{}: missing, although shard {} depends on it. Run 'zef epoch announce', or restore this object",
+                      ledger::epoch_key(Epoch(parts_.network.newest().epoch.value() + 1)), shard.value());
   co_return std::move(arriving);
 }
 

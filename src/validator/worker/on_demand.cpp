@@ -97,7 +97,7 @@ Task<Result<void>> OnDemand::check_store() {
   if (lost.value_or(false)) last_faults_.push_back({cause::lost_votes, lost_votes_detail});
   const auto id = co_await ledger::read_store_id(world_.store);
   Result<void> anchored;
-  if (options_.check_anchor) anchored = co_await options_.check_anchor();
+  if (options_.worker.check_anchor) anchored = co_await options_.worker.check_anchor();
   co_await done.wait();  // it deletes its object
   ZEF_CO_TRY(seat);
   ZEF_CO_TRY(identity);

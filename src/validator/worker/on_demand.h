@@ -26,8 +26,7 @@ class OnDemand {
     WorkerOptions worker;
     // Without a visit, before the rest; zero: never. Timers of instances (L5) run for up to 60 s and restart at each wake.
     Duration idle_time = std::chrono::seconds(120);
-    std::function<Task<Result<void>>()> admit;         // whether this is the right store; reads only; may be empty
-    std::function<Task<Result<void>>()> check_anchor;  // runs beside the probe, before any other write; may be empty
+    std::function<Task<Result<void>>()> admit;  // whether this is the right store; reads only; may be empty
     // After a failed wake or a lost life, visits are refused for half of this time to all of it. It doubles with each
     // further one.
     Duration back_off_first = std::chrono::seconds(10);

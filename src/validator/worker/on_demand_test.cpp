@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "audit/testing/local_audit.h"
+#include "ledger/upgrade.h"
 #include "store/faulty_store.h"
 #include "store/metered_store.h"
 #include "worker/testing/test_validator.h"
@@ -243,6 +244,29 @@ TEST_F(OnDemandTest, a_cold_start_votes_within_20_round_trips_and_a_whole_life_w
   RecordProperty("puts", static_cast<int>(instance->store.metrics().put.requests));
   EXPECT_LT(instance->store.metrics().put.requests, 100U);
   EXPECT_FALSE(executor.run_until(instance->life.enter()));
+}
+
+TEST_F(OnDemandTest, an_anchor_adds_one_round_trip_to_a_cold_start_and_no_request_at_rest) {
+  const auto store = store::make_memory_store(executor, validator.bucket());
+  zef::testing::SeededRng random(1);
+  std::vector<Duration> took;
+  for (const bool anchored : {false, true}) {
+    if (anchored) ASSERT_TRUE(executor.run_until(ledger::upgrade_store(executor, *store, random)));
+    short_life();
+    const MonotonicTime began = executor.now();
+    const auto instance = launch();
+    ASSERT_TRUE(ask(*instance, SubmitOrder{net.order(alice.peek(pay(net.uid(5), 10)), alice.key())}));
+    took.push_back(executor.now() - began);
+    RecordProperty(anchored ? "round_trips_anchored" : "round_trips", static_cast<int>(took.back() / round_trip));
+    executor.run_while_not([&] { return instance->life.state() == OnDemand::State::resting; });
+    const auto requests = [&] {
+      return instance->store.metrics().put.requests + instance->store.metrics().get.requests;
+    };
+    const std::uint64_t before = requests();
+    executor.advance(std::chrono::hours(3));
+    EXPECT_EQ(requests(), before);
+  }
+  EXPECT_LE(took[1] - took[0], round_trip);
 }
 
 TEST_F(OnDemandTest, an_instance_with_another_validators_key_fails_at_its_start_and_seals_nobody) {

@@ -78,6 +78,8 @@ Task<> Scrubber::run() {
     if (!done) {
       if (!store::is_store_outage(done.error()))
         log::warning("worker", "the scrub stopped early: {}", done.error().message);
+      if (done.error().kind == ErrorKind::io && done.error().message.starts_with(ledger::owners_key) && full)
+        unrepaired_ = done.error().message;  // no failover can succeed
       wanted_groups_ |= groups;
       if (full) next_scrub_ = now;
       wanted_.reset();  // the failure itself may have asked for another pass

@@ -117,6 +117,24 @@ TEST_F(Repair, the_collector_keeps_what_the_right_version_of_a_stale_group_needs
 
 struct StoreUpgrade : testing::TwoWorkers {};
 
+TEST_F(StoreUpgrade, a_group_from_before_it_stays_blocked_through_restarts_and_another_upgrade) {
+  auto& executor = validator.executor();
+  zef::testing::SeededRng rng(1);
+  const auto store = store::make_memory_store(executor, validator.bucket());
+  const std::string key = ledger::group_key(0);
+  const Bytes old = validator.bucket()->get(key, std::nullopt).value()->bytes;
+  ASSERT_TRUE(executor.run_until(validator.start("w0").drain()));
+  validator.crash("w0");
+  ASSERT_TRUE(executor.run_until(ledger::upgrade_store(executor, *store, rng)));
+  validator.bucket()->damage(key, old);
+  for (int i = 0; i < 3; ++i)  // starts that write no slot
+    ASSERT_TRUE(executor.run_until(
+        ledger::begin_worker(executor, *store, rng, {ledger::random_id<ledger::WorkerId>(rng), "w0"})));
+  EXPECT_EQ(validator.start("w0").blocked().size(), ledger::group_size);
+  ASSERT_TRUE(executor.run_until(ledger::upgrade_store(executor, *store, rng)));
+  EXPECT_EQ(validator.start("w0").blocked().size(), ledger::group_size);
+}
+
 TEST_F(StoreUpgrade, running_workers_anchor_their_shards_and_rebuild_a_lost_anchor) {
   auto& executor = validator.executor();
   zef::testing::SeededRng rng(1);

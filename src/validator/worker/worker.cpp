@@ -119,9 +119,13 @@ Task<Result<void>> Worker::start() {
   if (mutant("reused_worker_id")) self_.id.bytes.fill(static_cast<std::uint8_t>(options_.name.back()));
   ZEF_CO_TRY_ASSIGN(auto& owned, co_await take_over(index));
   log_ = std::make_unique<ledger::WorkerLog>(log_executor_, world_.store, self_.id, options_.log);
-  anchoring_ = std::make_unique<Anchoring>(
-      Anchoring::Parts{world_.executor, world_.store, world_.rng, self_.id, *log_, [this] { release(); }, stopper()},
-      options_.watermark, books_.format() >= ledger::StoreFormat::anchored);
+  const auto on_lost = [this] {
+    log::warning("worker", "{} was lost or stale, and is being written again", ledger::watermark_key(self_.id));
+    if (scrubber_) scrubber_->scrub_soon();
+  };
+  anchoring_ = std::make_unique<Anchoring>(Anchoring::Parts{world_.executor, world_.store, world_.rng, self_.id, *log_,
+                                                            [this] { release(); }, stopper(), on_lost},
+                                           options_.watermark, books_.format() >= ledger::StoreFormat::anchored);
   const auto check_group = [this](std::size_t group) {
     if (scrubber_ && anchoring_->watermark().started()) scrubber_->check_group_soon(group);
   };

@@ -71,8 +71,9 @@ struct WorkerOptions {
   // Of a single worker: what the store must still hold, as its process remembers it.
   std::optional<ledger::StoreId> store_id;
   std::optional<ledger::Footprint> predecessor;
-  std::function<void()> on_taken;  // the map names this worker, which has yet to load its shards
-  StageClock::Clocks clocks;       // to count where processor time goes; none: it is not counted
+  std::function<Task<Result<void>>()> check_anchor;  // of a single worker, before its first write; may be empty
+  std::function<void()> on_taken;                    // the map names this worker, which has yet to load its shards
+  StageClock::Clocks clocks;                         // to count where processor time goes; none: it is not counted
   // Where a signature costs more than that of a key in this process: no more than one is asked for in this time.
   Duration signing_period = Duration::zero();
   bool newcomer = false;  // its key is to have a seat in the next epoch: until then it executes, and does not vote

@@ -37,9 +37,10 @@ Task<Result<void>> Worker::check_taken(std::span<const ledger::OwnedShard> taken
 }
 
 Task<Result<ledger::Survey>> Worker::survey_remembered_store() {
-  std::optional<Result<void>> checked;
+  std::optional<Result<void>> checked, anchored;
   std::optional<Result<ledger::Survey>> survey;
-  co_await in_parallel(world_.executor, 2, 2, [&](std::size_t i) {
+  co_await in_parallel(world_.executor, options_.check_anchor ? 3 : 2, 3, [&](std::size_t i) {
+    if (i == 2) return ledger::await_into(options_.check_anchor(), anchored);
     return i == 0 ? ledger::await_into(check_remembered(), checked)
                   : ledger::await_into(ledger::survey_map(world_.executor, world_.store), survey);
   });
@@ -53,6 +54,7 @@ Task<Result<ledger::Survey>> Worker::survey_remembered_store() {
     for (const auto& [shard, why] : (*survey)->unreadable)
       if (options_.predecessor->epochs.contains(shard)) checked.emplace(std::unexpect, why);
   ZEF_CO_TRY(co_await unless_anchored(*checked));
+  if (anchored) ZEF_CO_TRY(*anchored);
   co_return std::move(*survey);
 }
 

@@ -147,13 +147,13 @@ Result<void> run_upgrade(const UpgradeFlags& flags) {
 
 struct EnrolFlags : UpgradeFlags {
   std::string url;
-  bool same_objects = false;
+  ledger::Confirmed confirmed;
 };
 
 Result<void> run_enrol(const EnrolFlags& flags) {
   StoreAccess access;
   ZEF_TRY(flags.open(access));
-  ZEF_TRY(enrol_store(flags.store.url, flags.url, flags.same_objects));
+  ZEF_TRY(enrol_store(flags.store.url, flags.url, flags.confirmed));
   print_out("the store is enrolled: pass the anchor's URL as --anchor or ZEF_ANCHOR, and never back the anchor up\n");
   return {};
 }
@@ -233,9 +233,12 @@ void add_store_commands(Program& program) {
       .add_option("url", enrol.url,
                   "URL of the anchor: a directory, or a bucket under another account, that is never backed up")
       ->required();
-  enrolling.add_flag("--confirm-same-objects", enrol.same_objects,
+  enrolling.add_flag("--confirm-same-objects", enrol.confirmed.same_objects,
                      "Add --store to an enrolment while the validator runs. It must be another path to the same "
                      "objects, not a replica");
+  enrolling.add_flag(
+      "--confirm-anchor-lost", enrol.confirmed.anchor_lost,
+      "Replace the external anchor of an enrolled store. The store must be current, and the validator stopped");
   enrol.add_to(enrolling);
 
   auto [publishing, publish] = add_command(

@@ -9,6 +9,7 @@
 #include "cli/admin/store_access.h"
 #include "cli/admin/validator_directory.h"
 #include "cli/commands.h"
+#include "daemon/store_location.h"
 #include "daemon/store_setup.h"
 #include "daemon/validator_key.h"
 #include "files/files.h"
@@ -135,7 +136,7 @@ Result<void> check_store_for(const InitPlan& plan, const ValidatorInitFlags& fla
 Result<void> check_anchor_for(const InitPlan& plan, const ValidatorInitFlags& flags,
                               const ValidatorDirectory& directory) {
   if (plan.anchor.empty()) return {};
-  ZEF_TRY(check_anchor_is_apart(plan.anchor, plan.store.url));
+  ZEF_TRY(daemon::check_anchor_is_apart(plan.anchor, plan.store.url));
   StoreAccess access;
   ZEF_TRY(access.reach(plan.store.url));
   ZEF_TRY_ASSIGN(const bool initialised, access.run(ledger::is_initialised(access.store())));

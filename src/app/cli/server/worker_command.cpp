@@ -235,7 +235,8 @@ Result<ExitCode> run_named_worker(const WorkerFlags& flags, const std::string& c
   ZEF_TRY(process.open_metrics(flags.metrics, "worker", flags.tuning.options.name, /*needs_store=*/true));
   // Before the key is opened: a signer waits for the store too.
   ZEF_TRY(run_flow(process.loop, flags.guard.admit(process.loop, *process.store)));
-  ZEF_TRY(run_flow(process.loop, admit_anchored(process.loop, *process.store, flags.tuning.options.name)));
+  ZEF_TRY(run_flow(process.loop, admit_anchored(process.loop, *process.store, flags.tuning.options.name,
+                                                flags.guard.wait_for_store)));
 
   worker::WorkerOptions options =
       flags.tuning.options_for(process, flags.store, /*key_is_local=*/flags.signer.empty() && flags.key.is_file());

@@ -88,7 +88,9 @@ Result<SingleValidator::Options> single_options(const SingleFlags& flags, Proces
   options.life.worker.raise_format = flags.raise_format;
   options.life.idle_time = std::chrono::seconds(flags.rest_after_s);
   options.life.admit = [&flags, &process] { return flags.guard.admit(process.loop, *process.store); };
-  options.life.check_anchor = [&process] { return admit_anchored(process.loop, *process.store); };
+  options.life.worker.check_anchor = [&flags, &process] {
+    return admit_anchored(process.loop, *process.store, "", flags.guard.wait_for_store);
+  };
   if (flags.listen != "off") {
     ZEF_TRY_ASSIGN(options.balancer.address, listen_address("--listen", flags.listen));
   }

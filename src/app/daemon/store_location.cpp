@@ -1,0 +1,51 @@
+#include "daemon/store_location.h"
+
+#include <filesystem>
+
+#include "store/open_store.h"
+#include "terminal/command.h"
+
+namespace zef::daemon {
+namespace {
+
+struct Location {
+  std::string path;      // ends with '/'
+  std::string settings;  // may select another endpoint or account
+  friend bool operator==(const Location&, const Location&) = default;
+};
+
+Location location_of(const std::string& url) {
+  const std::size_t query = std::min(url.find('?'), url.size());
+  Location location{url.substr(0, query), url.substr(query)};
+  if (const auto directory = store::directory_of_store(url)) {
+    std::error_code error;
+    const auto real = std::filesystem::weakly_canonical(*directory, error);
+    if (!error) location = {"file://" + real.string(), ""};
+  }
+  if (!location.path.ends_with('/')) location.path += '/';
+  return location;
+}
+
+}  // namespace
+
+std::string canonical_url(const std::string& url) {
+  const Location location = location_of(url);
+  return location.path + location.settings;
+}
+
+bool is_same_store(const std::string& one, const std::string& other) { return location_of(one) == location_of(other); }
+
+bool stores_overlap(const std::string& one, const std::string& other) {
+  if (one.empty() || other.empty()) return false;
+  const Location first = location_of(one), second = location_of(other);
+  return first.settings == second.settings &&
+         (first.path.starts_with(second.path) || second.path.starts_with(first.path));
+}
+
+Result<void> check_anchor_is_apart(const std::string& anchor, const std::string& store) {
+  if (!stores_overlap(anchor, store)) return {};
+  return terminal::invalid_usage(
+      "--anchor overlaps the store, so a backup would roll back both: name another bucket or disk");
+}
+
+}  // namespace zef::daemon

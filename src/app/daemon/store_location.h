@@ -1,0 +1,18 @@
+// Compares store URLs by the place that they name. Resolves symbolic links; any thread.
+#pragma once
+
+#include <string>
+
+#include "base/result.h"
+
+namespace zef::daemon {
+
+// One spelling for each place.
+[[nodiscard]] std::string canonical_url(const std::string& url);
+[[nodiscard]] bool is_same_store(const std::string& one, const std::string& other);
+// Whether either location contains the other. An empty URL overlaps nothing.
+[[nodiscard]] bool stores_overlap(const std::string& one, const std::string& other);
+// Errors: invalid_input (a backup of the store would include the anchor).
+[[nodiscard]] Result<void> check_anchor_is_apart(const std::string& anchor, const std::string& store);
+
+}  // namespace zef::daemon
