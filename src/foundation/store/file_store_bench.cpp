@@ -63,7 +63,20 @@ void put_if_match(benchmark::State& state) {
     tag = std::get<Updated>(*outcome).tag;
   }
 }
-BENCHMARK(put_if_match)->UseRealTime()->Unit(benchmark::kMicrosecond);
+BENCHMARK(put_if_match)->MeasureProcessCPUTime()->UseRealTime()->Unit(benchmark::kMicrosecond);
+
+// Argument: whether the objects are in packs.
+void del(benchmark::State& state) {
+  Setup setup(false);  // deletions are never synced
+  const Content bytes = content(Bytes(1024, 7));
+  const auto key = [](std::int64_t slot) { return fmt::format("log/{:016x}", slot); };
+  const auto put = state.range(0) != 0 ? &ObjectStore::append : &ObjectStore::put_if_absent;
+  for (std::int64_t slot = 0; slot < state.max_iterations; ++slot)
+    ZEF_CHECK(setup.executor.run_until((*setup.store.*put)(key(slot), bytes)).has_value());
+  std::int64_t slot = 0;
+  for (auto _ : state) ZEF_CHECK(setup.executor.run_until(setup.store->del(key(slot++))).has_value());
+}
+BENCHMARK(del)->Arg(0)->Arg(1)->Iterations(2048)->MeasureProcessCPUTime()->UseRealTime()->Unit(benchmark::kMicrosecond);
 
 void get(benchmark::State& state) {
   Setup setup(true);
