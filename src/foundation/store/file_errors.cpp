@@ -40,6 +40,15 @@ StoreError no_hard_links(std::string_view path) {
                                               path)};
 }
 
+StoreError contended(std::string_view path) {
+  return {StoreErrorKind::unavailable, fmt::format("other processes keep changing {}", path)};
+}
+
+StoreError as_disk_failure(StoreError error) {
+  if (error.kind == StoreErrorKind::ambiguous) error.kind = StoreErrorKind::denied;
+  return error;
+}
+
 StoreResult<std::size_t> read_at(const files::Descriptor& file, std::string_view path, std::uint64_t offset,
                                  std::span<std::uint8_t> out) {
   std::size_t done = 0;

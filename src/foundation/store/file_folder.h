@@ -2,24 +2,25 @@
 //
 // An object is a plain file, so that any tool can read it, unless append() put it into a pack (file_folder_packs.cpp).
 // Where it lies is told in file_layout.h. A key cannot also be the folder of another key. Names that no key can have
-// are ours: ~tmp, ~new or ~work for files being written, ~lock for 64 lock files, groups and packs.
+// are ours: ~tmp, ~new or ~work for files being written, ~lock for locks, groups and packs.
 //
 // Several processes may use one folder at the same time (one machine; not NFS). Why that is safe:
 //   - a file is complete and on disk before it gets its name, and is never written again; readers see whole objects;
 //   - link() creates a name only if it is free: put_if_absent;
-//   - put_if_match and del hold the flock of the key's lock file from the comparison to the rename or unlink, and
-//     whoever else could put a name there needs the name to be free;
+//   - put_if_match and del hold the key's stage (file_stage.h) from the comparison to the rename, and any other writer
+//     needs the name to be free. A frozen process loses its stage after a short wait;
 //   - a group goes with its last object. Who puts a name into it does so through the open folder whose own name is on
 //     disk, not by its path: if that folder was removed this fails, and begins again;
 //   - a tag is the SHA-256 of the contents. Values that are compared and set carry a nonce, so a tag never comes back.
-// Durability. A new name is on disk once its folder was fsynced. Until then the file is writable by its owner; then it
-// is made read-only ("settled"). Whoever answers Exists or returns an object that is not settled yet settles it first,
-// so nobody acts on something that a power cut could take back. A deletion is not synced: a power cut may undo it. A
-// kill -9 leaves at worst an unfinished file, which open() removes when it is old, an empty group, and an unsettled
-// object, which the next reader settles.
+// Durability. A call that reports an object first makes sure that the object is on disk ("settled",
+// file_folder_syncs.cpp); only list() does not. A deletion is not synced: a power cut may undo it. A kill -9 leaves at
+// worst an unfinished file, which open() removes when it is old, a staged file, which the stage's next holder removes,
+// an empty group, and an unsettled object, which the next reader settles.
 //
 // Thread rule: any thread, but only one at a time in append(). Every call may block on the disk.
 #pragma once
+
+#include <sys/stat.h>
 
 #include <array>
 #include <chrono>
@@ -45,10 +46,13 @@
 
 namespace zef::store {
 
+class FileStage;
+
 struct FolderOptions {
   bool fsync = true;                                       // false: tests and throw-away networks
   std::chrono::seconds temp_age_max{3600};                 // older unfinished files are removed by open()
-  std::chrono::milliseconds lock_wait_max{10'000};         // then `unavailable`: another process holds the lock file
+  std::chrono::milliseconds lock_wait_max{10'000};         // then `unavailable`: an earlier release holds the lock file
+  std::chrono::milliseconds rival_wait{200};               // then a process that is in the way counts as frozen
   std::uint64_t object_size_max = store::object_size_max;  // a larger file in the folder is `corrupt`
 };
 
@@ -88,10 +92,7 @@ class FileFolder {
   struct Found {
     files::Descriptor file;
     std::string place;  // one of places_of()
-  };
-  struct Version {
-    Tag tag;
-    std::string place;
+    struct stat info;
   };
   struct OpenFolder {
     files::Descriptor fd;
@@ -107,29 +108,53 @@ class FileFolder {
   Result<void> prepare();
   void remove_old_temps();
   [[nodiscard]] StoreError failed(int error, std::string_view doing, std::string_view name) const;
-  // A folder that exists, and will after a power cut. Names are put into it by this descriptor only.
-  StoreResult<SharedFolder> open_for_names(const std::string& folder);
-  StoreResult<std::monostate> sync(const files::Descriptor& folder, std::string_view name) const;
-  StoreResult<Temp> write_temp(ByteView bytes);
+  StoreResult<Temp> write_temp(ByteView bytes, unsigned extra_mode = 0);
   // Gives the file its name in the folder that is returned; nothing if the name is taken, or if a pack holds the
   // key `unless_packed`.
-  StoreResult<std::optional<SharedFolder>> link_temp(const Temp& temp, const std::string& place,
-                                                     const std::string& unless_packed = "");
+  StoreResult<std::optional<files::Descriptor>> link_temp(const Temp& temp, const std::string& place,
+                                                          const std::string& unless_packed = "");
   // Whether a file or directory has this key.
   StoreResult<bool> is_taken(const std::string& key) const;
   // The answer to who finds its key taken.
   StoreResult<PutIfAbsent> settle_taken(const std::string& key);
-  // The open file of an object, settled if asked for, or nothing.
-  StoreResult<std::optional<Found>> find(const std::string& key, bool settle);
+  // The open file of an object, settled or not, or nothing.
+  StoreResult<std::optional<Found>> find(const std::string& key);
   StoreResult<Bytes> read_range(const files::Descriptor& file, const std::string& key, Range range);
   StoreResult<std::uint64_t> size_of(const files::Descriptor& file, const std::string& key);
-  StoreResult<std::optional<Version>> current_version(const std::string& key);
+  StoreResult<Bytes> read_whole(const files::Descriptor& file, const std::string& key);
   StoreResult<Tag> tag_of_file(const files::Descriptor& file, const std::string& key, std::uint64_t size);
-  StoreResult<files::Descriptor> lock_key(const std::string& key);
-  void settle(const files::Descriptor& file) const;
   StoreResult<std::optional<Object>> get_file(const std::string& key, std::optional<Range> range);
   static Tag tag_of(ByteView bytes);
   static Tag tag_of(const crypto::Hash& hash);
+
+  // Below, `tries` counts the earlier tries of the call, and false means that a rival interfered: try again.
+
+  // ---- file_folder_syncs.cpp
+  // For the mode of a new object or directory.
+  [[nodiscard]] unsigned pending_bit() const;
+  StoreResult<std::monostate> sync(const files::Descriptor& folder, std::string_view name) const;
+  // Makes the file's new name in `folder` durable. A failure is `ambiguous`, because the name is there.
+  StoreResult<std::monostate> settle(const files::Descriptor& file, const files::Descriptor& folder,
+                                     const std::string& place) const;
+  StoreResult<bool> settle_found(const std::string& key, const Found& found, int tries);
+  StoreResult<std::optional<Found>> find_settled(const std::string& key);
+  // Opens the last part of `path`, which is created if necessary and has a durable name.
+  StoreResult<files::Descriptor> make_directory(const files::Descriptor& parent, const std::string& path);
+  StoreResult<SharedFolder> open_shared(const std::string& folder);
+  // A folder that exists, and will after a power cut. Names are put into it by this descriptor only.
+  StoreResult<files::Descriptor> open_for_names(const std::string& folder);
+  void forget_open_folders();
+
+  // ---- file_folder_changes.cpp
+  StoreResult<FileStage> acquire_stage(const std::string& key, int tries) const;
+  // False for ENOENT: a rival removed the stage, a file or a directory. Otherwise the error.
+  StoreResult<bool> retry_if_gone(int error, std::string_view doing, std::string_view name) const;
+  // Durably replaces this very file.
+  StoreResult<bool> replace(const std::string& key, const Found& old, ByteView bytes, int tries);
+  StoreResult<std::optional<std::string>> place_of_file(const std::string& key) const;
+  StoreResult<bool> delete_file(FileStage& stage, const std::string& place);
+  // `mark_synced`: the pack in which an earlier try has durably marked the key's record.
+  StoreResult<bool> try_delete(const std::string& key, int tries, std::optional<PackNonce>& mark_synced);
 
   // ---- file_folder_packs.cpp
   // How many of the first objects have consecutive keys of one pack, and no file.
@@ -141,10 +166,10 @@ class FileFolder {
   StoreResult<bool> is_packed(const std::string& key);
   // For a key that had no file. The result is durable and decided.
   StoreResult<std::optional<Object>> get_packed(const std::string& key);
-  // Copies a record into a file, unless the key has one.
+  // Copies a record into a file, unless the key has one or the record was deleted.
   StoreResult<std::monostate> unpack(const std::string& key, ByteView bytes);
+  StoreResult<bool> try_unpack(const std::string& key, ByteView bytes, int tries);
   StoreResult<std::monostate> unpack_to_replace(const std::string& key, const Tag& tag);
-  StoreResult<std::monostate> delete_packed(const std::string& key);
   StoreResult<std::vector<std::uint32_t>> list_pack(const std::string& path);
   // Removes a pack that has no writer, and whose records are all deleted or superseded by files.
   void remove_if_unused(PackReader& pack, const std::string& path);
@@ -159,7 +184,7 @@ class FileFolder {
   std::map<std::string, PackWriter> pack_writers_;  // by path; of append()
 
   std::mutex mutex_;                                            // guards the two below
-  std::unordered_map<std::string, SharedFolder> open_folders_;  // of open_for_names()
+  std::unordered_map<std::string, SharedFolder> open_folders_;  // of open_shared()
   std::map<FileVersion, std::string> range_tags_;               // so that range reads need not hash the file each time
 };
 

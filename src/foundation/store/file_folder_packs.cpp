@@ -1,5 +1,5 @@
-// How a pack (file_pack.h) and the files of other writers share a key. No step waits for a lock, so a paused writer
-// delays the SEAL that fences it by at most 127 ms.
+// How a pack (file_pack.h) and the files of other writers share a key. A paused writer delays the SEAL
+// that fences it only by a short wait.
 //
 //   P1  A file with the key takes precedence over a record.
 //   P2  The pack's writer writes and syncs a record, then commits it only if the directory of the key's group does not
@@ -7,7 +7,8 @@
 //   P3  Any other writer opens the group's directory, then looks into the pack, then links its file into that open
 //       directory (link_temp). If the pack holds the key, the key is taken.
 //   P4  A reader of an undecided record links a copy of it, and the first link decides (get_packed). Syncing the pack
-//       would prove nothing: after a failed sync, Linux keeps the unwritten pages and reports success.
+//       would prove nothing: after a failed sync, Linux keeps the unwritten pages and reports success. The copy
+//       goes through the key's stage, or it could undo a deletion (try_unpack).
 //
 // Each side writes before it reads what the other writes, so at least one sees the other. If the check of P2 finds
 // no directory, every later link goes into a directory made after the record, so its writer has seen the record (P3): no
@@ -25,8 +26,12 @@
 #include <thread>
 
 #include "base/check.h"
+#include "base/mutant.h"
+#include "crypto/sha256.h"
 #include "store/errors.h"
 #include "store/file_folder.h"
+#include "store/file_stage.h"
+#include "store/file_waiting.h"
 #include "store/keys.h"
 
 namespace zef::store {
@@ -61,8 +66,12 @@ std::vector<StoreResult<PutIfAbsent>> FileFolder::append(std::span<const Append>
     const auto hashes = run.empty() ? std::nullopt : append_to_pack(run);
     const std::size_t count = std::max<std::size_t>(run.size(), 1);
     // A pack that fails is not reported: writing the file meets the same error, if it lasts.
-    for (std::size_t i = 0; i < count; ++i)
-      outcomes.push_back(hashes ? Created{tag_of((*hashes)[i])} : put_if_absent(objects[i].key, *objects[i].bytes));
+    for (std::size_t i = 0; i < count; ++i) {
+      auto outcome = hashes ? Created{tag_of((*hashes)[i])} : put_if_absent(objects[i].key, *objects[i].bytes);
+      if (!outcome && outcome.error().kind == StoreErrorKind::unavailable && !run.empty())
+        outcome.error().kind = StoreErrorKind::ambiguous;  // the pack may have an undecided record
+      outcomes.push_back(std::move(outcome));
+    }
     objects = objects.subspan(count);
   }
   return outcomes;
@@ -113,7 +122,7 @@ std::optional<PackWriter> FileFolder::start_pack(const PackPlace& place) {
   files::Descriptor file(::fcntl(temp->file.get(), F_DUPFD_CLOEXEC, 0));
   if (!file.valid() || ::flock(file.get(), LOCK_EX | LOCK_NB) != 0) return std::nullopt;
   const auto directory = link_temp(*temp, place.path);
-  if (!directory || !*directory || !sync((**directory)->fd, folder_of(place.path))) return std::nullopt;
+  if (!directory || !*directory || !sync(**directory, folder_of(place.path))) return std::nullopt;
   return PackWriter(std::move(file), nonce, place.index);
 }
 
@@ -140,10 +149,12 @@ StoreResult<std::optional<Object>> FileFolder::get_packed(const std::string& key
     ZEF_TRY_ASSIGN(auto& pack, open_pack(place->path, O_RDONLY));
     if (!pack) return get_file(key, std::nullopt);  // a copy may have replaced the pack since the caller looked
     ZEF_TRY_ASSIGN(auto& object, pack->read(place->index));
-    if (!object) return std::nullopt;
-    if (object->committed) return Object{std::move(object->bytes), tag_of(object->hash)};
+    if (!object) return get_file(key, std::nullopt);  // or only the record
+    if (object->committed || (mutant("file_record_synced_twice") && ::fdatasync(pack->file().get()) == 0))
+      return Object{std::move(object->bytes), tag_of(object->hash)};
     // A copy makes a live writer abandon its pack, so it gets a moment to commit.
-    if (pause > commit_pause_max || !has_no_group(root_, key) || ::flock(pack->file().get(), LOCK_SH | LOCK_NB) == 0) {
+    if (pause > std::min(commit_pause_max, options_.rival_wait) || !has_no_group(root_, key) ||
+        ::flock(pack->file().get(), LOCK_SH | LOCK_NB) == 0) {
       ZEF_TRY(unpack(key, object->bytes));  // P4
       return get_file(key, std::nullopt);
     }
@@ -151,38 +162,41 @@ StoreResult<std::optional<Object>> FileFolder::get_packed(const std::string& key
   }
 }
 
+StoreResult<bool> FileFolder::try_unpack(const std::string& key, ByteView bytes, int tries) {
+  const PackPlace record = *pack_place_of(layout_, key);
+  const std::string place = places_of(layout_, key).front();
+  ZEF_TRY_ASSIGN(const auto& temp, write_temp(bytes, pending_bit()));
+  ZEF_TRY_ASSIGN(const auto& folder, open_for_names(folder_of(place)));
+  {
+    ZEF_TRY_ASSIGN(auto& stage, acquire_stage(key, tries));
+    ZEF_TRY_ASSIGN(auto& pack, open_pack(record.path, O_RDONLY));
+    if (!pack) return true;
+    ZEF_TRY_ASSIGN(const auto& object, pack->read(record.index));
+    if (!object || object->hash != crypto::sha256(bytes)) return true;
+    if (!stage.move_in(temps_, temp.name) || !stage.link_out(folder, name_in_folder(place)))
+      return errno == EEXIST ? true : retry_if_gone(errno, "create", place);
+  }
+  ZEF_TRY(settle(temp.file, folder, place));
+  return true;
+}
+
 StoreResult<std::monostate> FileFolder::unpack(const std::string& key, ByteView bytes) {
-  ZEF_TRY_ASSIGN(const auto& temp, write_temp(bytes));
-  ZEF_TRY(link_temp(temp, places_of(layout_, key).front()));
-  ZEF_TRY(find(key, true));  // settles whichever file has the name
-  return std::monostate{};
+  for (int tries = 0; tries < file_tries_max; ++tries) {
+    const auto done = try_unpack(key, bytes, tries);
+    if (!done) return std::unexpected(as_disk_failure(done.error()));
+    if (*done) return std::monostate{};
+    forget_open_folders();  // the group may have gone
+  }
+  return std::unexpected(contended(path_ + "/" + key));
 }
 
 StoreResult<std::monostate> FileFolder::unpack_to_replace(const std::string& key, const Tag& tag) {
   ZEF_TRY_ASSIGN(const bool packed, is_packed(key));
   if (!packed) return std::monostate{};
-  const auto lock = lock_key(key);  // or the copy could undo a deletion
-  if (!lock) return std::unexpected(lock.error());
   ZEF_TRY_ASSIGN(const bool has_file, is_taken(key));
   if (has_file) return std::monostate{};
   ZEF_TRY_ASSIGN(const auto& object, get_packed(key));
   return object && object->tag == tag ? unpack(key, object->bytes) : std::monostate{};
-}
-
-StoreResult<std::monostate> FileFolder::delete_packed(const std::string& key) {
-  const auto place = pack_place_of(layout_, key);
-  if (!place) return std::monostate{};
-  ZEF_TRY_ASSIGN(auto& pack, open_pack(place->path, O_RDWR));
-  if (!pack) return std::monostate{};
-  ZEF_TRY_ASSIGN(const bool held, pack->holds(place->index));
-  if (!held) return std::monostate{};
-  ZEF_TRY(pack->mark_deleted(place->index));
-  // A record that lost to a file must not come back in its place after a power cut.
-  ZEF_TRY_ASSIGN(const bool has_file, is_taken(key));
-  if (has_file && options_.fsync && ::fdatasync(pack->file().get()) != 0)
-    return std::unexpected(failed(errno, "sync", place->path));
-  remove_if_unused(*pack, place->path);
-  return std::monostate{};
 }
 
 StoreResult<std::vector<std::uint32_t>> FileFolder::list_pack(const std::string& path) {
@@ -197,7 +211,7 @@ StoreResult<std::vector<std::uint32_t>> FileFolder::list_pack(const std::string&
 // no record can be added, and no other process removes the pack.
 void FileFolder::remove_if_unused(PackReader& pack, const std::string& path) {
   const auto has_durable_file = [&](std::uint32_t index) {
-    const auto found = find(key_in_pack(path, index), true);
+    const auto found = find_settled(key_in_pack(path, index));
     return found && *found;
   };
   const auto is_unused = [&] {

@@ -76,6 +76,8 @@ bool is_pack(std::string_view name) {
          is_hex(name.substr(1, digits_of_pack));
 }
 
+std::string group_of_pack(std::string_view name) { return std::string(name.substr(0, 1 + digits_of_group)); }
+
 std::vector<std::string> places_of(FolderLayout layout, const std::string& key) {
   const std::string name = name_in_folder(key);
   if (layout == FolderLayout::flat || !is_numbered(name)) return {key};

@@ -18,7 +18,7 @@
 //     open as flat cannot write any more: all that it writes begins as a file in that folder, which is gone.
 // Hence nobody creates at a numbered key's path while somebody creates in groups. What was seen absent there stays
 // absent, so to look there first and then to create the name in the group creates each key once. A power cut could
-// bring back what was deleted there, so its absence is on disk before the name is created (FileFolder::link_temp).
+// bring back what was deleted there, so its absence is on disk before the name is created (FileFolder::open_for_names).
 //
 // The name ~new tells the other two layouts apart in the same way. In a grouped store it is the directory for files
 // being written. In a packed store it is a file, so versions that cannot read packs cannot open the store.
@@ -37,6 +37,8 @@ namespace zef::store {
 
 // Every folder that a store has been opened in has this entry.
 inline constexpr const char* layout_marker = "~tmp";
+// The directory of lock files and stages (file_stage.h).
+inline constexpr const char* lock_folder = "~lock";
 
 enum class FolderLayout : std::uint8_t { flat, grouped, packed };
 
@@ -62,6 +64,8 @@ struct PackPlace {
 [[nodiscard]] std::string key_in_pack(std::string_view path, std::uint32_t index);
 // Whether a name is that of a pack.
 [[nodiscard]] bool is_pack(std::string_view name);
+// The name of the group that holds the files for the keys of the pack with this name.
+[[nodiscard]] std::string group_of_pack(std::string_view name);
 
 // The two parts of a path or key: "" and the whole if it has no slash.
 [[nodiscard]] std::string folder_of(std::string_view path);

@@ -111,7 +111,10 @@ StoreResult<Page::Names> Page::names_of(const std::string& folder, const std::st
   });
   if (error != 0) return std::unexpected(failed(error, folder));
   std::ranges::sort(folders);
+  // Before a pack is read, its objects may move into a group that does not exist yet.
+  for (const std::string& pack : names.packs) names.groups.push_back(group_of_pack(pack));
   std::ranges::sort(names.groups);
+  names.groups.erase(std::unique(names.groups.begin(), names.groups.end()), names.groups.end());
   std::ranges::sort(names.packs);
   std::ranges::merge(files.take(), folders, std::back_inserter(names.plain));
   return names;
@@ -141,7 +144,7 @@ StoreResult<std::vector<std::string>> Page::keys_in_groups(const std::string& be
     if (!may_take(beginning + group.substr(1))) continue;
     const std::string path = beginning + group;
     const files::Descriptor fd = open_folder(root_, path);
-    if (!fd.valid() && errno == ENOENT) continue;  // its last object was deleted
+    if (!fd.valid() && errno == ENOENT) continue;  // it has no objects
     if (!fd.valid()) return std::unexpected(failed(errno, path));
     const std::size_t before = keys.size();
     const int error = read_folder(fd, [&](std::string_view name, EntryType type) {
@@ -220,7 +223,11 @@ int read_folder(const files::Descriptor& folder, const std::function<bool(std::s
     unsigned char type = entry->d_type;
     if (type == DT_UNKNOWN || type == DT_LNK) {
       struct stat info{};
-      if (::fstatat(folder.get(), entry->d_name, &info, 0) != 0) continue;  // it went away
+      if (::fstatat(folder.get(), entry->d_name, &info, 0) != 0) {
+        if (errno != EIO) continue;  // it went away, or is a broken link
+        error = errno;
+        break;
+      }
       type = S_ISDIR(info.st_mode) ? DT_DIR : (S_ISREG(info.st_mode) ? DT_REG : DT_UNKNOWN);
     }
     if (type == DT_DIR && !found(name, EntryType::folder)) break;

@@ -71,6 +71,8 @@ class PackReader {
   static StoreResult<PackReader> open(files::Descriptor file, std::string path, PackOffsets& offsets);
 
   [[nodiscard]] const files::Descriptor& file() const { return file_; }
+  [[nodiscard]] const PackNonce& nonce() const { return nonce_; }
+  [[nodiscard]] bool is_deleted(std::uint32_t index) const { return is_marked(index); }
   StoreResult<std::optional<PackedObject>> read(std::uint32_t index);
   // Whether read() would return an object or report its damage.
   StoreResult<bool> holds(std::uint32_t index);
