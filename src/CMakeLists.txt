@@ -27,6 +27,12 @@ zef_module(http OPTIMIZE size USES base LIBRARIES CURL::libcurl Threads::Threads
 # The object store interface, its providers, its wrappers (metering, retries, injected faults), the conformance probe.
 zef_module(store OPTIMIZE size USES base files codec crypto http
   LIBRARIES Threads::Threads OpenSSL::Crypto pugixml::pugixml TEST_USES net)
+if(ZEF_TESTS)  # for store/file_calls_test.cpp
+  foreach(call IN ITEMS fchmod fdatasync fdopendir flock fstat fstatat fsync linkat mkdirat openat pread pwrite readdir
+      renameat statx unlinkat write)
+    target_link_options(zef_store_tests PRIVATE "LINKER:--wrap=${call}")
+  endforeach()
+endif()
 
 zef_layer(core)
 

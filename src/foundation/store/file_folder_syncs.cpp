@@ -104,7 +104,7 @@ StoreResult<files::Descriptor> FileFolder::make_directory(const files::Descripto
       // Not empty: it was synced after all, or an earlier release uses it.
       if (errno != ENOTEMPTY) return std::unexpected(failed(errno, "remove the directory", path));
     }
-    if (info.st_nlink == 0) continue;
+    if (!made && is_pending(info) && info.st_nlink == 0) continue;  // another process is replacing it
     // After it was opened, so that it is this very directory whose name is on disk.
     ZEF_TRY(sync(parent, folder_of(path)));
     if (is_pending(info)) (void)::fchmod(directory.get(), info.st_mode & ALLPERMS & ~pending_bit());

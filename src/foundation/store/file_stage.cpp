@@ -107,7 +107,8 @@ StoreResult<FileStage> FileStage::acquire(const files::Descriptor& locks, const 
   for (int tries = 0; tries < 2 * file_tries_max; ++tries) {  // a revocation takes two
     files::Descriptor directory = open_folder(locks, name);
     const int error = directory.valid() ? flock_within(directory, LOCK_EX, waits.rival) : errno;
-    if (error == ENOENT) {
+    // A command that ran as root may have made the directory.
+    if (error == ENOENT || (error == EACCES && ::unlinkat(locks.get(), name.c_str(), AT_REMOVEDIR) == 0)) {
       if (::mkdirat(locks.get(), name.c_str(), 0700) != 0 && errno != EEXIST)
         return std::unexpected(error_of_errno(errno, "create the directory", shown));
       continue;
