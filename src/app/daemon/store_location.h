@@ -1,4 +1,5 @@
-// Compares store URLs by the place that they name. Resolves symbolic links; any thread.
+// Compares store URLs by their spelling, after resolving local symbolic links. Two routes to one bucket are not
+// recognised. Any thread.
 #pragma once
 
 #include <string>

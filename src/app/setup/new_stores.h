@@ -1,5 +1,4 @@
-// Checks of the locations that an operator names for a new store or anchor. URLs are compared by their spelling, after
-// resolving local symbolic links, so two routes to one bucket are not recognised.
+// Checks of the locations that an operator names for a new store or anchor.
 //
 // Thread rule: blocking.
 #pragma once

@@ -125,7 +125,7 @@ StoreError FileFolder::failed(int error, std::string_view doing, std::string_vie
 StoreResult<FileFolder::Temp> FileFolder::write_temp(ByteView bytes, unsigned extra_mode) {
   std::string name = unique_file_name();
   files::Descriptor file(
-      ::openat(temps_.get(), name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600 | extra_mode));
+      ::openat(temps_.get(), name.c_str(), O_RDWR | O_NOATIME | O_CREAT | O_EXCL | O_CLOEXEC, 0600 | extra_mode));
   const std::string shown = fmt::format("{}/{}", temp_folder_of(layout_), name);
   if (!file.valid()) return std::unexpected(failed(errno, "create", shown));
   Temp temp(this, std::move(name), std::move(file));

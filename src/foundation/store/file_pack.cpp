@@ -253,6 +253,7 @@ PackWriter::PackWriter(files::Descriptor file, const PackNonce& nonce, std::uint
 
 std::optional<std::vector<crypto::Hash>> PackWriter::write(std::span<const Content> objects) {
   ZEF_CHECK(!objects.empty() && objects.size() <= pack_objects_max - next_);
+  if (!ends_as_committed()) return std::nullopt;
   std::uint64_t size = 0;
   for (const Content& object : objects) size += record_size_of(object->size());
   Bytes blocks(size);
@@ -291,9 +292,16 @@ bool PackWriter::allocate_ahead(std::uint64_t bytes_per_object) {
   return true;
 }
 
+// If the disk has lost a write, readers stop at an earlier end marker, and would never find later records.
+bool PackWriter::ends_as_committed() const {
+  Bytes found(end_marker_.size());
+  return found.empty() ||
+         (::pread(file_.get(), found.data(), found.size(), static_cast<off_t>(end_)) > 0 && found == end_marker_);
+}
+
 bool PackWriter::commit() {
-  return write_at(file_, end_, encode_checked(PackRecordHeader{nonce_, next_, next_, end_marker_size, {}})) &&
-         (!full() || write_mark(file_, nonce_, pack_full_mark));
+  end_marker_ = encode_checked(PackRecordHeader{nonce_, next_, next_, end_marker_size, {}});
+  return write_at(file_, end_, end_marker_) && (!full() || write_mark(file_, nonce_, pack_full_mark));
 }
 
 }  // namespace zef::store

@@ -116,19 +116,21 @@ class PackWriter {
   [[nodiscard]] std::uint32_t next() const { return next_; }
   [[nodiscard]] bool full() const { return next_ == pack_objects_max; }
 
-  // Writes undecided records from next() on, without a sync. Returns their hashes; nothing: errno says why.
+  // Writes undecided records from next() on, without a sync. Returns their hashes, or nothing on failure.
   [[nodiscard]] std::optional<std::vector<crypto::Hash>> write(std::span<const Content> objects);
   // Marks all records as committed, once they are durable. The mark is not synced: a record without it is undecided.
   [[nodiscard]] bool commit();
 
  private:
   [[nodiscard]] bool allocate_ahead(std::uint64_t bytes_per_object);
+  [[nodiscard]] bool ends_as_committed() const;
 
   files::Descriptor file_;
   PackNonce nonce_;
   std::uint32_t next_;
   std::uint64_t end_;        // of the records
   std::uint64_t allocated_;  // the size of the file
+  Bytes end_marker_;         // of the last commit
 };
 
 }  // namespace zef::store

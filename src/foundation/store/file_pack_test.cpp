@@ -83,6 +83,17 @@ TEST_F(FilePack, an_undecided_record_that_was_reported_survives_the_loss_of_its_
   EXPECT_EQ(read(restarted, 1), text(1));
 }
 
+TEST_F(FilePack, a_lost_write_does_not_hide_later_objects) {
+  Client writer(path, without_sync());
+  ASSERT_TRUE(append_text(writer, 0));
+  const std::string older = pack_bytes();
+  ASSERT_TRUE(append_text(writer, 1));
+  set_pack_bytes(older);
+  ASSERT_TRUE(append_text(writer, 2));
+  Client reader(path);
+  EXPECT_EQ(read(reader, 2), text(2));
+}
+
 TEST_F(FilePack, holds_256_objects_that_behave_like_any_other) {
   append_texts(600);
   EXPECT_EQ(files_of_log(), 3U);
