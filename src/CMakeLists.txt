@@ -151,7 +151,7 @@ zef_program(zef_model_search NAME zef_model MODULE model)
 # Seeded simulation of whole networks: network, clock, faulty stores, Byzantine participants, oracles. Its programs link
 # simulated signatures (sim/signatures.cpp) in place of libsodium's. The list of mutants is compiled apart, so that
 # changing a pinned seed takes seconds.
-zef_module(sim APART "/(signatures|mutants)\\.cpp$"
+zef_module(sim APART "/(signatures|mutants|unit_mutants)\\.cpp$"
   USES base codec crypto protocol shard net store ledger books audit worker balancer controller client
   LIBRARIES CLI11::CLI11 nlohmann_json::nlohmann_json)
 target_link_options(zef_sim INTERFACE

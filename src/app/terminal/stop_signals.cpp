@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <string_view>
 
+#include "base/mutant.h"
 #include "terminal/command.h"
 
 namespace zef::terminal {
@@ -34,7 +35,7 @@ void ServerSignals::exit_within(std::chrono::seconds limit) {
     [[maybe_unused]] const auto written = ::write(STDERR_FILENO, message.data(), message.size());
     ::_exit(static_cast<int>(ExitCode::unavailable));
   });
-  ::alarm(static_cast<unsigned>(limit.count()));
+  if (!mutant("shutdown_without_deadline")) ::alarm(static_cast<unsigned>(limit.count()));
 }
 
 }  // namespace zef::terminal

@@ -36,6 +36,12 @@ TEST(MapEncoding, no_flipped_bit_changes_a_group_or_a_head) {
   }
 }
 
+TEST(MapEncoding, errors_advise_restoring_only_immutable_objects) {
+  EXPECT_TRUE(decode_group(0, {}).error().message.contains("Do not restore"));
+  EXPECT_TRUE(decode_head({}, {}).error().message.contains("Do not restore"));
+  EXPECT_TRUE(decode_slot_of({}, 0, {}).error().message.contains("restore this object"));
+}
+
 TEST(MapEncoding, before_format_5_it_is_that_of_earlier_releases) {
   WorkerHead head{.worker = WorkerId{{1}}, .trim = 64};
   EXPECT_TRUE(decode_head(head.worker, codec::encode(head)).value() == head);

@@ -8,7 +8,7 @@ std::unexpected<Error> corrupt_object(std::string_view key, std::string_view wha
   return fail(
       ErrorKind::corrupt,
       fmt::format("{}: {}. Nothing was changed{}", key, what,
-                  tracks_votes
+                  tracks_votes && !mutant("advises_restoring_the_map")
                       ? ". Do not restore it from a copy: an older version can make the key sign twice. If the object "
                         "is damaged or lost, the validator needs a new key (docs/operate/runbooks/lost-store.md)"
                       : "; restore this object, and no other, from a copy of the store (never a whole .pack file), "

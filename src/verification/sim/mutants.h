@@ -27,6 +27,7 @@ struct Mutant {
 };
 
 [[nodiscard]] std::span<const Mutant> mutants();
+[[nodiscard]] std::span<const Mutant> unit_mutants();  // those of them with a `unit_test`
 [[nodiscard]] const Mutant* find_mutant(std::string_view name);
 // Whether this build has mutants.
 [[nodiscard]] bool mutants_built();
