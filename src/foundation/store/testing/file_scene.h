@@ -60,6 +60,7 @@ class FileScene {
                    "zef-test-XXXXXX") {
     ZEF_CHECK(::mkdtemp(directory_.data()) != nullptr);
     path_ = directory_ + "/bucket";
+    (void)open(false);
   }
   FileScene(const FileScene&) = delete;
   ~FileScene() { std::filesystem::remove_all(directory_); }
@@ -84,6 +85,8 @@ class FileScene {
     run(*writer, {has_neighbour(state) ? KeyOperation::append : KeyOperation::create,
                   state == KeyState::hides_record ? "loser" : "old"})
         .value();
+    // Keeps the group, whose removal would stop a late writer by itself.
+    if (state == KeyState::file) run(*writer, {KeyOperation::create, "kept"}, successor).value();
     if (state == KeyState::pending) std::filesystem::permissions(file, std::filesystem::perms{01600});
     if (state >= KeyState::undecided) {
       constexpr std::streamoff end_marker = 16'384;
