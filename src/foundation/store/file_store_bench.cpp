@@ -74,7 +74,10 @@ void del(benchmark::State& state) {
   for (std::int64_t slot = 0; slot < state.max_iterations; ++slot)
     ZEF_CHECK(setup.executor.run_until((*setup.store.*put)(key(slot), bytes)).has_value());
   std::int64_t slot = 0;
-  for (auto _ : state) ZEF_CHECK(setup.executor.run_until(setup.store->del(key(slot++))).has_value());
+  for (auto _ : state) {
+    ZEF_CHECK(setup.executor.run_until(setup.store->del(key(slot))).has_value());
+    ++slot;
+  }
 }
 BENCHMARK(del)->Arg(0)->Arg(1)->Iterations(2048)->MeasureProcessCPUTime()->UseRealTime()->Unit(benchmark::kMicrosecond);
 
