@@ -1,5 +1,6 @@
 """Networks that earlier versions stored open, whole, and go on, in the next epoch too (tests/compat/README.md says what is in
-them)."""
+them). They also stay whole through an upgrade to store format 5."""
+import glob
 import json
 import os
 import shutil
@@ -7,9 +8,11 @@ import signal
 import tarfile
 import unittest
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 
 from epochs import Newcomer
-from support import Server, done, patience, remove, run, temporary_folder, wait_until
+from stored_objects import assert_intact, format_of
+from support import Server, alive, done, patience, remove, run, temporary_folder, wait_until
 
 stored = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "compat")
 balances = {"0": 999_943_436, "0/2": 42_056, "1": 1_000_000_250, "3": 1_000_007_030, "4/0": 0}
@@ -79,16 +82,19 @@ class Stored(unittest.TestCase):
                 self.assertEqual([known[uid][what] for what in ("balance", "next", "closed")],
                                  [account[what] for what in ("balance", "next", "closed")], uid)
 
+    def compare_with_version_1(self):
+        accounts = self.accounts()
+        self.assertEqual({account: int(accounts[account]["balance"]) for account in balances}, balances)
+        self.assertTrue(accounts["4/0"]["closed"])
+        self.assertEqual(accounts["7"]["locked_into"], "7/0")
+
 
 class Version1(Stored):
     def open_and_go_on(self):
         for round in range(2):  # the second time this version opens what it stored itself
             server = self.serve()
             if round == 0:
-                accounts = self.accounts()
-                self.assertEqual({account: int(accounts[account]["balance"]) for account in balances}, balances)
-                self.assertTrue(accounts["4/0"]["closed"])
-                self.assertEqual(accounts["7"]["locked_into"], "7/0")
+                self.compare_with_version_1()
             self.pay()
             self.compare_history()
             self.assertEqual(server.stop(), 0)
@@ -269,8 +275,8 @@ class Version4(WithShop):
         self.assertEqual((claimed["account"], claimed["amount"]), ("4/0", 2500))
         shown = done(*self.as_bob("show", "4/0")).json["accounts"][0]
         self.assertEqual((shown["owned"], shown["balance"]), (True, "2500"))
-        return shown["next"]
         self.assertEqual(states(), {"4/0": "claimed"})
+        return shown["next"]
 
     def open_and_continue(self, name):
         server = self.open(4, name)
@@ -286,6 +292,66 @@ class Version4(WithShop):
 
     def test_version_4_that_was_killed(self):
         self.open_and_continue("killed")
+
+
+class Format5(WithShop):
+    def crash(self, server):
+        workers = [worker["pid"] for validator in server.line["validators"] for worker in validator["workers"]]
+        server.ask_to_stop(signal.SIGSTOP)  # so that it restarts no worker
+        for pid in workers:
+            os.kill(pid, signal.SIGKILL)
+        server.kill()
+        wait_until(lambda: not any(map(alive, workers)), "the workers have exited")
+
+    def check_upgrade(self, version, name):
+        """Raises a stored network to format 5. It must be whole after a crash, and after a restart."""
+        self.unpack(version, name)
+        compare = self.compare_with_version_1 if version == 1 else self.compare_with_expected
+        stores = glob.glob(self.file("validator-*/store"))
+        self.assertEqual(len(stores), 4)
+        if name == "killed":  # its workers may still be running, as far as the store shows
+            self.assertIn("last ran an earlier release", run("store", "upgrade", "--store", "file://" + stores[0]).err)
+            server = self.serve(*self.flags)
+        for store in stores:
+            self.assertLess(format_of(store), 5)
+            done("store", "upgrade", "--store", "file://" + store)
+            self.assertEqual(format_of(store), 5)
+        if name == "clean":
+            server = self.serve(*self.flags)
+        compare()
+        self.crash(server)
+        server = self.serve(*self.flags)
+        compare()
+        self.pay()
+        self.assertEqual(server.stop(), 0)
+        self.serve(*self.flags)
+        self.pay()
+        self.compare_history()
+        self.compare_with_old_wallet()
+        self.scrub()
+
+    def scrub(self):
+        """Checks each validator, because a quorum would hide one with blocked shards."""
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(lambda index: assert_intact("--dir", self.dir, "--validator", index), range(4)))
+
+    def test_version_1_that_was_stopped(self):
+        self.check_upgrade(1, "clean")
+
+    def test_version_1_that_was_killed(self):
+        self.check_upgrade(1, "killed")
+
+    def test_version_3_that_was_stopped(self):
+        self.check_upgrade(3, "clean")
+
+    def test_version_3_that_was_killed(self):
+        self.check_upgrade(3, "killed")
+
+    def test_version_4_that_was_stopped(self):
+        self.check_upgrade(4, "clean")
+
+    def test_version_4_that_was_killed(self):
+        self.check_upgrade(4, "killed")
 
 
 if __name__ == "__main__":

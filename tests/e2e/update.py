@@ -3,8 +3,9 @@ those of this release. In `Update`, $ZEF_EARLIER is the program of the release t
 takes the same steps with this program alone, so it shows nothing about compatibility.
 
 The processes are started as deploy/systemd does it. Workers of both releases serve side by side, and each takes over
-what the other has saved.
+what the other has saved. Finally the store is raised to format 5 under load, and each worker crashes.
 """
+import contextlib
 import filecmp
 import json
 import os
@@ -14,6 +15,7 @@ import subprocess
 import threading
 import unittest
 
+from stored_objects import assert_intact, format_of
 from support import done, remove, run, temporary_folder, wait_until, zef
 
 
@@ -24,7 +26,8 @@ class Validator:
         self.folder = folder
         self.earlier_program = earlier
         self.processes = {}
-        store = f"file://{folder}/store"
+        self.store = os.path.join(folder, "store")
+        store = "file://" + self.store
         file = lambda name: os.path.join(folder, name)
         with open(os.open(file("passphrase"), os.O_CREAT | os.O_WRONLY, 0o600), "w") as passphrase:
             passphrase.write("open sesame\n")
@@ -96,8 +99,9 @@ class Restart(unittest.TestCase):
         self.addCleanup(self.validator.close)
         self.paid = 0
 
-    def replace(self, name):
-        """By this release, while somebody pays."""
+    @contextlib.contextmanager
+    def load(self):
+        """Pays during the block and three times after it. No payment may fail."""
         stop = threading.Event()
         failures = []
 
@@ -112,21 +116,47 @@ class Restart(unittest.TestCase):
         payer = threading.Thread(target=keep_paying)
         payer.start()
         try:
+            yield
             paid = self.paid
-            self.assertEqual(self.validator.end(name), 0, name)
-            self.validator.start(name, zef)
-            wait_until(lambda: self.validator.shards().get("w0", 0) > 0 and self.validator.shards().get("w1", 0) > 0,
-                       f"both workers serve after {name} was replaced")
             wait_until(lambda: self.paid > paid + 2 or failures, "payments go on")
         finally:
             stop.set()
             payer.join()
         self.assertEqual(failures, [])
 
+    def replace(self, name):
+        """By this release, under load."""
+        with self.load():
+            self.assertEqual(self.validator.end(name), 0, name)
+            self.validator.start(name, zef)
+            wait_until(lambda: self.validator.shards().get("w0", 0) > 0 and self.validator.shards().get("w1", 0) > 0,
+                       f"both workers serve after {name} was replaced")
+
+    def upgrade_too_early(self):
+        """Only an earlier release prevents the upgrade."""
+
+    def upgrade_and_fail_over(self):
+        validator = self.validator
+        self.assertLess(format_of(validator.store), 5, "format 5 is never raised automatically")
+        with self.load():
+            paid = self.paid
+            wait_until(lambda: self.paid > paid, "the load has started")
+            done("store", "upgrade", *validator.access[:2])
+        self.assertEqual(format_of(validator.store), 5)
+        with self.load():
+            validator.end("w0", signal.SIGKILL)
+            wait_until(lambda: validator.shards() == {"w1": 1024}, "w1 takes over in format 5")
+            validator.start("w0", zef)
+            wait_until(lambda: validator.shards().get("w0", 0) > 0, "shards move in format 5")
+            validator.end("w1", signal.SIGKILL)
+            wait_until(lambda: validator.shards() == {"w0": 1024}, "w0 takes over in format 5")
+        assert_intact(*validator.access)
+
     def test_processes_are_replaced_one_by_one(self):
         validator = self.validator
         self.replace("w1")
         self.replace("balancer")
+        self.upgrade_too_early()
         # Each takes over from the other release: the controller gives what a dead worker had to the one that is left.
         validator.end("w1", signal.SIGKILL)
         wait_until(lambda: validator.shards() == {"w0": 1024}, "the worker of the earlier release serves everything")
@@ -139,10 +169,11 @@ class Restart(unittest.TestCase):
         validator.start("w0", zef)
         wait_until(lambda: validator.shards().get("w0", 0) > 0, "all workers are of this release")
         self.replace("controller")
-        # The last step of the update: the store gets an id, which the servers pin.
+        # The store gets an id, which the servers pin.
         store_id = done("store", "id", *validator.access[:2]).out.strip()
         validator.commands["w0"] += ["--store-id", store_id]
         self.replace("w0")
+        self.upgrade_and_fail_over()
         shown = done("wallet", "show", "1", "--dir", validator.folder, "--json").json["accounts"][0]
         self.assertEqual(int(shown["balance"]), 1_000_000_000 + self.paid)
         self.assertGreater(self.paid, 10)
@@ -154,6 +185,15 @@ class Update(Restart):
         self.assertFalse(filecmp.cmp(earlier, zef, shallow=False), "$ZEF_EARLIER is the same program")
         print(f"replacing {earlier} with {zef}", flush=True)
         return earlier
+
+    def upgrade_too_early(self):
+        store = self.validator.store
+        before = format_of(store)
+        outcome = run("store", "upgrade", *self.validator.access[:2])
+        self.assertEqual(outcome.status, 4, outcome)
+        self.assertIn("worker w0 last ran an earlier release", outcome.err)
+        self.assertEqual(format_of(store), before)
+        self.assertFalse(os.path.exists(os.path.join(store, "anchor")))
 
 
 if __name__ == "__main__":

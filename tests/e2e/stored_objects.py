@@ -1,0 +1,29 @@
+"""Checks of a validator's store that several tests share."""
+import json
+import pathlib
+
+from support import run, wait_until
+
+INTACT = "the shard map, checkpoints, WAL and books are intact"
+
+
+def format_of(directory):
+    path = pathlib.Path(directory, "format")
+    return int.from_bytes(path.read_bytes()[:4], "little") if path.exists() else 1
+
+
+def assert_intact(*access):
+    """The scrub of `zef doctor` must verify every object, and every shard must be served."""
+
+    def served():
+        outcome = run("doctor", "--json", *access)
+        assert INTACT in outcome.out, outcome
+        return "every shard has a running worker" in outcome.out
+
+    wait_until(served, "every shard is served")
+
+
+def failures_in(report):
+    """Returns the messages of the failed checks in the output of `zef doctor --json`."""
+    checks = json.loads(report)["checks"]
+    return [check["message"] for check in checks if check["result"] not in ("ok", "skipped", "warning")]
