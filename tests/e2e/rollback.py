@@ -212,13 +212,15 @@ class Records(OneWorker):
             validator.start(["w0"])
             self.assert_serves(rival)
 
-        def needs_enrolment():
+        def needs_enrolment(*flags):
             self.assert_refused("anchor/owners", ["w0"])
-            validator.enrol(anchor.url)
+            validator.done("store", "anchor", anchor.url, *flags)
             serves()
 
         self.each_damage(self.bucket, ["anchor/owners"], needs_enrolment)
-        self.each_damage(anchor, ["anchor/owners"], needs_enrolment, [flipped, deleted])
+        self.each_damage(
+            anchor, ["anchor/owners"], lambda: needs_enrolment("--confirm-anchor-lost"), [flipped, deleted]
+        )
         self.each_damage(anchor, ["anchor/owners"], serves, [older])
         self.each_damage(anchor, anchor.keys("anchor/watermarks/"), serves)
 
@@ -300,7 +302,7 @@ class Restored(OneWorker):
         before = self.contents()
         self.assert_refused("the store is older than its anchor")
         self.assertIn("shards/", "\n".join(failures_in(validator.doctor())))
-        validator.run("store", "anchor", validator.anchor[1])  # enrolling again must not override the check
+        self.assertEqual(validator.run("store", "anchor", validator.anchor[1]).status, REFUSED)
         self.assert_refused("the store is older than its anchor", ["w0"])
         self.assertEqual({path for path, _ in self.contents().items() ^ before.items()}, set())
         os.rename(self.store, backup)
