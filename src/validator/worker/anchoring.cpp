@@ -1,9 +1,21 @@
 #include "worker/anchoring.h"
 
 #include "ledger/objects.h"
+#include "ledger/ownership.h"
 #include "ledger/upgrade.h"
 
 namespace zef::worker {
+namespace {
+
+// Whether the lineages differ only in what the upgrade to format 5 adds.
+bool is_upgrade_of(const ledger::ShardEntry& upgraded, const ledger::ShardEntry& entry) {
+  return upgraded.range_id() != 0 && std::ranges::equal(upgraded.lineage, entry.lineage, {}, [](auto range) {
+           range.id = range.revision = 0;
+           return range;
+         });
+}
+
+}  // namespace
 
 Anchoring::Anchoring(Parts parts, ledger::WatermarkWriter::Options options, bool anchored)
     : parts_(std::move(parts)),
@@ -29,7 +41,22 @@ Task<Result<ledger::BlockedShards>> Anchoring::claim(ledger::Anchored<ledger::Ow
         &parts_.executor, [this] { return ledger::upgrade_head(parts_.store, parts_.rng, parts_.self); }));
     start();
   }
-  co_return co_await ledger::anchor_owners(parts_.executor, parts_.store, parts_.rng, std::move(owners), shards);
+  ZEF_CO_TRY_ASSIGN(auto& blocked,
+                    co_await ledger::anchor_owners(parts_.executor, parts_.store, parts_.rng, owners, shards));
+  // An upgrade may have given these ranges ids, and anchored them, since the entries were read.
+  std::vector<protocol::ShardId> suspects;
+  for (const auto& [shard, entry] : shards)
+    if (entry.range_id() == 0 && blocked.contains(shard)) suspects.push_back(shard);
+  if (suspects.empty() || mutant("upgrade_alarms_adoption")) co_return std::move(blocked);
+  auto upgraded = co_await ledger::read_entries(parts_.executor, parts_.store, std::move(suspects));
+  if (!upgraded) co_return std::move(blocked);  // blocked shards are retried
+  std::erase_if(*upgraded, [&](const ledger::OwnedShard& one) {
+    return !is_upgrade_of(one.entry, std::ranges::find(shards, one.shard, &ledger::OwnedShard::shard)->entry);
+  });
+  for (const ledger::OwnedShard& one : *upgraded) blocked.erase(one.shard);
+  ZEF_CO_TRY_ASSIGN(auto& still, co_await claim(std::move(owners), *upgraded));
+  blocked.merge(still);
+  co_return std::move(blocked);
 }
 
 }  // namespace zef::worker
