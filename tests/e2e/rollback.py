@@ -34,7 +34,7 @@ AFTER_A_CRASH = {
     "closed watermark": HARMLESS,
 }
 REPAIRED_FROM_MEMORY = ("shards/04", "sealed slot", "inner slot", "last slot", "SEAL", "checkpoint")
-UNDER_WORKERS = AFTER_A_CRASH | dict.fromkeys(REPAIRED_FROM_MEMORY, HARMLESS)
+UNDER_WORKERS = AFTER_A_CRASH | dict.fromkeys(REPAIRED_FROM_MEMORY, HARMLESS) | {"epoch": (ALL, NOTHING, None)}
 
 
 class SomeObjects(DamagedStore):

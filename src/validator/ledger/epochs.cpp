@@ -1,11 +1,22 @@
 #include "ledger/epochs.h"
 
+#include "ledger/copies.h"
 #include "ledger/ids.h"
-#include "ledger/objects.h"
 
 namespace zef::ledger {
 
 using namespace protocol;
+
+namespace {
+
+Task<Result<void>> create_epoch(store::ObjectStore& store, Adoption decision) {
+  const std::string key = epoch_key(decision.what.next.number);
+  ZEF_CO_TRY_ASSIGN(const bool created, co_await create_object(store, key, encode_object(decision)));
+  if (created) ZEF_CO_TRY(co_await write_copy(store, key, codec::encode(decision)));
+  co_return Result<void>{};
+}
+
+}  // namespace
 
 Task<Result<std::uint64_t>> load_epochs(store::ObjectStore& store, const Network& network) {
   for (std::uint64_t count = 0;; ++count) {
@@ -24,7 +35,7 @@ Task<Result<void>> keep_epochs(store::ObjectStore& store, const Network& network
     if (!checked) co_return fail(ErrorKind::invalid_input, checked.error());
     if (const auto ok = check_signed(network.newest(), decision); !ok)
       co_return fail(ErrorKind::invalid_input, describe(ok.error()));
-    ZEF_CO_TRY(co_await create_object(store, epoch_key(next.number), encode_object(decision)));
+    ZEF_CO_TRY(co_await create_epoch(store, decision));
     // Ours, or another worker's: the store tells.
     ZEF_CO_TRY(co_await load_epochs(store, network));
   }
@@ -32,8 +43,9 @@ Task<Result<void>> keep_epochs(store::ObjectStore& store, const Network& network
 }
 
 Task<Result<void>> write_epochs(store::ObjectStore& store, const Network& network) {
-  for (const Adoption& decision : network.epochs->decisions())
-    ZEF_CO_TRY(co_await create_object(store, epoch_key(decision.what.next.number), encode_object(decision)));
+  // By index: the network may learn an epoch meanwhile.
+  for (std::size_t i = 0; i < network.epochs->decisions().size(); ++i)
+    ZEF_CO_TRY(co_await create_epoch(store, network.epochs->decisions()[i]));
   co_return Result<void>{};
 }
 

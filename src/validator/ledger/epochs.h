@@ -18,7 +18,7 @@ Task<Result<std::uint64_t>> load_epochs(store::ObjectStore& store, const protoco
 Task<Result<void>> keep_epochs(store::ObjectStore& store, const protocol::Network& network,
                                std::vector<protocol::Adoption> decisions);
 
-// All that the network knows, into a new store.
+// Writes the known epochs that the store lacks.
 Task<Result<void>> write_epochs(store::ObjectStore& store, const protocol::Network& network);
 
 }  // namespace zef::ledger

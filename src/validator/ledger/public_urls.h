@@ -13,6 +13,8 @@
 
 namespace zef::ledger {
 
+inline constexpr const char* public_urls_key = "public";
+
 struct PublicUrls {
   std::string certified;  // "": nothing is published
   std::string states;

@@ -3,14 +3,12 @@
 #include <fmt/core.h>
 
 #include "base/log.h"
+#include "ledger/copies.h"
 #include "ledger/epochs.h"
-#include "ledger/objects.h"
 #include "ledger/store_id.h"
 
 namespace zef::ledger {
 namespace {
-
-constexpr const char* newcomer_key = "newcomer";
 
 // The first known epoch whose committee has the key; nullptr if there is none.
 const protocol::Network* first_epoch_of(const protocol::Network& network, const protocol::PublicKey& key) {
@@ -26,12 +24,12 @@ Task<Result<void>> mark_newcomer_store(store::ObjectStore& store, protocol::Epoc
   ZEF_CO_TRY_ASSIGN(const auto& initialised, co_await is_initialised(store));
   if (initialised) co_return Result<void>{};
   ZEF_CO_TRY(co_await create_object(store, newcomer_key, encode_object(newest.value())));
-  co_return Result<void>{};
+  co_return co_await ensure_copy(store, newcomer_key);
 }
 
 Task<Result<void>> check_key_is_not_older(store::ObjectStore& store, const protocol::Network& network,
-                                          protocol::PublicKey key) {
-  ZEF_CO_TRY_ASSIGN(const auto& initialised_in, co_await read_object<std::uint64_t>(store, newcomer_key));
+                                          protocol::PublicKey key, Executor* executor) {
+  ZEF_CO_TRY_ASSIGN(const auto& initialised_in, co_await read_copied<std::uint64_t>(executor, store, newcomer_key));
   if (!initialised_in) co_return Result<void>{};
   ZEF_CO_TRY(co_await load_epochs(store, network));
   const protocol::Network* seated = first_epoch_of(network, key);
@@ -48,11 +46,11 @@ Task<Result<void>> check_key_is_not_older(store::ObjectStore& store, const proto
 }
 
 Task<Result<protocol::ValidatorIndex>> find_seat(store::ObjectStore& store, const protocol::Network& network,
-                                                 protocol::PublicKey key, bool newcomer) {
+                                                 protocol::PublicKey key, bool newcomer, Executor* executor) {
   const auto identity = co_await read_identity(store);
   const bool of_network = identity && identity->network == network.id;
   if (of_network || !identity)  // the caller's check_identity explains another network's store
-    ZEF_CO_TRY(co_await check_key_is_not_older(store, network, key));
+    ZEF_CO_TRY(co_await check_key_is_not_older(store, network, key, executor));
   if (const auto index = network.committee.index_of(key)) co_return *index;
   if (of_network) {
     ZEF_CO_TRY(co_await load_epochs(store, network));

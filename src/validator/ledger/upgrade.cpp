@@ -2,7 +2,9 @@
 
 #include "ledger/anchor.h"
 #include "ledger/ballot_store.h"
-#include "ledger/objects.h"
+#include "ledger/copies.h"
+#include "ledger/public_urls.h"
+#include "ledger/seat.h"
 
 namespace zef::ledger {
 namespace {
@@ -40,6 +42,7 @@ Task<Result<void>> upgrade_store(Executor& executor, store::ObjectStore& store, 
   if (!owners.tag) ZEF_CO_TRY(co_await write_owners(store, rng, owners));
   ZEF_CO_TRY(co_await copy_ballot(store, store));
   ZEF_CO_TRY(co_await raise_format(store, StoreFormat::anchored));
+  for (const char* key : {newcomer_key, public_urls_key}) ZEF_CO_TRY(co_await ensure_copy(store, key));
   ZEF_CO_TRY_ASSIGN(auto& groups,
                     co_await gather<ShardGroup>(executor, group_count, group_count,
                                                 [&](std::size_t group) { return upgrade_group(store, rng, group); }));

@@ -76,7 +76,17 @@ TEST_F(WorkerEpochs, a_decision_that_many_show_at_once_is_written_once) {
   for (int i = 0; i < 500; ++i) queries.spawn(count_if_taken(keeper, show(decision), taken));
   executor.advance(std::chrono::seconds(1));
   EXPECT_EQ(taken, 500);
-  EXPECT_EQ(bucket.metrics().put.requests, 1U);
+  EXPECT_EQ(bucket.metrics().put.requests, 2U);  // with its copy
+}
+
+TEST_F(WorkerEpochs, a_scrub_rewrites_a_lost_epoch) {
+  validator.options().scrub_period = std::chrono::minutes(1);
+  validator.start_all();
+  (void)validator.ask_worker("w0", show(net.next_epoch({1})));
+  ASSERT_TRUE(validator.bucket()->del(ledger::epoch_key(Epoch(1))));
+  validator.executor().advance(std::chrono::seconds(61));
+  validator.start_all();
+  EXPECT_EQ(known("w1"), 1U);
 }
 
 TEST_F(WorkerEpochs, an_account_leaves_and_enters_and_a_restart_keeps_it_there) {

@@ -89,7 +89,8 @@ Task<Result<void>> OnDemand::check_store() {
   TaskScope scope;
   scope.spawn(probe_store(probed, done));
   const protocol::Network network(genesis_);
-  const auto seat = co_await ledger::find_seat(world_.store, network, key_.public_key(), options_.worker.newcomer);
+  const auto seat =
+      co_await ledger::find_seat(world_.store, network, key_.public_key(), options_.worker.newcomer, &world_.executor);
   Result<void> identity;
   if (seat) identity = co_await ledger::check_identity(world_.store, {network.id, *seat});
   const auto lost =

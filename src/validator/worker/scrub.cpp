@@ -3,8 +3,9 @@
 #include "books/book.h"
 #include "ledger/anchor.h"
 #include "ledger/ballot_store.h"
-#include "ledger/objects.h"
+#include "ledger/copies.h"
 #include "ledger/ownership.h"
+#include "ledger/public_urls.h"
 #include "ledger/seal.h"
 #include "worker/slices.h"
 
@@ -20,6 +21,17 @@ Result<void> note_finding(std::set<std::string>& found, const Result<T>& step) {
   const std::string key = line.substr(0, line.find_first_of(":, "));
   if (const auto next = found.lower_bound(key); next == found.end() || !next->starts_with(key)) found.insert(line);
   return {};
+}
+
+Task<Result<void>> scrub_copied(store::ObjectStore& store, std::set<std::string>& found) {
+  constexpr std::size_t keys_max = 100'000;
+  ZEF_CO_TRY(note_finding(found, co_await ledger::read_public_urls(store)));  // first, for its own advice
+  ZEF_CO_TRY_ASSIGN(const auto& keys,
+                    co_await ledger::list_objects(store, std::string(ledger::copies_prefix), "", keys_max));
+  for (const std::string& key : keys)
+    ZEF_CO_TRY(
+        note_finding(found, co_await ledger::get_copied(nullptr, store, key.substr(ledger::copies_prefix.size()))));
+  co_return Result<void>{};
 }
 
 }  // namespace
@@ -65,6 +77,7 @@ Task<Result<void>> scrub_store(Executor& executor, store::ObjectStore& store, Rn
   if (!owners.intact && format >= StoreFormat::anchored)
     found.insert(fmt::format("{}: damaged or missing; the workers rebuild it", owners_key));
   ZEF_CO_TRY(note_finding(found, co_await read_ballot(store)));
+  ZEF_CO_TRY(co_await scrub_copied(store, found));
   ZEF_CO_TRY_ASSIGN(const auto& survey, co_await survey_map(executor, store));
   for (const auto& [shard, why] : survey.unreadable) found.insert(why.message);
   std::map<WorkerId, Slot> ends;

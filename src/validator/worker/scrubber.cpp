@@ -1,6 +1,7 @@
 #include "worker/scrubber.h"
 
 #include "base/log.h"
+#include "ledger/epochs.h"
 #include "ledger/objects.h"
 #include "ledger/ownership.h"
 #include "ledger/seal.h"
@@ -109,6 +110,7 @@ Task<Result<void>> Scrubber::pass(Groups groups, bool full) {
   if (!full) co_return Result<void>{};
   if (parts_.anchoring.watermark().started())
     ZEF_CO_TRY(co_await ledger::raise_format(parts_.store, ledger::StoreFormat::anchored));
+  if (!mutant("lost_epoch_stays")) ZEF_CO_TRY(co_await ledger::write_epochs(parts_.store, parts_.network));
   co_return co_await repair_objects(std::move(own));
 }
 

@@ -20,6 +20,7 @@ class Scrubber {
     Executor& executor;
     store::ObjectStore& store;
     Rng& rng;
+    const protocol::Network& network;
     ledger::WorkerId self;
     ShardTable& shards;
     const ledger::WorkerLog& log;

@@ -100,7 +100,8 @@ std::vector<Fault> Worker::faults() const {
 }
 
 Task<Result<void>> Worker::start() {
-  const auto seat = co_await ledger::find_seat(world_.store, network_, key_.public_key(), options_.newcomer);
+  const auto seat =
+      co_await ledger::find_seat(world_.store, network_, key_.public_key(), options_.newcomer, &world_.executor);
   Result<void> identity;
   if (seat) identity = co_await ledger::check_identity(world_.store, {network_.id, *seat});
   // Their errors advise initialising the store, which must never happen to an emptied one.
@@ -168,9 +169,10 @@ Task<Result<void>> Worker::start() {
 }
 
 void Worker::start_background_work(ValidatorIndex index) {
-  scrubber_ = std::make_unique<Scrubber>(Scrubber::Parts{world_.executor, world_.store, world_.rng, self_.id, shards_,
-                                                         *log_, directory_, *checkpointer_, *anchoring_, stopper()},
-                                         options_.scrub_period);
+  scrubber_ =
+      std::make_unique<Scrubber>(Scrubber::Parts{world_.executor, world_.store, world_.rng, network_, self_.id, shards_,
+                                                 *log_, directory_, *checkpointer_, *anchoring_, stopper()},
+                                 options_.scrub_period);
   directory_.on_change([this] {
     delivery_.forget_gone_workers();
     check_ownership();

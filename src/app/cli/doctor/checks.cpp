@@ -218,11 +218,14 @@ void Doctor::check_objects() {
   if (access_->fleet)
     for (const controller::FleetMember& member : access_->fleet->members())
       if (member.report) repairing |= net::run_flow(loop(), access_->fleet->scrub(member.head.worker)).has_value();
-  for (const std::string& line : found | std::views::take(findings_max))
-    report_.add(health::failure(
-        Cause::store_damaged,
-        repairing ? line.substr(0, line.find(". ")) + ". The workers are attempting a repair: run 'zef doctor' again"
-                  : line));
+  for (std::string line : found | std::views::take(findings_max)) {
+    const std::string key = line.substr(0, line.find(':')), what = line.substr(0, line.find(". "));
+    if (key.ends_with("/head") && repairing)
+      line = what + ". From store format 5 on, a failover or a restart of that worker replaces it";
+    else if (repairing && key.contains('/') && !key.starts_with("books/"))
+      line = what + ". The workers are attempting a repair: run 'zef doctor' again";
+    report_.add(health::failure(Cause::store_damaged, line));
+  }
 }
 
 void Doctor::check_validator() {
