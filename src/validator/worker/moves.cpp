@@ -146,7 +146,7 @@ Task<Result<void>> Moves::adopt(std::vector<ledger::OwnedShard> owned) {
                     co_await ledger::both(&parts_.executor, parts_.anchoring.read(), load_and_replay(owned, blocked)));
   auto& [owners, arriving] = read;
   for (const auto& [shard, entry] : owned)  // a stale entry is the better explanation of a missing object
-    if (auto follows = ledger::check_follows(owners.value, shard, entry); !follows)
+    if (auto follows = ledger::check_follows(owners.value, shard, entry); !follows && blocked.contains(shard))
       blocked.insert_or_assign(shard, std::move(follows.error()));
   std::erase_if(owned, [&](const ledger::OwnedShard& one) { return blocked.contains(one.shard); });
   ZEF_CO_TRY_ASSIGN(auto& refused, co_await parts_.anchoring.claim(std::move(owners), owned));
