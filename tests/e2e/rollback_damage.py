@@ -36,6 +36,8 @@ def older(bucket, key):
         return contents[-2]
     writes = bucket.backup()
     earlier = writes[: writes.index((key, contents[0]))]
+    # Its own directory comes first, because two workers write in any order.
+    earlier.sort(key=lambda write: write[0].startswith(key.rpartition("/")[0]))
     kind = (key.split("/")[0], len(key))
     return next((content for name, content in reversed(earlier) if (name.split("/")[0], len(name)) == kind), None)
 
