@@ -68,10 +68,7 @@ void Lease::observe(const LeaseObject& object) {
 // Over the version that was read, or where nothing was.
 Task<Result<bool>> Lease::put(std::optional<store::Tag> over, LeaseObject object) {
   const MonotonicTime begun = executor_.now();
-  const store::Content bytes = ledger::encode_object(object);
-  auto request =
-      over ? ledger::write_object(store_, lease_key, bytes, *over) : ledger::create_object(store_, lease_key, bytes);
-  auto written = co_await std::move(request);
+  auto written = co_await ledger::write_object(store_, lease_key, ledger::encode_object(object), over);
   if (written) note_request_time(put_time_, executor_.now() - begun, options_.expires / 2);
   co_return written;
 }

@@ -41,9 +41,7 @@ Task<Result<StoredNotes>> read_garbage_notes(store::ObjectStore& store) {
 Task<Result<void>> write_garbage_notes(store::ObjectStore& store, Rng& rng, GarbageNotes notes,
                                        std::optional<store::Tag> tag) {
   notes.nonce = random_id<decltype(notes.nonce)>(rng);
-  const store::Content bytes = encode_object(notes);
-  auto put = tag ? write_object(store, garbage_notes_key, bytes, *tag) : create_object(store, garbage_notes_key, bytes);
-  ZEF_CO_TRY(co_await std::move(put));
+  ZEF_CO_TRY(co_await write_object(store, garbage_notes_key, encode_object(notes), tag));
   co_return Result<void>{};
 }
 

@@ -90,6 +90,7 @@ TEST_F(Repair, of_a_lost_format) {
 TEST_F(Repair, is_not_for_a_worker_that_was_replaced) {
   const auto zombie = validator.detach(home);
   const ledger::WorkerId successor = validator.start(home).id();
+  validator.crash(home);  // or it would undo each write of the zombie, without end
   for (int i = 0; i < 30; ++i) {
     pass(1);
     ASSERT_EQ(entry().owner, successor);

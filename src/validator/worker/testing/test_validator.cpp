@@ -1,5 +1,7 @@
 #include "worker/testing/test_validator.h"
 
+#include <stdexcept>
+
 namespace zef::worker::testing {
 
 using namespace protocol;
@@ -45,7 +47,7 @@ Result<void> TestValidator::try_start(const std::string& name) {
 
 Worker& TestValidator::start(const std::string& name) {
   const auto started = try_start(name);
-  ZEF_CHECK(started);
+  if (!started) throw std::runtime_error(started.error().message);  // fails the test with the cause
   return *workers_.at(name).worker;
 }
 
