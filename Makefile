@@ -92,6 +92,7 @@ sim: setup-test ## test the simulation, then simulate SEEDS=100 networks with fa
 	@scripts/cached build/mutants/zef_sim --seeds $(SEEDS) --first $(FIRST) --scenario groups
 	@scripts/cached build/mutants/zef_sim --seeds $$(($(SEEDS) / 5 + 1)) --first $(FIRST) --scenario flood
 	@scripts/cached build/mutants/zef_sim --seeds $$(($(SEEDS) / 5 + 1)) --first $(FIRST) --scenario rounds
+	@scripts/cached build/mutants/zef_sim --seeds $$(($(SEEDS) / 5 + 1)) --first $(FIRST) --scenario single
 	@scripts/cached build/mutants/zef_sim --seeds $(SEEDS) --first $(FIRST) --scenario storage
 	@scripts/cached build/mutants/zef_sim --seeds $(SEEDS) --first $(FIRST)
 

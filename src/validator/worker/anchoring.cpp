@@ -48,13 +48,13 @@ Task<Result<ledger::BlockedShards>> Anchoring::claim(ledger::Anchored<ledger::Ow
   for (const auto& [shard, entry] : shards)
     if (entry.range_id() == 0 && blocked.contains(shard)) suspects.push_back(shard);
   if (suspects.empty() || mutant("upgrade_alarms_adoption")) co_return std::move(blocked);
-  auto upgraded = co_await ledger::read_entries(parts_.executor, parts_.store, std::move(suspects));
-  if (!upgraded) co_return std::move(blocked);  // blocked shards are retried
-  std::erase_if(*upgraded, [&](const ledger::OwnedShard& one) {
+  ZEF_CO_TRY_ASSIGN(auto& upgraded,
+                    co_await ledger::read_entries(parts_.executor, parts_.store, std::move(suspects), &blocked));
+  std::erase_if(upgraded, [&](const ledger::OwnedShard& one) {
     return !is_upgrade_of(one.entry, std::ranges::find(shards, one.shard, &ledger::OwnedShard::shard)->entry);
   });
-  for (const ledger::OwnedShard& one : *upgraded) blocked.erase(one.shard);
-  ZEF_CO_TRY_ASSIGN(auto& still, co_await claim(std::move(owners), *upgraded));
+  for (const ledger::OwnedShard& one : upgraded) blocked.erase(one.shard);
+  ZEF_CO_TRY_ASSIGN(auto& still, co_await claim(std::move(owners), upgraded));
   blocked.merge(still);
   co_return std::move(blocked);
 }
