@@ -110,6 +110,7 @@ Task<bool> InstanceDriver::Impl::ask_one(Asking& asking, ValidatorConnection& va
   Backoff delays(quorum.options().retry_delay_min, quorum.options().retry_delay_max);
   auto query = asking.query;
   while (!asking.closed) {
+    if (acts_as_member) (void)co_await quorum.teach(validator);
     auto answer =
         co_await validator.ask_encoded(query, std::min(until(asking.deadline), quorum.options().answer_time_max));
     const auto* refused = answer ? std::get_if<Refused>(&*answer) : nullptr;

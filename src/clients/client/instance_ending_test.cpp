@@ -15,11 +15,14 @@ struct InstanceEnding : ::testing::Test {
   protocol::testing::Chain starter{net.network, 7}, first{net.network, 0}, second{net.network, 1};
   protocol::testing::Agreement swap{net.network, starter, {&first, &second}};
 
-  InstanceEnding() {
+  // `uninformed` misses the announcement of the next epoch.
+  explicit InstanceEnding(std::optional<std::size_t> uninformed = std::nullopt) {
     const ShowEpochs shown{{net.change({})}};
-    for (const auto& validator : net.validators)
-      for (const Query& query : std::vector<Query>{SubmitProof{swap.start_proof()}, swap.show_locks({0, 1}), shown})
-        (void)validator->answer(query);
+    for (std::size_t i = 0; i < net.validators.size(); ++i) {
+      (void)net[i].answer(SubmitProof{swap.start_proof()});
+      (void)net[i].answer(swap.show_locks({0, 1}));
+      if (i != uninformed) (void)net[i].answer(shown);
+    }
   }
 
   Round round_at(std::size_t validator) { return net[validator].instance(swap.uid()).value().round; }
@@ -91,6 +94,17 @@ TEST_F(InstanceEnding, validators_of_an_earlier_release_catch_up_by_timeouts) {
   }
   withhold_votes();
   EXPECT_TRUE(sweep(net.network.validator_key(0)));
+}
+
+struct MissedAnnouncement : InstanceEnding {
+  MissedAnnouncement() : InstanceEnding(2) {}
+};
+
+TEST_F(MissedAnnouncement, does_not_stop_a_sweep_that_needs_the_validator) {
+  withhold_votes();
+  const auto view = sweep(net.network.validator_key(0));
+  ASSERT_TRUE(view) << view.error().message;
+  EXPECT_EQ(view->decision(), Decision(Aborted{}));
 }
 
 TEST_F(InstanceEnding, a_key_without_a_seat_is_refused_at_once) {

@@ -107,7 +107,8 @@ struct InstanceDriver::Impl {
   RootCaches caches;
   std::map<Uid, Proof> starts;  // proven ones; a few
   std::map<Epoch, std::unique_ptr<Impl>> committees;
-  TaskScope scope;  // last
+  bool acts_as_member = false;  // E9: only validators that know the next epoch accept a member's key
+  TaskScope scope;              // last
 };
 
 [[nodiscard]] inline const PreCommit& precommit_of(const Certificate& certificate) {

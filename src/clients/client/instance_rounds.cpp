@@ -146,6 +146,7 @@ Task<Outcome<InstanceView>> InstanceDriver::Impl::end(Uid instance, const crypto
                      fmt::format("instance {} can be ended only after its epoch {}, with the key of a member of that "
                                  "committee or the newest one",
                                  instance.text(), network.epoch.value()));
+  acts_as_member = !mutant("ending_without_announcement");
   // Members begin no instance of their old epoch because they are shown its start: they have to execute that.
   if (const auto creator = instance.parent()) (void)co_await quorum.bring_up_to_date(*creator);
   for (std::size_t place = 0; place < view->locks.size(); ++place)

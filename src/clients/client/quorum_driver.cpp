@@ -168,6 +168,7 @@ Task<bool> QuorumDriver::bring_to(ValidatorConnection& validator, Uid account, S
                                                        executor().now() + options().operation_time_max);
   co_return !is_behind(brought);
 }
+Task<bool> QuorumDriver::teach(ValidatorConnection& validator) { return now().teach(validator); }
 Task<std::vector<std::string>> QuorumDriver::teach_all() {
   std::vector<std::string> silent;
   for (Impl* one : {&now(), now().previous}) {

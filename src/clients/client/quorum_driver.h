@@ -172,6 +172,7 @@ class QuorumDriver {
   [[nodiscard]] QuorumDriver& in(Epoch epoch);
   // Shows the validators of the newest epoch, and of the one before, all epochs that they do not know; who did not answer.
   [[nodiscard]] Task<std::vector<std::string>> teach_all();
+  [[nodiscard]] Task<bool> teach(ValidatorConnection& validator);  // sends nothing if it is known to be current
   // Members that vote: those that have left keep a place without weight.
   [[nodiscard]] std::size_t voters() const;
   // Brings the account into the newest epoch, at a quorum of its validators and all that are as fast; how many.
