@@ -1,6 +1,7 @@
 // A validator's workers learn of an epoch through its store, and accounts move into it (docs/reference/epoch-rules.md).
 #include <gtest/gtest.h>
 
+#include "protocol/testing/agreement.h"
 #include "store/memory_store.h"
 #include "store/metered_store.h"
 #include "worker/epoch_keeper.h"
@@ -44,6 +45,38 @@ TEST_F(WorkerEpochs, what_one_worker_is_shown_all_know_and_no_restart_forgets) {
   EXPECT_EQ(known("w0") + known("w1"), 2U);
   validator.start_all();
   EXPECT_EQ(known("w0") + known("w1"), 2U);
+}
+
+// The worker of an instance has no account that a sweep moves, and another worker received the announcement.
+struct InstanceWorker : WorkerEpochs {
+  Chain alice{net, 0}, bob{net, 1};
+  Agreement swap{net, alice, {&alice, &bob}};
+  const crypto::SigningKey& member = net.validator_key(2);
+
+  void expect_vote_on_retry(const Query& query) {
+    const auto locks = std::get<ShowLocks>(swap.with_start(swap.show_locks({0, 1})));
+    const bool first = std::holds_alternative<InstanceState>(validator.ask_worker("w0", locks));
+    const std::string owner = first ? "w0" : "w1";
+    ASSERT_TRUE(std::holds_alternative<InstanceState>(validator.ask_worker(owner, locks)));
+    (void)validator.ask_worker(first ? "w1" : "w0", show(net.next_epoch({1})));
+    EXPECT_TRUE(std::holds_alternative<Refused>(validator.ask_worker(owner, query)));
+    validator.executor().advance(std::chrono::seconds(2));
+    EXPECT_TRUE(std::holds_alternative<Voted>(validator.ask_worker(owner, query)));
+  }
+};
+
+TEST_F(InstanceWorker, learns_the_epoch_from_a_members_proposal) {
+  SubmitProposal message = swap.propose(Round(0), Aborted{}, 0);
+  message.delegate = member.public_key();
+  message.signature = net.sign(message.proposal, member);
+  expect_vote_on_retry(message);
+}
+
+TEST_F(InstanceWorker, learns_the_epoch_from_a_members_timeout_request) {
+  AskTimeout message = swap.ask_timeout(Round(0), 0);
+  message.delegate = member.public_key();
+  message.signature = net.sign(AskedTimeout{first_epoch, swap.uid(), Round(0)}, member);
+  expect_vote_on_retry(message);
 }
 
 TEST_F(WorkerEpochs, decisions_come_in_pages_of_at_least_one) {

@@ -63,6 +63,15 @@ Behind page_of(std::vector<Uid> accounts) {
   return {.accounts = std::move(accounts), .more = more};
 }
 
+// E9: a member's message to an instance names no new epoch, but is refused until this worker knows one.
+bool may_depend_on_next_epoch(const shard::Outcome& outcome, Epoch newest) {
+  const auto* refusal = std::get_if<Refusal>(&outcome.answer);
+  if (refusal == nullptr || mutant("instance_worker_misses_epoch")) return false;
+  if (const auto* why = std::get_if<InstanceRefused>(refusal))
+    return why->retry_after_ms == 0 && why->state.start.epoch == newest;
+  return std::holds_alternative<InvalidOwner>(*refusal);
+}
+
 }  // namespace
 
 Tick::Tick(Parts parts)
@@ -256,7 +265,9 @@ void Tick::handle_query(FromClient& message, Prepared& prepared) {
                [&](ToInstance auto&) {
                  const auto verified = batch_.take_instance_message(*prepared.place);
                  if (!verified) return answer(caller, refused(verified.error()));
-                 finish_client(caller, id, shard().handle(*verified, now_));
+                 shard::Outcome outcome = shard().handle(*verified, now_);
+                 if (may_depend_on_next_epoch(outcome, parts_.network.newest().epoch)) parts_.epochs.look_soon();
+                 finish_client(caller, id, std::move(outcome));
                },
                [&](AskTestimony& ask) { testify(caller, id, ask); },
                [&](AskStanding& ask) {
