@@ -96,6 +96,30 @@ TEST_F(InstanceEnding, validators_of_an_earlier_release_catch_up_by_timeouts) {
   EXPECT_TRUE(sweep(net.network.validator_key(0)));
 }
 
+TEST(InstanceWithoutLocks, is_ended_once_slow_workers_have_read_the_epoch) {
+  LocalNetwork net;
+  const auto driver = net.driver();
+  InstanceDriver instances(*driver);
+  protocol::testing::Chain first(net.network, 0), second(net.network, 1);
+  const protocol::testing::Agreement swap(net.network, first, {&first, &second});
+  for (const auto& validator : net.validators) (void)validator->answer(SubmitProof{swap.start_proof()});
+  const ShowEpochs shown{{net.change({})}};
+  for (const auto& validator : net.validators) (void)validator->answer(shown);
+  const MonotonicTime read = net.executor.now() + std::chrono::seconds(5);
+  for (const std::size_t i : {0, 1})
+    net[i].intercept([&, i](const Query& query) -> std::optional<Answer> {
+      if (!std::holds_alternative<EndInstance>(query) || net.executor.now() >= read) return std::nullopt;
+      return Refused{InstanceRefused{"not a member", 0, net[i].instance(swap.uid()).value()}};
+    });
+  const auto end = [&](Duration time) {
+    return net.run(instances.end(swap.uid(), net.network.validator_key(0), time));
+  };
+  EXPECT_FALSE(end(std::chrono::seconds(1)));
+  const auto view = end(std::chrono::seconds(10));
+  ASSERT_TRUE(view) << view.error().message;
+  EXPECT_EQ(view->decision(), Decision(Aborted{}));
+}
+
 struct MissedAnnouncement : InstanceEnding {
   MissedAnnouncement() : InstanceEnding(2) {}
 };

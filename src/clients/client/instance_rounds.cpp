@@ -30,6 +30,14 @@ std::set<Round, std::greater<>> reported_rounds(const InstanceView& view) {
   return rounds;
 }
 
+// E9: a validator refused EndInstance although round 0 is open. Its worker may still be reading the next epoch.
+bool may_vote_later(const Asking& asking) {
+  return std::ranges::any_of(asking.states, [](const auto& refusal) {
+    const InstanceState& state = refusal.second;
+    return state.round == Round(0) && !state.voted && !state.decided;
+  });
+}
+
 // Extends a member's deadline with each new round, until the member has had a round of its own (E9).
 class EndingDeadline {
  public:
@@ -159,12 +167,15 @@ Task<Outcome<InstanceView>> InstanceDriver::Impl::end(Uid instance, const crypto
     }
   const Proposal proposal{network.epoch, instance, Round(0), Aborted{}};
   const MonotonicTime deadline = executor.now() + time;
-  auto asking = ask_all(
-      EndInstance{
-          .proposal = proposal, .member = member.public_key(), .signature = sign(member, proposal), .start = {}},
-      view->start, Value{PreCommit{network.epoch, proposal, {}}}, deadline);
-  co_await gather(asking, quorum.options().straggler_time);
-  asking->closed = true;
+  const EndInstance message{
+      .proposal = proposal, .member = member.public_key(), .signature = sign(member, proposal), .start = {}};
+  std::shared_ptr<Asking> asking;
+  for (;; co_await sleep_for(executor, poll)) {
+    asking = ask_all(message, view->start, Value{PreCommit{network.epoch, proposal, {}}}, deadline);
+    co_await gather(asking, quorum.options().straggler_time);
+    asking->closed = true;
+    if (asking->vote_weight >= quorum_weight() || !may_vote_later(*asking) || until(deadline) <= poll) break;
+  }
   if (asking->vote_weight < quorum_weight())
     co_return failed(FailureKind::unavailable, fmt::format("no quorum voted to end instance {} (last: {})",
                                                            instance.text(), asking->last_complaint));
