@@ -237,6 +237,7 @@ StoreError azure_error(const Refusal& refusal, bool writes, const AzureOptions& 
 Result<std::unique_ptr<ObjectStore>> make_azure_store(Executor& executor, AzureOptions options) {
   ZEF_TRY_ASSIGN(auto& client, http::Client::make(executor, {.ca_file = options.ca_file,
                                                              .total_timeout = options.total_timeout,
+                                                             .connections_max = store_connections_max,
                                                              .body_max = object_size_max}));
   std::unique_ptr<http::Client> login;
   if (options.keys == AzureKeys{}) {

@@ -18,11 +18,7 @@
 #include "store/keys.h"
 
 namespace zef::store {
-namespace {
-
-constexpr std::size_t range_tags_max = 4096;
-
-}  // namespace
+namespace {}  // namespace
 
 FileFolder::Temp::~Temp() {
   if (file.valid() && !name.empty()) ::unlinkat(folder->temps_.get(), name.c_str(), 0);
@@ -228,25 +224,6 @@ StoreResult<Bytes> FileFolder::read_whole(const files::Descriptor& file, const s
   return read_range(file, key, {0, size});
 }
 
-StoreResult<Tag> FileFolder::tag_of_file(const files::Descriptor& file, const std::string& key, std::uint64_t size) {
-  struct stat info{};
-  if (::fstat(file.get(), &info) != 0) return std::unexpected(failed(errno, "read", key));
-  constexpr std::int64_t second = 1'000'000'000;
-  // A reused inode could give a stale tag; put_if_match compares contents, so that only costs a Mismatch.
-  const FileVersion version{info.st_dev, info.st_ino, size, info.st_mtim.tv_sec * second + info.st_mtim.tv_nsec,
-                            info.st_ctim.tv_sec * second + info.st_ctim.tv_nsec};
-  {
-    const std::lock_guard lock(mutex_);
-    if (const auto known = range_tags_.find(version); known != range_tags_.end()) return Tag{known->second};
-  }
-  ZEF_TRY_ASSIGN(const auto& whole, read_range(file, key, {0, size}));
-  Tag tag = tag_of(whole);
-  const std::lock_guard lock(mutex_);
-  if (range_tags_.size() >= range_tags_max) range_tags_.clear();
-  range_tags_.emplace(version, tag.text);
-  return tag;
-}
-
 StoreResult<std::optional<Object>> FileFolder::get(const std::string& key, std::optional<Range> range) {
   if (auto bad = check_key(key)) return std::unexpected(std::move(*bad));
   ZEF_TRY_ASSIGN(auto& of_file, get_file(key, range));
@@ -269,10 +246,9 @@ StoreResult<std::optional<Object>> FileFolder::get_file(const std::string& key, 
     Tag tag = tag_of(bytes);
     return Object{std::move(bytes), std::move(tag)};
   }
-  ZEF_TRY_ASSIGN(auto& tag, tag_of_file(file, key, size));
   const std::uint64_t from = std::min(range->from, size);
   ZEF_TRY_ASSIGN(auto& bytes, read_range(file, key, {from, std::min(range->length, size - from)}));
-  return Object{std::move(bytes), std::move(tag)};
+  return Object{std::move(bytes), {}};  // the tag would cost a hash of the whole file
 }
 
 StoreResult<std::vector<std::string>> FileFolder::list(const std::string& prefix, const std::string& start_after,

@@ -32,7 +32,6 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <tuple>
 #include <unordered_map>
 #include <vector>
 
@@ -100,8 +99,6 @@ class FileFolder {
   };
   // Shared with the cache of open folders, which other threads may empty.
   using SharedFolder = std::shared_ptr<const OpenFolder>;
-  // Which version of which file: device, inode, size, and the time of the last change in nanoseconds.
-  using FileVersion = std::tuple<std::uint64_t, std::uint64_t, std::uint64_t, std::int64_t, std::int64_t>;
 
   FileFolder(std::string path, FolderOptions options) : path_(std::move(path)), options_(options) {}
 
@@ -122,7 +119,6 @@ class FileFolder {
   StoreResult<Bytes> read_range(const files::Descriptor& file, const std::string& key, Range range);
   StoreResult<std::uint64_t> size_of(const files::Descriptor& file, const std::string& key);
   StoreResult<Bytes> read_whole(const files::Descriptor& file, const std::string& key);
-  StoreResult<Tag> tag_of_file(const files::Descriptor& file, const std::string& key, std::uint64_t size);
   StoreResult<std::optional<Object>> get_file(const std::string& key, std::optional<Range> range);
   static Tag tag_of(ByteView bytes);
   static Tag tag_of(const crypto::Hash& hash);
@@ -185,7 +181,6 @@ class FileFolder {
 
   std::mutex mutex_;                                            // guards the two below
   std::unordered_map<std::string, SharedFolder> open_folders_;  // of open_shared()
-  std::map<FileVersion, std::string> range_tags_;               // so that range reads need not hash the file each time
 };
 
 }  // namespace zef::store

@@ -39,6 +39,7 @@ Task<void> HedgingStore::run(Race& race, std::string key, std::optional<Range> r
 }
 
 Task<StoreResult<std::optional<Object>>> HedgingStore::get(std::string key, std::optional<Range> range) {
+  if (range && range->length > range_bytes_max) co_return co_await inner_->get(std::move(key), range);
   ++metrics_.reads;
   const auto hedge_after = delay();
   Race race{.answered = Event(executor_), .outcome = std::nullopt, .open = 0};

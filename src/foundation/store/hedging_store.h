@@ -30,6 +30,7 @@ class HedgingStore final : public ObjectStore {
   static constexpr std::size_t window = 128;    // reads whose latencies are remembered
   static constexpr std::size_t reads_min = 32;  // before that many nothing is hedged
   static constexpr std::uint64_t one_in = 20;
+  static constexpr std::uint64_t range_bytes_max = 128U << 10;  // a longer read is slow because of its size
 
   HedgingStore(StoreRef inner, Executor& executor) : inner_(std::move(inner)), executor_(executor) {}
 

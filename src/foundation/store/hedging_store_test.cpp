@@ -105,5 +105,13 @@ TEST_F(Hedging, an_error_waits_for_the_other_read) {
   EXPECT_FALSE(outcome_.has_value());
 }
 
+TEST_F(Hedging, does_not_fetch_a_large_object_twice) {
+  learn();
+  slow_.delays = {5s};
+  const int before = slow_.reads;
+  ASSERT_TRUE(executor_.run_until(store_.get("key", large_object)));
+  EXPECT_EQ(slow_.reads, before + 1);
+}
+
 }  // namespace
 }  // namespace zef::store

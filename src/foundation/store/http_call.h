@@ -18,6 +18,9 @@
 
 namespace zef::store {
 
+// More than all callers use together, so that a WAL write never waits behind table reads. Opened on demand.
+inline constexpr std::uint32_t store_connections_max = 1024;
+
 struct HttpCall {
   http::Method method = http::Method::get;
   std::string key;  // "" for the bucket or container itself

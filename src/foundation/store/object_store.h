@@ -68,6 +68,9 @@ struct Range {
   std::uint64_t length;
 };
 
+// For reading all of an object that may be large, without its tag. Such a read is never hedged.
+inline constexpr Range large_object{0, object_size_max};
+
 // Contents of an object, shared so that a repeated PUT sends the identical bytes without a copy.
 using Content = std::shared_ptr<const Bytes>;
 inline Content content(Bytes bytes) { return std::make_shared<const Bytes>(std::move(bytes)); }
@@ -83,7 +86,7 @@ class ObjectStore {
     return put_if_absent(std::move(key), std::move(bytes));
   }
   virtual Task<StoreResult<PutIfMatch>> put_if_match(std::string key, Content bytes, Tag tag) = 0;
-  // Nothing if there is no such object. A range beyond the end is cut short.
+  // Nothing if there is no such object. A range beyond the end is cut short. With a range, the tag may be empty.
   virtual Task<StoreResult<std::optional<Object>>> get(std::string key, std::optional<Range> range = std::nullopt) = 0;
   // Idempotent: deleting what is not there succeeds.
   virtual Task<StoreResult<std::monostate>> del(std::string key) = 0;

@@ -265,6 +265,7 @@ Task<StoreResult<std::monostate>> S3Store::check_settings() {
 Result<std::unique_ptr<ObjectStore>> make_s3_store(Executor& executor, S3Options options) {
   ZEF_TRY_ASSIGN(auto& client, http::Client::make(executor, {.ca_file = options.ca_file,
                                                              .total_timeout = options.total_timeout,
+                                                             .connections_max = store_connections_max,
                                                              .body_max = object_size_max}));
   ZEF_TRY_ASSIGN(auto& credentials, CredentialSource::make(executor, options.credentials));
   return std::make_unique<S3Store>(std::move(options), executor, std::move(client), std::move(credentials));

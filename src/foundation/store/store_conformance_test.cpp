@@ -185,7 +185,9 @@ TEST_P(Conformance, cuts_ranges_at_the_end) {
   EXPECT_EQ(text("object", Range{10, 1}), "");
   EXPECT_EQ(text("object", Range{~std::uint64_t{0}, ~std::uint64_t{0}}), "");
   EXPECT_EQ(text("object", Range{0, ~std::uint64_t{0}}), "0123456789");
-  EXPECT_EQ(get("object", Range{2, 3}).value()->tag, tag);
+  EXPECT_EQ(text("object", large_object), "0123456789");
+  const Tag of_range = get("object", Range{2, 3}).value()->tag;
+  EXPECT_TRUE(of_range == tag || of_range.text.empty());
 }
 
 TEST_P(Conformance, keeps_empty_and_large_objects) {
