@@ -1,6 +1,7 @@
 #include "client/census.h"
 
 #include <algorithm>
+#include <map>
 
 #include "base/parallel.h"
 
@@ -17,10 +18,13 @@ struct Taking {
   QuorumDriver& quorum;
   Epoch epoch;
   bool bound = false;  // lists accounts that are bound in the epoch, not those before it
-  MonotonicTime began;
-  Census census;
+  CensusScope scope{};
+  bool counts_only = false;
+  MonotonicTime began{};
+  Census census{};
+  std::map<const ValidatorConnection*, std::uint64_t> counts{};
   Weight finished = 0;
-  std::optional<MonotonicTime> end;
+  std::optional<MonotonicTime> end{};
 };
 
 // Of one shard, and in their order: else there could be pages for ever.
@@ -48,7 +52,8 @@ Task<void> list_shard(Taking& taking, ValidatorConnection& validator, ShardId sh
       co_await sleep_for(executor, census_pause);
       continue;
     }
-    its.insert(page->accounts.begin(), page->accounts.end());
+    taking.counts[&validator] += page->accounts.size();
+    if (!taking.counts_only) its.insert(page->accounts.begin(), page->accounts.end());
     if (!page->more || page->accounts.empty()) co_return;
     after = page->accounts.back();
     attempt = 0;
@@ -58,15 +63,17 @@ Task<void> list_shard(Taking& taking, ValidatorConnection& validator, ShardId sh
 Task<std::optional<std::set<Uid>>> list_shards(Taking& taking, ValidatorConnection& validator) {
   std::set<Uid> its;
   bool silent = false;
-  co_await in_parallel(taking.quorum.executor(), shard_count, shards_at_once, [&](std::size_t shard) {
-    return list_shard(taking, validator, ShardId(static_cast<std::uint16_t>(shard)), its, silent);
-  });
+  co_await in_parallel(
+      taking.quorum.executor(), taking.scope.end - taking.scope.first, shards_at_once, [&](std::size_t i) {
+        return list_shard(taking, validator, ShardId(static_cast<std::uint16_t>(taking.scope.first + i)), its, silent);
+      });
   if (silent) co_return std::nullopt;
   co_return its;
 }
 
 Task<void> list(Taking& taking, std::size_t place, ValidatorConnection& validator) {
   if (validator.weight() == 0) co_return;  // it has left
+  if (std::ranges::count(taking.scope.skipped, validator.info().name) > 0) co_return;
   taking.census[place] = co_await list_shards(taking, validator);
   if (!taking.census[place] || place >= taking.quorum.size()) co_return;
   taking.finished += validator.weight();
@@ -75,42 +82,65 @@ Task<void> list(Taking& taking, std::size_t place, ValidatorConnection& validato
     taking.end = now + std::max<Duration>(now - taking.began, patience_min);
 }
 
-Task<Census> list_all(QuorumDriver& quorum, Epoch epoch, bool bound) {
+Task<Census> list_all(Taking taking, std::vector<std::optional<std::uint64_t>>* counts = nullptr) {
+  QuorumDriver& quorum = taking.quorum;
   std::vector<ValidatorConnection*> validators;
   for (std::size_t i = 0; i < quorum.size(); ++i) validators.push_back(&quorum.validator(i));
-  if (bound && epoch > first_epoch) {
-    QuorumDriver& before = quorum.in(Epoch(epoch.value() - 1));
+  if (taking.bound && taking.epoch > first_epoch) {
+    QuorumDriver& before = quorum.in(Epoch(taking.epoch.value() - 1));
     for (std::size_t i = 0; i < before.size(); ++i)
       if (before.validator(i).weight() > 0 &&
           !quorum.network().committee.is_member(before.validator(i).info().public_key))
         validators.push_back(&before.validator(i));
   }
-  Taking taking{.quorum = quorum,
-                .epoch = epoch,
-                .bound = bound,
-                .began = quorum.executor().now(),
-                .census = Census(validators.size()),
-                .finished = 0,
-                .end = {}};
+  taking.began = quorum.executor().now();
+  taking.census.resize(validators.size());
   co_await in_parallel(quorum.executor(), taking.census.size(), taking.census.size(),
                        [&](std::size_t place) { return list(taking, place, *validators[place]); });
+  for (std::size_t i = 0; counts != nullptr && i < validators.size(); ++i)
+    counts->push_back(taking.census[i] ? std::optional(taking.counts[validators[i]]) : std::nullopt);
   co_return std::move(taking.census);
 }
 
 }  // namespace
 
-Task<Census> take_census(QuorumDriver& quorum, Epoch before) { return list_all(quorum, before, false); }
-Task<Census> take_census_of_bound(QuorumDriver& quorum) { return list_all(quorum, quorum.network().epoch, true); }
+std::vector<CensusScope> split_shards(std::uint64_t accounts, std::uint64_t accounts_max) {
+  const std::uint64_t parts =
+      std::min<std::uint64_t>(accounts / std::max<std::uint64_t>(accounts_max, 1), shard_count - 1) + 1;
+  std::vector<CensusScope> scopes;
+  for (std::size_t i = 0; i < parts; ++i) scopes.push_back({i * shard_count / parts, (i + 1) * shard_count / parts});
+  return scopes;
+}
 
-Task<std::optional<std::set<Uid>>> list_accounts(QuorumDriver& quorum, ValidatorConnection& validator, Epoch before) {
-  Taking taking{.quorum = quorum, .epoch = before, .began = {}, .census = {}, .finished = 0, .end = {}};
+Task<Census> take_census(QuorumDriver& quorum, Epoch before, CensusScope scope) {
+  return list_all({quorum, before, false, std::move(scope)});
+}
+Task<Census> take_census_of_bound(QuorumDriver& quorum, CensusScope scope) {
+  return list_all({quorum, quorum.network().epoch, true, std::move(scope)});
+}
+
+Task<std::vector<std::optional<std::uint64_t>>> count_accounts(QuorumDriver& quorum, Epoch before) {
+  std::vector<std::optional<std::uint64_t>> counts;
+  (void)co_await list_all({.quorum = quorum, .epoch = before, .counts_only = true}, &counts);
+  co_return counts;
+}
+
+Task<std::optional<std::set<Uid>>> list_accounts(QuorumDriver& quorum, ValidatorConnection& validator, Epoch before,
+                                                 CensusScope scope) {
+  Taking taking{quorum, before, false, std::move(scope)};
   co_return co_await list_shards(taking, validator);
 }
 
 Task<void> wait_for_effects(QuorumDriver& quorum, ValidatorConnection& validator) {
+  std::uint64_t ignored = 0;
+  co_await wait_for_effects(quorum, validator, ignored);
+}
+
+Task<void> wait_for_effects(QuorumDriver& quorum, ValidatorConnection& validator, std::uint64_t& accounts) {
   const MonotonicTime give_up = quorum.executor().now() + quorum.options().effect_time_max;
   while (validator.weight() > 0 && quorum.executor().now() < give_up) {
     const auto totals = co_await validator.totals(quorum.options().query_time_max / attempts_max);
+    if (totals) accounts = totals->accounts;
     if (!totals || totals->effects_waiting == 0) co_return;
     co_await sleep_for(quorum.executor(), look_period);
   }

@@ -237,7 +237,10 @@ std::shared_ptr<StandingsQuery> QuorumDriver::Impl::ask_standings(const Uid& acc
   // Retries that overlap keep a query alive. Once its time is over the members are asked again, as more may answer (E12).
   auto earlier = known.lock();
   if (earlier && !aborted && !past(earlier->deadline)) return earlier;
-  std::erase_if(standings, [&](const auto& one) { return one.second.expired() && one.first != account; });
+  if (standings.size() > 2 * standings_live) {  // amortised, as a sweep has thousands in flight
+    std::erase_if(standings, [&](const auto& one) { return one.second.expired() && one.first != account; });
+    standings_live = standings.size();
+  }
   auto query = std::make_shared<StandingsQuery>(executor);
   query->account = account;
   query->aborted = earlier && !aborted ? earlier->aborted : aborted;

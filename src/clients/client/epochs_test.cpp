@@ -238,6 +238,23 @@ TEST_F(ClientSweeps, move_every_account_once) {
   pay(*alice);
 }
 
+TEST_F(ClientSweeps, go_through_a_large_network_in_parts_and_report_all_of_them) {
+  propose();
+  ASSERT_TRUE(lock(*alice));
+  announce(net.change(), 0);
+  net.set_away(3, true);
+  std::vector<double> shares;
+  Sweeper sweeper(
+      *driver, {.progress = [&](const SweepReport& it) { shares.push_back(it.share_done); }, .accounts_in_memory = 1});
+  const SweepReport report = net.run(sweeper.run());
+  EXPECT_EQ(report.moved, net.network.genesis().accounts.size() - 1);
+  ASSERT_EQ(report.left.size(), 1U);
+  EXPECT_TRUE(report.left[0].why.contains("locked into instance")) << report.left[0].why;
+  EXPECT_EQ(report.silent, std::vector{net.network.genesis().validators[3].name});
+  EXPECT_TRUE(std::ranges::is_sorted(shares) && shares.front() < 0.2 && shares.back() == 1);
+  EXPECT_EQ(net.run(sweeper.count())[0], 1U);
+}
+
 TEST_F(ClientSweeps, move_accounts_with_split_votes_also_when_nobody_can_tell_more) {
   for (const std::size_t i : {0, 1}) {
     const Request request{first_epoch, alice->uid(), SequenceNumber(0), alice->chain().head,

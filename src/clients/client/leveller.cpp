@@ -23,25 +23,36 @@ class Leveller {
 
   Task<Outcome<LevelReport>> run() {
     co_await quorum_.learn_epochs();
-    std::set<Uid> seen;
-    for (;;) {
-      co_await wait_for_effects(quorum_, newcomer_);
-      const auto open = co_await list_accounts(quorum_, newcomer_, Epoch(quorum_.network().epoch.value() + 1));
-      if (!open)
-        co_return failed(FailureKind::unavailable,
-                         fmt::format("{} does not list its accounts: start it, and check with 'zef epoch ready'",
-                                     newcomer_.info().name));
-      std::vector<Uid> fresh;
-      std::ranges::set_difference(*open, seen, std::back_inserter(fresh));
-      if (fresh.empty()) co_return std::move(report_);
-      co_await in_parallel(quorum_.executor(), fresh.size(), catch_ups_at_once,
-                           [&](std::size_t i) { return level(fresh[i]); });
-      if (failures_ >= failures_max) co_return failed(FailureKind::unavailable, report_.left.back().why);
-      seen.insert(fresh.begin(), fresh.end());
+    // Each generation opens the next, so no list of the accounts that were compared is needed.
+    for (std::size_t depth = 1;; ++depth) {
+      std::uint64_t accounts = 0;
+      co_await wait_for_effects(quorum_, newcomer_, accounts);
+      bool any = false;
+      for (const CensusScope& scope : split_shards(accounts, census_accounts_max)) {
+        ZEF_CO_TRY_ASSIGN(const bool found, co_await level_generation(depth, scope));
+        any |= found;
+      }
+      if (!any) co_return std::move(report_);
     }
   }
 
  private:
+  // Whether the scope has accounts of this depth or a greater one.
+  Task<Outcome<bool>> level_generation(std::size_t depth, CensusScope scope) {
+    const auto open =
+        co_await list_accounts(quorum_, newcomer_, Epoch(quorum_.network().epoch.value() + 1), std::move(scope));
+    if (!open)
+      co_return failed(FailureKind::unavailable,
+                       fmt::format("{} does not list its accounts: start it, and check with 'zef epoch ready'",
+                                   newcomer_.info().name));
+    std::vector<Uid> fresh;
+    std::ranges::copy_if(*open, std::back_inserter(fresh), [&](const Uid& it) { return it.depth() == depth; });
+    co_await in_parallel(quorum_.executor(), fresh.size(), catch_ups_at_once,
+                         [&](std::size_t i) { return level(fresh[i]); });
+    if (failures_ >= failures_max) co_return failed(FailureKind::unavailable, report_.left.back().why);
+    co_return std::ranges::any_of(*open, [&](const Uid& it) { return it.depth() >= depth; });
+  }
+
   Task<void> level(Uid account) {
     if (failures_ >= failures_max) co_return;
     co_await pace_.turn();

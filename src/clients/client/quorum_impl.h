@@ -205,6 +205,7 @@ struct QuorumDriver::Impl {
   Impl* previous = nullptr;  // of the epoch before
   bool asked_for_epochs = false;
   std::map<Uid, std::weak_ptr<StandingsQuery>> standings;
+  std::size_t standings_live = 0;   // when expired ones were last removed
   std::function<void()> on_epochs;  // of the first one
   std::unique_ptr<QuorumDriver> pinned;
   std::unique_ptr<Impl> following;  // of the epoch after; its tasks use this one

@@ -13,6 +13,8 @@ namespace zef::client {
 namespace {
 
 constexpr int looks_max = 6;
+constexpr int passes_max = 4;              // the last one only reports
+constexpr std::size_t left_max = 100'000;  // a pass gives up after so many failures
 constexpr int finish_attempts_max = 3;
 constexpr int insists_from = 2;  // the committee before cannot wait for ever: one careless owner does not hold it up
 
@@ -28,20 +30,70 @@ void add_silent(QuorumDriver& quorum, const Census& census, SweepReport& report)
 
 Task<std::vector<std::optional<std::uint64_t>>> Sweeper::count() {
   co_await quorum_.learn_epochs();
-  std::vector<std::optional<std::uint64_t>> counts;
-  for (const auto& its : co_await take_census(quorum_, quorum_.network().epoch))
-    counts.push_back(its ? std::optional<std::uint64_t>(its->size()) : std::nullopt);
-  co_return counts;
+  co_return co_await count_accounts(quorum_, quorum_.network().epoch);
 }
 
+// Returns the median of the validators' numbers of accounts.
+Task<std::uint64_t> Sweeper::settle_effects() {
+  std::vector<std::uint64_t> sizes(quorum_.size());
+  co_await in_parallel(quorum_.executor(), sizes.size(), sizes.size(),
+                       [&](std::size_t i) { return wait_for_effects(quorum_, quorum_.validator(i), sizes[i]); });
+  std::erase(sizes, 0);
+  std::ranges::sort(sizes);
+  co_return sizes.empty() ? 0 : sizes[sizes.size() / 2];
+}
+
+// An account of a later scope may open one in an earlier scope and epoch. So the last pass must have changed nothing.
 Task<SweepReport> Sweeper::run() {
   co_await quorum_.learn_epochs();
+  for (int pass = 1;; ++pass) {
+    const auto scopes = split_shards(co_await settle_effects(), options_.accounts_in_memory);
+    const std::uint64_t before = changes_ + report_.finished;
+    co_await sweep_all(scopes, pass == passes_max ? 0 : looks_max);
+    if (scopes.size() == 1 || pass == passes_max || changes_ + report_.finished == before) co_return report_;
+  }
+}
+
+// A silent validator is waited for once in a pass.
+Task<void> Sweeper::sweep_all(const std::vector<CensusScope>& scopes, int attempts) {
+  std::map<Uid, std::string> reasons;  // of the last pass
+  for (SweepReport::Left& it : std::exchange(report_.left, {})) reasons.emplace(it.account, std::move(it.why));
+  SweepReport all;
+  for (const CensusScope& scope : scopes) {
+    scope_ = {scope.first, scope.end, report_.silent};
+    if (scope.first == 0) scope_.skipped.clear();
+    co_await sweep_scope(attempts);
+    for (const auto list : {&SweepReport::left, &SweepReport::unfinished, &SweepReport::stuck})
+      std::ranges::move(std::exchange(report_.*list, {}), std::back_inserter(all.*list));
+    for (const auto& [name, count] : report_.lagging) all.lagging[name] += count;
+    all.awaits_old_members |= report_.awaits_old_members;
+    report_progress(1);
+    if (all.left.size() >= left_max) break;
+  }
+  for (SweepReport::Left& it : all.left)
+    if (attempts == 0 && reasons.contains(it.account)) it.why = reasons.at(it.account);
+  report_.left = std::move(all.left);
+  report_.unfinished = std::move(all.unfinished);
+  report_.stuck = std::move(all.stuck);
+  report_.lagging = std::move(all.lagging);
+  report_.awaits_old_members = all.awaits_old_members;
+  scope_ = {};
+}
+
+void Sweeper::report_progress(double share_of_scope) {
+  const double shards =
+      static_cast<double>(scope_.first) + share_of_scope * static_cast<double>(scope_.end - scope_.first);
+  report_.share_done = std::max(report_.share_done, shards / shard_count);
+  if (options_.progress) options_.progress(report_);
+}
+
+Task<void> Sweeper::sweep_scope(int attempts) {
+  why_.clear();
   std::map<std::string, std::uint64_t> before;  // who lagged, at an earlier look
   bool finished_bound = false;                  // since accounts were last moved
   for (int looks = 0;; ++looks) {
-    co_await in_parallel(quorum_.executor(), quorum_.size(), quorum_.size(),
-                         [this](std::size_t i) { return wait_for_effects(quorum_, quorum_.validator(i)); });
-    behind_ = co_await take_census(quorum_, quorum_.network().epoch);
+    if (looks > 0 && has_all_shards()) co_await settle_effects();
+    behind_ = co_await take_census(quorum_, quorum_.network().epoch, scope_);
     std::set<Uid> open;
     for (const auto& its : behind_)
       if (its)
@@ -57,19 +109,24 @@ Task<SweepReport> Sweeper::run() {
       if (!settled_ && std::ranges::none_of(report_.lagging, learns)) break;  // the others never do, or they lie
       before = report_.lagging;
     }
-    if (looks == looks_max) break;
+    if (looks == attempts) {
+      for (const Uid& account : open) why_.try_emplace(account, "it is still in an earlier epoch");
+      break;
+    }
+    ++changes_;
     why_.clear();
     finished_bound = false;
     insists_ = looks >= insists_from;
     const std::vector<Uid> accounts(open.begin(), open.end());
-    co_await in_parallel(quorum_.executor(), accounts.size(), options_.at_once,
-                         [&](std::size_t i) { return move(accounts[i]); });
+    co_await in_parallel(quorum_.executor(), accounts.size(), options_.at_once, [&](std::size_t i) {
+      report_progress(static_cast<double>(i) / static_cast<double>(accounts.size()));
+      return move(accounts[i]);
+    });
   }
   if (!finished_bound) co_await finish_bound_accounts();
   for (auto& [account, why] : why_)
     if (is_behind(account)) report_.left.push_back({account, std::move(why)});
   add_silent(quorum_, behind_, report_);
-  co_return report_;
 }
 
 Task<SweepReport> Sweeper::settle_bounds() {
@@ -84,7 +141,7 @@ bool Sweeper::is_behind(const Uid& account) const {
 
 // Accounts that enough validators have in the newest epoch, and some do not, or have never heard of: they were away.
 Task<std::set<Uid>> Sweeper::find_lagging() {
-  const Census all = co_await take_census(quorum_, Epoch(quorum_.network().epoch.value() + 1));
+  const Census all = co_await take_census(quorum_, Epoch(quorum_.network().epoch.value() + 1), scope_);
   behind_.resize(all.size());  // another epoch may have come in between, with one validator more
   std::map<Uid, Weight> known;
   for (std::size_t i = 0; i < all.size(); ++i)
@@ -165,7 +222,7 @@ Task<void> Sweeper::finish_bound_accounts() {
   report_.stuck.clear();
   report_.silent.clear();
   report_.awaits_old_members = false;
-  const Census bound = co_await take_census_of_bound(quorum_);
+  const Census bound = co_await take_census_of_bound(quorum_, scope_);
   add_silent(quorum_, bound, report_);
   const std::uint64_t finished_before = report_.finished;
   std::set<Uid> tried;
@@ -183,8 +240,7 @@ Task<void> Sweeper::finish_bound_accounts() {
     }
   }
   if (report_.finished > finished_before)  // they may have opened accounts
-    co_await in_parallel(quorum_.executor(), quorum_.size(), quorum_.size(),
-                         [this](std::size_t i) { return wait_for_effects(quorum_, quorum_.validator(i)); });
+    co_await settle_effects();
 }
 
 Task<void> Sweeper::finish_bound(Uid account, std::size_t& existing) {

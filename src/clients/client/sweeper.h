@@ -32,6 +32,7 @@ struct SweepReport {
   // Accounts that are bound to a pair, or to a request that validators refuse. Only their owners can change that.
   std::vector<Left> stuck;
   bool awaits_old_members = false;  // that did not answer, and may be able to free some of those
+  double share_done = 0;            // of the first pass over the shards, which does nearly all of the work
 };
 
 class Sweeper {
@@ -42,6 +43,7 @@ class Sweeper {
     const crypto::SigningKey* member = nullptr;             // of a validator, to end instances that nobody decides
     Duration instance_time_max = std::chrono::seconds(30);  // for which a round may be overdue
     std::function<void(const SweepReport&)> progress = {};
+    std::uint64_t accounts_in_memory = census_accounts_max;  // per validator; at least one shard
   };
   Sweeper(QuorumDriver& quorum, Options options)
       : quorum_(quorum),
@@ -58,6 +60,11 @@ class Sweeper {
   [[nodiscard]] Task<SweepReport> settle_bounds();
 
  private:
+  Task<std::uint64_t> settle_effects();
+  Task<void> sweep_all(const std::vector<CensusScope>& scopes, int attempts);
+  Task<void> sweep_scope(int attempts);
+  void report_progress(double share_of_scope);
+  [[nodiscard]] bool has_all_shards() const { return scope_.end - scope_.first == shard_count; }
   Task<std::set<Uid>> find_lagging();
   Task<bool> settle_strays(std::size_t place, std::vector<Uid> accounts);
   Task<void> settle_stray(ValidatorConnection& validator, Uid account, std::size_t& settled);
@@ -75,6 +82,8 @@ class Sweeper {
   Options options_;
   Pace pace_;
   SweepReport report_;
+  CensusScope scope_;               // the lists in report_ are about these shards, until a pass ends
+  std::uint64_t changes_ = 0;       // attempts to move or settle an account
   Census behind_;                   // at the last look
   std::map<Uid, std::string> why_;  // it did not move everywhere, at the last attempt
   bool settled_ = false;            // a stray, at the last look: that may have opened others

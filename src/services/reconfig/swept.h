@@ -11,7 +11,7 @@
 namespace zef::reconfig {
 
 // Accounts that a sweep migrates at a time. The more of them share a write and a signature, the less each costs.
-inline constexpr std::size_t sweep_at_once = 512;
+inline constexpr std::size_t sweep_at_once = 2048;
 
 // `warn` receives a line for each validator that has accounts behind, or does not respond. Validators of weight f may do
 // so permanently, and do not fail the check. Errors: refused (accounts are behind), unavailable.

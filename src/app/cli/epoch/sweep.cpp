@@ -1,6 +1,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <cmath>
 
 #include "cli/commands.h"
 #include "cli/epoch/flags.h"
@@ -55,6 +56,31 @@ codec::Json json_of_left(const std::vector<client::SweepReport::Left>& accounts)
   return list;
 }
 
+std::string sweep_line(const std::string& what, std::uint64_t done, std::uint64_t total, double seconds) {
+  const auto clock = [](double time) {
+    return fmt::format("{} min {} s", std::llround(time) / 60, std::llround(time) % 60);
+  };
+  const std::string line = fmt::format("{}: {} % after {}", what, 100 * done / total, clock(seconds));
+  if (done == 0 || done == total) return line + (done == 0 ? "" : "; checking that none remain");
+  return fmt::format("{}, about {} left", line,
+                     clock(seconds * static_cast<double>(total - done) / static_cast<double>(done)));
+}
+
+client::SweepReport run_sweep(WalletSession& session, client::Sweeper::Options options) {
+  constexpr std::uint64_t steps = 1'000'000;
+  double share = 0;
+  options.progress = [&share](const client::SweepReport& report) { share = report.share_done; };
+  client::Sweeper sweeper(*session.quorum, std::move(options));
+  std::optional<client::SweepReport> report;
+  TaskScope scope;
+  scope.spawn(net::detail::keep_result(sweeper.run(), report));
+  for (Progress progress(session.loop, "migrating accounts", sweep_line); !report;) {
+    progress.update(static_cast<std::uint64_t>(share * steps), steps);
+    session.loop.turn(std::chrono::milliseconds(200));
+  }
+  return std::move(*report);
+}
+
 Result<ExitCode> sweep(const SweepFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& session, WalletSession::open_newest(flags.network.files()));
   ZEF_TRY_ASSIGN(const auto& key, member_key(flags, session->network));
@@ -62,8 +88,7 @@ Result<ExitCode> sweep(const SweepFlags& flags) {
   options.accounts_per_second = flags.rate;
   options.at_once = reconfig::sweep_at_once;
   options.member = key ? &*key : nullptr;
-  client::Sweeper sweeper(*session->quorum, std::move(options));
-  const client::SweepReport report = session->run("migrating accounts", sweeper.run());
+  const client::SweepReport report = run_sweep(*session, std::move(options));
   const std::uint64_t epoch = session->network.newest().epoch.value();
   if (flags.json) {
     print_json({{"epoch", epoch},
