@@ -54,6 +54,9 @@ class RpcClient {
   // `done` is called exactly once, later. All calls of a turn leave in one write. The body is copied.
   void call(ByteView body, Duration timeout, Done done);
   [[nodiscard]] Task<Result<Bytes>> call(Bytes body, Duration timeout);
+  // For proxies: `tag` becomes the upper half of the request id, by which a server can tell the proxy's clients apart.
+  void call_tagged(std::uint32_t tag, ByteView body, Duration timeout, Done done);
+  [[nodiscard]] Task<Result<Bytes>> call_tagged(std::uint32_t tag, Bytes body, Duration timeout);
 
   // Closes the connection; all calls fail, later, with this error: their answers are no longer worth waiting for.
   void abandon(Error why);

@@ -8,6 +8,7 @@
 #include "base/backoff.h"
 #include "base/check.h"
 #include "net/call_table.h"
+#include "net/flow_tag.h"
 #include "net/rpc.h"
 #include "net/rpc_frame.h"
 
@@ -30,7 +31,7 @@ struct RpcClient::Impl : std::enable_shared_from_this<RpcClient::Impl> {
         name(to_string(address)),
         delays(options.reconnect_delay_min, options.reconnect_delay_max) {}
 
-  void call(ByteView body, Duration timeout, Done done);
+  void call(std::uint32_t tag, ByteView body, Duration timeout, Done done);
   void need_connection();
   void connect();
   void on_connected(Result<std::unique_ptr<Connection>> result);
@@ -83,11 +84,14 @@ RpcClient::~RpcClient() {
   const auto forgotten = std::exchange(impl_->calls, {});
 }
 
-void RpcClient::call(ByteView body, Duration timeout, Done done) { impl_->call(body, timeout, std::move(done)); }
+void RpcClient::call(ByteView body, Duration timeout, Done done) { impl_->call(0, body, timeout, std::move(done)); }
+Task<Result<Bytes>> RpcClient::call(Bytes body, Duration timeout) { return call_tagged(0, std::move(body), timeout); }
 
-Task<Result<Bytes>> RpcClient::call(Bytes body, Duration timeout) {
-  co_return co_await from_callback<Result<Bytes>>(
-      [this, &body, timeout](auto done) { impl_->call(body, timeout, std::move(done)); });
+void RpcClient::call_tagged(std::uint32_t tag, ByteView body, Duration timeout, Done done) {
+  impl_->call(tag, body, timeout, std::move(done));
+}
+Task<Result<Bytes>> RpcClient::call_tagged(std::uint32_t tag, Bytes body, Duration timeout) {
+  co_return co_await from_callback<Result<Bytes>>([&](auto done) { impl_->call(tag, body, timeout, std::move(done)); });
 }
 
 void RpcClient::abandon(Error why) {
@@ -113,7 +117,7 @@ void RpcClient::Impl::fail_later(Done done, Error why) {
   });
 }
 
-void RpcClient::Impl::call(ByteView body, Duration timeout, Done done) {
+void RpcClient::Impl::call(std::uint32_t tag, ByteView body, Duration timeout, Done done) {
   if (body.size() + request_id_bytes > options.limits.frame_bytes_max) {
     return fail_later(std::move(done), {ErrorKind::invalid_input,
                                         fmt::format("a request of {} bytes is too long for {}: at most {}", body.size(),
@@ -133,12 +137,12 @@ void RpcClient::Impl::call(ByteView body, Duration timeout, Done done) {
   arm_timer();
 
   if (state == State::connected) {
-    write_rpc_frame(scratch, id, body);
+    write_rpc_frame(scratch, tagged_request_id(tag, id), body);
     connection->send(scratch);
     return;
   }
   Bytes& frame = calls.find(id)->frame;
-  write_rpc_frame(frame, id, body);
+  write_rpc_frame(frame, tagged_request_id(tag, id), body);
   unsent_bytes += frame.size();
   need_connection();
 }
@@ -198,7 +202,7 @@ void RpcClient::Impl::on_frame(ByteView frame) {
   }
   delay = Duration::zero();  // a server that answers is a good one
   delays.reset();
-  auto call = calls.take(parsed->request_id);
+  auto call = calls.take(call_number_of(parsed->request_id, last_id));
   if (!call) {
     ++late;
     return;

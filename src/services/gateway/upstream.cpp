@@ -2,6 +2,7 @@
 
 #include "balancer/query_size.h"
 #include "balancer/route.h"
+#include "net/flow_tag.h"
 
 namespace zef::gateway {
 namespace {
@@ -43,12 +44,12 @@ Task<Result<Bytes>> Upstream::call_in_turn(net::FlowId flow, Lane lane, const By
   const std::size_t kind = balancer::kind_of(query);
   const balancer::Queueing queueing = balancer::queueing_of(kind);
   if (queueing == balancer::Queueing::none) {
-    auto response = co_await call(lane, query);
+    auto response = co_await call(flow, lane, query);
     const auto is_refused = [&] { return response && balancer::is_overloaded(*response); };
     // A flood's first queries and retries use the light connection too, and can briefly exhaust its share.
     for (Duration delay = light_retry_min; lane == light && is_refused() && delay <= light_retry_max; delay *= 2) {
       co_await sleep_for(executor_, delay);
-      response = co_await call(lane, query);
+      response = co_await call(flow, lane, query);
     }
     if (!is_refused() || lane == light || query.size() > balancer::small_query_bytes_max) co_return response;
     // The refusal may be another flow's fault, since a flood that is refused at once has little in flight.
@@ -62,17 +63,17 @@ Task<Result<Bytes>> Upstream::call_in_turn(net::FlowId flow, Lane lane, const By
     queue.add(flow, [this, deadline, done = std::move(done)]() mutable { done(executor_.now() < deadline); });
   });
   Result<Bytes> response = overloaded_response();
-  if (in_time) response = co_await call(is_page ? pages : lane, query);
+  if (in_time) response = co_await call(flow, is_page ? pages : lane, query);
   queue.finish();
   co_return response;
 }
 
 // Every query is idempotent (rules R5, C1).
-Task<Result<Bytes>> Upstream::call(Lane lane, const Bytes& query) {
+Task<Result<Bytes>> Upstream::call(net::FlowId flow, Lane lane, const Bytes& query) {
   Result<Bytes> response = fail(ErrorKind::unavailable, "");
   for (std::size_t i = 0; i < balancers_.size(); ++i) {
     const std::size_t which = preferred_;
-    response = co_await balancers_[which].at(lane)->call(query, limits_.response_time_max);
+    response = co_await balancers_[which].at(lane)->call_tagged(net::flow_tag(flow), query, limits_.response_time_max);
     if (response || response.error().kind == ErrorKind::invalid_input) break;
     if (preferred_ == which) preferred_ = (which + 1) % balancers_.size();
   }

@@ -37,7 +37,7 @@ class Upstream {
  private:
   enum Lane : std::uint8_t { light, heavy, pages };
   Task<Result<Bytes>> call_in_turn(net::FlowId flow, Lane lane, const Bytes& query);
-  Task<Result<Bytes>> call(Lane lane, const Bytes& query);
+  Task<Result<Bytes>> call(net::FlowId flow, Lane lane, const Bytes& query);
 
   Executor& executor_;
   Limits limits_;

@@ -19,6 +19,7 @@
 #include "ledger/totals_call.h"
 #include "ledger/transport_refusal.h"
 #include "net/fair_queue.h"
+#include "net/flow_tag.h"
 
 namespace zef::balancer {
 namespace {
@@ -43,6 +44,7 @@ struct Call {
   net::FairQueue* queue = nullptr;  // in which a page or listing holds a slot
   std::size_t queue_weight = 0;
 
+  [[nodiscard]] std::uint32_t tag() const { return net::flow_tag(client, request_id); }
   [[nodiscard]] net::ConnectionId connection() const { return net::ConnectionId{client.number}; }
 };
 
@@ -170,7 +172,7 @@ struct Balancer::State {
       refuse(connection, request_id, body, Overloaded{retry_after_ms});
   }
 
-  // A worker cannot tell clients apart, so they take turns here and its own queues stay short.
+  // Clients take turns here, so that a worker's own queues stay short.
   void enqueue(PageQueue::Question page) {
     Call call{client_of(page.connection), page.request_id, page.to, kind_of(page.body)};
     call.queue_weight = queue_weight(page.body);
@@ -223,8 +225,8 @@ struct Balancer::State {
     worker->admitted.take(call.client, weight);
     held_bytes += body.size();
     // The worker's entry stays as long as it has admitted queries.
-    worker->client->call(
-        body, options.answer_time_max,
+    worker->client->call_tagged(
+        call.tag(), body, options.answer_time_max,
         [this, call, weight, kept = to_bytes(body), asked = executor.now(), worker](Result<Bytes> answer) mutable {
           worker->admitted.release(call.client, weight);
           held_bytes -= kept.size();
@@ -282,7 +284,7 @@ struct Balancer::State {
     std::optional<Bytes> answer;
     while (true) {
       map_changed->reset();
-      answer = co_await try_once(call.route, body, cause);
+      answer = co_await try_once(call.route, call.tag(), body, cause);
       const Duration held = executor.now() - began;
       // In proportion to the time so far, so that the pauses add little to a failover; and not in step with others.
       const Duration longest = std::clamp(held / 10, options.retry_delay_min, options.retry_delay_max);
@@ -303,7 +305,7 @@ struct Balancer::State {
   }
 
   // An answer to pass on, or nothing: try again.
-  Task<std::optional<Bytes>> try_once(Route route, const Bytes& body, std::string& cause) {
+  Task<std::optional<Bytes>> try_once(Route route, std::uint32_t tag, const Bytes& body, std::string& cause) {
     if (auto why = local_refusal()) co_return refusal(std::move(*why));
     if (std::holds_alternative<ToAllWorkers>(route)) co_return co_await ask_all_workers(body);
     Worker* worker = nullptr;
@@ -319,7 +321,7 @@ struct Balancer::State {
     }
     if (!worker) co_return std::nullopt;
     const MonotonicTime asked = executor.now();
-    auto answer = co_await worker->client->call(body, options.answer_time_max);
+    auto answer = co_await worker->client->call_tagged(tag, body, options.answer_time_max);
     if (answer) cause = cause_of_unavailable(*answer).value_or("");
     co_return final_answer(route, asked, std::move(answer));
   }

@@ -9,6 +9,11 @@
 
 namespace zef::sim {
 
+// For digests: the id holds a flow tag, which depends on the key of hash tables.
+[[nodiscard]] inline ByteView without_request_id(ByteView frame) {
+  return frame.subspan(std::min(frame.size(), net::request_id_bytes));
+}
+
 // The frame's query or answer, if it is of this kind. Other kinds are not decoded.
 template <class Kind>
 [[nodiscard]] std::optional<Kind> message_in(const Sent& sent) {

@@ -1,0 +1,28 @@
+// How a proxy tells a server which of its clients a call is from: by a tag in the upper half of the request id. Servers
+// only echo that id, so those that know no tags work as before. A tag decides whose turn it is, and nothing else. Pure.
+#pragma once
+
+#include "net/fair_shares.h"
+
+namespace zef::net {
+
+// Calls are numbered from 1. The lower half of their ids wraps around, and is never 0.
+[[nodiscard]] constexpr std::uint64_t tagged_request_id(std::uint32_t tag, std::uint64_t number) {
+  return std::uint64_t{tag} << 32 | ((number - 1) % UINT32_MAX + 1);
+}
+// The number of the newest call with this id, if `last` calls were made.
+[[nodiscard]] constexpr std::uint64_t call_number_of(std::uint64_t request_id, std::uint64_t last) {
+  return last - (last + UINT32_MAX - (request_id & UINT32_MAX)) % UINT32_MAX;
+}
+
+[[nodiscard]] constexpr FlowId flow_of_request(std::uint64_t request_id) {
+  return {.address = request_id >> 48, .number = (request_id >> 32) & UINT16_MAX};
+}
+// The tag for forwarding a client's call. The client's own tag only divides the share of its address.
+[[nodiscard]] constexpr std::uint32_t flow_tag(FlowId client, std::uint64_t request_id = 0) {
+  const FlowId inner = flow_of_request(request_id);
+  return static_cast<std::uint32_t>(client.address << 16 |
+                                    ((client.number + inner.address + 257 * inner.number) & UINT16_MAX));
+}
+
+}  // namespace zef::net
