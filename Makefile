@@ -94,12 +94,13 @@ sim: setup-test ## test the simulation, then simulate SEEDS=100 networks with fa
 	@scripts/cached build/mutants/zef_sim --seeds $$(($(SEEDS) / 5 + 1)) --first $(FIRST) --scenario rounds
 	@scripts/cached build/mutants/zef_sim --seeds $$(($(SEEDS) / 5 + 1)) --first $(FIRST) --scenario single
 	@scripts/cached build/mutants/zef_sim --seeds $(SEEDS) --first $(FIRST) --scenario storage
+	@scripts/cached build/mutants/zef_sim --seeds $$(($(SEEDS) / 5 + 1)) --first $(FIRST) --scenario cooling
 	@scripts/cached build/mutants/zef_sim --seeds $(SEEDS) --first $(FIRST)
 
-soak: setup-build ## the same for MINUTES=60, with new seeds, in seven scenarios
+soak: setup-build ## the same for MINUTES=60, with new seeds, in eight scenarios
 	@scripts/build mutants zef_simulate
-	@status=0; for scenario in '' epochs copies groups rounds flood storage; do \
-	  build/mutants/zef_sim --minutes $$((($(MINUTES) + 6) / 7)) --first $$(date +%s) $${scenario:+--scenario $$scenario} || status=1; \
+	@status=0; for scenario in '' epochs copies groups rounds flood storage cooling; do \
+	  build/mutants/zef_sim --minutes $$((($(MINUTES) + 7) / 8)) --first $$(date +%s) $${scenario:+--scenario $$scenario} || status=1; \
 	done; exit $$status
 
 mutants: setup-test ## break each rule in turn: its pinned seed or unit test must detect the fault

@@ -47,6 +47,9 @@ zef_layer(validator)
 # The worker's write-ahead log, sealing and takeover, the shard map.
 zef_module(ledger USES base codec crypto protocol shard store LIBRARIES zstd::libzstd_shared TEST_USES net)
 
+# Idle accounts in the store: blocks, their cache, scans, compaction and repair.
+zef_module(tables USES base codec crypto protocol shard store ledger)
+
 # Account history in sorted, self-verifying files, for workers, auditors and new validators.
 zef_module(books USES base codec crypto protocol shard store ledger)
 
@@ -55,7 +58,7 @@ zef_module(signer OPTIMIZE size APART "/hsm_" USES base files codec crypto proto
   LIBRARIES PkgConfig::seccomp PkgConfig::p11kit OpenSSL::Crypto nlohmann_json::nlohmann_json)
 
 # The tick: decode, verify in a batch, run the shards, log, release responses and effects. Cross-shard delivery.
-zef_module(worker USES base codec crypto protocol shard net store ledger books TEST_USES audit)
+zef_module(worker USES base codec crypto protocol shard net store ledger tables books TEST_USES audit)
 
 # The public front: admission, routing by shard, retries.
 zef_module(balancer USES base codec crypto protocol net store ledger TEST_USES shard worker)
@@ -128,8 +131,8 @@ zef_module(setup OPTIMIZE none USES base files codec crypto protocol net store l
   daemon localnet)
 
 # The demo, benchmarks and drills, with the load and the untrusted clients that they need.
-zef_module(drills OPTIMIZE none HOT "/(bench_load|core_cost|made_transfers|scale_cost|scale_cluster)\\.cpp$"
-  USES base files codec crypto protocol net http rest store costs ledger books audit signer worker controller client wallet
+zef_module(drills OPTIMIZE none HOT "/(bench_load|core_cost|large_state|made_transfers|scale_cost|scale_cluster)\\.cpp$"
+  USES base files codec crypto protocol shard net http rest store costs ledger tables books audit signer worker controller client wallet
   terminal daemon localnet)
 
 # The commands of the program `zef`.
@@ -152,7 +155,7 @@ zef_program(zef_model_search NAME zef_model MODULE model)
 # simulated signatures (sim/signatures.cpp) in place of libsodium's. The list of mutants is compiled apart, so that
 # changing a pinned seed takes seconds.
 zef_module(sim APART "/(signatures|mutants|unit_mutants)\\.cpp$"
-  USES base codec crypto protocol shard net store ledger books audit worker balancer controller client
+  USES base codec crypto protocol shard net store ledger tables books audit worker balancer controller client
   LIBRARIES CLI11::CLI11 nlohmann_json::nlohmann_json)
 target_link_options(zef_sim INTERFACE
   "LINKER:--wrap=zef_verify_path,--wrap=crypto_sign_detached,--wrap=crypto_sign_verify_detached"

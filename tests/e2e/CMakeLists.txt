@@ -50,6 +50,7 @@ zef_script_test(e2e/rollback rollback.py ARGUMENTS SomeObjects Restored LABELS e
 foreach(class IN ITEMS Flipped Deleted Older Records PackFiles EveryBackup)
   zef_script_test(e2e/rollback/${class} rollback.py ARGUMENTS ${class} LABELS e2e long TIMEOUT 900)
 endforeach()
+zef_script_test(e2e/cooling cooling.py LABELS e2e TIMEOUT 300)
 zef_script_test(e2e/logs logs.py LABELS e2e TIMEOUT 600)
 zef_script_test(e2e/tls tls.py LABELS e2e TIMEOUT 600)
 zef_script_test(e2e/gateway gateway.py LABELS e2e TIMEOUT 600)

@@ -57,6 +57,11 @@ class Bench(unittest.TestCase):
         image = ElementTree.fromstring(plot(output).stdout)
         self.assertEqual(len(image.findall("{http://www.w3.org/2000/svg}circle")), 2)
 
+    def test_a_wake_reads_a_small_part_of_a_large_state(self):
+        result = json.loads(self.bench("accounts --accounts 400000 --parts wake throughput --seconds 1 --json").stdout)
+        self.assertLess(result["wake_read_mb"], result["tables_mb"] / 10)
+        self.assertGreater(result["small_cache_gets_per_payment"], 3 * result["full_cache_gets_per_payment"])
+
     def test_bad_input_is_refused(self):
         self.assertIn("--workers", self.bench("scale --workers 1,17", status=2).stderr)
         for text in ["", "[]", '{"by_workers": []}']:

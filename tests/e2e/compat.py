@@ -11,7 +11,7 @@ import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
 from epochs import Newcomer
-from stored_objects import assert_intact, format_of
+from stored_objects import COOL_AT_ONCE, assert_intact, format_of, working_rows
 from support import Server, alive, done, patience, remove, run, temporary_folder, wait_until
 
 stored = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "compat")
@@ -303,6 +303,23 @@ class Format5(WithShop):
         server.kill()
         wait_until(lambda: not any(map(alive, workers)), "the workers have exited")
 
+    def cool(self, stores):
+        """Runs the workers alone, until no account is left in memory."""
+        workers = []
+        for store in stores:
+            home = os.path.dirname(store)
+            for name in ("w0", "w1"):
+                workers.append(Server("worker", "--name", name, "--store", "file://" + store, "--key", home + "/key",
+                                      "--tls", home + "/tls", "--genesis", self.file("genesis.json"),
+                                      "--passphrase-file", self.file("passphrase"), *COOL_AT_ONCE))
+                self.addCleanup(workers[-1].kill)
+                workers[-1].ready()
+        while left := sum(map(working_rows, workers)):  # format 1 history is converted first, a group at a time
+            wait_until(lambda: sum(map(working_rows, workers)) < left, "more accounts cool")
+        for worker in workers:
+            worker.kill()
+        self.assertTrue(all(glob.glob(store + "/tables/*/*") for store in stores))
+
     def check_upgrade(self, version, name):
         """Raises a stored network to format 5. It must be whole after a crash, and after a restart."""
         self.unpack(version, name)
@@ -317,6 +334,7 @@ class Format5(WithShop):
             done("store", "upgrade", "--store", "file://" + store)
             self.assertEqual(format_of(store), 5)
         if name == "clean":
+            self.cool(stores)
             server = self.serve(*self.flags)
         compare()
         self.crash(server)

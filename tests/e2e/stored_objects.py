@@ -1,10 +1,14 @@
 """Checks of a validator's store that several tests share."""
 import json
 import pathlib
+import re
+import urllib.request
 
 from support import run, wait_until
 
 INTACT = "the shard map, checkpoints, WAL and books are intact"
+# With so little memory, even a single idle account cools.
+COOL_AT_ONCE = ("--cool-after-s", 1, "--account-memory-mib", 1)
 
 
 def format_of(directory):
@@ -21,6 +25,11 @@ def assert_intact(*access):
         return "every shard has a running worker" in outcome.out
 
     wait_until(served, "every shard is served")
+
+
+def working_rows(worker):
+    with urllib.request.urlopen(f"http://{worker.line['metrics']}/metrics") as response:
+        return float(re.search(r"^zef_worker_working_rows (\S+)", response.read().decode(), re.M)[1])
 
 
 def failures_in(report):

@@ -137,7 +137,8 @@ class Restart(unittest.TestCase):
 
     def upgrade_and_fail_over(self):
         validator = self.validator
-        self.assertLess(format_of(validator.store), 5, "format 5 is never raised automatically")
+        self.assertEqual(format_of(validator.store) == 5, validator.earlier_program == zef,
+                         "only a new store has format 5 without an upgrade")
         with self.load():
             paid = self.paid
             wait_until(lambda: self.paid > paid, "the load has started")

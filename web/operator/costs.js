@@ -32,8 +32,11 @@ export class CostCard {
     input.setAttribute("aria-invalid", String(typed !== "" && !valid));
     const result = costs && economics(costs, valid ? Number(typed) : null);
     redraw(this.#verdict, result ?? null, () => (result ? verdict(result) : []));
-    redraw(this.#body, result ?? null, () =>
-      result ? details(result) : [empty("coins", "No data yet", "The controller updates costs every few minutes.")],
+    const cold = costs ? coldReads(costs) : [];
+    redraw(this.#body, [result, cold], () =>
+      result
+        ? details(result, cold)
+        : [empty("coins", "No data yet", "The controller updates costs every few minutes.")],
     );
   }
 }
@@ -47,8 +50,17 @@ function verdict({ cost, revenue }) {
   return [badge("warn", `Fees cover ${percent(revenue, cost)} of the bill`, "alert")];
 }
 
-/** @param {Economics} result */
-function details({ cost, fees, revenue, margin, costPerMillion, breakEvenPrice }) {
+/** @param {import("./status.js").Costs} costs @returns {[string, string][]} */
+function coldReads({ cold_reads_an_hour: reads = 0, cache_hit_rate: rate }) {
+  if (!isNumber(rate)) return [];
+  return [
+    ["Cold account reads per hour", number(reads)],
+    ["Cache hit rate", percent(rate, 1)],
+  ];
+}
+
+/** @param {Economics} result @param {[string, string][]} cold */
+function details({ cost, fees, revenue, margin, costPerMillion, breakEvenPrice }, cold) {
   const bar = (/** @type {string} */ label, /** @type {number | null} */ value, /** @type {string} */ colour) => {
     const filled = make("span", {});
     filled.style.width = `${(100 * (value ?? 0)) / (Math.max(cost, revenue ?? 0) || 1)}%`;
@@ -66,6 +78,7 @@ function details({ cost, fees, revenue, margin, costPerMillion, breakEvenPrice }
       ["Margin per hour", make("span", { class: (margin ?? 0) < 0 ? "bad" : "" }, dollars(margin))],
       ["Cost per million operations", costPerMillion === null ? idle : dollars(costPerMillion)],
       ["Break-even value of a million units", breakEvenPrice === null ? idle : dollars(breakEvenPrice)],
+      ...cold,
     ]),
     make("small", {}, "Averages over this hour and the last, priced with the controller’s price sheet."),
   ];

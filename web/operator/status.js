@@ -13,6 +13,7 @@ import { counted, isNumber } from "../format.js";
  *   findings?: { result: string, cause: string, message: string, fix: string }[] }} Status
  * @typedef {{ workers: string[], owners: (number | null)[], moving: number[], wanted: number, because: string }} Placement
  * @typedef {{ dollars_an_hour: number, dollars_per_million: number | null, fees_an_hour: number,
+ *   cold_reads_an_hour?: number, cache_hit_rate?: number | null,
  *   income_an_hour?: number | null, items?: { price: string, dollars_an_hour: number }[] }} Costs
  * @typedef {{ status?: Status, placement?: Placement, costs?: Costs }} Report
  * @typedef {{ kind: "move" | "failover" | "joined" | "left" | "silent", from: string, to: string, shards: number }} Change

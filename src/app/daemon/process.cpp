@@ -51,7 +51,7 @@ ServerRole::ServerRole(Process& process, std::string role, std::string name, std
 costs::Usage ServerRole::usage() {
   const ServerWork work = work_ ? work_() : ServerWork{};
   const MonotonicTime now = process_.loop.now();
-  kept_mb_s_ += static_cast<double>(work.book_bytes) / 1e6 *
+  kept_mb_s_ += static_cast<double>(work.stored_bytes) / 1e6 *
                 std::chrono::duration<double>(now - std::exchange(looked_, now)).count();
   costs::Usage used = costs::asked_of_store(process_.store->metrics());
   used.bytes_sent = work.bytes_sent;
@@ -60,6 +60,8 @@ costs::Usage ServerRole::usage() {
   used.kept_mb_s = earlier_.kept_mb_s + static_cast<std::uint64_t>(kept_mb_s_);
   used.operations = work.operations;
   used.fees = work.fees;
+  used.cold_hits = work.cold_hits;
+  used.cold_misses = work.cold_misses;
   used.kms_signatures = work.kms_signatures;
   recorded_ = used;
   return costs::since(earlier_, used);

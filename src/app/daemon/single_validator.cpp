@@ -171,6 +171,8 @@ ServerWork SingleValidator::work() const {
   if (living_ != nullptr) {
     sum.operations += earlier_work_.operations;
     sum.fees += earlier_work_.fees;
+    sum.cold_hits += earlier_work_.cold_hits;
+    sum.cold_misses += earlier_work_.cold_misses;
   }
   sum.bytes_sent = balancer_.metrics().bytes_sent;
   sum.kms_signatures = ledger::billed_signatures(parts_.key);

@@ -41,7 +41,8 @@ struct NewStore {
     std::vector<std::string> names;
     for (std::uint64_t i = 0; i < setup.workers; ++i) names.push_back(fmt::format("w{}", i));
     if (setup.newcomer) ZEF_CO_TRY(co_await ledger::mark_newcomer_store(store, setup.epochs->newest().epoch));
-    ZEF_CO_TRY_ASSIGN(const auto& id, co_await ledger::set_up_store(store, rng, setup.identity, std::move(names)));
+    ZEF_CO_TRY_ASSIGN(const auto& id,
+                      co_await ledger::set_up_store(loop, store, rng, setup.identity, std::move(names)));
     if (setup.epochs != nullptr) ZEF_CO_TRY(co_await ledger::write_epochs(store, *setup.epochs));
     co_return id;
   }

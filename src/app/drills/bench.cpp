@@ -205,6 +205,7 @@ void add_bench_command(Program& program) {
                  "Time for which a worker batches WAL records, in milliseconds. 0: write at once. Default: 2")
       ->check(CLI::Range(0, 10'000));
   add_json_flag(app, flags->json);
+  add_bench_accounts_command(program, app);
   add_bench_core_command(program, app);
   add_bench_cost_command(program, app);
   add_bench_past_command(program, app);

@@ -98,6 +98,8 @@ class Inside {
                .books = books_,
                .lost_votes = lost_votes_,
                .epochs = epochs_,
+               .cold = cold_,
+               .listings = listings_,
                .on_forgotten = {},
                .on_signed_late = [this] { release(); },
                .signing_period = signs_elsewhere_ ? signer::signing_period : Duration::zero()}) {
@@ -194,6 +196,9 @@ class Inside {
   std::uint32_t next_number_ = 0;  // of its objects
   worker::LostVotes lost_votes_{{loop_, *store_, id_, [](const Error&) {}}, "lost-votes"};
   worker::EpochKeeper epochs_;
+  tables::Reader tables_{loop_, *store_, 0};  // nothing cools here
+  worker::ColdReads cold_{tables_, 1};
+  worker::Listings listings_{tables_, shards_, {}};
   worker::Tick tick_;
   std::uint64_t answers_ = 0;
   std::uint64_t answered_bytes_ = 0;

@@ -32,7 +32,6 @@ Request MadeTransfers::next_request(std::size_t account) {
   return request;
 }
 
-// Adds the votes for the last request of each.
 void MadeTransfers::certify(std::vector<Proof> proofs, Part& part) const {
   std::vector<Hash> leaves;
   for (const Proof& proof : proofs) leaves.push_back(signing_leaf(network_.id, proof.certificate.value));

@@ -30,6 +30,8 @@ class MadeTransfers {
   [[nodiscard]] Part next(std::size_t from, std::size_t count);
   // So many of each, or fewer up to a multiple of 256, under one certificate: as a validator gets them that was away.
   [[nodiscard]] Part next_chains(std::size_t from, std::size_t count, std::size_t length);
+  // Adds the votes for the last request of each proof, and the proofs to the part.
+  void certify(std::vector<protocol::Proof> proofs, Part& part) const;
 
  private:
   struct Chain {
@@ -37,7 +39,6 @@ class MadeTransfers {
     protocol::Hash head;
   };
   [[nodiscard]] protocol::Request next_request(std::size_t account);
-  void certify(std::vector<protocol::Proof> proofs, Part& part) const;
 
   const protocol::Network& network_;
   Keys keys_;

@@ -7,6 +7,7 @@
 #include "codec/json.h"
 #include "localnet/ports.h"
 #include "net/system_rng.h"
+#include "terminal/command.h"
 
 namespace zef::drills {
 namespace {
@@ -71,6 +72,22 @@ Task<Result<void>> SingleProcess::wait_for_state(std::string wanted) {
     co_await sleep_for(loop_, single_process_poll);
   }
   co_return Result<void>{};
+}
+
+Task<Result<std::map<std::string, double>>> SingleProcess::metrics() {
+  if (metrics_url_.empty()) (void)co_await check_health();
+  const auto text = co_await fetch(metrics_url_ + "/metrics");
+  if (!text) co_return fail(ErrorKind::unavailable, "'zef validator' serves no metrics: " + last_words());
+  std::map<std::string, double> samples;
+  for (const std::string& line : terminal::split_value(*text, '\n')) {
+    if (line.starts_with('#') || !line.contains(' ')) continue;
+    const std::string name = line.substr(0, line.find_first_of("{ "));
+    const double value = std::strtod(line.c_str() + line.rfind(' '), nullptr);
+    samples[name] += value;
+    const auto quoted = terminal::split_value(line, '"');
+    for (std::size_t i = 1; i < quoted.size(); i += 2) samples[fmt::format("{} {}", name, quoted[i])] += value;
+  }
+  co_return samples;
 }
 
 Task<bool> SingleProcess::check_health() {

@@ -3,6 +3,7 @@
 // Thread rule: the loop's thread. The loop and the HTTP client outlive it; destroying it kills the process.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -39,6 +40,9 @@ class SingleProcess {
   [[nodiscard]] Task<Result<void>> wait_for_state(std::string wanted);
   // What a platform and a monitoring system ask all the time. Whether each request succeeded.
   [[nodiscard]] Task<bool> check_health();
+  // The sums of the samples in /metrics, by "NAME" and by "NAME LABEL_VALUE". Errors: unavailable.
+  [[nodiscard]] Task<Result<std::map<std::string, double>>> metrics();
+  [[nodiscard]] const localnet::ChildProcess& child() const { return child_; }
 
  private:
   Task<std::optional<std::string>> fetch(std::string url);

@@ -73,7 +73,7 @@ Task<> StandInStore::serve(rest::Request request, std::unique_ptr<net::HttpAnswe
   else if (key == bucket)
     response.body = "<VersioningConfiguration/>";
   else
-    response = get(key, request);
+    response = co_await get(key, request);
   used.bytes_read += response.body.size();
   answer->send(std::move(response));
 }
@@ -91,7 +91,7 @@ net::Page StandInStore::put(const std::string& key, const rest::Request& request
   return created != nullptr ? with_etag(created->tag) : s3_refusal(412, "PreconditionFailed");
 }
 
-net::Page StandInStore::get(const std::string& key, const rest::Request& request) const {
+Task<net::Page> StandInStore::get(const std::string& key, const rest::Request& request) const {
   std::optional<store::Range> range;
   if (const std::string header = request.header("range"); header.starts_with("bytes=")) {
     const auto ends = terminal::split_value(header.substr(header.find('=') + 1), '-');
@@ -99,9 +99,13 @@ net::Page StandInStore::get(const std::string& key, const rest::Request& request
     const auto last = terminal::whole_number<std::uint64_t>(ends.back());
     if (first && last && *first <= *last) range = {*first, *last - *first + 1};
   }
-  const auto found = objects_->get(key, range);
-  if (!found || !*found) return s3_refusal(404, "NoSuchKey");
-  return with_etag((*found)->tag, {.status = range ? 206U : 200U, .body = std::string(as_text((*found)->bytes))});
+  auto found = objects_->get(key, range);
+  if (disk_ != nullptr && found && !*found) {
+    found = co_await disk_->get(key, range);
+    if (found && *found) (*found)->tag = {"disk"};
+  }
+  if (!found || !*found) co_return s3_refusal(404, "NoSuchKey");
+  co_return with_etag((*found)->tag, {.status = range ? 206U : 200U, .body = std::string(as_text((*found)->bytes))});
 }
 
 // Keys need no escaping in XML (store/object_store.h).

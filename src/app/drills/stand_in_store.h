@@ -1,4 +1,4 @@
-// An object store for the hosted drill: the part of S3's protocol that validators use, on a loopback port, in memory. A
+// An object store for drills and benchmarks: the part of S3's protocol that validators use, on a loopback port, in memory. A
 // PUT takes 40 ms and every other request 20 ms; each takes effect at its end, even if its sender has died. The store
 // counts the requests, so the counts do not rest on what the instances report.
 //
@@ -28,6 +28,8 @@ class StandInStore {
   [[nodiscard]] static std::vector<std::string> credentials();
   // Without latency, and not counted.
   [[nodiscard]] std::unique_ptr<store::ObjectStore> open_directly(std::string_view bucket) const;
+  // For objects too large for memory: GETs fall back on this store, by "bucket/key". It must outlive them.
+  void read_also_from(store::ObjectStore& disk) { disk_ = &disk; }
   [[nodiscard]] std::uint64_t bytes() const { return objects_->byte_count(); }
 
   [[nodiscard]] const costs::Usage& used_privately() const { return private_; }
@@ -43,11 +45,12 @@ class StandInStore {
  private:
   Task<> serve(rest::Request request, std::unique_ptr<net::HttpAnswer> answer);
   net::Page put(const std::string& key, const rest::Request& request);
-  [[nodiscard]] net::Page get(const std::string& key, const rest::Request& request) const;
+  [[nodiscard]] Task<net::Page> get(const std::string& key, const rest::Request& request) const;
   [[nodiscard]] net::Page list(const std::string& bucket, rest::Request request) const;
 
   net::Loop& loop_;
   std::shared_ptr<store::MemoryState> objects_ = std::make_shared<store::MemoryState>();  // by "bucket/key"
+  store::ObjectStore* disk_ = nullptr;
   costs::Usage private_, public_;
   std::uint64_t requests_ = 0;
   std::size_t chain_ = 0;

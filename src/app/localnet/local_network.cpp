@@ -27,9 +27,9 @@ constexpr Duration follow_period = 200ms;  // of the files that say how many wor
 constexpr Duration start_time_max = 300s;  // replaying a long log takes its time
 constexpr std::size_t starting_max = 8;    // processes at a time, if a validator has no more
 
-Task<Result<ledger::StoreId>> set_up_store(const NetworkFolder& folder, std::size_t index, bool publish,
-                                           store::ObjectStore& store, Rng& rng) {
-  ZEF_CO_TRY_ASSIGN(const auto& id, co_await pin_store(folder, index, store, rng));
+Task<Result<ledger::StoreId>> set_up_store(Executor& executor, const NetworkFolder& folder, std::size_t index,
+                                           bool publish, store::ObjectStore& store, Rng& rng) {
+  ZEF_CO_TRY_ASSIGN(const auto& id, co_await pin_store(executor, folder, index, store, rng));
   if (folder.is_newcomer(index)) {  // so that nobody can tell it of other epochs
     const protocol::Network known(folder.genesis);
     ZEF_CO_TRY(client::read_epochs_file(client::epochs_path(folder.network_path()), known));
@@ -194,7 +194,7 @@ Task<Result<void>> LocalNetwork::prepare_store(std::size_t index) {
   const store::RetryPolicy patient{.deadline = 30s};
   store::RetryingStore store(std::move(opened), loop_, rng,
                              {.put = patient, .get = patient, .del = patient, .list = patient});
-  const auto id = co_await set_up_store(folder_, index, options_.publish, store, rng);
+  const auto id = co_await set_up_store(loop_, folder_, index, options_.publish, store, rng);
   if (!id)
     co_return fail(id.error().kind, fmt::format("the store of {} ({}): {}", folder_.endpoints.validators[index].name,
                                                 folder_.store_url(index), id.error().message));

@@ -13,8 +13,8 @@ Result<std::optional<ledger::StoreId>> read_store_pin(const NetworkFolder& folde
   return fail(ErrorKind::corrupt, path.string() + " does not contain a store ID; restore the file from a copy");
 }
 
-Task<Result<ledger::StoreId>> pin_store(const NetworkFolder& folder, std::size_t validator, store::ObjectStore& store,
-                                        Rng& rng) {
+Task<Result<ledger::StoreId>> pin_store(Executor& executor, const NetworkFolder& folder, std::size_t validator,
+                                        store::ObjectStore& store, Rng& rng) {
   ZEF_CO_TRY_ASSIGN(const auto& pin, read_store_pin(folder, validator));
   if (pin) {
     ZEF_CO_TRY(co_await ledger::check_store_id(store, *pin));
@@ -26,7 +26,7 @@ Task<Result<ledger::StoreId>> pin_store(const NetworkFolder& folder, std::size_t
   std::vector<std::string> names;
   for (std::size_t i = 0; i < folder.settings.workers; ++i) names.push_back(folder.worker_name(i));
   const ledger::StoreIdentity identity{folder.settings.network, folder.endpoints.validators[validator].index};
-  const auto id = co_await ledger::set_up_store(store, rng, identity, std::move(names));
+  const auto id = co_await ledger::set_up_store(executor, store, rng, identity, std::move(names));
   if (!id) co_return id;
   ZEF_CO_TRY(files::write_file(folder.store_id_path(validator), as_bytes(id->hex() + "\n")));
   co_return id;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
 
 namespace zef::protocol {
 
@@ -25,8 +26,14 @@ void merge_owned_pages(const QueryOwned& query, OwnedPages& sum, OwnedPages part
     OwnedPage& page = sum.pages[i];
     std::ranges::move(part.pages[i].accounts, std::back_inserter(page.accounts));
     std::ranges::sort(page.accounts, listed_before);
+    // One worker may know an account by its row, and another by its owner entry, whose magnitude can be outdated.
+    page.accounts.erase(std::ranges::unique(page.accounts).begin(), page.accounts.end());
     page.more = page.more || part.pages[i].more || page.accounts.size() > full;
-    if (page.more) page.accounts.resize(full);
+    std::set<Uid> seen;
+    if (page.more)  // it must stay full
+      page.accounts.resize(full);
+    else
+      std::erase_if(page.accounts, [&](const OwnedAccount& it) { return !seen.insert(it.account).second; });
   }
 }
 

@@ -29,6 +29,14 @@ TEST(OwnedPages, magnitude_is_the_bit_length_of_a_positive_balance) {
   EXPECT_EQ(magnitude_of(Balance{1} << 100), 64);
 }
 
+TEST(OwnedPages, an_account_that_two_workers_know_is_listed_once) {
+  const QueryOwned query = query_for_keys(owners_per_query_max);
+  OwnedPages sum = every_second_account(0, 3, false), other = sum;
+  other.pages[0].accounts.back().magnitude = 4;
+  merge_owned_pages(query, sum, other);
+  EXPECT_EQ(sum.pages[0].accounts, every_second_account(0, 3, false).pages[0].accounts);
+}
+
 TEST(OwnedPages, a_response_needs_one_page_per_key_and_continues_full_pages_only) {
   const QueryOwned query = query_for_keys(owners_per_query_max);
   EXPECT_TRUE(has_shape_for(query, every_second_account(0, 31, false)));

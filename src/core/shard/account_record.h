@@ -6,6 +6,7 @@
 #include <memory>
 #include <span>
 
+#include "protocol/owned_pages.h"
 #include "shard/received.h"
 #include "shard/shard.h"
 
@@ -49,6 +50,7 @@ struct Entrance {
   // E3: what this validator's standing named when the account left the epoch before. Nothing: the account was not in that
   // epoch here, or entered before RulesRevised.
   std::optional<std::vector<RequestOrder>> named = {};
+  static constexpr auto fields = codec::fields<&Entrance::at, &Entrance::bound, &Entrance::named>;
 };
 
 // The links of the owner index (shard/account_table.h): three pointers.
@@ -65,6 +67,8 @@ struct AccountRecord : OwnerLinks {
   bool closed : 1 = false;
   bool left : 1 = false;          // its epoch (E3)
   bool shares_owner : 1 = false;  // false: no other account of the shard has this owner
+  bool active : 1 = false;        // changed in this cooling period; not stored
+  std::uint8_t listed = 0;        // 1 + the magnitude in the owner entry that was last sent; 0: it has no entry
   std::uint32_t epoch = 0;        // in which it stands here
   Uid uid;
   SequenceNumber next;
@@ -83,6 +87,10 @@ struct AccountRecord : OwnerLinks {
   void remember(const Fingerprint& request);
   void forget_old_requests();
 
+  [[nodiscard]] std::uint8_t wanted_listing() const {
+    return owner ? static_cast<std::uint8_t>(1 + magnitude_of(balance)) : 0;
+  }
+  [[nodiscard]] bool is_bound_in(Epoch asked) const;  // see Shard::bound_in
   [[nodiscard]] AccountFacts facts() const { return {owner, balance, next, head}; }
   [[nodiscard]] OpeningPlace place() const { return {Epoch(epoch), left}; }
   // E5, at this moment.

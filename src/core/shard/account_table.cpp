@@ -39,11 +39,40 @@ AccountRecord* AccountTable::look_up(const Uid& uid) const {
 }
 
 AccountRecord& AccountTable::add(const Uid& uid) {
-  AccountRecord& account = records_.emplace_back();
-  account.uid = uid;
+  AccountRecord record;
+  record.uid = uid;
+  return add(std::move(record));
+}
+
+AccountRecord& AccountTable::add(AccountRecord record) {
+  AccountRecord& account = records_.emplace_back(std::move(record));
   const bool is_new = by_uid_.insert(&account).second;
   ZEF_CHECK(is_new);
+  account.shares_owner = false;
+  if (account.owner) link(account);
+  recent_ = &account;
   return account;
+}
+
+void AccountTable::remove_newest(AccountRecord& account) {
+  ZEF_CHECK(&account == &records_.back());
+  if (account.owner) unlink(account);
+  by_uid_.erase(&account);
+  recent_ = nullptr;
+  records_.pop_back();
+}
+
+void AccountTable::remove_if(const std::function<bool(const AccountRecord&)>& goes) {
+  by_owner_.clear();
+  by_uid_ = decltype(by_uid_)();
+  recent_ = nullptr;
+  std::deque<AccountRecord> before;
+  before.swap(records_);
+  std::vector<AccountRecord*> order;
+  for (AccountRecord& account : before) order.push_back(&account);
+  std::ranges::sort(order, {}, &AccountRecord::uid);
+  for (AccountRecord* account : order)
+    if (!goes(*account)) add(std::move(*account));
 }
 
 void AccountTable::set_owner(AccountRecord& account, const std::optional<PublicKey>& owner) {

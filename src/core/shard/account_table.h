@@ -1,6 +1,6 @@
 // The accounts of one shard, indexed by UID and by owner. Private to this module.
 //
-// Records are never removed and never move, so a reference to one stays valid as long as the table. The UID index is an
+// A reference to a record stays valid until the next remove_if(), which moves all records. The UID index is an
 // open-addressing table of pointers under the keyed hash (base/keyed_hash.h). The owner index is a tree whose links are
 // part of the records. Neither index is stored: replay and loading rebuild both.
 //
@@ -13,6 +13,7 @@
 #include <boost/intrusive/set.hpp>
 #include <boost/unordered/unordered_flat_set.hpp>
 #include <deque>
+#include <functional>
 
 #include "protocol/owned_pages.h"
 #include "shard/account_record.h"
@@ -35,6 +36,11 @@ class AccountTable {
   [[nodiscard]] const AccountRecord* find(const Uid& uid) const { return look_up(uid); }
   // A record without owner or balance. The UID must be new.
   AccountRecord& add(const Uid& uid);
+  AccountRecord& add(AccountRecord record);
+  // Undoes the last add().
+  void remove_newest(AccountRecord& account);
+  // Asks about each record in the order of UIDs, and frees the memory of those that go.
+  void remove_if(const std::function<bool(const AccountRecord&)>& goes);
 
   // The only ways to change these two fields, on which the owner index depends.
   void set_owner(AccountRecord& account, const std::optional<PublicKey>& owner);

@@ -74,6 +74,12 @@ Ruled<VerifiedEffects> VerifiedEffects::derive(const Network& network, const Eff
   const VerifiedProof::Item* derived_from = nullptr;  // effects of one request mostly stand together
   std::vector<Effect> derived;
   for (const SentEffect& sent : batch.effects) {
+    if (const auto* entry = std::get_if<Listed>(&sent)) {
+      if (shard_of_owner(entry->owner) != batch.destination)
+        return invalid("an owner entry belongs to a different shard");
+      result.listings_.emplace_back(result.end(), *entry);
+      continue;
+    }
     if (const auto* total = std::get_if<FeeTotal>(&sent)) {
       result.effects_.emplace_back(*total);
     } else {
@@ -105,6 +111,10 @@ VerifiedEffects VerifiedEffects::of_neighbour(const Shard& source, ShardId desti
   end = std::min<std::uint64_t>(end, outbox.first() + std::min<std::uint64_t>(limit, outbox.waiting()));
   for (std::uint64_t index = outbox.first(); index < end; ++index) {
     const WaitingEffect& waiting = outbox.at(index);
+    if (const auto* entry = std::get_if<Listed>(&waiting.effect)) {
+      result.listings_.emplace_back(index, *entry);
+      continue;
+    }
     if (const auto* total = std::get_if<FeeTotal>(&waiting.effect)) {
       result.effects_.emplace_back(*total);
       continue;
@@ -123,13 +133,23 @@ VerifiedEffects VerifiedEffects::of_neighbour(const Shard& source, ShardId desti
 Outcome Shard::receive(const VerifiedEffects& effects) {
   ZEF_CHECK(effects.destination() == state_->id);
   const std::uint64_t expected = mutant("forget_inbox_mark") ? effects.first() : mark(effects.source());
-  const std::span<const Effect> all = effects.effects();
   // A gap: what is missing comes first, and this again after it. All below the mark: its acknowledgement was lost.
-  if (effects.first() > expected || all.size() <= expected - effects.first()) return {};
-  const auto fresh = all.subspan(static_cast<std::size_t>(expected - effects.first()));
-
-  state_->apply_effects(effects.source(), expected, fresh);
+  if (effects.first() > expected || effects.end() <= expected) return {};
   Outcome outcome;
+  const auto& listings = effects.listings_;
+  auto listing = std::ranges::lower_bound(listings, expected, {}, [](const auto& it) { return it.first; });
+  const std::uint64_t run_end = listing == listings.end() ? effects.end() : listing->first;
+  if (run_end == expected) {
+    ListingsReceived record{effects.source(), expected, {}};
+    for (; listing != listings.end() && listing->first == expected + record.listings.size(); ++listing)
+      record.listings.push_back(listing->second);
+    state_->apply_listings(record);
+    outcome.records.emplace_back(std::move(record));
+    return outcome;
+  }
+  const std::size_t applied = expected - effects.first() - static_cast<std::size_t>(listing - listings.begin());
+  const auto fresh = std::span(effects.effects()).subspan(applied, run_end - expected);
+  state_->apply_effects(effects.source(), expected, fresh);
   outcome.records.emplace_back(EffectsReceived{effects.source(), expected, {fresh.begin(), fresh.end()}});
   return outcome;
 }
@@ -155,7 +175,11 @@ Outcome Shard::queue_fee_totals() {
 
 void Shard::State::apply_effects(ShardId source, std::uint64_t first, std::span<const Effect> effects) {
   for (const Effect& effect : effects) apply_effect(source, effect);
-  marks.set(source, first + effects.size());
+  advance_mark(source, first + effects.size());
+}
+
+void Shard::State::advance_mark(ShardId source, std::uint64_t to) {
+  marks.set(source, to);
   changes.any = true;
   changes.marks.insert(source);
 }

@@ -88,6 +88,10 @@ std::optional<std::vector<RequestOrder>> AccountRecord::named() const {
                                   .approved = pending->approved}};
 }
 
+bool AccountRecord::is_bound_in(Epoch asked) const {
+  return (epoch == asked.value() && !bound().empty()) || has_disclosed_order(*this, asked);
+}
+
 // S4. Of a pair, the first order, whose hash AccountState shows.
 Ruled<RequestOrder> Shard::pending_order(const AskPending& query, crypto::RootCache& cache) const {
   const AccountRecord* account = state_->find(query.asking.account);
@@ -211,9 +215,8 @@ std::vector<Uid> Shard::behind(Epoch epoch, const std::optional<Uid>& after, std
 }
 
 std::vector<Uid> Shard::bound_in(Epoch epoch, const std::optional<Uid>& after, std::size_t limit) const {
-  return page_of(state_->accounts, after, limit, [&](const AccountRecord& account) {
-    return (account.epoch == epoch.value() && !account.bound().empty()) || has_disclosed_order(account, epoch);
-  });
+  return page_of(state_->accounts, after, limit,
+                 [&](const AccountRecord& account) { return account.is_bound_in(epoch); });
 }
 
 void Shard::keep_signatures() { state_->keeps_signatures = true; }

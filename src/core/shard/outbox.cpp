@@ -57,6 +57,11 @@ void Outboxes::drop_below(ShardId destination, std::uint64_t up_to) {
   close_if_empty(destination);
 }
 
+void Outboxes::restore_idle(ShardId destination, std::uint64_t next) {
+  used_.insert(destination);
+  numbers_.set(destination, next);
+}
+
 void Outboxes::restore(ShardId destination, Outbox box) {
   Outbox& place = open(destination);
   waiting_ = waiting_ - place.view().waiting() + box.view().waiting();

@@ -15,9 +15,9 @@
 namespace zef::shard {
 
 struct WaitingEffect {
-  std::variant<FeeTotal, CertifiedEffect> effect;  // CertifiedEffect::proof is 0: the sender of a batch fills it in
-  std::shared_ptr<const Proof> proof;              // nullptr for a fee total
-  OpeningPlace place = {};                         // of what opens an account
+  QueuedEffect effect;                 // CertifiedEffect::proof is 0: the sender of a batch fills it in
+  std::shared_ptr<const Proof> proof;  // nullptr unless the effect is certified
+  OpeningPlace place = {};             // of what opens an account
 };
 
 // What one queue holds, until it is next changed.
@@ -60,6 +60,7 @@ class Outboxes {
   void drop_below(ShardId destination, std::uint64_t up_to);
   // Puts a queue of a checkpoint in the place of what is there, and does not count it as changed.
   void restore(ShardId destination, Outbox box);
+  void restore_idle(ShardId destination, std::uint64_t next);  // faster, for an empty queue that was never used
   // Queues pushed to or dropped from since the last call, ascending.
   std::vector<ShardId> take_changed();
 

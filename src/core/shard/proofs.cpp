@@ -54,8 +54,10 @@ Verdict Shard::State::judge(const Uid& uid, std::span<const VerifiedProof::Item>
   for (; from < items.size() && items[from].request->sequence_number < account->next; ++from) {  // C1: already done?
     const SequenceNumber at = items[from].request->sequence_number;
     const Fingerprint* executed = account->executed_at(at);
-    if (executed == nullptr) return AlreadyDone{.forgotten = true};  // a proof is of one multiple of 256: all of it
-    if (*executed == fingerprint_of(items[from].hash)) continue;
+    // T6: the hash of a later request covers the forgotten ones.
+    if (executed == nullptr && (from + 1 == items.size() || mutant("forgotten_skips_proof")))
+      return AlreadyDone{.forgotten = true};
+    if (executed == nullptr || *executed == fingerprint_of(items[from].hash)) continue;
     if (mutant("c5_executes")) return Executable{account, from};
     return Conflict{at};  // C5
   }
@@ -83,6 +85,7 @@ Verdict Shard::State::judge_old(AccountRecord& account, std::span<const Verified
   std::size_t from = 0;
   for (; from < items.size() && items[from].request->sequence_number < account.next; ++from) {
     const Fingerprint* executed = account.executed_at(items[from].request->sequence_number);
+    if (executed == nullptr && from + 1 < items.size()) continue;  // T6
     if (executed == nullptr) return AlreadyDone{.forgotten = !mutant("old_numbers_unverified")};
     if (*executed != fingerprint_of(items[from].hash)) return none();
   }
@@ -236,8 +239,12 @@ void Shard::State::apply_request(AccountRecord& account, const std::shared_ptr<c
     if (later_fees.size() < epoch) later_fees.resize(epoch);
     later_fees[epoch - 1] += fee;
   }
-  if (const auto* change = std::get_if<ChangeOwner>(&request.operation)) accounts.set_owner(account, change->new_owner);
+  if (const auto* change = std::get_if<ChangeOwner>(&request.operation)) {
+    update_listing(account, 0);  // at once, as clients tolerate few false hints
+    accounts.set_owner(account, change->new_owner);
+  }
   if (std::holds_alternative<CloseAccount>(request.operation)) {  // C4: even a negative balance
+    update_listing(account, 0);
     accounts.set_owner(account, std::nullopt);
     account.closed = !mutant("forget_tombstones");
     totals.balances -= account.balance;

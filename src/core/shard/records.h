@@ -7,6 +7,7 @@
 #include "protocol/effects.h"
 #include "protocol/genesis.h"
 #include "protocol/messages.h"
+#include "shard/row.h"
 
 namespace zef::shard {
 
@@ -141,10 +142,43 @@ struct GroupVoted {
   static constexpr auto fields = codec::fields<&GroupVoted::request, &GroupVoted::approved>;
 };
 
-using Record =
-    std::variant<Adopted, VoteMade, Executed, EffectsReceived, EffectsAcknowledged, FeeTotalsQueued, ConflictSeen,
-                 InstanceShown, InstanceChanged, InstanceConflictSeen, HandedOff, NewestHandedOff, OldConflictSeen,
-                 OrderVoted, Left, Entered, RulesRevised, Narrowed, StartKept, GroupVoted>;
+// ---- store format 5 (docs/internals/tables.md)
+
+// A cold row becomes a working one. Precedes the first record that depends on it.
+struct Fetched {
+  Row row;
+  static constexpr auto fields = codec::fields<&Fetched::row>;
+};
+// Replaces the table list, and removes working rows that the new tables hold.
+struct Cooled {
+  Bytes tables;   // a TableList
+  Bytes removed;  // one bit for each working row, in the order of their keys, lowest bit first
+  static constexpr auto fields = codec::fields<&Cooled::tables, &Cooled::removed>;
+};
+// Listed was sent for every working account whose owner entry was missing or outdated.
+struct OwnersIndexed {
+  static constexpr auto fields = codec::fields<>;
+};
+// The effect that adds or removes an entry at its owner's shard. Like a fee total, it has no certificate.
+struct Listed {
+  PublicKey owner;
+  OwnedAccount account;
+  bool present = true;
+  static constexpr auto fields = codec::fields<&Listed::owner, &Listed::account, &Listed::present>;
+};
+// EffectsReceived for such effects. Both kinds share one sequence of indexes.
+struct ListingsReceived {
+  ShardId source;
+  std::uint64_t first = 0;
+  std::vector<Listed> listings;
+  static constexpr auto fields =
+      codec::fields<&ListingsReceived::source, &ListingsReceived::first, &ListingsReceived::listings>;
+};
+
+using Record = std::variant<Adopted, VoteMade, Executed, EffectsReceived, EffectsAcknowledged, FeeTotalsQueued,
+                            ConflictSeen, InstanceShown, InstanceChanged, InstanceConflictSeen, HandedOff,
+                            NewestHandedOff, OldConflictSeen, OrderVoted, Left, Entered, RulesRevised, Narrowed,
+                            StartKept, GroupVoted, Fetched, Cooled, OwnersIndexed, ListingsReceived>;
 
 // Whether it is the last one of its epoch.
 [[nodiscard]] inline bool is_hand_over(const Record& record) {
@@ -180,13 +214,18 @@ struct CertifiedOpeningWithoutWindow {
   CertifiedOpening opening;
   static constexpr auto fields = codec::fields<&CertifiedOpeningWithoutWindow::opening>;
 };
-using SentEffect = std::variant<CertifiedEffect, FeeTotal, CertifiedOpening, CertifiedOpeningWithoutWindow>;
+using SentEffect = std::variant<CertifiedEffect, FeeTotal, CertifiedOpening, CertifiedOpeningWithoutWindow, Listed>;
+using QueuedEffect = std::variant<FeeTotal, CertifiedEffect, Listed>;  // in an outbox
 [[nodiscard]] inline SentEffect sent(const CertifiedEffect& effect, const OpeningPlace& place) {
   if (place == OpeningPlace{}) return effect;
   if (!place.window) return CertifiedOpeningWithoutWindow{{effect, place}};
   return CertifiedOpening{effect, place};
 }
-// Nothing: a fee total.
+// For an effect without a certificate.
+[[nodiscard]] inline SentEffect sent(const QueuedEffect& effect) {
+  return std::visit([](const auto& it) { return SentEffect(it); }, effect);
+}
+// Nothing: a fee total or an owner entry.
 [[nodiscard]] inline std::optional<CertifiedOpening> certified(const SentEffect& sent) {
   if (const auto* effect = std::get_if<CertifiedEffect>(&sent)) return CertifiedOpening{*effect, {}};
   if (const auto* opening = std::get_if<CertifiedOpening>(&sent)) return *opening;

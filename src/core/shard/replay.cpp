@@ -30,6 +30,7 @@ const Decision& committed_decision(const Certificate& commit) {
 
 // One overload for each kind of record.
 struct Shard::Replay {
+  Shard& shard;
   State& state;
 
   // Whose certificates were believed then (E7, E11) depends on which epochs were known, and is not asked again.
@@ -144,6 +145,35 @@ struct Shard::Replay {
     return {};
   }
 
+  Result<void> operator()(const ListingsReceived& record) const {
+    if (record.first != state.marks[record.source] || record.listings.empty() ||
+        record.first > UINT64_MAX - record.listings.size())
+      return corrupt_log("owner entries are out of sequence");
+    state.apply_listings(record);
+    return {};
+  }
+
+  Result<void> operator()(const OwnersIndexed&) const {
+    if (!state.apply_indexing()) return corrupt_log("no owner entry is outdated");
+    return {};
+  }
+
+  Result<void> operator()(const Fetched& record) const {
+    const auto uid = uid_in(record.row.key);
+    if (!uid || shard_of(*uid) != state.id || !shard.lend(record.row)) {
+      const RowSummary summary = RowSummary::of(record.row.value);
+      const bool known = summary.bits == 0 || summary.is_behind(Epoch(state.network->newest().epoch.value() + 1));
+      return corrupt_log(known ? "a fetched row is invalid or not cold" : "a fetched row is in an unknown epoch");
+    }
+    static_cast<void>(shard.keep_loan());
+    return {};
+  }
+
+  Result<void> operator()(const Cooled& record) const {
+    if (!state.apply_cooling(record)) return corrupt_log("cooling does not match the tables or the working rows");
+    return {};
+  }
+
   Result<void> operator()(const EffectsAcknowledged& record) const {
     const OutboxView outbox = state.outboxes.to(record.destination);
     if (record.up_to <= outbox.first() || record.up_to > outbox.end())
@@ -231,7 +261,7 @@ Result<void> Shard::replay(const Record& record) {
     return {};
   }
   if (state_->handed_off && !std::holds_alternative<Adopted>(record)) return corrupt_log("record after the handover");
-  return std::visit(Replay{*state_}, record);
+  return std::visit(Replay{*this, *state_}, record);
 }
 
 }  // namespace zef::shard

@@ -76,6 +76,12 @@ Balance Shard::fees_received(const Uid& account) const {
   return sum;
 }
 
+std::map<Uid, Balance> Shard::fees_received() const {
+  std::map<Uid, Balance> sums;
+  for (const auto& [key, total] : state_->fee_totals) sums[key.first] += total;
+  return sums;
+}
+
 std::uint64_t Shard::mark(ShardId source) const { return state_->marks[source]; }
 
 void Shard::expect(ShardId source) const { state_->marks.prefetch(source); }
@@ -133,9 +139,11 @@ std::vector<Uid> Shard::accounts() const {
   return result;
 }
 
-std::vector<Uid> Shard::instances() const {
+std::vector<Uid> Shard::instances() const { return state_->sorted_instances(); }
+
+std::vector<Uid> Shard::State::sorted_instances() const {
   std::vector<Uid> result;
-  for (const auto& [uid, instance] : state_->instances) result.push_back(uid);
+  for (const auto& [uid, instance] : instances) result.push_back(uid);
   std::ranges::sort(result);
   return result;
 }

@@ -6,6 +6,7 @@
 // outcome's records durable before anything of the outcome leaves (R7, output commit).
 #pragma once
 
+#include <map>
 #include <memory>
 
 #include "base/executor.h"
@@ -14,6 +15,7 @@
 #include "protocol/verification.h"
 #include "shard/by_shard.h"
 #include "shard/records.h"
+#include "shard/table_list.h"
 
 namespace zef::shard {
 
@@ -44,8 +46,8 @@ struct Outcome {
 // An effect of the outbox, as the worker needs it to build an EffectBatch.
 struct OutgoingEffect {
   std::uint64_t index = 0;
-  std::variant<FeeTotal, CertifiedEffect> effect;  // CertifiedEffect::proof is not filled in
-  std::shared_ptr<const Proof> proof;              // of the certified effect; nullptr for a fee total
+  QueuedEffect effect;                 // CertifiedEffect::proof is not filled in
+  std::shared_ptr<const Proof> proof;  // of the certified effect; nullptr for other effects
   OpeningPlace place = {};
 };
 
@@ -69,15 +71,26 @@ class VerifiedEffects {
   [[nodiscard]] ShardId source() const { return source_; }
   [[nodiscard]] ShardId destination() const { return destination_; }
   [[nodiscard]] std::uint64_t first() const { return first_; }
-  [[nodiscard]] const std::vector<Effect>& effects() const { return effects_; }
+  [[nodiscard]] std::uint64_t end() const { return first_ + effects_.size() + listings_.size(); }
+  [[nodiscard]] const std::vector<Effect>& effects() const { return effects_; }  // all but the owner entries
 
  private:
+  friend class Shard;
   VerifiedEffects() = default;
   ShardId source_;
   ShardId destination_;
   std::uint64_t first_ = 0;
   std::vector<Effect> effects_;
+  std::vector<std::pair<std::uint64_t, Listed>> listings_;  // with their indexes
 };
+
+// The row that must be known before the effect is applied.
+[[nodiscard]] inline RowId row_needed_by(const Effect& effect) {
+  return {std::holds_alternative<Start>(effect) ? RowKind::instance : RowKind::account, &target_of(effect)};
+}
+
+// The table list in a full snapshot. Errors: corrupt.
+[[nodiscard]] Result<Tables> tables_in_snapshot(ByteView snapshot);
 
 // For each of the 1024 shards, the indexes of its genesis accounts, ascending: one pass over a genesis of millions.
 [[nodiscard]] std::vector<std::vector<std::uint64_t>> genesis_by_shard(const Genesis& genesis);
@@ -133,6 +146,7 @@ class Shard {
   // The store has format 4: the shard logs RulesRevised before the first record that needs those rules.
   void allow_revised_rules();
   // Applies what is new: indexes below the mark are skipped, a gap after it is ignored (it will be sent again).
+  // Makes at most one record, so a batch that mixes owner entries with other effects takes several calls.
   [[nodiscard]] Outcome receive(const VerifiedEffects& effects);
   // receive() will be called soon with effects of this shard: fetches what it looks at first.
   void expect(ShardId source) const;
@@ -154,6 +168,28 @@ class Shard {
   // The same with a whole vote, for the request at this sequence number.
   void attach_signature(const Uid& account, SequenceNumber at, const Vote& vote);
 
+  // Tables (docs/internals/tables.md). All other methods see only working rows and the lent row. If needs_read(), the
+  // caller must therefore search tables() first, and lend the row unless they prove it absent (T1).
+  [[nodiscard]] const Tables& tables() const;
+  [[nodiscard]] bool needs_read(RowId id) const;
+  // Makes a cold row visible for one message. The row must outlive the loan. False: it is invalid.
+  [[nodiscard]] bool lend(const Row& row);
+  // Makes the lent row, if any, a working one. The caller logs it as Fetched, before the records of the message.
+  [[nodiscard]] const Row* keep_loan();
+  void end_loan();  // unless it was kept
+  // Sends outdated owner entries. From now on, each row is idle until it changes.
+  [[nodiscard]] Outcome begin_cooling_period();
+  // `tables` are stored, and consist of the present tables and `written`, which idle_rows() has returned in this period.
+  [[nodiscard]] Outcome cool(const TableList& tables, std::span<const Row> written);
+  // Working rows, sorted by key: all, those that may cool now, the accounts, and some of the owner entries.
+  [[nodiscard]] std::vector<Row> working_rows() const;
+  [[nodiscard]] std::vector<Row> idle_rows() const;
+  [[nodiscard]] std::vector<Row> account_rows() const;
+  [[nodiscard]] std::vector<Row> owner_rows(std::string_view prefix, const std::string& from,
+                                            std::size_t present_max) const;
+  [[nodiscard]] std::size_t working_count() const;   // accounts and owner entries
+  [[nodiscard]] std::size_t coolable_count() const;  // those, and decided instances
+
   // Applies a record of the log. Fails (corrupt) on a record that the state excludes.
   [[nodiscard]] Result<void> replay(const Record& record);
 
@@ -163,7 +199,8 @@ class Shard {
     Bytes bytes;
     std::vector<Uid> accounts;  // whose state stands in it, ascending
   };
-  [[nodiscard]] bool changed() const;  // since the last one
+  [[nodiscard]] bool changed() const;      // since the last one
+  [[nodiscard]] bool needs_whole() const;  // rows have cooled since, which take_changes() cannot express
   [[nodiscard]] Snapshot take_whole();
   [[nodiscard]] Snapshot take_changes();
   // A whole one on a new shard, changes on the state that they were counted from. Fails (corrupt) on anything else, and
@@ -180,9 +217,10 @@ class Shard {
   // Whether this validator may have voted for the request with this number and hash: it did, or has executed others
   // since.
   [[nodiscard]] bool may_have_voted(const Uid& account, SequenceNumber number, const Hash& request) const;
-  [[nodiscard]] std::uint64_t received_count(const Uid& account) const;       // of account(); 0: never heard of
-  [[nodiscard]] Balance fee_share() const;                                    // of one validator in all fees so far
-  [[nodiscard]] Balance fees_received(const Uid& account) const;              // by fee totals; of reward accounts
+  [[nodiscard]] std::uint64_t received_count(const Uid& account) const;  // of account(); 0: never heard of
+  [[nodiscard]] Balance fee_share() const;                               // of one validator in all fees so far
+  [[nodiscard]] Balance fees_received(const Uid& account) const;         // by fee totals; of reward accounts
+  [[nodiscard]] std::map<Uid, Balance> fees_received() const;
   [[nodiscard]] std::optional<InstanceState> instance(const Uid& uid) const;  // nothing: never heard of
   [[nodiscard]] protocol::Answer last_timeout(const Uid& uid) const;          // the response to QueryTimeout
   [[nodiscard]] std::uint64_t mark(ShardId source) const;                     // next effect index expected from there

@@ -1,22 +1,13 @@
-// Taking a snapshot costs one pass over what it holds. Loading checks everything before it changes anything: the bytes
-// are the validator's own, but a state that no history could have made must not be served.
+// Taking a snapshot costs one pass over what it holds.
 #include "shard/snapshot.h"
-
-#include <fmt/format.h>
 
 #include <algorithm>
 
 #include "base/mutant.h"
-#include "protocol/group.h"
-#include "shard/caused_effects.h"
 
 namespace zef::shard {
 
 namespace {
-
-std::unexpected<Error> corrupt_snapshot(std::string_view what) {
-  return fail(ErrorKind::corrupt, fmt::format("invalid snapshot: {}", what));
-}
 
 AccountSnapshot snapshot_of(const AccountRecord& account, std::uint64_t executed_before) {
   AccountSnapshot result;
@@ -44,8 +35,8 @@ void add_outboxes(ShardSnapshot& snapshot, const Outboxes& outboxes, const std::
     added.effects.reserve(box.waiting());
     for (std::uint64_t index = box.first(); index < box.end(); ++index) {
       const WaitingEffect& waiting = box.at(index);
-      if (const auto* total = std::get_if<FeeTotal>(&waiting.effect)) {
-        added.effects.emplace_back(*total);
+      if (!waiting.proof) {
+        added.effects.push_back(sent(waiting.effect));
         continue;
       }
       const auto [place, fresh] =
@@ -66,9 +57,10 @@ std::optional<AccountInEpoch> in_epoch(std::uint32_t place, const AccountRecord&
   return result;
 }
 
-void add_account(SnapshotWithGroups& snapshot, const AccountRecord& account, std::uint64_t executed_before) {
+void add_account(SnapshotWithTables& snapshot, const AccountRecord& account, std::uint64_t executed_before) {
   const auto index = static_cast<std::uint32_t>(snapshot.shard.accounts.size());
   snapshot.shard.accounts.push_back(snapshot_of(account, executed_before));
+  snapshot.tables.listed.push_back(account.listed);
   if (auto its = in_epoch(index, account)) snapshot.epochs.accounts.push_back(std::move(*its));
   RevisedAccount revised{.account = index, .named = {}, .start = {}};
   if (account.entrance && account.entrance->named)
@@ -79,86 +71,65 @@ void add_account(SnapshotWithGroups& snapshot, const AccountRecord& account, std
     snapshot.groups.push_back({index, *account.pending->approved});
 }
 
+void pack_counters(ShardSnapshot& snapshot, TablePart& part) {
+  if (snapshot.marks.size() + snapshot.outboxes.size() < shard_count / 16) return;
+  const auto pack = [](DenseCounters& counters, ShardId shard, std::uint64_t value) {
+    if (value == 0 || value > UINT32_MAX) return false;
+    counters.values.resize(shard_count);
+    counters.values[shard.value()] = static_cast<std::uint32_t>(value);
+    return true;
+  };
+  std::erase_if(snapshot.marks, [&](const auto& it) { return pack(part.marks, it.first, it.second); });
+  std::erase_if(snapshot.outboxes, [&](const OutboxSnapshot& it) {
+    return it.effects.empty() && pack(part.idle_outboxes, it.destination, it.first);
+  });
+}
+
 // In the oldest version that can hold it.
-Bytes encode(SnapshotWithGroups snapshot, bool revised) {
+Bytes encode(SnapshotWithTables snapshot, const auto& state) {
+  const bool revised = state.revised;
+  snapshot.epochs.of_newest = snapshot.shard.version == snapshot_version_of_newest;
+  if (state.uses_tables) {
+    snapshot.shard.version = snapshot_version_of_tables;
+    snapshot.tables.revised = revised;
+    snapshot.tables.cold = state.cold;
+    if (snapshot.shard.whole) pack_counters(snapshot.shard, snapshot.tables);
+    return codec::encode(snapshot);
+  }
   if (!revised && snapshot.epochs.fees.empty() && snapshot.epochs.accounts.empty())
     return codec::encode(snapshot.shard);
-  snapshot.epochs.of_newest = snapshot.shard.version == snapshot_version_of_newest;
   if (!snapshot.groups.empty()) {  // implies `revised`
     snapshot.shard.version = snapshot_version_of_groups;
-    return codec::encode(snapshot);
+    return codec::encode<SnapshotWithGroups>(snapshot);
   }
   snapshot.shard.version = revised ? snapshot_version_of_revised_rules : snapshot_version_of_epochs;
   if (revised) return codec::encode<RevisedSnapshot>(snapshot);
   return codec::encode(SnapshotInEpochs{std::move(snapshot.shard), std::move(snapshot.epochs)});
 }
 
-// Parts that its version lacks are empty.
-std::expected<SnapshotWithGroups, codec::DecodeError> decode(ByteView bytes) {
-  const auto version = codec::Reader(bytes).fixed<std::uint16_t>();
-  if (version == snapshot_version_of_groups) return codec::decode<SnapshotWithGroups>(bytes);
-  if (version == snapshot_version_of_revised_rules) {
-    ZEF_TRY_ASSIGN(auto& decoded, codec::decode<RevisedSnapshot>(bytes));
-    return SnapshotWithGroups{std::move(decoded), {}};
-  }
-  if (version == snapshot_version_of_epochs) {
-    ZEF_TRY_ASSIGN(auto& decoded, codec::decode<SnapshotInEpochs>(bytes));
-    return SnapshotWithGroups{{std::move(decoded.shard), std::move(decoded.epochs), {}}, {}};
-  }
-  ZEF_TRY_ASSIGN(auto& decoded, codec::decode<ShardSnapshot>(bytes));
-  return SnapshotWithGroups{{std::move(decoded), {}, {}}, {}};
-}
-
-template <class Agreement>
-bool is_absent_or_of(const std::optional<Certificate>& certificate, const Uid& instance) {
-  if (!certificate) return true;
-  const auto* value = std::get_if<Agreement>(&certificate->value.kind);
-  return value != nullptr && value->proposal.instance == instance;
-}
-
-// An instance as it would be in memory; nothing if there can be no such one.
-std::optional<InstanceRecord> instance_from(const InstanceSnapshot& snapshot) {
-  const InstanceState& state = snapshot.state;
-  if (!std::holds_alternative<StartInstance>(state.start.operation)) return std::nullopt;
-  InstanceRecord result(state.start);
-  const Uid& uid = result.terms().new_id;
-  if (!is_absent_or_of<PreCommit>(state.lock, uid) || !is_absent_or_of<Commit>(state.decided, uid)) return std::nullopt;
-  std::size_t next_place = 0;
-  for (const Certificate& shown : state.locks) {
-    const auto* lock = std::get_if<Lock>(&shown.value.kind);
-    const auto place = lock ? place_of_lock(result.terms(), lock->request) : std::nullopt;
-    if (!place || *place < next_place) return std::nullopt;
-    result.shown[*place] = shown;
-    next_place = *place + 1;
-  }
-  if (snapshot.conflicted && !state.decided) return std::nullopt;
-  result.round = state.round;
-  result.voted = state.voted;
-  result.lock = state.lock;
-  result.decided = state.decided;
-  result.conflicted = snapshot.conflicted;
-  return result;
-}
-
-template <class List, class Key>
-bool ascends(const List& list, Key key) {
-  return std::ranges::adjacent_find(list, [&](const auto& a, const auto& b) { return !(key(a) < key(b)); }) ==
-         list.end();
-}
-
 }  // namespace
 
+void DenseCounters::encode(codec::Writer& writer) const {
+  writer.length(values.size());
+  for (const std::uint32_t value : values) writer.uleb(value);
+}
+
+DenseCounters DenseCounters::decode(codec::Reader& reader) {
+  DenseCounters counters{std::vector<std::uint32_t>(reader.length(shard_count))};
+  for (std::uint32_t& value : counters.values) value = reader.uleb();
+  return counters;
+}
+
 bool Shard::changed() const { return state_->changes.any; }
+bool Shard::needs_whole() const { return state_->changes.cooled && !mutant("delta_after_cooled"); }
 
 Shard::Snapshot Shard::take_whole() {
   State& state = *state_;
-  for (const auto& [account, before] : state.changes.accounts) account->changed = false;
-  for (const Uid& uid : state.changes.instances) state.find_instance(uid)->changed = false;
-  state.changes = {};
+  state.clear_changes();
   static_cast<void>(state.outboxes.take_changed());
 
   Snapshot result;
-  SnapshotWithGroups parts;
+  SnapshotWithTables parts;
   ShardSnapshot& snapshot = parts.shard;
   if (state.forgets) snapshot.version = snapshot_version_of_newest;
   snapshot.network = state.network->id;
@@ -178,9 +149,11 @@ Shard::Snapshot Shard::take_whole() {
   }
   add_outboxes(snapshot, state.outboxes, state.outboxes.used().list());
   snapshot.marks = state.marks.list();
+  parts.tables.owner_entries.assign(state.owner_entries.begin(), state.owner_entries.end());
+  if (state.tables) parts.tables.tables = codec::encode(*state.tables);
   snapshot.fee_totals.assign(state.fee_totals.begin(), state.fee_totals.end());
   snapshot.conflicts.assign(state.conflicts.begin(), state.conflicts.end());
-  result.bytes = encode(std::move(parts), state.revised);
+  result.bytes = encode(std::move(parts), state);
   return result;
 }
 
@@ -191,7 +164,7 @@ Shard::Snapshot Shard::take_changes() {
   std::ranges::sort(changes.instances);
 
   Snapshot result;
-  SnapshotWithGroups parts;
+  SnapshotWithTables parts;
   ShardSnapshot& snapshot = parts.shard;
   if (state.forgets) snapshot.version = snapshot_version_of_newest;
   snapshot.whole = false;
@@ -210,278 +183,18 @@ Shard::Snapshot Shard::take_changes() {
     instance.changed = false;
     snapshot.instances.push_back({instance.state(), instance.conflicted});
   }
+  auto& entries = parts.tables.owner_entries;
+  for (const auto* entry : changes.owner_entries) entries.emplace_back(*entry);
+  std::ranges::sort(entries);
+  entries.erase(std::ranges::unique(entries).begin(), entries.end());
   add_outboxes(snapshot, state.outboxes, state.outboxes.take_changed());
   changes.marks.for_each([&](ShardId source) {
     if (!mutant("checkpoint_without_marks")) snapshot.marks.emplace_back(source, state.marks[source]);
   });
   snapshot.fee_totals.assign(state.fee_totals.begin(), state.fee_totals.end());
   snapshot.conflicts.assign(state.conflicts.begin(), state.conflicts.end());
-  result.bytes = encode(std::move(parts), state.revised);
+  result.bytes = encode(std::move(parts), state);
   return result;
-}
-
-// Checks a snapshot against the state, and then makes it the state.
-struct Shard::Loader {
-  State& state;
-  ShardSnapshot& snapshot;
-  EpochPart& epochs;
-  RevisedPart& revised;
-  GroupPart& groups;
-  bool of_newest = false;
-  std::vector<InstanceRecord> instances{};
-  std::uint64_t accounts_after = 0;
-  Balance balances_after = 0;
-
-  [[nodiscard]] Result<void> check() {
-    if (snapshot.version < snapshot_version || snapshot.version > snapshot_version_of_groups)
-      return corrupt_snapshot("unsupported format version");
-    of_newest = snapshot.version == snapshot_version_of_newest || epochs.of_newest;
-    if (!of_newest && state.forgets)
-      return corrupt_snapshot("the snapshot has all request hashes, but the shard keeps only the newest");
-    if (snapshot.network != state.network->id || snapshot.shard != state.id)
-      return corrupt_snapshot("wrong network or shard");
-    const bool fresh = state.accounts.empty() && state.instances.empty() && state.marks.list().empty() &&
-                       state.outboxes.used().empty() && state.fee_totals.empty() && state.conflicts.empty();
-    if (snapshot.whole && !fresh) return corrupt_snapshot("full snapshot applied to existing state");
-    for (auto step : {&Loader::check_accounts, &Loader::check_instances, &Loader::check_outboxes, &Loader::check_rest,
-                      &Loader::check_epochs, &Loader::check_revised, &Loader::check_groups})
-      ZEF_TRY((this->*step)());
-    return {};
-  }
-
-  // Whether all that must be remembered is there, if so many requests were executed before.
-  [[nodiscard]] bool follows(const AccountSnapshot& it, std::uint64_t known) const {
-    if (!of_newest) return it.executed_before == known;
-    const std::uint64_t next = it.next.value();
-    const std::uint64_t newest = next == 0 ? 0 : next - 1 - (next - 1) % proof_requests_max;
-    return it.executed_before >= known && it.executed_before <= std::max(known, newest);
-  }
-
-  Result<void> check_accounts() {
-    if (!ascends(snapshot.accounts, [](const auto& it) -> const Uid& { return it.uid; }))
-      return corrupt_snapshot("accounts are not in ascending order");
-    accounts_after = state.accounts.size();
-    balances_after = state.totals.balances;
-    for (const AccountSnapshot& it : snapshot.accounts) {
-      const AccountRecord* known = state.find(it.uid);
-      if (known == nullptr) ++accounts_after;
-      if (shard_of(it.uid) != state.id) return corrupt_snapshot("account of a different shard");
-      if (!follows(it, known != nullptr ? known->next.value() : 0))
-        return corrupt_snapshot("executed requests are out of sequence");
-      if (it.next.value() != it.executed_before + it.fingerprints.size())
-        return corrupt_snapshot("an account's executed requests do not match its sequence number");
-      if (!it.owner && !it.closed && it.next.value() != 0)
-        return corrupt_snapshot("an account has activity but was never opened");
-      if (it.closed && (it.owner || it.balance != 0))
-        return corrupt_snapshot("a closed account still has an owner or a balance");
-      if (it.pending && (!it.owner || it.pending->account != it.uid || it.pending->sequence_number != it.next))
-        return corrupt_snapshot("invalid vote for an account");
-      // A balance has no bounds of its own: who is only shown the requests of an account that receives and spends the
-      // same money again and again ends far below zero (C3), and the other account far above.
-      Balance grown = 0;
-      if (__builtin_sub_overflow(it.balance, known != nullptr ? known->balance : 0, &grown) ||
-          __builtin_add_overflow(balances_after, grown, &balances_after))
-        return corrupt_snapshot("the sum of balances overflows");
-    }
-    if (snapshot.totals.accounts != accounts_after || snapshot.totals.balances != balances_after)
-      return corrupt_snapshot("totals do not match the accounts");
-    return {};
-  }
-
-  Result<void> check_instances() {
-    for (const InstanceSnapshot& it : snapshot.instances) {
-      auto instance = instance_from(it);
-      if (!instance || instance->terms().new_id.depth() == 1 || shard_of(instance->terms().new_id) != state.id)
-        return corrupt_snapshot("invalid instance");
-      instances.push_back(std::move(*instance));
-    }
-    if (!ascends(instances, [](const auto& it) -> const Uid& { return it.terms().new_id; }))
-      return corrupt_snapshot("instances are not in ascending order");
-    return {};
-  }
-
-  Result<void> check_outboxes() {
-    std::vector<std::pair<SequenceNumber, std::size_t>> vouched;  // by each proof: first request, how many
-    for (const Proof& proof : snapshot.proofs) {
-      const auto requests = form_of(proof);
-      if (!requests || requests->empty() || shard_of(proof.account) != state.id)
-        return corrupt_snapshot("invalid pending proof");
-      vouched.emplace_back(requests->front().request->sequence_number, requests->size());
-    }
-    if (!ascends(snapshot.outboxes, [](const auto& it) { return it.destination; }))
-      return corrupt_snapshot("outboxes are not in ascending order");
-    std::uint64_t waiting = state.outboxes.waiting();
-    std::optional<CausedEffects> caused(std::in_place, state.network->id);
-    for (const OutboxSnapshot& it : snapshot.outboxes) {
-      const OutboxView known = state.outboxes.to(it.destination);
-      if (it.first > UINT64_MAX - it.effects.size() || it.first < known.first() ||
-          it.first + it.effects.size() < known.end())
-        return corrupt_snapshot("an outbox moves backwards");
-      waiting += it.effects.size() - known.waiting();
-      for (const SentEffect& sent : it.effects) {
-        if (const auto* total = std::get_if<FeeTotal>(&sent)) {
-          if (effect_problem(*state.network, it.destination, *total)) return corrupt_snapshot("invalid fee total");
-          continue;
-        }
-        const CertifiedEffect effect = certified(sent)->effect;
-        if (effect.proof >= vouched.size()) return corrupt_snapshot("an effect has no proof");
-        const auto [first, count] = vouched[effect.proof];
-        if (effect.sequence_number < first || effect.sequence_number.value() - first.value() >= count)
-          return corrupt_snapshot("an effect is not covered by its proof");
-        // It will be applied without another look, if its target is a shard of the same worker.
-        const Request* request = vouched_request(snapshot.proofs[effect.proof], effect.sequence_number);
-        const Effect* derived = request != nullptr ? caused->at(*request, effect.ordinal) : nullptr;
-        if (derived == nullptr || effect_problem(*state.network, it.destination, *derived))
-          return corrupt_snapshot("an effect is not caused by its request");
-        if (caused->derived() >= VerifiedEffects::derived_at_once_max) caused.emplace(state.network->id);
-      }
-    }
-    if (snapshot.totals.effects_waiting != waiting) return corrupt_snapshot("totals do not match the outboxes");
-    return {};
-  }
-
-  Result<void> check_rest() {
-    if (!ascends(snapshot.marks, [](const auto& it) { return it.first; }))
-      return corrupt_snapshot("watermarks are not in ascending order");
-    for (const auto& [source, mark] : snapshot.marks) {
-      if (mark < state.marks[source]) return corrupt_snapshot("a watermark moves backwards");
-    }
-    const auto itself = [](const auto& it) -> const auto& { return it; };
-    if (!ascends(snapshot.fee_totals, [](const auto& it) -> const auto& { return it.first; }) ||
-        snapshot.fee_totals.size() < state.fee_totals.size())
-      return corrupt_snapshot("fee totals are not in ascending order");
-    if (!ascends(snapshot.conflicts, itself) || snapshot.conflicts.size() < state.conflicts.size())
-      return corrupt_snapshot("evidence is not in ascending order");
-    return {};
-  }
-
-  Result<void> check_epochs() {
-    if (!ascends(epochs.accounts, [](const auto& it) { return it.account; }) ||
-        (!epochs.accounts.empty() && epochs.accounts.back().account >= snapshot.accounts.size()))
-      return corrupt_snapshot("account epochs are not in ascending order");
-    const std::uint64_t newest = state.network->newest().epoch.value();
-    if (epochs.fees.size() > newest || epochs.fees.size() < state.later_fees.size())
-      return corrupt_snapshot("fees of an unknown epoch");
-    for (const AccountInEpoch& it : epochs.accounts) {
-      if (it.place.epoch.value() > newest) return corrupt_snapshot("an account is in an unknown epoch");
-      if (it.pending && !snapshot.accounts[it.account].pending)
-        return corrupt_snapshot("an owner's signature has no request");
-    }
-    return {};
-  }
-
-  Result<void> check_revised() {
-    if (state.revised && snapshot.version < snapshot_version_of_revised_rules)
-      return corrupt_snapshot("the changes use earlier rules than the existing state");
-    if (!ascends(revised, [](const auto& it) { return it.account; }))
-      return corrupt_snapshot("accounts under the revised rules are not in ascending order");
-    for (const RevisedAccount& it : revised) {
-      if (it.account >= snapshot.accounts.size()) return corrupt_snapshot("reference to an unlisted account");
-      const auto its = std::ranges::lower_bound(epochs.accounts, it.account, {}, &AccountInEpoch::account);
-      if (it.named && (its == epochs.accounts.end() || its->account != it.account || !its->entrance))
-        return corrupt_snapshot("a standing is kept for an account that has entered no epoch");
-      const auto& pending = snapshot.accounts[it.account].pending;
-      if (it.start && (!pending || !certifies_start_of(*it.start, *pending)))
-        return corrupt_snapshot("instance start for an account that is not locked into it");
-    }
-    return {};
-  }
-
-  Result<void> check_groups() {
-    if (!ascends(groups, [](const auto& it) { return it.account; }))
-      return corrupt_snapshot("accounts with approvals are not in ascending order");
-    for (const AccountApprovals& it : groups) {
-      const auto its = std::ranges::lower_bound(epochs.accounts, it.account, {}, &AccountInEpoch::account);
-      if (its == epochs.accounts.end() || its->account != it.account || its->pending != zero_signature())
-        return corrupt_snapshot("approvals have no vote for a group order");
-      // check_epochs and check_accounts have shown that the account has a vote and an owner.
-      if (!check_approvals_form(*snapshot.accounts[it.account].owner, it.approved))
-        return corrupt_snapshot("approvals are not those of the account's owner");
-    }
-    return {};
-  }
-
-  void apply_revised() {
-    state.revised = snapshot.version >= snapshot_version_of_revised_rules;
-    for (RevisedAccount& it : revised) {
-      AccountRecord& account = *state.find(snapshot.accounts[it.account].uid);
-      if (it.named) account.entrance->named.emplace(it.named->begin(), it.named->end());
-      if (it.start) account.pending->start = std::move(it.start);
-    }
-    for (AccountApprovals& it : groups)
-      state.find(snapshot.accounts[it.account].uid)->pending->approved = std::move(it.approved);
-  }
-
-  void apply() {
-    if (of_newest && !std::exchange(state.forgets, true))
-      for (AccountRecord& account : state.accounts) account.forget_old_requests();
-    for (AccountSnapshot& it : snapshot.accounts) {
-      AccountRecord& account = state.find_or_add(it.uid);
-      state.accounts.set_balance(account, it.balance);
-      state.accounts.set_owner(account, it.owner);
-      account.closed = it.closed;
-      if (it.executed_before > account.next.value()) account.executed.clear();  // those between are forgotten
-      account.next = it.next;
-      account.head = it.head;
-      account.received = it.received;
-      account.pending.reset();
-      if (it.pending) {
-        const Hash hash = hash_of(state.network->id, *it.pending);
-        account.pending = std::make_unique<Pending>(Pending{std::move(*it.pending), hash, std::nullopt});
-      }
-      account.executed.insert(account.executed.end(), it.fingerprints.begin(), it.fingerprints.end());
-      if (state.forgets) account.forget_old_requests();
-      account.epoch = 0;
-      account.left = false;
-      account.entrance.reset();
-    }
-    for (AccountInEpoch& it : epochs.accounts) {
-      AccountRecord& account = *state.find(snapshot.accounts[it.account].uid);
-      account.epoch = static_cast<std::uint32_t>(it.place.epoch.value());
-      account.left = it.place.left;
-      if (it.pending) account.pending->by_owner = std::move(it.pending);
-      if (it.entrance)
-        account.entrance = std::make_unique<Entrance>(Entrance{it.entrance->first, std::move(it.entrance->second)});
-    }
-    apply_revised();
-    state.later_fees = epochs.fees;
-    for (InstanceRecord& instance : instances) {
-      const Uid uid = instance.terms().new_id;
-      state.instances.insert_or_assign(uid, std::move(instance));
-    }
-    std::vector<std::shared_ptr<const Proof>> proofs;
-    for (Proof& proof : snapshot.proofs) proofs.push_back(std::make_shared<const Proof>(std::move(proof)));
-    for (const OutboxSnapshot& it : snapshot.outboxes) {
-      std::vector<WaitingEffect> items;
-      items.reserve(it.effects.size());
-      for (const SentEffect& sent : it.effects) {
-        if (const auto* total = std::get_if<FeeTotal>(&sent)) {
-          items.push_back({.effect = *total, .proof = {}});
-          continue;
-        }
-        CertifiedOpening one = *certified(sent);
-        const auto& proof = proofs[std::exchange(one.effect.proof, 0)];
-        items.push_back({.effect = one.effect, .proof = proof, .place = one.place});
-      }
-      state.outboxes.restore(it.destination, Outbox(it.first, std::move(items)));
-    }
-    for (const auto& [source, mark] : snapshot.marks) state.marks.set(source, mark);
-    state.fee_totals = {snapshot.fee_totals.begin(), snapshot.fee_totals.end()};
-    state.conflicts = {snapshot.conflicts.begin(), snapshot.conflicts.end()};
-    state.fees_queued = snapshot.fees_queued;
-    state.totals = snapshot.totals;
-    state.totals.effects_waiting = 0;
-  }
-};
-
-Result<void> Shard::load(ByteView bytes) {
-  auto snapshot = decode(bytes);
-  if (!snapshot) return corrupt_snapshot(codec::to_string(snapshot.error()));
-  if (state_->changes.any) return corrupt_snapshot("cannot load a snapshot into a shard that has since changed");
-  Loader loader{*state_, snapshot->shard, snapshot->epochs, snapshot->revised, snapshot->groups};
-  ZEF_TRY(loader.check());
-  loader.apply();
-  return {};
 }
 
 }  // namespace zef::shard

@@ -19,6 +19,8 @@ inline constexpr std::uint16_t snapshot_version_of_epochs = 3;
 inline constexpr std::uint16_t snapshot_version_of_revised_rules = 4;
 // Followed by EpochPart, RevisedPart and GroupPart: an account in it has a vote for a group order.
 inline constexpr std::uint16_t snapshot_version_of_groups = 5;
+// Followed by those three and TablePart: the shard has logged a record of store format 5.
+inline constexpr std::uint16_t snapshot_version_of_tables = 6;
 
 struct AccountSnapshot {
   Uid uid;
@@ -42,6 +44,9 @@ struct InstanceSnapshot {
   bool conflicted = false;
   static constexpr auto fields = codec::fields<&InstanceSnapshot::state, &InstanceSnapshot::conflicted>;
 };
+
+// Nothing if no history can have produced it.
+[[nodiscard]] std::optional<InstanceRecord> instance_from(const InstanceSnapshot& snapshot);
 
 // One queue, with all that waits in it.
 struct OutboxSnapshot {
@@ -122,6 +127,33 @@ struct SnapshotWithGroups : RevisedSnapshot {
   GroupPart groups;
   static constexpr auto fields = codec::fields<&SnapshotWithGroups::shard, &SnapshotWithGroups::epochs,
                                                &SnapshotWithGroups::revised, &SnapshotWithGroups::groups>;
+};
+
+// A counter for each shard, or none at all, as a sequence of ULEB128. 0: unused, or listed in ShardSnapshot.
+struct DenseCounters {
+  std::vector<std::uint32_t> values;
+  void encode(codec::Writer& writer) const;
+  static DenseCounters decode(codec::Reader& reader);
+};
+
+struct TablePart {
+  bool revised = false;  // the shard has logged RulesRevised
+  ColdTotals cold;
+  Bytes listed;  // AccountRecord::listed, for each of ShardSnapshot::accounts
+  std::vector<std::pair<std::string, bool>> owner_entries;
+  // The rest is empty unless the snapshot is full. Owner entries connect all pairs of shards, hence the dense counters.
+  Bytes tables;  // a TableList, if the shard has cooled
+  DenseCounters marks;
+  DenseCounters idle_outboxes;
+  static constexpr auto fields =
+      codec::fields<&TablePart::revised, &TablePart::cold, &TablePart::listed, &TablePart::owner_entries,
+                    &TablePart::tables, &TablePart::marks, &TablePart::idle_outboxes>;
+};
+struct SnapshotWithTables : SnapshotWithGroups {
+  TablePart tables;
+  static constexpr auto fields =
+      codec::fields<&SnapshotWithTables::shard, &SnapshotWithTables::epochs, &SnapshotWithTables::revised,
+                    &SnapshotWithTables::groups, &SnapshotWithTables::tables>;
 };
 
 }  // namespace zef::shard

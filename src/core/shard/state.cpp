@@ -78,14 +78,22 @@ ReceivedSet ReceivedSet::decode(codec::Reader& reader) {
 
 void Shard::State::touch(AccountRecord& account) {
   changes.any = true;
+  account.active = true;
   if (std::exchange(account.changed, true)) return;
-  changes.accounts.emplace_back(&account, account.next.value());
+  changes.accounts.emplace_back(&account, &account == loan.account ? 0 : account.next.value());
 }
 
 void Shard::State::touch(InstanceRecord& instance) {
   changes.any = true;
+  instance.active = true;
   if (std::exchange(instance.changed, true)) return;
   changes.instances.push_back(instance.terms().new_id);
+}
+
+void Shard::State::clear_changes() {
+  for (const auto& [account, before] : changes.accounts) account->changed = false;
+  for (const Uid& uid : changes.instances) find_instance(uid)->changed = false;
+  changes = {};
 }
 
 AccountRecord& Shard::State::find_or_add(const Uid& uid) {
@@ -98,7 +106,7 @@ AccountRecord& Shard::State::find_or_add(const Uid& uid) {
 void AccountRecord::remember(const Fingerprint& request) {
   constexpr std::size_t more = 16;
   if (executed.size() == executed.capacity() && executed.size() < proof_requests_max)
-    executed.reserve(executed.size() + more);
+    executed.reserve(executed.size() + std::min(executed.size() + 1, more));
   executed.push_back(request);
 }
 
@@ -160,6 +168,7 @@ Hash Shard::digest() const {
     }
     if (account.pending && account.pending->start) codec::write(writer, *account.pending->start);
     codec::write(writer, account.executed);
+    if (state.uses_tables) writer.fixed(account.listed);
   }
   writer.fixed(std::uint64_t{state.instances.size()});
   for (const auto* entry : sorted(state.instances)) {
@@ -197,6 +206,8 @@ Hash Shard::digest() const {
   for (const auto& position : state.conflicts) codec::write(writer, position);
   for (const Balance fees : state.later_fees) codec::write(writer, fees);
   if (state.revised) codec::write(writer, state.revised);
+  for (const auto& entry : state.owner_entries) codec::write(writer, entry);
+  if (state.tables) codec::write(writer, *state.tables);
   return crypto::sha256(writer.written());
 }
 

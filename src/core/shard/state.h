@@ -30,6 +30,7 @@ struct InstanceRecord {
   std::optional<Certificate> decided;
   bool conflicted = false;  // evidence of a second decision is in the log
   bool changed = false;     // since the last checkpoint: it stands in Changes
+  bool active = false;      // changed in this cooling period; not stored
   // When the round was entered; nothing before the first message to this process: timers restart (L5).
   std::optional<MonotonicTime> entered;
   // The last Timeout certificate that advanced `round`. Not stored: it only helps validators that lag (L5).
@@ -53,13 +54,34 @@ struct Executable {
 };
 using Verdict = std::variant<Refusal, AlreadyDone, Conflict, Executable>;
 
+using OwnerEntries = std::map<std::string, bool>;  // by owner_key(); false: removed
+
+// The accounts that are only in tables.
+struct ColdTotals {
+  std::uint64_t accounts = 0;
+  Balance balances = 0;
+  void add(const AccountRecord& account) {
+    ++accounts;
+    balances += account.balance;
+  }
+  static constexpr auto fields = codec::fields<&ColdTotals::accounts, &ColdTotals::balances>;
+};
+
+struct Loan {
+  const Row* row = nullptr;
+  AccountRecord* account = nullptr;
+  InstanceRecord* instance = nullptr;
+};
+
 // What became different since the last checkpoint was taken or loaded, for the next one (snapshot.cpp). Which outboxes
 // did, they know themselves.
 struct Changes {
   bool any = false;
   std::vector<std::pair<AccountRecord*, std::uint64_t>> accounts;  // each once, and how many requests it had executed
   std::vector<Uid> instances;                                      // each once
+  std::vector<const OwnerEntries::value_type*> owner_entries;      // may repeat
   ShardSet marks;
+  bool cooled = false;
 };
 
 struct Shard::State {
@@ -83,6 +105,11 @@ struct Shard::State {
   std::vector<Balance> later_fees;  // of totals.fees, those of the epochs from 1 on (E10)
   Totals totals;                    // of this shard; effects_waiting is outboxes.waiting()
   Changes changes;
+  bool uses_tables = false;  // it has logged a record of store format 5
+  Tables tables;
+  ColdTotals cold;
+  OwnerEntries owner_entries;  // the working ones
+  Loan loan;
 
   [[nodiscard]] Balance fees_of(std::size_t epoch) const {
     return epoch > 0 ? later_fees[epoch - 1]
@@ -129,6 +156,12 @@ struct Shard::State {
   void apply_start(const Request& start);  // the first one counts
   void apply_instance_change(const InstanceChanged& change);
   void apply_instance_conflict(const Uid& instance);
+  bool apply_indexing();  // false: there was nothing to do
+  void apply_listings(const ListingsReceived& record);
+  [[nodiscard]] bool apply_cooling(const Cooled& record);  // false: the record is invalid, and nothing has changed
+  void clear_changes();
+  [[nodiscard]] bool is_working(RowId row) const;
+  [[nodiscard]] std::vector<Uid> sorted_instances() const;
   void touch(AccountRecord& account);
   void touch(InstanceRecord& instance);
   [[nodiscard]] const InstanceRecord* find_instance(const Uid& uid) const;
@@ -141,6 +174,8 @@ struct Shard::State {
                      const OpeningPlace& place);
   void apply_effect(ShardId source, const Effect& effect);
   void credit(AccountRecord& account, Balance amount);
+  void advance_mark(ShardId source, std::uint64_t to);
+  void update_listing(AccountRecord& account, std::uint8_t wanted);
 };
 
 // S5: the refusal below store format 4.

@@ -17,6 +17,11 @@ std::vector<std::string_view> Bill::without_price() const {
   return missing;
 }
 
+double cold_read_dollars(const PriceSheet& prices) {
+  constexpr double block_bytes = 12288;
+  return prices.dollars("million_gets").value_or(0) / 1e6 + prices.dollars("gb_read").value_or(0) * block_bytes / 1e9;
+}
+
 Bill bill_of(const Usage& used, Duration time, const PriceSheet& prices, const BillOptions& options) {
   const auto number = [](std::uint64_t count) { return static_cast<double>(count); };
   const double hours = std::chrono::duration<double, std::ratio<3600>>(time).count();

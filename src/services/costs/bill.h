@@ -34,6 +34,9 @@ struct Bill {
   [[nodiscard]] std::vector<std::string_view> without_price() const;  // quantities above 0
 };
 
+// The GET of one table block.
+[[nodiscard]] double cold_read_dollars(const PriceSheet& prices);
+
 // `time`: in which this was used.
 [[nodiscard]] Bill bill_of(const Usage& used, Duration time, const PriceSheet& prices, const BillOptions& options = {});
 

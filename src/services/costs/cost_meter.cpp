@@ -27,6 +27,8 @@ std::optional<Rates> rates_of(const Register& all, const Prices& prices, WallTim
   if (prices.unit_dollars > 0) rates.income = rates.fees * prices.unit_dollars;
   if (account.used.operations > 0)
     rates.per_million = bill.dollars / static_cast<double>(account.used.operations) * 1e6;
+  rates.cold_reads = static_cast<double>(account.used.cold_misses) / time;
+  rates.cache_hit_rate = cache_hit_rate(account.used);
   return rates;
 }
 

@@ -36,6 +36,8 @@ struct Rates {
   std::optional<double> income;       // these in dollars; nothing: nobody told what a unit is worth
   std::optional<double> per_million;  // dollars for a million operations; nothing: there was none
   WallTime until{};                   // when a process last told what it uses
+  double cold_reads = 0;
+  std::optional<double> cache_hit_rate{};
 };
 // Of this hour and the one before, as `zef costs --hours 2` has them. Nothing if no process ran in them for a while. Pure.
 [[nodiscard]] std::optional<Rates> rates_of(const Register& all, const Prices& prices, WallTime now);

@@ -61,7 +61,8 @@ Costs costs_at(double load, const LoadModel& model, const PriceSheet& prices, co
   const double kept = kept_byte(prices, options);
   return {.payment = cost.dollars,
           .byte = kept + prices.dollars("gb_sent").value_or(0) / 1e9,
-          .effect = (dollars_of(cost.an_hour, "core_hour") + dollars_of(cost.an_hour, "container_hour")) / an_hour / 2,
+          .effect = (dollars_of(cost.an_hour, "core_hour") + dollars_of(cost.an_hour, "container_hour")) / an_hour / 2 +
+                    cold_read_dollars(prices),
           .account = account_bytes *
                      (prices.dollars("core_hour").value_or(0) / core_bytes * hours_in_a_year * options.years + kept),
           .approval = approval_dollars(prices, options)};
@@ -89,6 +90,7 @@ LoadCost cost_at(double load, const LoadModel& model, const PriceSheet& prices, 
   cost.an_hour = bill_of(model.in_an_hour(load, options.deployment, options.bill.utilisation), std::chrono::hours(1),
                          prices, options.bill);
   cost.dollars = cost.an_hour.dollars / (load * 3600) + model.kept_bytes() * kept_byte(prices, options);
+  cost.dollars += 2 * cold_read_dollars(prices);  // the payer and the recipient
   return cost;
 }
 

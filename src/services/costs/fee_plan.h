@@ -3,7 +3,8 @@
 // What a request costs is taken from what a validator costs at a load of plain payments (load_model.h), and rises with
 //   its bytes          they are sent, and stay in the store
 //   its remote effects half of the processor time of a payment is for its one effect
-//   what it creates    an account stays in memory
+//   its accounts       the sender and each recipient may be cold, and cost a GET
+//   what it creates    an account, priced as if it stayed in memory, as it does below store format 5
 //   unopened recipients each becomes a record that stays like an account, without a creation fee
 //   accounts of an instance: each of them locks, which is a request that pays nothing itself
 //   its approvals      a group order needs a verification and about 100 bytes of WAL for each, and pays no fee for them
@@ -42,7 +43,7 @@ inline constexpr RequestKind payment{"payment", 82, 1, 0, 0};
 
 struct LoadCost {
   double load = 0;     // operations a second
-  double dollars = 0;  // for one payment, with what it leaves behind
+  double dollars = 0;  // for one payment, with what it leaves behind and two cold reads
   Bill an_hour;        // without that
   // Of one unit, at which the fee of a payment covers it; nothing if there is no fee.
   [[nodiscard]] std::optional<double> least_unit(const protocol::FeeSchedule& fees) const;

@@ -54,6 +54,14 @@ TEST(LoadModel, says_what_a_file_lacks) {
   EXPECT_FALSE(LoadModel::parse(R"({"kept_bytes_per_1000": 1, "bytes_sent_per_1000": 1, "costs": []})").has_value());
 }
 
+TEST(FeePlan, charges_a_cold_read_for_the_payer_and_each_recipient) {
+  const auto sheet = prices({{"million_gets", 1}});
+  const FeePlanOptions options{.unit_dollars = 1e-8};
+  const protocol::FeeSchedule fees = cheapest_fees({1000}, LoadModel::built_in(), sheet, options);
+  EXPECT_NEAR(fee_of(fees, payment), 200, 10);
+  EXPECT_NEAR(static_cast<double>(fees.per_remote_effect), 100, 1);
+}
+
 class CheapestFees : public ::testing::TestWithParam<std::tuple<const char*, double>> {};
 
 // Whatever a unit is worth, at each provider.

@@ -3,6 +3,7 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 
 namespace zef::costs {
@@ -17,13 +18,14 @@ struct Usage {
   std::uint64_t bytes_written = 0, bytes_read = 0;           // bodies, to and from the store
   std::uint64_t bytes_sent = 0;                              // answers to clients
   std::uint64_t cpu_us = 0;                                  // processor time
-  std::uint64_t kept_mb_s = 0;   // books in the store, which stay: megabytes, each times the seconds that it was there
+  std::uint64_t kept_mb_s = 0;   // books and tables in the store: megabytes, each times the seconds that it was there
   std::uint64_t operations = 0;  // requests of accounts that were executed
   std::uint64_t fees = 0;        // this validator's share of what they paid, in units of the network
   std::uint64_t kms_signatures = 0;  // made by a cloud KMS, which bills each
   // The part of run_ms and cpu_us in pool workers and in `zef validator`, which a platform bills by running time.
   std::uint64_t hosted_ms = 0, hosted_cpu_us = 0;
-  std::uint64_t wakes = 0;  // of `zef validator`
+  std::uint64_t wakes = 0;                       // of `zef validator`
+  std::uint64_t cold_hits = 0, cold_misses = 0;  // lookups of cold accounts; a miss is about one of `gets`
   friend bool operator==(const Usage&, const Usage&) = default;
 };
 
@@ -50,7 +52,15 @@ inline constexpr std::array measures{
     Measure{"hosted_ms", &Usage::hosted_ms},
     Measure{"hosted_cpu_us", &Usage::hosted_cpu_us},
     Measure{"wakes", &Usage::wakes},
+    Measure{"cold_hits", &Usage::cold_hits},
+    Measure{"cold_misses", &Usage::cold_misses},
 };
+
+// Nothing if no cold account was looked up.
+[[nodiscard]] inline std::optional<double> cache_hit_rate(const Usage& used) {
+  if (used.cold_hits + used.cold_misses == 0) return std::nullopt;
+  return static_cast<double>(used.cold_hits) / static_cast<double>(used.cold_hits + used.cold_misses);
+}
 
 inline Usage& operator+=(Usage& sum, const Usage& more) {
   for (const Measure& measure : measures) sum.*measure.member += more.*measure.member;

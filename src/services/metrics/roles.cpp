@@ -60,7 +60,21 @@ void describe_saving(Figures& page, const worker::Figures& worker) {
                worker.garbage.slots, {{"what", "log"}});
   page.counter("zef_garbage_deleted_total", {}, worker.garbage.checkpoints, {{"what", "checkpoint"}});
   page.counter("zef_garbage_deleted_total", {}, worker.garbage.books, {{"what", "book"}});
+  page.counter("zef_garbage_deleted_total", {}, worker.cooling.deleted, {{"what", "table"}});
   page.counter("zef_public_heads_total", "Public heads (manifests) published for auditors", worker.public_heads);
+  page.gauge("zef_worker_working_rows", "Accounts and owner entries in memory", worker.working_rows);
+  page.gauge("zef_tables_stored_bytes", "Bytes of the current tables of cold accounts, in all copies",
+             worker.table_bytes);
+  page.gauge("zef_tables_cache_bytes", "Bytes of table blocks in the cache", worker.table_reads.cache_bytes);
+  page.counter("zef_tables_lookups_total", "Lookups of cold accounts, by source", worker.cold_reads.hits,
+               {{"from", "memory"}});
+  page.counter("zef_tables_lookups_total", {}, worker.cold_reads.misses, {{"from", "store"}});
+  page.counter("zef_tables_shed_total", "Queries refused because too many were waiting for a cold read",
+               worker.cold_reads.shed);
+  page.counter("zef_tables_gets_total", "Store reads of table blocks, for lookups, scans and compaction",
+               worker.table_reads.gets);
+  page.counter("zef_tables_written_bytes_total", "Bytes of tables written, in all copies", worker.cooling.bytes);
+  page.counter("zef_tables_failures_total", "Attempts to write a table that failed", worker.cooling.failures);
 }
 
 }  // namespace

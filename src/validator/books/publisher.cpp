@@ -121,7 +121,7 @@ Task<Result<void>> Publisher::copy_books(const Part& part, const ReadBook& read)
   co_return Result<void>();
 }
 
-// As it is now; an empty one if nobody has published the group. Notes its books in copied_.
+// Notes its books and tables in copied_.
 Task<Result<Catalog>> Publisher::catalog_of(std::size_t group) {
   if (!newest_ || !newest_->head.catalogs[group])
     co_return Catalog{public_version, parts_.network.id, parts_.validator, static_cast<std::uint32_t>(group)};
@@ -130,8 +130,10 @@ Task<Result<Catalog>> Publisher::catalog_of(std::size_t group) {
   if (!object) co_return fail(ErrorKind::corrupt, fmt::format("public {}: the object is missing", key));
   auto catalog = open_catalog(newest_->head, group, object->bytes);
   if (!catalog) co_return about(key, catalog.error());
-  for (const Shelf& shelf : catalog->shelves)
+  for (const Shelf& shelf : catalog->shelves) {
     for (const PublicBook& book : shelf.books) copied_.insert(book.hash);
+    if (shelf.table) copied_.insert(shelf.table->hash);
+  }
   co_return catalog;
 }
 
@@ -195,13 +197,20 @@ Task<Result<void>> Publisher::copy_epochs() {
 Task<Result<Publisher::Published>> Publisher::publish(std::vector<Part> parts, ReadBook read) {
   ZEF_CO_TRY(co_await copy_epochs());
   ZEF_CO_TRY(co_await newest());
+  std::set<std::size_t> groups;
   for (Part& part : parts) {
+    if (groups.insert(part.group).second) ZEF_CO_TRY(co_await catalog_of(part.group));
     if (part.table) {
       part.shelf.table = {part.table->hash, part.table->index_bytes, part.table->bytes.size()};
       const Content bytes = store::content(std::move(part.table->bytes));
-      ZEF_CO_TRY(co_await copy(parts_.states, table_key(part.table->hash), bytes));
+      // An unchanged table needs no upload, unless the bucket has lost it.
+      bool present = copied_.contains(part.table->hash);
+      if (const std::string key = table_key(part.table->hash); present) {
+        ZEF_CO_TRY_ASSIGN(const auto& got, named(key, co_await parts_.states.get(key, store::Range{0, 1})));
+        present = got.has_value();
+      }
+      if (!present) ZEF_CO_TRY(co_await copy(parts_.states, table_key(part.table->hash), bytes));
     }
-    ZEF_CO_TRY(co_await catalog_of(part.group));
     ZEF_CO_TRY(co_await copy_books(part, read));
   }
   Published published;

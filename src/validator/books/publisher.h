@@ -36,6 +36,9 @@ class Publisher {
   // taken over and the shelf before was made, and before the state of the new one is taken.
   Task<Result<std::uint64_t>> newest();
 
+  // The catalog in that head; an empty one if nobody has published the group.
+  Task<Result<Catalog>> catalog_of(std::size_t group);
+
   struct Part {
     std::size_t group = 0;  // of the shard map
     Shelf shelf;            // `shelf.table` is filled in
@@ -58,7 +61,7 @@ class Publisher {
   Task<Result<bool>> is_same(store::ObjectStore& store, std::string key, store::Content bytes);
   Task<Result<void>> copy_epochs();
   Task<Result<void>> copy_books(const Part& part, const ReadBook& read);
-  Task<Result<Catalog>> catalog_of(std::size_t group);
+
   Task<Result<Head>> next_head(const std::vector<Part>& parts, Published& published);
   Task<Result<void>> tell(store::Content head, std::uint64_t number);
 

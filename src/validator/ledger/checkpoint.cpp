@@ -25,9 +25,10 @@ constexpr std::string_view checkpoint_magic("ZEFCKPT\0", 8);
 // there is: until a shard has a long past.
 constexpr std::uint16_t version_of_single_sections = 1;
 constexpr std::uint16_t version_of_many_sections = 2;
-constexpr std::uint16_t version_of_books = 3;           // the same with their list
-constexpr std::size_t checkpoint_reads_in_flight = 64;  // a takeover waits for them, and unpacks them all anyway
-constexpr std::size_t pieces_in_flight = 32;            // small ones, and a takeover waits for them
+constexpr std::uint16_t version_of_books = 3;              // the same with their list
+constexpr std::size_t checkpoint_reads_in_flight = 64;     // a takeover waits for them, and unpacks them all anyway
+constexpr std::size_t loaded_bytes_per_turn = 256U << 10;  // the worker's other shards wait meanwhile
+constexpr std::size_t pieces_in_flight = 32;               // small ones, and a takeover waits for them
 
 struct SingleSections {
   protocol::ShardId shard;
@@ -179,6 +180,8 @@ Result<Checkpoint::Part> Checkpoint::part(protocol::ShardId shard) const {
   std::size_t at = place->begin;
   ZEF_TRY_ASSIGN(auto& state, unpack_joined(place->state, at));
   Part part{.whole = place->whole, .state = std::move(state)};
+  for (const Place& any : places_)
+    for (const Section& section : any.state) part.object_bytes += section.unpacked;
   for (const Section& section : place->history) {
     ZEF_TRY_ASSIGN(auto& bytes, unpack_joined({&section, 1}, at));
     part.history.push_back(std::move(bytes));
@@ -367,7 +370,12 @@ Task<Result<void>> load_checkpoints(Executor& executor, store::ObjectStore& stor
     const auto& [group, name] = names[static_cast<std::size_t>(i)];
     return checkpoint_key(group, name.worker, name.number);
   };
-  ReadAhead objects(executor, store, key_of, 0, names.size(), checkpoint_reads_in_flight);
+  ReadAhead objects(executor, store, key_of, 0, names.size(), checkpoint_reads_in_flight, store::large_object);
+  std::size_t in_turn = 0;
+  const LoadPart counted = [&](protocol::ShardId shard, Checkpoint::Part part) {
+    in_turn += part.state.size();
+    return load(shard, std::move(part));
+  };
   std::map<CheckpointName, Result<Checkpoint>> read;
   for (std::size_t i = 0; i < names.size(); ++i) {
     const auto [group, name] = names[i];
@@ -377,8 +385,11 @@ Task<Result<void>> load_checkpoints(Executor& executor, store::ObjectStore& stor
     read.emplace(name, bytes ? Checkpoint::decode(group, name, std::move(*bytes)) : std::unexpected(bytes.error()));
     if (i + 1 < names.size() && names[i + 1].first == group) continue;
     for (const OwnedShard* owned : by_group.at(group)) {
-      const auto loaded = co_await load_chain(executor, store, *owned, read, {load, load_piece, load_books});
+      const auto loaded = co_await load_chain(executor, store, *owned, read, {counted, load_piece, load_books});
       if (!loaded) ZEF_CO_TRY(block(blocked, owned->shard, loaded.error()));
+      if (in_turn < loaded_bytes_per_turn) continue;
+      in_turn = 0;
+      co_await sleep_for(executor, Duration::zero());
     }
     read.clear();
   }

@@ -70,6 +70,7 @@ class Checkpoint {
     Bytes state;
     std::vector<Bytes> history;
     std::vector<Section> pieces;
+    std::size_t object_bytes = 0;  // of the states of all shards in the object, unpacked
   };
   // corrupt: not in it, or damaged.
   [[nodiscard]] Result<Part> part(protocol::ShardId shard) const;

@@ -25,7 +25,7 @@ enum class StoreFormat : std::uint32_t {
   anchored = 5,       // the store has an anchor (ledger/anchor.h); only upgrade_store raises a store to it
 };
 inline constexpr StoreFormat newest_format = StoreFormat::anchored;
-// Of new stores, and the highest to which workers raise a store themselves.
+// The highest to which workers raise a store themselves. set_up_store() gives a new store the newest.
 inline constexpr StoreFormat default_format = StoreFormat::revised_rules;
 
 // What a worker says of itself.

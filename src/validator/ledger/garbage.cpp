@@ -77,7 +77,8 @@ Task<void> delete_one(Deletions& all, std::size_t i) {
     all.outcome = store_error(all.keys[i], std::move(gone.error()));
 }
 
-// Deletes the objects, many at a time, and counts those that went.
+}  // namespace
+
 Task<Result<void>> delete_all(Executor& executor, store::ObjectStore& store, const std::vector<std::string>& keys,
                               std::uint64_t& count) {
   Deletions all{.store = store, .keys = keys};
@@ -86,8 +87,6 @@ Task<Result<void>> delete_all(Executor& executor, store::ObjectStore& store, con
   count += all.done;
   co_return std::move(all.outcome);
 }
-
-}  // namespace
 
 // What was garbage a grace period ago.
 Slot GarbageCollector::old_enough(const WorkerId& worker, Slot garbage_end) {

@@ -22,6 +22,10 @@
 
 namespace zef::ledger {
 
+// Deletes the objects, many at a time, and counts those that went.
+Task<Result<void>> delete_all(Executor& executor, store::ObjectStore& store, const std::vector<std::string>& keys,
+                              std::uint64_t& count);
+
 class GarbageCollector {
  public:
   struct Parts {

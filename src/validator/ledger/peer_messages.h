@@ -29,10 +29,13 @@ struct Rejected {  // the batch does not verify: one side has a bug or bad stora
   std::string why;
   static constexpr auto fields = codec::fields<&Rejected::why>;
 };
+struct Fetching {  // the destination is reading rows from its tables; the source sends the batch again
+  static constexpr auto fields = codec::fields<>;
+};
 struct DeliveryResult {
   protocol::ShardId source;
   protocol::ShardId destination;
-  std::variant<Accepted, NotMine, Rejected> result;
+  std::variant<Accepted, NotMine, Rejected, Fetching> result;
   static constexpr auto fields =
       codec::fields<&DeliveryResult::source, &DeliveryResult::destination, &DeliveryResult::result>;
 };

@@ -33,10 +33,9 @@ class SharedReads {
       : bytes_max_(bytes_max), bytes_of_(std::move(bytes_of)), read_(std::move(read)) {}
 
   Task<Shared> get(Key key) {
-    if (const auto found = entries_.find(key); found != entries_.end()) {
+    if (auto value = find(key)) {
       ++counts_.from_memory;
-      ages_.splice(ages_.end(), ages_, found->second.age);
-      co_return found->second.value;
+      co_return value;
     }
     ++counts_.read;
     co_return co_await from_callback<Shared>([this, &key](auto done) {
@@ -46,17 +45,29 @@ class SharedReads {
     });
   }
 
+  // Null unless the value is in memory.
+  [[nodiscard]] std::shared_ptr<const Value> find(const Key& key) {
+    const auto found = entries_.find(key);
+    if (found == entries_.end()) return nullptr;
+    ages_.splice(ages_.end(), ages_, found->second.age);
+    return found->second.value;
+  }
+  void erase(const Key& key) {
+    const auto found = entries_.find(key);
+    if (found == entries_.end()) return;
+    bytes_ -= found->second.bytes;
+    ages_.erase(found->second.age);
+    entries_.erase(found);
+  }
+  [[nodiscard]] std::size_t bytes() const { return bytes_; }
+  [[nodiscard]] bool has_space_for(const Value& value) const { return bytes_ + bytes_of_(value) <= bytes_max_; }
+
   // For who has read more than was wanted.
   void insert(const Key& key, std::shared_ptr<const Value> value) {
     if (entries_.contains(key)) return;
     const std::size_t bytes = bytes_of_(*value);
     read_bytes_ += bytes;
-    while (!ages_.empty() && bytes_ + bytes > bytes_max_) {
-      const auto oldest = entries_.find(ages_.front());
-      bytes_ -= oldest->second.bytes;
-      entries_.erase(oldest);
-      ages_.pop_front();
-    }
+    while (!ages_.empty() && bytes_ + bytes > bytes_max_) erase(ages_.front());
     ages_.push_back(key);
     entries_.emplace(key, Entry{std::move(value), bytes, std::prev(ages_.end())});
     bytes_ += bytes;

@@ -76,6 +76,29 @@ bool Checkpointer::is_changed(std::size_t group) const {
   return false;
 }
 
+// A wake reads whole objects. After cooling, a few shards can keep a large one alive, so all are then saved in full.
+void Checkpointer::drop_sparse_objects(std::size_t group) {
+  constexpr std::size_t slack_bytes = 64U << 10;
+  std::map<ledger::CheckpointName, std::size_t> named;
+  std::vector<protocol::ShardId> shards;
+  std::size_t live = 0, read = 0;
+  bool cools = false;
+  for (auto it = chains_.lower_bound(ledger::shard_in(group, 0));
+       it != chains_.end() && ledger::group_of(it->first) == group; ++it) {
+    const auto& [id, chain] = *it;
+    const OwnedShard* owned = parts_.shards.find(id);
+    if (owned == nullptr || chain.objects.empty()) continue;
+    shards.push_back(id);
+    cools |= owned->shard.tables() != nullptr;
+    live += chain.whole_bytes + chain.changes_bytes;
+    for (const ledger::CheckpointName& object : chain.objects)
+      if (named.emplace(object, sizes_[group][object]).second) read += named.at(object);
+  }
+  sizes_[group] = std::move(named);
+  if (cools && read > 2 * live + slack_bytes)
+    for (const protocol::ShardId id : shards) save_whole(id);
+}
+
 bool Checkpointer::may_skip(std::size_t group) const {
   const ledger::Slot slots_max =
       options_.log_slots > 0 ? std::min(options_.log_slots, options_.skipped_slots_max) : options_.skipped_slots_max;
@@ -153,6 +176,7 @@ void Checkpointer::count_turn(MonotonicTime began) {
 // In one turn: the state and the end of the log belong together.
 Checkpointer::Taken Checkpointer::take(protocol::ShardId id, OwnedShard& owned, Bytes& state) {
   Taken taken{.shard = id, .epoch = owned.epoch, .end = parts_.log.appended()};
+  taken.tables = shard::names_of(owned.shard.tables());
   owned.worth_saving = false;
   Chain& chain = chains_[id];
   if (chain.epoch != owned.epoch) chain = {.epoch = owned.epoch, .broken = true};
@@ -162,7 +186,7 @@ Checkpointer::Taken Checkpointer::take(protocol::ShardId id, OwnedShard& owned, 
   }
   // One place is for an object that only lists books.
   taken.whole = chain.broken || chain.objects.empty() || chain.objects.size() + 1 >= ledger::checkpoint_objects_max ||
-                chain.changes_bytes > chain.whole_bytes / 2;
+                chain.changes_bytes > chain.whole_bytes / 2 || owned.shard.needs_whole();
   chain.broken = true;  // until it is published
   if (parts_.books != nullptr && parts_.books->writes_books()) owned.shard.forget_old_requests();
   shard::Shard::Snapshot snapshot = taken.whole ? owned.shard.take_whole() : owned.shard.take_changes();
@@ -309,6 +333,7 @@ Task<Result<void>> Checkpointer::save(std::size_t group) {
   while (saving_.test(group) || saving_.count() >= saves_at_a_time) co_await save_ended_.wait();
   const Saving saving(*this, group);
   ZEF_CO_TRY(co_await settle_doubt(group));
+  drop_sparse_objects(group);  // that an earlier owner has left
   const ledger::RecordNumber up_to = parts_.log.appended();
   if (!owns_any_of(group) || up_to == saved_up_to_[group]) co_return Result<void>{};  // nothing was logged since
   const ledger::Slot slots = parts_.log.slots_confirmed();
@@ -329,6 +354,12 @@ Task<Result<void>> Checkpointer::save(std::size_t group) {
     object = ledger::CheckpointName{parts_.self, next_number_++};
     const auto bytes = store::content(ledger::encode_checkpoint(group, *object, parts, books));
     parts.clear();
+    if (bytes->size() > store::object_size_max / 2)
+      log::error("worker",
+                 "the checkpoint of group {} has {} MiB, and cannot be saved beyond {} MiB: run 'zef store upgrade' so "
+                 "that idle accounts cool, or add workers (docs/operate/sizing.md)",
+                 group, bytes->size() >> 20, store::object_size_max >> 20);
+    for (const Taken& it : taken) sizes_[group][*object] += it.unpacked_bytes;
     ++metrics_.objects;
     metrics_.bytes += bytes->size();
     ZEF_CO_TRY(co_await ledger::put_checkpoint(parts_.executor, parts_.store, group, *object, bytes));
@@ -338,6 +369,7 @@ Task<Result<void>> Checkpointer::save(std::size_t group) {
   saved_up_to_[group] = up_to;
   saved_slots_[group] = slots;
   saved_bytes_[group] = logged;
+  drop_sparse_objects(group);
   co_return published;
 }
 
@@ -395,8 +427,9 @@ Task<Result<void>> Checkpointer::publish(std::size_t group, std::vector<Taken> t
     if (const auto found = next.find(shard); found != next.end()) chains_[shard] = std::move(found->second);
   for (const Taken* it : listed) {
     OwnedShard* owned = find(*it);
-    if (books && owned != nullptr && std::ranges::find(*done, it->shard) != done->end())
-      Bookkeeper::published(*owned, {it->shard, it->end}, *books);
+    if (owned == nullptr || std::ranges::find(*done, it->shard) == done->end()) continue;
+    owned->saved_tables = it->tables;
+    if (books) Bookkeeper::published(*owned, {it->shard, it->end}, *books);
   }
   co_return Result<void>{};
 }

@@ -61,6 +61,9 @@ class Checkpointer {
   // its books. A shard of which nothing was said begins with a whole state.
   void loaded(protocol::ShardId shard, std::uint64_t epoch, std::vector<ledger::CheckpointName> objects,
               std::optional<ledger::CheckpointName> listing, std::size_t whole_bytes, std::size_t changes_bytes);
+  void note_size(std::size_t group, const ledger::CheckpointName& object, std::size_t bytes) {
+    sizes_[group][object] = bytes;
+  }
   // After loaded(): the map still needs the log of an earlier owner for this shard, so its next save is not skipped.
   void has_closed_lineage(protocol::ShardId shard);
   // Begins in the background, until stop() or destruction. Not from within a callback of this.
@@ -104,6 +107,7 @@ class Checkpointer {
     bool nothing_new = false;               // only its position moves on
     bool whole = false;
     std::vector<protocol::Uid> accounts;
+    std::vector<shard::TableName> tables;
     ledger::CheckpointPart part;
     std::size_t unpacked_bytes = 0;  // of the part, which is gone once it is in the object
   };
@@ -126,6 +130,7 @@ class Checkpointer {
   [[nodiscard]] bool owns_any_of(std::size_t group) const;
   [[nodiscard]] bool due() const;
   [[nodiscard]] bool is_changed(std::size_t group) const;
+  void drop_sparse_objects(std::size_t group);
   [[nodiscard]] bool may_skip(std::size_t group) const;
   [[nodiscard]] std::size_t next_group();
   Taken take(protocol::ShardId id, OwnedShard& owned, Bytes& state);
@@ -149,6 +154,7 @@ class Checkpointer {
   std::array<std::uint64_t, ledger::group_count> saved_bytes_{};  // logged by then
   std::bitset<ledger::group_count> saving_;                       // groups
   std::array<std::optional<InDoubt>, ledger::group_count> in_doubt_;
+  std::array<std::map<ledger::CheckpointName, std::size_t>, ledger::group_count> sizes_;  // unpacked
   Event save_ended_;
   std::uint32_t next_number_ = 0;
   std::size_t next_group_ = 0;

@@ -8,7 +8,8 @@ using namespace protocol;
 
 void Comparer::compare(std::shared_ptr<const Proof> proof, ledger::RecordNumber end) {
   if (waiting_.size() >= proofs_max) return;
-  waiting_.push_back({std::move(proof), end});
+  const SequenceNumber next = parts_.shards.find(shard_of(proof->account))->shard.next(proof->account);
+  waiting_.push_back({std::move(proof), end, next.value()});
   if (!std::exchange(running_, true)) scope_.spawn(run());
 }
 
@@ -31,14 +32,8 @@ Task<> Comparer::look(Waiting waiting) {
     const OwnedShard* owned = parts_.shards.find(shard_of(account));
     if (owned == nullptr) co_return;
     const SequenceNumber from = (*items)[i].request->sequence_number;
-    const PageReader reader{*owned,
-                            parts_.segments,
-                            parts_.books.library(),
-                            parts_.network.id,
-                            work_,
-                            0,
-                            waiting.end,
-                            owned->shard.next(account).value()};
+    const PageReader reader{*owned, parts_.segments, parts_.books.library(), parts_.network.id, work_,
+                            0,      waiting.end,     waiting.executed};
     const Answer answer = co_await reader.read(QueryExecuted{account, from, 1});
     const auto* page = std::get_if<ExecutedPage>(&answer);
     if (page == nullptr || page->proofs.empty()) co_return;  // the store does not answer: nobody waits for it

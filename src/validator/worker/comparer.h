@@ -29,7 +29,7 @@ class Comparer {
   };
   explicit Comparer(Parts parts) : parts_(std::move(parts)), work_(parts_.executor, bytes_per_turn) {}
 
-  // All records that this worker has made so far are below `end`.
+  // All records that this worker has made so far are below `end`. The account's row is working or lent.
   void compare(std::shared_ptr<const protocol::Proof> proof, ledger::RecordNumber end);
 
  private:
@@ -37,6 +37,7 @@ class Comparer {
   struct Waiting {
     std::shared_ptr<const protocol::Proof> proof;
     ledger::RecordNumber end = 0;
+    std::uint64_t executed = 0;  // by the account, which may cool meanwhile
   };
   Task<> run();
   Task<> look(Waiting waiting);

@@ -97,11 +97,11 @@ std::vector<shard::VerifiedEffects> Delivery::take_own() {
     if (owned != nullptr)
       taken =
           shard::VerifiedEffects::of_neighbour(owned->shard, next.destination, next.end, effects_per_batch_max, caused);
-    if (!taken || taken->effects().empty()) {
+    if (!taken || taken->end() == taken->first()) {
       retry_later(next.source, next.destination);
       continue;
     }
-    effects += taken->effects().size();
+    effects += taken->end() - taken->first();
     if (const OwnedShard* to = parts_.shards.find(next.destination)) to->shard.expect(next.source);
     all.push_back(std::move(*taken));
   }
@@ -130,7 +130,7 @@ std::optional<shard::EffectBatch> Delivery::build(const EffectsOut& out) const {
       certified->proof = static_cast<std::uint32_t>(batch.proofs.size() - 1);
       batch.effects.push_back(shard::sent(*certified, outgoing.place));
     } else {
-      batch.effects.emplace_back(std::get<FeeTotal>(std::move(outgoing.effect)));
+      batch.effects.push_back(shard::sent(outgoing.effect));
     }
   }
   if (batch.effects.empty()) return std::nullopt;

@@ -40,12 +40,13 @@ Task<Result<Moves::Arriving>> Moves::load(const std::vector<ledger::OwnedShard>&
       arrival.owned.shard.apply_genesis(parts_.genesis, genesis_accounts_[id.value()]);
     arriving.emplace(id, std::move(arrival));
   }
-  const auto load_part = [&arriving](ShardId id, const ledger::Checkpoint::Part& part) -> Result<void> {
+  const auto load_part = [this, &arriving](ShardId id, const ledger::Checkpoint::Part& part) -> Result<void> {
     Arrival& arrival = arriving.at(id);
-    ++arrival.parts;
+    parts_.checkpoints.note_size(ledger::group_of(id), arrival.objects[arrival.parts++], part.object_bytes);
     std::size_t& bytes = part.whole ? arrival.whole_bytes : arrival.changes_bytes;
     bytes += part.state.size();
     ZEF_TRY(arrival.owned.shard.load(part.state));
+    arrival.owned.saved_tables = shard::names_of(arrival.owned.shard.tables());
     for (const Bytes& history : part.history) {
       bytes += history.size();
       ZEF_TRY(arrival.owned.history.load(history));

@@ -204,7 +204,7 @@ Task<> OnDemand::stay_awake() {
     if (stopping_ && !stop_by) stop_by = now + last_visits_time_max;
     if (stop_by && (visits_->open == 0 || now >= *stop_by)) co_return;
     const bool idle = visits_->open == 0 && now - visits_->last >= options_.idle_time && !worker_->tidying();
-    if (idle && options_.idle_time > Duration::zero()) co_return;
+    if (idle && options_.idle_time > Duration::zero() && !worker_->delays_rest()) co_return;
     interrupt_.set();  // drops the waiter of a wait that timed out
     interrupt_.reset();
     co_await interrupt_.wait_for(heartbeat);

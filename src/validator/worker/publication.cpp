@@ -14,6 +14,16 @@ namespace zef::worker {
 
 using namespace protocol;
 
+namespace {
+
+// For a validator of so many accounts. A little short, as tables are looked at only once in each `every`.
+Duration table_period(Duration every, std::uint64_t accounts) {
+  const auto periods = static_cast<int>(accounts <= 1'000'000 ? 1 : 24 * (1 + accounts / 70'000'000));
+  return every * periods - every / 10;
+}
+
+}  // namespace
+
 void Publication::start(ValidatorIndex validator) {
   validator_ = validator;
   running_ = static_cast<bool>(options_.open);
@@ -72,6 +82,7 @@ Task<Result<void>> Publication::publish() {
   if (!mutant("zombie_publishes")) ZEF_CO_TRY(co_await ledger::check_active(parts_.store, parts_.self));
   std::vector<books::Publisher::Part> parts;
   keys_.clear();
+  cold_rows_built_ = 0;
   auto after = published_;
   for (std::size_t group = 0; group < ledger::group_count; ++group)
     ZEF_CO_TRY(co_await add_group(group, seen, epochs, after[group], parts));
@@ -98,12 +109,52 @@ Task<Publication::Rows> Publication::take_rows(std::size_t group) {
   for (std::size_t i = 0; i < ledger::group_size; ++i) {
     const OwnedShard* owned = parts_.shards.find(ledger::shard_in(group, i));
     if (owned == nullptr) continue;
-    auto& its = rows[ledger::shard_in(group, i)];
-    for (const Uid& uid : owned->shard.accounts())
-      its.push_back(books::row_of(*owned->shard.account(uid), owned->shard.fees_received(uid)));
+    rows.emplace(owned->shard.id(), owned->shard);
     co_await sleep_for(parts_.executor, Duration::zero());
   }
   co_return rows;
+}
+
+// A power of two, so that the shelves of a growing group only ever split.
+std::size_t Publication::shelf_width(std::size_t group) const {
+  std::uint64_t most = 1;
+  for (std::size_t i = 0; i < ledger::group_size; ++i)
+    if (const OwnedShard* owned = parts_.shards.find(ledger::shard_in(group, i)))
+      most = std::max(most, owned->shard.account_count());
+  return std::bit_floor(std::max<std::uint64_t>(options_.shelf_accounts_max / most, 1));
+}
+
+// One publication reads about one full shelf of cold rows, so that its books are not held up.
+Task<Result<bool>> Publication::add_tables(std::size_t group, const Rows& rows,
+                                           std::vector<books::Publisher::Part>& parts) {
+  std::optional<books::Catalog> catalog;
+  bool complete = true;
+  for (books::Publisher::Part& part : parts) {
+    ShelfView shelf;
+    std::uint64_t count = 0;
+    for (const ShardId shard : part.shelf.shards) count += shelf.emplace_back(&rows.at(shard))->count;
+    if (has_cold_rows(shelf)) {
+      complete = complete && cold_rows_built_ < options_.shelf_accounts_max / 2;
+      if (!complete) continue;
+      if (!catalog) {
+        ZEF_CO_TRY_ASSIGN(catalog, co_await publisher_->catalog_of(group));
+      }
+      for (const books::Shelf& old : catalog->shelves)
+        if (std::ranges::includes(old.shards, part.shelf.shards)) part.shelf.table = old.table;
+      const Duration period = table_period(options_.tables_every, count * shard_count / shelf.size());
+      ZEF_CO_TRY_ASSIGN(const bool current, co_await is_table_current(parts_.tables, shelf, part.shelf.table, period));
+      if (current) continue;
+      cold_rows_built_ += count;
+    }
+    // The scrubber reports damage, which must not stop the books.
+    const books::TableTitle title{parts_.network.id, validator_, static_cast<std::uint32_t>(group)};
+    ZEF_CO_TRY_ASSIGN(auto& table, co_await ledger::allowing_damage(build_public_table(parts_.tables, shelf, title)));
+    if (table)
+      part.table = std::move(*table);
+    else
+      cold_rows_built_ -= count;
+  }
+  co_return complete;
 }
 
 // Whether the parts differ from what was published last.
@@ -113,7 +164,8 @@ bool Publication::update(Published& last, const std::vector<books::Publisher::Pa
     books::Shelf& shelf = shelves.emplace_back(part.shelf);
     shelf.seen = 0;
     for (const books::Shelf& old : last.shelves)
-      if (std::ranges::includes(old.shards, shelf.shards)) shelf.table = old.table;  // as books::put_shelf does
+      if (!shelf.table && std::ranges::includes(old.shards, shelf.shards))
+        shelf.table = old.table;  // as books::put_shelf does
     if (part.table) shelf.table = {part.table->hash, part.table->index_bytes, part.table->bytes.size()};
     if (!shelf.table) last.table_made.reset();  // shelves were joined: the next round makes a table
   }
@@ -132,7 +184,9 @@ Task<Result<void>> Publication::add_group(std::size_t group, std::uint64_t seen,
   if (with_table) rows = co_await take_rows(group);
   ZEF_CO_TRY(co_await parts_.checkpoints.save(group));
 
-  std::map<std::vector<Hash>, books::Publisher::Part> shelves;  // shards with the same books have one
+  const std::size_t width = shelf_width(group);
+  std::map<std::pair<std::size_t, std::vector<Hash>>, books::Publisher::Part>
+      shelves;  // neighbours with the same books
   for (std::size_t i = 0; i < ledger::group_size; ++i) {
     const ShardId shard = ledger::shard_in(group, i);
     ZEF_CO_TRY(co_await parts_.books.find_list(shard));
@@ -146,7 +200,7 @@ Task<Result<void>> Publication::add_group(std::size_t group, std::uint64_t seen,
       hashes.push_back(book.hash);
       keys_[book.hash] = ledger::book_key(group, book.worker, book.number);
     }
-    auto [shelf, fresh] = shelves.try_emplace(std::move(hashes));
+    auto [shelf, fresh] = shelves.try_emplace({i / width, std::move(hashes)});
     books::Shelf& its = shelf->second.shelf;
     its.shards.push_back(shard);
     if (!fresh) continue;
@@ -156,18 +210,11 @@ Task<Result<void>> Publication::add_group(std::size_t group, std::uint64_t seen,
       its.books.push_back({book.hash, book.index_bytes, book.bytes, book.tier});
   }
   std::vector<books::Publisher::Part> own;
-  for (auto& [hashes, part] : shelves) {
-    if (with_table) {
-      books::TableWriter writer({parts_.network.id, validator_, static_cast<std::uint32_t>(group)});
-      for (const ShardId shard : part.shelf.shards) {
-        for (books::AccountRow& row : rows.at(shard)) writer.add(std::move(row));
-        co_await sleep_for(parts_.executor, Duration::zero());
-      }
-      part.table = std::move(writer).finish();
-    }
-    own.push_back(std::move(part));
+  for (auto& [key, part] : shelves) own.push_back(std::move(part));
+  if (with_table && !own.empty()) {
+    ZEF_CO_TRY_ASSIGN(const bool complete, co_await add_tables(group, rows, own));
+    if (complete) last.table_made = now;
   }
-  if (with_table && !own.empty()) last.table_made = now;
   if (update(last, own)) std::ranges::move(own, std::back_inserter(parts));
   co_return Result<void>{};
 }

@@ -14,6 +14,7 @@
 #include "books/publisher.h"
 #include "ledger/public_urls.h"
 #include "worker/checkpointer.h"
+#include "worker/public_tables.h"
 
 namespace zef::worker {
 
@@ -24,6 +25,7 @@ class Publication {
     Duration every = std::chrono::minutes(5);
     Duration tables_every = std::chrono::hours(1);  // all accounts of a group
     OpenStore open;                                 // with retries; none: this worker never publishes
+    std::uint64_t shelf_accounts_max = 500'000;     // released auditors read a book once for each shelf that lists it
   };
   struct Parts {
     Executor& executor;
@@ -34,6 +36,7 @@ class Publication {
     ShardTable& shards;
     Checkpointer& checkpoints;
     Bookkeeper& books;
+    tables::Reader& tables;
     std::function<void(Error)> on_fenced;  // this worker was sealed, and must stop
   };
   Publication(Parts parts, Options options) : parts_(std::move(parts)), options_(std::move(options)) {}
@@ -53,7 +56,7 @@ class Publication {
  private:
   // The epochs of the shards that were here before the newest head was read: of others it proves nothing.
   using Epochs = std::map<protocol::ShardId, std::uint64_t>;
-  using Rows = std::map<protocol::ShardId, std::vector<books::AccountRow>>;
+  using Rows = std::map<protocol::ShardId, AccountsView>;
   // What this worker last published of a group.
   struct Published {
     Epochs epochs;
@@ -67,6 +70,9 @@ class Publication {
                                std::vector<books::Publisher::Part>& parts);
   static bool update(Published& last, const std::vector<books::Publisher::Part>& parts);
   Task<Rows> take_rows(std::size_t group);
+  [[nodiscard]] std::size_t shelf_width(std::size_t group) const;
+  // Gives each shelf a new table, or the one that it keeps. False: some have to wait for a later publication.
+  Task<Result<bool>> add_tables(std::size_t group, const Rows& rows, std::vector<books::Publisher::Part>& parts);
   Task<Result<store::Content>> read_book(books::PublicBook book);
 
   Parts parts_;
@@ -80,6 +86,7 @@ class Publication {
   std::size_t epochs_published_ = 0;
   std::map<protocol::Hash, std::string> keys_;  // of books in the private store
   std::uint64_t heads_ = 0;
+  std::uint64_t cold_rows_built_ = 0;  // in this publication
   std::string failure_;
   bool running_ = false;
   Event flush_wanted_{parts_.executor};

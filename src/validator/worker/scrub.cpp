@@ -7,6 +7,8 @@
 #include "ledger/ownership.h"
 #include "ledger/public_urls.h"
 #include "ledger/seal.h"
+#include "shard/shard.h"
+#include "tables/scrub.h"
 #include "worker/slices.h"
 
 namespace zef::worker {
@@ -34,6 +36,36 @@ Task<Result<void>> scrub_copied(store::ObjectStore& store, std::set<std::string>
   co_return Result<void>{};
 }
 
+Task<Result<std::monostate>> scrub_tables_of(tables::Reader& reader, protocol::ShardId id, ScrubReport& report) {
+  if (report.tables.contains(id))
+    for (const shard::Table& table : *report.tables.at(id))
+      if (const auto read = co_await tables::scrub(reader, id, table, tables::OnDamage::report); !read)
+        ZEF_CO_TRY(ledger::block(&report.blocked, id, read.error()));
+  co_return std::monostate{};
+}
+
+// Adds the shards with a damaged table to `blocked`.
+Task<Result<void>> scrub_listed_tables(Executor& executor, store::ObjectStore& store, ScrubReport& report) {
+  tables::Reader reader(executor, store, 0);
+  ZEF_CO_TRY(co_await ledger::gather<std::monostate>(executor, protocol::shard_count, 16, [&](std::size_t i) {
+    return scrub_tables_of(reader, protocol::ShardId(static_cast<std::uint16_t>(i)), report);
+  }));
+  co_return Result<void>{};
+}
+
+// An object may have been collected since the map was read, so a finding must recur with a fresh entry.
+Task<Result<void>> confirm_findings(Executor& executor, store::ObjectStore& store, ledger::BlockedShards blocked,
+                                    const std::map<ledger::WorkerId, ledger::Slot>& ends,
+                                    std::set<std::string>& found) {
+  std::vector<protocol::ShardId> suspects;
+  for (const auto& [shard, why] : blocked) suspects.push_back(shard);
+  ZEF_CO_TRY_ASSIGN(auto& fresh, co_await ledger::read_entries(executor, store, std::move(suspects)));
+  ZEF_CO_TRY_ASSIGN(auto& again, co_await scrub_shards(executor, store, std::move(fresh), ends));
+  ZEF_CO_TRY(co_await scrub_listed_tables(executor, store, again));
+  for (const auto& [shard, why] : again.blocked) ZEF_CO_TRY(note_finding(found, Result<void>(std::unexpected(why))));
+  co_return Result<void>{};
+}
+
 }  // namespace
 
 Task<Result<ScrubReport>> scrub_shards(Executor& executor, store::ObjectStore& store,
@@ -45,14 +77,27 @@ Task<Result<ScrubReport>> scrub_shards(Executor& executor, store::ObjectStore& s
     for (const ledger::BookName& book : books)
       report.books.emplace(ledger::book_key(ledger::group_of(shard), book.worker, book.number), book);
   };
+  const auto load = [&](protocol::ShardId id, const ledger::Checkpoint::Part& part) -> Result<void> {
+    ZEF_TRY_ASSIGN(auto& tables, part.whole ? shard::tables_in_snapshot(part.state) : nullptr);
+    if (tables) report.tables[id] = std::move(tables);
+    return {};
+  };
+  const auto replay = [&](protocol::ShardId id, const ledger::ReadPlace& /*place*/, ByteView body) -> Result<void> {
+    static const std::size_t cooled = shard::Record(shard::Cooled{}).index();
+    if (body.empty() || body[0] != cooled) return {};
+    ZEF_TRY_ASSIGN(auto& tables, shard::decode_tables(
+                                     codec::decode<shard::Cooled>(body.subspan(1)).value_or(shard::Cooled{}).tables));
+    report.tables[id] = std::move(tables);
+    return {};
+  };
   // One group at a time, which bounds the memory.
   for (std::size_t group = 0; group < ledger::group_count; ++group) {
     std::vector<ledger::OwnedShard> part;
     std::ranges::copy_if(shards, std::back_inserter(part),
                          [&](const auto& one) { return ledger::group_of(one.shard) == group; });
-    ZEF_CO_TRY(co_await ledger::load_checkpoints(executor, store, part, discard, discard, list, &report.blocked));
+    ZEF_CO_TRY(co_await ledger::load_checkpoints(executor, store, part, load, discard, list, &report.blocked));
   }
-  ZEF_CO_TRY(co_await ledger::replay_lineage(executor, store, std::move(shards), discard,
+  ZEF_CO_TRY(co_await ledger::replay_lineage(executor, store, std::move(shards), replay,
                                              {&report.blocked, std::move(open_ends)}));
   co_return report;
 }
@@ -95,13 +140,10 @@ Task<Result<void>> scrub_store(Executor& executor, store::ObjectStore& store, Rn
       if (follows) shards.push_back({shard_in(group.group, i), group.entries[i]});
     }
   }
-  ZEF_CO_TRY_ASSIGN(const auto& report, co_await scrub_shards(executor, store, std::move(shards), ends));
-  // An object may have been collected since the map was read, so a finding must recur with a fresh entry.
-  std::vector<protocol::ShardId> suspects;
-  for (const auto& [shard, why] : report.blocked) suspects.push_back(shard);
-  ZEF_CO_TRY_ASSIGN(auto& fresh, co_await read_entries(executor, store, std::move(suspects)));
-  ZEF_CO_TRY_ASSIGN(const auto& again, co_await scrub_shards(executor, store, std::move(fresh), ends));
-  for (const auto& [shard, why] : again.blocked) ZEF_CO_TRY(note_finding(found, Result<void>(std::unexpected(why))));
+  ZEF_CO_TRY_ASSIGN(auto& report, co_await scrub_shards(executor, store, std::move(shards), ends));
+  ZEF_CO_TRY(co_await confirm_findings(executor, store, std::exchange(report.blocked, {}), ends, found));
+  ZEF_CO_TRY(co_await scrub_listed_tables(executor, store, report));
+  ZEF_CO_TRY(co_await confirm_findings(executor, store, report.blocked, ends, found));
   for (const auto& [key, book] : report.books)
     ZEF_CO_TRY(note_finding(found, co_await scrub_book(executor, store, key, book)));
   co_return Result<void>{};

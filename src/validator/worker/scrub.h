@@ -6,12 +6,14 @@
 #include <set>
 
 #include "ledger/checkpoint.h"
+#include "shard/table_list.h"
 
 namespace zef::worker {
 
 struct ScrubReport {
-  ledger::BlockedShards blocked;                  // a new owner could not load these
-  std::map<std::string, ledger::BookName> books;  // that the checkpoints list, by key; not read
+  ledger::BlockedShards blocked;                      // a new owner could not load these
+  std::map<std::string, ledger::BookName> books;      // that the checkpoints list, by key; not read
+  std::map<protocol::ShardId, shard::Tables> tables;  // the newest list of each shard; not read
 };
 
 // Verifies the checkpoints and the WAL slots of these entries. Open ranges end at `open_ends`.
@@ -23,7 +25,7 @@ Task<Result<ScrubReport>> scrub_shards(Executor& executor, store::ObjectStore& s
 Task<Result<void>> scrub_book(Executor& executor, store::ObjectStore& store, std::string key, ledger::BookName book);
 
 // Verifies a whole store, whose workers may be running: the anchor, the map, the owners' heads, all shards, and then the
-// books. Adds one line per finding to `found` as it goes, so the task may be dropped at any time.
+// tables and books. Adds one line per finding to `found` as it goes, so the task may be dropped at any time.
 Task<Result<void>> scrub_store(Executor& executor, store::ObjectStore& store, Rng& rng, std::set<std::string>& found);
 
 }  // namespace zef::worker

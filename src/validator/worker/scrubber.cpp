@@ -5,6 +5,8 @@
 #include "ledger/objects.h"
 #include "ledger/ownership.h"
 #include "ledger/seal.h"
+#include "tables/scan.h"
+#include "tables/scrub.h"
 
 namespace zef::worker {
 
@@ -34,6 +36,15 @@ void Scrubber::scrub_soon() {
   wanted_.set();
 }
 
+void Scrubber::scrub_all_soon() {
+  all_tables_ = true;
+  scrub_soon();
+}
+
+void Scrubber::suspect(const tables::TableId& table) {
+  if (suspect_tables_.try_emplace(table).second) wanted_.set();
+}
+
 void Scrubber::check_group_soon(std::size_t group) {
   wanted_groups_.set(group);
   wanted_.set();
@@ -56,6 +67,8 @@ Task<> Scrubber::finish() {
 
 std::string Scrubber::damage() const {
   if (const auto& map = parts_.directory.snapshot().damaged; !map.empty()) return map.begin()->second.message;
+  for (const auto& [table, why] : suspect_tables_)
+    if (!why.empty()) return why;
   return unrepaired_.empty() && !damaged_books_.empty() ? damaged_books_.begin()->second : unrepaired_;
 }
 
@@ -70,6 +83,8 @@ Task<> Scrubber::run() {
     const Groups groups = std::exchange(wanted_groups_, {});
     Result<void> done;
     if (full || groups.any()) done = co_await pass(full ? ~Groups() : groups, full);
+    if (done && std::ranges::any_of(suspect_tables_, [](const auto& it) { return it.second.empty(); }))
+      done = co_await scrub_tables(false);
     if (!done && done.error().kind == ErrorKind::fenced) {
       parts_.on_fenced(std::move(done.error()));
       break;
@@ -213,8 +228,43 @@ Task<Result<void>> Scrubber::repair_objects(std::vector<ledger::OwnedShard> own)
     ZEF_CO_TRY_ASSIGN(const auto& again, co_await scrub(std::move(entries)));
     if (!again.blocked.empty()) unrepaired_ = again.blocked.begin()->second.message;
   }
+  ZEF_CO_TRY(co_await scrub_tables(true));
   ZEF_CO_TRY(co_await scrub_books(report));
   if (const std::string left = damage(); !left.empty()) log::error("worker", "cannot repair {}", left);
+  co_return Result<void>{};
+}
+
+// Each table has its hour in the day. A new suspect is read at once, and a damaged one in every full scrub.
+Task<Result<void>> Scrubber::scrub_tables(bool full) {
+  constexpr std::uint64_t turns = 24;
+  const auto turn = static_cast<std::uint64_t>(parts_.executor.wall_now().time_since_epoch() / period_);
+  const bool all = full && std::exchange(all_tables_, false);
+  if (!full)  // what a successor has deleted is no damage
+    ZEF_CO_TRY(co_await ledger::allowing_damage(ledger::check_active(parts_.store, parts_.self)));
+  const auto tables_of = [this](ShardId id) {
+    const OwnedShard* owned = parts_.shards.find(id);
+    return owned != nullptr ? owned->shard.tables() : nullptr;
+  };
+  for (std::uint16_t i = 0; i < protocol::shard_count; ++i) {
+    const shard::Tables list = tables_of(ShardId(i));
+    for (const shard::Table& table : tables::all_of(list)) {
+      const tables::TableId id{ShardId(i), table.name()};
+      const bool due = full && !finishing_ && (all || id.name.nonce % turns == turn % turns);
+      if (!due && !(suspect_tables_.contains(id) && (full || suspect_tables_.at(id).empty()))) continue;
+      suspect_tables_.try_emplace(id);  // what this scrub finds must not ask for another
+      auto read = co_await tables::scrub(parts_.tables, id.shard, table, tables::OnDamage::repair);
+      if (read)
+        suspect_tables_.erase(id);
+      else if (ledger::is_damage(read.error()))
+        suspect_tables_[id] = read.error().message;
+      else
+        co_return read;
+      if (!read && !full) log::error("worker", "cannot repair {}", read.error().message);
+    }
+  }
+  std::erase_if(suspect_tables_, [&](const auto& it) {
+    return std::ranges::count(shard::names_of(tables_of(it.first.shard)), it.first.name) == 0;
+  });
   co_return Result<void>{};
 }
 

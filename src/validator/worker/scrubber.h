@@ -7,6 +7,7 @@
 #include <bitset>
 
 #include "ledger/directory.h"
+#include "tables/reader.h"
 #include "worker/anchoring.h"
 #include "worker/checkpointer.h"
 #include "worker/scrub.h"
@@ -27,15 +28,18 @@ class Scrubber {
     ledger::Directory& directory;
     Checkpointer& checkpoints;
     Anchoring& anchoring;
+    tables::Reader& tables;
     std::function<void(Error)> on_fenced;
   };
   // Scrubs once in each `period` from now on.
   Scrubber(Parts parts, Duration period);
 
   void scrub_soon();
+  void scrub_all_soon();  // with every table
   // Checks the groups in which the directory differs from what this worker serves.
   void compare_with_directory();
   void check_group_soon(std::size_t group);
+  void suspect(const tables::TableId& table);  // a read has found a damaged copy
   // Waits for the work that is pending, and starts no more.
   Task<> finish();
 
@@ -50,6 +54,7 @@ class Scrubber {
   Task<Result<void>> save_in_full(std::vector<protocol::ShardId> shards);
   Task<Result<void>> repair_objects(std::vector<ledger::OwnedShard> own);
   Task<Result<void>> scrub_books(const ScrubReport& report);
+  Task<Result<void>> scrub_tables(bool full);
   [[nodiscard]] std::optional<ledger::ShardGroup> last_good_copy(std::size_t group) const;
   [[nodiscard]] bool still_serves(const ledger::OwnedShard& one) const;
 
@@ -59,7 +64,9 @@ class Scrubber {
   Groups wanted_groups_;
   bool finishing_ = false;
   std::string unrepaired_;
-  std::map<std::string, std::string> damaged_books_;  // by key
+  std::map<std::string, std::string> damaged_books_;       // by key
+  std::map<tables::TableId, std::string> suspect_tables_;  // with the damage, once a scrub has confirmed it
+  bool all_tables_ = false;                                // in the next scrub
   Event wanted_;
   Event finished_;
   TaskScope scope_;  // last: its task uses everything above

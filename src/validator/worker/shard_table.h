@@ -32,7 +32,8 @@ struct OwnedShard {
   std::optional<ledger::CheckpointName> listed_in;
   Executed came_with{};       // what had been done before this worker had it
   bool worth_saving = false;  // it has logged more than fee totals and acknowledgements since its state was last taken
-  ledger::ShardEntry adopted{};  // a version of its entry at this epoch, for repairs
+  ledger::ShardEntry adopted{};                  // a version of its entry at this epoch, for repairs
+  std::vector<shard::TableName> saved_tables{};  // in a checkpoint that the map has named, the newest first
 };
 
 class ShardTable {

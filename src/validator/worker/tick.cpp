@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/log.h"
 #include "base/overload.h"
 #include "ledger/lasting_refusal.h"
 #include "protocol/votes.h"
@@ -17,24 +16,32 @@ Refused refused(Refusal why) { return Refused{std::move(why)}; }
 template <class Q>
 concept ToInstance = OneOf<Q, SubmitProposal, SubmitInstanceCertificate, AskTimeout, ShowLocks, EndInstance>;
 
-// Nothing for queries about the whole validator.
-std::optional<ShardId> shard_asked(const Query& query) {
-  using Shard = std::optional<ShardId>;
+// Nothing for queries about a whole shard or validator.
+std::optional<shard::RowId> row_asked(const Query& query) {
+  using Row = std::optional<shard::RowId>;
+  const auto account = [](const Uid& uid) { return Row({shard::RowKind::account, &uid}); };
+  const auto instance = [](const Uid& uid) { return Row({shard::RowKind::instance, &uid}); };
   return std::visit(
       Overload{
-          [](const SubmitOrder& q) -> Shard { return shard_of(q.order.request.account); },
-          [](const OneOf<SubmitProof, SubmitTestified> auto& q) -> Shard { return shard_of(q.proof.account); },
-          [](const OneOf<QueryAccount, QueryExecuted, QueryReceived, AskStanding, ShowStandings, AskTestimony> auto& q)
-              -> Shard { return shard_of(q.account); },
-          [](const AskPending& q) -> Shard { return shard_of(q.asking.account); },
-          [](const OneOf<SubmitProposal, EndInstance> auto& q) -> Shard { return shard_of(q.proposal.instance); },
-          [](const OneOf<SubmitInstanceCertificate, AskTimeout, QueryInstance, QueryTimeout, ShowLocks> auto& q)
-              -> Shard { return shard_of(q.instance); },
-          [](const OneOf<QueryBehind, QueryBound> auto& q) -> Shard { return q.shard; },
-          [](const OneOf<QueryNetwork, QueryTotals, AskEpochs, ShowEpochs, QueryOwned> auto&) -> Shard {
-            return std::nullopt;
+          [&](const SubmitOrder& q) { return account(q.order.request.account); },
+          [&](const OneOf<SubmitProof, SubmitTestified> auto& q) { return account(q.proof.account); },
+          [&](const OneOf<QueryAccount, QueryExecuted, QueryReceived, AskStanding, ShowStandings, AskTestimony> auto&
+                  q) { return account(q.account); },
+          [&](const AskPending& q) { return account(q.asking.account); },
+          [&](const OneOf<SubmitProposal, EndInstance> auto& q) { return instance(q.proposal.instance); },
+          [&](const OneOf<SubmitInstanceCertificate, AskTimeout, QueryInstance, QueryTimeout, ShowLocks> auto& q) {
+            return instance(q.instance);
+          },
+          [](const OneOf<QueryBehind, QueryBound, QueryNetwork, QueryTotals, AskEpochs, ShowEpochs, QueryOwned> auto&) {
+            return Row();
           }},
       query);
+}
+
+std::optional<ShardId> shard_listed(const Query& query) {
+  if (const auto* behind = std::get_if<QueryBehind>(&query)) return behind->shard;
+  if (const auto* bound = std::get_if<QueryBound>(&query)) return bound->shard;
+  return std::nullopt;
 }
 
 // Whether the response depends on the validator's earlier votes.
@@ -55,12 +62,6 @@ bool is_routine(const shard::Record& record) {
                                [](const Effect& it) { return std::holds_alternative<FeeTotal>(it); });
   return std::holds_alternative<shard::FeeTotalsQueued>(record) ||
          std::holds_alternative<shard::EffectsAcknowledged>(record);
-}
-
-constexpr std::size_t listed_accounts_max = 1024;  // in one page
-Behind page_of(std::vector<Uid> accounts) {
-  const bool more = accounts.size() == listed_accounts_max;
-  return {.accounts = std::move(accounts), .more = more};
 }
 
 // E9: a member's message to an instance names no new epoch, but is refused until this worker knows one.
@@ -102,16 +103,8 @@ void Tick::run(MonotonicTime now) {
   stages.enter(before);
 }
 
-// The records keep their order in the log: cause, effect, acknowledgement. None can be durable without those before it.
-void Tick::deliver() {
-  parts_.delivery.queue(parts_.log.appended());
-  for (const shard::VerifiedEffects& effects : parts_.delivery.take_own()) apply_result(apply_effects(effects));
-  for (const ledger::LogRecord& cause : std::exchange(late_causes_, {})) parts_.log.append(cause);
-  parts_.delivery.queue(parts_.log.appended());  // what the acknowledgements have made room for
-}
-
 Tick::Prepared Tick::prepare(Message& message) {
-  if (auto* client = std::get_if<FromClient>(&message)) return prepare_query(client->query);
+  if (auto* client = std::get_if<FromClient>(&message)) return prepare_query(*client);
   Prepared prepared;
   if (const auto* peer = std::get_if<FromPeer>(&message)) {
     for (const shard::EffectBatch& effects : peer->effects.batches) {
@@ -130,9 +123,11 @@ bool Tick::decided_here(const RequestOrder& order) const {
   return state && state->decided;
 }
 
-Tick::Prepared Tick::prepare_query(Query& query) {
+Tick::Prepared Tick::prepare_query(FromClient& message) {
+  Query& query = message.query;
   Prepared prepared;
-  const auto shard = shard_asked(query);
+  const auto row = row_asked(query);
+  const auto shard = row ? shard_of(*row->uid) : shard_listed(query);
   if (!shard) return prepared;
   prepared.shard = *shard;
   const auto refuse = [&prepared](Refusal why) {
@@ -151,16 +146,29 @@ Tick::Prepared Tick::prepare_query(Query& query) {
                         ? std::string(ledger::lasting_refusal_prefix) +
                               "this validator has lost votes and no longer votes: its operator must replace its key"
                         : "this worker is checking whether it was replaced"});
-  if (auto problem = seat_problem(query, owned->shard)) return refuse(std::move(*problem));
-  std::visit(Overload{[&](SubmitOrder& q) { prepare_order(prepared, q.order, *owned); },
-                      [&](OneOf<SubmitProof, SubmitTestified> auto& q) { prepare_proof(prepared, q.proof, *owned); },
-                      [&](ToInstance auto& q) { prepare_instance_message(prepared, std::move(q), *owned); },
+  if (row && owned->shard.needs_read(*row)) {  // T1
+    if (parts_.is_full() && asks_for_vote(query)) return refuse(Overloaded{.retry_after_ms = 500});
+    if (auto problem = borrow_row(message, *row, prepared, *owned)) return refuse(std::move(*problem));
+    if (prepared.waits) return prepared;
+  }
+  prepare_with_row(prepared, query, *owned);
+  if (prepared.cold) owned->shard.end_loan();
+  return prepared;
+}
+
+void Tick::prepare_with_row(Prepared& prepared, Query& query, const OwnedShard& owned) {
+  if (auto problem = seat_problem(query, owned.shard)) {
+    prepared.early = std::make_unique<Early>(refused(std::move(*problem)));
+    return;
+  }
+  std::visit(Overload{[&](SubmitOrder& q) { prepare_order(prepared, q.order, owned); },
+                      [&](OneOf<SubmitProof, SubmitTestified> auto& q) { prepare_proof(prepared, q.proof, owned); },
+                      [&](ToInstance auto& q) { prepare_instance_message(prepared, std::move(q), owned); },
                       // Nothing of these is verified in the batch.
                       [](OneOf<QueryAccount, QueryExecuted, QueryReceived, QueryNetwork, QueryTotals, QueryInstance,
                                AskEpochs, ShowEpochs, AskStanding, ShowStandings, QueryBehind, QueryBound, AskTestimony,
                                QueryOwned, AskPending, QueryTimeout> auto&) {}},
              query);
-  return prepared;
 }
 
 void Tick::prepare_proof(Prepared& prepared, Proof& proof, const OwnedShard& owned) {
@@ -219,7 +227,7 @@ void Tick::prepare_order(Prepared& prepared, RequestOrder& order, const OwnedSha
 
 void Tick::handle(Message& message, Prepared& prepared) {
   if (auto* client = std::get_if<FromClient>(&message)) {
-    handle_query(*client, prepared);
+    if (!prepared.waits) handle_client(*client, prepared);
   } else if (auto* peer = std::get_if<FromPeer>(&message)) {
     ++metrics_.peer_messages;
     DeliveryResults results;
@@ -228,10 +236,10 @@ void Tick::handle(Message& message, Prepared& prepared) {
     parts_.releases.push(parts_.log.appended(), PeerAnswer{peer->caller, codec::encode(results)});
   } else if (auto* result = std::get_if<DeliveryResult>(&message)) {
     apply_result(*result);
-  } else if (const auto* accusation = std::get_if<Accusation>(&message)) {
-    const ShardId id = shard_of(accusation->proof->account);
-    if (OwnedShard* owned = parts_.shards.find(id))
-      log_records(id, *owned, owned->shard.accuse(*accusation->proof, accusation->at).records);
+  } else if (auto* accusation = std::get_if<Accusation>(&message)) {
+    accuse(*accusation);
+  } else if (auto* effects = std::get_if<Effects>(&message)) {
+    resume_effects(std::move(*effects));
   } else if (auto* read = std::get_if<FromHistory>(&message)) {
     std::visit([&](const auto& what) { signing_.add(read->caller, shard_of(what.account), what); }, read->confirmed);
   } else {
@@ -241,6 +249,21 @@ void Tick::handle(Message& message, Prepared& prepared) {
       parts_.delivery.touch(id);
     });
   }
+}
+
+// No row cools within a tick, but an earlier message may have fetched this one.
+void Tick::handle_client(FromClient& message, Prepared& prepared) {
+  if (!prepared.cold || prepared.early) return handle_query(message, prepared);
+  shard::Shard& shard = parts_.shards.find(prepared.shard)->shard;
+  const bool visible =
+      !shard.needs_read({prepared.cold->first, &prepared.cold->second}) || shard.lend(message.cold->found.front());
+  ZEF_CHECK(visible);
+  handle_query(message, prepared);
+  shard.end_loan();
+}
+
+void Tick::list_accounts(Caller caller, SweepListing query) {
+  if (const auto page = parts_.listings.ask(caller, std::move(query))) answer(caller, *page);
 }
 
 void Tick::handle_query(FromClient& message, Prepared& prepared) {
@@ -289,11 +312,9 @@ void Tick::handle_query(FromClient& message, Prepared& prepared) {
                },
                [&](QueryBehind& query) {
                  const Epoch epoch = std::min(query.epoch, Epoch(parts_.network.newest().epoch.value() + 1));
-                 answer(caller, page_of(shard().behind(epoch, query.after, listed_accounts_max)));
+                 list_accounts(caller, {id, epoch, query.after});
                },
-               [&](QueryBound& query) {
-                 answer(caller, page_of(shard().bound_in(query.epoch, query.after, listed_accounts_max)));
-               },
+               [&](QueryBound& query) { list_accounts(caller, {id, query.epoch, query.after, true}); },
                [&](QueryInstance& query) {
                  auto state = shard().instance(query.instance);
                  if (!state) return answer(caller, refused(NotFound{}));
@@ -398,47 +419,9 @@ void Tick::look_for_lost_vote(const VerifiedProof& proof, const OwnedShard& owne
     parts_.lost_votes.report(request.account, request.sequence_number);
 }
 
-DeliveryResult Tick::apply_batch(const shard::EffectBatch& effects, std::span<const std::size_t> places) {
-  const auto rejected = [&](const Refusal& why) {
-    if (std::holds_alternative<WrongEpoch>(why)) {  // it comes again, and is known by then
-      parts_.epochs.look_soon();
-    } else {
-      ++metrics_.rejected;
-      log::error("worker", "effects from shard {} to shard {} failed verification: {}", effects.source.value(),
-                 effects.destination.value(), describe(why));
-    }
-    return DeliveryResult{effects.source, effects.destination, Rejected{describe(why)}};
-  };
-  std::vector<VerifiedProof> proofs;
-  proofs.reserve(places.size());
-  for (const std::size_t place : places) {
-    auto proof = batch_.take_proof(place);
-    if (!proof) return rejected(proof.error());
-    proofs.push_back(std::move(*proof));
-  }
-  if (!parts_.shards.find(effects.destination)) return not_mine(effects.source, effects.destination);
-  const auto verified = shard::VerifiedEffects::derive(parts_.network, effects, proofs);
-  if (!verified) return rejected(verified.error());
-  return apply_effects(*verified);
-}
-
-DeliveryResult Tick::not_mine(ShardId source, ShardId destination) {
-  misled_ |= !parts_.shards.blocked().contains(destination);
-  return {source, destination, NotMine{}};
-}
-
-DeliveryResult Tick::apply_effects(const shard::VerifiedEffects& effects) {
-  OwnedShard* owned = parts_.shards.find(effects.destination());
-  if (!owned) return not_mine(effects.source(), effects.destination());
-  shard::Outcome outcome = owned->shard.receive(effects);
-  if (!outcome.records.empty()) metrics_.effects_applied += effects.effects().size();
-  log_records(effects.destination(), *owned, std::move(outcome.records));
-  return {effects.source(), effects.destination(), Accepted{owned->shard.mark(effects.source())}};
-}
-
-void Tick::apply_result(const DeliveryResult& result) {
-  std::vector<shard::Record> records = parts_.delivery.settle(result);
-  if (!records.empty()) log_records(result.source, *parts_.shards.find(result.source), std::move(records));
+void Tick::commit(OwnedShard& owned, std::vector<shard::Record> records) {
+  log_records(owned.shard.id(), owned, std::move(records));
+  parts_.delivery.touch(owned.shard.id());
 }
 
 void Tick::log_records(ShardId id, OwnedShard& owned, std::vector<shard::Record> records,
@@ -446,6 +429,7 @@ void Tick::log_records(ShardId id, OwnedShard& owned, std::vector<shard::Record>
   ++owned.work;
   if (records.empty()) return;
   const Stage before = parts_.stages.enter(Stage::log);
+  log_loan(owned);
   for (shard::Record& record : records) {
     record_.clear();
     codec::encode_into(record_, record);

@@ -7,10 +7,13 @@
 //                                          5. apply the effects between this worker's own shards
 //                                          6. put everything that leaves into the release queue (output commit)
 //
+// A message that needs a cold row which is not cached leaves the tick, and joins a later one with that row.
+//
 // Thread rule: one thread. The tick reads no socket and no store, and time is the caller's; only signatures have a
 // timer.
 #pragma once
 
+#include <set>
 #include <vector>
 
 #include "base/mutant.h"
@@ -19,8 +22,10 @@
 #include "protocol/messages.h"
 #include "protocol/verification.h"
 #include "worker/bookkeeper.h"
+#include "worker/cold_reads.h"
 #include "worker/delivery.h"
 #include "worker/epoch_keeper.h"
+#include "worker/listings.h"
 #include "worker/lost_votes.h"
 #include "worker/release.h"
 #include "worker/shard_table.h"
@@ -46,6 +51,10 @@ class Tick {
     const Bookkeeper& books;
     LostVotes& lost_votes;
     EpochKeeper& epochs;
+    ColdReads& cold;
+    Listings& listings;
+    std::function<bool()> is_full;       // Cooler::is_full
+    std::function<void()> on_rows_read;  // a message is back, and wants a tick
     // A valid proof of requests that its shard has forgotten: somebody compares it with the books (C5).
     std::function<void(std::shared_ptr<const protocol::Proof>)> on_forgotten;
     std::function<void()> on_signed_late;  // the release queue may have something, without a turn
@@ -72,6 +81,8 @@ class Tick {
   void run(MonotonicTime now);
   // Between two runs, for the shards that are here now.
   void answer_totals(Caller caller);  // `now` times rounds of instances (L5)
+  void commit(OwnedShard& owned,
+              std::vector<shard::Record> records);  // likewise, for records that no message has caused
   // With a key in this process: to be called whenever the WAL confirms a slot.
   void sign_held() { signing_.sign_held(); }
 
@@ -89,6 +100,7 @@ class Tick {
   struct FromClient {
     Caller caller;
     protocol::Query query;
+    std::unique_ptr<ColdRows> cold{};
   };
   struct FromPeer {
     Caller caller;
@@ -98,12 +110,18 @@ class Tick {
   struct Accusation {
     std::shared_ptr<const protocol::Proof> proof;
     protocol::SequenceNumber at;
+    std::unique_ptr<ColdRows> cold{};
+  };
+  struct Effects {
+    shard::VerifiedEffects batch;
+    bool own = false;  // its source is in this worker, and waits for the result
+    std::unique_ptr<ColdRows> cold{};
   };
   struct FromHistory {
     Caller caller;
     ConfirmedAnswer confirmed;
   };
-  using Message = std::variant<FromClient, FromPeer, DeliveryResult, FeeTime, Accusation, FromHistory>;
+  using Message = std::variant<FromClient, FromPeer, DeliveryResult, FeeTime, Accusation, FromHistory, Effects>;
 
   // What needs no verification: an answer, a vote to sign again, an account to sign.
   using Early = std::variant<protocol::Answer, shard::VoteToSign, protocol::AccountState>;
@@ -111,13 +129,30 @@ class Tick {
     protocol::ShardId shard;           // that a client's message is about
     std::optional<std::size_t> place;  // of the order, proof or message to an instance to verify
     std::unique_ptr<Early> early;
+    bool waits = false;                                              // the message has left this tick
+    std::optional<std::pair<shard::RowKind, protocol::Uid>> cold{};  // its row, if that is in the tables
     std::vector<std::vector<std::size_t>> batches;  // of each effect batch: where its proofs are to be verified
   };
 
   // What goes into the verification batch is moved there.
   Prepared prepare(Message& message);
   [[nodiscard]] bool decided_here(const protocol::RequestOrder& order) const;
-  Prepared prepare_query(protocol::Query& query);
+  Prepared prepare_query(FromClient& message);
+  void prepare_with_row(Prepared& prepared, protocol::Query& query, const OwnedShard& owned);
+  void handle_client(FromClient& message, Prepared& prepared);
+  void list_accounts(Caller caller, SweepListing query);
+
+  // tick_rows.cpp
+  // Lends the query's cold row, if it exists. Returns a refusal, or sets Prepared::waits, if it cannot.
+  [[nodiscard]] std::optional<protocol::Refusal> borrow_row(FromClient& message, shard::RowId id, Prepared& prepared,
+                                                            OwnedShard& owned);
+  [[nodiscard]] bool lend(OwnedShard& owned, const shard::Row& row);
+  void log_loan(OwnedShard& owned);
+  // Makes the targets working rows. False: some are unknown.
+  [[nodiscard]] bool fetch_targets(Effects& effects, OwnedShard& owned);
+  void wait_for_rows(std::optional<net::FlowId> client, ColdRows& rows, Message message);
+  void accuse(Accusation& accusation);
+
   void prepare_order(Prepared& prepared, protocol::RequestOrder& order, const OwnedShard& owned);
   void prepare_proof(Prepared& prepared, protocol::Proof& proof, const OwnedShard& owned);
   void prepare_instance_message(Prepared& prepared, protocol::InstanceMessage message, const OwnedShard& owned);
@@ -131,7 +166,9 @@ class Tick {
   void finish_client(Caller caller, protocol::ShardId id, shard::Outcome outcome);
   [[nodiscard]] DeliveryResult apply_batch(const shard::EffectBatch& effects, std::span<const std::size_t> places);
   [[nodiscard]] DeliveryResult not_mine(protocol::ShardId source, protocol::ShardId destination);
-  [[nodiscard]] DeliveryResult apply_effects(const shard::VerifiedEffects& effects);
+  // Nothing: these are own effects, which wait for their rows.
+  [[nodiscard]] std::optional<DeliveryResult> apply_effects(Effects effects);
+  void resume_effects(Effects effects);
   void apply_result(const DeliveryResult& result);
   // Whether this validator's key is in the committee of that epoch.
   [[nodiscard]] bool has_seat(protocol::Epoch epoch) const;
@@ -155,6 +192,9 @@ class Tick {
   Bytes record_;                                // of log_records, which keeps its room
   MonotonicTime now_;                           // of this turn
   std::vector<ledger::LogRecord> late_causes_;  // for a mutant
+  std::set<std::pair<protocol::ShardId, protocol::ShardId>>
+      fetching_;  // sources and destinations of effects that wait for rows
+  std::size_t fetching_effects_ = 0;
   bool misled_ = false;
   Metrics metrics_;
 };

@@ -146,11 +146,7 @@ Task<Result<void>> Worker::start() {
   });
   log_->on_fenced(stopper());
   log_->on_trouble([](const Error& why) { log::debug("worker", "cannot write the WAL: {}", why.message); });
-  tick_ = std::make_unique<Tick>(Tick::Parts{
-      world_.executor, network_, index, health_, caches_, shards_, *log_, releases_, delivery_, stages_, books_,
-      lost_votes_, epochs_,
-      [this](std::shared_ptr<const Proof> proof) { comparer_.compare(std::move(proof), log_->appended()); },
-      [this] { release(); }, options_.signing_period, dynamic_cast<const crypto::SigningKey*>(&key_) != nullptr});
+  make_tick(index);
   moves_ = std::make_unique<Moves>(
       Moves::Parts{world_.executor, world_.rng, world_.store, world_.internal_transport, network_, genesis_, directory_,
                    self_, shards_, *log_, *tick_, delivery_, *checkpointer_, books_, epochs_, *anchoring_},
@@ -168,10 +164,42 @@ Task<Result<void>> Worker::start() {
   co_return Result<void>{};
 }
 
+void Worker::make_tick(ValidatorIndex index) {
+  const auto commit = [this](OwnedShard& owned, std::vector<shard::Record> records) {
+    tick_->commit(owned, std::move(records));
+    schedule_tick();
+  };
+  cooler_ = std::make_unique<Cooler>(Cooler::Parts{world_.executor, world_.rng, tables_, shards_, *checkpointer_,
+                                                   books_, commit, options_.garbage_grace > Duration::zero()},
+                                     options_.tables);
+  tick_ = std::make_unique<Tick>(
+      Tick::Parts{world_.executor,
+                  network_,
+                  index,
+                  health_,
+                  caches_,
+                  shards_,
+                  *log_,
+                  releases_,
+                  delivery_,
+                  stages_,
+                  books_,
+                  lost_votes_,
+                  epochs_,
+                  cold_,
+                  listings_,
+                  [this] { return cooler_->is_full(); },
+                  [this] { pacer_.add_effects(1); },
+                  [this](std::shared_ptr<const Proof> proof) { comparer_.compare(std::move(proof), log_->appended()); },
+                  [this] { release(); },
+                  options_.signing_period,
+                  dynamic_cast<const crypto::SigningKey*>(&key_) != nullptr});
+}
+
 void Worker::start_background_work(ValidatorIndex index) {
   scrubber_ =
       std::make_unique<Scrubber>(Scrubber::Parts{world_.executor, world_.store, world_.rng, network_, self_.id, shards_,
-                                                 *log_, directory_, *checkpointer_, *anchoring_, stopper()},
+                                                 *log_, directory_, *checkpointer_, *anchoring_, tables_, stopper()},
                                  options_.scrub_period);
   directory_.on_change([this] {
     delivery_.forget_gone_workers();
@@ -185,11 +213,13 @@ void Worker::start_background_work(ValidatorIndex index) {
   schedule_tick();
   schedule_fee_totals();
   checkpointer_->start();
+  cooler_->start();
   lost_votes_.start();
   health_.start();
-  publication_ = std::make_unique<Publication>(Publication::Parts{world_.executor, world_.store, self_.id, network_,
-                                                                  health_, shards_, *checkpointer_, books_, stopper()},
-                                               options_.publication);
+  publication_ =
+      std::make_unique<Publication>(Publication::Parts{world_.executor, world_.store, self_.id, network_, health_,
+                                                       shards_, *checkpointer_, books_, tables_, stopper()},
+                                    options_.publication);
   publication_->start(index);
   converter_ = std::make_unique<Converter>(
       Converter::Parts{world_.executor, segments_, shards_, books_, *checkpointer_}, options_.conversion);
@@ -282,6 +312,7 @@ void Worker::stop_at_once(Error why) {
 }
 
 Task<Result<void>> Worker::drain() {
+  if (cooler_) cooler_->stop();
   if (publication_ && !stopped_) co_await publication_->flush(last_publication_time_max);
   if (moves_ && !stopped_) co_await moves_->give_all(options_.drain_time_max);
   serving_ = false;
@@ -306,6 +337,7 @@ Task<Result<void>> Worker::drain() {
 }
 
 Task<Result<void>> Worker::rest(Duration publication_time_max) {
+  cooler_->stop();
   serving_ = false;
   pacer_.stop_waiting();
   world_.executor.cancel(fee_timer_);
@@ -351,6 +383,14 @@ Figures Worker::figures() const {
                   .garbage = garbage_metrics(),
                   .public_heads = public_heads(),
                   .lost_votes = lost_votes_.confirmed()};
+  figures.cold_reads = cold_.metrics();
+  figures.table_reads = tables_.metrics();
+  if (cooler_) figures.cooling = cooler_->metrics();
+  shards_.for_each([&](ShardId /*id*/, const OwnedShard& owned) {
+    figures.working_rows += owned.shard.working_count();
+    for (const shard::Table& table : tables::all_of(owned.shard.tables()))
+      figures.table_bytes += table.bytes() * table.copies();
+  });
   if (moves_) figures.leaving = moves_->leaving_count();
   if (tick_) figures.turns = tick_->metrics();
   if (checkpointer_) figures.oldest_checkpoint = checkpointer_->oldest_save();

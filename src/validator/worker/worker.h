@@ -19,6 +19,7 @@
 #include "protocol/genesis.h"
 #include "worker/checkpointer.h"
 #include "worker/comparer.h"
+#include "worker/cooler.h"
 #include "worker/delivery.h"
 #include "worker/health.h"
 #include "worker/history_desk.h"
@@ -46,6 +47,7 @@ struct WorkerOptions {
   Pacer::Options pacing;
   Delivery::Options delivery;
   Checkpointer::Options checkpoints;
+  TableOptions tables;
   Duration garbage_grace = std::chrono::hours(1);  // kept so long after nobody needs it; zero: for ever
   MoveOptions moves;
   Duration drain_time_max = std::chrono::seconds(20);  // for giving all shards away
@@ -109,6 +111,10 @@ struct Figures {
   Bookkeeper::Metrics books;
   ledger::ReadCounts past_reads;  // of books, for questions about the past
   ledger::GarbageCollector::Metrics garbage;
+  std::uint64_t working_rows = 0, table_bytes = 0;
+  ColdReads::Metrics cold_reads;
+  tables::Reader::Metrics table_reads;
+  Cooler::Metrics cooling;
   std::uint64_t public_heads = 0;
   bool lost_votes = false;  // its store once had forgotten votes: it votes no more
 };
@@ -142,6 +148,8 @@ class Worker {
   [[nodiscard]] ledger::Footprint footprint() const { return {self_.id, slots_confirmed(), taken_at_}; }
   // Whether a single worker is collecting garbage or publishing after its start.
   [[nodiscard]] bool tidying() const { return tidying_; }
+  // To be called while a single worker is idle. Whether it is still cooling accounts, which shortens the next wake.
+  [[nodiscard]] bool delays_rest() { return cooler_->delays_rest(tick_->metrics().queries); }
 
   // What keeps this worker from doing its job, by what is known; no request is made.
   [[nodiscard]] std::vector<Fault> faults() const;
@@ -190,7 +198,7 @@ class Worker {
   void on_client_call(Caller caller, ByteView body);
   void sum_totals(Caller caller, ByteView call);
   Task<> learn_epochs(Caller caller, protocol::ShowEpochs shown);
-  Task<> list_owned(Caller caller, protocol::QueryOwned query);
+  void respond_when_durable(Caller caller, const protocol::Answer& answer);
   void on_peer_call(Caller caller, ByteView body);
   Task<StoreState> state_of_store();
   template <class T>
@@ -218,6 +226,7 @@ class Worker {
   // worker.cpp
   void start_background_work(protocol::ValidatorIndex index);
   HealthWatch::Parts health_parts();
+  void make_tick(protocol::ValidatorIndex index);
   void tell_others_of_lost_votes();
   Task<> ask_to_check_health(net::Address worker);
   Task<> save_for_successor();
@@ -250,8 +259,12 @@ class Worker {
   EpochKeeper epochs_;
   Comparer comparer_;
   HistoryDesk history_;
-  PageWork owner_work_{world_.executor, 4 * protocol::shard_count};  // index lookups for QueryOwned, per tick
-  std::uint64_t owner_queries_begun_ = 0, owner_queries_ended_ = 0;
+  tables::Reader tables_{world_.executor, world_.store, options_.tables.cache_bytes,
+                         [this](const tables::TableId& table) {
+                           if (scrubber_) scrubber_->suspect(table);
+                         }};
+  ColdReads cold_{tables_, options_.tables.reads_max};
+  Listings listings_{tables_, shards_, std::bind_front(&Worker::respond_when_durable, this)};
   net::RpcServer clients_;
   net::RpcServer internals_;
   net::Address client_address_;
@@ -260,6 +273,7 @@ class Worker {
   std::unique_ptr<Anchoring> anchoring_;
   std::unique_ptr<Tick> tick_;
   std::unique_ptr<Checkpointer> checkpointer_;
+  std::unique_ptr<Cooler> cooler_;
   std::unique_ptr<ledger::GarbageCollector> garbage_;
   std::move_only_function<void(Error)> fatal_;
   std::unique_ptr<Moves> moves_;

@@ -6,8 +6,6 @@
 #include "ledger/totals_call.h"
 #include "ledger/transport_refusal.h"
 #include "protocol/log_facts.h"
-#include "protocol/owned_pages.h"
-#include "shard/owner_search.h"
 #include "worker/worker.h"
 
 namespace zef::worker {
@@ -16,7 +14,6 @@ namespace {
 using namespace protocol;
 
 constexpr std::uint32_t retry_after_ms = 50;
-constexpr std::uint64_t owner_queries_max = 256;         // in progress
 constexpr Duration slow_from = std::chrono::seconds(1);  // slower responses are logged
 constexpr int effects_linger_ticks = 4;                  // under load, effects wait so many pacer delays for others
 
@@ -71,12 +68,11 @@ void Worker::on_client_call(Caller caller, ByteView body) {
   if (auto* shown = query ? std::get_if<ShowEpochs>(&*query) : nullptr) {
     scope_.spawn(learn_epochs(caller, std::move(*shown)));
   } else if (auto* owned = query ? std::get_if<QueryOwned>(&*query) : nullptr) {
+    caller.asked = world_.executor.now();
     if (!blocked().empty())
       refuse(Unavailable{ledger::blocked_shard_refusal(blocked().begin()->second.message)});
-    else if (owner_queries_begun_ - owner_queries_ended_ < owner_queries_max)
-      scope_.spawn(list_owned(caller, std::move(*owned)));
-    else
-      refuse(Overloaded{retry_after_ms});
+    else if (const auto refused = listings_.ask(caller, std::move(*owned)))
+      respond(caller, codec::encode(*refused));
   } else if (query) {
     pacer_.add_query();
     caller.asked = pacer_.gathering_since();
@@ -103,23 +99,11 @@ Task<> Worker::learn_epochs(Caller caller, ShowEpochs shown) {
   if (!stopped_) respond(caller, codec::encode(answer));
 }
 
-// Searches one key at a time between ticks, so that free queries cannot hold up payments. Shards may move meanwhile: the
-// balancer retries unless the workers' counts add up to all shards.
-Task<> Worker::list_owned(Caller caller, QueryOwned query) {
-  const std::uint64_t number = ++owner_queries_begun_;
-  caller.asked = world_.executor.now();
-  OwnedPages response{.pages = {}, .shards = protocol::shard_count};
-  std::vector<const shard::Shard*> shards;
-  for (const OwnerCursor& cursor : query.owners) {
-    co_await owner_work_.take(number, shards_.size() + owned_page_size(query));
-    shards.clear();
-    shards_.for_each([&](ShardId /*id*/, const OwnedShard& owned) { shards.push_back(&owned.shard); });
-    response.pages.push_back(shard::search_owned(shards, cursor, owned_page_size(query)));
-    response.shards = std::min(response.shards, static_cast<std::uint16_t>(shards.size()));
-  }
-  ++owner_queries_ended_;
-  if (stopped_) co_return;
-  releases_.push(log_->appended(), ClientAnswer{caller, codec::encode(Answer(std::move(response)))});
+void Worker::respond_when_durable(Caller caller, const Answer& answer) {
+  if (stopped_) return;
+  Bytes body = codec::encode(answer);
+  if (!releases_.has_space_for(body.size())) body = refusal(Overloaded{retry_after_ms});
+  releases_.push(log_->appended(), ClientAnswer{caller, std::move(body)});
   release();
 }
 
@@ -167,7 +151,7 @@ void Worker::on_peer_call(Caller caller, ByteView body) {
                },
                [&](Scrub&) {
                  if (!serving_) return answer(CommandAnswer{not_serving});
-                 scrubber_->scrub_soon();
+                 scrubber_->scrub_all_soon();
                  answer(CommandAnswer{});
                },
                [&](Take& take) {

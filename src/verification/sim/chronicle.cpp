@@ -20,6 +20,7 @@ using shard::VoteMade;
 void Chronicle::created(const std::string& key, ByteView bytes) {
   if (key.starts_with("lost-votes") && !byzantine_)
     journal_.violation("voting", name_, name_ + " stops voting, although its store has lost nothing");
+  if (tables_) tables_->created(key, bytes);
   // workers/<hex id>/log/<16 hex digits>
   constexpr std::string_view begin = "workers/";
   if (!key.starts_with(begin)) return;
@@ -65,7 +66,8 @@ void Chronicle::take(const std::string& worker, const ledger::LogRecord& stored)
   check_writer(worker, stored, epoch);
   epoch.handed_off = shard::is_hand_over(*record);
   std::visit([&](const auto& what) { take(stored.shard, what); }, *record);
-  epoch.records.push_back(std::move(*record));
+  if (tables_) tables_->take(stored.shard, *record);
+  if (!tables_ || !TableOracle::skips(*record)) epoch.records.push_back(std::move(*record));
 }
 
 void Chronicle::take(ShardId /*shard*/, const VoteMade& record) {
@@ -123,13 +125,21 @@ void Chronicle::take(ShardId /*shard*/, const Executed& record) {
   if (on_certified_) on_certified_(record.proof->certificate.value);
 }
 
-void Chronicle::take(ShardId shard, const EffectsReceived& record) {
-  std::uint64_t& due = mark(record.source, shard);
-  if (record.first != due)
+void Chronicle::advance_mark(ShardId source, ShardId shard, std::uint64_t first, std::size_t count) {
+  std::uint64_t& due = mark(source, shard);
+  if (first != due)
     journal_.violation("I4", name_,
                        fmt::format("{}: shard {} applies effects of shard {} from {} on, {} were due", name_,
-                                   shard.value(), record.source.value(), record.first, due));
-  due = record.first + record.effects.size();
+                                   shard.value(), source.value(), first, due));
+  due = first + count;
+}
+
+void Chronicle::take(ShardId shard, const shard::ListingsReceived& record) {
+  advance_mark(record.source, shard, record.first, record.listings.size());
+}
+
+void Chronicle::take(ShardId shard, const EffectsReceived& record) {
+  advance_mark(record.source, shard, record.first, record.effects.size());
   for (const Effect& effect : record.effects) {
     const auto* credit = std::get_if<Credit>(&effect);
     if (credit && !executed_at(credit->sender, credit->sequence_number))

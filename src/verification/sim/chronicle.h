@@ -17,6 +17,7 @@
 #include "shard/shard.h"
 #include "sim/journal.h"
 #include "sim/place.h"
+#include "sim/table_oracle.h"
 
 namespace zef::sim {
 
@@ -36,6 +37,13 @@ class Chronicle {
   void on_certified(std::function<void(const protocol::Value&)> callback) { on_certified_ = std::move(callback); }
   // Its key also signs outside of its workers, so they may rightly stop voting.
   void set_byzantine() { byzantine_ = true; }
+
+  // Before the first object of a validator whose accounts cool.
+  void watch_tables() { tables_.emplace(name_, genesis_, rules_, journal_); }
+  // Whether such a validator must know the account, however stale the worker that is asked.
+  [[nodiscard]] bool always_knows(const protocol::Uid& uid) const {
+    return tables_ && uid.depth() == 1 && uid.parts()[0] < genesis_.accounts.size();
+  }
 
   // Called for every decision of an instance that a validator adopts.
   void on_decided(std::function<void(const protocol::Uid&, const protocol::Decision&)> callback) {
@@ -93,6 +101,8 @@ class Chronicle {
   void take(protocol::ShardId shard, const shard::GroupVoted& record);
   void take(protocol::ShardId shard, const shard::Executed& record);
   void take(protocol::ShardId shard, const shard::EffectsReceived& record);
+  void take(protocol::ShardId shard, const shard::ListingsReceived& record);
+  void advance_mark(protocol::ShardId source, protocol::ShardId shard, std::uint64_t first, std::size_t count);
   void take(protocol::ShardId shard, const shard::EffectsAcknowledged& record);
   void take(protocol::ShardId shard, const shard::InstanceChanged& record);
   void take(protocol::ShardId shard, const shard::Left& record);
@@ -111,6 +121,7 @@ class Chronicle {
   std::function<void(const protocol::Value&)> on_certified_;
   OnBound on_bound_;
   bool byzantine_ = false;
+  std::optional<TableOracle> tables_;
   std::map<std::string, Log> logs_;  // by worker id, hexadecimal
   std::unordered_map<Place, std::vector<protocol::Hash>, PlaceHash>
       votes_;  // the last one binds, unless it has entered

@@ -43,6 +43,7 @@ Judge::Judge(World world, SimRng rng)
         [this, v](const Request& request, const Hash& hash) { executed(v, request, hash); });
     if (!world_.beyond_f) chronicles_.back()->on_certified([this](const Value& value) { money_.certified(value); });
     if (!honest(v)) chronicles_.back()->set_byzantine();
+    if (validator.cools()) chronicles_.back()->watch_tables();
     if (honest(v))
       chronicles_.back()->on_bound([this, v](const Place& place, Epoch epoch, std::span<const RequestOrder> orders) {
         world_.rivals.bound(v, place, epoch, orders);

@@ -72,7 +72,8 @@ class StorageWorld {
             .checks_rollback = rng_.chance(500'000),
             .watches_store = true,
             .scrub_period = seconds(plan_ == Plan::repair || rng_.chance(500'000) ? 4 : 3600),
-            .false_alarms = plan_ == Plan::honest ? &journal_ : nullptr};
+            .false_alarms = plan_ == Plan::honest ? &journal_ : nullptr,
+            .cools = options_.seed % 4 == 3};
   }
 
   void pass(Duration time) {

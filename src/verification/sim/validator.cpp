@@ -106,6 +106,7 @@ void Validator::start(const protocol::Network& rules) {
 }
 
 void Validator::tidy_up() {
+  tidied_up_ = true;
   if (platform_) return platform_->set_rough(false);
   if (controllers_ || !rescued_) return;
   make_controllers(1, static_cast<int>(count_), static_cast<int>(count_));
@@ -267,7 +268,9 @@ void Validator::count_up(std::map<std::string, std::uint64_t>& counters) const {
     counters["checkpoints: changed shards"] += checkpoints.changed_shards;
     counters["checkpoints: pieces of history"] += checkpoints.pieces;
     counters["garbage: slots deleted"] += process.worker.garbage_metrics().slots;
+    if (cools()) counters["tables: cache misses"] += process.worker.figures().cold_reads.misses;
   });
+  if (cools()) counters["tables: objects damaged"] += tables_damaged_;
   if (!controllers_) return;
   counters["pools"] += options_.pool ? 1 : 0;
   counters["controllers: workers added"] += added_;

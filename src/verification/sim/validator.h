@@ -45,11 +45,13 @@ struct ValidatorOptions {
   bool watches_store = false;    // its workers notice an outage even while they are idle, as real ones do
   Duration scrub_period = std::chrono::hours(1);
   Journal* false_alarms = nullptr;  // its store keeps everything, so a blocked shard is reported here
+  bool cools = false;               // all the time, with a tiny cache, while its store damages tables
 
   // Of four current stores, two have format 5 from the start, and one is upgraded under load.
-  void use_anchor_by(std::uint64_t number, Journal& journal) {
+  void use_anchor_by(std::uint64_t number, Journal& journal, bool cooling = false) {
     false_alarms = &journal;
-    if (format != ledger::default_format || number % 4 == 0) return;
+    cools = cooling;
+    if (format != ledger::default_format || (number % 4 == 0 && !cools)) return;
     anchored_after = std::chrono::seconds(number % 4 == 1 ? 3 : 0);
     anchor_wait = checks_rollback = number % 8 == 2;
   }
@@ -87,6 +89,7 @@ class Validator {
   // The balancer itself.
   [[nodiscard]] const net::Address& inner_address() const { return inner_address_; }
   [[nodiscard]] const crypto::SigningKey& key() const { return key_; }
+  [[nodiscard]] bool cools() const { return options_.cools; }
   [[nodiscard]] Bucket& bucket() { return bucket_; }
   // What it publishes: certified operations and accounts.
   [[nodiscard]] bool publishes() const { return options_.publish_period > Duration::zero(); }
@@ -158,6 +161,7 @@ class Validator {
   void initialise_store(const protocol::Network& rules);
   void raise_store_format();
   Task<> anchor_later();
+  Task<> damage_tables();
   Task<> watch_for_false_alarms();
   void note_alarm(const Error& why) const;
   Task<> run_worker(std::size_t slot, WorkerProcess& process);
@@ -204,6 +208,8 @@ class Validator {
   std::uint64_t added_ = 0;
   std::uint64_t retired_ = 0;
   bool rescued_ = false;
+  bool tidied_up_ = false;
+  std::uint64_t tables_damaged_ = 0;
   TaskScope rescuers_;  // last: its tasks use the store
 };
 

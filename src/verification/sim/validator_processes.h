@@ -93,6 +93,14 @@ struct Validator::WorkerProcess {
                          .lease = std::chrono::seconds(3),
                          .wait = validator.options_.anchor_wait};
     options.scrub_period = validator.options_.scrub_period;
+    options.tables.cool_after = Duration::zero();
+    if (validator.cools())
+      options.tables = {
+          .cool_after = std::chrono::milliseconds(rng.between(20, 400)),
+          .rows_min = 1,
+          .cache_bytes = rng.between(1, 8) * 500,
+          .reads_max = rng.between(2, 16),
+          .merge = {.copies = 2, .block_bytes = rng.between(100, 350), .part_bytes = 300, .recent_share_max = 0.9}};
     options.newcomer = validator.options_.newcomer;
     options.books = {.merge_from = 3, .memory_bytes = 1U << 20};
     if (validator.publishes())

@@ -42,6 +42,7 @@ void Validator::initialise_store(const protocol::Network& rules) {
     run_at_once(ledger::upgrade_store(supervisor_, *store, rng_));
   else if (options_.anchored_after)
     rescuers_.spawn(anchor_later());
+  if (cools()) rescuers_.spawn(damage_tables());
   if (options_.false_alarms != nullptr) rescuers_.spawn(watch_for_false_alarms());
 }
 
@@ -50,6 +51,28 @@ Task<> Validator::anchor_later() {
   co_await sleep_for(supervisor_, *options_.anchored_after);
   while (!co_await ledger::upgrade_store(supervisor_, *rescuers_store_, rng_))
     co_await sleep_for(supervisor_, std::chrono::milliseconds(500));
+}
+
+// Loses or garbles the first copy of some objects for good. The second copies are away too, until they are restored.
+Task<> Validator::damage_tables() {
+  store::MemoryState& state = bucket_.state();
+  while (!tidied_up_) {
+    std::map<std::string, Bytes> away;
+    const auto keys = state.list("tables/", "", SIZE_MAX).value();
+    for (std::size_t i = 0; i + 1 < keys.size(); ++i) {
+      if (!keys[i].ends_with("-0") || !keys[i + 1].ends_with("-1") || !rng_.chance(20'000)) continue;
+      ++tables_damaged_;
+      Bytes bytes = state.get(keys[i], std::nullopt).value()->bytes;
+      bytes[rng_.pick(bytes.size())] ^= 1U;
+      state.damage(keys[i], std::move(bytes));
+      if (rng_.chance(500'000)) ZEF_CHECK(state.del(keys[i]));
+      if (rng_.chance(500'000)) continue;
+      away[keys[i + 1]] = state.get(keys[i + 1], std::nullopt).value()->bytes;
+      ZEF_CHECK(state.del(keys[i + 1]));
+    }
+    co_await sleep_for(supervisor_, std::chrono::milliseconds(700));
+    for (auto& [key, bytes] : away) ZEF_CHECK(state.put_if_absent(key, store::content(std::move(bytes))));
+  }
 }
 
 // A blocked shard is not retried within a second.

@@ -16,9 +16,10 @@ namespace {
 
 constexpr std::uint64_t other_kinds_one_in = 8;  // reads would otherwise crowd out orders and proofs among the replays
 
+// Without the flow tag, which depends on the key of hash tables.
 std::uint64_t request_id_of(ByteView frame) {
   std::uint64_t id = 0;
-  for (std::size_t i = 0; i < net::request_id_bytes; ++i) id |= static_cast<std::uint64_t>(frame[i]) << (8 * i);
+  for (std::size_t i = 0; i < net::request_id_bytes / 2; ++i) id |= static_cast<std::uint64_t>(frame[i]) << (8 * i);
   return id;
 }
 
@@ -180,6 +181,11 @@ void Witness::check_refusal(const Watched& watched, const Refusal& refusal, cons
       not_durable(watched, request.account, "a pending request");
     return;
   }
+  if (const auto* unknown = std::get_if<InactiveAccount>(&refusal);
+      unknown && watched.chronicle->always_knows(unknown->account))
+    journal_.violation(
+        "tables", unknown->account.text(),
+        fmt::format("validator {} takes the cold account {} for absent", watched.validator, unknown->account.text()));
   std::optional<SequenceNumber> next;
   if (const auto* number = std::get_if<UnexpectedSequenceNumber>(&refusal)) next = number->expected;
   if (const auto* missing = std::get_if<MissingOperations>(&refusal)) next = missing->next;

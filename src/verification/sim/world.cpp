@@ -12,6 +12,7 @@
 #include "sim/fleet_world.h"
 #include "sim/flood_world.h"
 #include "sim/flooder.h"
+#include "sim/frames.h"
 #include "sim/front.h"
 #include "sim/generated_client.h"
 #include "sim/genesis.h"
@@ -85,7 +86,7 @@ class World : WorldPlan {
   // Whether that validator is one process on a platform.
   [[nodiscard]] bool is_single(std::size_t validator) const {
     if (options().scenario == "single") return validator % 4 != 3;
-    return options().scenario.empty() && !controlled_ && options().seed % 4 == 2 && validator % 2 == 1;
+    return (options().scenario.empty() || cooling()) && !controlled_ && options().seed % 4 == 2 && validator % 2 == 1;
   }
   [[nodiscard]] std::optional<bool> is_signed(const Request& request, const Hash& hash) const;
 
@@ -157,7 +158,7 @@ World::World(const WorldOptions& options)
   network_.on_sent([this](const Sent& sent) {
     journal_.mix(sent.connection);
     journal_.mix(static_cast<std::uint64_t>(machine_.now().time_since_epoch().count()));
-    journal_.mix(sent.frame);
+    journal_.mix(without_request_id(sent.frame));
     judge_->witness().sent(sent);
     overhear(sent);
   });
@@ -224,7 +225,7 @@ void World::make_validators() {
     if (i % 3 == options().seed % 3 && validator.checkpoint_period > Duration::zero() && !beyond_f())
       validator.publish_period = milliseconds(rng_.between(700, 3000));
     if (is_single(i)) validator.single = &journal_;
-    validator.use_anchor_by(options().seed + i, journal_);
+    validator.use_anchor_by(options().seed + i, journal_, cooling());
     validator.scaled = options().seed % 5 < 2;
     validator.behind_front = genesis_.byzantine[i];
     validators_.push_back(std::make_unique<Validator>(schedule_, network_, rng_.fork(), genesis_.genesis,
@@ -460,14 +461,8 @@ void World::run() {
 }
 
 WorldResult World::result() const {
-  WorldResult result;
-  result.seed = options().seed;
+  WorldResult result = result_of(options(), schedule_, journal_);
   result.operations = workload_.done;
-  result.digest = journal_.digest();
-  result.steps = schedule_.steps();
-  result.virtual_time = schedule_.now().time_since_epoch();
-  result.violations = journal_.violations();
-  result.counters = journal_.counters();
   result.counters["frames"] = network_.counters().frames;
   result.faults = network_.counters().cuts + network_.counters().refused + network_.counters().slow;
   for (const auto& validator : validators_) {

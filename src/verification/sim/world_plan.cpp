@@ -18,9 +18,9 @@ std::size_t validators_by(SimRng& rng, bool fewest) {
 }  // namespace
 
 SimGenesis WorldPlan::draw_genesis(SimRng& rng, std::optional<GroupPlan>& group_plan) const {
-  SimGenesis made =
-      make_genesis(rng, options_.validators ? options_.validators : validators_by(rng, groups() || rounds()),
-                   first_generated() + generated_accounts, byzantine());
+  SimGenesis made = make_genesis(
+      rng, options_.validators ? options_.validators : validators_by(rng, groups() || cooling() || rounds()),
+      first_generated() + generated_accounts, byzantine());
   for (std::size_t i = first_shared(); i < made.genesis.accounts.size(); ++i) {
     GenesisAccount& account = made.genesis.accounts[i];
     const bool poor = i + poor_accounts >= made.genesis.accounts.size();
@@ -31,7 +31,7 @@ SimGenesis WorldPlan::draw_genesis(SimRng& rng, std::optional<GroupPlan>& group_
     made.genesis.accounts[reward_account].balance = Amount(100);
     for (ValidatorInfo& validator : made.genesis.validators) validator.reward_account = Uid::genesis(reward_account);
   }
-  const bool chosen = rng.chance(epochs_chance) || options_.scenario == "epochs" || groups() || rounds();
+  const bool chosen = rng.chance(epochs_chance) || options_.scenario == "epochs" || cooling() || groups() || rounds();
   const bool one_committee = beyond_f() || legacy();
   if (chosen && !one_committee) plan_committees(rng, made, byzantine());
   if (groups()) group_plan.emplace(rng, made, first_shared());

@@ -28,8 +28,9 @@ class WorldPlan {
     return groups() || rounds() ? 1 : std::clamp<std::size_t>(options_.operations / 40, 4, 24);
   }
   [[nodiscard]] bool calm() const { return options_.scenario == "calm"; }
+  [[nodiscard]] bool cooling() const { return options_.scenario == "cooling"; }
   [[nodiscard]] bool legacy() const { return options_.scenario == "legacy"; }
-  [[nodiscard]] bool groups() const { return options_.scenario == "groups"; }
+  [[nodiscard]] bool groups() const { return options_.scenario == "groups" || (cooling() && options_.seed % 7 > 1); }
   [[nodiscard]] bool rounds() const { return options_.scenario == "rounds"; }
   [[nodiscard]] bool copies() const {
     return options_.scenario == "copies" || (options_.seed % 3 == 0 && !rounds() && !groups());

@@ -112,6 +112,8 @@ codec::Json json_of_usage(const Report& report) {
                    {"income_an_hour", nullptr},
                    {"margin_an_hour", nullptr},
                    {"idle_requests_dollars_a_day", report.idle_day()},
+                   {"cold_reads_an_hour", report.an_hour(static_cast<double>(account.used.cold_misses))},
+                   {"cache_hit_rate", json_or_null(cache_hit_rate(account.used))},
                    {"mode", name_of(report.mode)},
                    {"wakes_per_day", report.a_day(static_cast<double>(account.used.wakes))},
                    {"platform_hours_per_day", report.a_day(report.hosted_hours())},
@@ -140,6 +142,12 @@ std::string money_text(const Report& report) {
   } else {
     text += "\n";
   }
+  if (const auto rate = cache_hit_rate(account.used))
+    text += fmt::format(
+        "cold accounts: {} store reads, ${} per hour; the cache served {:.0f} % of lookups (--table-cache-mib)\n",
+        grouped(account.used.cold_misses),
+        dollars(report.an_hour(static_cast<double>(account.used.cold_misses) * cold_read_dollars(report.prices.sheet))),
+        100 * *rate);
   if (report.mode == Mode::single)
     return text +
            fmt::format(

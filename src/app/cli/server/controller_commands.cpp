@@ -93,6 +93,8 @@ codec::Json json_of(const costs::Rates& rates) {
   codec::Json json{{"items", std::move(items)}, {"dollars_an_hour", sum}, {"fees_an_hour", rates.fees}};
   json["dollars_per_million"] = rates.per_million ? codec::Json(*rates.per_million) : codec::Json(nullptr);
   json["income_an_hour"] = rates.income ? codec::Json(*rates.income) : codec::Json(nullptr);
+  json["cold_reads_an_hour"] = rates.cold_reads;
+  json["cache_hit_rate"] = json_or_null(rates.cache_hit_rate);
   json["margin_an_hour"] = rates.income ? codec::Json(*rates.income - sum) : codec::Json(nullptr);
   return json;
 }

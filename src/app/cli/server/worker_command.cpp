@@ -302,6 +302,18 @@ void WorkerTuning::add_to(CLI::App& app) {
   add_ranged(
       app, "--publish-every-ms", publish_every_ms, 1'000, 86'400'000,
       "Interval in milliseconds between publications for auditors, if publishing is enabled (see 'zef store publish')");
+  add_ranged(app, "--cool-after-s", cool_after_s, 0, 86'400,
+             "Seconds without a change after which an account may move from memory into the store's tables. Needs "
+             "store format 5. 0: never");
+  add_ranged(app, "--account-memory-mib", account_memory_mib, 1, 1'000'000,
+             "Memory in MiB for active accounts. At half of it they cool early, and at the limit orders of cold "
+             "accounts must retry");
+  add_ranged(app, "--table-cache-mib", table_cache_mib, 0, 1'000'000,
+             "Memory in MiB for caching cold accounts. All accounts fit into about 200 bytes each");
+  add_ranged(app, "--cold-reads", options.tables.reads_max, std::size_t{1}, std::size_t{256},
+             "Maximum number of concurrent store reads for queries about cold accounts. Credits have as many again");
+  add_ranged(app, "--table-copies", table_copies, 1, int{shard::Table::copies_max},
+             "Number of copies of each new table, for repairs. Default: 1, or 2 for file:// stores");
 }
 
 worker::WorkerOptions WorkerTuning::options_for(Process& process, const StoreFlags& store, bool key_is_local) const {
@@ -316,6 +328,10 @@ worker::WorkerOptions WorkerTuning::options_for(Process& process, const StoreFla
       checkpoint_log_slots.value_or(store::has_latency(store.url) ? log_slots_over_a_network : 0);
   out.garbage_grace = std::chrono::seconds(garbage_grace_s);
   out.publication.every = milliseconds(publish_every_ms);
+  out.tables.cool_after = std::chrono::seconds(cool_after_s);
+  out.tables.memory_bytes = account_memory_mib << 20;
+  out.tables.cache_bytes = table_cache_mib << 20;
+  out.tables.merge.copies = static_cast<std::uint8_t>(table_copies.value_or(store::is_remote_store(store.url) ? 1 : 2));
   out.clocks = stage_clocks();
   out.usage = [&opened = *process.store] { return usage_of(opened); };
   out.store_trouble = [&opened = *process.store] { return opened.trouble(); };
@@ -331,10 +347,13 @@ worker::WorkerOptions WorkerTuning::options_for(Process& process, const StoreFla
 
 ServerWork work_of(const worker::Worker& worker) {
   const worker::Worker::Done done = worker.done();
+  const worker::Figures figures = worker.figures();
   return {.operations = done.operations,
           .fees = static_cast<std::uint64_t>(done.fees),
-          .book_bytes = worker.garbage_metrics().book_bytes,
-          .kms_signatures = worker.kms_signatures()};
+          .stored_bytes = figures.garbage.book_bytes + figures.table_bytes,
+          .kms_signatures = worker.kms_signatures(),
+          .cold_hits = figures.cold_reads.hits,
+          .cold_misses = figures.cold_reads.misses};
 }
 
 void add_worker_command(Program& program) {

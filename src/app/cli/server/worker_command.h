@@ -18,6 +18,10 @@ struct WorkerTuning {
   std::optional<std::uint64_t> checkpoint_log_slots;
   std::uint64_t garbage_grace_s = 3600;
   std::uint64_t publish_every_ms = 300'000;
+  std::uint64_t cool_after_s = 120;
+  std::uint64_t account_memory_mib = 512;
+  std::uint64_t table_cache_mib = 256;
+  std::optional<std::uint64_t> table_copies;
 
   std::string anchor;
   void add_to(CLI::App& app);

@@ -1,0 +1,192 @@
+// Rows on their way between a shard's memory and its tables (docs/internals/tables.md).
+#include <unordered_set>
+
+#include "base/mutant.h"
+#include "shard/row_values.h"
+
+namespace zef::shard {
+
+const Tables& Shard::tables() const { return state_->tables; }
+
+std::size_t Shard::working_count() const { return state_->accounts.size() + state_->owner_entries.size(); }
+
+bool Shard::needs_read(RowId id) const { return state_->tables && !state_->is_working(id); }
+
+bool Shard::State::is_working(RowId row) const {
+  return row.kind == RowKind::account ? find(*row.uid) != nullptr : find_instance(*row.uid) != nullptr;
+}
+
+// ---- from the tables
+
+bool Shard::lend(const Row& row) {
+  State& state = *state_;
+  ZEF_CHECK(state.loan.row == nullptr);
+  const auto uid = uid_in(row.key);
+  if (!uid || !needs_read({static_cast<RowKind>(row.key[0]), &*uid})) return false;
+  if (has_kind(row.key, RowKind::instance)) {
+    auto instance = decode_instance(*uid, row.value);
+    if (!instance) return false;
+    state.loan = {.row = &row, .instance = &state.instances.emplace(*uid, std::move(*instance)).first->second};
+    return true;
+  }
+  auto account = decode_account(*state.network, *uid, row.value);
+  Balance rest = 0;
+  if (!account || state.cold.accounts == 0 || __builtin_sub_overflow(state.cold.balances, account->balance, &rest))
+    return false;
+  state.cold = {state.cold.accounts - 1, rest};
+  state.loan = {.row = &row, .account = &state.accounts.add(std::move(*account))};
+  return true;
+}
+
+const Row* Shard::keep_loan() {
+  const Loan& loan = state_->loan;
+  if (loan.account != nullptr) state_->touch(*loan.account);
+  if (loan.instance != nullptr) state_->touch(*loan.instance);
+  return std::exchange(state_->loan, {}).row;
+}
+
+void Shard::end_loan() {
+  const Loan loan = std::exchange(state_->loan, {});
+  if (loan.account != nullptr) {
+    ZEF_CHECK(!loan.account->changed);
+    state_->cold.add(*loan.account);
+    state_->accounts.remove_newest(*loan.account);
+  } else if (loan.instance != nullptr) {
+    ZEF_CHECK(!loan.instance->changed);
+    state_->instances.erase(Uid(loan.instance->terms().new_id));
+  }
+}
+
+// ---- owner entries
+
+void Shard::State::update_listing(AccountRecord& account, std::uint8_t wanted) {
+  const auto send = [&](std::uint8_t listing, bool present) {
+    if (listing == 0 || mutant("listed_not_sent")) return;
+    const Listed entry{*account.owner, {account.uid, static_cast<std::uint8_t>(listing - 1)}, present};
+    outboxes.push(shard_of_owner(entry.owner), {.effect = entry, .proof = {}});
+  };
+  send(wanted, true);
+  send(std::exchange(account.listed, wanted), false);
+}
+
+bool Shard::State::apply_indexing() {
+  std::vector<AccountRecord*> outdated;
+  for (AccountRecord& account : accounts)
+    if (account.listed != account.wanted_listing()) outdated.push_back(&account);
+  std::ranges::sort(outdated, {}, &AccountRecord::uid);
+  for (AccountRecord* account : outdated) {
+    touch(*account);
+    update_listing(*account, account->wanted_listing());
+    uses_tables = true;
+  }
+  return !outdated.empty();
+}
+
+void Shard::State::apply_listings(const ListingsReceived& record) {
+  for (const Listed& it : record.listings)
+    changes.owner_entries.push_back(
+        &*owner_entries.insert_or_assign(owner_key(it.owner, it.account), it.present).first);
+  uses_tables = true;
+  advance_mark(record.source, record.first + record.listings.size());
+}
+
+std::vector<Row> Shard::owner_rows(std::string_view prefix, const std::string& from, std::size_t present_max) const {
+  std::vector<Row> rows;
+  for (auto it = state_->owner_entries.lower_bound(from);
+       it != state_->owner_entries.end() && it->first.starts_with(prefix) && present_max > 0; ++it) {
+    rows.push_back(row_of(*it));
+    if (it->second) --present_max;
+  }
+  return rows;
+}
+
+// ---- into the tables
+
+Outcome Shard::begin_cooling_period() {
+  Outcome outcome;
+  if (state_->apply_indexing()) outcome.records.emplace_back(OwnersIndexed{});
+  for (AccountRecord& account : state_->accounts) account.active = false;
+  for (auto& [uid, instance] : state_->instances) instance.active = false;
+  return outcome;
+}
+
+std::vector<Row> Shard::account_rows() const {
+  std::vector<Row> rows;
+  rows.reserve(state_->accounts.size());
+  for (const AccountRecord* account : state_->accounts.sorted()) rows.push_back(row_of(*account));
+  return rows;
+}
+
+std::vector<Row> Shard::working_rows() const {
+  std::vector<Row> rows = account_rows();
+  for (const Uid& uid : instances()) rows.push_back(row_of(*state_->find_instance(uid)));
+  for (const auto& entry : state_->owner_entries) rows.push_back(row_of(entry));
+  return rows;
+}
+
+// An owner search finds an account by its working row until the owner's shard has acknowledged its entry.
+std::vector<Row> Shard::idle_rows() const {
+  std::unordered_set<Uid> unacknowledged;
+  destination_set().for_each([&](ShardId destination) {
+    const OutboxView outbox = state_->outboxes.to(destination);
+    for (std::uint64_t index = outbox.first(); index < outbox.end(); ++index)
+      if (const auto* entry = std::get_if<Listed>(&outbox.at(index).effect))
+        unacknowledged.insert(entry->account.account);
+  });
+  std::vector<Row> rows;
+  for (const AccountRecord* account : state_->accounts.sorted())
+    if (!account->active && account->listed == account->wanted_listing() && !unacknowledged.contains(account->uid))
+      rows.push_back(row_of(*account));
+  for (const Uid& uid : instances())
+    if (const InstanceRecord& it = *state_->find_instance(uid); it.decided && !it.active) rows.push_back(row_of(it));
+  for (const auto& entry : state_->owner_entries) rows.push_back(row_of(entry));
+  return rows;
+}
+
+std::size_t Shard::coolable_count() const {
+  return working_count() + static_cast<std::size_t>(std::ranges::count_if(
+                               state_->instances, [](const auto& it) { return it.second.decided.has_value(); }));
+}
+
+// A row leaves memory only if its bytes are those in the table. No flag has to be right for that.
+Outcome Shard::cool(const TableList& tables, std::span<const Row> written) {
+  const std::vector<Row> working = working_rows();
+  Cooled record{.tables = codec::encode(tables), .removed = Bytes((working.size() + 7) / 8)};
+  for (std::size_t i = 0; i < working.size() && !written.empty(); ++i) {
+    if (working[i].key != written.front().key) continue;
+    if (working[i].value == written.front().value || mutant("cool_changed_row"))
+      record.removed[i / 8] |= static_cast<std::uint8_t>(1U << (i % 8));
+    written = written.subspan(1);
+  }
+  const bool applied = state_->apply_cooling(record);
+  ZEF_CHECK(applied);
+  return {.answer = {}, .records = {std::move(record)}};
+}
+
+bool Shard::State::apply_cooling(const Cooled& record) {
+  auto next = decode_tables(record.tables);
+  if (!next || (tables && (*next)->front().name() <= tables->front().name()) ||
+      record.removed.size() != (accounts.size() + instances.size() + owner_entries.size() + 7) / 8)
+    return false;
+  tables = std::move(*next);
+  uses_tables = true;
+  clear_changes();
+  changes.any = changes.cooled = true;
+
+  std::size_t index = 0;
+  const auto is_next_removed = [&] {
+    const std::size_t i = index++;
+    return (record.removed[i / 8] & (1U << (i % 8))) != 0;
+  };
+  accounts.remove_if([&](const AccountRecord& account) {
+    const bool removed = is_next_removed();
+    if (removed) cold.add(account);
+    return removed;
+  });
+  for (const Uid& uid : sorted_instances())
+    if (is_next_removed()) instances.erase(uid);
+  std::erase_if(owner_entries, [&](const auto&) { return is_next_removed(); });
+  return true;
+}
+
+}  // namespace zef::shard

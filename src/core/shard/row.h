@@ -1,0 +1,70 @@
+// The rows of a shard's tables, as keys and values (docs/internals/tables.md). Pure; any thread.
+//
+//   key     = 00 uid (an account) | 01 uid (a decided instance) | 02 owner, 255 - magnitude, uid (an owner entry)
+//   uid     = for each part: its length in bytes, then those bytes, big-endian
+//   value   = summary (ULEB128), then BCS of the account or instance; empty for an owner entry that was removed
+//   summary = 0, or for an open account: 4 * (epoch + 1) + 2 * (bound in the next epoch) + (bound in its epoch)
+//
+// Keys compare bytewise in the order of UIDs, and owner entries in the order of protocol::listed_before().
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/result.h"
+#include "protocol/messages.h"
+
+namespace zef::shard {
+
+enum class RowKind : std::uint8_t { account, instance, owner };
+
+struct Row {
+  std::string key;
+  Bytes value;
+  friend bool operator==(const Row&, const Row&) = default;
+  static constexpr auto fields = codec::fields<&Row::key, &Row::value>;
+};
+
+// Identifies an account or an instance. Does not own the UID.
+struct RowId {
+  RowKind kind;
+  const protocol::Uid* uid;
+};
+
+[[nodiscard]] inline std::string key_prefix(RowKind kind) { return {static_cast<char>(kind)}; }
+[[nodiscard]] inline bool has_kind(std::string_view key, RowKind kind) {
+  return key.starts_with(static_cast<char>(kind));
+}
+[[nodiscard]] std::string row_key(RowId id);
+[[nodiscard]] std::string owner_prefix(const protocol::PublicKey& owner);
+[[nodiscard]] std::string owner_key(const protocol::PublicKey& owner, const protocol::OwnedAccount& account);
+// The lowest key after this one.
+[[nodiscard]] inline std::string key_after(std::string key) { return std::move(key) + '\0'; }
+
+// The inverses of row_key() and owner_key(). Nothing for any other string.
+[[nodiscard]] std::optional<protocol::Uid> uid_in(std::string_view key);
+[[nodiscard]] std::optional<protocol::OwnedAccount> owned_in(std::string_view key);
+
+// The shard that stores the entries of this owner.
+[[nodiscard]] protocol::ShardId shard_of_owner(const protocol::PublicKey& owner);
+
+// What listings need to know about a row, or about all rows of a block.
+struct RowSummary {
+  std::uint32_t bits = 0;
+
+  [[nodiscard]] static RowSummary of(ByteView value) { return {codec::Reader(value).uleb()}; }
+  [[nodiscard]] bool is_behind(protocol::Epoch epoch) const { return bits != 0 && bits / 4 <= epoch.value(); }
+  [[nodiscard]] bool is_bound() const { return bits % 4 != 0; }
+  [[nodiscard]] bool is_bound_in(protocol::Epoch epoch) const {  // for a single row only
+    return ((bits & 1U) != 0 && bits / 4 - 1 == epoch.value()) || ((bits & 2U) != 0 && bits / 4 == epoch.value());
+  }
+  // Keeps the lowest epoch, and every bound.
+  void add(RowSummary row) {
+    if (row.bits != 0) bits = bits == 0 ? row.bits : std::min(bits, row.bits) | ((bits | row.bits) % 4);
+  }
+};
+
+// The state in an account's row, without `pending`. Errors: corrupt.
+[[nodiscard]] Result<protocol::AccountState> account_in(std::string_view key, ByteView value);
+
+}  // namespace zef::shard

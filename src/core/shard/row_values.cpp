@@ -1,0 +1,129 @@
+#include "shard/row_values.h"
+
+#include "base/mutant.h"
+#include "shard/snapshot.h"
+
+namespace zef::shard {
+namespace {
+
+struct StoredVote {
+  Request request;
+  std::optional<BatchSignature> by_owner;
+  codec::Rare<Certificate> start;
+  codec::Rare<Approvals> approved;
+  static constexpr auto fields =
+      codec::fields<&StoredVote::request, &StoredVote::by_owner, &StoredVote::start, &StoredVote::approved>;
+};
+
+struct StoredAccount {
+  std::optional<PublicKey> owner;
+  bool closed = false;
+  Balance balance = 0;
+  SequenceNumber next;
+  Hash head;
+  ReceivedSet received;
+  std::uint32_t epoch = 0;
+  bool left = false;
+  codec::Rare<StoredVote> vote;
+  codec::Rare<Entrance> entrance;
+  static constexpr auto fields =
+      codec::fields<&StoredAccount::owner, &StoredAccount::closed, &StoredAccount::balance, &StoredAccount::next,
+                    &StoredAccount::head, &StoredAccount::received, &StoredAccount::epoch, &StoredAccount::left,
+                    &StoredAccount::vote, &StoredAccount::entrance>;
+};
+
+template <class Stored>
+struct RowValue {
+  RowSummary summary;
+  Stored stored;
+  void encode(codec::Writer& writer) const {
+    writer.uleb(summary.bits);
+    codec::write(writer, stored);
+  }
+  static RowValue decode(codec::Reader& reader) { return {{reader.uleb()}, codec::read<Stored>(reader)}; }
+};
+
+RowSummary summary_of(const AccountRecord& account) {
+  if (!account.owner) return {};
+  return {4 * (account.epoch + 1) + (account.is_bound_in(Epoch(account.epoch + 1)) ? 2U : 0U) +
+          (account.is_bound_in(Epoch(account.epoch)) ? 1U : 0U)};
+}
+
+bool is_possible(const Uid& uid, const StoredAccount& it) {
+  if (it.closed ? it.owner || it.balance != 0 : !it.owner && it.next.value() != 0) return false;
+  return !it.vote || (it.owner && it.vote->request.account == uid && it.vote->request.sequence_number == it.next);
+}
+
+}  // namespace
+
+Row row_of(const AccountRecord& account) {
+  RowValue<StoredAccount> value{summary_of(account),
+                                {account.owner,
+                                 account.closed,
+                                 account.balance,
+                                 account.next,
+                                 account.head,
+                                 account.received,
+                                 account.epoch,
+                                 account.left,
+                                 {},
+                                 {}}};
+  if (const Pending* vote = account.pending.get(); vote != nullptr && !mutant("row_without_vote"))
+    value.stored.vote = StoredVote{vote->request, vote->by_owner, vote->start, vote->approved};
+  if (account.entrance) value.stored.entrance = *account.entrance;
+  return {row_key({RowKind::account, &account.uid}), codec::encode(value)};
+}
+
+Row row_of(const InstanceRecord& instance) {
+  return {row_key({RowKind::instance, &instance.terms().new_id}),
+          codec::encode(RowValue<InstanceSnapshot>{{}, {instance.state(), instance.conflicted}})};
+}
+
+std::optional<AccountRecord> decode_account(const Network& network, const Uid& uid, ByteView value) {
+  const auto decoded = codec::decode<RowValue<StoredAccount>>(value);
+  if (!decoded || !is_possible(uid, decoded->stored) || network.find(Epoch(decoded->stored.epoch)) == nullptr)
+    return std::nullopt;
+  const StoredAccount& it = decoded->stored;
+  AccountRecord account;
+  account.uid = uid;
+  account.owner = it.owner;
+  account.closed = it.closed;
+  account.balance = it.balance;
+  account.next = it.next;
+  account.head = it.head;
+  account.received = it.received;
+  account.epoch = it.epoch;
+  account.left = it.left;
+  account.listed = account.wanted_listing();  // no other row cools
+  if (it.next.value() > 0) account.executed = {fingerprint_of(it.head)};
+  if (it.vote)
+    account.pending =
+        std::make_unique<Pending>(Pending{it.vote->request, hash_of(network.id, it.vote->request), std::nullopt,
+                                          it.vote->by_owner, it.vote->start, it.vote->approved});
+  if (it.entrance) account.entrance = std::make_unique<Entrance>(*it.entrance);
+  return account;
+}
+
+std::optional<InstanceRecord> decode_instance(const Uid& uid, ByteView value) {
+  const auto decoded = codec::decode<RowValue<InstanceSnapshot>>(value);
+  auto instance = decoded ? instance_from(decoded->stored) : std::nullopt;
+  if (!instance || !instance->decided || instance->terms().new_id != uid) return std::nullopt;
+  return instance;
+}
+
+Result<AccountState> account_in(std::string_view key, ByteView value) {
+  auto uid = uid_in(key);
+  const auto decoded = codec::decode<RowValue<StoredAccount>>(value);
+  if (!uid || !decoded) return fail(ErrorKind::corrupt, "a table has an invalid account row");
+  AccountState state;
+  state.account = std::move(*uid);
+  state.owner = decoded->stored.owner;
+  state.closed = decoded->stored.closed;
+  state.balance = decoded->stored.balance;
+  state.next = decoded->stored.next;
+  state.head = decoded->stored.head;
+  state.received = decoded->stored.received.count;
+  return state;
+}
+
+}  // namespace zef::shard

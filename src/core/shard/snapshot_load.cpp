@@ -1,0 +1,399 @@
+// Loading checks everything before it changes anything: the bytes are the validator's own, but a state that no history
+// could have made must not be served.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "protocol/group.h"
+#include "shard/caused_effects.h"
+#include "shard/snapshot.h"
+
+namespace zef::shard {
+namespace {
+
+std::unexpected<Error> corrupt_snapshot(std::string_view what) {
+  return fail(ErrorKind::corrupt, fmt::format("invalid snapshot: {}", what));
+}
+
+// Parts that its version lacks are empty.
+std::expected<SnapshotWithGroups, codec::DecodeError> decode_without_tables(ByteView bytes) {
+  const auto version = codec::Reader(bytes).fixed<std::uint16_t>();
+  if (version == snapshot_version_of_groups) return codec::decode<SnapshotWithGroups>(bytes);
+  if (version == snapshot_version_of_revised_rules) {
+    ZEF_TRY_ASSIGN(auto& decoded, codec::decode<RevisedSnapshot>(bytes));
+    return SnapshotWithGroups{std::move(decoded), {}};
+  }
+  if (version == snapshot_version_of_epochs) {
+    ZEF_TRY_ASSIGN(auto& decoded, codec::decode<SnapshotInEpochs>(bytes));
+    return SnapshotWithGroups{{std::move(decoded.shard), std::move(decoded.epochs), {}}, {}};
+  }
+  ZEF_TRY_ASSIGN(auto& decoded, codec::decode<ShardSnapshot>(bytes));
+  return SnapshotWithGroups{{std::move(decoded), {}, {}}, {}};
+}
+
+Result<SnapshotWithTables> decode_snapshot(ByteView bytes) {
+  if (codec::Reader(bytes).fixed<std::uint16_t>() == snapshot_version_of_tables) {
+    auto decoded = codec::decode<SnapshotWithTables>(bytes);
+    if (!decoded) return corrupt_snapshot(codec::to_string(decoded.error()));
+    return std::move(*decoded);
+  }
+  auto decoded = decode_without_tables(bytes);
+  if (!decoded) return corrupt_snapshot(codec::to_string(decoded.error()));
+  const bool revised = decoded->shard.version >= snapshot_version_of_revised_rules;
+  Bytes listed(decoded->shard.accounts.size());
+  return SnapshotWithTables{std::move(*decoded), {.revised = revised, .listed = std::move(listed)}};
+}
+
+template <class Agreement>
+bool is_absent_or_of(const std::optional<Certificate>& certificate, const Uid& instance) {
+  if (!certificate) return true;
+  const auto* value = std::get_if<Agreement>(&certificate->value.kind);
+  return value != nullptr && value->proposal.instance == instance;
+}
+
+template <class List, class Key>
+bool ascends(const List& list, Key key) {
+  return std::ranges::adjacent_find(list, [&](const auto& a, const auto& b) { return !(key(a) < key(b)); }) ==
+         list.end();
+}
+
+}  // namespace
+
+std::optional<InstanceRecord> instance_from(const InstanceSnapshot& snapshot) {
+  const InstanceState& state = snapshot.state;
+  if (!std::holds_alternative<StartInstance>(state.start.operation)) return std::nullopt;
+  InstanceRecord result(state.start);
+  const Uid& uid = result.terms().new_id;
+  if (!is_absent_or_of<PreCommit>(state.lock, uid) || !is_absent_or_of<Commit>(state.decided, uid)) return std::nullopt;
+  std::size_t next_place = 0;
+  for (const Certificate& shown : state.locks) {
+    const auto* lock = std::get_if<Lock>(&shown.value.kind);
+    const auto place = lock ? place_of_lock(result.terms(), lock->request) : std::nullopt;
+    if (!place || *place < next_place) return std::nullopt;
+    result.shown[*place] = shown;
+    next_place = *place + 1;
+  }
+  if (snapshot.conflicted && !state.decided) return std::nullopt;
+  result.round = state.round;
+  result.voted = state.voted;
+  result.lock = state.lock;
+  result.decided = state.decided;
+  result.conflicted = snapshot.conflicted;
+  return result;
+}
+
+// Checks a snapshot against the state, and then makes it the state.
+struct Shard::Loader {
+  State& state;
+  ShardSnapshot& snapshot;
+  EpochPart& epochs;
+  RevisedPart& revised;
+  GroupPart& groups;
+  TablePart& part;
+  Tables tables = state.tables;
+  bool of_newest = false;
+  std::vector<InstanceRecord> instances{};
+  std::uint64_t accounts_after = 0;
+  Balance balances_after = 0;
+
+  [[nodiscard]] Result<void> check() {
+    if (snapshot.version < snapshot_version || snapshot.version > snapshot_version_of_tables)
+      return corrupt_snapshot("unsupported format version");
+    of_newest = snapshot.version == snapshot_version_of_newest || epochs.of_newest;
+    if (!of_newest && state.forgets)
+      return corrupt_snapshot("the snapshot has all request hashes, but the shard keeps only the newest");
+    if (snapshot.network != state.network->id || snapshot.shard != state.id)
+      return corrupt_snapshot("wrong network or shard");
+    const bool fresh = state.accounts.empty() && state.instances.empty() && state.marks.list().empty() &&
+                       state.outboxes.used().empty() && state.fee_totals.empty() && state.conflicts.empty() &&
+                       !state.uses_tables;
+    if (snapshot.whole && !fresh) return corrupt_snapshot("full snapshot applied to existing state");
+    for (auto step : {&Loader::check_tables, &Loader::check_accounts, &Loader::check_instances, &Loader::check_outboxes,
+                      &Loader::check_rest, &Loader::check_epochs, &Loader::check_revised, &Loader::check_groups})
+      ZEF_TRY((this->*step)());
+    return {};
+  }
+
+  Result<void> check_tables() {
+    if (state.uses_tables && snapshot.version < snapshot_version_of_tables)
+      return corrupt_snapshot("the changes have an earlier version than the existing state");
+    if (!snapshot.whole && !(part.tables.empty() && part.marks.values.empty() && part.idle_outboxes.values.empty()))
+      return corrupt_snapshot("the changes contain parts of a full snapshot");
+    if (!part.tables.empty()) {
+      ZEF_TRY_ASSIGN(tables, decode_tables(part.tables));
+    }
+    if (!tables && (part.cold.accounts != 0 || part.cold.balances != 0))
+      return corrupt_snapshot("cold accounts have no table");
+    if (!std::ranges::equal(snapshot.accounts, part.listed,
+                            [](const AccountSnapshot& it, std::uint8_t listed) { return it.owner || listed == 0; }))
+      return corrupt_snapshot("owner entries do not match the accounts");
+    if (!ascends(part.owner_entries, [](const auto& it) -> const std::string& { return it.first; }) ||
+        !std::ranges::all_of(part.owner_entries, [](const auto& it) { return owned_in(it.first).has_value(); }))
+      return corrupt_snapshot("invalid owner entries");
+    return {};
+  }
+
+  // Whether all that must be remembered is there, if so many requests were executed before.
+  [[nodiscard]] bool follows(const AccountSnapshot& it, std::uint64_t known) const {
+    if (tables && known == 0) return it.executed_before == 0 || !it.fingerprints.empty();  // it may have been cold
+    if (!of_newest) return it.executed_before == known;
+    const std::uint64_t next = it.next.value();
+    const std::uint64_t newest = next == 0 ? 0 : next - 1 - (next - 1) % proof_requests_max;
+    return it.executed_before >= known && it.executed_before <= std::max(known, newest);
+  }
+
+  Result<void> check_accounts() {
+    if (!ascends(snapshot.accounts, [](const auto& it) -> const Uid& { return it.uid; }))
+      return corrupt_snapshot("accounts are not in ascending order");
+    accounts_after = state.accounts.size() + part.cold.accounts;
+    if (__builtin_sub_overflow(state.totals.balances, state.cold.balances, &balances_after) ||
+        __builtin_add_overflow(balances_after, part.cold.balances, &balances_after))
+      return corrupt_snapshot("the sum of balances overflows");
+    for (const AccountSnapshot& it : snapshot.accounts) {
+      const AccountRecord* known = state.find(it.uid);
+      if (known == nullptr) ++accounts_after;
+      if (shard_of(it.uid) != state.id) return corrupt_snapshot("account of a different shard");
+      if (!follows(it, known != nullptr ? known->next.value() : 0))
+        return corrupt_snapshot("executed requests are out of sequence");
+      if (it.next.value() != it.executed_before + it.fingerprints.size())
+        return corrupt_snapshot("an account's executed requests do not match its sequence number");
+      if (!it.owner && !it.closed && it.next.value() != 0)
+        return corrupt_snapshot("an account has activity but was never opened");
+      if (it.closed && (it.owner || it.balance != 0))
+        return corrupt_snapshot("a closed account still has an owner or a balance");
+      if (it.pending && (!it.owner || it.pending->account != it.uid || it.pending->sequence_number != it.next))
+        return corrupt_snapshot("invalid vote for an account");
+      // A balance has no bounds of its own: who is only shown the requests of an account that receives and spends the
+      // same money again and again ends far below zero (C3), and the other account far above.
+      Balance grown = 0;
+      if (__builtin_sub_overflow(it.balance, known != nullptr ? known->balance : 0, &grown) ||
+          __builtin_add_overflow(balances_after, grown, &balances_after))
+        return corrupt_snapshot("the sum of balances overflows");
+    }
+    if (snapshot.totals.accounts != accounts_after || snapshot.totals.balances != balances_after)
+      return corrupt_snapshot("totals do not match the accounts");
+    return {};
+  }
+
+  Result<void> check_instances() {
+    for (const InstanceSnapshot& it : snapshot.instances) {
+      auto instance = instance_from(it);
+      if (!instance || instance->terms().new_id.depth() == 1 || shard_of(instance->terms().new_id) != state.id)
+        return corrupt_snapshot("invalid instance");
+      instances.push_back(std::move(*instance));
+    }
+    if (!ascends(instances, [](const auto& it) -> const Uid& { return it.terms().new_id; }))
+      return corrupt_snapshot("instances are not in ascending order");
+    return {};
+  }
+
+  Result<void> check_outboxes() {
+    std::vector<std::pair<SequenceNumber, std::size_t>> vouched;  // by each proof: first request, how many
+    for (const Proof& proof : snapshot.proofs) {
+      const auto requests = form_of(proof);
+      if (!requests || requests->empty() || shard_of(proof.account) != state.id)
+        return corrupt_snapshot("invalid pending proof");
+      vouched.emplace_back(requests->front().request->sequence_number, requests->size());
+    }
+    if (!ascends(snapshot.outboxes, [](const auto& it) { return it.destination; }))
+      return corrupt_snapshot("outboxes are not in ascending order");
+    std::uint64_t waiting = state.outboxes.waiting();
+    std::optional<CausedEffects> caused(std::in_place, state.network->id);
+    for (const OutboxSnapshot& it : snapshot.outboxes) {
+      const OutboxView known = state.outboxes.to(it.destination);
+      if (it.first > UINT64_MAX - it.effects.size() || it.first < known.first() ||
+          it.first + it.effects.size() < known.end())
+        return corrupt_snapshot("an outbox moves backwards");
+      waiting += it.effects.size() - known.waiting();
+      for (const SentEffect& sent : it.effects) {
+        if (const auto* total = std::get_if<FeeTotal>(&sent)) {
+          if (effect_problem(*state.network, it.destination, *total)) return corrupt_snapshot("invalid fee total");
+          continue;
+        }
+        if (const auto* entry = std::get_if<Listed>(&sent)) {
+          if (shard_of_owner(entry->owner) != it.destination) return corrupt_snapshot("invalid owner entry");
+          continue;
+        }
+        const CertifiedEffect effect = certified(sent)->effect;
+        if (effect.proof >= vouched.size()) return corrupt_snapshot("an effect has no proof");
+        const auto [first, count] = vouched[effect.proof];
+        if (effect.sequence_number < first || effect.sequence_number.value() - first.value() >= count)
+          return corrupt_snapshot("an effect is not covered by its proof");
+        // It will be applied without another look, if its target is a shard of the same worker.
+        const Request* request = vouched_request(snapshot.proofs[effect.proof], effect.sequence_number);
+        const Effect* derived = request != nullptr ? caused->at(*request, effect.ordinal) : nullptr;
+        if (derived == nullptr || effect_problem(*state.network, it.destination, *derived))
+          return corrupt_snapshot("an effect is not caused by its request");
+        if (caused->derived() >= VerifiedEffects::derived_at_once_max) caused.emplace(state.network->id);
+      }
+    }
+    if (snapshot.totals.effects_waiting != waiting) return corrupt_snapshot("totals do not match the outboxes");
+    return {};
+  }
+
+  Result<void> check_rest() {
+    if (!ascends(snapshot.marks, [](const auto& it) { return it.first; }))
+      return corrupt_snapshot("watermarks are not in ascending order");
+    for (const auto& [source, mark] : snapshot.marks) {
+      if (mark < state.marks[source]) return corrupt_snapshot("a watermark moves backwards");
+    }
+    const auto itself = [](const auto& it) -> const auto& { return it; };
+    if (!ascends(snapshot.fee_totals, [](const auto& it) -> const auto& { return it.first; }) ||
+        snapshot.fee_totals.size() < state.fee_totals.size())
+      return corrupt_snapshot("fee totals are not in ascending order");
+    if (!ascends(snapshot.conflicts, itself) || snapshot.conflicts.size() < state.conflicts.size())
+      return corrupt_snapshot("evidence is not in ascending order");
+    return {};
+  }
+
+  Result<void> check_epochs() {
+    if (!ascends(epochs.accounts, [](const auto& it) { return it.account; }) ||
+        (!epochs.accounts.empty() && epochs.accounts.back().account >= snapshot.accounts.size()))
+      return corrupt_snapshot("account epochs are not in ascending order");
+    const std::uint64_t newest = state.network->newest().epoch.value();
+    if (epochs.fees.size() > newest || epochs.fees.size() < state.later_fees.size())
+      return corrupt_snapshot("fees of an unknown epoch");
+    for (const AccountInEpoch& it : epochs.accounts) {
+      if (it.place.epoch.value() > newest) return corrupt_snapshot("an account is in an unknown epoch");
+      if (it.pending && !snapshot.accounts[it.account].pending)
+        return corrupt_snapshot("an owner's signature has no request");
+    }
+    return {};
+  }
+
+  Result<void> check_revised() {
+    if (state.revised && !part.revised)
+      return corrupt_snapshot("the changes use earlier rules than the existing state");
+    if (!ascends(revised, [](const auto& it) { return it.account; }))
+      return corrupt_snapshot("accounts under the revised rules are not in ascending order");
+    for (const RevisedAccount& it : revised) {
+      if (it.account >= snapshot.accounts.size()) return corrupt_snapshot("reference to an unlisted account");
+      const auto its = std::ranges::lower_bound(epochs.accounts, it.account, {}, &AccountInEpoch::account);
+      if (it.named && (its == epochs.accounts.end() || its->account != it.account || !its->entrance))
+        return corrupt_snapshot("a standing is kept for an account that has entered no epoch");
+      const auto& pending = snapshot.accounts[it.account].pending;
+      if (it.start && (!pending || !certifies_start_of(*it.start, *pending)))
+        return corrupt_snapshot("instance start for an account that is not locked into it");
+    }
+    return {};
+  }
+
+  Result<void> check_groups() {
+    if (!ascends(groups, [](const auto& it) { return it.account; }))
+      return corrupt_snapshot("accounts with approvals are not in ascending order");
+    for (const AccountApprovals& it : groups) {
+      const auto its = std::ranges::lower_bound(epochs.accounts, it.account, {}, &AccountInEpoch::account);
+      if (its == epochs.accounts.end() || its->account != it.account || its->pending != zero_signature())
+        return corrupt_snapshot("approvals have no vote for a group order");
+      // check_epochs and check_accounts have shown that the account has a vote and an owner.
+      if (!check_approvals_form(*snapshot.accounts[it.account].owner, it.approved))
+        return corrupt_snapshot("approvals are not those of the account's owner");
+    }
+    return {};
+  }
+
+  void apply_revised() {
+    state.revised = part.revised;
+    for (RevisedAccount& it : revised) {
+      AccountRecord& account = *state.find(snapshot.accounts[it.account].uid);
+      if (it.named) account.entrance->named.emplace(it.named->begin(), it.named->end());
+      if (it.start) account.pending->start = std::move(it.start);
+    }
+    for (AccountApprovals& it : groups)
+      state.find(snapshot.accounts[it.account].uid)->pending->approved = std::move(it.approved);
+  }
+
+  void apply_tables() {
+    state.uses_tables = snapshot.version >= snapshot_version_of_tables;
+    state.tables = tables;
+    state.cold = part.cold;
+    for (auto& [key, present] : part.owner_entries) state.owner_entries.insert_or_assign(std::move(key), present);
+    for (std::uint16_t i = 0; const std::uint32_t mark : part.marks.values) state.marks.set(ShardId(i++), mark);
+    for (std::uint16_t i = 0; const std::uint32_t next : part.idle_outboxes.values)
+      if (const ShardId destination(i++); next > 0) state.outboxes.restore_idle(destination, next);
+  }
+
+  void apply() {
+    apply_tables();
+    if (of_newest && !std::exchange(state.forgets, true))
+      for (AccountRecord& account : state.accounts) account.forget_old_requests();
+    for (std::size_t i = 0; AccountSnapshot & it : snapshot.accounts) {
+      AccountRecord& account = state.find_or_add(it.uid);
+      account.listed = part.listed[i++];
+      state.accounts.set_balance(account, it.balance);
+      state.accounts.set_owner(account, it.owner);
+      account.closed = it.closed;
+      if (it.executed_before > account.next.value()) account.executed.clear();  // those between are forgotten
+      account.next = it.next;
+      account.head = it.head;
+      account.received = it.received;
+      account.pending.reset();
+      if (it.pending) {
+        const Hash hash = hash_of(state.network->id, *it.pending);
+        account.pending = std::make_unique<Pending>(Pending{std::move(*it.pending), hash, std::nullopt});
+      }
+      account.executed.insert(account.executed.end(), it.fingerprints.begin(), it.fingerprints.end());
+      if (state.forgets) account.forget_old_requests();
+      account.epoch = 0;
+      account.left = false;
+      account.entrance.reset();
+    }
+    for (AccountInEpoch& it : epochs.accounts) {
+      AccountRecord& account = *state.find(snapshot.accounts[it.account].uid);
+      account.epoch = static_cast<std::uint32_t>(it.place.epoch.value());
+      account.left = it.place.left;
+      if (it.pending) account.pending->by_owner = std::move(it.pending);
+      if (it.entrance)
+        account.entrance = std::make_unique<Entrance>(Entrance{it.entrance->first, std::move(it.entrance->second)});
+    }
+    apply_revised();
+    state.later_fees = epochs.fees;
+    for (InstanceRecord& instance : instances) {
+      const Uid uid = instance.terms().new_id;
+      state.instances.insert_or_assign(uid, std::move(instance));
+    }
+    std::vector<std::shared_ptr<const Proof>> proofs;
+    for (Proof& proof : snapshot.proofs) proofs.push_back(std::make_shared<const Proof>(std::move(proof)));
+    for (const OutboxSnapshot& it : snapshot.outboxes) {
+      std::vector<WaitingEffect> items;
+      items.reserve(it.effects.size());
+      for (const SentEffect& sent : it.effects) {
+        if (const auto* total = std::get_if<FeeTotal>(&sent)) {
+          items.push_back({.effect = *total, .proof = {}});
+          continue;
+        }
+        if (const auto* entry = std::get_if<Listed>(&sent)) {
+          items.push_back({.effect = *entry, .proof = {}});
+          continue;
+        }
+        CertifiedOpening one = *certified(sent);
+        const auto& proof = proofs[std::exchange(one.effect.proof, 0)];
+        items.push_back({.effect = one.effect, .proof = proof, .place = one.place});
+      }
+      state.outboxes.restore(it.destination, Outbox(it.first, std::move(items)));
+    }
+    for (const auto& [source, mark] : snapshot.marks) state.marks.set(source, mark);
+    state.fee_totals = {snapshot.fee_totals.begin(), snapshot.fee_totals.end()};
+    state.conflicts = {snapshot.conflicts.begin(), snapshot.conflicts.end()};
+    state.fees_queued = snapshot.fees_queued;
+    state.totals = snapshot.totals;
+    state.totals.effects_waiting = 0;
+  }
+};
+
+Result<void> Shard::load(ByteView bytes) {
+  ZEF_TRY_ASSIGN(auto& snapshot, decode_snapshot(bytes));
+  if (state_->changes.any) return corrupt_snapshot("cannot load a snapshot into a shard that has since changed");
+  Loader loader{*state_, snapshot.shard, snapshot.epochs, snapshot.revised, snapshot.groups, snapshot.tables};
+  ZEF_TRY(loader.check());
+  loader.apply();
+  return {};
+}
+
+Result<Tables> tables_in_snapshot(ByteView snapshot) {
+  if (codec::Reader(snapshot).fixed<std::uint16_t>() != snapshot_version_of_tables) return nullptr;
+  ZEF_TRY_ASSIGN(const auto& decoded, decode_snapshot(snapshot));
+  return decoded.tables.tables.empty() ? Tables() : decode_tables(decoded.tables.tables);
+}
+
+}  // namespace zef::shard

@@ -1,0 +1,99 @@
+#include "tables/reader.h"
+
+#include "ledger/objects.h"
+
+namespace zef::tables {
+
+using protocol::ShardId;
+
+Reader::Reader(Executor& executor, store::ObjectStore& store, std::size_t cache_bytes,
+               std::function<void(const TableId&)> on_damage)
+    : executor_(executor),
+      store_(store),
+      on_damage_(std::move(on_damage)),
+      cache_(
+          cache_bytes, [](const Bytes& block) { return block.size() + 4 * sizeof(Address); },
+          [this](Address address) { return read_one(address); }) {}
+
+std::optional<Bytes> Reader::find_cached(ShardId shard, const shard::TableList& tables, std::string_view key) {
+  for (const shard::Table& table : tables) {
+    const auto number = table.block_of(key);
+    if (!number) continue;
+    const Block cached = cache_.find({{shard, table.name()}, *number});
+    if (!cached && mutant("miss_is_absent")) continue;
+    if (!cached) return std::nullopt;
+    if (const ByteView value = find_value(*cached, key); !value.empty()) return to_bytes(value);
+  }
+  return Bytes();
+}
+
+Task<Result<Bytes>> Reader::find(ShardId shard, const shard::TableList& tables, std::string_view key) {
+  for (const shard::Table& table : tables) {
+    const auto number = table.block_of(key);
+    if (!number) continue;
+    const Result<Block> got = co_await block(shard, table, *number);
+    if (!got && mutant("failed_read_is_absent")) continue;
+    ZEF_CO_TRY(got);
+    if (const ByteView value = find_value(**got, key); !value.empty()) co_return to_bytes(value);
+  }
+  co_return Bytes();
+}
+
+Task<Result<Reader::Block>> Reader::block(ShardId shard, const shard::Table& table, std::size_t number) {
+  return cache_.get({{shard, table.name()}, number, table.copies(), table.blocks()[number]});
+}
+
+Task<Result<Reader::Block>> Reader::read_one(Address address) {
+  Block found;
+  ZEF_CO_TRY(co_await read(address, {&address.place, 1}, {&found, 1}));
+  co_return found;
+}
+
+Task<Result<std::vector<Reader::Block>>> Reader::blocks(ShardId shard, const shard::Table& table, std::size_t first,
+                                                        std::size_t end) {
+  const Address address{{shard, table.name()}, first, table.copies()};
+  std::vector<Block> found;
+  for (std::size_t number = first; number < end; ++number) found.push_back(cache_.find({address.table, number}));
+  if (std::ranges::count(found, Block()) > 0)
+    ZEF_CO_TRY(co_await read(address, std::span(table.blocks()).subspan(first, end - first), found));
+  co_return found;
+}
+
+Task<Result<void>> Reader::read(const Address& first, std::span<const shard::Table::Block> places,
+                                std::span<Block> blocks) {
+  const std::uint64_t begin = places.front().offset;
+  const store::Range range{begin, places.back().offset - begin + places.back().length};
+  Result<void> reachable;
+  // A single copy is read twice, as the damage may have happened in transit.
+  for (unsigned attempt = 0; attempt < first.copies || (attempt == 1 && reachable); ++attempt) {
+    const unsigned copy = attempt % first.copies;
+    ++gets_;
+    auto got = co_await ledger::get_object(store_, object_key(first.table, places.front().part, copy), range);
+    if (!got && !ledger::is_damage(got.error())) {
+      reachable = std::unexpected(std::move(got.error()));
+      continue;
+    }
+    const ByteView bytes = got && *got ? ByteView((*got)->bytes) : ByteView();
+    for (std::size_t i = 0; i < places.size() && places[i].offset - begin + places[i].length <= bytes.size(); ++i) {
+      const ByteView one = bytes.subspan(places[i].offset - begin, places[i].length);
+      if (blocks[i] || !is_intact(one, first.table.name, first.number + i)) continue;
+      const bool fills_buffer = one.size() == (*got)->bytes.capacity();
+      blocks[i] = store::content(fills_buffer ? std::move((*got)->bytes) : to_bytes(one));
+    }
+    if (std::ranges::count(blocks, Block()) == 0) co_return Result<void>{};
+    if (on_damage_) on_damage_(first.table);
+  }
+  ZEF_CO_TRY(reachable);
+  co_return ledger::corrupt_object(object_key(first.table, places.front().part, 0),
+                                   "a block is damaged or missing in every copy");
+}
+
+void Reader::offer(const TableId& table, std::size_t number, const Bytes& block) {
+  if (cache_.has_space_for(block)) cache_.insert({table, number}, store::content(block));
+}
+
+void Reader::forget(ShardId shard, const shard::Table& table) {
+  for (std::size_t number = 0; number < table.blocks().size(); ++number) cache_.erase({{shard, table.name()}, number});
+}
+
+}  // namespace zef::tables

@@ -1,0 +1,64 @@
+// Reads and verifies blocks of tables, from whichever copy is intact, and caches them. Blocks never change, so the cache
+// cannot be stale.
+//
+// Errors: corrupt (no copy of a block is intact), and those of the store. Thread rule: one executor. Arguments that are
+// passed by reference must outlive the task.
+#pragma once
+
+#include "ledger/shared_reads.h"
+#include "store/object_store.h"
+#include "tables/block.h"
+
+namespace zef::tables {
+
+class Reader {
+ public:
+  using Block = std::shared_ptr<const Bytes>;
+  struct Metrics {
+    std::uint64_t gets = 0;
+    std::uint64_t cache_bytes = 0;
+  };
+  // `on_damage` is called for a damaged or missing copy, even if another one is intact.
+  Reader(Executor& executor, store::ObjectStore& store, std::size_t cache_bytes,
+         std::function<void(const TableId&)> on_damage = {});
+
+  // The value of an account or instance, which is empty if the tables prove it absent. Nothing: unknown without a read.
+  [[nodiscard]] std::optional<Bytes> find_cached(protocol::ShardId shard, const shard::TableList& tables,
+                                                 std::string_view key);
+  Task<Result<Bytes>> find(protocol::ShardId shard, const shard::TableList& tables, std::string_view key);
+
+  Task<Result<Block>> block(protocol::ShardId shard, const shard::Table& table, std::size_t number);
+  // The blocks [first, end) of one object. They are not added to the cache, which a scan would flush.
+  Task<Result<std::vector<Block>>> blocks(protocol::ShardId shard, const shard::Table& table, std::size_t first,
+                                          std::size_t end);
+
+  // Caches a new block, unless that would evict another.
+  void offer(const TableId& table, std::size_t number, const Bytes& block);
+  void forget(protocol::ShardId shard, const shard::Table& table);
+
+  [[nodiscard]] Executor& executor() const { return executor_; }
+  [[nodiscard]] store::ObjectStore& store() const { return store_; }
+  [[nodiscard]] Metrics metrics() const { return {gets_, cache_.bytes()}; }
+
+ private:
+  struct Address {
+    TableId table;
+    std::size_t number = 0;
+    std::uint8_t copies = 0;  // this and the place are needed only for a read
+    shard::Table::Block place{};
+    friend bool operator<(const Address& a, const Address& b) {
+      return std::tie(a.table.name.nonce, a.number, a.table) < std::tie(b.table.name.nonce, b.number, b.table);
+    }
+  };
+  Task<Result<Block>> read_one(Address address);
+  // Fills in those of `blocks` that are null.
+  Task<Result<void>> read(const Address& first, std::span<const shard::Table::Block> places, std::span<Block> blocks);
+
+  Executor& executor_;
+  store::ObjectStore& store_;
+  std::function<void(const TableId&)> on_damage_;
+  std::uint64_t gets_ = 0;
+  ledger::SharedReads<Address, Bytes> cache_;
+};
+
+}  // namespace zef::tables

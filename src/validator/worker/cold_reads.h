@@ -1,0 +1,62 @@
+// Reads the cold rows that messages need, outside the tick, with a bounded number of reads in flight. Clients take turns.
+// Effects are paid for, and have as many slots again, which queries cannot use.
+//
+// Thread rule: one executor.
+#pragma once
+
+#include "net/fair_queue.h"
+#include "shard/shard.h"
+#include "tables/reader.h"
+
+namespace zef::worker {
+
+// What one message has learnt from one table list. It owns the rows, so progress does not depend on the cache.
+struct ColdRows {
+  protocol::ShardId shard;
+  shard::Tables tables;
+  std::vector<shard::Row> found{};  // an empty value: absent
+  std::vector<std::string> missing{};
+  std::optional<protocol::Refusal> failure{};
+
+  [[nodiscard]] const shard::Row* find(std::string_view key) const {
+    const auto row = std::ranges::find(found, key, &shard::Row::key);
+    return row == found.end() ? nullptr : &*row;
+  }
+};
+
+// Waits for a slot of the queue. The caller then calls finish().
+Task<> wait_for_turn(net::FairQueue& queue, net::FlowId flow);
+// What a client is told about a failed read.
+[[nodiscard]] protocol::Refusal refusal_for_read(const Error& error);
+
+class ColdReads {
+ public:
+  struct Metrics {
+    std::uint64_t hits = 0, misses = 0;  // rows, by whether the cache sufficed
+    std::uint64_t shed = 0;              // queries
+  };
+  ColdReads(tables::Reader& reader, std::size_t reads_max);
+
+  // Adds a cold row to `found` or `missing`. First discards what `rows` says about another table list.
+  void look_up(std::unique_ptr<ColdRows>& rows, const shard::Shard& shard, shard::RowId id);
+
+  // Reads the missing rows, or sets `failure`, and then calls `done`. No client: for effects. `rows` must live until then.
+  void read(std::optional<net::FlowId> client, ColdRows& rows, Callback done);
+
+  [[nodiscard]] const Metrics& metrics() const { return metrics_; }
+
+ private:
+  Task<> read_for_client(net::FlowId client, ColdRows& rows, Callback done);
+  Task<> read_for_effects(ColdRows& rows, Callback done);
+  Task<> read_row(net::FairQueue& queue, net::FlowId flow, ColdRows& rows, std::size_t index, MonotonicTime deadline);
+
+  tables::Reader& reader_;
+  std::size_t waiting_max_;
+  net::FairShares waiting_;
+  net::FairQueue queries_;
+  net::FairQueue effects_;
+  Metrics metrics_;
+  TaskScope scope_;  // last: its tasks use everything above
+};
+
+}  // namespace zef::worker

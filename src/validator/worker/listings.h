@@ -1,0 +1,51 @@
+// Queries that list accounts: those of an owner, and those that a sweep has to visit. They run between ticks, and combine
+// working rows with tables. A page is complete or refused, never cut short (T7).
+//
+// Thread rule: one executor.
+#pragma once
+
+#include "net/fair_queue.h"
+#include "tables/scan.h"
+#include "worker/page_work.h"
+#include "worker/release.h"
+#include "worker/shard_table.h"
+
+namespace zef::worker {
+
+// QueryBehind or QueryBound.
+struct SweepListing {
+  protocol::ShardId shard;
+  protocol::Epoch epoch;
+  std::optional<protocol::Uid> after;
+  bool bound = false;
+};
+
+class Listings {
+ public:
+  using Respond = std::function<void(Caller, const protocol::Answer&)>;
+  // `respond` is for responses that come later. It must hold them until the records logged so far are durable.
+  Listings(tables::Reader& reader, const ShardTable& shards, Respond respond);
+
+  // Each returns the response if that needs no waiting.
+  [[nodiscard]] std::optional<protocol::Answer> ask(Caller caller, protocol::QueryOwned query);
+  [[nodiscard]] std::optional<protocol::Answer> ask(Caller caller, SweepListing query);
+
+ private:
+  struct OwnerSearch;
+  Task<> list_owned(Caller caller, protocol::QueryOwned query);
+  Task<Result<protocol::OwnedPage>> add_entries(net::FlowId flow, OwnerSearch& search, std::size_t size);
+  Task<> list_in_turn(Caller caller, SweepListing query);
+  Task<protocol::Answer> scan_for(const SweepListing& query);
+
+  tables::Reader& reader_;
+  const ShardTable& shards_;
+  Respond respond_;
+  PageWork owner_work_;  // index lookups per tick
+  std::uint64_t owner_queries_begun_ = 0, owner_queries_ended_ = 0;
+  net::FairQueue owner_scans_;
+  net::FairShares sweeps_waiting_;
+  net::FairQueue sweep_scans_;
+  TaskScope scope_;  // last: its tasks use everything above
+};
+
+}  // namespace zef::worker

@@ -1,0 +1,83 @@
+// The part of the tick that keeps T1: no message reaches a shard before its rows are working, lent or proven absent.
+#include "net/flow_tag.h"
+#include "worker/tick.h"
+
+namespace zef::worker {
+
+using namespace protocol;
+
+void Tick::wait_for_rows(std::optional<net::FlowId> client, ColdRows& rows, Message message) {
+  parts_.cold.read(client, rows, [this, message = std::move(message)]() mutable {
+    messages_.push_back(std::move(message));
+    parts_.on_rows_read();
+  });
+}
+
+// A verified row is invalid only if the store has lost the object of its epoch.
+bool Tick::lend(OwnedShard& owned, const shard::Row& row) {
+  if (owned.shard.lend(row)) return true;
+  parts_.epochs.look_soon();
+  return false;
+}
+
+void Tick::log_loan(OwnedShard& owned) {
+  const shard::Row* row = owned.shard.keep_loan();
+  if (row == nullptr || mutant("fetch_unlogged")) return;
+  record_.clear();
+  codec::encode_into(record_, shard::Record(shard::Fetched{*row}));
+  parts_.log.append(owned.shard.id(), owned.epoch, record_);
+}
+
+std::optional<Refusal> Tick::borrow_row(FromClient& message, shard::RowId id, Prepared& prepared, OwnedShard& owned) {
+  parts_.cold.look_up(message.cold, owned.shard, id);
+  ColdRows& rows = *message.cold;
+  if (rows.failure) return rows.failure;
+  if (!rows.missing.empty()) {
+    prepared.waits = true;
+    const net::FlowId client = net::flow_of_request(message.caller.request_id);
+    wait_for_rows(client, rows, std::move(message));
+  } else if (!rows.found.front().value.empty()) {
+    if (!lend(owned, rows.found.front()))
+      return Unavailable{
+          "this validator does not know the account's epoch: its operator must run 'zef epoch announce'"};
+    prepared.cold.emplace(id.kind, *id.uid);
+  }
+  return std::nullopt;
+}
+
+bool Tick::fetch_targets(Effects& effects, OwnedShard& owned) {
+  std::vector<shard::RowId> targets;
+  for (const Effect& effect : effects.batch.effects()) {
+    const shard::RowId id = shard::row_needed_by(effect);
+    if (!owned.shard.needs_read(id) || (id.kind == shard::RowKind::instance && mutant("start_without_row"))) continue;
+    parts_.cold.look_up(effects.cold, owned.shard, id);
+    targets.push_back(id);
+  }
+  if (targets.empty()) return true;
+  ColdRows& rows = *effects.cold;
+  if (rows.failure || !rows.missing.empty()) return false;
+  for (const shard::RowId id : targets) {
+    const shard::Row& row = *rows.find(shard::row_key(id));
+    if (row.value.empty() || !owned.shard.needs_read(id)) continue;
+    if (!lend(owned, row)) rows.failure = Unavailable{};
+    log_loan(owned);
+  }
+  return !rows.failure;
+}
+
+// Dropped if the row cannot be read, like a comparison whose book cannot.
+void Tick::accuse(Accusation& accusation) {
+  const shard::RowId id{shard::RowKind::account, &accusation.proof->account};
+  OwnedShard* owned = parts_.shards.find(shard_of(*id.uid));
+  if (owned == nullptr) return;
+  if (owned->shard.needs_read(id)) {
+    parts_.cold.look_up(accusation.cold, owned->shard, id);
+    ColdRows& rows = *accusation.cold;
+    if (!rows.missing.empty()) return wait_for_rows(std::nullopt, rows, std::move(accusation));
+    if (rows.failure || !lend(*owned, rows.found.front())) return;
+  }
+  log_records(owned->shard.id(), *owned, owned->shard.accuse(*accusation.proof, accusation.at).records);
+  owned->shard.end_loan();
+}
+
+}  // namespace zef::worker
