@@ -29,7 +29,7 @@ def assert_intact(*access):
 
 def working_rows(worker):
     with urllib.request.urlopen(f"http://{worker.line['metrics']}/metrics") as response:
-        return float(re.search(r"^zef_worker_working_rows (\S+)", response.read().decode(), re.M)[1])
+        return float(re.search(r"^zef_worker_working_rows\S* (\S+)", response.read().decode(), re.M)[1])
 
 
 def failures_in(report):

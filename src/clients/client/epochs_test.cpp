@@ -241,7 +241,7 @@ TEST_F(ClientSweeps, move_every_account_once) {
 TEST_F(ClientSweeps, go_through_a_large_network_in_parts_and_report_all_of_them) {
   propose();
   ASSERT_TRUE(lock(*alice));
-  announce(net.change(), 0);
+  announce(net.change({}), 0);
   net.set_away(3, true);
   std::vector<double> shares;
   Sweeper sweeper(
