@@ -1,5 +1,6 @@
 #include "tables/merge.h"
 
+#include "ledger/garbage.h"
 #include "ledger/objects.h"
 #include "tables/scan.h"
 
@@ -7,14 +8,22 @@ namespace zef::tables {
 namespace {
 
 constexpr std::size_t index_bytes_max = 7U << 20;  // two must fit into the record Cooled
+constexpr std::size_t full_blocks_max = 8192;      // keeps an index below that, even with the longest keys
 
 // The inputs will be deleted, so a write that the store has lost or garbled must be found now.
 Task<Result<std::monostate>> put_and_compare(store::ObjectStore& store, std::string key, store::Content bytes) {
   ZEF_CO_TRY(co_await ledger::create_object(store, key, bytes));
   ZEF_CO_TRY_ASSIGN(const auto& got, co_await ledger::get_object(store, key, store::large_object));
   if (!got || got->bytes != *bytes)
-    co_return fail(ErrorKind::io, key + ": the bytes read back differ from those written");
+    co_return fail(ErrorKind::refused, key + ": the bytes read back differ from those written");
   co_return std::monostate{};
+}
+
+std::uint64_t bytes_of(std::span<const shard::Row> rows, std::span<const shard::Table> tables) {
+  std::uint64_t bytes = 0;
+  for (const shard::Row& row : rows) bytes += row.key.size() + row.value.size();
+  for (const shard::Table& table : tables) bytes += table.bytes();
+  return bytes;
 }
 
 class TableWriter {
@@ -22,8 +31,21 @@ class TableWriter {
   TableWriter(Reader& reader, TableId id, const MergeOptions& options)
       : reader_(reader), id_(id), options_(options), table_(id.name, options.copies, options.part_bytes) {}
 
+  // T5 collects a failed attempt only after a later one has succeeded, so this deletes its objects itself.
   Task<Result<shard::Table>> write(std::span<const shard::Row> rows, std::span<const shard::Table> inputs,
                                    bool is_base) {
+    options_.block_bytes = std::clamp<std::size_t>(bytes_of(rows, inputs) / full_blocks_max, options_.block_bytes,
+                                                   shard::Table::block_bytes_max);
+    const Result<void> stored = co_await store_rows(rows, inputs, is_base);
+    if (stored) co_return std::move(table_);
+    reader_.forget(id_.shard, table_);
+    std::uint64_t deleted = 0;
+    (void)co_await ledger::delete_all(reader_.executor(), reader_.store(), keys_, deleted);
+    co_return std::unexpected(stored.error());
+  }
+
+ private:
+  Task<Result<void>> store_rows(std::span<const shard::Row> rows, std::span<const shard::Table> inputs, bool is_base) {
     Scan scan(reader_, id_.shard, rows, inputs, {});
     std::vector<std::uint64_t> hashes;
     const auto visit = [&](RowView row) {
@@ -45,13 +67,11 @@ class TableWriter {
     if (codec::encode(table_).size() > index_bytes_max)
       co_return fail(
           ErrorKind::refused,
-          fmt::format(
-              "the index of shard {} would exceed {} MiB: one key owns too many accounts (docs/operate/sizing.md)",
-              id_.shard.value(), index_bytes_max >> 20));
-    co_return std::move(table_);
+          fmt::format("the index of shard {} would exceed {} MiB: run 'zef doctor', and restore any damaged table",
+                      id_.shard.value(), index_bytes_max >> 20));
+    co_return Result<void>{};
   }
 
- private:
   void add(RowView row) {
     constexpr std::size_t overhead_bytes = 24;  // the row's two lengths and the trailer
     if (rows_ && rows_->written().size() + row.key.size() + row.value.size() + overhead_bytes > options_.block_bytes)
@@ -78,8 +98,9 @@ class TableWriter {
   Task<Result<void>> put_part() {
     const store::Content bytes = store::content(std::exchange(part_, {}));
     const auto put = [&](std::size_t copy) {
-      return put_and_compare(reader_.store(), object_key(id_, table_.blocks().back().part, static_cast<unsigned>(copy)),
-                             bytes);
+      return put_and_compare(
+          reader_.store(),
+          keys_.emplace_back(object_key(id_, table_.blocks().back().part, static_cast<unsigned>(copy))), bytes);
     };
     const auto stored =
         co_await ledger::gather<std::monostate>(reader_.executor(), options_.copies, options_.copies, put);
@@ -91,6 +112,7 @@ class TableWriter {
   TableId id_;
   MergeOptions options_;
   shard::Table table_;
+  std::vector<std::string> keys_;  // of the objects so far
   Bytes part_;
   Bytes block_;
   std::optional<codec::Writer> rows_;  // into block_, while a block is open
@@ -105,8 +127,7 @@ Task<Result<shard::TableList>> merge(Reader& reader, TableId output, shard::Tabl
                                      std::span<const shard::Row> rows, MergeOptions options) {
   const auto inputs = all_of(tables);
   const auto recent = inputs.first(inputs.size() / 2);
-  std::uint64_t bytes = recent.empty() ? 0 : recent.front().bytes();
-  for (const shard::Row& row : rows) bytes += row.key.size() + row.value.size();
+  const std::uint64_t bytes = bytes_of(rows, recent);
   if (inputs.empty() ||
       static_cast<double>(bytes) > options.recent_share_max * static_cast<double>(inputs.back().bytes())) {
     TableWriter writer(reader, output, options);

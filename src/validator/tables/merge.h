@@ -9,7 +9,7 @@ namespace zef::tables {
 
 struct MergeOptions {
   std::uint8_t copies = 1;
-  std::size_t block_bytes = 12U << 10;  // only a block of one row is longer; jemalloc pads 16 KiB by a page
+  std::size_t block_bytes = 12U << 10;  // more for a long row or a huge table; jemalloc pads 16 KiB by a page
   std::uint32_t part_bytes = 2U << 20;
   double recent_share_max = 1.0 / 32;  // of the base table's bytes; beyond, the merge writes a new base table
 };

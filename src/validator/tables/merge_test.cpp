@@ -144,6 +144,14 @@ TEST_F(TableMerges, two_damaged_copies_repair_each_other) {
 TEST_F(TableMerges, a_table_that_does_not_read_back_is_not_used) {
   store.set_plan({.damaged_read = 1000});
   EXPECT_THAT(add(5).error().message, ::testing::HasSubstr("read back"));
+  EXPECT_EQ(bucket->object_count(), 0U);
+}
+
+TEST_F(TableMerges, long_keys_cannot_overflow_the_index) {
+  std::vector<shard::Row> rows;
+  for (int i = 0; i < 30'000; ++i) rows.push_back({std::string(280, 'x') + std::to_string(100'000 + i), Bytes(1)});
+  const auto list = executor.run_until(merge(reader, {id, {}}, nullptr, rows, {.block_bytes = 200}));
+  EXPECT_LT(codec::encode(list.value()).size(), 5U << 20);
 }
 
 TEST_F(TableMerges, only_our_own_object_keys_name_a_table) {

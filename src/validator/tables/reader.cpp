@@ -84,8 +84,9 @@ Task<Result<void>> Reader::read(const Address& first, std::span<const shard::Tab
     if (on_damage_) on_damage_(first.table);
   }
   ZEF_CO_TRY(reachable);
-  co_return ledger::corrupt_object(object_key(first.table, places.front().part, 0),
-                                   "a block is damaged or missing in every copy");
+  co_return fail(ErrorKind::corrupt, object_key(first.table, places.front().part, 0) +
+                                         ": a block is damaged or missing in every copy. Restore this object, and no "
+                                         "other, from a copy of the store (docs/operate/backups.md)");
 }
 
 void Reader::offer(const TableId& table, std::size_t number, const Bytes& block) {

@@ -38,7 +38,9 @@ bool Cooler::may_cool(const OwnedShard& owned) const {
 std::vector<ShardId> Cooler::candidates() const {
   std::vector<ShardId> found;
   parts_.shards.for_each([&](ShardId id, const OwnedShard& owned) {
-    if (may_cool(owned) && owned.shard.coolable_count() >= options_.rows_min) found.push_back(id);
+    if (may_cool(owned) && owned.shard.coolable_count() >= options_.rows_min &&
+        retry_at_[id.value()] <= parts_.executor.now())
+      found.push_back(id);
   });
   return found;
 }
@@ -48,12 +50,16 @@ Task<> Cooler::watch_memory() {
   for (;;) {
     co_await sleep_for(parts_.executor, memory_check_period);
     std::size_t bytes = 0, beside_tables = 0;
-    parts_.shards.for_each([&](ShardId /*id*/, const OwnedShard& owned) {
+    parts_.shards.for_each([&](ShardId id, const OwnedShard& owned) {
       if (!may_cool(owned) || owned.shard.working_count() < options_.rows_min) return;
-      bytes += owned.shard.working_count() * bytes_per_row;
+      if (retry_at_[id.value()] <= parts_.executor.now()) bytes += owned.shard.working_count() * bytes_per_row;
       if (owned.shard.tables()) beside_tables += owned.shard.working_count() * bytes_per_row;
     });
-    full_ = beside_tables >= options_.memory_bytes;
+    const bool full = beside_tables >= options_.memory_bytes;
+    if (full && shard_rows_max_ == SIZE_MAX)
+      log::warning("worker",
+                   "active accounts have reached --account-memory-mib, so some orders of cold accounts must retry");
+    shard_rows_max_ = full ? options_.memory_bytes / bytes_per_row / parts_.shards.size() : SIZE_MAX;
     if (bytes >= options_.memory_bytes / 2) wanted_.set();
   }
 }
@@ -78,7 +84,6 @@ Task<> Cooler::run() {
     (void)co_await collect_garbage();  // the next round tries again
     co_await cool_all();
     co_await begin_period();
-    if (failure_) co_await sleep_for(parts_.executor, options_.cool_after / 8);  // even if memory is short
   }
 }
 
@@ -135,6 +140,7 @@ Task<> Cooler::cool(ShardId id) {
   if (!after) {
     ++metrics_.failures;
     failure_ = after.error();
+    retry_at_[id.value()] = parts_.executor.now() + options_.cool_after;
     co_return;
   }
   parts_.log(*owned, owned->shard.cool(*after, rows).records);

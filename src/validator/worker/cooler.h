@@ -41,8 +41,8 @@ class Cooler {
   void start();
   void stop() { scope_.clear(); }
 
-  // Whether working rows have reached their limit, so that no order may add another.
-  [[nodiscard]] bool is_full() const { return full_; }
+  // Whether working rows have reached their limit and this shard has its share, so that no order may add another.
+  [[nodiscard]] bool is_full(const shard::Shard& shard) const { return shard.working_count() >= shard_rows_max_; }
   // Before a rest: cools all rows, so that the next wake is short. Returns false once that is done. It is tried once for
   // each value of `activity`, and `activity` must change with each query.
   [[nodiscard]] bool delays_rest(std::uint64_t activity);
@@ -65,7 +65,8 @@ class Cooler {
   Parts parts_;
   TableOptions options_;
   std::uint64_t next_number_ = 0;
-  bool full_ = false;
+  std::size_t shard_rows_max_ = SIZE_MAX;                       // no limit while there is memory
+  std::vector<MonotonicTime> retry_at_{protocol::shard_count};  // after a failed merge, even if memory is short
   bool resting_ = false;
   std::optional<std::uint64_t> rested_at_;  // `activity`
   std::optional<Error> failure_;            // of this round

@@ -17,6 +17,7 @@ using namespace std::chrono_literals;
 struct BlockReads {
   Duration delay{};
   std::size_t count = 0;
+  std::string unwritable = "none";  // objects with this prefix are stored empty
 };
 
 // Counts and delays the responses to reads of table blocks.
@@ -33,7 +34,7 @@ class SlowBlocks final : public store::ObjectStore {
     co_return got;
   }
   Task<store::StoreResult<store::PutIfAbsent>> put_if_absent(std::string key, store::Content bytes) override {
-    return inner_->put_if_absent(key, bytes);
+    return inner_->put_if_absent(key, key.starts_with(reads_.unwritable) ? store::content({}) : bytes);
   }
   Task<store::StoreResult<store::PutIfMatch>> put_if_match(std::string key, store::Content bytes,
                                                            store::Tag tag) override {
@@ -307,6 +308,28 @@ TEST_F(Cooling, a_full_worker_refuses_cold_orders_until_it_has_cooled_early) {
   executor.advance(1200ms);
   EXPECT_TRUE(std::holds_alternative<Overloaded>(refusal_of(validator.ask(order(5)))));
   cool();
+  EXPECT_TRUE(std::holds_alternative<Voted>(validator.ask(order(5))));
+}
+
+TEST_F(Cooling, a_shard_that_cannot_cool_does_not_stop_the_others) {
+  options.memory_bytes = 600 * Cooler::bytes_per_row;
+  start();
+  std::uint64_t neighbour = 7;
+  while (!validator.find(home)->serves(shard_of(net.uid(neighbour)))) ++neighbour;
+  const ShardId stuck = shard_of(net.uid(neighbour));
+  reads.unwritable = fmt::format("tables/{:04}/", stuck.value());
+  std::uint64_t number = 100;
+  for (int request = 0; request < 7; ++request) {
+    std::vector<std::pair<Uid, std::uint64_t>> payments;
+    while (payments.size() < 100)
+      if (shard_of(net.uid(++number)) == stuck) payments.emplace_back(net.uid(number), 2);
+    execute(bob.proof(pay_all(payments)));
+  }
+  executor.advance(15s);
+  ASSERT_EQ(working_rows(), 700U);
+  const Chain blocked(net, neighbour);
+  EXPECT_TRUE(std::holds_alternative<Overloaded>(
+      refusal_of(validator.ask(SubmitOrder{net.order(blocked.peek(skip()), blocked.key())}))));
   EXPECT_TRUE(std::holds_alternative<Voted>(validator.ask(order(5))));
 }
 

@@ -147,7 +147,7 @@ Tick::Prepared Tick::prepare_query(FromClient& message) {
                               "this validator has lost votes and no longer votes: its operator must replace its key"
                         : "this worker is checking whether it was replaced"});
   if (row && owned->shard.needs_read(*row)) {  // T1
-    if (parts_.is_full() && asks_for_vote(query)) return refuse(Overloaded{.retry_after_ms = 500});
+    if (parts_.is_full(owned->shard) && asks_for_vote(query)) return refuse(Overloaded{.retry_after_ms = 500});
     if (auto problem = borrow_row(message, *row, prepared, *owned)) return refuse(std::move(*problem));
     if (prepared.waits) return prepared;
   }

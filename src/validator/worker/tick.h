@@ -53,8 +53,8 @@ class Tick {
     EpochKeeper& epochs;
     ColdReads& cold;
     Listings& listings;
-    std::function<bool()> is_full;       // Cooler::is_full
-    std::function<void()> on_rows_read;  // a message is back, and wants a tick
+    std::function<bool(const shard::Shard&)> is_full;  // Cooler::is_full
+    std::function<void()> on_rows_read;                // a message is back, and wants a tick
     // A valid proof of requests that its shard has forgotten: somebody compares it with the books (C5).
     std::function<void(std::shared_ptr<const protocol::Proof>)> on_forgotten;
     std::function<void()> on_signed_late;  // the release queue may have something, without a turn

@@ -188,7 +188,7 @@ void Worker::make_tick(ValidatorIndex index) {
                   epochs_,
                   cold_,
                   listings_,
-                  [this] { return cooler_->is_full(); },
+                  std::bind_front(&Cooler::is_full, cooler_.get()),
                   [this] { pacer_.add_effects(1); },
                   [this](std::shared_ptr<const Proof> proof) { comparer_.compare(std::move(proof), log_->appended()); },
                   [this] { release(); },
