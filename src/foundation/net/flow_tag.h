@@ -18,11 +18,11 @@ namespace zef::net {
 [[nodiscard]] constexpr FlowId flow_of_request(std::uint64_t request_id) {
   return {.address = request_id >> 48, .number = (request_id >> 32) & UINT16_MAX};
 }
-// The tag for forwarding a client's call. The client's own tag only divides the share of its address.
+// The tag for forwarding a client's call. The client's own tag can split its connection into 8 flows, no more.
 [[nodiscard]] constexpr std::uint32_t flow_tag(FlowId client, std::uint64_t request_id = 0) {
   const FlowId inner = flow_of_request(request_id);
   return static_cast<std::uint32_t>(client.address << 16 |
-                                    ((client.number + inner.address + 257 * inner.number) & UINT16_MAX));
+                                    ((8 * client.number + (inner.address + inner.number / 8) % 8) & UINT16_MAX));
 }
 
 }  // namespace zef::net

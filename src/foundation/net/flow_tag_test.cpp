@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
+
 namespace zef::net {
 namespace {
 
@@ -14,12 +16,13 @@ TEST(FlowTag, a_response_finds_its_call_across_the_wrap_of_ids) {
   }
 }
 
-TEST(FlowTag, a_client_cannot_choose_its_address) {
+TEST(FlowTag, a_connection_gets_few_flows_and_cannot_choose_its_address) {
   const FlowId client{.address = 0x1234, .number = 5};
   const auto seen = [&](std::uint64_t id) { return flow_of_request(tagged_request_id(flow_tag(client, id), 1)); };
-  EXPECT_EQ(seen(9), client);
-  EXPECT_EQ(seen(UINT64_MAX).address, client.address);
-  EXPECT_NE(seen(UINT64_MAX).number, client.number);
+  std::set<FlowId> flows;
+  for (std::uint64_t i = 0; i < 1000; ++i) flows.insert(seen(i * 0x9e3779b97f4a7c15U));
+  EXPECT_EQ(flows.size(), 8U);
+  for (const FlowId flow : flows) EXPECT_EQ(flow.address, client.address);
 }
 
 }  // namespace
