@@ -25,8 +25,7 @@ class Leveller {
     co_await quorum_.learn_epochs();
     // Each generation opens the next, so no list of the accounts that were compared is needed.
     for (std::size_t depth = 1;; ++depth) {
-      std::uint64_t accounts = 0;
-      co_await wait_for_effects(quorum_, newcomer_, accounts);
+      const std::uint64_t accounts = co_await wait_for_openings();
       bool any = false;
       for (const CensusScope& scope : split_shards(accounts, census_accounts_max)) {
         ZEF_CO_TRY_ASSIGN(const bool found, co_await level_generation(depth, scope));
@@ -37,6 +36,23 @@ class Leveller {
   }
 
  private:
+  // Waits for as long as the newcomer's backlog of effects keeps shrinking. Returns its number of accounts.
+  Task<std::uint64_t> wait_for_openings() {
+    Executor& executor = quorum_.executor();
+    const Duration stall_max = 2 * quorum_.options().effect_time_max;
+    Totals least{.effects_waiting = UINT64_MAX};
+    for (MonotonicTime shrunk = executor.now(); executor.now() - shrunk < stall_max;) {
+      const auto totals = co_await newcomer_.totals(quorum_.options().query_time_max);
+      if (totals && totals->effects_waiting < least.effects_waiting) {
+        least = *totals;
+        shrunk = executor.now();
+      }
+      if (least.effects_waiting == 0) break;
+      co_await sleep_for(executor, std::chrono::milliseconds(50));
+    }
+    co_return least.accounts;
+  }
+
   // Whether the scope has accounts of this depth or a greater one.
   Task<Outcome<bool>> level_generation(std::size_t depth, CensusScope scope) {
     const auto open =

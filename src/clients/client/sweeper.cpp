@@ -49,20 +49,19 @@ Task<SweepReport> Sweeper::run() {
   for (int pass = 1;; ++pass) {
     const auto scopes = split_shards(co_await settle_effects(), options_.accounts_in_memory);
     const std::uint64_t before = changes_ + report_.finished;
-    co_await sweep_all(scopes, pass == passes_max ? 0 : looks_max);
+    co_await (pass == passes_max ? report_remaining(scopes) : sweep_all(scopes));
     if (scopes.size() == 1 || pass == passes_max || changes_ + report_.finished == before) co_return report_;
   }
 }
 
 // A silent validator is waited for once in a pass.
-Task<void> Sweeper::sweep_all(const std::vector<CensusScope>& scopes, int attempts) {
-  std::map<Uid, std::string> reasons;  // of the last pass
-  for (SweepReport::Left& it : std::exchange(report_.left, {})) reasons.emplace(it.account, std::move(it.why));
+Task<void> Sweeper::sweep_all(const std::vector<CensusScope>& scopes) {
+  report_.left.clear();
   SweepReport all;
   for (const CensusScope& scope : scopes) {
     scope_ = {scope.first, scope.end, report_.silent};
     if (scope.first == 0) scope_.skipped.clear();
-    co_await sweep_scope(attempts);
+    co_await sweep_scope();
     for (const auto list : {&SweepReport::left, &SweepReport::unfinished, &SweepReport::stuck})
       std::ranges::move(std::exchange(report_.*list, {}), std::back_inserter(all.*list));
     for (const auto& [name, count] : report_.lagging) all.lagging[name] += count;
@@ -70,14 +69,25 @@ Task<void> Sweeper::sweep_all(const std::vector<CensusScope>& scopes, int attemp
     report_progress(1);
     if (all.left.size() >= left_max) break;
   }
-  for (SweepReport::Left& it : all.left)
-    if (attempts == 0 && reasons.contains(it.account)) it.why = reasons.at(it.account);
   report_.left = std::move(all.left);
   report_.unfinished = std::move(all.unfinished);
   report_.stuck = std::move(all.stuck);
   report_.lagging = std::move(all.lagging);
   report_.awaits_old_members = all.awaits_old_members;
   scope_ = {};
+}
+
+Task<void> Sweeper::report_remaining(const std::vector<CensusScope>& scopes) {
+  std::set<Uid> reported;
+  for (const SweepReport::Left& it : report_.left) reported.insert(it.account);
+  for (std::size_t i = 0; i < scopes.size() && reported.size() < left_max; ++i) {
+    behind_ = co_await take_census(quorum_, quorum_.network().epoch, {scopes[i].first, scopes[i].end, report_.silent});
+    add_silent(quorum_, behind_, report_);
+    for (const auto& its : behind_)
+      for (const Uid& account : its.value_or(std::set<Uid>()))
+        if (is_behind(account) && reported.insert(account).second)
+          report_.left.push_back({account, "it is still in an earlier epoch"});
+  }
 }
 
 void Sweeper::report_progress(double share_of_scope) {
@@ -87,7 +97,7 @@ void Sweeper::report_progress(double share_of_scope) {
   if (options_.progress) options_.progress(report_);
 }
 
-Task<void> Sweeper::sweep_scope(int attempts) {
+Task<void> Sweeper::sweep_scope() {
   why_.clear();
   std::map<std::string, std::uint64_t> before;  // who lagged, at an earlier look
   bool finished_bound = false;                  // since accounts were last moved
@@ -109,7 +119,7 @@ Task<void> Sweeper::sweep_scope(int attempts) {
       if (!settled_ && std::ranges::none_of(report_.lagging, learns)) break;  // the others never do, or they lie
       before = report_.lagging;
     }
-    if (looks == attempts) {
+    if (looks == looks_max) {
       for (const Uid& account : open) why_.try_emplace(account, "it is still in an earlier epoch");
       break;
     }

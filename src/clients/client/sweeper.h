@@ -61,8 +61,9 @@ class Sweeper {
 
  private:
   Task<std::uint64_t> settle_effects();
-  Task<void> sweep_all(const std::vector<CensusScope>& scopes, int attempts);
-  Task<void> sweep_scope(int attempts);
+  Task<void> sweep_all(const std::vector<CensusScope>& scopes);
+  Task<void> report_remaining(const std::vector<CensusScope>& scopes);
+  Task<void> sweep_scope();
   void report_progress(double share_of_scope);
   [[nodiscard]] bool has_all_shards() const { return scope_.end - scope_.first == shard_count; }
   Task<std::set<Uid>> find_lagging();
