@@ -319,20 +319,27 @@ class Stores(Cases):
         os.remove(pack)
         self.worker_refuses_damage(store, "missing")
 
-    def test_damaged_head_and_name_of_the_store(self):
+    def records_replayed(self, store):
+        worker = Server(*self.worker(store), err=self.path("worker.err"))
+        self.addCleanup(worker.kill)
+        replayed = worker.ready()["replayed"]
+        self.assertEqual(worker.stop(), 0)
+        return replayed
+
+    def test_damaged_head_is_replaced_without_loss(self):
+        all_records = self.records_replayed(self.copy_of_store())
         store = self.copy_of_store()
         self.change(glob.glob(f"{store}/workers/*/head")[0], lambda data: data[:5])
-        self.worker_refuses_damage(store, "head", advice="Do not restore")
+        self.assertEqual(self.records_replayed(store), all_records)
+
+    def test_damaged_name_of_the_store(self):
         store = self.copy_of_store()
         self.change(f"{store}/network", lambda data: b"junk")
         self.worker_refuses_damage(store, "network")
 
     def test_intact_copy_serves(self):
         """The counterpart of all of these: it is the damage that is refused."""
-        worker = Server(*self.worker(self.copy_of_store()), err=self.path("worker.err"))
-        self.addCleanup(worker.kill)
-        self.assertGreater(worker.ready()["replayed"], 0)
-        self.assertEqual(worker.stop(), 0)
+        self.assertGreater(self.records_replayed(self.copy_of_store()), 0)
 
     def test_busy_ports(self):
         store = self.copy_of_store()

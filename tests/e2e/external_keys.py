@@ -4,6 +4,7 @@ import base64
 import http.server
 import json
 import os
+import pathlib
 import socket
 import struct
 import subprocess
@@ -109,12 +110,15 @@ class Hsm(Validator):
         proposal = self.path("next.json")
         self.assertIn("(+9.9 %)", done("epoch", "draft", "--out", proposal, "--fees-by", 10, *self.files).out)
         vote = (proposal, *self.files, *self.store, *self.tls, *self.secret, "--signer", signer.line["client"])
+        ballot = pathlib.Path(self.path("store/epochs/vote"))
+        blank = ballot.read_bytes()
         refused = run("epoch", "approve", *vote, "--yes", "--approver-key", self.path("stranger.key"))
         self.assertEqual(refused.status, 4, refused)
         self.assertIn("--approver", refused.err)
-        self.assertFalse(os.path.exists(self.path("store/epochs/vote")))
+        self.assertEqual(ballot.read_bytes(), blank)
         approver = ("--approver-key", self.path("approver.key"))
         done("epoch", "approve", *vote, "--yes", *approver)
+        self.assertNotEqual(ballot.read_bytes(), blank)
         self.assertIn("the network is in epoch 1", done("epoch", "adopt", *vote, *approver).out)
         self.pay()
 

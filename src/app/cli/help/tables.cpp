@@ -138,6 +138,7 @@ constexpr std::pair<std::string_view, std::string_view> example_table[] = {
     {"zef bench core", "--accounts 1000"},
     {"zef bench scale", "--workers 1,8 --in-flight 500"},
     {"zef bench cost", "--seconds 30"},
+    {"zef bench accounts", "--accounts 1000000"},
     {"zef bench past", "--operations 100000"},
     {"zef help", "wallet transfer"},
     {"zef version", ""},
