@@ -183,6 +183,8 @@ export interface ClientOptions {
   tries?: number;
   /** Tag every transfer. Set it on all copies of a key but one. */
   tag?: boolean;
+  /** No key of this client signs elsewhere. Saves a round trip; if it is untrue, a race can freeze an account. */
+  soleSigner?: boolean;
   /** Gateways of replaced validators that still run, by index. */
   retired?: Record<number, string>;
 }
@@ -190,6 +192,8 @@ export interface ClientOptions {
 export interface SigningOptions {
   key: Key;
   tag?: boolean;
+  /** Overrides the option of the client. */
+  soleSigner?: boolean;
   /** The highest fee to sign for. A higher one throws FeeTooHigh. */
   feeMax?: bigint | number;
   /** How often to sign again after losing a sequence number to another copy of the key. Default: 16. */
@@ -232,6 +236,27 @@ export interface Done extends Finished {
   order?: string;
 }
 
+/** A payment that a quorum has certified. Keep its saved order until `executed` resolves. */
+export interface Final extends Done {
+  status: "final";
+  proof: Proof;
+  /** The text of a receipt file, for `zef wallet verify` or a shop. */
+  receipt: string;
+  /** Resolves once a quorum has executed the payment. If it rejects, the payment is still final: `finish` its order. */
+  executed: Promise<void>;
+}
+
+export type PaymentOptions = Memo & {
+  from: Uid;
+  to: Uid;
+  amount: bigint | number;
+  newAccount?: boolean;
+  /** What the call waits for. Default: "execution". */
+  wait?: "certificate" | "execution";
+  /** The result of this payment's dry run. With `wait: "certificate"`, it replaces the read once, within 10 s. */
+  quote?: Done;
+};
+
 export class Client {
   /** `gateways`: URLs in committee order, with "" for a validator that has none. */
   constructor(network: Network, gateways: string[], options?: ClientOptions);
@@ -249,8 +274,10 @@ export class Client {
   /** One validator's unverified response to any protocol query. */
   ask(validator: number, query: ProtocolValue, timeout?: number): Promise<ProtocolValue>;
 
+  /** Pays, and returns once the payment is final. Its execution continues. */
+  pay(payment: SigningOptions & PaymentOptions & { save: Save; wait: "certificate"; dryRun?: false }): Promise<Final>;
   /** Pays, and returns once a quorum has executed the payment. `newAccount` allows a recipient that is not open yet. */
-  pay(payment: Authority & Memo & { from: Uid; to: Uid; amount: bigint | number; newAccount?: boolean }): Promise<Done>;
+  pay(payment: Authority & PaymentOptions): Promise<Done>;
   /** Opens a child account for a public key. */
   open(options: Authority & { from: Uid; owner: Hex; funding?: bigint | number }): Promise<Done & { account: Uid }>;
   /** Gives an account to another public key. Store that key first. */
@@ -275,7 +302,7 @@ export function operations(client: Client, account: Uid, from: bigint, to: bigin
 export function credits(client: Client, account: Uid, limit: number): Promise<Credit[]>;
 /** Restores the accounts of these keys, also from validators without `accountsOf`; `named` are accounts to start from. */
 export function findAccounts(client: Client, publicKeys: Iterable<Hex>, named?: Iterable<Uid>): Promise<Uid[]>;
-/** A transfer's payments without its tag. */
+/** A transfer's payments without its tag, or without all tags of a batch. */
 export function withoutTag(payments: Payment[]): Payment[];
 /** The text of a memo, or null if its bytes are not UTF-8. */
 export function textOfMemo(memo: Hex): string | null;
@@ -515,6 +542,7 @@ export interface Type<T = ProtocolValue> {
 export const types: {
   AccountState: Type;
   Adopt: Type;
+  Adoption: Type;
   Answer: Type;
   Approval: Type;
   AskedTimeout: Type;

@@ -208,6 +208,6 @@ export async function bringCredits(gateways, account, only) {
     await within(hintWaitMs, Promise.all(lists.map((list) => show(validator, list, performance.now() + hintWorkMs))));
     return true;
   };
-  await (only === undefined ? gateways.survey(serve, { grace: hintWaitMs }) : serve(only));
+  await (only === undefined ? gateways.survey(serve, { linger: hintWaitMs }) : serve(only));
   return found;
 }

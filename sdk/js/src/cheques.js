@@ -8,6 +8,7 @@ import { damagedLink, readChequeLink, seedsOfCheque, variantCount, writeChequeLi
 import { FeeTooHigh, NotPossible, Unavailable } from "./errors.js";
 import { sleep } from "./gateways.js";
 import { Key } from "./keys.js";
+import { handled } from "./overlap.js";
 import { creatorOf, feeOf } from "./rules.js";
 import { depthMax } from "./validity.js";
 
@@ -86,9 +87,10 @@ export class Cheques {
   /** The state of a cheque, without its key. Any opened account passes for one. @param {string} cheque @returns {Promise<Cheque>} */
   async status(cheque) {
     const uid = await readAddress(this.client.network, cheque);
+    const reading = handled(this.client.latest(uid));
     const opening = await this.#opening(uid);
     if (!opening) throw new RangeError(`cheque ${uid} does not exist`);
-    return (await this.#report(opening.request)).report;
+    return (await this.#report(opening.request, reading)).report;
   }
 
   /**
@@ -138,17 +140,18 @@ export class Cheques {
 
   /**
    * Runs the operation of a cheque that has the number `at`.
-   * @param {{ key: Key, opening: any, report: Cheque }} read @param {bigint} at @param {() => any} operationOf
-   * @param {Using} using
+   * @param {{ key: Key, opening: any, isOpen: boolean, report: Cheque }} read @param {bigint} at
+   * @param {() => any} operationOf @param {Using} using
    */
-  async #use({ key, opening, report: { cheque } }, at, operationOf, using) {
-    await this.#awaitOpening(cheque, opening.proof);
+  async #use({ key, opening, isOpen, report: { cheque } }, at, operationOf, using) {
+    if (!isOpen) await this.#awaitOpening(cheque, opening.proof);
     const operation = (/** @type {bigint} */ number) => {
       if (number !== at) throw new NotPossible(`a holder of its link has just used cheque ${cheque}`);
       return operationOf();
     };
     try {
-      return await this.client.run({ ...using, account: cheque, key, operation, tag: false, retries: 0 });
+      const signing = { key, tag: false, retries: 0, soleSigner: false }; // every holder of the link has the key
+      return await this.client.run({ ...using, ...signing, account: cheque, operation });
     } catch (error) {
       // After a lost race, the winner is a better reason than a wrong owner or number.
       if (at === 0n && error instanceof NotPossible && !(error instanceof FeeTooHigh)) {
@@ -163,11 +166,12 @@ export class Cheques {
   /** @param {string} link */
   async #read(link) {
     const { cheque, key } = await readChequeLink(this.client.network, link);
+    const reading = handled(this.client.latest(cheque));
     const opening = await this.#opening(cheque);
     if (!opening) throw damagedLink(`there is no cheque ${cheque}`);
     if (opening.request.operation.OpenAccount.new_owner !== key.publicKey)
       throw damagedLink(`its key does not fit cheque ${cheque}`);
-    return { key, opening, ...(await this.#report(opening.request)) };
+    return { key, opening, isOpen: !!(await reading)?.owner, ...(await this.#report(opening.request, reading)) };
   }
 
   /** The certified request that opened an account, or null. @param {string} uid */
@@ -177,11 +181,14 @@ export class Cheques {
     return found?.request.operation.OpenAccount ? found : null;
   }
 
-  /** @param {any} opening the certified request @returns {Promise<{ report: Cheque, next: bigint }>} */
-  async #report({ account: writer, epoch, operation }) {
+  /**
+   * @param {any} opening the certified request @param {Promise<import("./reader.js").Latest | null>} [reading] of the cheque
+   * @returns {Promise<{ report: Cheque, next: bigint }>}
+   */
+  async #report({ account: writer, epoch, operation }, reading) {
     const { new_id: cheque, new_owner: linkKey, funding } = operation.OpenAccount;
     const known = { cheque, writer, owner: null, leftover: 0n };
-    const state = await this.client.latest(cheque);
+    const state = await (reading ?? this.client.latest(cheque));
     if (!state?.next) {
       // Nothing is spent yet, so validators that lack the certified funding only lag.
       const balance = state && state.balance > funding ? state.balance : funding;

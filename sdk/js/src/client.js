@@ -6,7 +6,8 @@ import { readAddress } from "./address.js";
 import { decode } from "./bcs.js";
 import { fromHex } from "./bytes.js";
 import { bring, bringCredits, submitProof } from "./catch_up.js";
-import { claim, completeAbandoned, finishOther, signOrder, textOf, tryClaim, whyStuck } from "./copies.js";
+import { tryClaim } from "./claim.js";
+import { claim, completeAbandoned, finishOther, signOrder, textOf, whyStuck } from "./copies.js";
 import { FeeTooHigh, LostRace, NotPossible, Refused, Unavailable } from "./errors.js";
 import { awaitFunds } from "./funds.js";
 import { sleep } from "./gateways.js";
@@ -16,9 +17,14 @@ import { moveAccount } from "./migration.js";
 import { epochOf } from "./network.js";
 import { checkOptions, signingOptions } from "./options.js";
 import { writeOrder } from "./order_file.js";
+import { handled } from "./overlap.js";
 import { proves, requestsIn } from "./proofs.js";
+import { Quotes } from "./quotes.js";
 import { Reader } from "./reader.js";
-import { costOf, costOfLock, creatorOf, feeOf, feeOfLock } from "./rules.js";
+import { writeReceipt } from "./receipts.js";
+import { Rivals } from "./rivals.js";
+import { costOf, costOfLock, feeOf, feeOfLock } from "./rules.js";
+import { readForSigning } from "./signing_read.js";
 import { withTag } from "./tags.js";
 import { RequestOrder } from "./types.js";
 import { whyNever, whyNoLock, whyNotShared } from "./validity.js";
@@ -31,13 +37,23 @@ import { Voting } from "./votes.js";
  * for. `retries`: how often to sign again after another copy of the key won the sequence number; `save` then receives
  * the new order, and the previous one can never execute. `proposeTo`, in the place of `key` and `save`: the group that owns
  * the account; nothing is signed, and the result has an `order` file for the members to approve.
+ * `soleSigner`: the key has no copies, so a quorum is asked at once; defaults to the client's option.
  * @typedef {{ key?: import("./keys.js").Key, save?: (order: string) => unknown, dryRun?: boolean, tag?: boolean,
- *             feeMax?: bigint | number, retries?: number, proposeTo?: import("./group.js").Group }} Signing
+ *             feeMax?: bigint | number, retries?: number, proposeTo?: import("./group.js").Group,
+ *             soleSigner?: boolean }} Signing
  * @typedef {Signing & { account: string, operation: (number: bigint) => any, start?: any }} Run
+ *
+ * `check` reads other accounts during the read before signing, and throws to stop the operation. `isEarly`: return at the
+ * certificate. `terms` identify a payment, for its `quote`.
+ * @typedef {{ check?: () => Promise<unknown>, isEarly?: boolean, terms?: string, quote?: object }} Plan
+ * @typedef {import("./reader.js").Latest} Latest
  *
  * `cost`: amounts, fee and the unit of a tag. `proof`: a quorum certifies that it was executed. `lock`: the certificate
  * of a LockInto.
  * @typedef {{ request: any, fee: bigint, cost: bigint, proof: any, lock: any, order?: string }} Done
+ * @typedef {Done & { status: "final", receipt: string, executed: Promise<void> }} Final
+ * @typedef {Signing & { from: string, to: string, amount: bigint | number, memo?: string, memoText?: string,
+ *   newAccount?: boolean, wait?: "certificate" | "execution", quote?: object }} Payment
  */
 
 const othersMax = 16; // requests of other copies that are finished before one of our own
@@ -48,31 +64,46 @@ export class Client extends Reader {
   #busy = new Map();
   /** @type {Map<string, Promise<void>>} moves in progress, by epoch and account */
   #moves = new Map();
+  /** @type {Map<string, { proof: any, executed: Promise<void> }>} by account: reported as final, and not executed yet */
+  #reported = new Map();
+  #quotes = new Quotes();
+  rivals = new Rivals();
 
   /**
    * @param {import("./network.js").Network} network
    * @param {string[]} gateways URLs, in the order of the committee; "" for a validator that has none
-   * @param {import("./gateways.js").Options & { tag?: boolean }} [options] `tag`: set it if a key may also sign elsewhere
+   * @param {import("./gateways.js").Options & { tag?: boolean, soleSigner?: boolean }} [options]
+   *   `tag`: set it if a key may also sign elsewhere
    */
   constructor(network, gateways, options = {}) {
-    checkOptions(options, ["timeout", "tries", "retired", "tag"], ["feeMax", "dryRun"]);
+    checkOptions(options, ["timeout", "tries", "retired", "tag", "soleSigner"], ["feeMax", "dryRun"]);
     super(network, gateways, options);
     this.tag = options.tag ?? false;
+    this.soleSigner = options.soleSigner ?? false;
+    this.observers.push(this.rivals, this.#quotes);
   }
 
+  /** @overload @param {Payment & { wait: "certificate", dryRun?: false }} payment @returns {Promise<Final>} */
+  /** @overload @param {Payment} payment @returns {Promise<Done>} */
   /**
-   * Pays, and returns once a quorum has executed it.
-   * @param {Signing & { from: string, to: string, amount: bigint | number, memo?: string, memoText?: string,
-   *   newAccount?: boolean }} payment `memo`: hexadecimal. `memoText`: text, in its place.
+   * Pays, and returns once a quorum has executed it, or with `wait: "certificate"` once it is final.
+   * @param {Payment} payment `memo`: hexadecimal. `memoText`: text, in its place. `quote`: the result of its dry run.
    *   `newAccount`: allow a recipient that is not open yet; the funds wait until it is opened
    */
   async pay(payment) {
     checkOptions(payment, [...signingOptions, "memo", "memoText", "newAccount"]);
-    const { from, to, amount, memo, memoText, newAccount = false, ...signing } = payment;
+    const { from, to, amount, memo, memoText, newAccount = false, wait, quote, ...signing } = payment;
+    if (typeof wait === "string" && wait !== "certificate" && wait !== "execution")
+      throw new TypeError(`option 'wait' must be "certificate" or "execution", not "${wait}"`);
     const uid = await readAddress(this.network, to);
     const payments = [{ recipient: { Account: { uid } }, amount: BigInt(amount), memo: memoOf({ memo, memoText }) }];
-    await this.checkRecipient(uid, newAccount);
-    return this.run({ account: from, operation: () => ({ Transfer: { payments } }), ...signing });
+    const isEarly = wait === "certificate";
+    const check = () => this.checkRecipient(uid, newAccount);
+    const terms = [uid, payments[0].amount, payments[0].memo, !!newAccount].join();
+    const wish = { account: from, operation: () => ({ Transfer: { payments } }), ...signing };
+    const done = await this.run(wish, { check, isEarly, terms, quote: isEarly ? quote : undefined });
+    if (!isEarly || !done.proof) return done;
+    return { executed: Promise.resolve(), ...done, status: "final", receipt: writeReceipt(this.network, done) };
   }
 
   /**
@@ -112,16 +143,23 @@ export class Client extends Reader {
   /**
    * Runs any operation. `operation` receives the sequence number that the request will have.
    * @param {Run} wish `start`, for a lock: the proof and the terms of the instance
+   * @param {Plan} [plan]
    * @returns {Promise<Done>}
    */
-  async run(wish) {
+  async run(wish, plan = {}) {
     checkOptions(wish, signingOptions);
     const { retries = retriesDefault } = wish;
-    const account = await readAddress(this.network, wish.account);
+    const account = await readAddress(this.network, wish.account).catch(async (error) => {
+      await plan.check?.(); // its errors come first
+      throw error;
+    });
     return this.inTurn(account, async () => {
+      // A read could mistake a payment that was reported as final for an abandoned attempt at this one.
+      const reported = this.#reported.get(account);
+      await reported?.executed.catch(() => this.#executeReported(reported.proof));
       for (let lost = 0; ; ++lost) {
         try {
-          return await this.#runOnce({ ...wish, account });
+          return await this.#runOnce({ ...wish, account }, plan);
         } catch (error) {
           if (!(error instanceof LostRace && lost < retries)) throw error;
         }
@@ -129,23 +167,35 @@ export class Client extends Reader {
     });
   }
 
-  /** Checks, signs and completes one order. @param {Run} wish @returns {Promise<Done>} */
-  async #runOnce({ account, key, operation, start = null, save, dryRun = false, feeMax, proposeTo, ...more }) {
+  /** Checks, signs and completes one order. @param {Run} wish @param {Plan} plan @returns {Promise<Done>} */
+  async #runOnce({ account, key, operation, start = null, save, dryRun = false, feeMax, proposeTo, ...more }, plan) {
     const { tag = this.tag || !!proposeTo } = more; // two members' equal payments must stay two
-    if (!key && !proposeTo) throw new TypeError("the key option is required, or proposeTo for a shared account");
+    const { soleSigner = this.soleSigner } = more;
+    const { check = async () => {}, isEarly = false, terms } = plan;
+    if (!key && !proposeTo) {
+      await check();
+      throw new TypeError("the key option is required, or proposeTo for a shared account");
+    }
+    const keepQuote = dryRun && terms ? this.#quotes.begin(account, terms) : null;
+    const quoted = !dryRun && this.#quotes.take(account, plan, this.network.epoch);
+    const checkOwn = async (/** @type {Latest | null} */ it) =>
+      proposeTo ? this.#freeShared(account, it, proposeTo) : this.#owned(account, it, key);
+    const read = await (quoted ? checkOwn(quoted) : readForSigning(this, account, check, checkOwn));
+    this.rivals.watch(read);
     /** @type {Map<bigint, any>} `operation` is called once for each number */
     const made = new Map();
     const operationAt = (/** @type {bigint} */ at) => made.get(at) ?? made.set(at, operation(at)).get(at);
-    const { state, completed = [] } = proposeTo
-      ? { state: await this.#freeShared(account, proposeTo) }
-      : await this.#free(account, key, dryRun, operationAt);
-    // Without a tag, an equal abandoned transfer is an earlier attempt at this one.
-    for (const done of tag ? [] : completed) {
+    const { state, completed = [] } =
+      !key || proposeTo || dryRun ? { state: read } : await this.#free(read, key, operationAt);
+    // Without a tag, an equal abandoned transfer is an earlier attempt at this one. But unless a quorum denies having voted
+    // for it, it may have been reported as final before a restart.
+    const denied = this.weigh(read.states, (it) => it?.next === read.next && it.pending === null);
+    for (const done of tag || (isEarly && denied < this.network.quorum) ? [] : completed) {
       const own = { ...done.request, operation: await operationAt(done.request.sequence_number) };
       if ((await this.network.hashOf(own)) === (await this.network.hashOf(done.request)))
         return { ...done, fee: feeOf(this.network, own), cost: costOf(this.network, own) };
     }
-    await this.confirmEpoch(state.next === 0n ? creatorOf(account) : null);
+    if (state !== read) await this.confirmEpoch();
     const wanted = await operationAt(state.next);
     const request = {
       epoch: this.network.epoch,
@@ -169,23 +219,21 @@ export class Client extends Reader {
       const unapproved = { request, group: proposeTo, approvals: [], start: start?.proof ?? null, newGroup: null };
       return { ...checked, order: writeOrder(this.network, unapproved) };
     }
+    keepQuote?.(checked, state);
     if (dryRun || !key) return checked;
     if (!save) throw new TypeError("the save option is required: an order must be stored before it is sent");
     const order = textOf(await signOrder(this, key, request, start?.proof ?? null));
     await save(order);
-    return { ...checked, ...(await this.finish(order, key)) };
+    this.rivals.expect(account, state.next, await this.network.hashOf(request));
+    const how = { isEarly, soleSigner: soleSigner && !tag && !this.tag };
+    return { ...checked, ...(await this.#complete(decode(RequestOrder, fromHex(order)), key, how)) };
   }
 
-  /**
-   * A request for an epoch that is over may never get votes, and is never signed again for another one. A new account gets none
-   * for an epoch before the one that it began in, which the certificate of its opening shows.
-   * @param {{ account: string, number: bigint } | null} [opening]
-   */
-  async confirmEpoch(opening = null) {
+  /** A request for an epoch that is over may never get votes, and is never signed again for another one. */
+  async confirmEpoch() {
     await this.again(async () => {
       if (!(await this.meet(true))) throw new Unavailable("too few validators responded to confirm the current epoch");
     });
-    if (opening) await this.certified(opening.account, opening.number);
   }
 
   /**
@@ -203,21 +251,26 @@ export class Client extends Reader {
     }
   }
 
+  /** @param {string} account @param {Latest | null} state @param {import("./keys.js").Key | undefined} key */
+  #owned(account, state, key) {
+    if (state?.closed) throw new NotPossible(`account ${account} is closed`);
+    if (!key || state?.owner !== key.publicKey) throw new NotPossible(`account ${account} is not owned by this key`);
+    return state;
+  }
+
   /**
    * The account once nothing of it is under way: what somebody began with this key is finished.
-   * @param {string} account @param {import("./keys.js").Key | undefined} key @param {boolean} onlyLook
+   * @param {Latest} state @param {import("./keys.js").Key} key
    * @param {Run["operation"]} operation the caller's own; a Skip cancels an abandoned order instead of completing it
    */
-  async #free(account, key, onlyLook, operation) {
+  async #free(state, key, operation) {
+    const { account } = state;
     /** @type {string[]} hashes of the requests that were to be finished */
     const tried = [];
     /** @type {{ request: any, proof: any, lock: any }[]} abandoned orders */
     const completed = [];
     for (let waits = 0, abandonedAt = -1n; tried.length < othersMax; ) {
-      const state = await this.latest(account);
-      if (state?.closed) throw new NotPossible(`account ${account} is closed`);
-      if (!key || state?.owner !== key.publicKey) throw new NotPossible(`account ${account} is not owned by this key`);
-      if (onlyLook || !state.begun) return { state, completed };
+      if (!state.begun) return { state, completed };
       await this.meet(true);
       if (state.pending !== null) {
         if (tried.filter((it) => it === state.pending).length === this.tries)
@@ -233,16 +286,16 @@ export class Client extends Reader {
         if (done) completed.push(done);
         else if (this.network.epoch > 0n) await this.move(account); // votes of an earlier epoch may lapse (E5)
       }
+      state = this.#owned(account, await this.latest(account), key);
     }
     throw new Unavailable(`other copies of the key keep signing for account ${account}; retry later`);
   }
 
   /**
    * A shared account that has no request with votes. A second approved request for its number could freeze it.
-   * @param {string} account @param {import("./group.js").Group} group
+   * @param {string} account @param {Latest | null} state @param {import("./group.js").Group} group
    */
-  async #freeShared(account, group) {
-    const state = await this.latest(account);
+  async #freeShared(account, state, group) {
     if (state?.closed) throw new NotPossible(`account ${account} is closed`);
     if (state?.owner !== (await groupKey(group)))
       throw new NotPossible(`account ${account} is not owned by this group`);
@@ -272,9 +325,18 @@ export class Client extends Reader {
    */
   async finish(text, key) {
     const order = decode(RequestOrder, fromHex(text));
+    this.#quotes.drop(order.request.account);
+    await this.meet(order.request.epoch > this.network.epoch);
+    return this.#complete(order, key);
+  }
+
+  /**
+   * @param {any} order @param {import("./keys.js").Key} [key] @param {{ isEarly?: boolean, soleSigner?: boolean }} [how]
+   * @returns {Promise<{ request: any, proof: any, lock: any, executed?: Promise<void> }>}
+   */
+  async #complete(order, key, { isEarly, soleSigner } = {}) {
     const { request } = order;
-    await this.meet(request.epoch > this.network.epoch);
-    const certificate = await this.#certify(order, key).catch(async (error) => {
+    const certificate = await this.#certify(order, key, soleSigner).catch(async (error) => {
       if (error instanceof Refused && error.refusal.PreviousRequestPending)
         error.message = whyStuck(this, order, await this.latest(request.account).catch(() => null)) || error.message;
       // An earlier release calls a group order malformed, and may vote for it after an upgrade.
@@ -286,17 +348,25 @@ export class Client extends Reader {
     if (certificate?.value.kind.Lock) return { request, proof: null, lock: certificate };
     if (certificate === null) return this.#finishUsed(request);
     const proof = { account: request.account, earlier: [], certificate, lock: null };
+    if (isEarly) return { request, proof, lock: null, executed: this.#executeReported(proof) };
     await this.#execute(proof);
     if (request.operation.LockInto)
       throw new NotPossible(`proposal ${request.operation.LockInto.instance} is from an earlier epoch; propose it again`);
     return { request, proof, lock: null };
   }
 
+  /** Executes a payment in the background. The account's next operation waits for it, or retries it. @param {any} proof */
+  #executeReported(proof) {
+    const executed = handled(this.#execute(proof).then(() => void this.#reported.delete(proof.account)));
+    this.#reported.set(proof.account, { proof, executed });
+    return executed;
+  }
+
   /**
    * The certificate of an order; null: validators have executed something at its number, and vote no more.
-   * @param {any} order @param {import("./keys.js").Key} [key] @returns {Promise<any>}
+   * @param {any} order @param {import("./keys.js").Key} [key] @param {boolean} [soleSigner] @returns {Promise<any>}
    */
-  async #certify(order, key) {
+  async #certify(order, key, soleSigner) {
     const { account, epoch, operation, sequence_number } = order.request;
     if (epoch < this.network.epoch && operation.LockInto) {
       // A lock locks in its own epoch only (E9). Its committee is asked before the account moves and ends that.
@@ -308,7 +378,7 @@ export class Client extends Reader {
       if (((await this.latest(account))?.next ?? 0n) > sequence_number) return null;
       await this.move(account);
     }
-    let voting = await claim(this, order, key);
+    let voting = await claim(this, order, key, soleSigner);
     return this.again(async (attempt) => {
       if (voting && voting.epoch < this.network.epoch) voting = await claim(this, order, key); // a claim holds in one epoch
       if (voting === null) return null;
@@ -361,7 +431,7 @@ export class Client extends Reader {
         (await this.network.stated(said));
       return done || answer;
     };
-    await this.again((attempt) => this.agree(submit, attempt));
+    await this.again((attempt) => this.agree(submit, attempt)).finally(() => this.#quotes.drop(proof.account));
   }
 
   /**

@@ -3,17 +3,17 @@
 // for one number, each with the votes of half the validators, would block their account for ever. So what others began is
 // finished first, and a request goes to all only after it has claimed its number.
 
-import { encode, hexOf } from "./bcs.js";
+import { hexOf } from "./bcs.js";
 import { isNextOrder } from "./bound.js";
 import { teach } from "./catch_up.js";
+import { tryClaim } from "./claim.js";
 import { NotPossible, Refused, Unavailable } from "./errors.js";
-import { disputeGrace, sleep, within } from "./gateways.js";
+import { disputeGrace, sleep } from "./gateways.js";
 import { askPending } from "./group.js";
 import { Instance } from "./instance.js";
 import { heldBy } from "./migration.js";
-import { sha256 } from "./network.js";
 import { costOf } from "./rules.js";
-import { RequestOrder, Uid } from "./types.js";
+import { RequestOrder } from "./types.js";
 import { whyNever } from "./validity.js";
 import { Voting } from "./votes.js";
 
@@ -210,16 +210,16 @@ export function whyStuck(client, { request: { account, sequence_number }, approv
 }
 
 /**
- * Before an order goes to all, more than f of the weight votes for it, asked one by one in an order that all copies keep to.
- * Of several requests for one number, one can then still reach a quorum.
- * @param {Client} client @param {any} order @param {Key} [key]
+ * Claims an order's number (claim.js), and between attempts finishes the requests that are in its way.
+ * @param {Client} client @param {any} order @param {Key} [key] @param {boolean} [soleSigner] for the first attempt
  * @returns {Promise<Voting | null>} of the committee in which the claim holds; null: the number is used
  */
-export async function claim(client, order, key) {
+export async function claim(client, order, key, soleSigner = false) {
   const { account, sequence_number } = order.request;
   for (let i = 1; ; ++i) {
     const voting = new Voting(client, order);
-    const { claimed, refusal } = await tryClaim(voting, 500 * 2 ** Math.min(i, client.tries), i >= client.tries);
+    const isSole = soleSigner && i === 1 && order.request.epoch === voting.epoch && !client.rivals.has(account);
+    const { claimed, refusal } = await tryClaim(voting, 500 * 2 ** Math.min(i, client.tries), i >= client.tries, isSole);
     if (claimed) return voting;
     await client.meet(true);
     const state = await client.latest(account);
@@ -261,32 +261,4 @@ async function supplySignature(client, order) {
     const isOurs = held && (await network.hashOf(held)) === (await network.hashOf(order.request));
     return isOurs ? members.ask(validator, { SubmitOrder: { order } }) : answer;
   });
-}
-
-/**
- * One attempt to claim. A validator is asked only while the earlier ones without a vote, for whatever reason, weigh at most f.
- * @param {Voting} voting @param {number} time for an answer; for one that lags twice that, with what it lacks
- * @param {boolean} insist else the number is left to whoever was first
- * @returns {Promise<{ claimed: boolean, refusal: Record<string, any> | null }>} `refusal`: by more than f of the weight
- */
-export async function tryClaim(voting, time, insist) {
-  const { members, order } = voting;
-  const { validators, faulty } = members.committee;
-  const hash = await sha256(encode(Uid, order.request.account));
-  const first = BigInt(hash[0] * 4 + (hash[1] >> 6)) + order.request.sequence_number;
-  /** @type {any[]} */
-  const answers = validators.map(() => null);
-  let votes = 0n;
-  let missing = 0n;
-  const known = members.network.epoch; // a later committee has another claim order
-  for (let i = 0; i < validators.length && missing <= faulty && members.network.epoch === known; ++i) {
-    const validator = Number((first + BigInt(i)) % BigInt(validators.length));
-    const { weight } = validators[validator];
-    if (members.isAsked(validator)) answers[validator] = await within(2 * time, voting.ask(validator, time, true)).catch(() => null);
-    if (await voting.signatureIn(validator, answers[validator])) votes += weight;
-    else missing += weight;
-    if (votes > faulty) return { claimed: true, refusal: null };
-    if (answers[validator]?.Refused?.why.PreviousRequestPending && !insist) break;
-  }
-  return { claimed: false, refusal: members.refusal(answers) };
 }

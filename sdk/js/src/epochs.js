@@ -11,13 +11,15 @@ import { isTransient } from "./errors.js";
  */
 export async function learnEpochs(gateways) {
   const { network } = gateways;
+  const enough = (/** @type {any[]} */ answers) => gateways.weigh(answers, (it) => it !== null) >= network.quorum;
   for (;;) {
     const known = network.epoch;
-    const answers = await gateways.survey(async (validator) => {
+    const ask = async (/** @type {number} */ validator) => {
       const answer = await gateways.ask(validator, { AskEpochs: { from: known + 1n } });
       for (const decision of answer.KnownEpochs?.decisions ?? []) if (!(await network.learn(decision))) break;
       return isTransient(answer.Refused?.why ?? {}) ? null : answer; // a release without epochs says Malformed
-    });
-    if (network.epoch === known) return gateways.weigh(answers, (it) => it !== null) >= network.quorum;
+    };
+    const answers = await gateways.survey(ask, { enough, grace: 0 });
+    if (network.epoch === known) return enough(answers);
   }
 }

@@ -5,6 +5,7 @@
 import { decode, encode, hexOf } from "./bcs.js";
 import { Busy, isTransientStatus } from "./busy.js";
 import { isTransient, Refused, Unavailable } from "./errors.js";
+import { StragglerWait, stragglerWaitMs } from "./stragglers.js";
 import { Answer, Query, Request } from "./types.js";
 import { join } from "./bytes.js";
 
@@ -64,6 +65,10 @@ export class Gateways {
   #inFlight = new Set();
   /** @type {Map<string, Busy>} by URL */
   #busy = new Map();
+  /** @type {Set<string>} gateways of earlier releases, which refuse a query without a Content-Type */
+  #needContentType = new Set();
+  /** @type {Set<string>} the gateways of late validators (stragglers.js) */
+  late = new Set();
 
   /**
    * @param {import("./network.js").Network} network
@@ -125,13 +130,7 @@ export class Gateways {
     const timer = setTimeout(() => control.abort(new DOMException("the gateway did not respond", "TimeoutError")), timeout);
     this.#inFlight.add(control);
     try {
-      const response = await fetch(urlAt(gateway, "v1/queries"), {
-        method: "POST",
-        headers: { "Content-Type": binary, Accept: binary },
-        body: encode(Query, query),
-        redirect: "error", // a gateway may not send us elsewhere
-        signal: control.signal,
-      });
+      const response = await this.#fetch(gateway, encode(Query, query), control.signal);
       if (response.headers.get("content-type") === binary) {
         const answer = decode(Answer, await bytesOf(response));
         const why = answer.Refused?.why ?? {};
@@ -147,6 +146,25 @@ export class Gateways {
       clearTimeout(timer);
       this.#inFlight.delete(control);
     }
+  }
+
+  /**
+   * Omits the Content-Type where the gateway allows, which saves a browser the CORS preflight.
+   * @param {string} gateway @param {Uint8Array<ArrayBuffer>} body @param {AbortSignal} signal @returns {Promise<Response>}
+   */
+  async #fetch(gateway, body, signal) {
+    const isTyped = this.#needContentType.has(gateway);
+    const response = await fetch(urlAt(gateway, "v1/queries"), {
+      method: "POST",
+      headers: isTyped ? { "Content-Type": binary, Accept: binary } : { Accept: binary },
+      body,
+      redirect: "error", // a gateway may not send us elsewhere
+      signal,
+    });
+    if (isTyped || response.status !== 415) return response;
+    this.#needContentType.add(gateway);
+    await response.body?.cancel();
+    return this.#fetch(gateway, body, signal);
   }
 
   /** @param {string} gateway */
@@ -183,6 +201,7 @@ export class Gateways {
   /**
    * The first answer that is any good; null: there is none. Validators are asked one after the other, and a slow one holds up
    * nobody. Each call starts with another one, so that a faulty validator cannot slow down all of them.
+   * Late validators are asked last.
    * @template T @param {(validator: number) => Promise<T | null>} question @returns {Promise<T | null>}
    */
   async first(question) {
@@ -190,10 +209,11 @@ export class Gateways {
     const asked = [];
     const good = () => Promise.any(asked).catch(() => null);
     const start = this.#turn++;
+    const rank = (/** @type {number} */ validator) => Number(this.late.has(this.gateways[validator]));
+    const order = this.gateways.map((_, i) => (start + i) % this.gateways.length).sort((a, b) => rank(a) - rank(b));
     const [ended, end] = signal();
     try {
-      for (let i = 0; i < this.gateways.length; ++i) {
-        const validator = (start + i) % this.gateways.length;
+      for (const validator of order) {
         if (this.gateways[validator] === "") continue;
         const asking = this.#persist(question, validator, ended);
         asked.push(asking.then((it) => it ?? Promise.reject(new Unavailable("no valid response"))));
@@ -209,11 +229,14 @@ export class Gateways {
   /**
    * What each validator says, by its number; null: nothing that counts. Ends when all have answered, when it is `enough`,
    * `grace` ms after a quorum has answered, or when no more can be expected: who lies may keep us busy for ever.
+   * Once a quorum's answers are `settled`, the others are optional: they get `linger` ms instead, and late validators get
+   * none. Without a `grace`, any quorum is settled.
    * @template T @param {(validator: number) => Promise<T | null>} question
-   * @param {{ enough?: (answers: (T | null)[]) => boolean, grace?: number | ((answers: (T | null)[]) => number) }} [options]
+   * @param {{ enough?: (answers: (T | null)[]) => boolean, grace?: number,
+   *           settled?: (answers: (T | null)[]) => boolean, linger?: number }} [options]
    * @returns {Promise<(T | null)[]>}
    */
-  survey(question, { enough = () => false, grace = 250 } = {}) {
+  survey(question, { enough = () => false, grace, settled = () => grace === undefined, linger = stragglerWaitMs } = {}) {
     return new Promise((resolve) => {
       /** @type {(T | null)[]} */
       const answers = this.gateways.map(() => null);
@@ -221,12 +244,12 @@ export class Gateways {
       let over = false;
       /** @type {ReturnType<typeof setTimeout> | undefined} */
       let timer;
-      /** @type {number | undefined} */
-      let quorumAt;
+      const stragglers = new StragglerWait(this, this.gateways.keys());
       const [ended, endRetries] = signal();
       const end = () => {
         over = true;
         endRetries();
+        stragglers.stop();
         clearTimeout(timer);
         clearTimeout(last);
         resolve([...answers]); // a copy: late answers still come
@@ -235,13 +258,13 @@ export class Gateways {
       this.gateways.forEach(async (url, validator) => {
         answers[validator] = url === "" ? null : await this.#persist(question, validator, ended);
         --left;
+        stragglers.finished(validator, answers[validator] !== null);
         if (over) return;
         if (left === 0 || enough(answers)) return end();
         if (this.weigh(answers, (it) => it !== null) < this.committee.quorum) return;
-        quorumAt ??= performance.now();
-        const until = quorumAt + (typeof grace === "number" ? grace : grace(answers));
-        clearTimeout(timer);
-        timer = setTimeout(end, Math.max(0, until - performance.now()));
+        if (!settled(answers)) return void (timer ??= setTimeout(end, grace));
+        stragglers.start(linger, end);
+        if (stragglers.isOver) end();
       });
     });
   }
@@ -326,6 +349,7 @@ class EpochGateways extends Gateways {
     const urls = Array.from({ length }, (_, i) => (isReplaced(i) && all.retired[i]) || (all.gateways[i] ?? ""));
     super(network, urls, all);
     this.all = all;
+    this.late = all.late;
     this.epoch = epoch;
   }
 

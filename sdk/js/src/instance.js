@@ -10,6 +10,7 @@ import { Request } from "./types.js";
 
 /** @typedef {"Confirmed" | "Aborted"} Decision */
 const bytesOf = (/** @type {any} */ request) => hexOf(Request, request);
+const graceDefault = 250;
 
 export class Instance {
   /** @param {import("./client.js").Client} client @param {any} proof of the request that started it @param {any} request */
@@ -86,9 +87,11 @@ export class Instance {
    * @param {{ value?: any, grace?: number }} [options] `value`: votes for it are asked for
    * @returns {Promise<{ answered: bigint, certificate: any, retryAfter: number }>} `certificate`: a quorum has voted
    */
-  async tell(kind, message, { value = null, grace = 250 } = {}) {
+  async tell(kind, message, { value = null, grace = graceDefault } = {}) {
     const { members } = this;
     let over = false;
+    // A late validator is worth waiting for if its vote is needed, or if the caller allows extra time (L5).
+    const settled = () => value === null && grace <= graceDefault;
     const answers = await members.survey(
       async (validator) => {
         let start = null;
@@ -105,7 +108,7 @@ export class Instance {
           await sleep(Math.min(Math.max(pause, why.Overloaded?.retry_after_ms ?? 0), 5000));
         }
       },
-      { enough: (it) => members.weigh(it, (answer) => !!answer?.signature) >= members.committee.quorum, grace },
+      { enough: (it) => members.weigh(it, (answer) => !!answer?.signature) >= members.committee.quorum, grace, settled },
     );
     over = true;
     for (const [validator, answer] of answers.entries()) await this.#take(validator, answer);

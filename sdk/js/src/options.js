@@ -14,6 +14,7 @@ const guarded = (() => {
     atLeast: { types: number, like: /^(min(imum)?(balance|amount|received?)?|(balance|amount)min(imum)?)$/ },
     retries: { types: [...flag, ...number], like: /^(retry|max(imum)?retr(y|ies)|retr(y|ies)(max|limit|count))$/ },
     tag: { types: flag, like: /^(tagged|tagging|(use|with|add)tags?)$/ },
+    soleSigner: { types: flag, like: /^(is)?(sole|(sole|single|only)signer)$/ },
     memo: { types: ["string"] },
     memoText: { types: ["string"] },
     funding: { types: number, like: /^(funds?|initial(balance|funds|funding))$/ },
@@ -28,10 +29,10 @@ const guarded = (() => {
     limit: { types: number },
   };
 })();
-const flags = ["dryRun", "tag", "newAccount", "instead"];
+const flags = ["dryRun", "tag", "newAccount", "instead", "soleSigner"];
 
 /** The guarded options of every call that signs. */
-export const signingOptions = ["feeMax", "dryRun", "retries", "tag", "proposeTo"];
+export const signingOptions = ["feeMax", "dryRun", "retries", "tag", "proposeTo", "soleSigner"];
 
 /**
  * Throws TypeError if an option is absent while a similar name is present, or if a value would turn a safeguard off.

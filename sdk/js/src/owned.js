@@ -5,6 +5,7 @@
 import { fromHex, toHex } from "./bytes.js";
 import { Unavailable } from "./errors.js";
 import { disputeGrace } from "./gateways.js";
+import { mapConcurrently } from "./overlap.js";
 
 /** @typedef {import("./reader.js").Reader} Reader */
 
@@ -18,6 +19,7 @@ import { disputeGrace } from "./gateways.js";
 
 export const accountsPerKeyDefault = 256;
 const ownersPerQuery = 32;
+const queriesInFlight = 8; // per validator
 const entriesPerResponse = 1024;
 const shardCount = 1024;
 const checksInFlight = 16;
@@ -32,14 +34,16 @@ export async function findOwned(reader, publicKeys, limit = accountsPerKeyDefaul
   if (!Number.isInteger(limit) || limit < 1) throw new RangeError(`the limit must be a positive integer, not ${limit}`);
   const keys = new Set([...publicKeys].map((key) => toHex(fromHex(key, 32))));
   const owners = [...keys];
-  await reader.meet();
+  /** @type {string[][]} */
+  const groups = [];
+  for (let at = 0; at < owners.length; at += ownersPerQuery) groups.push(owners.slice(at, at + ownersPerQuery));
+  const collect = () => mapConcurrently(groups, (it) => collectListings(reader, it, limit), queriesInFlight);
   /** @type {Map<string, Hint>} */
   const hints = new Map();
   let supported = true;
   let truncated = false;
-  for (let at = 0; at < owners.length && supported; at += ownersPerQuery) {
-    const listings = await collectListings(reader, owners.slice(at, at + ownersPerQuery), limit);
-    supported = reader.weigh(listings, (it) => it !== null) >= reader.committee.quorum;
+  for (const listings of await reader.during(reader.meet(), collect)) {
+    supported &&= reader.weigh(listings, (it) => it !== null) >= reader.committee.quorum;
     truncated ||= reader.weigh(listings, (it) => !!it?.truncated) > reader.committee.faulty;
     for (const [validator, listing] of listings.entries())
       for (const { account, magnitude } of listing?.entries ?? []) {
@@ -63,7 +67,8 @@ function collectListings(reader, owners, limit) {
     const isOld = (/** @type {Responses} */ all) =>
       reader.weigh(all, (it) => it === "unsupported") > reader.committee.faulty;
     const responses = await reader.survey((validator) => list(reader, validator, owners, limit), {
-      grace: (all) => (isListed(all) || isOld(all) ? 250 : disputeGrace(attempt)),
+      settled: (all) => isListed(all) || isOld(all),
+      grace: disputeGrace(attempt),
     });
     if (!isListed(responses) && !isOld(responses))
       throw new Unavailable("too few validators listed the accounts of these keys");

@@ -10,6 +10,7 @@ import { learnEpochs } from "./epochs.js";
 import { Refused, Unavailable } from "./errors.js";
 import { disputeGrace, Gateways } from "./gateways.js";
 import { checkOptions } from "./options.js";
+import { handled } from "./overlap.js";
 import { findOwned } from "./owned.js";
 import { proofsIn, proves, requestsIn } from "./proofs.js";
 import { testimonies } from "./testimony.js";
@@ -32,6 +33,10 @@ const lookGap = 60_000; // ms between questions for another committee
 export class Reader extends Gateways {
   #nextLook = 0;
   #look = Promise.resolve(false);
+  /** The duration of the last account read, in milliseconds. */
+  readMs = Infinity;
+  /** @type {{ observe: (state: Latest) => void }[]} they receive the result of every account read */
+  observers = [];
 
   /** Goes on with the newest committee; whether a quorum has answered. @param {boolean} [now] else it asks once a minute */
   meet(now = false) {
@@ -71,12 +76,11 @@ export class Reader extends Gateways {
   }
 
   /** @param {string} account @param {number} [attempt] @returns {Promise<(any | "unknown" | null)[]>} */
-  #answers(account, attempt = 1) {
+  async #answers(account, attempt = 1) {
     // A quorum that disagrees may be two honest validators and a faulty one: then the slow one is worth waiting for.
-    const grace = (/** @type {any[]} */ answers) => {
+    const settled = (/** @type {any[]} */ answers) => {
       const said = answers.map((it) => it && [it.next, it.head, it.owner, it.closed, it.balance, it.pending].join());
-      const agreed = said.some((it) => it && this.weigh(said, (other) => other === it) >= this.network.quorum);
-      return agreed ? 250 : disputeGrace(attempt);
+      return said.some((it) => it && this.weigh(said, (other) => other === it) >= this.network.quorum);
     };
     const ask = async (/** @type {number} */ validator) => {
       const nonce = randomHex(16); // so that the answer is no old one
@@ -87,7 +91,21 @@ export class Reader extends Gateways {
       const good = said?.validator === validator && said.state.account === account && said.state.nonce === nonce;
       return good && (await this.network.stated(said)) ? said.state : null;
     };
-    return this.survey(ask, { grace });
+    const started = performance.now();
+    const answers = await this.survey(ask, { settled, grace: disputeGrace(attempt) });
+    this.readMs = performance.now() - started;
+    return answers;
+  }
+
+  /**
+   * Reads while `look` asks for epochs, and reads again if there is a new one.
+   * @template T @param {Promise<unknown>} look @param {() => Promise<T>} read @returns {Promise<T>}
+   */
+  async during(look, read) {
+    const { epoch } = this.network;
+    const reading = handled(read());
+    await look;
+    return this.network.epoch === epoch ? reading : read();
   }
 
   /**
@@ -137,9 +155,9 @@ export class Reader extends Gateways {
   /** @param {string} account @returns {Promise<Latest | null>} */
   async #read(account) {
     encode(Uid, account); // throws if it is none
-    await this.meet();
+    const look = this.meet();
     return this.again(async (attempt) => {
-      const answers = await this.#answers(account, attempt);
+      const answers = await this.during(look, () => this.#answers(account, attempt));
       const states = answers.map((it) => (it === "unknown" ? null : it));
       const backed = (/** @type {(it: any) => any} */ part) =>
         states.filter(
@@ -164,7 +182,9 @@ export class Reader extends Gateways {
         backed((it) => it.next === next && it.pending).find((it) => it.next === next && it.pending)?.pending ?? null;
       const hasVoted = (/** @type {any} */ it) => it?.next === next && it.pending !== null;
       const [begun, blocked] = [states.some(hasVoted), this.weigh(states, hasVoted) > this.network.faulty];
-      return { account, owner, balance, next, head, closed, pending, begun, available, blocked, states };
+      const state = { account, owner, balance, next, head, closed, pending, begun, available, blocked, states };
+      for (const observer of this.observers) observer.observe(state);
+      return state;
     });
   }
 
@@ -187,11 +207,12 @@ export class Reader extends Gateways {
     account = await readAddress(this.network, account);
     const query = { QueryExecuted: { account, from: BigInt(at), limit: 1 } };
     encode(Query, query); // throws if there can be none
-    await this.meet();
+    const look = this.meet();
     return this.again(async () => {
       let empty = 0n;
       const found = await this.first(async (validator) => {
         const proofs = proofsIn(await this.ask(validator, query));
+        await look; // the newest committee judges the response
         if (proofs?.length === 0) {
           empty += this.network.validators[validator]?.weight ?? 0n;
           return empty >= this.network.quorum ? "nothing" : null;

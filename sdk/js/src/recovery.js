@@ -5,6 +5,7 @@
 import { readAddress } from "./address.js";
 import { Unavailable } from "./errors.js";
 import { operations } from "./history.js";
+import { handled, mapConcurrently } from "./overlap.js";
 import { findOwned } from "./owned.js";
 import { proofsIn, proves } from "./proofs.js";
 
@@ -18,11 +19,13 @@ export async function findAccounts(client, publicKeys, named = []) {
   client.network.genesis.accounts.forEach(
     (/** @type {any} */ it, /** @type {number} */ i) => keys.has(it.owner) && seen.add(String(i)),
   );
+  const reading = handled(mapConcurrently(seen, (it) => client.account(it)));
   const indexed = await findOwned(client, keys);
+  const known = new Map((await reading).map((it) => [it?.account, it]));
   const found = [];
   for (const account of seen) {
     // grows on the way
-    const state = await client.account(account);
+    const state = known.get(account) ?? (await client.account(account));
     if (state === null) continue;
     if (state.owner !== null && keys.has(state.owner)) found.push(account);
     if (indexed.supported && !indexed.truncated) continue;

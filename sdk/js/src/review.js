@@ -8,6 +8,7 @@ import { groupKey } from "./group.js";
 import { Instance } from "./instance.js";
 import { epochOf } from "./network.js";
 import { missingOf, writeOrder } from "./order_file.js";
+import { handled, mapConcurrently } from "./overlap.js";
 import { proves } from "./proofs.js";
 import { confirmedRequests, costOf, costOfLock, creatorOf, feeOf, feeOfLock, newOwnerOf, sum } from "./rules.js";
 import { objection, Swaps } from "./swaps.js";
@@ -28,8 +29,6 @@ import { whyNever, whyNoLock, whyNotShared } from "./validity.js";
  *             settlement: import("./swaps.js").Report | null }} Review see index.d.ts
  */
 
-const lookupsInFlight = 16;
-
 /**
  * Throws InvalidOrder if the order contradicts the ledger.
  * @param {Client} client @param {Order} order @param {boolean} [burn] allows a closing that destroys a balance
@@ -38,8 +37,9 @@ const lookupsInFlight = 16;
 export async function reviewOrder(client, order, burn = false) {
   const { network } = client;
   const { request, group, approvals, newGroup } = order;
-  await client.confirmEpoch();
-  const state = await verifiedState(client, order);
+  const look = client.confirmEpoch();
+  const paid = handled(client.during(look, () => recipientsOf(client, request, null)));
+  const state = await client.during(look, () => verifiedState(client, order));
   const { LockInto } = request.operation;
   const instance = LockInto ? await Instance.find(client, LockInto.instance) : null;
   if (instance && !(await proves(network, order.start))) throw new InvalidOrder('no quorum certified its "start"');
@@ -67,7 +67,7 @@ export async function reviewOrder(client, order, burn = false) {
   if (review.status === "executed") review.objection = `this order has already been executed, as ${operation}`;
   if (review.status === "superseded") review.objection = `another request became ${operation}; propose this one again`;
   if (review.status !== "open") return { review, state };
-  const recipients = await recipientsOf(client, review);
+  const recipients = await (review.settlement ? recipientsOf(client, request, review.settlement) : paid);
   review.objection =
     (await whyNotNow(client, review, state)) ||
     whyNever(network, request) ||
@@ -113,17 +113,16 @@ function paymentsOf({ operation }) {
 
 /**
  * The accounts that the order pays and that are closed or not open.
- * @param {Client} client @param {Review} review @returns {Promise<{ closed: string[], unopened: string[] }>}
+ * @param {Client} client @param {any} request @param {Review["settlement"]} settlement
+ * @returns {Promise<{ closed: string[], unopened: string[] }>}
  */
-async function recipientsOf(client, { request, payments, settlement }) {
+async function recipientsOf(client, request, settlement) {
+  const { payments } = paymentsOf(request);
   /** @type {{ from: string, recipient: string }[]} */
   const legs = settlement?.legs ?? request.operation.StartInstance?.functionality.AtomicPayments?.legs ?? [];
   const own = legs.filter((it) => it.from === request.account).map((it) => it.recipient);
   const uids = [...new Set([...own, ...payments.flatMap((it) => it.recipient.Account?.uid ?? [])])];
-  /** @type {(import("./reader.js").Account | null)[]} */
-  const states = [];
-  for (let at = 0; at < uids.length; at += lookupsInFlight)
-    states.push(...(await Promise.all(uids.slice(at, at + lookupsInFlight).map((it) => client.account(it)))));
+  const states = await mapConcurrently(uids, (it) => client.account(it));
   return {
     closed: uids.filter((_, i) => states[i]?.closed),
     unopened: uids.filter((_, i) => !states[i]?.closed && !states[i]?.owner),

@@ -8,6 +8,7 @@ import { fromHex } from "./bytes.js";
 import { NotPossible, Unavailable } from "./errors.js";
 import { Instance } from "./instance.js";
 import { checkOptions, signingOptions } from "./options.js";
+import { handled, mapConcurrently } from "./overlap.js";
 import { lead } from "./rounds.js";
 import { creatorOf, feeOfLock, receivedPlace, sum } from "./rules.js";
 import { RequestOrder } from "./types.js";
@@ -69,15 +70,18 @@ export class Swaps {
         givenLegs.map(async (it) => ({ ...it, from: await uidOf(it.from), recipient: await uidOf(it.recipient) })),
       ));
     const accounts = givenAccounts ? await Promise.all(givenAccounts.map(uidOf)) : [...new Set(legs?.map((it) => it.from))];
-    for (const recipient of new Set(legs?.map((it) => it.recipient)))
-      await this.client.checkRecipient(recipient, newAccount);
-    const participants = await Promise.all(
-      accounts.map(async (account) => {
-        const state = await this.client.account(account);
-        if (!state?.owner) throw new NotPossible(`account ${account} is ${state?.closed ? "closed" : "not open"}`);
-        return { account, sequence_number: state.next };
-      }),
-    );
+    const participantOf = async (/** @type {string} */ account) => {
+      const state = await this.client.account(account);
+      if (!state?.owner) throw new NotPossible(`account ${account} is ${state?.closed ? "closed" : "not open"}`);
+      return { account, sequence_number: state.next };
+    };
+    /** @type {{ account: string, sequence_number: bigint }[]} */
+    let participants = [];
+    const check = async () => {
+      const reading = handled(mapConcurrently(accounts, participantOf));
+      await mapConcurrently(new Set(legs?.map((it) => it.recipient)), (it) => this.client.checkRecipient(it, newAccount));
+      participants = await reading;
+    };
     const functionality = legs
       ? { AtomicPayments: { legs: legs.map((it) => ({ ...it, amount: BigInt(it.amount) })) } }
       : { AtomicSwap: {} };
@@ -88,7 +92,7 @@ export class Swaps {
         accounts: participants.map((it) => (it.account === from ? { account: from, sequence_number: number + 1n } : it)),
       },
     });
-    const done = await this.client.run({ account: from, operation, ...signing });
+    const done = await this.client.run({ account: from, operation, ...signing }, { check });
     return { ...done, instance: /** @type {string} */ (done.request.operation.StartInstance.new_id) };
   }
 
@@ -124,8 +128,9 @@ export class Swaps {
   /** @param {Instance} instance @param {number} place @returns {Promise<Party>} */
   async #party({ terms, locks, commit }, place) {
     const { account, sequence_number: number } = terms.accounts[place];
-    const state = await this.client.account(account);
     const lock = locks[place]?.value.kind.Lock.request;
+    const early = lock || commit ? null : this.#headAt(account, number);
+    const state = await this.client.account(account);
     const there = state !== null && state.next === number && !state.closed;
     /** @type {any[] | undefined} */
     const legs = terms.functionality.AtomicPayments?.legs;
@@ -139,7 +144,7 @@ export class Swaps {
       next: state?.next ?? 0n,
       locked: !!lock,
       delegate: lock?.operation.LockInto.delegate ?? null,
-      ready: !!lock || (there && (await this.#standsAt(account, number, state.head))),
+      ready: !!lock || (there && state.head === ((await early) ?? (await this.#headAt(account, number)))),
       gone: !lock && !commit && !!state && (state.next > number || state.closed),
       owner: there ? state.owner : null,
       balance: there ? state.balance : 0n,
@@ -151,14 +156,14 @@ export class Swaps {
   }
 
   /**
-   * Whether a certificate says that the account stood at that number with that head.
-   * @param {string} account @param {bigint} number @param {string} head
+   * The head that the account had at that number, according to a certificate; null if there is none.
+   * @param {string} account @param {bigint} number
    */
-  async #standsAt(account, number, head) {
+  async #headAt(account, number) {
     const before = number > 0n ? { account, number: number - 1n } : creatorOf(account);
-    if (before === null) return head === this.client.network.id;
+    if (before === null) return this.client.network.id;
     const found = await this.client.executed(before.account, before.number).catch(() => null);
-    return found !== null && (await this.client.network.hashOf(found.request)) === head;
+    return found && this.client.network.hashOf(found.request);
   }
 
   /**

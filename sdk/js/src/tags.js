@@ -17,9 +17,18 @@ export function withTag(operation) {
   return { Transfer: { payments: [...payments, { recipient: { Burn: {} }, amount: 1n, memo }] } };
 }
 
-/** The payments of a transfer, without its tag if it has one. @param {any[]} payments @returns {any[]} */
+/** @param {any} payment */
+const isTag = ({ recipient, amount, memo }) => "Burn" in recipient && amount === 1n && memo.length === 2 * tagBytes;
+
+/** Whether each payment is followed by its own tag, as in the batches of `zef wallet`. @param {any[]} payments */
+const isBatch = (payments) =>
+  payments.length >= 4 &&
+  payments.length % 2 === 0 &&
+  payments.every((it, i) => (i % 2 === 0 ? "Account" in it.recipient : isTag(it))) &&
+  payments[1].memo !== payments[3].memo;
+
+/** The payments of a transfer, without its tag or the tags of a batch. @param {any[]} payments @returns {any[]} */
 export function withoutTag(payments) {
-  const { recipient, amount, memo } = payments[payments.length - 1];
-  const isTag = payments.length > 1 && "Burn" in recipient && amount === 1n && memo.length === 2 * tagBytes;
-  return isTag ? payments.slice(0, -1) : payments;
+  if (isBatch(payments)) return payments.filter((_, i) => i % 2 === 0);
+  return payments.length > 1 && isTag(payments.at(-1)) ? payments.slice(0, -1) : payments;
 }

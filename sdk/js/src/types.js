@@ -133,7 +133,7 @@ export const NewEpoch = struct({
   fees: FeeSchedule,
 });
 export const Adopt = struct({ round: u32, next: NewEpoch });
-const Adoption = struct({ what: Adopt, votes });
+export const Adoption = struct({ what: Adopt, votes });
 export const Standing = struct({
   account: Uid,
   epoch: u64,
@@ -186,6 +186,7 @@ export const Query = variant({
   QueryOwned: struct({ owners: list(struct({ owner: PublicKey, after: option(OwnedAccount) }), 1, 32) }),
   AskPending: struct({ asking: Asking, member: u8, signature: fixed(64) }),
   QueryTimeout: struct({ instance: Uid }),
+  AwaitReceived: struct({ account: Uid, from: u64 }),
 });
 
 const why = struct({ why: text });

@@ -3,12 +3,15 @@
 
 import { bring, bringCredits, teach } from "./catch_up.js";
 import { isTransient } from "./errors.js";
-import { sleep } from "./gateways.js";
+import { sleep, within } from "./gateways.js";
 import { epochOf } from "./network.js";
 
 const helpsMax = 4; // for one validator and one order
 
 export class Voting {
+  /** @type {(Promise<unknown> | undefined)[]} the queries of the claim, by validator */
+  #claims = [];
+
   /** @param {import("./client.js").Client} client @param {any} order @param {bigint} [epoch] whose committee votes */
   constructor(client, order, epoch = client.network.epoch) {
     const { request } = order;
@@ -16,31 +19,63 @@ export class Voting {
     this.order = order;
     this.epoch = epoch;
     this.members = client.in(epoch);
+    /** @type {any[]} the verified votes, by validator */
+    this.signatures = this.members.gateways.map(() => null);
     const inTime = request.operation.LockInto ? { Lock: { request } } : { Confirm: { request } };
     this.value = { kind: request.epoch === epoch ? inTime : { Late: { epoch, request } } };
   }
 
-  /** Asks all validators. Throws Refused or Unavailable without a quorum. @param {number} [attempt] from 1 */
+  /**
+   * Asks all validators that have not voted. Throws Refused or Unavailable without a quorum.
+   * @param {number} [attempt] from 1
+   */
   async certificate(attempt) {
-    /** @type {[number, any][]} */
-    const votes = [];
-    await this.members.agree(async (validator) => {
-      if (!this.members.isAsked(validator)) return null;
-      const answer = await this.ask(validator);
-      const signature = await this.signatureIn(validator, answer);
-      return signature ? votes.push([validator, signature]) > 0 : answer;
+    const { members, signatures } = this;
+    await members.agree(async (validator) => {
+      if (!members.isAsked(validator)) return null;
+      const claim = this.#claims[validator];
+      if (claim) await claim;
+      if (signatures[validator]) return true;
+      if (claim && members.weigh(signatures, Boolean) >= members.committee.quorum) return null;
+      const answer = await this.#count(validator, this.ask(validator));
+      return signatures[validator] ? true : answer;
     }, attempt);
-    return { value: this.value, votes: [...votes].sort((a, b) => a[0] - b[0]) }; // a copy: late votes still come
+    return { value: this.value, votes: [...signatures.entries()].filter(([, signature]) => signature) };
+  }
+
+  /**
+   * Asks one validator as a step of a claim. Returns its last answer, or null.
+   * @param {number} validator @param {number} time for each answer @param {() => boolean} hasFailed of the claim
+   * @returns {Promise<any>}
+   */
+  async claim(validator, time, hasFailed) {
+    if (!this.members.isAsked(validator)) return null;
+    const asking = this.#count(validator, this.ask(validator, time, hasFailed));
+    return (this.#claims[validator] = within(2 * time, asking).catch(() => null));
+  }
+
+  /** Records the vote in an answer, and returns the answer. @param {number} validator @param {Promise<any>} asking */
+  async #count(validator, asking) {
+    const answer = await asking;
+    const { account, sequence_number } = this.order.request;
+    if (answer?.Refused?.why.PreviousRequestPending?.pending.sequence_number >= sequence_number)
+      this.client.rivals.add(account);
+    const signature = await this.signatureIn(validator, answer);
+    this.signatures[validator] ??= signature;
+    return answer;
   }
 
   /**
    * One validator's last answer.
-   * @param {number} validator @param {number} [timeout] for each answer @param {boolean} [claims] it is a step of a claim
+   * @param {number} validator @param {number} [timeout] for each answer
+   * @param {() => boolean} [hasFailed] for a step of a claim, which sends nothing once the claim has failed
    */
-  async ask(validator, timeout, claims = false) {
+  async ask(validator, timeout, hasFailed) {
     for (let helps = 0; ; ++helps) {
-      const obstacle = claims ? await this.#leave(validator, timeout) : null;
+      const obstacle = hasFailed && !hasFailed() ? await this.#leave(validator, timeout) : null;
+      if (hasFailed?.()) return null;
       const answer = obstacle ?? (await this.members.ask(validator, { SubmitOrder: { order: this.order } }, timeout));
+      if (hasFailed?.()) return answer;
       if (helps === helpsMax || !(await this.#help(validator, answer, helps === 0).catch(() => false))) return answer;
       await sleep(25 * 2 ** helps); // effects take a moment
     }

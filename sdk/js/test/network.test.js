@@ -2,7 +2,8 @@
 // Payments in a real network, which ZEF_NETWORK describes: { genesis, gateways, phrase, account }, where the account belongs
 // to key 0 of the phrase. Without it there is nothing to test here; tests/e2e/sdk.py has one.
 import assert from "node:assert/strict";
-import { readFile } from "node:fs/promises";
+import { execFileSync } from "node:child_process";
+import { readFile, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { test } from "node:test";
 
@@ -42,6 +43,15 @@ test("a real network", { skip: given === null }, async (t) => {
     await client.finish(kept);
     assert.equal((await client.account(given.account))?.next, before.next + 1n);
     while ((await client.account("1"))?.balance !== recipient.balance + 70n); // credited within moments
+  });
+
+  await t.test("`zef wallet verify` accepts the receipt of an early result", async () => {
+    const payment = { from: given.account, key, to: "1", amount: 9, save() {} };
+    const { receipt, executed } = await client.pay({ ...payment, wait: "certificate", soleSigner: true });
+    await executed;
+    assert.equal(JSON.parse(receipt).format, `zefchain-receipt-${network.epoch === 0n ? 1 : 2}`);
+    await writeFile(`${given.dir}/receipt.json`, receipt);
+    execFileSync(given.zef, ["wallet", "verify", `${given.dir}/receipt.json`, "--dir", given.dir]);
   });
 
   await t.test("payments at the same moment are all made, and all proved", async () => {

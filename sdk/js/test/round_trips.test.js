@@ -1,0 +1,126 @@
+// The sequential round trips of each operation with four validators, counted in lock step. The manual lists them.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { Chequebook, Cheques, findAccounts, groupKey, makeGroup, SharedAccounts, Swaps } from "../src/index.js";
+import { alice, keys } from "./committee.js";
+import { LockStep } from "./lock_step.js";
+import { memberWith } from "./shared.js";
+
+const signing = { key: alice, save() {} };
+const basic = { ...signing, from: "0", to: "1", amount: 50n };
+
+/** By operation: without a fault, and with one silent validator that the operation would have asked early. */
+const expected = {
+  account: [1, 1],
+  quote: [1, 1],
+  pay: [4, 5],
+  "pay, sole signer": [3, 4],
+  "pay, early": [3, 4],
+  "pay, early, sole signer": [2, 3],
+  "pay, quoted": [2, 3],
+  "pay, quoted, sole signer": [1, 2],
+  open: [4, 5],
+  "pay from a new account": [4, 5],
+  "write a cheque": [4, 5],
+  "claim a cheque": [6, 7],
+  findAccounts: [2, 2],
+  "propose a swap": [4, 5],
+  "inspect a swap": [3, 3],
+  "accept a swap": [7, 8],
+  "decide a swap": [8, 8],
+  "propose an order": [1, 1],
+  approve: [1, 1],
+  "submit an order": [3, 4],
+};
+
+/** Runs every operation with one client. */
+async function measure(world) {
+  const client = await world.client();
+  const trips = {};
+  const count = async (name, work) => {
+    const run = await world.run(work);
+    trips[name] = Math.max(trips[name] ?? 0, run.trips);
+    await world.run(run.result.executed);
+    return run.result;
+  };
+  await count("account", client.account("0"));
+  for (const soleSigner of [false, true]) {
+    const suffix = soleSigner ? ", sole signer" : "";
+    await count(`pay${suffix}`, client.pay({ ...basic, soleSigner }));
+    await count(`pay, early${suffix}`, client.pay({ ...basic, soleSigner, wait: "certificate" }));
+    const quote = await count("quote", client.pay({ ...basic, dryRun: true }));
+    await count(`pay, quoted${suffix}`, client.pay({ ...basic, soleSigner, wait: "certificate", quote }));
+  }
+  const { account } = await count(
+    "open",
+    client.open({ ...signing, from: "0", owner: alice.publicKey, funding: 9000 }),
+  );
+  await count("pay from a new account", client.pay({ ...basic, from: account }));
+
+  const cheques = new Cheques(client);
+  const { link } = await count(
+    "write a cheque",
+    cheques.write({ ...basic, chequebook: new Chequebook(new Uint8Array(64)) }),
+  );
+  await count("claim a cheque", cheques.claim({ link, owner: alice.publicKey, save() {} }));
+  const unused = Array.from({ length: 255 }, (_, i) => i.toString(16).padStart(64, "0"));
+  await count("findAccounts", findAccounts(client, [alice.publicKey, ...unused]));
+
+  const swaps = new Swaps(client);
+  const { instance } = await count("propose a swap", swaps.propose({ ...signing, from: "0", accounts: ["0", "1"] }));
+  await count("inspect a swap", swaps.inspect(instance));
+  const locks = ["0", "1"].map((account) => ({ account, delegate: keys[account] }));
+  for (const lock of locks) await count("accept a swap", swaps.accept({ ...signing, ...lock, instance }));
+  await count("decide a swap", swaps.decide({ instance, locks }));
+
+  const shared = new SharedAccounts(client);
+  const group = await makeGroup({ members: keys.map((it) => it.publicKey), threshold: 2 });
+  await world.validators.record("2", { ChangeOwner: { new_owner: await groupKey(group) } });
+  let { order } = await count("propose an order", client.pay({ from: "2", to: "1", amount: 5n, proposeTo: group }));
+  for (const key of keys.slice(0, 2))
+    ({ order } = await count("approve", shared.approve({ order, ...memberWith(key) })));
+  await count("submit an order", shared.submit(order));
+  return trips;
+}
+
+const column = (i) => Object.fromEntries(Object.entries(expected).map(([name, counts]) => [name, counts[i]]));
+
+test("without faults, no operation takes more round trips or waits for a timer", async (t) => {
+  const world = await LockStep.start(t);
+  assert.deepEqual(await measure(world), column(0));
+  assert.equal(world.now, 0);
+});
+
+test("a silent validator adds at most one round trip, and is waited for once", async (t) => {
+  const worst = {};
+  // A request asks only one validator last, so one of any two is asked early.
+  for (const silent of [0, 2])
+    await t.test(`validator ${silent}`, async (t) => {
+      const world = await LockStep.start(t);
+      world.drops = (validator) => validator === silent;
+      for (const [name, trips] of Object.entries(await measure(world))) worst[name] = Math.max(worst[name] ?? 0, trips);
+      assert.equal(world.now, 150);
+    });
+  assert.deepEqual(worst, column(1));
+});
+
+test("a late validator is waited for again once it has responded in time", async (t) => {
+  const world = await LockStep.start(t);
+  const client = await world.client();
+  const waits = [];
+  for (const isSilent of [true, true, false, true]) {
+    world.drops = (validator) => isSilent && validator === 3;
+    waits.push((await world.run(client.account("0"))).waited);
+  }
+  assert.deepEqual(waits, [150, 0, 0, 150]);
+});
+
+test("a client's first payment takes no extra round trip, and a new epoch repeats the read", async (t) => {
+  const world = await LockStep.start(t);
+  const client = await world.client();
+  assert.equal((await world.run(client.pay(basic))).trips, 4);
+  await world.validators.adopt();
+  const { result, trips } = await world.run(client.pay({ ...basic, dryRun: true }));
+  assert.deepEqual([result.request.epoch, trips], [1n, 3]);
+});
