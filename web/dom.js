@@ -207,7 +207,8 @@ export function describe({ operation }) {
       payment.recipient.Account ? link(payment.recipient.Account.uid) : "the burn address",
       ...(payment.memo ? [", ", quoted(payment.memo)] : []),
     ]);
-    return payments.length < it.payments.length ? [...parts, " (and burns 1 as a tag)"] : parts;
+    const tags = it.payments.length - payments.length;
+    return tags > 0 ? [...parts, ` (and burns ${tags} as ${tags > 1 ? "tags" : "a tag"})`] : parts;
   }
   if (kind === "OpenAccount") return ["opens ", link(it.new_id), " with ", grouped(it.funding)];
   if (kind === "ChangeOwner") return ["changes the account’s owner"];

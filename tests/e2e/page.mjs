@@ -1,10 +1,11 @@
 // The web wallet's everyday flows in a real Chromium: paying, receiving and checkout. Called by page.py.
 import assert from "node:assert/strict";
+import { writeFile } from "node:fs/promises";
 
 import { addressOf, textOfMemo, withoutTag } from "../../sdk/js/src/index.js";
 import { appears, fill, inspect, press, scan, until } from "./browser.mjs";
 import { balanceOf, check, client, home, newUser, operationsOf, payFromOutside } from "./page_steps.mjs";
-import { reaches, restore, run, signAndSend, visit } from "./page_steps.mjs";
+import { directory, intercept, reaches, restore, run, savedOrders, signAndSend, visit, wallet } from "./page_steps.mjs";
 
 async function paysAndReceives(newPage) {
   const [payer, payee] = [await newUser(1_000_000), await newUser(40_000)];
@@ -129,4 +130,41 @@ async function checksOut(newPage) {
   assert.equal(await operationsOf(account), 1n);
 }
 
-await run([paysAndReceives, checksOut]);
+async function handsTheShopItsReceipt(newPage) {
+  const { phrase, account } = await newUser(1_000_000);
+  const shop = await newPage();
+  await restore(shop, phrase);
+  await shop.goto(`${client.gateways[1]}/page/gateways.json`); // any page of another origin
+  await shop.evaluate("messages = []; addEventListener('message', (event) => messages.push(event.data))");
+  const opened = shop.waitForEvent("popup");
+  await shop.evaluate((url) => void globalThis.open(url), `${home}/#pay=1&amount=900&memo=order-10&invoice=1`);
+  const page = await opened;
+
+  // The payment is final although no validator gets its certificate.
+  let dropped = "SubmitProof";
+  await intercept(page, (query, route) => (dropped in query ? route.abort() : route.continue()));
+  await check(page);
+  await press(page, "Sign and send");
+  await appears(page, ".note.good", "The payment is final");
+  assert.equal(await operationsOf(account), 0n);
+  await until(() => shop.evaluate("messages.length"));
+  const [{ type, receipt }] = await shop.evaluate("messages");
+  assert.equal(type, "zef-receipt");
+  await writeFile(`${directory}/receipt.json`, receipt);
+  await wallet("verify", `${directory}/receipt.json`);
+
+  // After a reload, the saved certificate is executed without new votes.
+  await page.reload();
+  await appears(page, ".note.bad", "You already paid 900");
+  dropped = "SubmitOrder";
+  await until(async () => (await savedOrders(page)) === 0);
+  assert.equal(await operationsOf(account), 1n);
+
+  dropped = "";
+  await visit(page, "pay=2&amount=800&memo=another-shop&invoice=1");
+  await check(page);
+  await signAndSend(page);
+  assert.equal(await shop.evaluate("messages.length"), 1);
+}
+
+await run([paysAndReceives, checksOut, handsTheShopItsReceipt]);

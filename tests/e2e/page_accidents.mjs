@@ -26,11 +26,11 @@ async function survivesOutages(newPage) {
   await end();
   await appears(page, "#total", "1,000,000");
 
-  // The validators execute the payment, and their responses are lost.
+  // The validators vote for the payment, and their responses are lost.
   await visit(page, "pay=1&amount=5");
   await check(page);
   end = await intercept(page, async (query, route) => {
-    if (!query.SubmitProof) return route.continue();
+    if (!query.SubmitOrder) return route.continue();
     await route.fetch();
     await route.abort();
   });
@@ -219,6 +219,10 @@ async function asksAgainAtANewFee(newPage) {
   await until(() => epoch("approve", draft, "--yes"));
   assert.ok(epoch("adopt", draft));
 
+  // A quote holds its price until the open review renews it, and so learns of the epoch.
+  let hasLearnt = false;
+  await intercept(page, (query, route) => ((hasLearnt ||= query.AskEpochs?.from === 2n), route.continue()));
+  await until(() => hasLearnt);
   await press(page, "Sign and send");
   await appears(page, ".ask", /The fee has changed to [\d,]+\. Nothing was sent/);
   assert.equal(await operationsOf(account), 0n);

@@ -118,9 +118,21 @@ export async function shownTotal(page) {
   return BigInt(/Altogether\s+([\d,]+)/.exec(await page.innerText(".ask"))[1].replaceAll(",", ""));
 }
 
+/** How many orders the wallet has saved and not yet seen executed. */
+export const savedOrders = (page) =>
+  page.evaluate(async (name) => {
+    const result = (request) => new Promise((resolve) => (request.onsuccess = () => resolve(request.result)));
+    const database = await result(globalThis.indexedDB.open(name));
+    const { orders } = await result(database.transaction("values").objectStore("values").get("state"));
+    database.close();
+    return Object.keys(orders).length;
+  }, `zefchain ${network.id}`);
+
+/** Pays, and waits for the execution, which continues after the page shows "Paid". */
 export async function signAndSend(page, button = "Sign and send") {
   await press(page, button);
   await appears(page, ".note.good", "Paid");
+  await until(async () => (await savedOrders(page)) === 0);
 }
 
 /** Passes the page's queries through `handle(query, route)`. Returns the function that ends this. */

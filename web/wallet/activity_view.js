@@ -6,7 +6,7 @@ import { grouped, link, make, note, quietButton, quoted } from "../dom.js";
 import { icon } from "../icons.js";
 import { textOfMemo } from "../../sdk/index.js";
 import { idOf, repeatOf, totalOf } from "./entries.js";
-import { requestOf } from "./history.js";
+import { proofOf, requestOf } from "./history.js";
 import { writeLink } from "./links.js";
 import { accountName, describeOrder, hint, live, shortTimeText, stack, tabbedHead, timeText } from "./parts.js";
 
@@ -108,7 +108,12 @@ function headline({ kind, sender, number, payments }, { contacts, cheques }) {
 
 /** Shows the orders that are pending or have failed. Needs the network only for failed ones. @param {HTMLElement} box @param {Wallet} wallet */
 export async function drawOrders(box, wallet) {
-  const { accounts, orders, undone = [] } = await wallet.state();
+  const state = await wallet.state();
+  const { accounts, undone = [] } = state;
+  const orders = Object.entries(state.orders).map(([account, order]) => ({
+    order,
+    isFinal: !!proofOf(state, account),
+  }));
   /** @type {{ order: string, why: string }[]} */
   const failed = [];
   for (const { order, why } of undone) {
@@ -121,8 +126,10 @@ export async function drawOrders(box, wallet) {
     else failed.push({ order, why: "" });
   }
   redraw(box, [orders, failed], () => [
-    ...Object.values(orders).map((it) =>
-      note("warn", "Pending: ", ...describeOrder(it), ". The wallet retries automatically."),
+    ...orders.map(({ order, isFinal }) =>
+      isFinal
+        ? note("good", "Final: ", ...describeOrder(order), ". The balances will follow.")
+        : note("warn", "Pending: ", ...describeOrder(order), ". The wallet retries automatically."),
     ),
     ...failed.map((it) => failure(wallet, it, accounts)),
   ]);

@@ -2,17 +2,22 @@
 // The confirmation before the wallet signs. The user agrees to exactly what a review shows: if the fee or another fact
 // has changed by the time of signing, nothing is sent and the review is shown again.
 
+import { sleep } from "../../sdk/gateways.js";
 import { FeeTooHigh } from "../../sdk/index.js";
 import { ask, grouped, note, sentence } from "../dom.js";
 import { stack } from "./parts.js";
 import { Failed, Pending } from "./wallet.js";
 
 /**
- * `label` is the button's. `done` gets the executed request.
- * @typedef {{ parts: (Node | string)[], label: string, sign: () => Promise<{ request: any }>,
- *             done: (request: any) => import("../dom.js").Outcome }} Review
+ * `label` is the button's. `done` gets the final request. `refresh` renews the quote that the review holds.
+ * @typedef {{ parts: (Node | string)[], label: string, sign: () => Promise<Signed>, refresh?: () => Promise<unknown>,
+ *             done: (request: any, signed: Signed) => import("../dom.js").Outcome }} Review
+ * @typedef {import("./wallet.js").Signed} Signed
  * @typedef {import("./wallet.js").Wallet} Wallet
  */
+
+const refreshMs = 6000; // a quote lasts 10 s
+const refreshesMax = 20;
 
 /** A fact that the review showed no longer holds. */
 export class Outdated extends Error {}
@@ -23,11 +28,15 @@ export async function confirmation(wallet, review) {
 
   /** @param {Review} shown @param {Node[]} notices */
   const show = (shown, notices) => {
-    const action = () =>
-      shown.sign().then(
-        ({ request }) => shown.done(request),
+    let isSigned = false;
+    const action = () => {
+      isSigned = true;
+      return shown.sign().then(
+        (signed) => shown.done(signed.request, signed),
         (error) => recover(error, shown),
       );
+    };
+    void keepFresh(shown, () => box.isConnected && !isSigned);
     box.replaceChildren(ask([...notices, ...shown.parts], shown.label, action));
     requestAnimationFrame(() => box.scrollIntoView({ block: "nearest" }));
   };
@@ -54,6 +63,15 @@ export async function confirmation(wallet, review) {
   return box;
 }
 
+/** Renews a review's quote for a bounded time. @param {Review} review @param {() => boolean} isOpen */
+async function keepFresh({ refresh }, isOpen) {
+  for (let i = 0; refresh && i < refreshesMax; ++i) {
+    await sleep(refreshMs);
+    if (!isOpen()) return;
+    if (!document.hidden) await refresh().catch(() => {}); // signing then reads again, and reports the error
+  }
+}
+
 /** Says that an order is pending, and then what became of it. @param {Wallet} wallet @param {Pending} pending @param {Review} shown */
 function followed(wallet, { message, order }, shown) {
   const box = stack(note("warn", sentence(message)));
@@ -63,7 +81,7 @@ function followed(wallet, { message, order }, shown) {
   wallet.outcome(order, isWanted).then(
     (done) => {
       if (!done || !box.isConnected) return;
-      const outcome = shown.done(done.request);
+      const outcome = shown.done(done.request, done);
       box.replaceChildren(
         ...(typeof outcome === "string" ? [note("good", "✓ Confirmed. The result is final.")] : outcome),
       );

@@ -18,6 +18,10 @@ const searchedMax = 1024;
 /** The request in a saved order. @param {string} order @returns {any} */
 export const requestOf = (order) => decode(types.RequestOrder, fromHex(order)).request;
 
+/** The proof of an account's saved order, if that is final. @param {import("./wallet.js").State} state @param {string} account */
+export const proofOf = ({ orders, certified }, account) =>
+  certified?.[account]?.order === orders[account] ? certified?.[account]?.proof : undefined;
+
 /**
  * The last credits of any account, newest first.
  * @param {import("./wallet.js").Client} client @param {string} account @param {number} count @returns {Promise<Entry[]>}
@@ -49,7 +53,7 @@ export class History {
     const payments = OpenAccount
       ? [{ other: OpenAccount.new_id, amount: OpenAccount.funding, memo: "" }]
       : transfers.map(({ recipient, amount, memo }) => ({ other: recipient.Account?.uid ?? null, amount, memo }));
-    const tag = Transfer && transfers.length < Transfer.payments.length ? 1n : 0n;
+    const tag = Transfer ? BigInt(Transfer.payments.length - transfers.length) : 0n;
     const fee = feeOf(this.client.network, request);
     return { account, sender: account, number, kind: Object.keys(operation)[0], payments, fee, tag };
   }
@@ -98,16 +102,22 @@ export class History {
    * @param {any} [signed] a request about to be sent: its account is searched right up to it, whatever validators lag
    */
   async paymentsTo(to, memo, signed) {
-    const pending = Object.values((await this.wallet.state()).orders).map((it) => this.entryOf(requestOf(it)));
-    const executed = await inBatches(await this.wallet.accounts(), ({ account, state }) => {
-      const next = account === signed?.account ? signed.sequence_number : (state?.next ?? 0n);
-      return this.operations(account, next, searchedMax);
+    const state = await this.wallet.state();
+    const pending = Object.values(state.orders).map((it) => this.entryOf(requestOf(it)));
+    const executed = await inBatches(state.accounts, async (account) => {
+      const next = account === signed?.account ? signed.sequence_number : (await this.client.account(account))?.next;
+      return this.operations(account, next ?? 0n, searchedMax);
     });
     const final = paymentsTo(executed.flat(), to, memo);
+    const certified = paymentsTo(
+      pending.filter((it) => proofOf(state, it.account)),
+      to,
+      memo,
+    );
     const unconfirmed = paymentsTo(pending, to, memo).filter(({ id }) => !final.some((it) => it.id === id));
     return [
       ...final.map((it) => ({ ...it, isPending: false })),
-      ...unconfirmed.map((it) => ({ ...it, isPending: true })),
+      ...unconfirmed.map((it) => ({ ...it, isPending: !certified.some(({ id }) => id === it.id) })),
     ];
   }
 }

@@ -7,6 +7,7 @@ import { addressText } from "../addresses.js";
 import { facts, grouped, link, make, note, quoted, text } from "../dom.js";
 import { Outdated } from "./confirm.js";
 import { nameOf } from "./contacts.js";
+import { proofOf } from "./history.js";
 import { isExpired } from "./links.js";
 import { describeOrder, strong, timeText } from "./parts.js";
 
@@ -50,7 +51,7 @@ export const expiryNotice = (expiresMs) =>
   );
 
 /**
- * @param {Wallet} wallet @param {Draft} draft @param {() => void} onPaid
+ * @param {Wallet} wallet @param {Draft} draft @param {(paid: import("./wallet.js").Signed) => void} onPaid
  * @returns {Promise<import("./confirm.js").Review & { amount: bigint }>}
  */
 export async function reviewPayment(wallet, draft, onPaid) {
@@ -65,11 +66,19 @@ export async function reviewPayment(wallet, draft, onPaid) {
     const all = await wallet.history.paymentsTo(to, memo, signed);
     return all.filter((it) => origin.isInvoice || it.amount === amount);
   };
-  const [recipient, earlier] = await Promise.all([client.account(to), findEarlier()]);
+  const [recipient, earlier, { publicKey }] = await Promise.all([
+    client.account(to),
+    findEarlier(),
+    wallet.keyOf(from),
+  ]);
   const isOpen = !!recipient?.owner;
+  const payment = { from, to, amount, memo, newAccount: !isOpen };
+  const key = () => wallet.keyring.get(publicKey); // not kept, because the wallet may lock
+  const newQuote = () => client.pay({ ...payment, key: key(), dryRun: true });
+  let quote = await newQuote();
+  const { fee, cost } = quote;
   /** @type {import("./wallet.js").Operation} */
-  const operation = (signing) => client.pay({ from, to, amount, memo, newAccount: !isOpen, ...signing });
-  const { fee, cost } = await wallet.check(from, operation);
+  const operation = (signing) => client.pay({ ...payment, ...signing, wait: "certificate", quote });
   const wasExpired = !!origin && isExpired(origin, Date.now());
 
   const guard = async (/** @type {any} */ request) => {
@@ -78,7 +87,8 @@ export async function reviewPayment(wallet, draft, onPaid) {
       throw new Outdated("another tab or device has just made this payment");
   };
 
-  const pending = (await wallet.state()).orders[from];
+  const state = await wallet.state();
+  const pending = !proofOf(state, from) && state.orders[from];
   const name = nameOf(await wallet.contacts(), to);
   const address = await addressOf(client.network, to);
   const parts = [
@@ -107,8 +117,9 @@ export async function reviewPayment(wallet, draft, onPaid) {
       ? []
       : [note("bad", `Account ${to} is not open. If it is never opened, the funds are lost. Check the account ID.`)]),
   ];
-  const done = (/** @type {any} */ request) => {
-    onPaid();
+  /** @type {import("./confirm.js").Review["done"]} */
+  const done = (request, paid) => {
+    onPaid(paid);
     const next = [
       link(`${from}:${request.sequence_number}`, "View payment"),
       name ? "" : link(`contacts=${address}`, "Save as contact"),
@@ -123,7 +134,8 @@ export async function reviewPayment(wallet, draft, onPaid) {
     ];
   };
   const label = earlier.length > 0 ? "Pay again" : wasExpired || !isOpen ? "Send anyway" : "Sign and send";
-  return { amount, parts, label, sign: () => wallet.sign(from, operation, { feeMax: fee, guard }), done };
+  const sign = async () => wallet.sign(from, operation, { feeMax: fee, guard, key: key() });
+  return { amount, parts, label, sign, refresh: async () => (quote = await newQuote()), done };
 }
 
 /** @param {Wallet} wallet @param {string} to @param {string} name */

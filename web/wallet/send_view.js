@@ -23,12 +23,14 @@ import { keyAmountMax, reviewKeyPayment } from "./key_payment.js";
 import { checkMemo, keyIn, readLink } from "./links.js";
 import { narrow, payerChoice, stack, taskHead } from "./parts.js";
 import { amountMax, reviewPayment } from "./payment_review.js";
+import { receiptSender } from "./shop_window.js";
 
 /**
  * @typedef {import("./wallet.js").Wallet} Wallet
  * @typedef {import("./links.js").PaymentLink} PaymentLink
  * @typedef {import("./payment_review.js").Draft} Draft
  * @typedef {import("./contacts.js").Contact} Contact
+ * @typedef {import("./wallet.js").Signed} Signed
  */
 
 const shortcutsMax = 6;
@@ -61,7 +63,9 @@ async function checkout(wallet, link, payer, stay) {
   const memo = checkMemo(link.memo);
   const invoice = await invoiceCard(wallet, link, terms, stay);
   const amount = terms.amount === null ? [field("Amount", { name: "amount", inputmode: "numeric", required: "" })] : [];
-  const onPaid = () => {
+  const sendReceipt = receiptSender(wallet.client.network);
+  const onPaid = (/** @type {Signed} */ paid) => {
+    sendReceipt(paid);
     invoice.markPaid();
     checked.querySelector("form").hidden = true;
   };
@@ -153,7 +157,11 @@ async function sendForm(wallet, link, payer) {
     problem.replaceChildren();
     const draft = await draftOf(to.value, isMax ? "max" : amountOf(amount.value));
     const review = async () => {
-      const onPaid = () => ((isMax = false), void payer.update());
+      /** @param {Signed} [paid] */
+      const onPaid = (paid) => {
+        isMax = false;
+        void Promise.allSettled([paid?.executed]).then(payer.update);
+      };
       const reviewed = await (keyIn(draft.to) ? reviewKeyPayment : reviewPayment)(wallet, draft, onPaid);
       if (isMax) amount.value = grouped(reviewed.amount);
       return reviewed;

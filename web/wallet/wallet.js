@@ -7,7 +7,7 @@ import { addressOf, findAccounts, NotPossible, Refused } from "../../sdk/index.j
 import { Approvals } from "./approvals.js";
 import { inBatches } from "./batches.js";
 import { keyOf } from "./entries.js";
-import { History, requestOf } from "./history.js";
+import { History, proofOf, requestOf } from "./history.js";
 import { Keyring, storedForm } from "./keyring.js";
 import { Proposals } from "./proposals.js";
 import { Store } from "./store.js";
@@ -15,15 +15,17 @@ import { WrittenCheques } from "./written_cheques.js";
 
 /**
  * `used`: how many keys are assigned. `orders`: signed and not known to be executed, by account. `undone`: orders that
- * can never execute, until the user has seen that.
+ * can never execute, until the user has seen that. `certified`: the proofs of orders that are final, by account.
  * @typedef {{ accounts: string[], used: number, orders: Record<string, string>, undone?: Undone[],
+ *             certified?: Record<string, { order: string, proof: any }>,
  *             swaps: Record<string, import("./proposals.js").Swap> }} State
  * @typedef {{ order: string, why: string }} Undone
  *
  * @typedef {import("../../sdk/client.js").Client} Client
  * @typedef {import("../../sdk/keys.js").Key} Key
  * @typedef {import("../../sdk/reader.js").Account} Account
- * @typedef {(signing: import("../../sdk/client.js").Signing) => Promise<{ request: any, fee: bigint, cost: bigint }>} Operation
+ * @typedef {{ request: any, proof?: any, executed?: Promise<void> }} Signed `executed`: only for an early result
+ * @typedef {(signing: import("../../sdk/client.js").Signing) => Promise<Signed & { fee: bigint, cost: bigint }>} Operation
  */
 
 // Anyone can open accounts for a key, so discovery stops at these sizes of the list. The user can still add more by ID.
@@ -242,14 +244,17 @@ export class Wallet {
 
   /**
    * Signs and executes an operation, after the account's pending one. Throws Pending if the outcome is unknown; after
-   * any other error, the operation was not executed.
+   * any other error, the operation was not executed. An early result returns at once, while the order stays saved and the
+   * tab keeps its lock until the execution ends.
    * @param {string} account @param {Operation} operation
    * @param {{ feeMax: bigint, guard?: (request: any) => Promise<void>, key?: Key }} options `feeMax`: the fee that the user
    *   saw. `guard` runs before each order is sent, also when a lost race is retried, and throws to stop it. `key`: of an
-   *   account that is not the wallet's, such as a cheque
+   *   account that is not the wallet's, such as a cheque, or one that the caller has already found
+   * @returns {ReturnType<Operation>}
    */
   sign(account, operation, { feeMax, guard, key }) {
-    return this.exclusively(async () => {
+    /** @param {(done: Awaited<ReturnType<Operation>>) => void} onFinal */
+    const work = async (onFinal) => {
       await this.prepare(account, key);
       let saved = "";
       const save = async (/** @type {string} */ order) => {
@@ -260,11 +265,20 @@ export class Wallet {
         saved = order;
       };
       key ??= await this.keyOf(account);
-      return this.#settle(account, operation({ key, save, feeMax })).catch((error) => {
+      const executing = operation({ key, save, feeMax }).then(async (done) => {
+        if (!done.executed) return done;
+        const final = { order: saved, proof: done.proof };
+        await this.change((state) => (state.certified = { ...state.certified, [account]: final }));
+        onFinal(done);
+        await done.executed;
+        return done;
+      });
+      return this.#settle(account, executing).catch((error) => {
         if (!saved) throw error;
         throw error instanceof NotPossible ? new Failed(error, saved) : new Pending(error, saved);
       });
-    });
+    };
+    return new Promise((resolve, reject) => this.exclusively(() => work(resolve)).then(resolve, reject));
   }
 
   /** Completes the account's pending order, because an account signs one request at a time. @param {string} account @param {Key} [key] */
@@ -275,7 +289,7 @@ export class Wallet {
 
   /**
    * Waits for the outcome of a pending order: its request, or null once the caller has lost interest. Throws Failed.
-   * @param {string} order @param {() => boolean} isWanted @returns {Promise<{ request: any } | null>}
+   * @param {string} order @param {() => boolean} isWanted @returns {Promise<Signed | null>}
    */
   async outcome(order, isWanted) {
     for (; isWanted(); await sleep(500)) {
@@ -309,10 +323,15 @@ export class Wallet {
 
   /** @param {string} account @param {Key} [key] */
   async #finish(account, key) {
-    const order = (await this.state()).orders[account];
+    const state = await this.state();
+    const order = state.orders[account];
     if (!order) return;
     key ??= this.keyring.find((await this.client.account(account))?.owner);
-    await this.#settle(account, this.client.finish(order, key)).catch((error) => {
+    const proof = proofOf(state, account);
+    const finish = () => this.client.finish(order, key);
+    // The order is the fallback for a proof whose signers have retired.
+    const finishing = proof ? this.client.execute(proof).then(() => ({ request: requestOf(order) }), finish) : finish();
+    await this.#settle(account, finishing).catch((error) => {
       if (error instanceof NotPossible) return;
       throw new Error(`an earlier operation of account ${account} is still pending: ${error.message}`);
     });
@@ -330,7 +349,10 @@ export class Wallet {
       if (this.keyring.has(ChangeOwner?.new_owner)) await this.#list([account]);
       if (StartInstance) await this.proposals.watch(StartInstance.new_id);
       await this.store.change("seen", (seen) => ({ ...seen, [keyOf(this.history.entryOf(done.request))]: Date.now() }));
-      await this.change(({ orders }) => delete orders[account]);
+      await this.change(({ orders, certified }) => {
+        delete orders[account];
+        delete certified?.[account];
+      });
       return done;
     } catch (error) {
       if (error instanceof NotPossible)
