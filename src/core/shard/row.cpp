@@ -64,7 +64,7 @@ std::optional<OwnedAccount> owned_in(std::string_view key) {
   return OwnedAccount{std::move(*uid), static_cast<std::uint8_t>(255 - as_bytes(key)[magnitude_at])};
 }
 
-// Honest keys are uniform. A hash would not stop anybody from choosing a shard.
+// Honest keys are uniform. A hash would not stop a client from choosing a shard.
 ShardId shard_of_owner(const PublicKey& owner) {
   return ShardId(
       static_cast<std::uint16_t>(codec::Reader(owner.view().subspan(16)).fixed<std::uint16_t>() % shard_count));

@@ -63,6 +63,10 @@ bool is_intact(ByteView block, const shard::TableName& table, std::size_t number
 codec::Reader rows_in(ByteView block) { return codec::Reader(block.first(block.size() - trailer_bytes)); }
 
 ByteView find_value(ByteView block, std::string_view key) {
+  // Each row's position depends on the previous row, so the walk would take its cache misses one at a time.
+  constexpr std::size_t line_bytes = 64, prefetched_bytes_max = 12U << 10;
+  for (std::size_t at = 0; at < std::min(block.size(), prefetched_bytes_max); at += line_bytes)
+    __builtin_prefetch(&block[at]);
   for (codec::Reader rows = rows_in(block); !rows.rest().empty();)
     if (const RowView row = next_row(rows); row.key >= key) return row.key == key ? row.value : ByteView();
   return {};

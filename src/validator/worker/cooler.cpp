@@ -152,7 +152,7 @@ Task<> Cooler::cool(ShardId id) {
   cooled_ = true;
 }
 
-// T5. This stays true for ever, so a worker that was replaced may act on it too.
+// T5. This stays true permanently, so a worker that was replaced may act on it too.
 bool Cooler::is_garbage(const tables::TableId& table) const {
   const OwnedShard* owned = parts_.shards.find(table.shard);
   if (owned == nullptr || owned->saved_tables.empty()) return false;

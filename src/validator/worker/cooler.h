@@ -31,7 +31,7 @@ class Cooler {
     Checkpointer& checkpoints;
     const Bookkeeper& books;
     std::function<void(OwnedShard&, std::vector<shard::Record>)> log;
-    bool deletes = true;  // false: garbage is kept for ever
+    bool deletes = true;  // false: garbage is never deleted
   };
   struct Metrics {
     std::uint64_t merges = 0, failures = 0, bytes = 0, deleted = 0;
