@@ -120,6 +120,8 @@ class RpcServer {
   // No on_call follows on any connection, present and future, until resume_all(): back-pressure from below.
   void pause_all();
   void resume_all();
+  // No on_call follows on this connection for `time`.
+  void pause(ConnectionId connection, Duration time);
   // Accepts no more connections; those that are open go on.
   void stop_listening();
   // Stops listening and reading; each connection is closed when its calls are answered; then calls `done`, once.

@@ -24,6 +24,7 @@ struct RpcServer::Impl {
     std::size_t unanswered = 0;
     bool full = false;       // calls_per_connection_max reached: reading pauses until half are answered
     bool congested = false;  // queued_bytes_pause reached: reading pauses until on_drained
+    bool suspended = false;  // by pause()
     bool finishing = false;
     bool refused = false;  // was never opened for the handlers
     MonotonicTime last_active{};
@@ -51,13 +52,16 @@ struct RpcServer::Impl {
   void sweep_idle();
   void bound_memory();
   void end_slow_frames();
-  [[nodiscard]] bool may_read(const Peer& peer) const { return !paused && !draining && !peer.full && !peer.congested; }
+  [[nodiscard]] bool may_read(const Peer& peer) const {
+    return !paused && !draining && !peer.full && !peer.congested && !peer.suspended;
+  }
 
   Executor& executor;
   Transport& transport;
   Handlers handlers;
   RpcServerOptions options;
   std::vector<std::unique_ptr<Listener>> listeners;
+  TaskScope pauses;
   std::unordered_map<ConnectionId, Peer> peers;
   std::uint64_t last_id = 0;
   Crowds crowds;  // of those that are open
@@ -271,6 +275,19 @@ void RpcServer::Impl::finish_peer(Peer& peer) {
   if (peer.finishing) return;
   peer.finishing = true;
   peer.connection->finish();
+}
+
+void RpcServer::pause(ConnectionId connection, Duration time) {
+  const auto found = impl_->peers.find(connection);
+  if (found == impl_->peers.end() || std::exchange(found->second.suspended, true)) return;
+  found->second.connection->pause_reading();
+  impl_->pauses.spawn([](Impl& impl, ConnectionId id, Duration pause) -> Task<void> {
+    co_await sleep_for(impl.executor, pause);
+    const auto peer = impl.peers.find(id);
+    if (peer == impl.peers.end()) co_return;
+    peer->second.suspended = false;
+    if (impl.may_read(peer->second)) peer->second.connection->resume_reading();
+  }(*impl_, connection, time));
 }
 
 void RpcServer::pause_all() {
