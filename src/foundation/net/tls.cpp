@@ -67,7 +67,7 @@ SSL_CTX* new_context(int oldest_version) {
   SSL_CTX* const raw = SSL_CTX_new(TLS_method());
   ZEF_CHECK(raw);
   ZEF_CHECK(SSL_CTX_set_min_proto_version(raw, oldest_version) == 1);
-  // Connections are few and long: no resumption, hence no tickets to keep secret.
+  // Internal connections are few and long, and need no resumption.
   SSL_CTX_set_session_cache_mode(raw, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(raw, 0);
   SSL_CTX_set_mode(raw, SSL_MODE_RELEASE_BUFFERS);
@@ -95,6 +95,7 @@ Result<std::shared_ptr<TlsContext>> TlsContext::load(const TlsFiles& files) {
 Result<std::shared_ptr<TlsContext>> TlsContext::load(const PublicTlsFiles& files) {
   ZEF_TRY(check_key_mode(files.key));
   std::shared_ptr<TlsContext> context(new TlsContext(new_context(TLS1_3_VERSION)));
+  SSL_CTX_set_num_tickets(context->context_, 1);  // a resumed session still has a key exchange of its own
   ZEF_TRY(load_own(context->context_, files.certificate, files.key));
   return context;
 }

@@ -44,7 +44,8 @@ MediaType media_type(std::string text) {
 template <class T>
 std::expected<T, Problem> body_as(const rest::Request& asked) {
   const MediaType type = media_type(asked.header("content-type"));
-  if (type.name == bcs_type) {
+  // A browser sends a body without a content type in a simple request, which needs no CORS preflight.
+  if (type.name == bcs_type || (asked.header("content-type").empty() && asked.header("accept").contains(bcs_type))) {
     auto value = codec::decode<T>(as_bytes(asked.body));
     if (value) return std::move(*value);
     return bad_request(
