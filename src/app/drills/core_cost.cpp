@@ -100,6 +100,7 @@ class Inside {
                .epochs = epochs_,
                .cold = cold_,
                .listings = listings_,
+               .waiters = waiters_,
                .on_forgotten = {},
                .on_signed_late = [this] { release(); },
                .signing_period = signs_elsewhere_ ? signer::signing_period : Duration::zero()}) {
@@ -199,6 +200,7 @@ class Inside {
   tables::Reader tables_{loop_, *store_, 0};  // nothing cools here
   worker::ColdReads cold_{tables_, 1};
   worker::Listings listings_{tables_, shards_, {}};
+  worker::CreditWaiters waiters_{loop_, nullptr};
   worker::Tick tick_;
   std::uint64_t answers_ = 0;
   std::uint64_t answered_bytes_ = 0;

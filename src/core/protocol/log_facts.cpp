@@ -50,7 +50,8 @@ struct Facts {
       const OneOf<SubmitInstanceCertificate, AskTimeout, QueryInstance, QueryTimeout, ShowLocks> auto& query) {
     return about("instance", query.instance);
   }
-  template <OneOf<QueryAccount, QueryExecuted, QueryReceived, AskStanding, ShowStandings, AskTestimony> T>
+  template <
+      OneOf<QueryAccount, QueryExecuted, QueryReceived, AwaitReceived, AskStanding, ShowStandings, AskTestimony> T>
   bool operator()(const T& query) {
     return about("account", query.account);
   }

@@ -169,10 +169,18 @@ struct QueryTimeout {  // -> LastTimeout
   static constexpr auto fields = codec::fields<&QueryTimeout::instance>;
 };
 
+// The validator holds the response for a few seconds while the account has exactly `from` credits. Only a hint: the page
+// may lack any of the new credits.
+struct AwaitReceived {  // -> ReceivedPage
+  Uid account;
+  std::uint64_t from = 0;
+  static constexpr auto fields = codec::fields<&AwaitReceived::account, &AwaitReceived::from>;
+};
+
 using Query = std::variant<SubmitOrder, SubmitProof, QueryAccount, QueryExecuted, QueryReceived, QueryNetwork,
                            QueryTotals, SubmitProposal, SubmitInstanceCertificate, AskTimeout, QueryInstance, ShowLocks,
                            AskEpochs, ShowEpochs, AskStanding, ShowStandings, QueryBehind, EndInstance, AskTestimony,
-                           SubmitTestified, QueryBound, QueryOwned, AskPending, QueryTimeout>;
+                           SubmitTestified, QueryBound, QueryOwned, AskPending, QueryTimeout, AwaitReceived>;
 
 // Those that change an instance.
 using InstanceMessage = std::variant<SubmitProposal, SubmitInstanceCertificate, AskTimeout, ShowLocks, EndInstance>;

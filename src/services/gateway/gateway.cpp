@@ -121,7 +121,7 @@ struct Gateway::State {
   Task<> serve(std::string peer, Question question, Bytes query, rest::Reply reply) {
     const MonotonicTime began = loop.now();
     const auto said = co_await upstream.ask(std::move(peer), std::move(query));
-    metrics.latency.add(loop.now() - began);
+    if (!std::holds_alternative<AwaitReceived>(question.query)) metrics.latency.add(loop.now() - began);
     if (said) co_return reply.send(page_of(question, *said));
     ++metrics.unanswered;
     digest.warning("the validator does not respond", {{"why", said.error().message}});

@@ -1,5 +1,6 @@
 #include "gateway/relay.h"
 
+#include "balancer/route.h"
 #include "protocol/messages.h"
 
 namespace zef::gateway {
@@ -35,6 +36,8 @@ Relay::Relay(Executor& executor, net::Transport& transport, net::Address validat
 }
 
 void Relay::pass_on(net::ConnectionId client, std::uint64_t request_id, ByteView query) {
+  if (balancer::is_long_poll(query))
+    return server_.respond(client, request_id, relay_refusal({ErrorKind::invalid_input, "a relay holds no queries"}));
   const net::FlowId flow{addresses_.at(client), std::to_underlying(client)};
   const std::size_t weight = 1 + query.size() / relay_query_bytes;
   if (!shares_.admits(flow, relay_queries_max, weight))

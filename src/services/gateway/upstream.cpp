@@ -13,6 +13,7 @@ constexpr Duration light_retry_max = std::chrono::milliseconds(640);
 // Of one kind at a time: as many as a balancer serves per connection.
 constexpr std::size_t page_slots = 4;  // also for retries
 constexpr std::size_t listing_slots = 32;
+constexpr std::size_t long_polls_max = 256;  // each holds an HTTP connection, and a request slot of a hosted platform
 
 Bytes overloaded_response() {
   return codec::encode(protocol::Answer(protocol::Refused{protocol::Overloaded{.retry_after_ms = 1000}}));
@@ -29,6 +30,13 @@ Upstream::Upstream(Executor& executor, net::Transport& transport, const std::vec
 
 Task<Result<Bytes>> Upstream::ask(std::string peer, Bytes query) {
   const net::FlowId flow{net::address_key(peer), balancer::kind_of(query)};
+  if (balancer::is_long_poll(query)) {
+    if (!long_polls_.admits(flow, long_polls_max)) co_return overloaded_response();
+    long_polls_.take(flow);
+    auto response = co_await call(flow, pages, query);
+    long_polls_.release(flow);
+    co_return response;
+  }
   if (!shares_.admits(flow, limits_.queries_max)) co_return overloaded_response();
   const bool is_light = (shares_.held_by(flow) < light_queries_max || shares_.is_below_mean(flow.address)) &&
                         query.size() <= balancer::small_query_bytes_max;

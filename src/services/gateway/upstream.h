@@ -44,6 +44,7 @@ class Upstream {
   std::vector<std::array<std::unique_ptr<net::RpcClient>, connections>> balancers_;
   std::size_t preferred_ = 0;  // the balancer that responded last
   net::FairShares shares_;
+  net::FairShares long_polls_;
   std::array<net::FairQueue, std::variant_size_v<protocol::Query>> queues_;  // by kind
 };
 

@@ -29,6 +29,8 @@ using namespace protocol;
 constexpr std::uint32_t retry_after_ms = 100;
 constexpr std::size_t listings_per_page = 8;  // the limits on listings are this multiple of those on pages
 constexpr std::size_t queued_max = 16'384;    // queries in all FairQueues
+constexpr std::size_t long_polls_max = 2048;  // per worker
+constexpr std::uint64_t refusals_per_pause = 256;
 constexpr std::size_t short_query_bytes_max = 2048;
 
 // A query counts once more for each full KiB in a FairQueue, and for each 4 KiB while it waits for a worker.
@@ -110,10 +112,12 @@ struct Balancer::State {
     std::unique_ptr<net::RpcClient> client;
     Admission admission;
     net::FairShares admitted;
+    net::FairShares long_polls;
     std::optional<std::uint64_t> answers_before;  // when it was last looked at and had calls
     bool addressing = false;                      // the call that names it (ledger/addressee.h) is under way
   };
   std::map<ledger::WorkerId, Worker> workers;
+  std::map<std::uint64_t, Call> long_polls;  // without a response, by Metrics::queries at their arrival
   std::size_t held_bytes = 0;
   std::list<Event> retrying;  // one for each query that waits for a worker; set when the map changes
   std::optional<ledger::WorkerHead> local_owner;
@@ -166,6 +170,7 @@ struct Balancer::State {
     if (!route) return refuse(connection, request_id, body, Malformed{std::string(to_string(route.error()))});
     if (auto why = local_refusal()) return refuse(connection, request_id, body, std::move(*why));
     if (!can_hold(body.size())) return refuse(connection, request_id, body, Overloaded{retry_after_ms});
+    if (is_long_poll(body)) return poll({client_of(connection), request_id, *route, kind_of(body)}, body);
     PageQueue* waiting = page_queue_of(kind_of(body));
     if (waiting == nullptr) return ask({client_of(connection), request_id, *route, kind_of(body)}, body);
     if (!waiting->add({connection, request_id, *route, to_bytes(body)}))
@@ -199,8 +204,14 @@ struct Balancer::State {
                     most);
   }
 
+  // One read can hold thousands of queries. Refusing them all at once would lengthen every iteration of the event loop, and a
+  // payment needs many iterations.
+  void count_refusal(net::ConnectionId connection) {
+    if (++metrics.refused % refusals_per_pause == 0) server.pause(connection, std::chrono::milliseconds(1));
+  }
+
   void refuse(net::ConnectionId connection, std::uint64_t request_id, ByteView body, Refusal reason) {
-    ++metrics.refused;
+    count_refusal(connection);
     const Bytes why = refusal(std::move(reason));
     queries.answered(body, why, {}, "");
     server.respond(connection, request_id, why);
@@ -242,12 +253,27 @@ struct Balancer::State {
         });
   }
 
+  // One try, since the client also reads periodically.
+  void poll(const Call& call, ByteView body) {
+    Worker* worker = draining ? nullptr : worker_of(std::get<ToShard>(call.route).shard);
+    if (worker == nullptr || !worker->long_polls.admits(call.client, long_polls_max)) return shed(call, body);
+    worker->long_polls.take(call.client);
+    long_polls.emplace(metrics.queries, call);
+    worker->client->call_tagged(
+        call.tag(), body, options.answer_time_max,
+        [this, call, worker, id = metrics.queries](const Result<Bytes>& answer) {
+          worker->long_polls.release(call.client);
+          if (long_polls.erase(id) == 0) return;
+          respond(call, answer && !asks_for_another_try(*answer) ? *answer : refusal(Overloaded{retry_after_ms}));
+        });
+  }
+
   void retry_later(const Call& call, Bytes body) {
     if (!retries.admits(call.client, options.retried_max, retry_weight(body))) return shed(call, body);
     scope.spawn(retry(call, std::move(body)));
   }
   void shed(const Call& call, ByteView body, std::uint32_t delay_ms = retry_after_ms) {
-    ++metrics.refused;
+    count_refusal(call.connection());
     const Bytes why = refusal(Overloaded{delay_ms});
     queries.answered(body, why, {}, "");
     respond(call, why);
@@ -365,7 +391,8 @@ struct Balancer::State {
         const std::uint64_t answers = worker.client->answers();
         worker.admission.look();
         if (worker.answers_before == answers) directory.refresh_soon();
-        worker.answers_before = worker.client->outstanding() > 0 ? std::optional(answers) : std::nullopt;
+        worker.answers_before =
+            worker.client->outstanding() > worker.long_polls.held() ? std::optional(answers) : std::nullopt;
       }
     }
   }
@@ -396,6 +423,7 @@ struct Balancer::State {
   Task<> drain(Callback done) {
     draining = true;
     server.stop_listening();
+    for (const auto& [id, call] : std::exchange(long_polls, {})) respond(call, refusal(Overloaded{retry_after_ms}));
     const MonotonicTime until = executor.now() + options.drain_reads_for;
     while (!traffic.empty() && executor.now() < until) {
       for (const auto& [connection, last] : std::map(traffic))
@@ -419,7 +447,8 @@ struct Balancer::State {
         return head.worker == entry.first && std::holds_alternative<ledger::Active>(head.state);
       });
       if (serves) return false;
-      if (entry.second.client->outstanding() == 0 && entry.second.admitted.held() == 0) return true;
+      if (entry.second.client->outstanding() == 0 && entry.second.admitted.held() + entry.second.long_polls.held() == 0)
+        return true;
       entry.second.client->abandon({ErrorKind::unavailable, "the worker's shards have moved to other workers"});
       return false;
     });

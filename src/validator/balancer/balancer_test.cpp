@@ -72,6 +72,46 @@ TEST_F(BalancerTest, routes_every_account_to_the_worker_that_serves_it) {
   EXPECT_EQ(balancer->metrics().given_up, 0U);
 }
 
+TEST_F(BalancerTest, a_long_poll_ends_with_a_credit_a_timeout_or_a_drain) {
+  validator.start_all();
+  start();
+  Chain alice(net, 0);
+  ASSERT_TRUE(std::holds_alternative<SignedAccountState>(ask(QueryAccount{net.uid(1), {}})));
+  std::optional<Answer> held;
+  const auto hold = [&](std::uint64_t from) {
+    held.reset();
+    client->call(codec::encode(Query(AwaitReceived{net.uid(1), from})), std::chrono::seconds(60),
+                 [&](Result<Bytes> answer) { held = codec::decode<Answer>(answer.value()).value(); });
+    validator.executor().advance(std::chrono::seconds(3));
+    EXPECT_FALSE(held);
+  };
+  hold(0);
+  ask(SubmitProof{alice.proof(pay(net.uid(1), 10))});
+  validator.executor().advance(std::chrono::milliseconds(100));
+  EXPECT_EQ(std::get<ReceivedPage>(held.value()).credits.at(0).amount, Amount(10));
+  EXPECT_EQ(std::get<ReceivedPage>(ask(AwaitReceived{net.uid(1), 0})).total, 1U);
+  hold(1);
+  validator.executor().advance(std::chrono::milliseconds(1100));
+  EXPECT_TRUE(std::get<ReceivedPage>(held.value()).credits.empty());
+  hold(1);
+  balancer->drain([] {});
+  validator.executor().advance(std::chrono::milliseconds(100));
+  EXPECT_TRUE(refused_as<Overloaded>(held.value()));
+}
+
+TEST_F(BalancerTest, refuses_a_burst_in_parts) {
+  validator.start_all();
+  start();
+  ask(QueryNetwork{});
+  std::size_t refused = 0;
+  for (int i = 0; i < 2000; ++i)
+    client->call(Bytes{0x7f}, std::chrono::seconds(60), [&](const Result<Bytes>&) { ++refused; });
+  validator.executor().run_while_not([&] { return refused > 0; });
+  EXPECT_LE(balancer->metrics().refused, 512U);
+  validator.executor().advance(std::chrono::milliseconds(100));
+  EXPECT_EQ(refused, 2000U);
+}
+
 TEST_F(BalancerTest, a_worker_that_is_killed_and_comes_back_costs_time_not_errors) {
   validator.start_all();
   start();

@@ -75,6 +75,8 @@ Queueing queueing_of(std::size_t kind) {
   return Queueing::none;
 }
 
+bool is_long_poll(ByteView query) { return !query.empty() && is_kind<AwaitReceived>(kind_of(query)); }
+
 bool echoes_stored_values(std::size_t kind) {
   return is_kind<SubmitProposal, SubmitInstanceCertificate, AskTimeout, ShowLocks, EndInstance, AskStanding,
                  AskPending>(kind);

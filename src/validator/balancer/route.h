@@ -31,6 +31,8 @@ enum class Queueing : std::uint8_t {
   listing,  // read from memory, and usually small
 };
 [[nodiscard]] Queueing queueing_of(std::size_t kind);
+// Whether a worker may hold the query for seconds. Such queries have limits of their own, and are no sign of load.
+[[nodiscard]] bool is_long_poll(ByteView query);
 // Whether the response may repeat stored orders or certificates that are much larger than the query.
 [[nodiscard]] bool echoes_stored_values(std::size_t kind);
 

@@ -25,8 +25,8 @@ std::optional<shard::RowId> row_asked(const Query& query) {
       Overload{
           [&](const SubmitOrder& q) { return account(q.order.request.account); },
           [&](const OneOf<SubmitProof, SubmitTestified> auto& q) { return account(q.proof.account); },
-          [&](const OneOf<QueryAccount, QueryExecuted, QueryReceived, AskStanding, ShowStandings, AskTestimony> auto&
-                  q) { return account(q.account); },
+          [&](const OneOf<QueryAccount, QueryExecuted, QueryReceived, AwaitReceived, AskStanding, ShowStandings,
+                          AskTestimony> auto& q) { return account(q.account); },
           [&](const AskPending& q) { return account(q.asking.account); },
           [&](const OneOf<SubmitProposal, EndInstance> auto& q) { return instance(q.proposal.instance); },
           [&](const OneOf<SubmitInstanceCertificate, AskTimeout, QueryInstance, QueryTimeout, ShowLocks> auto& q) {
@@ -49,9 +49,11 @@ bool asks_for_vote(const Query& query) {
   return std::visit(
       Overload{[](const OneOf<SubmitOrder, SubmitProposal, SubmitInstanceCertificate, AskTimeout, AskStanding,
                               EndInstance> auto&) { return true; },
-               [](const OneOf<SubmitProof, SubmitTestified, QueryAccount, QueryExecuted, QueryReceived, QueryNetwork,
-                              QueryTotals, QueryInstance, ShowLocks, AskEpochs, ShowEpochs, ShowStandings, QueryBehind,
-                              QueryBound, AskTestimony, QueryOwned, AskPending, QueryTimeout> auto&) { return false; }},
+               [](const OneOf<SubmitProof, SubmitTestified, QueryAccount, QueryExecuted, QueryReceived, AwaitReceived,
+                              QueryNetwork, QueryTotals, QueryInstance, ShowLocks, AskEpochs, ShowEpochs, ShowStandings,
+                              QueryBehind, QueryBound, AskTestimony, QueryOwned, AskPending, QueryTimeout> auto&) {
+                 return false;
+               }},
       query);
 }
 
@@ -165,9 +167,9 @@ void Tick::prepare_with_row(Prepared& prepared, Query& query, const OwnedShard& 
                       [&](OneOf<SubmitProof, SubmitTestified> auto& q) { prepare_proof(prepared, q.proof, owned); },
                       [&](ToInstance auto& q) { prepare_instance_message(prepared, std::move(q), owned); },
                       // Nothing of these is verified in the batch.
-                      [](OneOf<QueryAccount, QueryExecuted, QueryReceived, QueryNetwork, QueryTotals, QueryInstance,
-                               AskEpochs, ShowEpochs, AskStanding, ShowStandings, QueryBehind, QueryBound, AskTestimony,
-                               QueryOwned, AskPending, QueryTimeout> auto&) {}},
+                      [](OneOf<QueryAccount, QueryExecuted, QueryReceived, AwaitReceived, QueryNetwork, QueryTotals,
+                               QueryInstance, AskEpochs, ShowEpochs, AskStanding, ShowStandings, QueryBehind,
+                               QueryBound, AskTestimony, QueryOwned, AskPending, QueryTimeout> auto&) {}},
              query);
 }
 
@@ -329,6 +331,10 @@ void Tick::handle_query(FromClient& message, Prepared& prepared) {
                },
                [&](QueryExecuted& query) { read_history({caller, query}, shard().next(query.account).value()); },
                [&](QueryReceived& query) { read_history({caller, query}, shard().received_count(query.account)); },
+               [&](AwaitReceived& query) {
+                 if (const auto page = parts_.waiters.add(caller, query, shard().received_count(query.account)))
+                   answer(caller, *page);
+               },
                [&](QueryNetwork&) { answer(caller, NetworkInfo{parts_.network.id, parts_.validator, "zef/0.1"}); },
                [&](QueryTotals&) { answer(caller, parts_.shards.totals()); },
                [&](AskEpochs& query) { answer(caller, parts_.epochs.known(query.from)); },
@@ -439,6 +445,8 @@ void Tick::log_records(ShardId id, OwnedShard& owned, std::vector<shard::Record>
       continue;
     }
     const auto number = parts_.log.append(id, owned.epoch, record_);
+    if (const auto* received = std::get_if<shard::EffectsReceived>(&record); received && parts_.waiters.size() > 0)
+      parts_.waiters.notify(received->effects, [this](Caller caller, const Answer& page) { answer(caller, page); });
     if (parts_.books.writes_books())
       owned.journal.note(number, record, executed_from, owned.shard);
     else if (std::holds_alternative<shard::Executed>(record) || std::holds_alternative<shard::EffectsReceived>(record))

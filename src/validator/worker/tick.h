@@ -23,6 +23,7 @@
 #include "protocol/verification.h"
 #include "worker/bookkeeper.h"
 #include "worker/cold_reads.h"
+#include "worker/credit_waiters.h"
 #include "worker/delivery.h"
 #include "worker/epoch_keeper.h"
 #include "worker/listings.h"
@@ -53,6 +54,7 @@ class Tick {
     EpochKeeper& epochs;
     ColdReads& cold;
     Listings& listings;
+    CreditWaiters& waiters;
     std::function<bool(const shard::Shard&)> is_full;  // Cooler::is_full
     std::function<void()> on_rows_read;                // a message is back, and wants a tick
     // A valid proof of requests that its shard has forgotten: somebody compares it with the books (C5).

@@ -42,7 +42,9 @@ Worker::Worker(World world, const Genesis& genesis, const crypto::Signer& key, W
       options_(std::move(options)),
       network_(genesis),
       caches_(make_caches(network_.committee, options_.validator_roots, options_.client_roots, options_.busy_keys)),
-      pacer_(world_.executor, {.unanswered = [this] { return clients_.outstanding(); }, .tick = [this] { run_tick(); }},
+      pacer_(world_.executor,
+             {.unanswered = [this] { return std::max(clients_.outstanding(), waiters_.size()) - waiters_.size(); },
+              .tick = [this] { run_tick(); }},
              options_.pacing),
       segments_(world_.store, options_.segment_cache_bytes),
       directory_(world_.executor, world_.store, options_.directory),
@@ -188,6 +190,7 @@ void Worker::make_tick(ValidatorIndex index) {
                   epochs_,
                   cold_,
                   listings_,
+                  waiters_,
                   std::bind_front(&Cooler::is_full, cooler_.get()),
                   [this] { pacer_.add_effects(1); },
                   [this](std::shared_ptr<const Proof> proof) { comparer_.compare(std::move(proof), log_->appended()); },
@@ -317,6 +320,7 @@ Task<Result<void>> Worker::drain() {
   if (moves_ && !stopped_) co_await moves_->give_all(options_.drain_time_max);
   serving_ = false;
   pacer_.stop_waiting();
+  waiters_.stop();
   // Shared: a connection that closes only after the time is up still sets it.
   const auto done = std::make_shared<Event>(world_.executor);
   clients_.drain([done] { done->set(); });
@@ -340,6 +344,7 @@ Task<Result<void>> Worker::rest(Duration publication_time_max) {
   cooler_->stop();
   serving_ = false;
   pacer_.stop_waiting();
+  waiters_.stop();
   world_.executor.cancel(fee_timer_);
   // Twice: the first turn may still execute requests, whose fees the second one pays out.
   const MonotonicTime give_up = world_.executor.now() + last_effects_time_max;

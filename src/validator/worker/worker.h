@@ -265,6 +265,7 @@ class Worker {
                          }};
   ColdReads cold_{tables_, options_.tables.reads_max};
   Listings listings_{tables_, shards_, std::bind_front(&Worker::respond_when_durable, this)};
+  CreditWaiters waiters_{world_.executor, std::bind_front(&Worker::respond_when_durable, this)};
   net::RpcServer clients_;
   net::RpcServer internals_;
   net::Address client_address_;

@@ -48,9 +48,17 @@ void TestValidator::on_call(net::ConnectionId connection, std::uint64_t id, Byte
   if (fault_ == Fault::silent) return server_->forget(connection);
   if (fault_ == Fault::garbage) return server_->respond(connection, id, as_bytes("garbage"));
   const auto query = codec::decode<Query>(body);
+  const auto is_held = [this](const AwaitReceived& it) { return !early_ && received_[it.account].size() == it.from; };
+  if (const auto* await = query ? std::get_if<AwaitReceived>(&*query) : nullptr; await && is_held(*await))
+    return held_.push_back({connection, id, *await});
   const auto said = query ? answer(*query) : Answer(Refused{Malformed{"no query"}});
   if (!said) return server_->forget(connection);
   server_->respond(connection, id, codec::encode(*said));
+  std::erase_if(held_, [&](const auto& held) {
+    const auto& [caller, call, await] = held;
+    if (!is_held(await)) server_->respond(caller, call, codec::encode(on(await)));
+    return !is_held(await);
+  });
 }
 
 void TestValidator::hold_effects(bool hold) {

@@ -95,6 +95,9 @@ class TestValidator {
   Answer on(const QueryAccount& query);
   Answer on(const QueryExecuted& query);
   Answer on(const QueryReceived& query);
+  Answer on(const AwaitReceived& query) {
+    return early_ ? Refused{Malformed{"unknown variant"}} : on(QueryReceived{query.account, query.from, 1});
+  }
   Answer on(const QueryNetwork& query);
   Answer on(const QueryTotals& query);
   Answer on(const QueryInstance& query);
@@ -149,6 +152,7 @@ class TestValidator {
   std::map<std::pair<Uid, SequenceNumber>, std::set<Hash>> voted_;
   std::map<std::pair<Uid, SequenceNumber>, std::set<Hash>> seen_;
   std::map<std::pair<Uid, Round>, std::set<std::size_t>> precommitted_;
+  std::vector<std::tuple<net::ConnectionId, std::uint64_t, AwaitReceived>> held_;
   std::uint64_t answered_ = 0;
   std::unique_ptr<net::RpcServer> server_;
   net::Address address_;
