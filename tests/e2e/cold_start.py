@@ -66,9 +66,12 @@ class ColdStart(unittest.TestCase):
         self.url = f"http://127.0.0.1:{self.platform.server_port}"
 
     def expect_one_patient_payment(self):
-        times, queries = zip(*self.platform.requests[: len(REFUSALS) + 1])
-        self.assertEqual(len(set(queries)), 1, "the first query is repeated until it is answered")
-        self.assertGreaterEqual(times[-1] - times[-2], PAUSE_SECONDS)
+        # The read is three concurrent queries, so two may be in flight when the pause begins.
+        (paused, refused), *later = self.platform.requests[len(REFUSALS) - 1 :]
+        during = {query[:10] for at, query in later if at < paused + PAUSE_SECONDS}  # without the nonce
+        self.assertLessEqual(len(during), 2)
+        self.assertNotIn(refused[:10], during)
+        self.assertIn(refused[:10], [query[:10] for _, query in later], "a refused query is repeated")
         self.assertEqual(self.net.wallet("show", "0").json["accounts"][0]["next"], 1)
 
     def test_the_wallet(self):

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "base/mutant.h"
 #include "client/groups.h"
 #include "client/tags.h"
 #include "protocol/request_rules.h"
@@ -92,7 +93,8 @@ Task<Outcome<Completed>> AccountDriver::run(Operation operation) {
   const auto never_happened = [this](const Outcome<Completed>& done) {
     return !done && done.error().kind == FailureKind::out_of_date && !pending_;
   };
-  if (shared_ && pending_ && !pending_lock() && is_signed_for(pending_->request.operation, operation))
+  const bool may_repeat = !reported_ || mutant("reported_is_repeat");
+  if (shared_ && pending_ && !pending_lock() && may_repeat && is_signed_for(pending_->request.operation, operation))
     if (auto done = co_await complete_pending(); !never_happened(done)) co_return done;
   for (int number = 1;; ++number) {
     // Skipping is how a single owner cancels an abandoned order.
@@ -255,7 +257,7 @@ Task<Outcome<void>> AccountDriver::prepare(Abandoned abandoned) {
                        certified.error().refusal);
     ZEF_CO_TRY(co_await execute_pending());
   }
-  if (shared_) ZEF_CO_TRY(co_await look_around(abandoned));
+  if (shared_) ZEF_CO_TRY(co_await read_before_signing(abandoned));
   if (!chain_.synced) {
     ZEF_CO_TRY(co_await adopt_network());
     if (!chain_.synced)
@@ -280,8 +282,10 @@ Task<Outcome<Completed>> AccountDriver::run_prepared(Operation operation) {
 Task<Outcome<Completed>> AccountDriver::complete_pending() {
   Completed completed{.request = pending_->request, .proof = {}, .fee = {}, .acknowledged = {}};
   ZEF_CO_TRY(co_await certify_pending());
-  ZEF_CO_TRY_ASSIGN(auto& summary, co_await execute_pending(&completed.proof));
   completed.fee = fee_of(quorum_.network(), completed.request);
+  if (on_certified_ && proof_) on_certified_({completed.request, *proof_, completed.fee, {}});
+  if (mutant("done_before_executed")) co_return Completed{completed.request, *proof_, completed.fee, {}};
+  ZEF_CO_TRY_ASSIGN(auto& summary, co_await execute_pending(&completed.proof));
   completed.acknowledged = std::move(summary.acknowledged);
   co_return completed;
 }

@@ -77,6 +77,8 @@ struct Completed {
   std::vector<ValidatorIndex> acknowledged;
 };
 
+inline constexpr Duration offered_read_age_max = std::chrono::seconds(10);
+
 class AccountDriver {
  public:
   // `storage` may be null: nothing survives. Without a key it can finish what was signed before, and nothing else.
@@ -91,6 +93,15 @@ class AccountDriver {
   void tag_transfers(bool tagged) { tagged_ = tagged; }
   // Acts as a member whenever this group owns the account. Implies share(). A member's transfers always have a tag.
   void join(Membership membership);
+  // With share(): new orders use ClaimMode::sole_signer, until a vote or a request shows another signer. Not for members.
+  void set_sole_signer(bool sole) { sole_signer_ = sole; }
+  // With share(): a read that has just ended, and that shows no votes but this driver's. The next operation uses it instead
+  // of its own, within `offered_read_age_max`. Nothing: withdraws the offer.
+  void offer_read(std::optional<AccountSummary> found);
+  // Called when the certificate of a caller's operation is saved, before it is executed.
+  void on_certified(std::function<void(const Completed&)> callback) { on_certified_ = std::move(callback); }
+  // The caller has been told of the pending operation's certificate, so an equal operation is a new one.
+  void mark_reported() { reported_ = proof_.has_value(); }
 
   [[nodiscard]] const Uid& uid() const { return chain_.account; }
   [[nodiscard]] const ChainState& chain() const { return chain_; }
@@ -181,7 +192,9 @@ class AccountDriver {
   Task<Outcome<void>> prepare(Abandoned abandoned = Abandoned::complete);
   Task<Outcome<Completed>> run_prepared(Operation operation);
   Task<Outcome<Completed>> complete_pending();
+  Task<Outcome<void>> read_before_signing(Abandoned abandoned);
   Task<Outcome<void>> look_around(Abandoned abandoned);
+  void note_other_signer();
   Task<std::vector<RequestOrder>> held_orders(AccountSummary found);
   Task<Outcome<void>> complete_abandoned(AccountSummary found);
   // The account comes into the newest epoch, once.
@@ -217,6 +230,7 @@ class AccountDriver {
     pending_.reset();
     proof_.reset();
     lock_.reset();
+    reported_ = skips_claim_ = false;
   }
   [[nodiscard]] Request make_request(Operation operation) const;
   [[nodiscard]] RequestOrder sign(Request request, std::optional<Proof> start = std::nullopt) const;
@@ -241,6 +255,17 @@ class AccountDriver {
   std::optional<Proof> proof_;           // of pending_; the chain is the one after it
   std::optional<Certificate> lock_;      // of pending_, a LockInto that is not decided
   std::optional<ChainState> of_quorum_;  // at the last read: the chain with the balance that a quorum had at `next`
+  struct OfferedRead {
+    AccountSummary found;
+    Epoch epoch;
+    MonotonicTime at;
+  };
+  std::optional<OfferedRead> offered_;
+  std::function<void(const Completed&)> on_certified_;
+  bool reported_ = false;     // of pending_
+  bool skips_claim_ = false;  // the first attempt for pending_
+  bool sole_signer_ = false;
+  bool has_other_signer_ = false;
   bool shared_ = false;
   bool tagged_ = false;
   Epoch moved_into_ = first_epoch;  // by leave_old_votes()

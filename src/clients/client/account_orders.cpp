@@ -3,6 +3,7 @@
 
 #include <array>
 
+#include "base/concurrent.h"
 #include "base/log.h"
 #include "base/mutant.h"
 #include "client/account_driver.h"
@@ -96,8 +97,11 @@ RequestOrder AccountDriver::sign(Request request, std::optional<Proof> start) co
 Task<Outcome<void>> AccountDriver::learn_opening_epoch() {
   const auto parent = uid().parent();
   if (!parent || chain_.next != SequenceNumber(0)) co_return Outcome<void>{};
+  const Epoch known = quorum_.network().epoch;
+  const auto fetch_opening = [&] { return quorum_.fetch_proof(*parent, SequenceNumber(uid().parts().back())); };
+  Concurrent opening(quorum_.executor(), fetch_opening());
   if (co_await quorum_.learn_epochs(quorum_.options().query_time_max) &&
-      co_await quorum_.fetch_proof(*parent, SequenceNumber(uid().parts().back())))
+      co_await (quorum_.network().epoch == known ? opening.result() : fetch_opening()))
     co_return Outcome<void>{};
   co_return failed(FailureKind::unavailable,
                    fmt::format("too few validators report the epoch in which account {} was opened; nothing was "
@@ -114,7 +118,9 @@ Task<Outcome<void>> AccountDriver::sign_and_save(Operation operation, std::optio
   ZEF_CO_TRY(co_await check_against_rules(request, start));
   if (is_member()) co_return co_await make_pending(approve_alone(std::move(request), std::move(start)));
   BatchSignature signature = co_await quorum_.sign(*key_, request);
-  co_return co_await make_pending({std::move(request), key_->public_key(), std::move(signature), std::move(start)});
+  ZEF_CO_TRY(co_await make_pending({std::move(request), key_->public_key(), std::move(signature), std::move(start)}));
+  skips_claim_ = sole_signer_ && !has_other_signer_;
+  co_return Outcome<void>{};
 }
 
 // On disk before it is sent: an honest owner never signs two requests for one number.
@@ -154,6 +160,8 @@ Task<Outcome<void>> AccountDriver::adopt_certified(Proof proof) {
   Request certified = *ours;
   ChainState after = chain_after(quorum_.network(), chain_, certified);
   if (storage_) ZEF_CO_TRY(as_outcome(co_await storage_->save_certified(proof, certified.sequence_number, after)));
+  if (shared_ && of_quorum_ && of_quorum_->next == chain_.next)
+    of_quorum_ = chain_after(quorum_.network(), std::move(*of_quorum_), certified);
   chain_ = std::move(after);
   proof_ = std::move(proof);
   pending_->request = std::move(certified);
@@ -214,6 +222,8 @@ Task<Outcome<AccountSummary>> AccountDriver::adopt_network() {
 }
 
 Task<Outcome<AccountSummary>> AccountDriver::adopt(AccountSummary found) {
+  offered_.reset();
+  if (!pending_ && has_votes(found)) note_other_signer();
   const AccountSummary* summary = &found;
   ChainState chain = chain_;
   chain.balance = summary->proven_balance;
@@ -250,6 +260,7 @@ Task<Outcome<AccountSummary>> AccountDriver::adopt(AccountSummary found) {
       forget_pending();
     }
   }
+  if (chain.next > chain_.next) note_other_signer();
   if (chain != chain_) {
     if (storage_) ZEF_CO_TRY(as_outcome(co_await storage_->save_chain(chain)));
     chain_ = std::move(chain);

@@ -3,16 +3,28 @@
 
 namespace zef::client {
 
-void Broadcast::start(TaskScope& scope, Weight weight, Task<bool> ask) {
-  ++running_;
-  scope.spawn(run(shared_from_this(), weight, std::move(ask)));
+void Broadcast::start(TaskScope& scope, ValidatorConnection& validator, Task<bool> ask) {
+  members_.push_back({&validator});
+  start(scope, weigh(members_.size() - 1, std::move(ask)));
 }
 
-Task<void> Broadcast::run(std::shared_ptr<Broadcast> self, Weight weight, Task<bool> ask) {
-  if (co_await std::move(ask)) {
-    ++self->count_;
-    self->weight_ += weight;
-  }
+void Broadcast::start(TaskScope& scope, Task<bool> task) {
+  ++running_;
+  scope.spawn(run(shared_from_this(), std::move(task)));
+}
+
+Task<bool> Broadcast::weigh(std::size_t index, Task<bool> ask) {
+  const bool counts = co_await std::move(ask);
+  Member& member = members_[index];
+  member.running = false;
+  member.counts = counts;
+  if (counts) weight_ += member.validator->weight();
+  if (counts && executor_.now() < punctual_until_) member.validator->set_late(false);
+  co_return counts;
+}
+
+Task<void> Broadcast::run(std::shared_ptr<Broadcast> self, Task<bool> task) {
+  if (co_await std::move(task)) ++self->count_;
   --self->running_;
   self->ended_.set();
 }
@@ -33,9 +45,17 @@ Task<void> Broadcast::wait_for_weight(Weight needed, MonotonicTime deadline, Dur
   co_await wait(std::min(deadline, executor_.now() + grace), std::move(enough));
 }
 
+Task<void> Broadcast::wait_for_stragglers(Duration grace) {
+  punctual_until_ = executor_.now() + grace;
+  co_await wait(punctual_until_, [this] {
+    return std::ranges::none_of(members_, [](const Member& it) { return it.running && !it.validator->is_late(); });
+  });
+  for (const Member& member : members_) member.validator->set_late(!member.counts);
+}
+
 void QuorumDriver::Impl::broadcast(Broadcast& query, Whom whom, const AskOne& ask) {
   for (const auto& validator : validators)
-    if (whom == Whom::all || validator->weight() > 0) query.start(scope, validator->weight(), ask(*validator));
+    if (whom == Whom::all || validator->weight() > 0) query.start(scope, *validator, ask(*validator));
 }
 
 }  // namespace zef::client

@@ -187,7 +187,7 @@ Task<Brought> QuorumDriver::Impl::bring_credits(ValidatorConnection& validator, 
   const auto own = co_await list_credits(validator, account, deadline);
   for (const ReceivedCredit& credit : own) query->known.emplace(credit.sender, credit.sequence_number);
   for (const auto& other : validators)
-    if (other.get() != &validator) query->start(scope, other->weight(), bring_listed(*this, *query, *other));
+    if (other.get() != &validator) query->start(scope, *other, bring_listed(*this, *query, *other));
   const MonotonicTime stragglers_end = std::min(deadline, executor.now() + options.query_time_max);
   co_await query->wait(deadline, [&] { return query->weight() + validator.weight() >= network.committee.quorum(); });
   co_await query->wait(stragglers_end, [&] { return query->brought_any; });

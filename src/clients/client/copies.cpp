@@ -98,6 +98,30 @@ bool may_pass(const Failure& why) {
 
 }  // namespace
 
+void AccountDriver::note_other_signer() {
+  if (!std::exchange(has_other_signer_, true) && sole_signer_)
+    log::warning("client", "another wallet signs for account {}, so this one no longer acts as its sole signer",
+                 uid().text());
+}
+
+void AccountDriver::offer_read(std::optional<AccountSummary> found) {
+  offered_.reset();
+  if (found) offered_ = OfferedRead{std::move(*found), quorum_.network().epoch, quorum_.executor().now()};
+}
+
+Task<Outcome<void>> AccountDriver::read_before_signing(Abandoned abandoned) {
+  auto read = std::exchange(offered_, std::nullopt);
+  if (read && read->epoch == quorum_.network().epoch && quorum_.executor().now() - read->at <= offered_read_age_max) {
+    const bool is_behind = read->found.next < chain_.next;
+    if (is_behind && of_quorum_ && of_quorum_->next == chain_.next) co_return Outcome<void>{};
+    if (!is_behind && !has_votes(read->found)) {
+      ZEF_CO_TRY(co_await adopt(std::move(read->found)));
+      co_return Outcome<void>{};
+    }
+  }
+  co_return co_await look_around(abandoned);
+}
+
 // Reads the account before anything new is signed, and finishes the request that more than f weight has voted for. A
 // request with fewer votes is given time, as another copy may be claiming it, and is then taken as abandoned.
 Task<Outcome<void>> AccountDriver::look_around(Abandoned abandoned) {
@@ -108,6 +132,7 @@ Task<Outcome<void>> AccountDriver::look_around(Abandoned abandoned) {
   Outcome<void> completed;
   for (int others = 0;;) {
     ZEF_CO_TRY_ASSIGN(auto& summary, co_await quorum_.query_account(uid()));
+    if (has_votes(summary)) note_other_signer();
     if ((key_ || membership_) && summary.owner && !acts_for(summary.owner) && summary.next >= chain_.next) {
       summary.pending.reset();  // what a new owner has begun is no obstacle to learning that the account is gone
       ZEF_CO_TRY(co_await adopt(std::move(summary)));
@@ -179,9 +204,9 @@ Task<Outcome<void>> AccountDriver::complete_abandoned(AccountSummary found) {
   std::erase_if(orders,
                 [&](const auto& order) { return !votes.can_win(hash_of(quorum_.network().id, order.request)); });
   for (const RequestOrder& order : orders) abandoned_.push_back(order.request);
-  for (const bool insist : {false, true})
+  for (const ClaimMode mode : {ClaimMode::yield, ClaimMode::insist})
     for (const RequestOrder& order : orders) {
-      auto certificate = co_await quorum_.claim_and_submit(order, insist);
+      auto certificate = co_await quorum_.claim_and_submit(order, mode);
       if (!certificate && certificate.error().kind == FailureKind::out_of_date) co_return Outcome<void>{};
       if (!certificate) continue;
       if (std::holds_alternative<Lock>(certificate->value.kind)) co_return Outcome<void>{};
@@ -273,7 +298,7 @@ Task<Outcome<void>> AccountDriver::finish_other(AccountSummary found) {
     if (now && now->pending != hash_of(quorum_.network().id, request)) co_return Outcome<void>{};
   }
   if (std::holds_alternative<LockInto>(request.operation)) co_return co_await finish_other_lock(*other);
-  auto certificate = co_await quorum_.claim_and_submit(*other, true);
+  auto certificate = co_await quorum_.claim_and_submit(*other, ClaimMode::insist);
   if (!certificate) co_return without_certificate(*other, std::move(certificate.error()));
   co_return co_await execute_other(quorum_, request, std::move(*certificate));
 }
@@ -292,7 +317,7 @@ Task<Outcome<void>> AccountDriver::finish_other_lock(RequestOrder order) {
                          late ? ", or wait for the sweep of the network's new epoch" : ""));
   if (mutant("restored_lock_stays")) co_return locked;
   Outcome<Certificate> certificate = locked;
-  if (late) certificate = co_await quorum_.in(newest).claim_and_submit(order, true);
+  if (late) certificate = co_await quorum_.in(newest).claim_and_submit(order, ClaimMode::insist);
   std::optional<Proof> skip;
   if (!certificate && certificate.error().kind != FailureKind::out_of_date) {
     InstanceDriver instances(quorum_);
@@ -301,10 +326,10 @@ Task<Outcome<void>> AccountDriver::finish_other_lock(RequestOrder order) {
     if (!place || view.decision() != Decision(Aborted{})) co_return locked;
     if (late) {
       (void)co_await quorum_.bring_into_newest(uid(), view.decided);
-      certificate = co_await quorum_.in(newest).claim_and_submit(order, true);
+      certificate = co_await quorum_.in(newest).claim_and_submit(order, ClaimMode::insist);
     } else if (!view.locks[*place]) {
       order.proof = view.start;
-      certificate = co_await quorum_.in(newest).claim_and_submit(order, true);
+      certificate = co_await quorum_.in(newest).claim_and_submit(order, ClaimMode::insist);
       if (certificate) view.locks[*place] = *certificate;
     }
     if (!late || !certificate) skip = decided_proof(view, *place);
@@ -328,7 +353,9 @@ Task<Outcome<Certificate>> AccountDriver::race_for_number() {
   bool finished_other = false;
   bool all_moved = false;
   while (true) {
-    auto certificate = co_await quorum_.claim_and_submit(*pending_, quorum_.executor().now() >= insist);
+    ClaimMode mode = quorum_.executor().now() >= insist ? ClaimMode::insist : ClaimMode::yield;
+    if (std::exchange(skips_claim_, false)) mode = ClaimMode::sole_signer;
+    auto certificate = co_await quorum_.claim_and_submit(*pending_, mode);
     if (certificate || !may_pass(certificate.error())) co_return certificate;
     // What still blocks after other copies had their time may be a request that only a few validators have executed, or a
     // bound at a few (E12).

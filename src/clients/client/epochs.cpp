@@ -97,13 +97,23 @@ void QuorumDriver::Impl::follow() {
   last.following = std::make_unique<Impl>(executor, rng, transport, *next, addresses, options);
   last.following->previous = &last;
   last.following->source = last.source;
-  last.following->asked_for_epochs = last.asked_for_epochs;
+  last.following->first_look = last.first_look;
   follow();
 }
 
-// Whoever comes back after a long time may have been left behind: once, before the first question.
+// The committee may have changed since this client last ran.
+void QuorumDriver::Impl::start_first_look() {
+  if (first_look) return;
+  first_look = std::make_shared<Event>(executor);
+  scope.spawn([](Impl& driver) -> Task<void> {
+    (void)co_await driver.learn_epochs(driver.options.query_time_max);
+    driver.first_look->set();
+  }(*this));
+}
+
 Task<void> QuorumDriver::Impl::learn_at_first() {
-  if (!std::exchange(asked_for_epochs, true)) (void)co_await learn_epochs(options.query_time_max);
+  start_first_look();
+  return first_look->wait();
 }
 
 Task<void> QuorumDriver::Impl::learn_epochs() { (void)co_await learn_epochs(options.straggler_time); }
@@ -121,7 +131,12 @@ Task<bool> QuorumDriver::Impl::learn_epochs(Duration patience) {
     Impl* first = this;
     while (first->previous != nullptr) first = first->previous;
     first->follow();
-    if (&newest() == &last) co_return query->weight() >= last.network.committee.quorum();
+    if (&newest() == &last) {
+      if (query->weight() < last.network.committee.quorum()) co_return false;
+      if (!last.first_look) last.first_look = std::make_shared<Event>(executor);
+      last.first_look->set();
+      co_return true;
+    }
     log::info("client", "the network is in epoch {}", newest().network.epoch.value());
     if (first->on_epochs) first->on_epochs();
   }

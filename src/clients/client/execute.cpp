@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "client/quorum_impl.h"
+#include "net/http_address.h"
 
 namespace zef::client {
 
@@ -35,7 +36,7 @@ void QuorumDriver::Impl::on_first_state(const std::shared_ptr<Execution>& execut
     return scope.spawn(push_again(execution, validator, std::move(state.error())));
   }
   add_state(*execution, validator, std::move(*state));
-  end_push(execution);
+  end_push(execution, validator);
 }
 
 // An acknowledgement counts once its signature is checked; another state is a last word, whoever signed it.
@@ -48,11 +49,10 @@ void QuorumDriver::Impl::add_state(Execution& execution, const ValidatorConnecti
     execution.verdict.add_silent(validator.info().name + " returned a state from before the execution");
 }
 
-void QuorumDriver::Impl::end_push(const std::shared_ptr<Execution>& execution) {
+void QuorumDriver::Impl::end_push(const std::shared_ptr<Execution>& execution, const ValidatorConnection& validator) {
   --execution->running;
   go_on(execution);
-  --pushes;
-  check_quiet();
+  if (--behind[validator.index().value()].pushes == 0) quiet.set();
 }
 
 // After a first answer that was no state.
@@ -70,7 +70,7 @@ Task<void> QuorumDriver::Impl::push_again(std::shared_ptr<Execution> execution, 
       last_word = error->kind == ErrorKind::corrupt;
     } else {
       const Refusal refusal = std::get<Refusal>(std::move(complaint));
-      if (const auto* epoch = std::get_if<WrongEpoch>(&refusal); epoch && !execution->finished && helps++ < helps_max) {
+      if (const auto* epoch = std::get_if<WrongEpoch>(&refusal); epoch && helps++ < helps_max) {
         validator.knows_at_most(epoch->current);
         (void)co_await teach(validator);
         continue_asking = true;
@@ -109,13 +109,13 @@ Task<void> QuorumDriver::Impl::push_again(std::shared_ptr<Execution> execution, 
         execution->proof->account, Nonce{});
     if (state) {
       add_state(*execution, validator, std::move(*state));
-      co_return end_push(execution);
+      co_return end_push(execution, validator);
     }
     complaint = std::move(state.error());
   }
   if (last_word && execution->verdict.decided()) execution->finish();
   if (!last_word) go_on_in_background(validator, execution->proof);
-  end_push(execution);
+  end_push(execution, validator);
 }
 
 Task<Outcome<ExecutionSummary>> QuorumDriver::Impl::execute(std::shared_ptr<const Proof> proof) {
@@ -128,7 +128,7 @@ Task<Outcome<ExecutionSummary>> QuorumDriver::Impl::execute(std::shared_ptr<cons
   execution->head = requests->back().hash;
   execution->query = encode_query_of<SubmitProof>(*proof);
   execution->running = validators.size();
-  pushes += validators.size();
+  for (Behind& waiting : behind) ++waiting.pushes;
   const Duration timeout = question_time(execution->deadline);
   for (auto& validator : validators)
     validator->ask_encoded(execution->query, timeout, [its = execution, &validator = *validator](Result<Bytes> answer) {
@@ -211,25 +211,28 @@ Task<void> QuorumDriver::Impl::work_in_background(std::size_t validator) {
     co_await sleep_for(executor, delays.take(rng));
   }
   --behind[validator].tasks;
-  check_quiet();
-}
-
-void QuorumDriver::Impl::check_quiet() {
-  if (pushes != 0) return;
-  for (const Behind& waiting : behind)
-    if (waiting.tasks != 0) return;
   quiet.set();
 }
 
-Task<bool> QuorumDriver::Impl::finish_background(Duration limit) {
+Task<bool> QuorumDriver::Impl::finish_background(Duration limit, Stragglers stragglers) {
+  const MonotonicTime began = executor.now();
+  const auto deadline_for = [&](const ValidatorConnection& validator) {
+    const Behind& waiting = behind[validator.index().value()];
+    if (waiting.pushes + waiting.tasks == 0) return began;
+    if (stragglers == Stragglers::wanted || !validator.is_late()) return began + limit;
+    // A frame is in its socket already, but an HTTP request may need a connection of its own.
+    return net::is_http(validator.address()) ? began + std::min(read_time, limit) : began;
+  };
   for (std::size_t i = 0; i < behind.size(); ++i) start_background(i);
-  quiet.reset();
-  check_quiet();
-  co_await quiet.wait_for(limit);
-  if (pushes != 0) co_return false;
-  for (const Behind& waiting : behind)
-    if (!waiting.proofs.empty() || waiting.tasks != 0) co_return false;
-  co_return true;
+  while (true) {
+    MonotonicTime deadline = began;
+    for (const auto& validator : validators) deadline = std::max(deadline, deadline_for(*validator));
+    if (past(deadline)) break;
+    quiet.reset();
+    co_await quiet.wait_for(until(deadline));
+  }
+  co_return std::ranges::all_of(behind,
+                                [](const Behind& it) { return it.pushes + it.tasks == 0 && it.proofs.empty(); });
 }
 
 }  // namespace zef::client

@@ -20,8 +20,9 @@ class Broadcast : public std::enable_shared_from_this<Broadcast> {
   using Enough = std::function<bool()>;  // evaluated whenever a task ends
   explicit Broadcast(Executor& executor) : executor_(executor), ended_(executor) {}
 
-  // Starts `ask` in `scope` and keeps this object alive for it. If it returns true, its response counts with `weight`.
-  void start(TaskScope& scope, Weight weight, Task<bool> ask);
+  // Starts `ask` in `scope` and keeps this object alive for it. If it returns true, the validator's weight counts.
+  void start(TaskScope& scope, ValidatorConnection& validator, Task<bool> ask);
+  void start(TaskScope& scope, Task<bool> task);  // of no single validator
   [[nodiscard]] Weight weight() const { return weight_; }
   [[nodiscard]] std::size_t count() const { return count_; }
 
@@ -35,14 +36,24 @@ class Broadcast : public std::enable_shared_from_this<Broadcast> {
   Task<void> wait(MonotonicTime deadline, Enough enough = nullptr);
   // Also returns `grace` after the responses that count have reached the weight `needed`.
   Task<void> wait_for_weight(Weight needed, MonotonicTime deadline, Duration grace = {}, Enough enough = nullptr);
+  // After a quorum has responded: waits up to `grace` for the validators that are not late, and records which are now.
+  Task<void> wait_for_stragglers(Duration grace);
   // Returns when the next task ends, or after `limit`.
   Task<void> wait_for_next(Duration limit);
 
  private:
-  static Task<void> run(std::shared_ptr<Broadcast> self, Weight weight, Task<bool> ask);
+  struct Member {
+    ValidatorConnection* validator;
+    bool running = true;
+    bool counts = false;
+  };
+  static Task<void> run(std::shared_ptr<Broadcast> self, Task<bool> task);
+  Task<bool> weigh(std::size_t index, Task<bool> ask);
 
   Executor& executor_;
   Event ended_;
+  std::vector<Member> members_;
+  MonotonicTime punctual_until_ = MonotonicTime::min();
   std::size_t running_ = 0;
   std::size_t count_ = 0;
   Weight weight_ = 0;

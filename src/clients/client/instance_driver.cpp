@@ -102,7 +102,7 @@ std::shared_ptr<Asking> InstanceDriver::Impl::ask_all(const Query& query, Monoto
 
 void InstanceDriver::Impl::spawn_all(const std::shared_ptr<Asking>& asking) {
   for (std::size_t i = 0; i < quorum.size(); ++i)
-    asking->start(scope, quorum.validator(i).weight(), ask_one(*asking, quorum.validator(i)));
+    asking->start(scope, quorum.validator(i), ask_one(*asking, quorum.validator(i)));
 }
 
 // Asks until the validator says something, or nobody wants to know any more.
@@ -255,7 +255,8 @@ Task<Outcome<InstanceView>> InstanceDriver::Impl::query(Uid instance) {
   ZEF_CO_TRY_ASSIGN(auto& start, co_await start_proof(instance));
   InstanceView view = empty_view(instance, start);
   auto asking = ask_all(QueryInstance{instance}, executor.now() + quorum.options().query_time_max);
-  co_await gather(asking, quorum.options().straggler_time);
+  co_await gather(asking, Duration::zero());
+  co_await asking->wait_for_stragglers(quorum.options().straggler_time);
   asking->closed = true;
   absorb(view, *asking);
   if (asking->weight() < quorum_weight() && !view.decided)
@@ -289,7 +290,7 @@ Task<bool> execute_one(QuorumDriver& quorum, Proof proof) {
 Task<std::size_t> InstanceDriver::Impl::execute_all(InstanceView decided, Duration time) {
   const auto executions = std::make_shared<Broadcast>(executor);
   for (std::size_t place = 0; place < decided.terms.accounts.size(); ++place)
-    if (auto proof = decided_proof(decided, place)) executions->start(scope, 0, execute_one(quorum, std::move(*proof)));
+    if (auto proof = decided_proof(decided, place)) executions->start(scope, execute_one(quorum, std::move(*proof)));
   co_await executions->wait(executor.now() + time);
   co_return executions->count();
 }

@@ -13,6 +13,7 @@
 namespace zef::client {
 namespace {
 
+constexpr std::size_t searches_at_once = 8;
 constexpr std::size_t hint_checks_at_once = 32;
 constexpr std::size_t false_hints_max = 16;  // per validator and search; then its word alone causes no further read
 
@@ -73,9 +74,9 @@ class OwnerSearch {
     const DriverOptions& options = quorum_.options();
     const auto listing = std::make_shared<Broadcast>(quorum_.executor());
     TaskScope scope;
-    for (OwnedList& list : lists_) listing->start(scope, list.validator->weight(), read_list(list));
-    co_await listing->wait_for_weight(committee_.quorum(), quorum_.executor().now() + options.operation_time_max,
-                                      options.straggler_time);
+    for (OwnedList& list : lists_) listing->start(scope, *list.validator, read_list(list));
+    co_await listing->wait_for_weight(committee_.quorum(), quorum_.executor().now() + options.operation_time_max);
+    co_await listing->wait_for_stragglers(options.straggler_time);
   }
 
   // Ends after a bounded number of queries, because only a full page may have a continuation.
@@ -165,14 +166,19 @@ Task<Outcome<OwnedAccounts>> find_owned_accounts(QuorumDriver& quorum, std::vect
   if (owners.empty()) co_return result;
   // A retired committee does not know the newer accounts.
   static_cast<void>(co_await quorum.learn_epochs(quorum.options().query_time_max));
-  for (std::span<const PublicKey> rest = owners; !rest.empty();) {
-    const std::size_t count = std::min(rest.size(), owners_per_query_max);
-    OwnerSearch search(quorum, rest.first(count), accounts_max);
-    if (!co_await search.run(result) && result.coverage != Coverage::unsupported)
-      co_return failed(FailureKind::unavailable,
-                       "no validator listed the accounts of these keys; check the connection and try again");
-    rest = rest.subspan(count);
-  }
+  bool reachable = true;
+  const auto search = [](OwnerSearch one, OwnedAccounts& found, bool& listed) -> Task<void> {
+    if (listed && !co_await one.run(found) && found.coverage != Coverage::unsupported) listed = false;
+  };
+  const std::size_t searches = (owners.size() + owners_per_query_max - 1) / owners_per_query_max;
+  co_await in_parallel(quorum.executor(), searches, searches_at_once, [&](std::size_t i) {
+    const auto rest = std::span(owners).subspan(i * owners_per_query_max);
+    return search({quorum, rest.first(std::min(rest.size(), owners_per_query_max)), accounts_max}, result, reachable);
+  });
+  if (!reachable)
+    co_return failed(FailureKind::unavailable,
+                     "no validator listed the accounts of these keys; check the connection and try again");
+  std::ranges::sort(result.truncated);
   // An account that passes from one key to another during the search can be found twice.
   std::ranges::sort(result.accounts, {}, &AccountSummary::account);
   result.accounts.erase(std::ranges::unique(result.accounts, {}, &AccountSummary::account).begin(),

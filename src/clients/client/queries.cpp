@@ -69,11 +69,14 @@ Task<std::vector<Proof>> QuorumDriver::Impl::fetch_page(Uid account, SequenceNum
   }
   // One validator after the other, the last good one first. If one is slow, the next is asked as well.
   const auto query = std::make_shared<PageQuery>(executor);
-  const std::size_t start = preferred;
-  for (std::size_t i = 0; i < validators.size() && query->count() == 0; ++i) {
-    ValidatorConnection& validator = *validators[(start + i) % validators.size()];
-    if (&validator == not_this) continue;
-    query->start(scope, validator.weight(), query->ask(*this, validator, account, from, to, limit));
+  std::vector<ValidatorConnection*> order;
+  for (const bool late : {false, true})
+    for (std::size_t i = 0; i < validators.size(); ++i)
+      if (ValidatorConnection* it = validators[(preferred + i) % validators.size()].get();
+          it != not_this && it->is_late() == late)
+        order.push_back(it);
+  for (std::size_t i = 0; i < order.size() && query->count() == 0; ++i) {
+    query->start(scope, *order[i], query->ask(*this, *order[i], account, from, to, limit));
     co_await query->wait_for_next(options.straggler_time);
   }
   co_await query->wait(executor.now() + options.query_time_max, [&] { return query->count() > 0; });
@@ -130,6 +133,7 @@ namespace {
 struct StatesQuery : Broadcast {
   using Broadcast::Broadcast;
   ReportedStates reported;
+  SequenceNumber agreed_next;
 
   Task<bool> ask(QuorumDriver::Impl& driver, ValidatorConnection& validator, Uid account) {
     Nonce nonce;
@@ -137,6 +141,7 @@ struct StatesQuery : Broadcast {
     auto state = co_await validator.account(account, nonce, driver.options.query_time_max,
                                             retries(driver.options.busy_time_max));
     if (state) {
+      if (state->next < agreed_next) validator.set_late(false);  // only a client that waits can catch it up
       reported.states.emplace_back(validator.index(), std::move(*state));
       co_return true;
     }
@@ -184,6 +189,19 @@ const AccountState* backed_state(const Network& network, const ReportedStates& r
   return best;
 }
 
+// The sequence number of a state on which a quorum agrees in all that a reader uses.
+std::optional<SequenceNumber> agreed_number(const Network& network, const ReportedStates& reported) {
+  if (reported.unknown_weight >= network.committee.quorum()) return SequenceNumber(0);
+  for (const auto& [index, state] : reported.states) {
+    Weight weight = 0;
+    for (const auto& [other_index, other] : reported.states)
+      if (same_position(state, other) && state.balance == other.balance && state.pending == other.pending)
+        weight += network.committee.find(other_index)->weight;
+    if (weight >= network.committee.quorum()) return state.next;
+  }
+  return std::nullopt;
+}
+
 std::optional<Hash> backed_pending(const Network& network, const ReportedStates& reported, SequenceNumber next) {
   for (const auto& [index, state] : reported.states) {
     if (!state.pending || state.next != next) continue;
@@ -210,12 +228,22 @@ bool shows_split_votes(const Network& network, const ReportedStates& reported) {
 
 }  // namespace
 
-Task<ReportedStates> QuorumDriver::Impl::ask_states(Uid account) {
+Task<ReportedStates> QuorumDriver::Impl::ask_states(Uid account, Stragglers stragglers) {
+  const MonotonicTime began = executor.now();
   const auto query = std::make_shared<StatesQuery>(executor);
+  if (first_look && !first_look->is_set()) query->abandon();  // one query with retries is enough
   broadcast(*query, Whom::all, [&](auto& validator) { return query->ask(*this, validator, account); });
   co_await query->wait_for_weight(network.committee.quorum(),
                                   executor.now() + std::max(options.query_time_max, options.busy_time_max));
-  co_await query->wait(executor.now() + options.straggler_time);  // the others may know more
+  read_time = executor.now() - began;
+  // The others may know more, such as an abandoned order.
+  if (const auto next = agreed_number(network, query->reported); next && stragglers == Stragglers::optional) {
+    query->agreed_next = *next;
+    co_await query->wait_for_stragglers(std::min(options.straggler_time, options.agreed_time));
+  } else {
+    co_await query->wait(executor.now() + options.straggler_time);
+    co_await query->wait_for_stragglers(Duration::zero());
+  }
   // Which request can still win depends on every vote, and a further vote for another can make the split permanent.
   if (shows_split_votes(network, query->reported)) co_await query->wait(executor.now() + options.query_time_max / 2);
   query->abandon();
@@ -224,7 +252,7 @@ Task<ReportedStates> QuorumDriver::Impl::ask_states(Uid account) {
 }
 
 Task<Outcome<AccountSummary>> QuorumDriver::Impl::query_account(Uid account) {
-  auto reported = co_await ask_states(account);
+  auto reported = co_await ask_states(account, Stragglers::optional);
   const Weight more_than_f = network.committee.faulty_max() + 1;
   // Honest validators may each have executed a different number of requests, and only a client changes that.
   if (reported.weight >= network.committee.quorum() && reported.unknown_weight < more_than_f &&

@@ -1,5 +1,6 @@
 #include "client/quorum_driver.h"
 
+#include "base/mutant.h"
 #include "client/quorum_impl.h"
 #include "protocol/votes.h"
 
@@ -55,13 +56,19 @@ bool is_earlier_lock(const RequestOrder& order, const Network& network) {
   return std::holds_alternative<LockInto>(order.request.operation) && order.request.epoch < network.epoch;
 }
 
-// What failed with a committee is tried again with the next one, if there is one by then.
+// What failed with a committee is tried again with the next one, if there is one by then. A read overlaps the first query
+// for epochs, and is repeated if that finds one or had to outlast a cold start.
 template <class Now, class Ask>
-auto with_newest(Now now, Ask ask) -> decltype(ask(now())) {
+auto with_newest(Now now, Ask ask, bool only_reads = false) -> decltype(ask(now())) {
   for (;;) {
-    co_await now().learn_at_first();
+    now().start_first_look();
+    if (!only_reads && !now().first_look->is_set()) co_await now().learn_at_first();
     auto& committee = now();
+    const bool is_tentative = only_reads && !committee.first_look->is_set();
     auto answer = co_await ask(committee);
+    if (is_tentative) co_await committee.learn_at_first();
+    if (is_tentative && (&now() != &committee || (!answer && answer.error().kind == FailureKind::unavailable)))
+      continue;
     if (answer) co_return answer;
     co_await committee.learn_epochs();
     if (&now() == &committee) co_return answer;
@@ -80,14 +87,14 @@ Task<Outcome<Certificate>> QuorumDriver::submit(RequestOrder order) {
 }
 Task<bool> QuorumDriver::claim(RequestOrder order, bool insist) {
   co_await now().learn_at_first();
-  co_return (co_await now().claim(order, insist)).has_value();
+  co_return (co_await now().claim(order, insist ? ClaimMode::insist : ClaimMode::yield)).has_value();
 }
-Task<Outcome<Certificate>> QuorumDriver::claim_and_submit(RequestOrder order, bool insist) {
+Task<Outcome<Certificate>> QuorumDriver::claim_and_submit(RequestOrder order, ClaimMode mode) {
   co_await now().learn_at_first();
   if (!pinned_ && is_earlier_lock(order, network()))
-    if (auto lock = co_await in(order.request.epoch).impl_->claim_and_submit(order, insist)) co_return lock;
+    if (auto lock = co_await in(order.request.epoch).impl_->claim_and_submit(order, mode)) co_return lock;
   co_return co_await with_newest([this]() -> Impl& { return now(); },
-                                 [&](Impl& it) { return it.claim_and_submit(order, insist); });
+                                 [&](Impl& it) { return it.claim_and_submit(order, mode); });
 }
 Task<Outcome<void>> QuorumDriver::await_funds(Uid account, SequenceNumber next, Balance needed) {
   co_return co_await with_newest([this]() -> Impl& { return now(); },
@@ -111,7 +118,8 @@ Task<Outcome<ExecutionSummary>> QuorumDriver::execute(Certificate certificate) {
 }
 Task<Outcome<AccountSummary>> QuorumDriver::query_account(Uid account) {
   co_return co_await with_newest([this]() -> Impl& { return now(); },
-                                 [&](Impl& it) { return it.query_account(account); });
+                                 [&](Impl& it) { return it.query_account(account); },
+                                 /*only_reads=*/!mutant("reads_in_sequence"));
 }
 Task<Outcome<std::vector<Proof>>> QuorumDriver::fetch_executed(Uid account, SequenceNumber from, SequenceNumber to) {
   co_await now().learn_at_first();
@@ -129,11 +137,11 @@ Task<Outcome<std::size_t>> QuorumDriver::bring_up_to_date(Uid account) {
   co_await now().learn_at_first();
   co_return co_await now().bring_up_to_date(std::move(account));
 }
-Task<bool> QuorumDriver::finish_background(Duration limit) {
+Task<bool> QuorumDriver::finish_background(Duration limit, Stragglers stragglers) {
   const MonotonicTime deadline = executor().now() + limit;
   bool finished = true;
   for (Impl* one = &now(); one != nullptr && finished; one = pinned_ ? nullptr : one->previous)
-    finished = co_await one->finish_background(std::max(deadline - executor().now(), Duration::zero()));
+    finished = co_await one->finish_background(std::max(deadline - executor().now(), Duration::zero()), stragglers);
   co_return finished;
 }
 std::size_t QuorumDriver::background_accounts() const {

@@ -47,6 +47,17 @@ struct DriverOptions {
   std::size_t root_cache_entries = 16384;                   // of verified batch roots
   net::RpcClientOptions rpc;
   Duration busy_time_max = std::chrono::seconds(15);  // to retry reads of epochs and accounts, as during a cold start
+  Duration agreed_time = std::chrono::milliseconds(150);  // replaces straggler_time if a quorum agrees on an account
+};
+
+// Whether to wait for validators that were late before (ValidatorConnection::is_late).
+enum class Stragglers { wanted, optional };
+
+// How a claim starts, and how it treats a vote for another request.
+enum class ClaimMode {
+  yield,       // stops at such a vote
+  insist,      // passes it, as far as is safe
+  sole_signer  // as `yield`, but asks a whole quorum at once; rival requests can then freeze the account
 };
 
 struct DriverCounters {
@@ -126,13 +137,13 @@ class QuorumDriver {
   // they do; with `unavailable` when time is over.
   [[nodiscard]] Task<Outcome<Certificate>> submit(RequestOrder order);
   // ---- for owners whose keys are in several places (account_driver.h)
-  // Before submit(): asks for votes one validator after the other, in an order that follows from account and number
+  // Before submit(): asks a few validators for votes, in an order that follows from account and number
   // alone. Returns true once more than f weight has voted for this request. Returns false once more than f weight has
   // not, for whatever reason; the order must then not be submitted. However copies race, one of their requests can
   // still reach a quorum. Without `insist`, the claim also yields to the first vote for another request.
   [[nodiscard]] Task<bool> claim(RequestOrder order, bool insist);
   // claim(), then submit() to the same committee. A claim holds in one epoch, so a new committee gets a new claim.
-  [[nodiscard]] Task<Outcome<Certificate>> claim_and_submit(RequestOrder order, bool insist);
+  [[nodiscard]] Task<Outcome<Certificate>> claim_and_submit(RequestOrder order, ClaimMode mode);
   // Waits until a quorum reports `needed` at sequence number `next`, and delivers missing certificates meanwhile.
   [[nodiscard]] Task<Outcome<void>> await_funds(Uid account, SequenceNumber next, Balance needed);
   // The request that more than f weight has voted for, at the number of this order, for which nobody may ever vote.
@@ -158,7 +169,7 @@ class QuorumDriver {
   // unreachable is counted in the result: how many validators agree in the end.
   [[nodiscard]] Task<Outcome<std::size_t>> bring_up_to_date(Uid account);
   // Waits for the background work to end, at most `limit`; whether it did.
-  [[nodiscard]] Task<bool> finish_background(Duration limit);
+  [[nodiscard]] Task<bool> finish_background(Duration limit, Stragglers stragglers = Stragglers::wanted);
   [[nodiscard]] std::size_t background_accounts() const;  // waiting, over all validators
 
   // ---- epochs

@@ -33,6 +33,7 @@ template <class... Kinds>
   return (std::holds_alternative<Kinds>(refusal) || ...);
 }
 
+class Claim;
 struct Submission;
 struct Execution;
 struct StandingsQuery;
@@ -57,11 +58,9 @@ struct QuorumDriver::Impl {
 
   // ---- submit.cpp
   Task<Outcome<Certificate>> submit(const RequestOrder& order);  // which outlives the task
-  Task<Outcome<void>> claim(const RequestOrder& order, bool insist, bool is_patient = false);  // likewise
-  Task<Outcome<Certificate>> claim_and_submit(const RequestOrder& order, bool insist);
   Task<std::optional<Request>> find_pending(RequestOrder question);
-  Task<Asked<void>> claim_one(std::shared_ptr<Submission> submission, ValidatorConnection& validator, Duration time,
-                              Duration response_time);
+  void request_vote(const std::shared_ptr<Submission>& submission, ValidatorConnection& validator);
+  Outcome<Certificate> certificate_of(const std::shared_ptr<Submission>& submission);
   std::shared_ptr<Submission> make_submission(const RequestOrder& order);
   void on_first_vote(const std::shared_ptr<Submission>& submission, ValidatorConnection& validator,
                      Result<Bytes> answer);
@@ -70,21 +69,25 @@ struct QuorumDriver::Impl {
   Task<void> ask_again_for_vote(std::shared_ptr<Submission> submission, ValidatorConnection& validator,
                                 Complaint complaint);
   Task<bool> help_to_vote(std::shared_ptr<Submission> submission, ValidatorConnection& validator, Refusal refusal,
-                          bool first_time);
+                          bool first_time, MonotonicTime deadline);
+
+  // ---- claim.cpp; the order outlives the task
+  Task<Outcome<std::shared_ptr<Claim>>> claim(const RequestOrder& order, ClaimMode mode, bool is_patient = false);
+  Task<Outcome<Certificate>> claim_and_submit(const RequestOrder& order, ClaimMode mode);
 
   // ---- execute.cpp
   Task<Outcome<ExecutionSummary>> execute(std::shared_ptr<const Proof> proof);
   void on_first_state(const std::shared_ptr<Execution>& execution, ValidatorConnection& validator,
                       Result<Bytes> answer);
   void add_state(Execution& execution, const ValidatorConnection& validator, SignedAccountState&& answer);
-  void end_push(const std::shared_ptr<Execution>& execution);
+  void end_push(const std::shared_ptr<Execution>& execution, const ValidatorConnection& validator);
   Task<void> push_again(std::shared_ptr<Execution> execution, ValidatorConnection& validator, Complaint complaint);
   // One attempt with all that the validator misses before it.
   Task<Brought> deliver(ValidatorConnection& validator, std::shared_ptr<const Proof> proof, MonotonicTime deadline);
   void go_on_in_background(ValidatorConnection& validator, const std::shared_ptr<const Proof>& proof);
   void start_background(std::size_t validator);
   Task<void> work_in_background(std::size_t validator);
-  Task<bool> finish_background(Duration limit);
+  Task<bool> finish_background(Duration limit, Stragglers stragglers);
 
   // ---- gathering.cpp
   // An answer whose signature is still to be checked; go_on() is to follow.
@@ -115,7 +118,8 @@ struct QuorumDriver::Impl {
   Task<std::vector<Proof>> fetch_page(Uid account, SequenceNumber from, SequenceNumber to, std::uint32_t limit,
                                       const ValidatorConnection* not_this, bool asks_for_next = false);
   Task<Outcome<AccountSummary>> query_account(Uid account);
-  Task<ReportedStates> ask_states(Uid account);
+
+  Task<ReportedStates> ask_states(Uid account, Stragglers stragglers = Stragglers::wanted);
   Task<Outcome<std::vector<Proof>>> fetch_executed(Uid account, SequenceNumber from, SequenceNumber to);
   Task<Outcome<Proof>> fetch_proof(Uid account, SequenceNumber at);
   Task<Outcome<CertifiedCredit>> certify_credit(Uid recipient, ReceivedCredit credit);
@@ -129,6 +133,7 @@ struct QuorumDriver::Impl {
   void follow();
   Task<void> learn_epochs();
   Task<bool> learn_epochs(Duration patience);
+  void start_first_look();
   Task<void> learn_at_first();
   // The validator knows all that is known here.
   Task<bool> teach(ValidatorConnection& validator);
@@ -185,25 +190,25 @@ struct QuorumDriver::Impl {
   DriverCounters counters;
   ProofSource* source = nullptr;
   std::vector<std::unique_ptr<ValidatorConnection>> validators;
-  std::set<ValidatorIndex> funding;  // whose missing credits upload() is bringing
-  std::size_t preferred = 0;         // gave the last page
+  std::set<ValidatorIndex> funding;             // whose missing credits upload() is bringing
+  std::size_t preferred = 0;                    // gave the last page
+  Duration read_time = options.claim_time_max;  // until a quorum had responded to the last read of an account
 
   // What a validator has still to hear about: the newest proof of each account.
   struct Behind {
     std::unordered_map<Uid, std::shared_ptr<const Proof>> proofs;
     std::deque<Uid> order;
+    std::size_t pushes = 0;  // executions in flight
     std::size_t tasks = 0;
     std::size_t in_work = 0;  // taken out of `proofs` by a task for the moment
     MonotonicTime last_success;
   };
   std::vector<Behind> behind;
-  std::size_t pushes = 0;  // running
-  Event quiet;             // nothing runs in the background; armed by whoever waits
-  void check_quiet();
+  Event quiet;  // set when the work for a validator ends
 
   net::Transport& transport;
-  Impl* previous = nullptr;  // of the epoch before
-  bool asked_for_epochs = false;
+  Impl* previous = nullptr;           // of the epoch before
+  std::shared_ptr<Event> first_look;  // for epochs; set when it has ended
   std::map<Uid, std::weak_ptr<StandingsQuery>> standings;
   std::size_t standings_live = 0;   // when expired ones were last removed
   std::function<void()> on_epochs;  // of the first one

@@ -62,7 +62,7 @@ TEST_F(RivalOrders, a_claim_stops_after_more_than_f_refusals_of_any_kind) {
   for (const Refusal& refusal : std::vector<Refusal>{InsufficientFunds{0, 1}, InactiveAccount{payer}, InvalidOwner{},
                                                      WrongEpoch{Epoch(1)}, NotSupportedYet{}, Overloaded{10}}) {
     for (const std::size_t position : {0, 1}) refuse_orders(position, refusal);
-    EXPECT_FALSE(net.run(driver->claim_and_submit(transfer(5), true)));
+    EXPECT_FALSE(net.run(driver->claim_and_submit(transfer(5), ClaimMode::insist)));
     for (const std::size_t position : {2, 3}) EXPECT_TRUE(at(position).seen_orders().empty()) << describe(refusal);
   }
 }

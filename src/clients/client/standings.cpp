@@ -85,7 +85,7 @@ Task<Brought> show_without_approvals(QuorumDriver::Impl& driver, ValidatorConnec
   const auto suffice = [&] { return are_quorum(old, without_approvals(renewed->standings)); };
   for (const auto& [index, standing] : standings)
     if (has_approvals(standing.standing) && !suffice())
-      renewed->start(old.scope, 0, renew_standing(old, *renewed, standing));
+      renewed->start(old.scope, renew_standing(old, *renewed, standing));
   co_await renewed->wait(renewed->deadline, suffice);
   if (!suffice()) co_return Brought::impossible;
   standings = without_approvals(renewed->standings);

@@ -333,7 +333,7 @@ Task<std::string> Sweeper::free_locked(Uid account, Request request, std::option
   (void)co_await old.execute(*start);  // members that have left hear of it in no other way
   if (order) {
     order->proof = *start;
-    if (const auto lock = co_await old.claim_and_submit(*order, true))
+    if (const auto lock = co_await old.claim_and_submit(*order, ClaimMode::insist))
       (void)co_await instances_.show_locks(into->instance, {*lock});
   }
   const auto view = co_await instances_.end(into->instance, *options_.member, options_.instance_time_max);

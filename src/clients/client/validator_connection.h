@@ -58,6 +58,10 @@ class ValidatorConnection {
   void set_knows(Epoch epoch) { knows_ = epoch; }
   void knows_at_most(Epoch epoch) { knows_ = std::min(knows_, epoch); }
 
+  // Whether it missed the last wait for stragglers. Optional waits skip such a validator, until it responds in time again.
+  [[nodiscard]] bool is_late() const { return late_; }
+  void set_late(bool late) { late_ = late; }
+
   // Any question; a refusal of the validator is an answer here.
   [[nodiscard]] Task<Result<Answer>> ask(Query query, Duration timeout, Retries retries = {});
   // One attempt at a query that goes to several validators and was encoded once. The caller retries, as for vote().
@@ -103,6 +107,7 @@ class ValidatorConnection {
   ValidatorIndex index_;
   const ValidatorInfo* info_;
   Epoch knows_;
+  bool late_ = false;
   net::RpcClient rpc_;
   ConnectionCounters counters_;
 };
