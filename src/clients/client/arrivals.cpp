@@ -5,8 +5,11 @@
 #include <algorithm>
 #include <map>
 
+#include "base/mutant.h"
 #include "base/parallel.h"
+#include "client/credit_alerts.h"
 #include "codec/json.h"
+#include "protocol/effects.h"
 #include "protocol/votes.h"
 
 namespace zef::client {
@@ -86,9 +89,9 @@ Result<SavedState> read_state(std::string_view text) {
   return upgraded(state->network, protocol::first_epoch, std::move(state->accounts));
 }
 
-std::vector<Payment> payments_of(const CertifiedCredit& certified, const Uid& recipient) {
+std::vector<Payment> payments_of(const Request* request, const Uid& recipient) {
   std::vector<Payment> payments;
-  const Request* request = protocol::vouched_request(certified.proof, certified.credit.sequence_number);
+
   const auto* transfer = request ? std::get_if<protocol::Transfer>(&request->operation) : nullptr;
   if (!transfer) return payments;
   for (const Payment& payment : transfer->payments)
@@ -157,7 +160,7 @@ Task<Outcome<std::vector<Arrival>>> Arrivals::next() {
   std::vector<Arrival> arrivals;
   bool answered = true;
   complete_ = true;  // until follow() finds otherwise
-  CreditReader reader(quorum_, epoch_, quorum_.options().straggler_time);
+  CreditReader reader(quorum_, epoch_, quorum_.options().straggler_time, alerts_.get());
   const ItemFlow flow = [&](std::size_t i) { return follow(followed_[i], reader, arrivals, answered); };
   co_await in_parallel(quorum_.executor(), followed_.size(), accounts_at_once, flow);
   complete_ &= answered;
@@ -165,6 +168,33 @@ Task<Outcome<std::vector<Arrival>>> Arrivals::next() {
   if (arrivals.empty() && !answered)
     co_return failed(FailureKind::unavailable, "no quorum of validators responds: check that the network runs");
   co_return arrivals;
+}
+
+Task<bool> Arrivals::wait(Duration limit) {
+  constexpr Duration alerted_limit_max = std::chrono::seconds(5);
+  if (limit > alerted_limit_max || quorum_.network().epoch < epoch_) {
+    co_await sleep_for(quorum_.executor(), limit);
+    co_return false;
+  }
+  if (!alerts_) alerts_ = std::make_shared<CreditAlerts>(quorum_, epoch_, on_announced_);
+  for (const Followed& followed : followed_)
+    if (!followed.start && followed.progress.positions.size() == quorum_.in(epoch_).size())
+      alerts_->follow(followed.account, followed.progress.positions);
+  co_return co_await alerts_->wait(limit);
+}
+
+std::vector<Arrival> Arrivals::unreported(const Request& request) {
+  std::vector<Arrival> arrivals;
+  const CreditId id{request.account, request.sequence_number};
+  for (const Effect& effect : effects_of(request, hash_of(quorum_.network().id, request))) {
+    const auto* credit = std::get_if<Credit>(&effect);
+    const auto to =
+        credit != nullptr ? std::ranges::find(followed_, credit->recipient, &Followed::account) : followed_.end();
+    if (to == followed_.end() || to->start || to->progress.known.contains(id)) continue;
+    arrivals.push_back({to->account, {id.first, id.second, credit->amount}, payments_of(&request, to->account)});
+    if (mutant("receipt_moves_watermark")) to->progress.known = KnownCredits({{id}, {}, {}});
+  }
+  return arrivals;
 }
 
 bool Arrivals::knows_credits() const {
@@ -200,7 +230,7 @@ Task<bool> Arrivals::meet_committee() {
       if (followed.start) followed.start->places[i].reset();
     }
   }
-  epoch_ = now.epoch;
+  if (std::exchange(epoch_, now.epoch) != now.epoch) alerts_.reset();
   co_return true;
 }
 
@@ -225,7 +255,8 @@ Task<void> Arrivals::follow(Followed& followed, CreditReader& reader, std::vecto
       progress.known.add(id);
       std::uint64_t& rank = sender_ranks[id.first];
       rank = std::max(rank, ranks[id]);
-      arrivals.push_back({followed.account, certified.credit, payments_of(certified, followed.account), rank});
+      arrivals.push_back({followed.account, certified.credit,
+                          payments_of(vouched_request(certified.proof, id.second), followed.account), rank});
     }
     Weight unverified = 0;
     for (std::size_t i = 0; i < read.lists.size(); ++i) {

@@ -38,6 +38,15 @@ class Arrivals {
 
   // What is new, up to about 100,000 credits per account. Fails with `unavailable` if nothing is and no quorum answers.
   [[nodiscard]] Task<Outcome<std::vector<Arrival>>> next();
+  // The pause between calls of next(). Returns true as soon as validators announce a credit to one of the first 16 accounts,
+  // and false after `limit`. A limit above 5 s is a plain pause, so that validators can scale to zero.
+  [[nodiscard]] Task<bool> wait(Duration limit);
+  // Before the first wait(): `callback` receives announced credits, which an honest validator has applied.
+  void on_announced(std::function<void(const Uid& account, const CreditId&)> callback) {
+    on_announced_ = std::move(callback);
+  }
+  // What next() has yet to report of a certified request. next() still reports it.
+  [[nodiscard]] std::vector<Arrival> unreported(const Request& request);
   // Whether the last next() left out no payment that a quorum had executed when it began.
   [[nodiscard]] bool complete() const { return complete_; }
   // Whether any account is known to have received a credit, reported or not.
@@ -60,6 +69,8 @@ class Arrivals {
   MonotonicTime next_look_{};
   std::vector<Followed> followed_;
   bool complete_ = false;
+  std::function<void(const Uid&, const CreditId&)> on_announced_;
+  std::shared_ptr<CreditAlerts> alerts_;
 };
 
 }  // namespace zef::client

@@ -5,6 +5,7 @@
 
 #include "base/mutant.h"
 #include "base/parallel.h"
+#include "client/credit_alerts.h"
 #include "protocol/effects.h"
 
 namespace zef::client {
@@ -47,8 +48,11 @@ struct CreditReader::Reading {
   Event changed;
 };
 
-CreditReader::CreditReader(QuorumDriver& quorum, Epoch epoch, Duration patience)
-    : quorum_(quorum), members_(quorum.in(epoch)), patience_(patience) {}
+CreditReader::CreditReader(QuorumDriver& quorum, Epoch epoch, Duration patience, CreditAlerts* alerts)
+    : quorum_(quorum), members_(quorum.in(epoch)), patience_(patience), alerts_(alerts) {
+  for (std::size_t i = 0; i < members_.size() && patience <= quorum.options().straggler_time; ++i)
+    if (members_.validator(i).is_late()) slow_.insert(i);
+}
 
 Task<CreditsRead> CreditReader::read(Uid account, std::vector<std::uint64_t> positions, Known known) {
   ZEF_CHECK(positions.size() == members_.size());
@@ -143,7 +147,8 @@ Task<void> CreditReader::certify(Reading& reading, ReceivedCredit hint) {
   std::unique_ptr<Event>& lookup = reading.lookups[id];
   if (lookup) co_return co_await lookup->wait();
   lookup = std::make_unique<Event>(quorum_.executor());
-  if (auto proof = co_await quorum_.fetch_proof(hint.sender, hint.sequence_number)) {
+  if (auto proof =
+          co_await (alerts_ != nullptr ? alerts_->fetch_proof(id) : quorum_.fetch_proof(id.first, id.second))) {
     hint.amount = amount_credited(quorum_.network(), *proof, hint.sequence_number, reading.account);
     if (hint.amount != Amount(0)) reading.result.found.emplace(id, CertifiedCredit{std::move(hint), std::move(*proof)});
   }

@@ -12,4 +12,7 @@ namespace zef::client {
 // it. invalid: it is malformed or wrongly signed. not_found: retired keys signed it, and today's validators have not executed it.
 [[nodiscard]] Task<Outcome<ExecutionSummary>> execute_foreign(QuorumDriver& quorum, Proof proof);
 
+// The same in one round trip, for a verified proof and a caller that has asked for epochs within the last seconds.
+[[nodiscard]] Task<Outcome<void>> execute_receipt(QuorumDriver& quorum, Proof proof);
+
 }  // namespace zef::client

@@ -2,7 +2,7 @@
 // request, both see its certificate, and the recipient is paid once.
 //
 // A tag is the last payment of a transfer that has others: a burn of one unit whose memo is 8 random bytes. Validators and
-// recipients treat it as any other burn. Any thread.
+// recipients treat it as any other burn. A batch has several payments, each followed by the tag of its reference. Any thread.
 #pragma once
 
 #include "base/executor.h"
@@ -19,7 +19,9 @@ inline constexpr std::size_t tagged_payments_max = decltype(Transfer::payments):
 [[nodiscard]] Outcome<void> add_tag(Operation& operation, Rng& rng);
 // nullptr: the operation has no tag.
 [[nodiscard]] const Payment* tag_of(const Operation& operation);
-[[nodiscard]] Operation without_tag(Operation operation);
+[[nodiscard]] bool is_batch(const Operation& operation);
+[[nodiscard]] std::vector<const Payment*> tags_of(const Operation& operation);
+[[nodiscard]] Operation without_tag(Operation operation);  // removes all tags of a batch
 // Whether `signed_operation` is `wanted`, with or without an added tag.
 [[nodiscard]] bool is_signed_for(const Operation& signed_operation, const Operation& wanted);
 // What the account pays beyond the amounts that its owner named: the validators' fee and the tag's unit.

@@ -78,7 +78,7 @@ Result<ExitCode> watch(const WatchFlags& flags) {
     // Once it was told, and not before.
     if (std::exchange(saved, state) != state) ZEF_TRY(files::write_file(flags.cursor, as_bytes(state)));
     if (!std::exchange(began, true) && !flags.once) print_err("watching for payments; press Ctrl-C to stop\n");
-  } while (!flags.once && !run_flow(session->loop, stop.asked().wait_for(pause)));
+  } while (!flags.once && run_unless_stopped(session->loop, stop, arrivals.wait(pause)).has_value());
   return ExitCode::ok;
 }
 
@@ -92,7 +92,8 @@ void add_wallet_watch(Program& program, CLI::App& wallet) {
   app->add_option(
       "--cursor", flags.cursor,
       "File that records which payments were printed, so that the next run resumes there. Default: start from now");
-  add_ranged(*app, "--every", flags.every, 0.05, 86400.0, "Polling interval, in seconds");
+  add_ranged(*app, "--every", flags.every, 0.05, 86400.0,
+             "Polling interval, in seconds. Up to 5, validators also announce each payment at once");
   app->add_flag("--once", flags.once, "Print new payments once and exit");
 }
 
