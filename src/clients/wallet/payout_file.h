@@ -1,0 +1,38 @@
+// Reads a table of payouts as spreadsheets save it (docs/develop/latency.md, "Pay from a file"). Pure; any thread.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+
+namespace zef::wallet {
+
+inline constexpr std::size_t payout_file_bytes_max = 64U << 20;
+inline constexpr std::size_t payout_rows_max = 100'000;
+inline constexpr std::size_t payout_reference_bytes_max = 200;
+
+struct PayoutRow {
+  std::size_t line = 0;  // on which it starts, from 1
+  std::string recipient;
+  std::uint64_t amount = 0;
+  std::string memo;
+  std::string reference;
+};
+
+struct RowProblem {
+  std::size_t line = 0;
+  std::string message;
+};
+
+struct PayoutTable {
+  std::vector<PayoutRow> rows;  // those without a problem; their references differ
+  std::vector<RowProblem> problems;
+  std::vector<std::string> ignored_columns;
+};
+
+// invalid_input: the file as a whole cannot be read.
+[[nodiscard]] Result<PayoutTable> read_payout_table(std::string_view content);
+
+}  // namespace zef::wallet

@@ -1,0 +1,32 @@
+// Reads CSV records (RFC 4180) with any separator and any kind of line end. Pure; any thread.
+#pragma once
+
+#include <expected>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace zef::codec {
+
+inline constexpr std::size_t csv_cells_max = 16'384;  // per record, as in a spreadsheet
+
+class CsvReader {
+ public:
+  CsvReader(std::string_view text, char separator) : rest_(text), separator_(separator) {}
+
+  [[nodiscard]] bool at_end() const { return rest_.empty(); }
+  // The line on which the next record starts, from 1.
+  [[nodiscard]] std::size_t line() const { return line_; }
+  // The cells without surrounding white space, up to the last one that is not empty. An error ends the reading.
+  [[nodiscard]] std::expected<std::vector<std::string>, std::string> next();
+
+ private:
+  bool skip_line_end();
+  std::expected<std::string, std::string> read_cell();
+
+  std::string_view rest_;
+  char separator_;
+  std::size_t line_ = 1;
+};
+
+}  // namespace zef::codec
