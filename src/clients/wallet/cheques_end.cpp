@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 
 #include "base/backoff.h"
+#include "client/groups.h"
 #include "protocol/effects.h"
 #include "protocol/signing.h"
 #include "wallet/cheque_file.h"
@@ -120,11 +121,12 @@ class Cheques::Ending {
                                   std::string label) {
     Outcome<void> raced;
     if (summary_.next == number) raced = co_await race(intent, key);
-    auto proof = co_await quorum().fetch_proof(cheque_, number);
+    const bool has_won = won_ && won_->request.sequence_number == number;
+    auto proof = has_won ? Outcome<Proof>(won_->proof) : co_await quorum().fetch_proof(cheque_, number);
     if (!proof && !raced) co_return std::unexpected(explained(std::move(raced.error())));
     if (!proof) co_return failed(FailureKind::unavailable, proof.error().message);
     ZEF_CO_TRY_ASSIGN(const auto& winner, cheques_.request_in(*proof, number));
-    ZEF_CO_TRY(co_await quorum().execute(std::move(*proof)));  // the winner may have stopped halfway
+    if (!has_won) ZEF_CO_TRY(co_await quorum().execute(std::move(*proof)));  // the winner may have stopped halfway
     ZEF_CO_TRY_ASSIGN(summary_, co_await quorum().query_account(cheque_));
     co_return conclude(winner, label);
   }
@@ -135,6 +137,7 @@ class Cheques::Ending {
     if (key != nullptr) own = crypto::SigningKey::from_seed(key->seed());
     AccountDriver driver(quorum(), unsynced_chain(cheque_, summary_), std::move(own), &storage);
     driver.share();
+    if (!has_votes(summary_)) driver.offer_read(summary_);
     auto done = co_await submit(&driver, intent);
     if (!done && done.error().kind == FailureKind::other_pending) {
       std::optional<Request> other;
@@ -160,7 +163,8 @@ class Cheques::Ending {
       ZEF_CO_TRY_ASSIGN(const auto& owner, or_storage(cheques_.wallet_.receiving_key()));
       operation = ChangeOwner{owner};
     }
-    ZEF_CO_TRY(co_await driver->run(std::move(*operation)));
+    ZEF_CO_TRY_ASSIGN(auto& done, co_await driver->run(std::move(*operation)));
+    if (!done.acknowledged.empty()) won_ = std::move(done);
     co_return Outcome<void>{};
   }
 
@@ -221,7 +225,8 @@ class Cheques::Ending {
   Uid cheque_;
   Request opening_;
   Proof opening_proof_;
-  AccountSummary summary_;  // as last read
+  AccountSummary summary_;        // as last read
+  std::optional<Completed> won_;  // by this attempt
 };
 
 Task<Outcome<ChequeEnd>> Cheques::claim(ChequeLink link, std::string label) {

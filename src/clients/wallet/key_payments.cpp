@@ -121,7 +121,8 @@ Task<Outcome<std::optional<Request>>> KeyPayments::find_signed(KeyPayment paymen
   if (!pending) co_return std::nullopt;
   ZEF_CO_TRY_ASSIGN(const bool referenced, or_storage(impl_.file->has_reference(pending->request)));
   ZEF_CO_TRY_ASSIGN(const bool same, is_same(payment, pending->request));
-  if (referenced || !same) co_return std::nullopt;
+  ZEF_CO_TRY_ASSIGN(const bool reported, or_storage(impl_.file->is_reported(pending->request)));
+  if (referenced || reported || !same) co_return std::nullopt;
   co_return std::move(pending->request);
 }
 

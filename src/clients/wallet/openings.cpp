@@ -35,7 +35,8 @@ Task<Outcome<Completed>> open_next_child(Wallet::Impl& wallet, Uid parent, MakeO
   constexpr int attempts_max = 32;
   for (int attempt = 1;; ++attempt) {
     SyncReport ignored;
-    ZEF_CO_TRY_ASSIGN(const SequenceNumber number, co_await wallet.sync_state(parent, ignored));
+    ZEF_CO_TRY_ASSIGN(const SequenceNumber number,
+                      co_await wallet.sync_state(parent, ignored, Wallet::Impl::SyncFor::signing));
     ZEF_CO_TRY_ASSIGN(auto& opening, make(parent.child(number)));
     ZEF_CO_TRY_ASSIGN(const auto& driver, wallet.signer_of(parent));
     // The operation names its sequence number, so the driver cannot sign it at another one.

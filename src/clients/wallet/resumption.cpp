@@ -31,6 +31,8 @@ Outcome<std::optional<Unfinished>> SharedAccounts::unfinished(const Uid& account
   if (!stored && !view.approved) return std::nullopt;
   Unfinished found{.request = stored ? stored->request : *view.approved, .group = view.group};
   const Request& request = found.request;
+  ZEF_TRY_ASSIGN(const bool reported, or_storage(impl_.file->is_reported(request)));
+  if (reported) return std::nullopt;
   // The order of a lock keeps its operation when the instance's decision takes its place.
   if (std::holds_alternative<LockInto>((stored ? stored->order->request : request).operation)) return std::nullopt;
   if (stored) found.group = stored->order->approved ? std::optional(stored->order->approved->group) : std::nullopt;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/concurrent.h"
 #include "base/parallel.h"
 #include "client/groups.h"
 #include "client/tags.h"
@@ -25,7 +26,7 @@ Outcome<Transfer> transfer_of(const std::vector<Payment>& payments) {
 
 Task<Outcome<void>> check_recipients(Wallet& wallet, QuorumDriver& quorum, std::vector<Uid> recipients,
                                      bool allow_unopened) {
-  constexpr std::size_t checks_at_once = 16;
+  constexpr std::size_t checks_at_once = 256;
   std::ranges::sort(recipients);
   recipients.erase(std::ranges::unique(recipients).begin(), recipients.end());
   // The protocol rules refuse accounts that can never exist.
@@ -97,8 +98,9 @@ Task<Outcome<Balance>> Spending::settled_balance() {
 }
 
 Task<Outcome<Spending::Quote>> Spending::quote(Transfer transfer) {
+  Concurrent epochs(quorum_.executor(), quorum_.learn_epochs(quorum_.options().query_time_max));
   ZEF_CO_TRY_ASSIGN(const auto& summary, co_await quorum_.query_account(account_));
-  static_cast<void>(co_await quorum_.learn_epochs(quorum_.options().query_time_max));
+  static_cast<void>(co_await epochs.result());
   const Balance fee = fee_for(transfer);
   Balance total = fee;
   for (const Payment& payment : transfer.payments) total += payment.amount.value();

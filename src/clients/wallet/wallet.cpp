@@ -366,7 +366,8 @@ Task<Outcome<void>> Wallet::Impl::sync_operations(Uid account_uid, SyncReport& r
   co_return co_await sync_history(std::move(account_uid), next, report);
 }
 
-Task<Outcome<SequenceNumber>> Wallet::Impl::sync_state(Uid account_uid, SyncReport& report, bool completes_abandoned) {
+Task<Outcome<SequenceNumber>> Wallet::Impl::sync_state(Uid account_uid, SyncReport& report, SyncFor use) {
+  const bool completes_abandoned = use == SyncFor::search, offers_read = use != SyncFor::display;
   ZEF_CO_TRY_ASSIGN(AccountDriver * driver, driver_of(account_uid));
   auto summary = co_await driver->refresh();
   // Another member or copy may begin its next operation as soon as one is finished.
@@ -386,6 +387,7 @@ Task<Outcome<SequenceNumber>> Wallet::Impl::sync_state(Uid account_uid, SyncRepo
   }
   if (!summary) co_return std::unexpected(summary.error());
   report.balance = summary->balance;
+  if (offers_read && !has_votes(*summary)) driver->offer_read(*summary);
   const SequenceNumber next = driver->chain().next;
   if (summary->owner && !driver->owned()) {
     ZEF_CO_TRY_ASSIGN(const auto& mine, or_storage(recognise(*summary->owner)));

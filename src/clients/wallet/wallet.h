@@ -109,6 +109,8 @@ struct RekeyReport {
 struct ReferencedPayment {
   Request request;
   bool done = false;  // else it was signed, and may have been sent
+  // Set if the payment shares its request with others. `request` then has only this payment and its tag.
+  std::shared_ptr<const Request> batch{};
 };
 
 struct Opened {
@@ -274,6 +276,15 @@ class Wallet {
   // ---- operations (network, unlocked)
   // From now on, an operation whose fee and tag cost more than `most` fails (invalid) before anything is saved or sent.
   void limit_fees(Amount most);
+  // Declares that no other wallet signs with these keys, which saves a round trip per operation. If that is wrong, racing
+  // wallets can freeze an account. Ignored by a copy, for shared accounts, and once another wallet has used an account's key.
+  void act_as_sole_signer();
+  // Reads the account for its next operation, which then saves that round trip if it starts within 10 s.
+  [[nodiscard]] Task<Outcome<AccountSummary>> read_ahead(Uid account);
+  // `callback` receives each operation when it is final, one round trip before a quorum has executed it. Before passing that
+  // on, call mark_reported(): after a crash, an equal transfer then counts as a new payment and not as a retry.
+  void on_certified(std::function<void(const Completed&)> callback);
+  [[nodiscard]] Result<void> mark_reported(const Request& request);
   [[nodiscard]] Task<Outcome<Completed>> transfer(Uid from, std::vector<Payment> payments);
   // As transfer, and the same reference pays once: whoever is not sure that it happened asks for the same again. It is
   // finished if it was signed, and otherwise signed now; what was done before comes back with nobody in `acknowledged`.
@@ -288,8 +299,14 @@ class Wallet {
   // As find_reference, but a reference that this file lacks is also searched in the current history of `from`. An
   // abandoned transfer is completed first, since the next operation would pay it.
   [[nodiscard]] Task<Outcome<std::optional<ReferencedPayment>>> recall_reference(Uid from, std::string reference);
+  // The two halves of recall_reference(), for many references. catch_up() includes read_ahead(), and does not wait for the
+  // wallet's own operations.
+  [[nodiscard]] Task<Outcome<void>> catch_up(Uid from);
+  [[nodiscard]] Result<std::optional<ReferencedPayment>> find_reference(const Uid& from, const std::string& reference);
   // Searches only the history of `from`, and changes neither the wallet nor the account. Needs no unlock().
   [[nodiscard]] Task<Outcome<std::optional<ReferencedPayment>>> peek_reference(Uid from, std::string reference);
+  [[nodiscard]] Task<Outcome<std::vector<std::optional<ReferencedPayment>>>> peek_references(
+      Uid from, std::vector<std::string> references);
   // As transfer_once, for a payment of the whole balance. Its tag records that fact, for all copies of the wallet.
   [[nodiscard]] Task<Outcome<Completed>> transfer_all_once(Uid from, Payment payment, std::string reference);
   // As transfer, but the certificate is not executed: the recipient may (receive()).
@@ -355,6 +372,7 @@ class Wallet {
   friend class SharedAccounts;
   friend class Cheques;
   friend class KeyPayments;
+  friend class Payouts;
   explicit Wallet(std::unique_ptr<Impl> impl);
   std::unique_ptr<Impl> impl_;
 };

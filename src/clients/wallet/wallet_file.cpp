@@ -162,7 +162,8 @@ Result<void> WalletFile::insert_order(const RequestOrder& order) {
   if (database_->changed_rows() != 1)
     return fail(ErrorKind::refused, fmt::format("the wallet has already signed operation {} of account {}",
                                                 request.sequence_number.value(), uid));
-  if (const Reference* reference = reference_for(request)) return insert_reference(reference->text, request);
+  if (const Reference* reference = reference_for(request))
+    for (const std::string& text : reference->texts) ZEF_TRY(insert_reference(text, request));
   if (std::holds_alternative<LockInto>(request.operation)) return keep_lock(order);
   if (std::holds_alternative<StartInstance>(request.operation)) return keep_start(request);
   // A child of this wallet: known, with its key, before the network hears of it.
@@ -191,7 +192,7 @@ Task<Result<void>> WalletFile::save_certified(Proof proof, SequenceNumber at, Ch
       ZEF_TRY(keep_start_proof(after.account.child(at), proof));
     if (after.account.depth() < Uid::depth_max)
       ZEF_TRY(database_->run("UPDATE accounts SET announced = 1 WHERE uid = ?", after.account.child(at).text()));
-    if (const Payment* tag = tag_of(certified->request->operation)) {  // it may stand for another member's reference
+    for (const Payment* tag : tags_of(certified->request->operation)) {  // it may stand for another member's reference
       ZEF_TRY_ASSIGN(const auto& shared, group(after.owner));
       if (shared) ZEF_TRY(add_optional_tables(*database_));
       if (shared) ZEF_TRY(insert_tag(*database_, after.account.text(), *tag, at));
@@ -216,6 +217,9 @@ Task<Result<void>> WalletFile::save_chain(ChainState chain) {
     if (!lost.empty())
       ZEF_TRY(database_->run("UPDATE requests SET state = 3 WHERE uid = ? AND state = 0 AND number < ?", uid,
                              chain.next.value()));
+    ZEF_TRY_ASSIGN(const auto& before, account(chain.account));
+    if (before && before->chain.next < chain.next)
+      ZEF_TRY(write_setting(*database_, setting::other_signer(chain.account), chain.owner.hex()));
     return update_chain(*database_, chain);
   });
 }
@@ -270,7 +274,7 @@ Task<Result<void>> WalletFile::save_history(std::vector<Proof> proofs, SequenceN
                            "at_ms = excluded.at_ms WHERE state = 3",
                            uid, number.value(), codec::encode(*item.request), now_ms()));
         if (database_->changed_rows() == 1) newest = number;
-        if (const Payment* tag = tag_of(item.request->operation)) ZEF_TRY(insert_tag(*database_, uid, *tag, number));
+        for (const Payment* tag : tags_of(item.request->operation)) ZEF_TRY(insert_tag(*database_, uid, *tag, number));
       }
       if (!newest) continue;
       ZEF_TRY(database_->run("UPDATE requests SET proof = ? WHERE uid = ? AND number = ?", codec::encode(proof), uid,

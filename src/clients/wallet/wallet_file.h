@@ -124,6 +124,10 @@ inline constexpr std::string_view rekeying = "rekeying";            // present w
 inline constexpr std::string_view erasing = "erasing";              // present while old ciphertexts may remain
 inline constexpr std::string_view shop_file = "shop_file";          // an absolute path, unless it is the default
 inline constexpr std::string_view receiving_key = "receiving_key";  // hexadecimal
+// The owner's key, in hexadecimal, when another wallet last signed for the account.
+inline std::string other_signer(const Uid& account) { return "other_signer " + account.text(); }
+// The last sequence number whose certificate was reported before its execution.
+inline std::string reported(const Uid& account) { return "reported " + account.text(); }
 }  // namespace setting
 
 struct CopyMark {
@@ -203,7 +207,7 @@ class WalletFile final : public AccountStorage, public ApprovalStorage, public P
   // Runs before an order is saved. An error keeps the order from being saved, and therefore from being sent.
   using OrderCheck = std::function<Result<void>(const Request&)>;
   struct Reference {
-    std::string text;
+    std::vector<std::string> texts;  // several for a batch
     Operation operation;
     OrderCheck check{};
   };
@@ -225,6 +229,7 @@ class WalletFile final : public AccountStorage, public ApprovalStorage, public P
   [[nodiscard]] Result<std::vector<crypto::PublicKey>> public_keys();
   [[nodiscard]] Result<std::optional<std::string>> read_setting(std::string_view name);
   [[nodiscard]] Result<std::optional<std::filesystem::path>> shop_file();
+  [[nodiscard]] Result<bool> is_reported(const Request& request);  // setting::reported
   // The fetched transfer of this account that has this tag.
   [[nodiscard]] Result<std::optional<SequenceNumber>> find_tag(const Uid& account, ByteView tag);
   // Of an account that the wallet no longer controls (wallet_losses.cpp).

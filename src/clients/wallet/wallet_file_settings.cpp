@@ -29,6 +29,11 @@ Result<void> WalletFile::put_setting(std::string_view name, const std::optional<
   return write_now([&] { return write_setting(*database_, name, value); });
 }
 
+Result<bool> WalletFile::is_reported(const Request& request) {
+  ZEF_TRY_ASSIGN(const auto& number, read_setting(setting::reported(request.account)));
+  return number == std::to_string(request.sequence_number.value());
+}
+
 Result<std::optional<std::string>> WalletFile::read_setting(std::string_view name) {
   ZEF_TRY_ASSIGN(const bool exists, has_table(*database_, "settings"));
   if (!exists) return std::nullopt;

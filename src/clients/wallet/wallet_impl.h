@@ -77,7 +77,9 @@ struct Wallet::Impl {
   // For operations that sign.
   Outcome<AccountDriver*> signer_of(const Uid& uid) {
     if (!vault) return failed(FailureKind::invalid, still_locked);
-    return driver_of(uid);
+    ZEF_TRY_ASSIGN(AccountDriver * driver, driver_of(uid));
+    ZEF_TRY(or_storage(configure(*driver)));
+    return driver;
   }
 
   // Made again from the file, with the key that fits, when it is next needed. A busy one stays: a task is inside.
@@ -91,7 +93,12 @@ struct Wallet::Impl {
   Task<Outcome<void>> sync_operations(Uid account, SyncReport& report);
   Task<Outcome<void>> sync_history(Uid uid, SequenceNumber to, SyncReport& report);
   // Adopts the network's state of the account, and returns its next sequence number.
-  Task<Outcome<SequenceNumber>> sync_state(Uid account, SyncReport& report, bool completes_abandoned = false);
+  enum class SyncFor {
+    display,
+    signing,  // the operation that follows needs no read of its own
+    search    // likewise; also completes an abandoned transfer, which may have the reference
+  };
+  Task<Outcome<SequenceNumber>> sync_state(Uid account, SyncReport& report, SyncFor use = SyncFor::display);
   // Adds the accounts that these certified requests opened for, or handed to, keys of this wallet.
   Outcome<void> take_accounts(const std::vector<Request>& requests, SyncReport& report);
   Task<Outcome<void>> sync_credits(Uid account, SyncReport& report);
@@ -109,6 +116,10 @@ struct Wallet::Impl {
   Result<std::optional<Membership>> membership_of(const PublicKey& owner);
   Outcome<AccountDriver*> with_membership(AccountDriver& driver);
   Outcome<void> refuse_group_key(const PublicKey& owner);
+
+  // ---- wallet_latency.cpp
+  // Applies act_as_sole_signer(), on_certified() and mark_reported() to the driver.
+  Result<void> configure(AccountDriver& driver);
 
   // ---- discovery.cpp
   Task<Outcome<Discovery>> discover(std::size_t dust_max);
@@ -155,7 +166,15 @@ struct Wallet::Impl {
   // Of transfer_once():
   std::set<std::string> references_under_way;
   std::map<Uid, std::unique_ptr<Turnstile>> paying;  // one place each
-  TaskScope scope;                                   // last
+  struct CatchingUp {
+    explicit CatchingUp(Executor& executor) : turns(executor, 1) {}
+    Turnstile turns;
+    MonotonicTime current_at = MonotonicTime::min();  // when the last successful one started
+  };
+  std::map<Uid, CatchingUp> catching_up;
+  std::function<void(const Completed&)> on_certified;
+  bool sole_signer = false;
+  TaskScope scope;  // last
 };
 
 }  // namespace zef::wallet

@@ -150,7 +150,7 @@ class Rekey {
     ZEF_CO_TRY_ASSIGN(const auto& driver, impl_.signer_of(account));
     if (found.owner && !driver->owned()) co_return Outcome<void>{};
     SyncReport ignored;
-    const auto synced = co_await impl_.sync_state(account, ignored);
+    const auto synced = co_await impl_.sync_state(account, ignored, Wallet::Impl::SyncFor::signing);
     if (synced) co_return Outcome<void>{};
     ZEF_CO_TRY_ASSIGN(const auto& signer, impl_.signer_of(account));
     if (synced.error().kind == FailureKind::other_pending && signer->owned())

@@ -42,6 +42,16 @@ Result<std::optional<SequenceNumber>> find_either_tag(WalletFile& file, const Ui
   return !found || *found ? std::move(found) : file.find_tag(account, tag_of_everything(tag).memo);
 }
 
+// The payment that this request makes under the reference.
+ReferencedPayment referenced_part(const NetworkId& network, Request request, const std::string& reference, bool done) {
+  if (!is_batch(request.operation)) return {std::move(request), done};
+  const auto& payments = std::get<Transfer>(request.operation).payments;
+  const auto tag = std::ranges::find(payments, reference_tag(network, request.account, reference));
+  if (tag == payments.end()) return {std::move(request), done};
+  Request part{request.epoch, request.account, request.sequence_number, request.previous, Transfer{{*(tag - 1), *tag}}};
+  return {std::move(part), done, std::make_shared<const Request>(std::move(request))};
+}
+
 Result<bool> may_sign(WalletFile& file, const Request& request, const Payment& tag) {
   ZEF_TRY_ASSIGN(const auto& missing, file.first_missing(request.account, request.sequence_number));
   ZEF_TRY_ASSIGN(const auto& earlier, find_either_tag(file, request.account, tag));
@@ -94,7 +104,8 @@ class ReferencedTransfer {
     ZEF_CO_TRY_ASSIGN(const auto& pending, or_storage(impl_.file->unfinished(from_)));
     if (known || !pending || !is_signed_for(pending->request.operation, wanted_)) co_return Outcome<void>{};
     ZEF_CO_TRY_ASSIGN(const bool referenced, or_storage(impl_.file->has_reference(pending->request)));
-    if (!referenced) co_return or_storage(impl_.file->put_reference(reference_, pending->request));
+    ZEF_CO_TRY_ASSIGN(const bool reported, or_storage(impl_.file->is_reported(pending->request)));
+    if (!referenced && !reported) co_return or_storage(impl_.file->put_reference(reference_, pending->request));
     ZEF_CO_TRY_ASSIGN(const auto& driver, impl_.signer_of(from_));
     auto finished = co_await driver->finish_pending();
     co_return !finished && finished.error().kind == FailureKind::out_of_date ? Outcome<void>{} : std::move(finished);
@@ -120,6 +131,7 @@ class ReferencedTransfer {
     if (!proof)
       co_return std::unexpected(
           storage({ErrorKind::corrupt, "the wallet is missing a certificate; run 'zef wallet sync'"}));
+    if (before->batch) before->request = *before->batch;
     const Amount fee = fee_of(impl_.network, before->request);
     co_return Completed{std::move(before->request), std::move(*proof), fee, {}};
   }
@@ -147,7 +159,7 @@ class ReferencedTransfer {
     }
     ZEF_CO_TRY_ASSIGN(const auto& driver, impl_.signer_of(from_));
     driver->tag_transfers(!has_space && impl_.file->is_copy());  // which the driver refuses
-    impl_.file->refer(from_, WalletFile::Reference{reference_, wanted_, std::move(check)});
+    impl_.file->refer(from_, WalletFile::Reference{{reference_}, wanted_, std::move(check)});
     const AtExit referring([&] { impl_.file->refer(from_, std::nullopt); });
     co_return co_await driver->run(std::move(transfer));
   }
@@ -205,46 +217,70 @@ Result<std::optional<ReferencedPayment>> Wallet::find_reference(const std::strin
   if (!known) return std::nullopt;
   ZEF_TRY_ASSIGN(auto& stored, impl_->file->request(known->account, known->number));
   if (!stored || stored->state == RequestState::over) return std::nullopt;  // it never happened, and never will
-  return ReferencedPayment{std::move(stored->request), stored->state == RequestState::executed};
+  return referenced_part(impl_->network.id, std::move(stored->request), reference,
+                         stored->state == RequestState::executed);
+}
+
+Result<std::optional<ReferencedPayment>> Wallet::find_reference(const Uid& from, const std::string& reference) {
+  if (auto known = find_reference(reference); !known || *known) return known;
+  WalletFile& file = *impl_->file;
+  ZEF_TRY_ASSIGN(const auto& number, find_either_tag(file, from, reference_tag(impl_->network.id, from, reference)));
+  if (!number) return std::nullopt;
+  ZEF_TRY_ASSIGN(const auto& stored, file.request(from, *number));
+  if (stored) ZEF_TRY(file.put_reference(reference, stored->request));
+  return find_reference(reference);
 }
 
 Task<Outcome<std::optional<ReferencedPayment>>> Wallet::recall_reference(Uid from, std::string reference) {
   if (auto known = or_storage(find_reference(reference)); !known || *known) co_return known;
-  SyncReport report;
-  ZEF_CO_TRY_ASSIGN(const SequenceNumber next, co_await impl_->sync_state(from, report, true));
-  ZEF_CO_TRY(co_await impl_->sync_history(from, next, report));
-  WalletFile& file = *impl_->file;
-  ZEF_CO_TRY_ASSIGN(const auto& number,
-                    or_storage(find_either_tag(file, from, reference_tag(impl_->network.id, from, reference))));
-  if (number) {
-    ZEF_CO_TRY_ASSIGN(const auto& stored, or_storage(file.request(from, *number)));
-    if (stored) ZEF_CO_TRY(or_storage(file.put_reference(reference, stored->request)));
-  }
-  co_return or_storage(find_reference(reference));
+  ZEF_CO_TRY(co_await catch_up(from));
+  co_return or_storage(find_reference(from, reference));
 }
 
 Task<Outcome<std::optional<ReferencedPayment>>> Wallet::peek_reference(Uid from, std::string reference) {
+  ZEF_CO_TRY_ASSIGN(auto& found, co_await peek_references(std::move(from), {std::move(reference)}));
+  co_return std::move(found.front());
+}
+
+Task<Outcome<std::vector<std::optional<ReferencedPayment>>>> Wallet::peek_references(
+    Uid from, std::vector<std::string> references) {
   if (!impl_->quorum) co_return failed(FailureKind::unavailable, not_connected);
   const auto state = co_await impl_->quorum->query_account(from);
   if (!state && state.error().kind != FailureKind::not_found) co_return std::unexpected(state.error());
   const SequenceNumber end = state ? state->next : SequenceNumber(0);
   WalletFile& file = *impl_->file;
-  const Payment tag = reference_tag(impl_->network.id, from, reference);
-  ZEF_CO_TRY_ASSIGN(const auto& number, or_storage(find_either_tag(file, from, tag)));
-  if (number) {
-    ZEF_CO_TRY_ASSIGN(auto& stored, or_storage(file.request(from, *number)));
-    if (stored) co_return ReferencedPayment{std::move(stored->request), true};
+  std::vector<std::optional<ReferencedPayment>> found(references.size());
+  std::map<Bytes, std::size_t> wanted;  // by both forms of the tag
+  const auto search = [&](const Request& request) {
+    std::shared_ptr<const Request> batch;  // kept once for all its payments
+    for (const Payment* tag : tags_of(request.operation)) {
+      const auto entry = wanted.extract(tag->memo);
+      if (!entry) continue;
+      wanted.erase(tag_of_everything(*tag).memo);
+      auto& one =
+          found[entry.mapped()].emplace(referenced_part(impl_->network.id, request, references[entry.mapped()], true));
+      one.batch = batch = batch ? batch : one.batch;
+    }
+  };
+  std::set<SequenceNumber> in_file;
+  for (std::size_t i = 0; i < references.size(); ++i) {
+    const Payment tag = reference_tag(impl_->network.id, from, references[i]);
+    wanted[tag.memo] = wanted[tag_of_everything(tag).memo] = i;
+    ZEF_CO_TRY_ASSIGN(const auto& number, or_storage(find_either_tag(file, from, tag)));
+    if (number) in_file.insert(*number);
+  }
+  for (const SequenceNumber number : in_file) {
+    ZEF_CO_TRY_ASSIGN(const auto& stored, or_storage(file.request(from, number)));
+    if (stored) search(stored->request);
   }
   // Beside another process, the file may lack the index that first_missing() creates.
-  for (SequenceNumber next = file.first_missing(from, end).value_or(SequenceNumber(0)); next < end;) {
-    ZEF_CO_TRY_ASSIGN(auto& page, co_await fetch_operations(*impl_->quorum, from, next, end));
+  for (SequenceNumber next = file.first_missing(from, end).value_or(SequenceNumber(0));
+       next < end && !wanted.empty();) {
+    ZEF_CO_TRY_ASSIGN(const auto& page, co_await fetch_operations(*impl_->quorum, from, next, end));
     next = SequenceNumber(page.back().sequence_number.value() + 1);
-    for (Request& request : page)
-      if (const Payment* found = tag_of(request.operation);
-          found && (*found == tag || *found == tag_of_everything(tag)))
-        co_return ReferencedPayment{std::move(request), true};
+    std::ranges::for_each(page, search);
   }
-  co_return std::nullopt;
+  co_return found;
 }
 
 Task<Outcome<Completed>> Wallet::transfer_once(Uid from, std::vector<Payment> payments, std::string reference) {

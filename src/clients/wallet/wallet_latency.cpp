@@ -1,0 +1,73 @@
+// The ways in which a wallet saves round trips: reading ahead, signing alone, and reporting at the certificate.
+#include "wallet/wallet_impl.h"
+
+namespace zef::wallet {
+namespace {
+
+// Whether every vote at the account's next number is for the request that the file has there.
+Result<bool> has_only_own_votes(Wallet::Impl& impl, const AccountSummary& found) {
+  std::set<Hash> voted;
+  for (const auto& [index, state] : found.answers)
+    if (state.next == found.next && state.pending) voted.insert(*state.pending);
+  if (voted.size() != 1) return voted.empty();
+  ZEF_TRY_ASSIGN(const auto& own, impl.file->request(found.account, found.next));
+  return own && voted.contains(hash_of(impl.network.id, own->request));
+}
+
+}  // namespace
+
+void Wallet::act_as_sole_signer() { impl_->sole_signer = true; }
+
+void Wallet::on_certified(std::function<void(const Completed&)> callback) { impl_->on_certified = std::move(callback); }
+
+Result<void> Wallet::mark_reported(const Request& request) {
+  ZEF_TRY_ASSIGN(const bool already, impl_->file->is_reported(request));
+  if (already) return {};
+  return impl_->file->put_setting(setting::reported(request.account), std::to_string(request.sequence_number.value()));
+}
+
+Result<void> Wallet::Impl::configure(AccountDriver& driver) {
+  driver.on_certified([this](const Completed& certified) {
+    if (on_certified) on_certified(certified);
+  });
+  if (driver.pending()) {
+    ZEF_TRY_ASSIGN(const bool reported, file->is_reported(driver.pending()->request));
+    if (reported) driver.mark_reported();
+  }
+  if (!sole_signer) return {};
+  ZEF_TRY_ASSIGN(const auto& shared_key, file->read_setting(setting::other_signer(driver.uid())));
+  driver.set_sole_signer(!file->is_copy() && shared_key != driver.chain().owner.hex());
+  return {};
+}
+
+Task<Outcome<AccountSummary>> Wallet::read_ahead(Uid account_uid) {
+  ZEF_CO_TRY(impl_->driver_of(account_uid));
+  auto found = co_await impl_->quorum->query_account(account_uid);
+  ZEF_CO_TRY_ASSIGN(const auto& driver, impl_->driver_of(account_uid));
+  const bool is_usable = found && has_only_own_votes(*impl_, *found).value_or(false);
+  driver->offer_read(is_usable ? std::optional(*found) : std::nullopt);
+  co_return found;
+}
+
+Task<Outcome<void>> Wallet::catch_up(Uid from) {
+  const MonotonicTime began = impl_->executor.now();
+  ZEF_CO_TRY_ASSIGN(const auto& found, co_await read_ahead(from));
+  ZEF_CO_TRY_ASSIGN(const auto& driver, impl_->driver_of(from));
+  const SequenceNumber known = driver->chain().next;
+  ZEF_CO_TRY_ASSIGN(const SequenceNumber missing, or_storage(impl_->file->first_missing(from, known)));
+  ZEF_CO_TRY_ASSIGN(const bool own_votes, or_storage(has_only_own_votes(*impl_, found)));
+  if (found.next <= known && missing == known && own_votes) co_return Outcome<void>{};
+
+  // One synchronisation serves all callers that were waiting when it started.
+  Impl::CatchingUp& shared = impl_->catching_up.try_emplace(from, impl_->executor).first->second;
+  const Turnstile::Pass turn = co_await shared.turns.enter(false);
+  if (shared.current_at > began) co_return Outcome<void>{};
+  const MonotonicTime started = impl_->executor.now();
+  SyncReport report;
+  ZEF_CO_TRY_ASSIGN(const SequenceNumber next, co_await impl_->sync_state(from, report, Impl::SyncFor::search));
+  ZEF_CO_TRY(co_await impl_->sync_history(from, next, report));
+  shared.current_at = started;
+  co_return Outcome<void>{};
+}
+
+}  // namespace zef::wallet
