@@ -1,0 +1,111 @@
+#include "wallet/payout_run.h"
+
+#include <fmt/core.h>
+
+#include <set>
+
+#include "base/concurrent.h"
+#include "base/parallel.h"
+#include "client/groups.h"
+#include "client/tags.h"
+#include "protocol/effects.h"
+#include "wallet/recipients.h"
+#include "wallet/storage_failure.h"
+
+namespace zef::wallet {
+namespace {
+
+const Uid& payee_of(const Payout& payout) { return std::get<Account>(payout.payment.recipient).uid; }
+
+Task<void> note_refusal(Task<Outcome<void>> check, Uid recipient, Outcome<std::map<Uid, Failure>>& refused) {
+  if (!refused) co_return;
+  auto checked = co_await std::move(check);
+  if (!checked && checked.error().kind == FailureKind::unavailable) refused = std::unexpected(checked.error());
+  if (!checked && refused) refused->emplace(std::move(recipient), std::move(checked.error()));
+}
+
+}  // namespace
+
+Task<Outcome<std::map<Uid, Failure>>> PayoutRun::refused_recipients(std::span<const Payout> payouts) {
+  constexpr std::size_t checks_at_once = 512;
+  std::set<Uid> recipients;
+  for (const Payout& payout : payouts) recipients.insert(payee_of(payout));
+  Outcome<std::map<Uid, Failure>> refused;
+  auto next = recipients.begin();
+  co_await in_parallel(quorum_.executor(), recipients.size(), checks_at_once, [&](std::size_t) {
+    const Uid& recipient = *next++;
+    return note_refusal(check_recipient(quorum_, recipient, options_.allow_unopened), recipient, refused);
+  });
+  co_return refused;
+}
+
+std::optional<Refusal> PayoutRun::broken_rule(const Payment& payment) const {
+  const ChainState chain{.account = from_, .balance = Amount::max};
+  const Request request{quorum_.network().epoch, from_, chain.next, chain.head, Transfer{{payment}}};
+  const auto ruled = check_rules(quorum_.network(), chain, request, std::nullopt);
+  return ruled ? std::nullopt : std::optional(ruled.error());
+}
+
+Task<Outcome<PayoutPlan>> PayoutRun::plan(std::vector<Payout> payouts) {
+  if (!options_.dry_run) {
+    ZEF_CO_TRY(co_await payouts_.finish_pending());
+    ZEF_CO_TRY(co_await wallet_.catch_up(from_));
+  }
+  std::vector<std::string> references;
+  for (const Payout& payout : payouts) references.push_back(payout.reference);
+  Concurrent payer(quorum_.executor(), quorum_.query_account(from_));
+  ZEF_CO_TRY_ASSIGN(auto& on_ledger, co_await wallet_.peek_references(from_, std::move(references)));
+  ZEF_CO_TRY_ASSIGN(const auto& state, co_await payer.result());
+  PayoutPlan plan{.balance = state.proven_balance};
+  std::vector<std::size_t> positions;  // of `unpaid`
+  for (std::size_t i = 0; i < payouts.size(); ++i) {
+    ZEF_CO_TRY_ASSIGN(auto& earlier, or_storage(wallet_.find_reference(payouts[i].reference)));
+    if (!earlier) earlier = std::move(on_ledger[i]);
+    if (earlier && earlier->request.account == from_ &&
+        is_signed_for(earlier->request.operation, Transfer{{payouts[i].payment}})) {
+      ++plan.paid;
+    } else if (earlier) {
+      plan.problems[i] = fmt::format(
+          "the reference '{}' belongs to another payment, operation {} of account {}; use a new reference for a new "
+          "payment",
+          payouts[i].reference, earlier->request.sequence_number.value(), earlier->request.account.text());
+    } else if (const auto refusal = broken_rule(payouts[i].payment)) {
+      plan.problems[i] = describe(*refusal);
+    } else {
+      positions.push_back(i);
+      plan.amount += payouts[i].payment.amount.value();
+      plan.unpaid.push_back(std::move(payouts[i]));
+    }
+  }
+  ZEF_CO_TRY_ASSIGN(const auto& refused, co_await refused_recipients(plan.unpaid));
+  for (std::size_t i = 0; i < positions.size(); ++i)
+    if (const auto found = refused.find(payee_of(plan.unpaid[i])); found != refused.end())
+      plan.problems[positions[i]] = found->second.message;
+  for (std::span<const Payout> rest = plan.unpaid; !rest.empty(); ++plan.transfers) {
+    const Request batch = next_batch(quorum_.network(), from_, rest, Amount::max);
+    plan.fees += fee_with_tag(fee_of(quorum_.network(), batch), batch.operation).value();
+    rest = rest.subspan(std::max<std::size_t>(std::get<Transfer>(batch.operation).payments.size() / 2, 1));
+  }
+  co_return plan;
+}
+
+// A long run outlasts the plan's checks. So the payer and the next recipients are read again beside each batch.
+Task<Outcome<void>> PayoutRun::pay(std::span<const Payout> unpaid, std::function<void(std::size_t, Amount)> on_paid) {
+  for (std::size_t done = 0, checked = std::min(unpaid.size(), batch_payouts_max); done < unpaid.size();) {
+    const std::size_t end =
+        checked >= done + 2 * batch_payouts_max ? checked : std::min(unpaid.size(), checked + batch_payouts_max);
+    Concurrent recipients(quorum_.executor(), refused_recipients(unpaid.subspan(checked, end - checked)));
+    const Concurrent payer(quorum_.executor(), wallet_.read_ahead(from_));
+    const Payouts::Step step = co_await payouts_.pay_some(unpaid.subspan(done, checked - done));
+    ZEF_CO_TRY(step.outcome);
+    const bool is_new = !step.outcome->acknowledged.empty();
+    on_paid(step.count, is_new ? fee_with_tag(step.outcome->fee, step.outcome->request.operation) : Amount(0));
+    ZEF_CO_TRY_ASSIGN(const auto& refused, co_await recipients.result());
+    if (!refused.empty()) co_return std::unexpected(refused.begin()->second);
+    done += step.count;
+    checked = end;
+  }
+  co_return Outcome<void>{};
+}
+
+}  // namespace zef::wallet

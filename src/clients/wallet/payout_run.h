@@ -1,0 +1,45 @@
+// Checks a list of payouts as a whole, then pays those that are not paid yet. Idempotent. Thread rule: the executor's thread.
+#pragma once
+
+#include "wallet/payouts.h"
+
+namespace zef::wallet {
+
+struct PayoutPlan {
+  std::vector<Payout> unpaid;
+  std::map<std::size_t, std::string> problems;  // by position in the list
+  std::size_t paid = 0;                         // earlier; a dry run also counts those that are only signed
+  std::size_t transfers = 0;
+  Balance amount = 0;
+  Balance fees = 0;
+  Balance balance = 0;
+};
+
+class PayoutRun {
+ public:
+  struct Options {
+    bool dry_run = false;  // neither the wallet nor the account changes
+    bool allow_unopened = false;
+  };
+  PayoutRun(Wallet& wallet, QuorumDriver& quorum, const Uid& from, Options options)
+      : wallet_(wallet), quorum_(quorum), from_(from), options_(options), payouts_(wallet, from) {}
+
+  // Completes what the account has pending, and signs nothing new.
+  [[nodiscard]] Task<Outcome<PayoutPlan>> plan(std::vector<Payout> payouts);
+  // Pays in order, and stops at the first failure. `on_paid` receives a number of payouts and the fee that they cost now.
+  [[nodiscard]] Task<Outcome<void>> pay(std::span<const Payout> unpaid,
+                                        std::function<void(std::size_t, Amount)> on_paid);
+
+ private:
+  // The recipients that must not be paid, with the reasons.
+  Task<Outcome<std::map<Uid, Failure>>> refused_recipients(std::span<const Payout> payouts);
+  [[nodiscard]] std::optional<Refusal> broken_rule(const Payment& payment) const;
+
+  Wallet& wallet_;
+  QuorumDriver& quorum_;
+  Uid from_;
+  Options options_;
+  Payouts payouts_;
+};
+
+}  // namespace zef::wallet

@@ -1,0 +1,121 @@
+#include "wallet/payouts.h"
+
+#include "client/groups.h"
+#include "client/tags.h"
+#include "protocol/effects.h"
+#include "protocol/request_rules.h"
+#include "wallet/at_exit.h"
+#include "wallet/openings.h"
+
+namespace zef::wallet {
+
+Request next_batch(const Network& network, const Uid& from, std::span<const Payout> payouts, Balance funds) {
+  const ChainState chain{.account = from, .balance = funds};
+  Request request{network.epoch, from, chain.next, chain.head, Transfer{}};
+  auto& payments = std::get<Transfer>(request.operation).payments;
+  for (const Payout& payout : payouts.first(std::min(payouts.size(), batch_payouts_max))) {
+    payments.push_back(payout.payment);
+    payments.push_back(reference_tag(network.id, from, payout.reference));
+  }
+  while (!payments.empty() && !(check_shape(request) && check_rules(network, chain, request, std::nullopt)))
+    payments.resize(payments.size() - 2);
+  return request;
+}
+
+Amount fee_share(const Network& network, const ReferencedPayment& payment) {
+  const Request& whole = payment.batch ? *payment.batch : payment.request;
+  const Amount fee = fee_with_tag(fee_of(network, whole), whole.operation);
+  if (!payment.batch) return fee;
+  const auto tags = tags_of(whole.operation);
+  const bool is_first = *tags.front() == std::get<Transfer>(payment.request.operation).payments.back();
+  return Amount(fee.value() / tags.size() + (is_first ? fee.value() % tags.size() : 0));
+}
+
+Task<Outcome<void>> Payouts::finish_pending() { return finish_pending_of(impl_, from_); }
+
+Result<std::size_t> Payouts::count_unused(std::span<const Payout> payouts) {
+  std::set<std::string_view> unused;
+  for (const Payout& payout : payouts.first(std::min(payouts.size(), batch_payouts_max))) {
+    ZEF_TRY_ASSIGN(const auto& earlier, wallet_.find_reference(from_, payout.reference));
+    if (earlier || !unused.insert(payout.reference).second) break;
+  }
+  return unused.size();
+}
+
+Task<Outcome<Completed>> Payouts::sign(std::span<const Payout> batch, Operation operation, bool& behind) {
+  WalletFile::Reference references{.operation = operation};
+  for (const Payout& payout : batch) references.texts.push_back(payout.reference);
+  references.check = [&](const Request& request) -> Result<void> {
+    for (const Payment* tag : tags_of(request.operation)) {
+      ZEF_TRY_ASSIGN(const bool allowed, may_sign(*impl_.file, request, *tag));
+      behind = !allowed;
+      if (behind) return fail(ErrorKind::refused, "the account's history must be searched for these payments first");
+    }
+    return {};
+  };
+  ZEF_CO_TRY_ASSIGN(const auto& driver, impl_.signer_of(from_));
+  driver->tag_transfers(false);
+  impl_.file->refer(from_, std::move(references));
+  const AtExit referring([&] { impl_.file->refer(from_, std::nullopt); });
+  co_return co_await driver->run(std::move(operation));
+}
+
+Task<Outcome<std::optional<Completed>>> Payouts::pay_batch(std::span<const Payout> payouts, std::size_t& count) {
+  constexpr int attempts_max = 32;
+  const Turnstile::Pass turn = co_await impl_.turn_to_pay(from_);
+  ZEF_CO_TRY(co_await finish_pending());
+  for (int attempt = 0; attempt < attempts_max; ++attempt) {
+    ZEF_CO_TRY_ASSIGN(const std::size_t unused, or_storage(count_unused(payouts)));
+    if (unused < 2) break;
+    ZEF_CO_TRY_ASSIGN(const auto& driver, impl_.signer_of(from_));
+    // The known balance is a lower bound, so it limits the batch only after a failure has refreshed it.
+    const Balance funds = attempt == 0 ? Balance{Amount::max} : driver->chain().balance;
+    Request request = next_batch(impl_.quorum->network(), from_, payouts.first(unused), funds);
+    if (!is_batch(request.operation)) break;
+    count = std::get<Transfer>(request.operation).payments.size() / 2;
+    bool behind = false;
+    auto done = co_await sign(payouts.first(count), std::move(request.operation), behind);
+    if (done) co_return std::move(*done);
+    const FailureKind why = done.error().kind;
+    if (why == FailureKind::unavailable) co_return std::unexpected(std::move(done.error()));
+    // Another copy may have made some of the payouts, and then have emptied or closed the account.
+    ZEF_CO_TRY(co_await wallet_.catch_up(from_));
+    ZEF_CO_TRY_ASSIGN(const std::size_t still_unused, or_storage(count_unused(payouts)));
+    if (!behind && still_unused == unused && why != FailureKind::insufficient_funds && why != FailureKind::out_of_date)
+      co_return std::unexpected(std::move(done.error()));
+  }
+  co_return std::nullopt;
+}
+
+Task<Payouts::Step> Payouts::pay_some(std::span<const Payout> payouts) {
+  std::size_t count = payouts.size();
+  auto batch = co_await pay_batch(payouts, count);
+  if (!batch) co_return Step{count, std::unexpected(std::move(batch.error()))};
+  if (*batch) co_return Step{count, std::move(**batch)};
+  const Payout& first = payouts.front();
+  co_return Step{1, co_await wallet_.transfer_once(from_, {first.payment}, first.reference)};
+}
+
+Task<Outcome<void>> Payouts::pay(Payout payout) {
+  co_return co_await from_callback<Outcome<void>>([&](auto done) {
+    waiting_.push_back({std::move(payout), std::move(done)});
+    if (scope_.running() == 0) scope_.spawn(pay_waiting());
+  });
+}
+
+Task<void> Payouts::pay_waiting() {
+  while (!waiting_.empty()) {
+    co_await sleep_for(impl_.executor, Duration::zero());  // for the other callers of this iteration of the event loop
+    std::vector<Payout> payouts;
+    for (std::size_t i = 0; i < std::min(waiting_.size(), batch_payouts_max); ++i)
+      payouts.push_back(waiting_[i].payout);
+    const Step step = co_await pay_some(payouts);
+    for (std::size_t i = 0; i < step.count; ++i) {
+      auto done = std::move(waiting_.front().done);
+      waiting_.pop_front();
+      done(step.outcome ? Outcome<void>{} : std::unexpected(step.outcome.error()));
+    }
+  }
+}
+
+}  // namespace zef::wallet

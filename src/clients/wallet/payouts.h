@@ -1,0 +1,58 @@
+// Pays many references from one account in batches (client/tags.h), each once. All references of a batch are saved with
+// its order, and may_sign() holds for each. Internal: this header is not installed. Thread rule: the executor's thread.
+#pragma once
+
+#include <deque>
+#include <span>
+
+#include "wallet/wallet.h"
+
+namespace zef::wallet {
+
+struct Payout {
+  Payment payment;  // to an account
+  std::string reference;
+};
+
+inline constexpr std::size_t batch_payouts_max = decltype(Transfer::payments)::max_size_allowed / 2;
+
+// The request for the longest prefix of `payouts` that is valid and costs at most `funds`. It may have no payments.
+[[nodiscard]] Request next_batch(const Network& network, const Uid& from, std::span<const Payout> payouts,
+                                 Balance funds);
+// The payment's part of the fee and the tags. A batch divides them equally, and its first payment takes the remainder.
+[[nodiscard]] Amount fee_share(const Network& network, const ReferencedPayment& payment);
+
+class Payouts {
+ public:
+  Payouts(Wallet& wallet, Uid from) : wallet_(wallet), impl_(*wallet.impl_), from_(std::move(from)) {}
+
+  struct Step {
+    std::size_t count = 0;  // of the payouts that `outcome` is about; at least 1
+    Outcome<Completed> outcome;
+  };
+  // Wallet::transfer_once() for a prefix of `payouts`, which is not empty.
+  [[nodiscard]] Task<Step> pay_some(std::span<const Payout> payouts);
+  // The same for one payout. Those that wait together share a batch.
+  [[nodiscard]] Task<Outcome<void>> pay(Payout payout);
+  // Completes the pending operation of the account, if any.
+  [[nodiscard]] Task<Outcome<void>> finish_pending();
+
+ private:
+  // Nothing: the first payout must be made alone. Sets `count` once the batch is chosen.
+  Task<Outcome<std::optional<Completed>>> pay_batch(std::span<const Payout> payouts, std::size_t& count);
+  Result<std::size_t> count_unused(std::span<const Payout> payouts);
+  Task<Outcome<Completed>> sign(std::span<const Payout> batch, Operation operation, bool& behind);
+  Task<void> pay_waiting();
+
+  struct Waiting {
+    Payout payout;
+    std::move_only_function<void(Outcome<void>)> done;
+  };
+  Wallet& wallet_;
+  Wallet::Impl& impl_;
+  Uid from_;
+  std::deque<Waiting> waiting_;
+  TaskScope scope_;
+};
+
+}  // namespace zef::wallet

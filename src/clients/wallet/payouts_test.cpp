@@ -1,0 +1,101 @@
+#include "wallet/payouts.h"
+
+#include "client/tags.h"
+#include "wallet/payout_run.h"
+#include "wallet/testing/payees.h"
+
+namespace zef::wallet::testing {
+namespace {
+
+class Batches : public PayerAndNewcomer {
+ protected:
+  std::vector<Payout> rows(int first, int end, std::uint64_t amount = 1000) {
+    std::vector<Payout> payouts;
+    for (int i = first; i < end; ++i) payouts.push_back({to(b, amount).front(), "row " + std::to_string(i)});
+    return payouts;
+  }
+  Task<Outcome<void>> pay_all(Person& who, std::vector<Payout> payouts) {
+    PayoutRun run(who.wallet(), who.quorum(), a, {});
+    ZEF_CO_TRY_ASSIGN(const auto& plan, co_await run.plan(std::move(payouts)));
+    EXPECT_TRUE(plan.problems.empty());
+    co_return co_await run.pay(plan.unpaid, [](std::size_t, Amount) {});
+  }
+  std::int64_t received() { return static_cast<std::int64_t>(balance(b) - 1'000'000'000); }
+};
+
+TEST_F(Batches, pay_each_row_once_across_a_crash_at_any_step) {
+  slow_down();
+  for (int step = 0; step < 8; ++step) {
+    crash_after(step, alice, pay_all(alice, rows(0, 5 * step + 5)));
+    ASSERT_TRUE(net.run(pay_all(alice, rows(0, 5 * step + 5))));
+    ASSERT_EQ(received(), 5000 * (step + 1));
+  }
+}
+
+TEST_F(Batches, pay_each_row_once_when_copies_race_with_overlapping_lists) {
+  Person copy(alice, folder / "copy");
+  for (const auto& validator : net.validators)
+    validator->set_delays([this] { return tick * static_cast<int>(net.rng.below(20)); });
+  for (int first = 0; first < 100; first += 10) {
+    TaskScope scope;
+    const Running other(scope, pay_all(copy, rows(first + 3, first + 10)));
+    ASSERT_TRUE(net.run(pay_all(alice, rows(first, first + 7))));
+    while (!other.done()) net.executor.advance(tick);
+    ASSERT_TRUE(other.result());
+    ASSERT_EQ(received(), 1000 * (first + 10));
+  }
+}
+
+TEST_F(Batches, are_found_row_by_row_by_a_restored_backup) {
+  Person backup(alice, folder / "backup");
+  ASSERT_TRUE(net.run(pay_all(alice, rows(0, 7))));
+  PayoutRun dry(backup.wallet(), backup.quorum(), a, {.dry_run = true});
+  EXPECT_EQ(net.run(dry.plan(rows(0, 9)))->paid, 7U);
+  EXPECT_EQ(net.run(dry.plan(rows(5, 9, 2000)))->problems.size(), 2U);
+  const Completed batch = net.run(backup->transfer_once(a, to(b, 1000), "row 2")).value();
+  EXPECT_EQ(received(), 7000);
+  std::uint64_t shares = 0;
+  for (const Payout& row : rows(0, 7))
+    shares += fee_share(net.network.network(), **backup->find_reference(a, row.reference)).value();
+  EXPECT_EQ(shares, batch.fee.value() + 7);
+}
+
+TEST_F(Batches, fail_only_the_payouts_that_are_invalid_or_unfunded) {
+  std::vector<Payout> payouts = rows(0, 7);
+  payouts[2].payment.amount = Amount(2'000'000'000);
+  payouts[4].payment.recipient = Account{Uid::genesis(999'999)};
+  Payouts queue(alice.wallet(), a);
+  TaskScope scope;
+  std::vector<Running<Outcome<void>>> calls;
+  for (const Payout& payout : payouts) calls.emplace_back(scope, queue.pay(payout));
+  net.executor.advance(std::chrono::seconds(30));
+  for (std::size_t i = 0; i < calls.size(); ++i)
+    EXPECT_TRUE(calls[i].done() && calls[i].result().has_value() == (i != 2 && i != 4)) << i;
+  EXPECT_EQ(received(), 5000);
+  EXPECT_EQ(summary(a).next, SequenceNumber(3));
+}
+
+TEST_F(Batches, stop_before_a_recipient_that_has_closed_since_the_plan) {
+  Person carol(net, folder / "carol", 6, 1);
+  std::vector<Payout> payouts = rows(0, 200);
+  payouts.back().payment.recipient = Account{Uid::genesis(6)};
+  PayoutRun run(alice.wallet(), alice.quorum(), a, {});
+  const PayoutPlan plan = net.run(run.plan(payouts)).value();
+  ASSERT_TRUE(net.run(carol->close(Uid::genesis(6), true)));
+  const auto paid = net.run(run.pay(plan.unpaid, [](std::size_t, Amount) {}));
+  EXPECT_TRUE(!paid && paid.error().kind == FailureKind::closed);
+  EXPECT_EQ(received(), 128'000);
+}
+
+TEST_F(Batches, a_reported_payment_is_no_retry_after_a_restart) {
+  for (const bool referenced : {false, true}) {
+    ASSERT_TRUE(net.run(alice->transfer_unconfirmed(a, to(b, 1000))));
+    ASSERT_TRUE(alice->mark_reported(*alice->account(a)->pending));
+    alice.restart();
+    ASSERT_TRUE(net.run(referenced ? alice->transfer_once(a, to(b, 1000), "r") : alice->transfer(a, to(b, 1000))));
+  }
+  EXPECT_EQ(received(), 4000);
+}
+
+}  // namespace
+}  // namespace zef::wallet::testing

@@ -1,0 +1,149 @@
+// Counts the sequential round trips of each operation in virtual time, from a wallet that has just been opened. The table in
+// docs/develop/latency.md has these numbers.
+#include "base/concurrent.h"
+#include "wallet/cheques.h"
+#include "wallet/payout_run.h"
+#include "wallet/recipients.h"
+#include "wallet/shared_accounts.h"
+#include "wallet/testing/payees.h"
+
+namespace zef::wallet::testing {
+namespace {
+
+class RoundTrips : public PayerAndNewcomer {
+ protected:
+  RoundTrips() {
+    EXPECT_TRUE(net.run(alice->sync(a)) && net.run(alice->sync(b)));
+    for (const auto& validator : net.validators) validator->set_delays([] { return trip; });
+    alice.restart();
+  }
+  template <class T>
+  T timed(Task<T> task) {
+    const MonotonicTime began = net.executor.now();
+    T result = net.run(std::move(task));
+    EXPECT_TRUE(result) << result.error().message;
+    counted = std::round(2.0 * (net.executor.now() - began) / trip) / 2;
+    return result;
+  }
+  template <class T>
+  double trips(Task<T> task) {
+    static_cast<void>(timed(std::move(task)));
+    return counted;
+  }
+  Task<Outcome<Completed>> pay(std::string reference = "") {
+    Concurrent recipient(net.executor, check_recipient(alice.quorum(), b, false));
+    if (reference.empty()) ZEF_CO_TRY(co_await alice->read_ahead(a));
+    if (!reference.empty()) ZEF_CO_TRY(co_await alice->recall_reference(a, reference));
+    ZEF_CO_TRY(co_await recipient.result());
+    auto done =
+        co_await (reference.empty() ? alice->transfer(a, to(b, 500)) : alice->transfer_once(a, to(b, 500), reference));
+    static_cast<void>(co_await alice.quorum().finish_background(std::chrono::seconds(1), Stragglers::optional));
+    co_return done;
+  }
+
+  static constexpr Duration trip = std::chrono::milliseconds(100);
+  double counted = 0;
+};
+
+TEST_F(RoundTrips, of_a_payment) {
+  EXPECT_EQ(trips(pay()), 4);
+  EXPECT_EQ(trips(pay("invoice 7")), 4);
+  alice->act_as_sole_signer();
+  EXPECT_EQ(trips(pay()), 3);
+}
+
+TEST_F(RoundTrips, until_the_certificate_after_a_quote) {
+  for (const double expected : {2, 1}) {
+    ASSERT_TRUE(net.run(alice->read_ahead(a)));
+    net.executor.advance(std::chrono::seconds(9));
+    EXPECT_EQ(trips(alice->transfer_unconfirmed(a, to(b, 500))), expected);
+    ASSERT_TRUE(net.run(alice->finish_pending()));
+    alice->act_as_sole_signer();
+  }
+  ASSERT_TRUE(net.run(alice->read_ahead(a)));
+  net.executor.advance(std::chrono::seconds(11));
+  EXPECT_EQ(trips(alice->transfer_unconfirmed(a, to(b, 500))), 2);
+}
+
+TEST_F(RoundTrips, of_a_sole_signer_that_has_seen_another_signer) {
+  Person copy(alice, folder / "copy");
+  copy->act_as_sole_signer();
+  EXPECT_EQ(trips(copy->transfer(a, to(b, 500))), 4);
+  ASSERT_TRUE(net.run(alice->sync(a)));
+  alice.restart();
+  alice->act_as_sole_signer();
+  EXPECT_EQ(trips(pay()), 4);
+}
+
+TEST_F(RoundTrips, of_a_payment_with_a_silent_validator) {
+  net[3].set_fault(Fault::silent);
+  for (int first_in_claim = 0; first_in_claim < 4; ++first_in_claim) {
+    alice.restart();
+    EXPECT_LE(trips(pay()), 6.5);
+  }
+  for (int first_in_claim = 0; first_in_claim < 4; ++first_in_claim) EXPECT_LE(trips(pay()), 5);
+}
+
+TEST_F(RoundTrips, of_batches) {
+  std::vector<Payout> payouts;
+  while (payouts.size() < 3 * batch_payouts_max)
+    payouts.push_back({to(b, 500).front(), std::to_string(payouts.size())});
+  PayoutRun run(alice.wallet(), alice.quorum(), a, {});
+  const PayoutPlan plan = timed(run.plan(payouts)).value();
+  EXPECT_EQ(counted, 3);
+  Balance fees = 0;
+  EXPECT_EQ(trips(run.pay(plan.unpaid, [&](std::size_t, Amount fee) { fees += fee.value(); })), 9);
+  EXPECT_TRUE(plan.transfers == 3 && fees == plan.fees);
+}
+
+TEST_F(RoundTrips, of_reading_and_opening) {
+  EXPECT_EQ(trips(alice.quorum().query_account(a)), 1);
+  alice.restart();
+  EXPECT_EQ(trips(alice->sync(a)), 2);
+  EXPECT_EQ(trips(alice->discover()), 6);
+  alice.restart();
+  EXPECT_EQ(trips(alice->open_account(a, Amount(5000))), 4);
+}
+
+TEST_F(RoundTrips, of_a_cheque) {
+  Cheques writer(alice.wallet()), claimer(bob.wallet());
+  auto written = timed(writer.write(a, Amount(5000)));
+  EXPECT_EQ(counted, 5);
+  EXPECT_EQ(trips(claimer.claim(std::move(written->link))), 9);
+}
+
+TEST_F(RoundTrips, of_a_swap) {
+  const Uid swap = timed(alice->propose_swap(a, {a, b})).value();
+  EXPECT_EQ(counted, 5);
+  ASSERT_TRUE(net.run(alice->accept(swap, a)));
+  alice.restart();
+  EXPECT_EQ(trips(alice->accept(swap, b)), 9);
+  alice.restart();
+  EXPECT_EQ(trips(alice->drive(swap, Wish::confirm, std::chrono::seconds(30))), 11);
+}
+
+TEST_F(RoundTrips, of_an_approval) {
+  const Group group = make_group({alice->make_key().value(), bob->make_key().value()}, 2).value();
+  SharedAccounts proposer(alice.wallet()), approver(bob.wallet());
+  const auto steps = net.run(proposer.plan_sharing(a, group)).value();
+  for (const Step& step : steps) ASSERT_TRUE(net.run(proposer.run(a, step)));
+  ASSERT_TRUE(net.run(bob->adopt(a)) && net.run(bob->sync(a)));
+  DraftOrder order = net.run(proposer.propose(a, {{protocol::testing::pay(b, 500)}})).value().front();
+  EXPECT_EQ(trips(approver.review(order)), 2);
+  EXPECT_EQ(trips(approver.approve(order, false)), 2);
+  EXPECT_EQ(trips(approver.submit(order)), 4);
+}
+
+TEST_F(RoundTrips, of_a_rekey) {
+  ASSERT_TRUE(alice->begin_rekey(crypto::RecoveryPhrase::generate()));
+  EXPECT_EQ(trips(alice->finish_rekey(std::chrono::seconds(30))), 18);
+}
+
+TEST_F(RoundTrips, of_a_rekey_with_a_silent_validator) {
+  net[3].set_fault(Fault::silent);
+  ASSERT_TRUE(alice->begin_rekey(crypto::RecoveryPhrase::generate()));
+  EXPECT_EQ(trips(alice->finish_rekey(std::chrono::seconds(30))), 20.5);
+}
+
+}  // namespace
+}  // namespace zef::wallet::testing
