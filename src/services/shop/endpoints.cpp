@@ -47,21 +47,37 @@ Schema object_schema(std::string_view title, std::initializer_list<std::pair<std
 }
 
 Schema order_schema(codec::Schemas& /*schemas*/) {
-  return object_schema("NewPayment", {{"from", account_schema()},
-                                      {"to", account_schema()},
-                                      {"amount", amount_schema()},
-                                      {"memo?", of_type("string")},
-                                      {"new_account?", of_type("boolean")}});
+  return object_schema("NewPayment",
+                       {{"from", account_schema()},
+                        {"to", account_schema()},
+                        {"amount", amount_schema()},
+                        {"memo?", of_type("string")},
+                        {"new_account?", of_type("boolean")},
+                        {"wait?", described(one_of_texts({"execution", "certificate"}),
+                                            "certificate: respond once the payment is final, with a receipt")}});
 }
 
 Schema payment_schema(codec::Schemas& /*schemas*/) {
   return object_schema("Payment", {{"key", of_type("string")},
-                                   {"status", one_of_texts({"done", "pending"})},
+                                   {"status", one_of_texts({"done", "pending", "final"})},
+                                   {"receipt?", of_type("string")},
                                    {"from", uid_schema()},
                                    {"sequence_number", decimal_schema()},
                                    {"to?", uid_schema()},
                                    {"amount?", decimal_schema()},
                                    {"fee", decimal_schema()}});
+}
+
+Schema receipt_schema(codec::Schemas& /*schemas*/) {
+  return object_schema("Receipt", {{"format", of_type("string")},
+                                   {"network", of_type("string")},
+                                   {"sequence_number", of_type("integer")},
+                                   {"proof", of_type("string")},
+                                   {"epochs?", of_type("string")}});
+}
+
+Schema counted_schema(codec::Schemas& /*schemas*/) {
+  return object_schema("CountedTransfer", {{"from", uid_schema()}, {"sequence_number", decimal_schema()}});
 }
 
 Schema new_refund_schema(codec::Schemas& /*schemas*/) {
@@ -271,6 +287,12 @@ ShopEndpoints shop_endpoints() {
                    .summary = "The shop's accounts, with their status and balance",
                    .response = accounts_schema,
                    .id = "listAccounts"},
+      .receipt = {.method = "POST",
+                  .path = "/v1/receipts",
+                  .summary = "Verifies a customer's receipt, has it executed, and counts its payments to the shop",
+                  .body = receipt_schema,
+                  .response = counted_schema,
+                  .id = "submitReceipt"},
       .add_invoice = {.method = "POST",
                       .path = "/v1/invoices",
                       .summary = "Creates an invoice, which payments with its reference as memo settle",

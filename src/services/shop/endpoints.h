@@ -6,7 +6,7 @@
 namespace zef::shop {
 
 struct ShopEndpoints {
-  rest::Endpoint pay, payment, refund, accounts;
+  rest::Endpoint pay, payment, refund, accounts, receipt;
   rest::Endpoint add_invoice, invoices, invoice, qr_code, cancel, accept, assign, unmatched;
   rest::Endpoint events, deliveries, replay;
 };

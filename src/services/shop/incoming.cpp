@@ -6,6 +6,9 @@
 
 #include "base/log.h"
 #include "base/parallel.h"
+#include "client/foreign_proof.h"
+#include "client/receipt.h"
+#include "wallet/storage_failure.h"
 
 namespace zef::shop {
 
@@ -15,6 +18,7 @@ namespace {
 
 constexpr std::uint64_t incomplete_reads_max = 1;  // so that one slow response does not fail a readiness probe
 constexpr Duration incoming_lag_max = std::chrono::minutes(1);
+constexpr Duration early_check_age_max = std::chrono::seconds(3);
 constexpr std::size_t histories_at_once = 16;
 constexpr std::size_t verifications_at_once = 16;
 constexpr int reads_per_owner_check = 2;  // validators sign each response to such a check
@@ -51,6 +55,7 @@ Result<void> Incoming::follow_served_accounts() {
   if (const std::string state = arrivals_ ? arrivals_->state() : saved_state_; !state.empty())
     ZEF_TRY(arrivals->resume(state, client::Arrivals::Others::are_told_whole));
   arrivals_ = std::move(arrivals);
+  arrivals_->on_announced(std::bind_front(&Incoming::check_early, this));
   followed_ = accounts_.all().size();
   stale_history_.insert(never_synchronised_.begin(), never_synchronised_.end());
   history_changed_.set();
@@ -124,12 +129,63 @@ Task<Result<void>> Incoming::verify_and_store(WallTime started) {
   co_return store(started, clearances);
 }
 
+bool Incoming::has_held(const Uid& account) {
+  const auto held = file_.held_accounts();
+  return !held || std::ranges::count(*held, account, &HeldAccount::account) > 0;
+}
+
+void Incoming::check_early(const Uid& account, const client::CreditId& credit) {
+  EarlyCheck& check = early_checks_[account];
+  if (check.custody && !check.custody->done()) return;
+  check = {credit, session_.loop.now(),
+           std::make_shared<Concurrent<client::Outcome<Custody>>>(session_.loop, accounts_.verify(account))};
+}
+
+// The execution and the checks of the epoch and the owner share one round trip.
+Task<client::Outcome<protocol::Request>> Incoming::accept_receipt(std::string text) {
+  using client::FailureKind;
+  const auto receipt = client::open_receipt(session_.network, text);
+  if (!receipt) co_return client::failed(FailureKind::invalid, receipt.error().message);
+  std::set<Uid> paid;
+  if (const auto* transfer = std::get_if<protocol::Transfer>(&receipt->request.operation))
+    for (const protocol::Payment& payment : transfer->payments)
+      if (const auto* to = std::get_if<protocol::Account>(&payment.recipient); to && accounts_.custody(to->uid))
+        paid.insert(to->uid);
+  if (paid.empty())
+    co_return client::failed(FailureKind::invalid, "the receipt has no payment to an account of this shop");
+  if (!caught_up_)
+    co_return client::failed(FailureKind::unavailable, "the shop has not read its incoming payments yet");
+
+  Concurrent execution(session_.loop, client::execute_receipt(*session_.quorum, receipt->proof));
+  for (const Uid& account : paid) {
+    ZEF_CO_TRY_ASSIGN(const Custody custody, co_await accounts_.verify(account));
+    if (is_lost(custody)) co_return client::failed(FailureKind::not_owner, loss_message(account, custody));
+  }
+  ZEF_CO_TRY(co_await execution.result());
+  std::vector<client::Arrival> arrivals = arrivals_->unreported(receipt->request);
+  // Earlier transfers count first.
+  std::erase_if(arrivals,
+                [&](const client::Arrival& it) { return !paid.contains(it.account) || has_held(it.account); });
+  ZEF_CO_TRY(wallet::or_storage(file_.add(arrivals, saved_state_, session_.loop.wall_now())));
+  on_read_();
+  co_return receipt->request;
+}
+
 Task<> Incoming::verify(Uid account, Clearance& clearance) {
   if (!accounts_.custody(account)) {  // held before a restart, and no longer served
     clearance = Clearance::lost;
     co_return;
   }
-  const auto custody = co_await accounts_.verify(account);
+  const EarlyCheck early = early_checks_[account];
+  const bool is_covered = early.custody && session_.loop.now() - early.started < early_check_age_max &&
+                          !has_held(account) &&
+                          std::ranges::all_of(
+                              unsaved_,
+                              [&](const client::Arrival& it) {
+                                return it.account != account ||
+                                       client::CreditId(it.credit.sender, it.credit.sequence_number) == early.credit;
+                              });
+  const auto custody = co_await (is_covered ? early.custody->result() : accounts_.verify(account));
   if (custody)
     clearance = is_lost(*custody) ? Clearance::lost : Clearance::cleared;
   else
@@ -160,7 +216,7 @@ Task<> Incoming::watch_owners() {
 
 Task<> Incoming::follow() {
   while (true) {
-    co_await sleep_for(session_.loop, interval_);
+    static_cast<void>(co_await arrivals_->wait(interval_));
     co_await read();
   }
 }

@@ -13,6 +13,7 @@
 #include <functional>
 #include <set>
 
+#include "base/concurrent.h"
 #include "base/log_digest.h"
 #include "shop/served_accounts.h"
 
@@ -33,6 +34,10 @@ class Incoming {
   // Reads once, and continues in the background. With a new state file, it waits for a quorum.
   [[nodiscard]] Task<Result<void>> start();
 
+  // Verifies a payer's receipt, has a quorum execute it, and stores its payments to the shop, once. Returns its request.
+  // invalid: it proves no payment to a served account.
+  [[nodiscard]] Task<client::Outcome<protocol::Request>> accept_receipt(std::string text);
+
   // Whether all payments that were made before start() are stored.
   [[nodiscard]] bool caught_up() const { return caught_up_; }
   [[nodiscard]] bool network_reachable() const;
@@ -40,6 +45,14 @@ class Incoming {
   [[nodiscard]] Duration lag() const { return session_.loop.now() - read_until_; }
 
  private:
+  // A verification that started when validators announced a credit, and so covers that credit only.
+  struct EarlyCheck {
+    client::CreditId credit;
+    MonotonicTime started;
+    std::shared_ptr<Concurrent<client::Outcome<Custody>>> custody;
+  };
+  void check_early(const protocol::Uid& account, const client::CreditId& credit);
+  [[nodiscard]] bool has_held(const protocol::Uid& account);
   Result<void> follow_served_accounts();
   Task<Result<void>> find_starting_point();
   Task<> read();
@@ -68,6 +81,7 @@ class Incoming {
   MonotonicTime read_until_ = session_.loop.now();
   std::set<protocol::Uid> never_synchronised_;  // since the start
   std::set<protocol::Uid> stale_history_;
+  std::map<protocol::Uid, EarlyCheck> early_checks_;
   Event history_changed_{session_.loop};
   log::Digest digest_{session_.loop, "shop"};
   TaskScope scope_;  // last: its tasks use all of the above

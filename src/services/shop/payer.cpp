@@ -4,7 +4,9 @@
 
 #include <algorithm>
 
+#include "base/concurrent.h"
 #include "base/log_digest.h"
+#include "client/receipt.h"
 #include "client/tags.h"
 #include "protocol/effects.h"
 
@@ -30,16 +32,17 @@ std::optional<protocol::Payment> single_payment(const protocol::Request& request
 
 const Uid& recipient_of(const protocol::Payment& payment) { return std::get<protocol::Account>(payment.recipient).uid; }
 
-Json payment_json(std::string_view key, const protocol::Request& request, bool done, const protocol::Network& network) {
+Json payment_json(std::string_view key, const wallet::ReferencedPayment& paid, const protocol::Network& network) {
+  const protocol::Request& request = paid.request;
   Json json{{"key", key},
-            {"status", done ? "done" : "pending"},
+            {"status", paid.done ? "done" : "pending"},
             {"from", request.account.text()},
             {"sequence_number", std::to_string(request.sequence_number.value())}};
   if (const auto payment = single_payment(request)) {
     json["to"] = recipient_of(*payment).text();
     json["amount"] = std::to_string(payment->amount.value());
   }
-  json["fee"] = std::to_string(client::fee_with_tag(protocol::fee_of(network, request), request.operation).value());
+  json["fee"] = std::to_string(wallet::fee_share(network, paid).value());
   return json;
 }
 
@@ -114,24 +117,27 @@ Payer::Uses Payer::uses_in_wallet(const std::string& key) {
   return uses;
 }
 
-Task<std::expected<void, Problem>> Payer::recall(std::vector<Uid> accounts, std::string reference) {
+Task<std::expected<void, Problem>> Payer::recall(std::vector<Uid> accounts, std::vector<std::string> references) {
   for (const Uid& account : accounts) {
     if (const auto view = session_.wallet->account(account); !view || !view->announced) continue;
-    const auto recalled = co_await session_.wallet->recall_reference(account, reference);
-    if (!recalled) co_return key_unchecked(recalled.error());
-    if (*recalled) static_cast<void>(co_await refunds_.update(account));  // it may have been completed just now
+    if (const auto current = co_await session_.wallet->catch_up(account); !current)
+      co_return key_unchecked(current.error());
+    for (const std::string& reference : references) {
+      ZEF_CO_TRY_ASSIGN(const auto& recalled, or_problem(session_.wallet->find_reference(account, reference)));
+      if (recalled) static_cast<void>(co_await refunds_.update(account));  // it may have been completed just now
+    }
   }
   co_return std::expected<void, Problem>();
 }
 
 Task<Payer::Uses> Payer::uses_on_ledger(const std::string& key, const Token& token, std::vector<Uid> accounts) {
   const std::string shared = "/" + key;
-  ZEF_CO_TRY(co_await recall(accounts, shared));
-  ZEF_CO_TRY(co_await recall(accounts, token.name + shared));
+  const std::vector<std::string> references{shared, token.name + shared};
+  ZEF_CO_TRY(co_await recall(accounts, references));
   ZEF_CO_TRY_ASSIGN(const auto& first, or_problem(session_.wallet->find_reference(shared)));
   if (!first) co_return uses_in_wallet(key);
   for (const std::string& name : token_names_)
-    if (name != token.name) ZEF_CO_TRY(co_await recall(accounts_of(name), name + shared));
+    if (name != token.name) ZEF_CO_TRY(co_await recall(accounts_of(name), {name + shared}));
   // After a restore, two tokens may have used the shared reference for different accounts. The wallet records only one.
   std::vector<KeyUse> twins;
   for (const Uid& account : accounts) {
@@ -177,7 +183,7 @@ Task<> Payer::report(std::string key, const Token& token, rest::Reply reply) {
   if (!uses) co_return reply.send(std::unexpected(uses.error()));
   const auto [use, certain] = use_to_report(*uses, rights_, token);
   if (use != nullptr && certain)
-    co_return reply.send(rest::json_page(payment_json(key, use->payment.request, use->payment.done, session_.network)));
+    co_return reply.send(rest::json_page(payment_json(key, use->payment, session_.network)));
   if (in_flight_.contains(key)) co_return reply.send(key_in_flight());
   if (use != nullptr)
     co_return reply.send(problem(409, "AmbiguousKey",
@@ -192,14 +198,38 @@ std::expected<void, Problem> Payer::admit(const std::string& key, const std::opt
   if (from && !token.may_pay_from(*from))
     return problem(403, "Forbidden", fmt::format("this token may not pay from account {}", from->text()));
   if (in_flight_.size() >= payer_tasks_max) return payer_overloaded();
-  if (!in_flight_.insert(key).second) return key_in_flight();
+  if (in_flight_.contains(key)) return key_in_flight();
   return {};
 }
 
-Task<> Payer::respond(std::string key, Task<Paid> work, rest::Reply reply) {
+Task<> Payer::respond(std::string key, Task<Paid> work, rest::Reply reply, bool early) {
+  in_flight_.emplace(key, Call{std::move(reply), early});
   const Paid paid = co_await std::move(work);
-  in_flight_.erase(key);
-  reply.send(paid ? rest::Response(rest::json_page(*paid)) : std::unexpected(paid.error()));
+  auto call = in_flight_.extract(key);
+  if (auto& unsent = call.mapped().reply)
+    unsent->send(paid ? rest::Response(rest::json_page(*paid)) : std::unexpected(paid.error()));
+}
+
+void Payer::respond_early(const client::Completed& certified) {
+  for (auto& [key, call] : in_flight_) {
+    if (!call.early || !call.reply || call.reference.empty()) continue;
+    const auto found = session_.wallet->find_reference(call.reference).value_or(std::nullopt);
+    if (!found || (found->batch ? *found->batch : found->request) != certified.request) continue;
+    if (!session_.wallet->mark_reported(certified.request)) return;
+    call.reply->send(rest::json_page(result_of(key, *found)));
+    call.reply.reset();
+  }
+}
+
+// Of a payment that is certified, for the call in flight.
+Json Payer::result_of(const std::string& key, const wallet::ReferencedPayment& payment) {
+  Json json = payment_json(key, payment, session_.network);
+  if (!in_flight_.at(key).early) return json;
+  if (!payment.done) json["status"] = "final";
+  const protocol::Request& request = payment.request;
+  if (auto proof = session_.wallet->find_proof(request.account, request.sequence_number))
+    json["receipt"] = client::write_receipt(session_.network, std::move(*proof), request.sequence_number);
+  return json;
 }
 
 void Payer::pay(const rest::Request& request, const Token& token, rest::Reply reply) {
@@ -207,15 +237,18 @@ void Payer::pay(const rest::Request& request, const Token& token, rest::Reply re
   if (!order) return reply.send(std::unexpected(order.error()));
   if (const auto admitted = admit(order->key, order->from, token); !admitted)
     return reply.send(std::unexpected(admitted.error()));
-  scope_.spawn(respond(order->key, pay_once(*order, token), std::move(reply)));
+  scope_.spawn(respond(order->key, pay_once(*order, token), std::move(reply), order->early));
 }
 
 Task<Payer::Paid> Payer::pay_once(PaymentOrder order, const Token& token) {
   const PaymentMatcher matches = [&](const protocol::Request& request) {
     return request.account == order.from && single_payment(request) == order.payment;
   };
+  Concurrent recipient(session_.loop,
+                       check_recipient(*session_.quorum, recipient_of(order.payment), order.new_account));
   ZEF_CO_TRY_ASSIGN(const auto& earlier, co_await look_up(order.key, token, std::vector{order.from}, matches));
   if (earlier.payment) co_return co_await repeat(order.key, earlier, matches);
+  ZEF_CO_TRY(co_await recipient.result());
   co_return co_await pay_new(order, earlier.reference, token);
 }
 
@@ -226,13 +259,12 @@ Task<Payer::Paid> Payer::repeat(const std::string& key, const Lookup& earlier, c
                       fmt::format("this Idempotency-Key belongs to another payment, operation {} of account {}; use a "
                                   "new key for a new payment",
                                   request.sequence_number.value(), request.account.text()));
-  if (earlier.payment->done) co_return payment_json(key, request, true, session_.network);
+  if (earlier.payment->done) co_return result_of(key, *earlier.payment);
   co_return co_await transfer(key, request.account, single_payment(request).value(), earlier.reference);
 }
 
 Task<Payer::Paid> Payer::pay_new(const PaymentOrder& order, const std::string& reference, const Token& token,
                                  wallet::Wallet::HistoryCheck check) {
-  ZEF_CO_TRY(co_await check_recipient(*session_.quorum, recipient_of(order.payment), order.new_account));
   const auto day = std::chrono::floor<std::chrono::days>(session_.loop.wall_now()).time_since_epoch().count();
   ZEF_CO_TRY_ASSIGN(const bool allowed,
                     or_problem(file_.reserve(reference, token.name, day, order.payment.amount, token.a_day)));
@@ -244,12 +276,20 @@ Task<Payer::Paid> Payer::pay_new(const PaymentOrder& order, const std::string& r
 
 Task<Payer::Paid> Payer::transfer(const std::string& key, Uid from, protocol::Payment payment, std::string reference,
                                   wallet::Wallet::HistoryCheck check) {
-  const auto done = co_await session_.wallet->transfer_once(from, {payment}, reference, std::move(check));
-  if (done) {
-    if (as_text(payment.memo).starts_with(refund_memo_prefix)) static_cast<void>(co_await refunds_.update(from));
-    co_return payment_json(key, done->request, true, session_.network);
-  }
-  if (const auto now = session_.wallet->find_reference(reference); now && !*now) {
+  in_flight_.at(key).reference = reference;
+  const bool is_refund = as_text(payment.memo).starts_with(refund_memo_prefix);
+  client::Outcome<void> done;
+  if (batches_ && !is_refund)
+    done = co_await payouts_.try_emplace(from, *session_.wallet, from).first->second.pay({payment, reference});
+  else if (auto paid = co_await session_.wallet->transfer_once(from, {payment}, reference, std::move(check)); !paid)
+    done = std::unexpected(std::move(paid.error()));
+  if (done && is_refund) static_cast<void>(co_await refunds_.update(from));
+  const auto now = session_.wallet->find_reference(reference);
+  if (done && now && *now) co_return result_of(key, **now);
+  if (done)
+    co_return problem(503, "NoAnswer", "the payment was made, but the wallet cannot be read: retry with the same key",
+                      2);
+  if (now && !*now) {
     static_cast<void>(file_.release(reference));
     co_return problem_of(done.error());
   }
@@ -296,6 +336,7 @@ Task<Payer::Paid> Payer::refund_once(RefundOrder order, Uid account, const Token
     co_return problem(503, "UnderWay", "another refund of this invoice is in progress: retry shortly", 2);
   ZEF_CO_TRY_ASSIGN(const auto& payment, plan_refund(order));
   order.amount = payment.payment.amount;
+  ZEF_CO_TRY(co_await check_recipient(*session_.quorum, recipient_of(payment.payment), payment.new_account));
   std::optional<Problem> obstacle;
   Paid paid =
       co_await pay_new(payment, earlier.reference, token, [&] { return recheck_refund(order, account, obstacle); });

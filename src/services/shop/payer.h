@@ -19,13 +19,19 @@
 #include "shop/refund_index.h"
 #include "shop/requests.h"
 #include "shop/rights.h"
+#include "wallet/payouts.h"
 
 namespace zef::shop {
 
 class Payer {
  public:
-  Payer(wallet::Session& session, ShopFile& file, RefundIndex& refunds, const Rights& rights)
-      : session_(session), file_(file), refunds_(refunds), rights_(rights) {}
+  Payer(wallet::Session& session, ShopFile& file, RefundIndex& refunds, const Rights& rights, bool batches)
+      : session_(session), file_(file), refunds_(refunds), rights_(rights), batches_(batches) {
+    session_.wallet->on_certified(std::bind_front(&Payer::respond_early, this));
+  }
+  ~Payer() { session_.wallet->on_certified(nullptr); }
+  Payer(const Payer&) = delete;
+  Payer& operator=(const Payer&) = delete;
 
   // Finishes signed operations in the background from now on.
   [[nodiscard]] Result<void> start();
@@ -40,6 +46,11 @@ class Payer {
  private:
   using Paid = std::expected<codec::Json, Problem>;
   using Uses = std::expected<std::vector<KeyUse>, Problem>;
+  struct Call {
+    std::optional<rest::Reply> reply;  // until it is sent
+    bool early = false;                // the caller waits only for the certificate
+    std::string reference{};           // once it is known
+  };
   struct Lookup {
     std::string reference;
     std::optional<wallet::ReferencedPayment> payment{};  // nothing: the reference is unused
@@ -47,7 +58,9 @@ class Payer {
 
   std::expected<void, Problem> admit(const std::string& key, const std::optional<protocol::Uid>& from,
                                      const Token& token);
-  Task<> respond(std::string key, Task<Paid> work, rest::Reply reply);
+  Task<> respond(std::string key, Task<Paid> work, rest::Reply reply, bool early = false);
+  void respond_early(const client::Completed& certified);
+  codec::Json result_of(const std::string& key, const wallet::ReferencedPayment& payment);
   Task<Paid> pay_once(PaymentOrder order, const Token& token);
   Task<Paid> refund_once(RefundOrder order, protocol::Uid account, const Token& token);
   Task<client::Outcome<void>> recheck_refund(const RefundOrder& order, protocol::Uid account,
@@ -55,6 +68,7 @@ class Payer {
   // For an invoice that the state file lacks, as after a restore.
   Task<Paid> repeat_refund(RefundOrder order, const Token& token, Problem otherwise);
   std::expected<PaymentOrder, Problem> plan_refund(const RefundOrder& order);
+  // The recipient has been checked.
   Task<Paid> pay_new(const PaymentOrder& order, const std::string& reference, const Token& token,
                      wallet::Wallet::HistoryCheck check = {});
   Task<Paid> repeat(const std::string& key, const Lookup& earlier, const PaymentMatcher& matches);
@@ -64,7 +78,7 @@ class Payer {
   Uses uses_in_wallet(const std::string& key);
   // Also searches the ledger: the token's own payments in `accounts`, and those of other names if the key is in use.
   Task<Uses> uses_on_ledger(const std::string& key, const Token& token, std::vector<protocol::Uid> accounts);
-  Task<std::expected<void, Problem>> recall(std::vector<protocol::Uid> accounts, std::string reference);
+  Task<std::expected<void, Problem>> recall(std::vector<protocol::Uid> accounts, std::vector<std::string> references);
   Task<std::expected<Lookup, Problem>> look_up(const std::string& key, const Token& token,
                                                std::vector<protocol::Uid> accounts, const PaymentMatcher& matches);
   // Those that tokens of this name can pay from; for a name that has been removed, those of all tokens.
@@ -76,8 +90,10 @@ class Payer {
   ShopFile& file_;
   RefundIndex& refunds_;
   const Rights& rights_;
-  std::set<std::string> token_names_;  // present and earlier ones
-  std::set<std::string> in_flight_;    // keys
+  bool batches_;
+  std::map<protocol::Uid, wallet::Payouts> payouts_;
+  std::set<std::string> token_names_;      // present and earlier ones
+  std::map<std::string, Call> in_flight_;  // by key
   std::size_t reports_ = 0;
   std::map<protocol::Uid, client::Turnstile> refunding_;  // one refund at a time per account
   TaskScope scope_;                                       // last: its tasks use all of the above

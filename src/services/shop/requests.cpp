@@ -118,12 +118,16 @@ std::string quote_key(std::string_view key) {
 
 std::expected<PaymentOrder, Problem> order_in(const net::HttpRequest& request, const protocol::NetworkId& network) {
   ZEF_TRY_ASSIGN(auto& key, key_in(request));
-  ZEF_TRY_ASSIGN(const auto& json, object_of(request, {"from", "to", "amount", "memo", "new_account"}));
+  ZEF_TRY_ASSIGN(const auto& json, object_of(request, {"from", "to", "amount", "memo", "new_account", "wait"}));
   PaymentOrder order{.key = std::move(key)};
   ZEF_TRY_ASSIGN(order.from, account_in(json, "from", network));
   ZEF_TRY_ASSIGN(order.payment.recipient.emplace<protocol::Account>().uid, account_in(json, "to", network));
   ZEF_TRY_ASSIGN(order.payment.amount, amount_in(json));
   order.new_account = json.contains("new_account") && json.at("new_account") == true;
+  if (const auto wait = json.find("wait"); wait != json.end()) {
+    order.early = *wait == "certificate";
+    if (!order.early && *wait != "execution") return bad_request(R"('wait' must be "execution" or "certificate")");
+  }
   if (json.contains("memo")) {
     ZEF_TRY_ASSIGN(const auto& memo, text_in(json, "memo"));
     if (memo.size() > memo_bytes_max)

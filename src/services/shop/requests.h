@@ -19,6 +19,7 @@ struct PaymentOrder {
   protocol::Uid from;
   protocol::Payment payment;
   bool new_account = false;
+  bool early = false;  // respond at the certificate
 };
 [[nodiscard]] std::expected<PaymentOrder, Problem> order_in(const net::HttpRequest& request,
                                                             const protocol::NetworkId& network);

@@ -32,6 +32,9 @@ class Shop final : public Service {
     add(endpoints.refund, std::bind_front(&Shop::refund, this));
     add(endpoints.accounts,
         [this](const rest::Request&, const Token&, Reply reply) { scope_.spawn(list_accounts(std::move(reply))); });
+    add_deferred_change(endpoints.receipt, [this](const rest::Request& request, Reply reply) {
+      scope_.spawn(accept_receipt(request.body, std::move(reply)));
+    });
     add_deferred_change(endpoints.add_invoice, std::bind_front(&InvoiceApi::create, &invoices_));
     add_query(endpoints.invoices, std::bind_front(&InvoiceApi::list, &invoices_));
     add_query(endpoints.invoice, std::bind_front(&InvoiceApi::get, &invoices_));
@@ -115,6 +118,16 @@ class Shop final : public Service {
     reply.send(problem(503, "NoAnswer", "the shop has not read its incoming payments yet: retry with the same key", 2));
   }
 
+  Task<> accept_receipt(std::string text, Reply reply) {
+    if (const auto sized = rest::check_json_size(text); !sized) co_return reply.send(std::unexpected(sized.error()));
+    const auto request = co_await incoming_.accept_receipt(std::move(text));
+    if (request)
+      co_return reply.send(rest::json_page(
+          {{"from", request->account.text()}, {"sequence_number", std::to_string(request->sequence_number.value())}}));
+    const bool may_pass = request.error().kind == client::FailureKind::unavailable;
+    reply.send(may_pass ? problem(503, "NoAnswer", request.error().message, 2) : problem_of(request.error()));
+  }
+
   Task<> list_accounts(Reply reply) {
     auto views = session_.wallet->accounts();
     if (!views) co_return reply.send(problem_of(views.error()));
@@ -148,7 +161,7 @@ class Shop final : public Service {
   InvoiceApi invoices_{session_, file_, accounts_, options_.checkout};
   EventApi events_{session_.loop, file_};
   Incoming incoming_{session_, file_, accounts_, refunds_, options_.look_every, [this] { events_.publish(); }};
-  Payer payer_{session_, file_, refunds_, rights_};
+  Payer payer_{session_, file_, refunds_, rights_, options_.batch};
   TaskScope scope_;  // last: its tasks use all of the above
 };
 

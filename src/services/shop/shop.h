@@ -25,6 +25,7 @@ struct ShopOptions {
   std::optional<Webhooks::Options> webhooks{};
   Checkout checkout{};
   std::set<protocol::Uid> ignored{};  // accounts of the wallet that are not served
+  bool batch = false;                 // payments that wait together share a transfer
 };
 
 // At the first start it waits for a quorum, which says from where on payments are told. What was signed before is

@@ -201,6 +201,7 @@ class ShopFile {
 
   std::unique_ptr<wallet::Database> database_;
   protocol::NetworkId network_;
+  std::map<std::pair<std::int64_t, std::string>, protocol::Balance> spent_;  // cached totals, by day and token
 };
 
 }  // namespace zef::shop
