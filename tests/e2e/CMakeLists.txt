@@ -69,6 +69,7 @@ zef_script_test(e2e/web/Faults web.py ARGUMENTS Faults LABELS e2e long TIMEOUT 6
 zef_script_test(e2e/web/Live web.py ARGUMENTS Live LABELS e2e long TIMEOUT 600)
 zef_script_test(e2e/shop shop.py LABELS e2e TIMEOUT 900)
 zef_script_test(e2e/shop_restores shop_restores.py LABELS e2e long TIMEOUT 900)
+zef_script_test(e2e/payouts payouts.py LABELS e2e long TIMEOUT 600)
 zef_script_test(e2e/openapi openapi.py LABELS e2e long TIMEOUT 600)
 zef_script_test(e2e/faucet faucet.py LABELS e2e TIMEOUT 300)
 foreach(class IN ITEMS Rules Credentials Running)

@@ -4,12 +4,14 @@
 
 #include <fmt/core.h>
 
+#include "base/concurrent.h"
 #include "cli/admin/keys_commands.h"
 #include "cli/wallet/cheques.h"
 #include "cli/wallet/commands.h"
 #include "cli/wallet/dry_run.h"
 #include "cli/wallet/pay_key.h"
 #include "cli/wallet/text.h"
+#include "client/receipt.h"
 #include "client/tags.h"
 #include "protocol/signing.h"
 
@@ -27,6 +29,11 @@ protocol::Amount fee_paid(const Completed& completed) {
   return client::fee_with_tag(completed.fee, completed.request.operation);
 }
 
+codec::Json receipt_json(const WalletSession& session, const Completed& completed, std::string_view status) {
+  return {{"status", status},
+          {"receipt", client::write_receipt(session.network, completed.proof, completed.request.sequence_number)}};
+}
+
 }  // namespace
 
 codec::Json completed_json(const WalletSession& session, const Completed& completed) {
@@ -41,21 +48,24 @@ codec::Json completed_json(const WalletSession& session, const Completed& comple
   return json;
 }
 
-std::string completed_text(const Completed& completed) {
+std::string completed_text(const Completed& completed, bool is_early) {
   const std::string what = fmt::format(
       "account {} {}; operation {}, fee {}", completed.request.account.text(), in_words(completed.request.operation),
       grouped(completed.request.sequence_number.value()), grouped(fee_paid(completed).value()));
   // Completed means that a quorum has certified and executed the request. transfer_once() repeats one without acknowledgements.
   const bool payment = std::holds_alternative<protocol::Transfer>(completed.request.operation);
   return fmt::format("{}: {}. The {} is final.\n",
-                     completed.acknowledged.empty() ? "already done, not repeated" : "done", what,
-                     payment ? "payment" : "operation");
+                     is_early                         ? "certified"
+                     : completed.acknowledged.empty() ? "already done, not repeated"
+                                                      : "done",
+                     what, payment ? "payment" : "operation");
 }
 
 ExitCode Signing::finish(const Outcome<Completed>& outcome, const codec::Json& more, const std::string& note) const {
   if (!outcome) return report(outcome.error(), flags.json);
   codec::Json json = json_with(completed_json(*session, *outcome), more);
   if (resumed && !flags.order.out.empty()) json["state"] = "done";
+  if (flags.wait == "certificate") json.update(receipt_json(*session, *outcome, "done"));
   flags.print(json, completed_text(*outcome) + addresses_line(session->network.id, outcome->request.operation) + note);
   session->update_other_validators();
   return ExitCode::ok;
@@ -76,6 +86,7 @@ Result<Signing> prepare(const OperationFlags& flags, const Repeats& repeats,
   ZEF_TRY_ASSIGN(auto& session,
                  WalletSession::open(flags, Reach::online, flags.dry_run ? Keys::locked : Keys::unlocked));
   if (max_fee) session->wallet->limit_fees(*max_fee);
+  if (flags.sole_signer) session->wallet->act_as_sole_signer();
   ZEF_TRY_ASSIGN(const auto& uid, parse_account(flags.account));
   ZEF_TRY_ASSIGN(const auto& view, session->wallet->account(uid));
   if (view.locked_into)
@@ -135,6 +146,8 @@ Result<ExitCode> propose_key_payment(const Signing& signing, const wallet::KeyPa
 }
 
 Result<ExitCode> transfer_to_key(const OperationFlags& flags) {
+  if (flags.wait == "certificate")
+    return invalid_usage("--wait certificate needs an account as the recipient, not a key");
   ZEF_TRY_ASSIGN(auto& payment, parse_key_payment(flags.payments));
   // KeyPayments resumes what a wallet signs alone.
   const Repeats repeats = [&](const wallet::Unfinished& before) {
@@ -153,7 +166,31 @@ Result<ExitCode> transfer_to_key(const OperationFlags& flags) {
                        : pay_key(flags, *signing.session, payment);
 }
 
+// With --wait certificate, the result is printed at the certificate, and a failed execution no longer fails the command.
+ExitCode run_transfer(const Signing& signing, Task<Outcome<Completed>> payment) {
+  WalletSession& session = *signing.session;
+  bool printed = false;
+  session.wallet->on_certified([&](const Completed& certified) {
+    printed = signing.flags.wait == "certificate" && session.wallet->mark_reported(certified.request);
+    if (!printed) return;
+    codec::Json json = json_with(completed_json(session, certified), receipt_json(session, certified, "final"));
+    json.erase("repeated");
+    signing.flags.print(
+        json, completed_text(certified, true) + addresses_line(session.network.id, certified.request.operation));
+  });
+  const auto outcome = session.run("transferring", std::move(payment));
+  session.wallet->on_certified(nullptr);
+  if (!printed) return signing.finish(outcome);
+  if (!outcome)
+    print_err(
+        "no quorum has executed the payment yet; 'zef wallet sync' or the account's next operation will deliver it\n");
+  session.update_other_validators();
+  return ExitCode::ok;
+}
+
 Result<ExitCode> transfer(const OperationFlags& flags) {
+  if (!flags.file.empty()) return pay_file(flags);
+  if (flags.payments.empty()) return invalid_usage("payments is required: give TO AMOUNT, or --file");
   if (pays_key(flags.payments)) return transfer_to_key(flags);
   std::vector<std::string> words = flags.payments;
   const bool everything = words.size() == 2 && words[1] == "everything";
@@ -171,11 +208,15 @@ Result<ExitCode> transfer(const OperationFlags& flags) {
   WalletSession& session = *signing.session;
   const auto pay = [&] {
     wallet::Wallet& wallet = *session.wallet;
-    return signing.finish(session.run(
-        "transferring", flags.reference.empty() ? wallet.transfer(signing.uid, payments)
-                        : everything ? wallet.transfer_all_once(signing.uid, payments.front(), flags.reference)
-                                     : wallet.transfer_once(signing.uid, payments, flags.reference)));
+    return run_transfer(signing, flags.reference.empty() ? wallet.transfer(signing.uid, payments)
+                                 : everything ? wallet.transfer_all_once(signing.uid, payments.front(), flags.reference)
+                                              : wallet.transfer_once(signing.uid, payments, flags.reference));
   };
+  std::vector<Uid> recipients;
+  for (const client::Payment& payment : payments)
+    if (const auto* account = std::get_if<protocol::Account>(&payment.recipient)) recipients.push_back(account->uid);
+  Concurrent checked(session.loop,
+                     wallet::check_recipients(*session.wallet, *session.quorum, recipients, flags.new_account));
   if (!flags.reference.empty()) {
     if (signing.by_order) {  // an order that this wallet was submitting may carry the reference
       wallet::SharedAccounts shared(*session.wallet);
@@ -202,10 +243,9 @@ Result<ExitCode> transfer(const OperationFlags& flags) {
         "this wallet is marked as a copy, so a transfer carries at most {} payments; split the "
         "transfer, or see 'zef wallet mark --help'",
         client::tagged_payments_max);
-  std::vector<Uid> recipients;
-  for (const client::Payment& payment : payments)
-    if (const auto* account = std::get_if<protocol::Account>(&payment.recipient)) recipients.push_back(account->uid);
-  if (const auto refused = session.refuse_recipients(recipients, flags.new_account, flags.json)) return *refused;
+  if (flags.reference.empty() && !recipients.empty())  // a failure shows again when the account is needed
+    static_cast<void>(session.run("reading the accounts", session.wallet->read_ahead(signing.uid)));
+  if (const auto refused = session.refuse_recipients(checked.result(), flags.json)) return *refused;
   if (everything) {
     const auto all = session.run("querying the balance", signing.spending().everything(payments.front()));
     if (!all) return report_unsigned(all.error(), flags.json);
@@ -369,12 +409,11 @@ void add_wallet_operations(Program& program, CLI::App& wallet) {
   CLI::App* app = add("transfer", "Pay one or more accounts. The payment is final when the command succeeds", transfer);
   app->alias("send")->alias("pay");
   app->add_option("from", flags.account, "Paying account (address, ID or name)")->required();
-  app->add_option(
-         "payments", flags.payments,
-         "TO AMOUNT, 'TO everything', or up to 256 TO:AMOUNT pairs. TO is an address, an account ID, a name or 'burn'. "
-         "'key:KEY AMOUNT' opens an account for a public key (hex, from 'zef wallet key'). Amounts are in the smallest "
-         "unit")
-      ->required();
+  CLI::Option* payments = app->add_option(
+      "payments", flags.payments,
+      "TO AMOUNT, 'TO everything', or up to 256 TO:AMOUNT pairs. TO is an address, an account ID, a name or 'burn'. "
+      "'key:KEY AMOUNT' opens an account for a public key (hex, from 'zef wallet key'). Amounts are in the smallest "
+      "unit");
   app->add_option(
          "--reference", flags.reference,
          "Idempotency key, such as an invoice number. Repeating the command with the same reference does not "
@@ -385,6 +424,17 @@ void add_wallet_operations(Program& program, CLI::App& wallet) {
   add_signing_options(*app, flags);
   app->add_option("--memo", flags.memo, "Public note attached to each payment, up to 64 bytes");
   app->add_flag("--new-account", flags.new_account, new_account_help);
+  app->add_flag("--sole-signer", flags.sole_signer, sole_signer_help);
+  app->add_option("--wait", flags.wait,
+                  "When to print the result. certificate: as soon as the payment is final, one round trip before "
+                  "balances show it")
+      ->check(CLI::IsMember({"execution", "certificate"}));
+  app->add_option(
+         "--file", flags.file,
+         "CSV file with the columns recipient, amount, memo and reference. Each row is paid once, however often the "
+         "command is repeated. Upgrade all copies of the wallet first")
+      ->check(not_empty())
+      ->excludes(payments, "--reference", "--memo", "--out", "--wait");
 
   app = add("open", "Open a child account for a new key of this wallet, another key or a group", open);
   app->add_option("from", flags.account, "Parent account (address, ID or name), which pays the fee and the funding")

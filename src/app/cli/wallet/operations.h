@@ -21,6 +21,9 @@ struct OperationFlags : WalletFlags {
   std::string heir;  // of a closed account's money
   std::string reference;
   std::string max_fee;
+  std::string file;  // of payouts
+  std::string wait = "execution";
+  bool sole_signer = false;
   bool dry_run = false;
   bool new_account = false;
   GroupOptions group;
@@ -34,7 +37,7 @@ struct OperationFlags : WalletFlags {
 };
 
 [[nodiscard]] codec::Json completed_json(const WalletSession& session, const client::Completed& completed);
-[[nodiscard]] std::string completed_text(const client::Completed& completed);
+[[nodiscard]] std::string completed_text(const client::Completed& completed, bool is_early = false);
 
 // The unlocked wallet, and the account that a command signs for.
 struct Signing {
@@ -68,6 +71,9 @@ struct Signing {
 [[nodiscard]] Repeats repeats_exactly(protocol::Operation operation);
 // --max-fee, --out and --instead.
 void add_signing_options(CLI::App& command, OperationFlags& flags);
+
+// ---- pay_file.cpp
+[[nodiscard]] Result<terminal::ExitCode> pay_file(const OperationFlags& flags);
 
 // ---- share.cpp
 [[nodiscard]] Result<terminal::ExitCode> open_for_group(const Signing& signing, const protocol::Group& group,

@@ -29,6 +29,8 @@ struct ServeFlags : WalletFlags {
   shop::RetryPolicy retries;
   shop::Checkout checkout;
   std::vector<std::string> ignored;
+  bool batch = false;
+  bool sole_signer = false;
 };
 
 bool is_http_url(std::string_view text) { return text.starts_with("http://") || text.starts_with("https://"); }
@@ -85,6 +87,7 @@ Result<ExitCode> run_shop(const ServeFlags& given) {
                  wallet::Session::open({.wallet = files.wallet, .genesis = files.genesis, .network = files.network},
                                        wait_for_wallet(std::chrono::seconds(10))));
   ZEF_TRY(session->unlock(passphrase));
+  if (given.sole_signer) session->wallet->act_as_sole_signer();
   ZEF_TRY_ASSIGN(auto& ignored, ignored_accounts(given, *session));
   ZEF_TRY_ASSIGN(auto& file, shop::ShopFile::open(state, session->network.id));  // under the wallet's lock
   ZEF_TRY(session->wallet->set_shop_file(state));
@@ -96,7 +99,8 @@ Result<ExitCode> run_shop(const ServeFlags& given) {
                                      .version = std::string(version.number),
                                      .webhooks = std::move(webhooks),
                                      .checkout = given.checkout,
-                                     .ignored = std::move(ignored)});
+                                     .ignored = std::move(ignored),
+                                     .batch = given.batch});
   ZEF_TRY_ASSIGN(const auto& pages, open_service_metrics(session->loop, given.metrics, "shop", *shop));
   ZEF_TRY_ASSIGN(const auto& real, net::run_flow(session->loop, shop->start()));
   stop.serving();
@@ -128,6 +132,10 @@ void add_wallet_serve(Program& program, CLI::App& wallet) {
   app->add_option("--wallet-url", flags.checkout.wallet_url,
                   "URL of the web wallet that invoices' payment links open. Default: links are only the #pay fragment");
   app->add_option("--shop-name", flags.checkout.label, "Name of the shop, which payment links show to the customer");
+  app->add_flag("--batch", flags.batch,
+                "Combine waiting payments into one transfer. Upgrade all copies of the wallet first: earlier releases "
+                "could pay a key of a batch again");
+  app->add_flag("--sole-signer", flags.sole_signer, sole_signer_help);
   app->add_option("--ignore-account", flags.ignored,
                   "Account of the wallet that the shop does not serve, such as one that another wallet gave away or "
                   "closed on purpose (UID or checked address). Repeatable");

@@ -179,13 +179,17 @@ void WalletSession::learn_epochs() {
 }
 
 void WalletSession::update_other_validators() {
-  static_cast<void>(run("updating the remaining validators", quorum->finish_background(std::chrono::seconds(1))));
+  static_cast<void>(run("updating the remaining validators",
+                        quorum->finish_background(std::chrono::seconds(1), client::Stragglers::optional)));
 }
 
 std::optional<ExitCode> WalletSession::refuse_recipients(std::vector<protocol::Uid> recipients, bool new_account,
                                                          bool json) {
-  auto checked =
-      run("checking the recipients", wallet::check_recipients(*wallet, *quorum, std::move(recipients), new_account));
+  return refuse_recipients(wallet::check_recipients(*wallet, *quorum, std::move(recipients), new_account), json);
+}
+
+std::optional<ExitCode> WalletSession::refuse_recipients(Task<client::Outcome<void>> check, bool json) {
+  auto checked = run("checking the recipients", std::move(check));
   if (checked) return std::nullopt;
   client::Failure& failure = checked.error();
   if (failure.kind == client::FailureKind::unavailable)

@@ -101,6 +101,7 @@ class WalletSession : public wallet::Session {
   // Reports why these accounts cannot or should not be paid; nothing if they can.
   [[nodiscard]] std::optional<terminal::ExitCode> refuse_recipients(std::vector<protocol::Uid> recipients,
                                                                     bool new_account, bool json);
+  [[nodiscard]] std::optional<terminal::ExitCode> refuse_recipients(Task<client::Outcome<void>> check, bool json);
 
  private:
   using Session::Session;

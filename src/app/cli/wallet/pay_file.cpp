@@ -1,0 +1,123 @@
+// `zef wallet transfer FROM --file`: payouts from a table.
+#include <fmt/core.h>
+
+#include "cli/wallet/dry_run.h"
+#include "cli/wallet/operations.h"
+#include "cli/wallet/text.h"
+#include "files/files.h"
+#include "wallet/payout_file.h"
+#include "wallet/payout_run.h"
+
+namespace zef::cli {
+
+using namespace terminal;
+
+namespace {
+
+struct FilePayouts {
+  std::vector<wallet::Payout> payouts;
+  std::vector<std::size_t> lines;  // of each
+  std::vector<wallet::RowProblem> problems;
+};
+
+Result<FilePayouts> read_payouts(const OperationFlags& flags) {
+  ZEF_TRY_ASSIGN(const auto& content, files::read_file(flags.file, wallet::payout_file_bytes_max));
+  ZEF_TRY_ASSIGN(auto& table, attributed_to(flags.file, wallet::read_payout_table(as_text(content))));
+  for (const std::string& column : table.ignored_columns) print_err("ignoring the column '{}'\n", visible(column));
+  FilePayouts read{.problems = std::move(table.problems)};
+  AccountNames names(flags);
+  for (wallet::PayoutRow& row : table.rows) {
+    const auto replaced = names.replace(row.recipient);
+    const auto to = replaced ? parse_account(row.recipient) : std::unexpected(replaced.error());
+    if (!to) {
+      read.problems.push_back({row.line, to.error().message});
+      continue;
+    }
+    client::Payment payment{protocol::Account{*to}, protocol::Amount(row.amount), {}};
+    payment.memo.assign(row.memo.begin(), row.memo.end());
+    read.payouts.push_back({std::move(payment), std::move(row.reference)});
+    read.lines.push_back(row.line);
+  }
+  return read;
+}
+
+ExitCode report_rows(const OperationFlags& flags, std::vector<wallet::RowProblem> problems) {
+  std::ranges::sort(problems, {}, &wallet::RowProblem::line);
+  codec::Json rows = codec::Json::array();
+  for (const auto& [line, message] : problems) {
+    print_err("{}, line {}: {}\n", flags.file, line, visible(message));
+    rows.push_back({{"line", line}, {"message", message}});
+  }
+  const std::string message =
+      fmt::format("{} cannot be paid, so nothing new was signed; correct the file and repeat the command",
+                  counted(problems.size(), "row"));
+  if (flags.json) print_json({{"ok", false}, {"error", "invalid"}, {"message", message}, {"problems", rows}});
+  print_err("zef: {}\n", message);
+  return ExitCode::usage;
+}
+
+}  // namespace
+
+Result<ExitCode> pay_file(const OperationFlags& flags) {
+  ZEF_TRY_ASSIGN(auto& file, read_payouts(flags));
+  ZEF_TRY_ASSIGN(const auto& signing, prepare(flags, [](const wallet::Unfinished&) { return false; }));
+  WalletSession& session = *signing.session;
+  wallet::PayoutRun run(*session.wallet, *session.quorum, signing.uid,
+                        {.dry_run = flags.dry_run, .allow_unopened = flags.new_account});
+  const auto plan = session.run("checking the rows", run.plan(std::move(file.payouts)));
+  if (plan)
+    for (const auto& [position, message] : plan->problems) file.problems.push_back({file.lines[position], message});
+  if (!file.problems.empty()) return report_rows(flags, std::move(file.problems));
+  if (!plan) return report(plan.error(), flags.json);
+
+  const protocol::Balance total = plan->amount + plan->fees;
+  const std::string what =
+      fmt::format("pays {} for {} in {}{}", grouped(plan->amount), counted(plan->unpaid.size(), "row"),
+                  counted(plan->transfers, "transfer"),
+                  plan->paid > 0 ? fmt::format(", and skips {} paid earlier", grouped(plan->paid)) : "");
+  if (flags.dry_run)
+    return print_dry_run(flags, session,
+                         {.account = signing.uid,
+                          .what = what,
+                          .fee = plan->fees,
+                          .total = total,
+                          .balance = plan->balance,
+                          .fee_max = signing.max_fee});
+  print_err("account {} {}; fees {}, total {}; balance {}\n", signing.uid.text(), what, grouped(plan->fees),
+            grouped(total), grouped(plan->balance));
+  if (total > 0 && total > plan->balance)
+    return flags.reject("insufficient_funds",
+                        fmt::format("the account lacks {}; nothing new was signed", grouped(total - plan->balance)));
+  if (signing.max_fee && plan->fees > signing.max_fee->value())
+    return flags.reject("invalid", "the fees exceed --max-fee; nothing new was signed");
+
+  std::size_t paid = 0;
+  std::uint64_t fees = 0;
+  std::optional<Progress> progress(std::in_place, session.loop, "rows paid");
+  auto outcome = net::run_flow(session.loop, run.pay(plan->unpaid, [&](std::size_t count, protocol::Amount fee) {
+    paid += count;
+    fees += fee.value();
+    if (signing.max_fee) session.wallet->limit_fees(protocol::Amount(signing.max_fee->value() - fees));
+    progress->update(paid, plan->unpaid.size());
+  }));
+  progress.reset();
+  if (!outcome) {
+    outcome.error().message +=
+        fmt::format("; {} of {} rows are confirmed, and repeating the command pays only the others",
+                    grouped(plan->paid + paid), grouped(file.lines.size()));
+    return report_unsigned(outcome.error(), flags.json);
+  }
+  flags.print({{"ok", true},
+               {"account", signing.uid.text()},
+               {"rows", file.lines.size()},
+               {"paid", paid},
+               {"paid_earlier", plan->paid},
+               {"amount_text", codec::to_decimal(plan->amount)},
+               {"fee_text", std::to_string(fees)}},
+              fmt::format("done: {} paid now, {} earlier; amount {}, fees {}. The payments are final.\n",
+                          counted(paid, "row"), grouped(plan->paid), grouped(plan->amount), grouped(fees)));
+  session.update_other_validators();
+  return ExitCode::ok;
+}
+
+}  // namespace zef::cli
