@@ -3,9 +3,14 @@
 
 #include <csignal>
 
+#include "base/concurrent.h"
+#include "crypto/passphrase.h"
 #include "daemon/process_usage.h"
 #include "drills/demo_check.h"
+#include "drills/distant_transport.h"
 #include "drills/testbed.h"
+#include "wallet/recipients.h"
+#include "wallet/wallet.h"
 #include "worker/stages.h"
 
 namespace zef::drills {
@@ -24,6 +29,8 @@ struct BenchFlags {
   std::uint64_t warm_up = 3;
   std::string store;
   std::optional<std::uint64_t> flush_delay_ms;
+  std::uint64_t round_trip_ms = 0;
+  bool wallet = false;
   bool json = false;
 };
 
@@ -41,6 +48,7 @@ Usage usage_now(const LocalNetwork& network) {
 
 struct BenchResult {
   LoadResult load;
+  Latencies until_final;    // with --wallet
   std::vector<Usage> used;  // before and after the measured time
   bool quiet = false;
   bool supply_ok = false;
@@ -52,17 +60,53 @@ void restart_profiles(LocalNetwork& network, const BenchFlags& flags) {
     for (std::size_t worker = 0; worker < flags.workers; ++worker) network.kill_worker(validator, worker, SIGUSR1);
 }
 
+Result<std::unique_ptr<wallet::Wallet>> open_wallet(Testbed& stage) {
+  const NetworkFolder& files = stage.network->folder();
+  ZEF_TRY_ASSIGN(const auto& passphrase, crypto::passphrase_from_file(files.passphrase_path()));
+  ZEF_TRY_ASSIGN(auto& opened, wallet::Wallet::open(files.wallet_path(), stage.loop, stage.network->network()));
+  ZEF_TRY(opened->unlock(passphrase));
+  opened->connect(*stage.quorum);
+  return std::move(opened);
+}
+
+// As `zef wallet transfer` does.
+Task<client::Outcome<client::Completed>> pay_by_wallet(wallet::Wallet& payer, client::QuorumDriver& quorum,
+                                                       protocol::Uid from, client::Payment payment) {
+  Concurrent recipient(quorum.executor(),
+                       wallet::check_recipient(quorum, std::get<protocol::Account>(payment.recipient).uid, false));
+  ZEF_CO_TRY(co_await payer.read_ahead(from));
+  ZEF_CO_TRY(co_await recipient.result());
+  co_return co_await payer.transfer(std::move(from), {std::move(payment)});
+}
+
 Task<Result<BenchResult>> measure(Testbed& stage, const BenchFlags& flags) {
   LocalNetwork& network = *stage.network;
   ZEF_CO_TRY(co_await network.start());
-  Load::Accounts accounts;
-  for (crypto::SigningKey& key : stage.account_keys())
-    accounts.push_back(std::make_unique<client::AccountDriver>(
-        *stage.quorum, client::genesis_chain(network.genesis(), network.network(), accounts.size(), true),
-        std::move(key)));
-  Progress progress(stage.loop, "transfers confirmed");
-  Load load(*stage.quorum, std::move(accounts), [&](std::uint64_t confirmed) { progress.update(confirmed, 0); });
+  std::deque<client::AccountDriver> accounts;
+  std::unique_ptr<wallet::Wallet> wallet;
+  std::map<protocol::Uid, MonotonicTime> started;
+  Load::Pay pay = [&](std::size_t from, client::Payment payment) {
+    return accounts[from].run(protocol::Transfer{{std::move(payment)}});
+  };
   BenchResult result;
+  if (flags.wallet) {
+    ZEF_CO_TRY_ASSIGN(auto& opened, open_wallet(stage));
+    wallet = std::move(opened);
+    wallet->on_certified([&](const client::Completed& it) {
+      if (result.used.size() == 1) result.until_final.add(stage.loop.now() - started.at(it.request.account));
+    });
+    pay = [&](std::size_t from, client::Payment payment) {
+      started[protocol::Uid::genesis(from)] = stage.loop.now();
+      return pay_by_wallet(*wallet, *stage.quorum, protocol::Uid::genesis(from), std::move(payment));
+    };
+  } else {
+    for (crypto::SigningKey& key : stage.account_keys())
+      accounts.emplace_back(*stage.quorum,
+                            client::genesis_chain(network.genesis(), network.network(), accounts.size(), true),
+                            std::move(key));
+  }
+  Progress progress(stage.loop, "transfers confirmed");
+  Load load(*stage.quorum, flags.accounts, pay, [&](std::uint64_t confirmed) { progress.update(confirmed, 0); });
   const auto on_boundary = [&] {
     if (result.used.empty()) restart_profiles(network, flags);
     result.used.push_back(usage_now(network));
@@ -105,6 +149,7 @@ void print_bench_result(const BenchFlags& flags, const BenchResult& result) {
   const double all = std::max<double>(static_cast<double>(result.load.all_confirmed), 1) * validators;
   const double per_second = rounded(static_cast<double>(result.load.confirmed) / std::max(result.load.seconds, 0.001));
   const double p50 = rounded(in_ms(result.load.latencies.quantile(0.5)));
+  const double final_p50 = rounded(in_ms(result.until_final.quantile(0.5)));
   const double p99 = rounded(in_ms(result.load.latencies.quantile(0.99)));
   const double worker = rounded((result.used[1].workers_us - result.used[0].workers_us) / count / validators);
   const double balancer = rounded((result.used[1].balancers_us - result.used[0].balancers_us) / count / validators);
@@ -131,6 +176,8 @@ void print_bench_result(const BenchFlags& flags, const BenchResult& result) {
                        {"transfers_per_second", per_second},
                        {"p50_ms", p50},
                        {"p99_ms", p99},
+                       {"certificate_p50_ms", flags.wallet ? codec::Json(final_p50) : codec::Json()},
+                       {"round_trip_ms", flags.round_trip_ms},
                        {"cpu_us_per_transfer_and_validator", rounded(worker + balancer)},
                        {"worker_cpu_us", worker},
                        {"worker_stages_us", stages},
@@ -148,6 +195,7 @@ void print_bench_result(const BenchFlags& flags, const BenchResult& result) {
   table.add({"confirmed transfers", fixed(per_second, 0), "per second"});
   table.add({"latency, p50", fixed(p50, 1), "ms"});
   table.add({"latency, p99", fixed(p99, 1), "ms"});
+  if (flags.wallet) table.add({"until the certificate, p50", fixed(final_p50, 1), "ms"});
   table.add({"validator CPU time", fixed(worker + balancer, 0), "us per transfer"});
   table.add({"  workers", fixed(worker, 0), "us per transfer"});
   for (const auto& [stage, us] : stages.items())
@@ -169,13 +217,18 @@ void print_bench_result(const BenchFlags& flags, const BenchResult& result) {
 
 Result<ExitCode> bench(const BenchFlags& flags) {
   Testbed stage;
+  stage.clients = make_distant(stage.loop, std::move(stage.clients), std::chrono::milliseconds(flags.round_trip_ms));
+  std::string store = flags.store;
+  if (store == "stand-in") {
+    ZEF_TRY_ASSIGN(store, stage.start_stand_in_store());
+  }
   ZEF_TRY(stage.open("bench", {.validators = flags.validators,
                                .workers = flags.workers,
                                .accounts = flags.accounts,
-                               .store = flags.store,
+                               .store = store,
                                .fee_period_ms = bench_fee_period_ms,
                                .flush_delay_ms = flags.flush_delay_ms,
-                               .wallet = false}));
+                               .wallet = flags.wallet}));
   ZEF_TRY_ASSIGN(const auto& measured, stage.run(measure(stage, flags)));
   print_bench_result(flags, measured);
   if (measured.load.failed > 0)
@@ -200,7 +253,15 @@ void add_bench_command(Program& program) {
   add_number(app, "--seconds", flags->seconds, 1, 86'400, "Duration of the measurement, in seconds");
   add_number(app, "--warm-up", flags->warm_up, 0, 3600,
              "Duration of the load before the measurement starts, in seconds. 0: no warm-up");
-  add_store_option(app, flags->store);
+  app.add_option(
+         "--store", flags->store,
+         "Object store URL. slow:///path is a directory with 20 to 40 ms of added latency, and stand-in is S3 in "
+         "memory with 40 ms PUTs and 20 ms GETs. Default: a temporary directory")
+      ->check(not_empty());
+  add_number(app, "--round-trip-ms", flags->round_trip_ms, 0, 2000,
+             "Added round trip between clients and validators, in milliseconds. 0: none");
+  app.add_flag("--wallet", flags->wallet,
+               "Pay as a wallet does: read both accounts, claim the operation number, and save each step to disk");
   app.add_option("--flush-delay-ms", flags->flush_delay_ms,
                  "Time for which a worker batches WAL records, in milliseconds. 0: write at once. Default: 2")
       ->check(CLI::Range(0, 10'000));

@@ -35,13 +35,11 @@ class AccountsBench : public Testbed {
   explicit AccountsBench(const AccountsFlags& flags) : flags_(flags) {}
 
   Result<void> prepare() {
-    ZEF_TRY(remote_.listen());
-    for (const std::string& setting : StandInStore::credentials())  // for the network's own store client too
-      ::setenv(setting.substr(0, setting.find('=')).c_str(), setting.substr(setting.find('=') + 1).c_str(), 1);
+    ZEF_TRY_ASSIGN(const auto& remote, start_stand_in_store());
     ZEF_TRY(open("bench", {.validators = 4,
                            .workers = 2,
                            .accounts = 2,
-                           .store = flags_.local ? "" : remote_.url(StandInStore::private_bucket),
+                           .store = flags_.local ? "" : remote,
                            .flush_delay_ms = 25,
                            .wallet = false,
                            .restart_delay = 1h}));
@@ -67,7 +65,7 @@ class AccountsBench : public Testbed {
       ZEF_CO_TRY(co_await measure_throughput("small_cache", true, false));
       ZEF_CO_TRY(co_await measure_throughput("full_cache", true, true));
     }
-    co_return figures_;
+    co_return results_;
   }
 
  private:
@@ -78,7 +76,7 @@ class AccountsBench : public Testbed {
   static constexpr const char* bytes_written = "zef_store_written_bytes_total";
 
   void note(const std::string& name, double value) {
-    figures_[name] = rounded(value);
+    results_[name] = rounded(value);
     if (!flags_.json) print_out("{:<44} {:>12.2f}\n", name, value);
   }
   void note_median(const std::string& name, std::vector<double> values) {
@@ -98,10 +96,10 @@ class AccountsBench : public Testbed {
     ZEF_CO_TRY_ASSIGN(auto& made, store::make_file_store(
                                       loop, flags_.local ? path : (scratch->path() / "tables").string(), unsynced));
     disk_ = std::move(made);
-    remote_.read_also_from(*disk_);
+    stand_in.read_also_from(*disk_);
     std::unique_ptr<store::ObjectStore> bucket, tables;
     if (!flags_.local) {
-      bucket = remote_.open_directly(path);
+      bucket = stand_in.open_directly(path);
       tables = std::make_unique<store::PrefixedStore>(*disk_, path + "/");
     }
     Progress progress(loop, "shards written");
@@ -109,7 +107,7 @@ class AccountsBench : public Testbed {
     const auto show = [&](std::size_t done) { progress.update(done, protocol::shard_count); };
     ZEF_CO_TRY_ASSIGN(const auto bytes,
                       co_await state_->write({loop, rng, bucket ? *bucket : *disk_, tables ? *tables : *disk_, show}));
-    figures_ = {{"accounts", flags_.accounts}};
+    results_ = {{"accounts", flags_.accounts}};
     note("tables_mb", static_cast<double>(bytes) / 1e6);
     note("fill_seconds", ms_since(began) / 1000);
     co_return Result<void>{};
@@ -254,7 +252,7 @@ class AccountsBench : public Testbed {
     co_return Result<void>{};
   }
 
-  // The time includes the credits that are still under way when the load ends.
+  // The time includes the credits that are still in flight when the load ends.
   Task<Result<void>> measure_throughput(std::string name, bool cold, bool full_cache) {
     ZEF_CO_TRY(co_await restart({"--table-cache-mib", std::to_string(full_cache ? 64 + flags_.accounts / 4000 : 64)}));
     const auto sample = full_cache ? state_->sample() : std::vector<std::uint32_t>();
@@ -289,21 +287,20 @@ class AccountsBench : public Testbed {
 
   const AccountsFlags& flags_;
   std::unique_ptr<store::ObjectStore> disk_;
-  StandInStore remote_{loop};
   std::unique_ptr<http::Client> http_;
   std::optional<LargeState> state_;
   std::unique_ptr<SingleProcess> single_;
   std::unique_ptr<net::RpcClient> client_;
   std::set<std::uint32_t> paying_;
   std::uint64_t active_turn_ = 0, cold_turn_ = active, paid_ = 0;
-  codec::Json figures_;
+  codec::Json results_;
 };
 
 Result<ExitCode> bench_accounts(const AccountsFlags& flags) {
   AccountsBench bench(flags);
   ZEF_TRY(bench.prepare());
-  ZEF_TRY_ASSIGN(const auto& figures, bench.run(bench.measure()));
-  if (flags.json) print_json(figures);
+  ZEF_TRY_ASSIGN(const auto& results, bench.run(bench.measure()));
+  if (flags.json) print_json(results);
   return ExitCode::ok;
 }
 

@@ -19,12 +19,11 @@ Duration Latencies::quantile(double part) const {
 // A lane owns every lanes-th account, so no account is ever asked for two transfers at once.
 Task<void> Load::run_lane(std::size_t lane, std::size_t lanes) {
   Executor& executor = quorum_.executor();
-  for (std::size_t at = lane; !over_; at = at + lanes < accounts_.size() ? at + lanes : lane) {
-    const std::size_t other = (at + 1 + quorum_.rng().below(accounts_.size() - 1)) % accounts_.size();
+  for (std::size_t at = lane; !over_; at = at + lanes < accounts_ ? at + lanes : lane) {
+    const std::size_t other = (at + 1 + quorum_.rng().below(accounts_ - 1)) % accounts_;
     const MonotonicTime began = executor.now();
-    std::vector<client::Payment> payments{
-        {protocol::Account{accounts_[other]->uid()}, protocol::Amount(1 + at % 10), {}}};
-    const auto outcome = co_await accounts_[at]->transfer(std::move(payments));
+    const auto outcome =
+        co_await pay_(at, {protocol::Account{protocol::Uid::genesis(other)}, protocol::Amount(1 + at % 10), {}});
     if (!outcome) {
       if (result_.failed++ == 0) result_.first_failure = outcome.error().message;
       continue;
@@ -53,7 +52,7 @@ Task<void> Load::watch(Duration warm_up, Duration measured, std::function<void()
 
 Task<LoadResult> Load::run(std::size_t concurrency, Duration warm_up, Duration measured,
                            std::function<void()> on_boundary) {
-  const std::size_t lanes = std::min(concurrency, accounts_.size());
+  const std::size_t lanes = std::min(concurrency, accounts_);
   // The last flow watches the clock.
   co_await in_parallel(quorum_.executor(), lanes + 1, lanes + 1, [&](std::size_t i) {
     return i < lanes ? run_lane(i, lanes) : watch(warm_up, measured, on_boundary);

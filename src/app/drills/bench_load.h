@@ -38,10 +38,11 @@ struct LoadResult {
 
 class Load {
  public:
-  using Accounts = std::vector<std::unique_ptr<client::AccountDriver>>;
+  // Makes a transfer from the genesis account with this index.
+  using Pay = std::function<Task<client::Outcome<client::Completed>>(std::size_t, client::Payment)>;
   // `on_progress` is called after each transfer, with the number of confirmed ones.
-  Load(client::QuorumDriver& quorum, Accounts accounts, std::function<void(std::uint64_t)> on_progress)
-      : quorum_(quorum), accounts_(std::move(accounts)), on_progress_(std::move(on_progress)) {}
+  Load(client::QuorumDriver& quorum, std::size_t accounts, Pay pay, std::function<void(std::uint64_t)> on_progress)
+      : quorum_(quorum), accounts_(accounts), pay_(std::move(pay)), on_progress_(std::move(on_progress)) {}
 
   // `concurrency` transfers are under way at any time, each account at most once. `on_boundary` is called at the start
   // and at the end of the time that is measured.
@@ -53,7 +54,8 @@ class Load {
   Task<void> watch(Duration warm_up, Duration measured, std::function<void()> on_boundary);
 
   client::QuorumDriver& quorum_;
-  Accounts accounts_;
+  std::size_t accounts_;
+  Pay pay_;
   std::function<void(std::uint64_t)> on_progress_;
   LoadResult result_;
   bool measuring_ = false;

@@ -22,6 +22,13 @@ Result<void> Testbed::open(std::string_view purpose, localnet::LocalNetworkOptio
   return {};
 }
 
+Result<std::string> Testbed::start_stand_in_store() {
+  ZEF_TRY(stand_in.listen());
+  for (const std::string& setting : StandInStore::credentials())  // for the network's own store client too
+    ::setenv(setting.substr(0, setting.find('=')).c_str(), setting.substr(setting.find('=') + 1).c_str(), 1);
+  return stand_in.url(StandInStore::private_bucket);
+}
+
 Task<bool> Testbed::wait_until(std::function<bool()> holds, Duration limit) {
   const MonotonicTime until = loop.now() + limit;
   while (!holds()) {

@@ -9,6 +9,7 @@
 #include "client/quorum_driver.h"
 #include "client/transport.h"
 #include "drills/bench_load.h"
+#include "drills/stand_in_store.h"
 #include "localnet/local_network.h"
 #include "localnet/scratch_folder.h"
 #include "net/asio_transport.h"
@@ -24,6 +25,8 @@ struct Testbed {
   // own in `options.store`. News of its processes go to stderr.
   [[nodiscard]] Result<void> open(std::string_view purpose, localnet::LocalNetworkOptions options,
                                   const std::filesystem::path& dir = {});
+  // Before open(): starts `stand_in`, and returns the URL for LocalNetworkOptions::store.
+  [[nodiscard]] Result<std::string> start_stand_in_store();
   // Runs the flow to its end. cancelled: a signal came first.
   template <class T>
   [[nodiscard]] Result<T> run(Task<Result<T>> flow) {
@@ -41,6 +44,7 @@ struct Testbed {
   net::Loop loop;
   net::SystemRng rng;
   terminal::StopSignals stop{loop};
+  StandInStore stand_in{loop};
   std::unique_ptr<localnet::ScratchFolder> scratch;
   std::unique_ptr<localnet::LocalNetwork> network;
   std::unique_ptr<net::Transport> tcp = net::make_tcp_transport(loop);
