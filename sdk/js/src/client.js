@@ -190,10 +190,15 @@ export class Client extends Reader {
     // Without a tag, an equal abandoned transfer is an earlier attempt at this one. But unless a quorum denies having voted
     // for it, it may have been reported as final before a restart.
     const denied = this.weigh(read.states, (it) => it?.next === read.next && it.pending === null);
-    for (const done of tag || (isEarly && denied < this.network.quorum) ? [] : completed) {
+    for (const done of tag ? [] : completed) {
       const own = { ...done.request, operation: await operationAt(done.request.sequence_number) };
-      if ((await this.network.hashOf(own)) === (await this.network.hashOf(done.request)))
-        return { ...done, fee: feeOf(this.network, own), cost: costOf(this.network, own) };
+      if ((await this.network.hashOf(own)) !== (await this.network.hashOf(done.request))) continue;
+      if (isEarly && denied < this.network.quorum)
+        throw new NotPossible(
+          `an equal, unfinished payment is now complete as operation ${own.sequence_number} of account ${account}; ` +
+            "pay again only if you want a second one",
+        );
+      return { ...done, fee: feeOf(this.network, own), cost: costOf(this.network, own) };
     }
     if (state !== read) await this.confirmEpoch();
     const wanted = await operationAt(state.next);

@@ -25,6 +25,7 @@ const isBatch = (payments) =>
   payments.length >= 4 &&
   payments.length % 2 === 0 &&
   payments.every((it, i) => (i % 2 === 0 ? "Account" in it.recipient : isTag(it))) &&
+  payments[1].memo !== payments[0].memo &&
   payments[1].memo !== payments[3].memo;
 
 /** The payments of a transfer, without its tag or the tags of a batch. @param {any[]} payments @returns {any[]} */

@@ -122,7 +122,13 @@ for (const restarts of [false, true])
       world.drops = (validator) => isHidden && validator === b;
       if (isHidden) validators.held[c] = null;
       validators.faults[a] = (query) => query.AskPending && { PendingOrder: { order } };
-      const again = restarts ? (await world.client()).pay(isHidden ? early : basic) : client.pay(basic);
+      const payer = restarts ? await world.client() : client;
+      if (restarts && isHidden) {
+        // A retry of an abandoned payment looks the same, so the caller must decide.
+        await world.run(assert.rejects(payer.pay(early), { name: "NotPossible", message: /complete as operation 0/ }));
+        assert.equal(validators.proofs["0"].length, 1);
+      }
+      const again = payer.pay(restarts && isHidden ? early : basic);
       assert.equal((await world.run(again)).result.request.sequence_number, 1n);
     });
 
