@@ -19,7 +19,7 @@ namespace zef::balancer {
 // Per worker.
 struct AdmissionLimits {
   double room_min = 1000;
-  double room_max = 28'000;          // twice this, plus idle connections, fits one batch signature
+  double room_max = 26'000;          // twice this, plus idle connections and long polls, fits one batch signature
   std::size_t bytes_max = 6U << 20;  // of expected responses; twice this is below a worker's limit on unsent bytes
 };
 

@@ -256,7 +256,9 @@ struct Balancer::State {
   // One try, since the client also reads periodically.
   void poll(const Call& call, ByteView body) {
     Worker* worker = draining ? nullptr : worker_of(std::get<ToShard>(call.route).shard);
-    if (worker == nullptr || !worker->long_polls.admits(call.client, long_polls_max)) return shed(call, body);
+    if (worker == nullptr || worker->long_polls.held() >= 2 * long_polls_max ||
+        !worker->long_polls.admits(call.client, long_polls_max))
+      return shed(call, body);
     worker->long_polls.take(call.client);
     long_polls.emplace(metrics.queries, call);
     worker->client->call_tagged(

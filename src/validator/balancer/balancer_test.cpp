@@ -504,7 +504,7 @@ TEST_F(AdmissionTest, lets_in_what_is_answered_soon) {
 
 TEST_F(AdmissionTest, the_room_of_a_burst_is_bounded_and_ends_with_it) {
   pass(100'000, 10ms, 0);
-  EXPECT_EQ(admission.room(false), 28'000U);
+  EXPECT_EQ(admission.room(false), 26'000U);
   pass(100, 10ms, 0);
   EXPECT_EQ(admission.room(false), 4096U);
 }
