@@ -20,6 +20,7 @@
 
 #include <deque>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "base/backoff.h"
@@ -261,6 +262,7 @@ class AccountDriver {
     MonotonicTime at;
   };
   std::optional<OfferedRead> offered_;
+  std::set<ValidatorIndex> unproven_voters_;  // they last reported a vote without showing its order, and get no time
   std::function<void(const Completed&)> on_certified_;
   bool reported_ = false;     // of pending_
   bool skips_claim_ = false;  // the first attempt for pending_

@@ -57,6 +57,13 @@ struct Votes {
   bool goes_on = false;
 };
 
+std::set<ValidatorIndex> voters_of(const AccountSummary& found) {
+  std::set<ValidatorIndex> voters;
+  for (const auto& [index, state] : found.answers)
+    if (state.next == found.next && state.pending) voters.insert(index);
+  return voters;
+}
+
 std::string what_frees(const Votes& votes) {
   if (votes.binding() == 0) return "the account can pay again in the network's next epoch";
   if (votes.binding() == 1) return "the network's next epoch finishes one of them, and then the account can pay again";
@@ -139,7 +146,8 @@ Task<Outcome<void>> AccountDriver::look_around(Abandoned abandoned) {
       co_return Outcome<void>{};
     }
     const bool has_minority = has_votes(summary) && !summary.pending;
-    if (has_minority && quorum_.executor().now() < give_up) {
+    if (has_minority && quorum_.executor().now() < give_up &&
+        !std::ranges::includes(unproven_voters_, voters_of(summary))) {
       co_await sleep_for(quorum_.executor(), delays.take());
       continue;
     }
@@ -177,6 +185,7 @@ Task<Outcome<void>> AccountDriver::complete_abandoned(AccountSummary found) {
   if (mutant("abandoned_order_ignored")) co_return Outcome<void>{};
   abandoned_.clear();
   std::vector<RequestOrder> orders = co_await held_orders(found);
+  unproven_voters_ = orders.empty() ? voters_of(found) : std::set<ValidatorIndex>();
   const AccountFacts facts{found.owner, found.proven_balance, found.next, found.head};
   std::erase_if(orders, [&](const RequestOrder& order) {
     return (!order.approved && !completes_when_abandoned(order.request)) ||

@@ -43,7 +43,7 @@ bool is_batch(const Operation& operation) {
   const auto& payments = transfer->payments;
   for (std::size_t i = 0; i < payments.size(); i += 2)
     if (!std::holds_alternative<Account>(payments[i].recipient) || !has_tag_shape(payments[i + 1])) return false;
-  return payments[1].memo != payments[3].memo;
+  return payments[1].memo != payments[0].memo && payments[1].memo != payments[3].memo;
 }
 
 std::vector<const Payment*> tags_of(const Operation& operation) {

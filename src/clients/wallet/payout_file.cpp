@@ -28,6 +28,7 @@ struct Layout {
   std::size_t width = 4;
   std::array<std::optional<std::size_t>, 4> columns{0, 1, 2, 3};
   Cells ignored{};
+  bool comma_may_be_decimal = true;
 };
 
 template <class... Values>
@@ -60,6 +61,12 @@ Result<Layout> layout_of_header(const Cells& cells, char separator, std::size_t 
   return layout;
 }
 
+// Up to the last cell that is not empty.
+std::size_t filled_width(const Cells& cells) {
+  return static_cast<std::size_t>(cells.rend() -
+                                  std::find_if_not(cells.rbegin(), cells.rend(), std::mem_fn(&std::string::empty)));
+}
+
 // The separator is the one that yields a header, or else the most rows of four cells.
 Result<Layout> find_layout(std::string_view text) {
   Layout headerless;
@@ -72,7 +79,7 @@ Result<Layout> find_layout(std::string_view text) {
       const Cells cells = reader.next().value_or(Cells());
       if (std::ranges::count_if(cells, [](const std::string& it) { return column_named(it).has_value(); }) >= 2)
         return layout_of_header(cells, separator, line);
-      if (cells.size() == headerless.width) ++fitting;
+      if (filled_width(cells) == headerless.width) ++fitting;
     }
     if (fitting > most) headerless.separator = separator;
     most = std::max(most, fitting);
@@ -92,7 +99,7 @@ bool is_scientific(std::string_view text) {
   return text.contains("E+") && text.find_first_not_of("0123456789.,E+") == std::string_view::npos;
 }
 
-Result<std::uint64_t> amount_in_cell(const std::string& cell, char separator) {
+Result<std::uint64_t> amount_in_cell(const std::string& cell, bool comma_may_be_decimal) {
   std::string text = cell;
   for (const std::string_view space : {"\u00a0", "\u202f", "\u2019"})
     for (std::size_t at = 0; (at = text.find(space)) != std::string::npos;) text.replace(at, space.size(), " ");
@@ -106,7 +113,7 @@ Result<std::uint64_t> amount_in_cell(const std::string& cell, char separator) {
     const char mark = text[first];
     bool is_grouped = (text.size() - first) % 4 == 0 && mark != decimal_mark;
     for (std::size_t at = first; at < text.size(); ++at) is_grouped &= (text[at] == mark) == ((at - first) % 4 == 0);
-    const bool may_be_fraction = mark == '.' || (mark == ',' && separator != ',');
+    const bool may_be_fraction = mark == '.' || (mark == ',' && comma_may_be_decimal);
     if (is_grouped && may_be_fraction && decimal_mark == 0 && text.size() == first + 4)
       return bad_table("the amount '{}' could be a fraction; write it without a separator", cell);
     if (is_grouped) std::erase(text, mark);
@@ -120,7 +127,10 @@ Result<std::uint64_t> amount_in_cell(const std::string& cell, char separator) {
 Result<PayoutRow> row_of(Cells cells, const Layout& layout, std::size_t line) {
   constexpr std::size_t memo_bytes_max = decltype(protocol::Payment::memo)::max_size_allowed;
   constexpr std::array<std::size_t, 4> bytes_max{700, 64, memo_bytes_max, payout_reference_bytes_max};
-  if (cells.size() > layout.width)
+  for (const std::string& cell : cells)
+    if (cell.contains('\n') && static_cast<std::size_t>(std::ranges::count(cell, layout.separator)) >= 2)
+      return bad_table("a cell seems to contain another row; check its quotation marks, or remove its line breaks");
+  if ((layout.header_line > 0 ? cells.size() : filled_width(cells)) > layout.width)
     return bad_table("the row has {} cells instead of {}; put a cell that contains the separator in quotation marks",
                      cells.size(), layout.width);
   std::array<std::string, 4> values;
@@ -131,18 +141,16 @@ Result<PayoutRow> row_of(Cells cells, const Layout& layout, std::size_t line) {
     if (!is_utf8(value)) return bad_table("the {} is not UTF-8; save the file as 'CSV UTF-8'", column_names[i]);
     if (value.size() > bytes_max[i])
       return bad_table("the {} has {} bytes; the limit is {}", column_names[i], value.size(), bytes_max[i]);
-    if (value.contains('\n') && value.contains(layout.separator))
-      return bad_table("the {} seems to contain another row; check its quotation marks", column_names[i]);
     if (is_scientific(value))
       return bad_table("the spreadsheet has rounded the {} to '{}'; format the column as text", column_names[i], value);
   }
-  ZEF_TRY_ASSIGN(const std::uint64_t amount, amount_in_cell(values[amount_column], layout.separator));
+  ZEF_TRY_ASSIGN(const std::uint64_t amount, amount_in_cell(values[amount_column], layout.comma_may_be_decimal));
   return PayoutRow{line, values[recipient_column], amount, values[memo_column], values[reference_column]};
 }
 
 bool is_title(const Cells& cells, const Layout& layout) {
   const std::size_t amount = layout.columns[amount_column].value();
-  return cells.size() < 3 || amount >= cells.size() || cells[amount].find_first_of(digits) != 0;
+  return filled_width(cells) < 3 || amount >= cells.size() || cells[amount].find_first_of(digits) != 0;
 }
 
 }  // namespace
@@ -152,13 +160,14 @@ Result<PayoutTable> read_payout_table(std::string_view content) {
     return bad_table("this is a workbook or an archive; save the sheet as 'CSV UTF-8'");
   const auto text = codec::plain_text(content);
   if (!text) return bad_table("{}", text.error());
-  ZEF_TRY_ASSIGN(const auto& layout, find_layout(*text));
+  ZEF_TRY_ASSIGN(auto& layout, find_layout(*text));
+  layout.comma_may_be_decimal = layout.separator != ',' || text->contains(",0\"") || text->contains(",00\"");
   PayoutTable table{.ignored_columns = layout.ignored};
   std::map<std::string, std::size_t> lines;  // by reference
   for (codec::CsvReader reader(*text, layout.separator); !reader.at_end();) {
     const std::size_t line = reader.line();
     auto cells = reader.next();
-    if (cells && (cells->empty() || (line <= layout.header_line && is_title(*cells, layout)))) continue;
+    if (cells && (filled_width(*cells) == 0 || (line <= layout.header_line && is_title(*cells, layout)))) continue;
     if (table.rows.size() + table.problems.size() == payout_rows_max)
       return bad_table("there are more than {} rows; split the file", payout_rows_max);
     auto row = cells ? row_of(std::move(*cells), layout, line) : bad_table("{}", cells.error());

@@ -52,6 +52,9 @@ TEST(PayoutFile, never_drops_a_payment_silently) {
       read_as_text("1,5,,x\nrecipient,amount,memo,reference\n1,5,,y").contains("1: the row is above the header"));
   EXPECT_TRUE(read_as_text("recipient,amount\n1,5").contains("no column 'reference'"));
   EXPECT_TRUE(read_as_text("to,amount,amount,ref\n1,5,6,x").contains("two columns"));
+  EXPECT_TRUE(read_as_text("to,amount,ref,note\n2,10,a,\"\n2,100,b,\"\n").contains("another row"));
+  EXPECT_TRUE(read_as_text("to,amount,ref,memo\n2,1,500,may,\n").contains("5 cells"));
+  EXPECT_TRUE(read_as_text("to,amount,ref\n2,\"1,500\",a\n2,\"2,00\",b").contains("could be a fraction"));
   EXPECT_TRUE(read_as_text("PK\3\4").contains("workbook"));
 }
 

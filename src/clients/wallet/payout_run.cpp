@@ -70,7 +70,8 @@ Task<Outcome<PayoutPlan>> PayoutRun::plan(std::vector<Payout> payouts) {
           "payment",
           payouts[i].reference, earlier->request.sequence_number.value(), earlier->request.account.text());
     } else if (const auto refusal = broken_rule(payouts[i].payment)) {
-      plan.problems[i] = describe(*refusal);
+      plan.problems[i] =
+          std::holds_alternative<InsufficientFunds>(*refusal) ? "the amount is too large" : describe(*refusal);
     } else {
       positions.push_back(i);
       plan.amount += payouts[i].payment.amount.value();

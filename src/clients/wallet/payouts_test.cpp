@@ -3,6 +3,7 @@
 #include "client/tags.h"
 #include "wallet/payout_run.h"
 #include "wallet/testing/payees.h"
+#include "wallet/wallet_impl.h"
 
 namespace zef::wallet::testing {
 namespace {
@@ -58,6 +59,29 @@ TEST_F(Batches, are_found_row_by_row_by_a_restored_backup) {
   for (const Payout& row : rows(0, 7))
     shares += fee_share(net.network.network(), **backup->find_reference(a, row.reference)).value();
   EXPECT_EQ(shares, batch.fee.value() + 7);
+}
+
+TEST_F(Batches, are_found_in_a_history_that_an_earlier_release_has_fetched) {
+  Person backup(alice, folder / "backup");
+  ASSERT_TRUE(net.run(pay_all(alice, rows(0, 3))));
+  for (int i = 0; i < 65; ++i) ASSERT_TRUE(net.run(alice->transfer(a, to(Uid::genesis(6), 1000))));
+  ASSERT_TRUE(net.run(backup->sync(a)));
+  backup.crash();
+  ASSERT_TRUE(Database::open(backup.file()).value()->run("DELETE FROM transfer_tags"));
+  for (const std::string reference : {"row 0", "row 1"}) {
+    backup.restart();
+    ASSERT_TRUE(net.run(backup->transfer_once(a, to(b, 1000), reference)));
+  }
+  EXPECT_EQ(received(), 3000);
+}
+
+TEST_F(Batches, are_not_confused_with_memos_that_resemble_tags) {
+  std::vector<Payment> payments{to(b, 1000).front(), {Burn{}, tag_amount, {}}, to(b, 1000).front()};
+  for (Payment& payment : payments) payment.memo.assign(tag_bytes, 'm');
+  for (int i = 0; i < 2; ++i) ASSERT_TRUE(net.run(alice->transfer_once(a, payments, "odd")));
+  payments.front().memo = reference_tag(net.network.id(), a, "guessed").memo;
+  EXPECT_FALSE(net.run(alice->transfer_once(a, {payments.front()}, "guessed")));
+  EXPECT_EQ(received(), 2000);
 }
 
 TEST_F(Batches, fail_only_the_payouts_that_are_invalid_or_unfunded) {

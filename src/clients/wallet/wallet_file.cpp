@@ -21,10 +21,6 @@ Result<void> update_chain(Database& database, const ChainState& chain) {
       chain.synced, chain.account.text());
 }
 
-Result<void> insert_tag(Database& database, const std::string& uid, const Payment& tag, SequenceNumber number) {
-  return database.run("INSERT OR IGNORE INTO transfer_tags VALUES (?,?,?)", uid, ByteView(tag.memo), number.value());
-}
-
 Result<StoredAccount> read_account(const Statement& row) {
   const auto uid = Uid::parse(row.text(0));
   const auto owner = PublicKey::from(row.bytes(2));
@@ -70,6 +66,10 @@ Result<void> insert_account(Database& database, const ChainState& chain, const s
   return database.run(fmt::format("INSERT INTO accounts ({}) VALUES (?,?,?,?,?,?,?,?,?)", account_columns),
                       chain.account.text(), label, chain.owner.view(), chain.next.value(), chain.head.view(),
                       codec::to_decimal(chain.balance), chain.closed, chain.synced, announced);
+}
+
+Result<void> insert_tag(Database& database, const std::string& uid, ByteView tag, SequenceNumber number) {
+  return database.run("INSERT OR IGNORE INTO transfer_tags VALUES (?,?,?)", uid, tag, number.value());
 }
 
 Result<void> insert_key(Database& database, const crypto::PublicKey& public_key, const SealedSecret& sealed) {
@@ -195,7 +195,7 @@ Task<Result<void>> WalletFile::save_certified(Proof proof, SequenceNumber at, Ch
     for (const Payment* tag : tags_of(certified->request->operation)) {  // it may stand for another member's reference
       ZEF_TRY_ASSIGN(const auto& shared, group(after.owner));
       if (shared) ZEF_TRY(add_optional_tables(*database_));
-      if (shared) ZEF_TRY(insert_tag(*database_, after.account.text(), *tag, at));
+      if (shared) ZEF_TRY(insert_tag(*database_, after.account.text(), tag->memo, at));
     }
     return update_chain(*database_, after);
   });
@@ -274,7 +274,8 @@ Task<Result<void>> WalletFile::save_history(std::vector<Proof> proofs, SequenceN
                            "at_ms = excluded.at_ms WHERE state = 3",
                            uid, number.value(), codec::encode(*item.request), now_ms()));
         if (database_->changed_rows() == 1) newest = number;
-        for (const Payment* tag : tags_of(item.request->operation)) ZEF_TRY(insert_tag(*database_, uid, *tag, number));
+        for (const Payment* tag : tags_of(item.request->operation))
+          ZEF_TRY(insert_tag(*database_, uid, tag->memo, number));
       }
       if (!newest) continue;
       ZEF_TRY(database_->run("UPDATE requests SET proof = ? WHERE uid = ? AND number = ?", codec::encode(proof), uid,

@@ -128,6 +128,8 @@ inline constexpr std::string_view receiving_key = "receiving_key";  // hexadecim
 inline std::string other_signer(const Uid& account) { return "other_signer " + account.text(); }
 // The last sequence number whose certificate was reported before its execution.
 inline std::string reported(const Uid& account) { return "reported " + account.text(); }
+// The sequence number below which `transfer_tags` has every tag of the fetched batches.
+inline std::string tags_indexed(const Uid& account) { return "tags_indexed " + account.text(); }
 }  // namespace setting
 
 struct CopyMark {
@@ -281,6 +283,7 @@ class WalletFile final : public AccountStorage, public ApprovalStorage, public P
   Result<void> keep_lock(const RequestOrder& order);
   Result<void> keep_start_proof(const Uid& instance, const Proof& proof);
   Result<std::vector<StoredLock>> locks_of(const Uid& instance);
+  Result<void> index_batches(const Uid& uid);
   Result<void> load_mark(const std::filesystem::path& path);
   // Parts of events.
   Result<StoredEvent> executed_event(const Uid& uid, SequenceNumber number);
@@ -298,8 +301,9 @@ class WalletFile final : public AccountStorage, public ApprovalStorage, public P
   std::vector<Queued> queued_;
   std::map<Uid, Reference> references_;  // of payments under way
   OrderCheck order_check_;
-  std::map<Uid, std::uint64_t> whole_below_;  // first_missing() found no gap below this number
-  std::shared_ptr<WalletFile*> self_;         // empty once this is gone: for callbacks of the executor
+  std::map<Uid, std::map<Bytes, SequenceNumber>> unindexed_tags_;  // found by index_batches(), and not saved
+  std::map<Uid, std::uint64_t> whole_below_;                       // first_missing() found no gap below this number
+  std::shared_ptr<WalletFile*> self_;  // empty once this is gone: for callbacks of the executor
 };
 
 }  // namespace zef::wallet

@@ -1,4 +1,6 @@
 // Names that people give in the wallet's file: to accounts of others, and to payments that are to happen once.
+#include "client/tags.h"
+#include "codec/json.h"
 #include "wallet/wallet_file.h"
 #include "wallet/wallet_rows.h"
 
@@ -35,7 +37,38 @@ Result<bool> WalletFile::has_reference(const Request& request) {
   return found.has_value();
 }
 
+// An earlier release indexes only the last tag of a transfer that it fetches, and may have used the file at any time.
+Result<void> WalletFile::index_batches(const Uid& uid) {
+  constexpr std::uint64_t unsaved_requests_max = 64;  // reading them again is cheaper than a commit
+  ZEF_TRY_ASSIGN(const auto& saved, read_setting(setting::tags_indexed(uid)));
+  const auto from = static_cast<std::uint64_t>(codec::parse_decimal(saved.value_or("0")).value_or(0));
+  std::map<Bytes, SequenceNumber> tags;
+  const auto read = [&](const Statement& row) -> Result<int> {
+    ZEF_TRY_ASSIGN(const auto& fetched, decoded<Request>(row.bytes(0), "a request"));
+    if (is_batch(fetched.operation))
+      for (const Payment* tag : tags_of(fetched.operation)) tags.emplace(tag->memo, fetched.sequence_number);
+    return 0;
+  };
+  ZEF_TRY(database_->all("SELECT request FROM requests WHERE uid = ? AND number >= ? AND signed_order IS NULL", read,
+                         uid.text(), from));
+  ZEF_TRY_ASSIGN(const auto& stored, account(uid));
+  if (lock_ && stored && stored->chain.next.value() > from + unsaved_requests_max) {
+    ZEF_TRY_ASSIGN(const SequenceNumber end, first_missing(uid, stored->chain.next));
+    ZEF_TRY(write_now([&]() -> Result<void> {
+      ZEF_TRY(write_setting(*database_, setting::tags_indexed(uid), std::to_string(end.value())));
+      for (const auto& [tag, number] : std::exchange(tags, {}))
+        ZEF_TRY(insert_tag(*database_, uid.text(), tag, number));
+      return {};
+    }));
+  }
+  unindexed_tags_[uid] = std::move(tags);
+  return {};
+}
+
 Result<std::optional<SequenceNumber>> WalletFile::find_tag(const Uid& account, ByteView tag) {
+  if (!unindexed_tags_.contains(account)) ZEF_TRY(index_batches(account));
+  if (const auto found = unindexed_tags_[account].find(to_bytes(tag)); found != unindexed_tags_[account].end())
+    return found->second;
   ZEF_TRY_ASSIGN(const bool exists, has_table(*database_, "transfer_tags"));
   if (!exists) return std::nullopt;
   const auto read = [](const Statement& row) -> Result<SequenceNumber> {

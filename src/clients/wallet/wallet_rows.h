@@ -87,4 +87,6 @@ Result<std::uint64_t> select_number(Database& database, std::string_view sql, co
   return ms.count() > 0 ? static_cast<std::uint64_t>(ms.count()) : 0;
 }
 
+[[nodiscard]] Result<void> insert_tag(Database& database, const std::string& uid, ByteView tag, SequenceNumber number);
+
 }  // namespace zef::wallet

@@ -150,6 +150,8 @@ class ReferencedTransfer {
     if (has_space) {
       transfer.payments.push_back(reference_tag(impl_.network.id, from_, reference_));
       if (everything_) transfer.payments.back() = tag_of_everything(transfer.payments.back());
+      if (transfer.payments.back().memo == transfer.payments.front().memo)  // no search would find this tag
+        co_return failed(FailureKind::invalid, "the memo equals the tag of the reference; change either");
       check = [this, tag = transfer.payments.back()](const Request& request) -> Result<void> {
         ZEF_TRY_ASSIGN(const bool allowed, may_sign(*impl_.file, request, tag));
         behind_ = !allowed || (checked_ && checked_ != request.sequence_number);

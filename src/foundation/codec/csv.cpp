@@ -64,7 +64,7 @@ std::expected<std::vector<std::string>, std::string> CsvReader::next() {
     if (rest_.empty() || skip_line_end()) break;
     rest_.remove_prefix(1);
   }
-  while (!cells.empty() && cells.back().empty()) cells.pop_back();
+
   return cells;
 }
 

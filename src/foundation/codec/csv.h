@@ -17,7 +17,7 @@ class CsvReader {
   [[nodiscard]] bool at_end() const { return rest_.empty(); }
   // The line on which the next record starts, from 1.
   [[nodiscard]] std::size_t line() const { return line_; }
-  // The cells without surrounding white space, up to the last one that is not empty. An error ends the reading.
+  // The cells without surrounding white space. An error ends the reading.
   [[nodiscard]] std::expected<std::vector<std::string>, std::string> next();
 
  private:
