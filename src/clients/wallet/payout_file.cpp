@@ -124,11 +124,11 @@ Result<std::uint64_t> amount_in_cell(const std::string& cell, bool comma_may_be_
   return bad_table("the amount '{}' is not a positive whole number of the smallest unit", cell);
 }
 
-Result<PayoutRow> row_of(Cells cells, const Layout& layout, std::size_t line) {
+Result<PayoutRow> row_of(Cells cells, const Layout& layout, std::size_t line, bool spans_lines) {
   constexpr std::size_t memo_bytes_max = decltype(protocol::Payment::memo)::max_size_allowed;
   constexpr std::array<std::size_t, 4> bytes_max{700, 64, memo_bytes_max, payout_reference_bytes_max};
   for (const std::string& cell : cells)
-    if (cell.contains('\n') && static_cast<std::size_t>(std::ranges::count(cell, layout.separator)) >= 2)
+    if (spans_lines && std::ranges::count(cell, layout.separator) >= 2)
       return bad_table("a cell seems to contain another row; check its quotation marks, or remove its line breaks");
   if ((layout.header_line > 0 ? cells.size() : filled_width(cells)) > layout.width)
     return bad_table("the row has {} cells instead of {}; put a cell that contains the separator in quotation marks",
@@ -170,7 +170,9 @@ Result<PayoutTable> read_payout_table(std::string_view content) {
     if (cells && (filled_width(*cells) == 0 || (line <= layout.header_line && is_title(*cells, layout)))) continue;
     if (table.rows.size() + table.problems.size() == payout_rows_max)
       return bad_table("there are more than {} rows; split the file", payout_rows_max);
-    auto row = cells ? row_of(std::move(*cells), layout, line) : bad_table("{}", cells.error());
+    const bool has_line_end = !reader.at_end() || text->ends_with('\n') || text->ends_with('\r');
+    const bool spans_lines = reader.line() - line > (has_line_end ? 1U : 0U);
+    auto row = cells ? row_of(std::move(*cells), layout, line, spans_lines) : bad_table("{}", cells.error());
     if (line < layout.header_line) row = bad_table("the row is above the header; move or remove it");
     if (row && !lines.emplace(row->reference, line).second)
       row = bad_table("line {} has the reference '{}' too; give each payment its own", lines.at(row->reference),
