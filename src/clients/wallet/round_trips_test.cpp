@@ -1,5 +1,7 @@
 // Counts the sequential round trips of each operation in virtual time, from a wallet that has just been opened. The table in
 // docs/develop/latency.md has these numbers.
+#include <cmath>
+
 #include "base/concurrent.h"
 #include "wallet/cheques.h"
 #include "wallet/payout_run.h"
