@@ -177,6 +177,21 @@ TEST_F(Members, finish_an_open_vote_in_the_next_epoch) {
   EXPECT_EQ(received(), 5);
 }
 
+TEST_F(Members, finish_an_order_that_only_a_validator_of_an_unknown_epoch_holds) {
+  share(2);
+  const auto outdated = net.driver();
+  AccountDriver member(*outdated, members[2].chain(), std::nullopt);
+  member.join(membership(2));
+  ASSERT_TRUE(net.run(member.refresh()));
+  next_epoch({1});
+  ASSERT_EQ(net.run(quorum->bring_into_newest(shared)), 4U);
+  vote(approved(draft(0, 5)), {4});
+  ASSERT_EQ(outdated->network().epoch, first_epoch);
+
+  ASSERT_TRUE(net.run(member.finish_others()));
+  EXPECT_EQ(received(), 5);
+}
+
 TEST_F(Members, have_an_open_vote_finished_by_a_sweep) {
   share(2);
   vote(approved(draft(0, 5)), {0, 1});
