@@ -77,6 +77,12 @@ void Chronicle::take(ShardId /*shard*/, const VoteMade& record) {
   const auto free = free_.find(place);
   const bool is_first = votes.empty() || (free != free_.end() && free->second == votes.size());
   if (is_first) votes.push_back(hash);
+  protocol::Epoch epoch = record.request.epoch;
+  if (const auto entered = entered_.find(place.account); entered != entered_.end())
+    epoch = std::max(epoch, entered->second.second);
+  journal_.event("{} logs a vote in epoch {} for number {} of account {}", name_, epoch.value(), place.at.value(),
+                 place.account.text());
+  if (on_vote_) on_vote_(record.request, epoch);
   if (votes.back() != hash)
     journal_.violation("votes", record.request.account.text(),
                        fmt::format("{} logs votes for two requests of account {} at number {}", name_,

@@ -53,6 +53,9 @@ class Chronicle {
   // Called when an account enters an epoch, and when its bound there is narrowed.
   using OnBound = std::function<void(const Place&, protocol::Epoch, std::span<const protocol::RequestOrder>)>;
   void on_bound(OnBound callback) { on_bound_ = std::move(callback); }
+  // Called for each durable vote, also if a crash keeps it from being sent.
+  using OnVote = std::function<void(const protocol::Request&, protocol::Epoch)>;
+  void on_vote(OnVote callback) { on_vote_ = std::move(callback); }
 
   // A vote for that request is there, of whatever epoch.
   [[nodiscard]] bool has_vote(const protocol::Uid& account, protocol::SequenceNumber at,
@@ -120,6 +123,7 @@ class Chronicle {
   std::function<void(const protocol::Uid&, const protocol::Decision&)> on_decided_;
   std::function<void(const protocol::Value&)> on_certified_;
   OnBound on_bound_;
+  OnVote on_vote_;
   bool byzantine_ = false;
   std::optional<TableOracle> tables_;
   std::map<std::string, Log> logs_;  // by worker id, hexadecimal

@@ -49,6 +49,9 @@ Judge::Judge(World world, SimRng rng)
         world_.rivals.bound(v, place, epoch, orders);
         if (world_.groups != nullptr) world_.groups->bound(v, place, epoch, orders);
       });
+    if (honest(v))
+      chronicles_.back()->on_vote(
+          [this, v](const Request& request, Epoch epoch) { world_.rivals.logged(v, request, epoch); });
     chronicles_.back()->on_decided([this, v](const Uid& instance, const Decision& decision) {
       if (world_.beyond_f || !honest(v)) return;
       const auto [known, first] = decisions_.try_emplace(instance, decision);

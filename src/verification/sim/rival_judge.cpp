@@ -31,6 +31,12 @@ void RivalJudge::sent(std::size_t validator, const Sent& sent) {
   }
 }
 
+void RivalJudge::logged(std::size_t validator, const Request& request, Epoch epoch) {
+  number_at({request.account, request.sequence_number})
+      .epochs[epoch]
+      .logged.emplace(validator, hash_of(rules().id, request));
+}
+
 void RivalJudge::voted(std::size_t validator, const Request& request, Epoch epoch) {
   Number& number = number_at({request.account, request.sequence_number});
   const Hash hash = hash_of(rules().id, request);
@@ -38,6 +44,7 @@ void RivalJudge::voted(std::size_t validator, const Request& request, Epoch epoc
       request.sequence_number >= chains_[request.account].next && !has_claimed(number, hash))
     check_claim(validator, request, number.epochs[epoch]);
   number.epochs[epoch].cast.emplace(validator, hash);
+  number.epochs[epoch].logged.emplace(validator, hash);
   number.epochs[epoch].cast_at.emplace(validator, journal_.now());
   if (std::holds_alternative<Skip>(request.operation)) number.transfers.try_emplace(hash);
   if (const auto* transfer = std::get_if<Transfer>(&request.operation)) number.transfers.try_emplace(hash, *transfer);
@@ -166,10 +173,10 @@ bool RivalJudge::is_blocked(const Number& number, const Request* own, bool by_bo
 bool RivalJudge::is_undecidable(const Votes& votes, Epoch epoch) const {
   const Committee& committee = rules().in(epoch).committee;
   client::Weight unknown = faulty_weight(epoch);
-  if (epoch == first_epoch && unsigned_ && votes.cast.contains(*unsigned_))
+  if (epoch == first_epoch && unsigned_ && votes.logged.contains(*unsigned_))
     unknown += committees_.weight(epoch, *unsigned_);
   Weights weights;
-  for (const auto& [validator, hash] : votes.cast) weights[hash] += committees_.weight(epoch, validator);
+  for (const auto& [validator, hash] : votes.logged) weights[hash] += committees_.weight(epoch, validator);
   return std::ranges::count_if(weights, [&](const auto& entry) {
            return entry.second + unknown >= committee.quorum() - committee.faulty_max();
          }) > 1;

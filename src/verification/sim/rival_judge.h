@@ -31,6 +31,7 @@ class RivalJudge {
 
   // ---- what honest validators do
   void sent(std::size_t validator, const Sent& sent);  // a frame between a client and a balancer
+  void logged(std::size_t validator, const protocol::Request& request, protocol::Epoch epoch);
   void voted(std::size_t validator, const protocol::Request& request, protocol::Epoch epoch);
   void bound(std::size_t validator, const Place& place, protocol::Epoch epoch,
              std::span<const protocol::RequestOrder> orders);
@@ -45,7 +46,8 @@ class RivalJudge {
   using Weights = std::map<protocol::Hash, client::Weight>;
   // One unexecuted sequence number in one epoch.
   struct Votes {
-    std::map<std::size_t, protocol::Hash> cast;  // by validator
+    std::map<std::size_t, protocol::Hash> cast;    // by validator
+    std::map<std::size_t, protocol::Hash> logged;  // includes votes that were never sent
     std::map<std::size_t, MonotonicTime> cast_at;
     std::map<std::size_t, std::vector<protocol::Hash>> bounds;
     bool unclaimed = false;  // a hostile client has submitted an order
