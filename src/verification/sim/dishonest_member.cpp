@@ -95,7 +95,9 @@ Approvals DishonestMember::forge(const Group& group, const Request& request) {
       [[fallthrough]];
     case 4: ++other_group.salt; break;
     case 5: other_request.sequence_number = SequenceNumber(request.sequence_number.value() ^ 1); break;
-    case 6: other_request.operation = CloseAccount{}; break;
+    case 6:  // these approvals are genuine, so their request must be one that can never get votes
+      other_request.operation = Transfer{{Payment{Burn{}, Amount(0), {}}}};
+      break;
     default: ++other_network.bytes[0]; break;
   }
   return {group, tricked(other_network, other_group, other_request).approvals};
