@@ -2,7 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
 #include <charconv>
+#include <vector>
 
 #include "base/keyed_hash.h"
 #include "crypto/sha256.h"
@@ -71,7 +74,27 @@ Hash uid_digest(const Uid& uid) {
   return crypto::sha256({&depth, 1}, {reinterpret_cast<const std::uint8_t*>(parts.data()), parts.size_bytes()});
 }
 
-ShardId shard_of(const Uid& uid) { return shard_of_digest(uid_digest(uid)); }
+// A payment needs the shards of its accounts several times. A collision in the cache only costs the hash again.
+ShardId shard_of(const Uid& uid) {
+  struct Entry {
+    std::array<std::uint64_t, 3> parts{};
+    std::uint16_t depth = 0;
+    ShardId shard;
+  };
+  constexpr unsigned cache_bits = 12;
+  thread_local std::vector<Entry> cache(std::size_t{1} << cache_bits);
+  const std::span<const std::uint64_t> parts = uid.parts();
+  if (parts.empty() || parts.size() > Entry().parts.size()) return shard_of_digest(uid_digest(uid));
+  std::uint64_t mixed = 0;
+  for (const std::uint64_t part : parts) mixed = (mixed + part + 1) * 0x9e3779b97f4a7c15U;
+  Entry& entry = cache[mixed >> (64 - cache_bits)];
+  if (!std::ranges::equal(parts, std::span(entry.parts).first(entry.depth))) {
+    std::ranges::copy(parts, entry.parts.begin());
+    entry.depth = static_cast<std::uint16_t>(parts.size());
+    entry.shard = shard_of_digest(uid_digest(uid));
+  }
+  return entry.shard;
+}
 
 }  // namespace zef::protocol
 

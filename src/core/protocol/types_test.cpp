@@ -105,6 +105,13 @@ TEST(ShardId, is_ten_bits_of_the_hash_of_the_uid) {
   EXPECT_EQ(shard_of(Uid({1, 2})), ShardId(740));
 }
 
+TEST(ShardId, does_not_depend_on_earlier_calls) {
+  for (std::uint64_t i = 0; i < 10'000; ++i)
+    for (const Uid& uid :
+         {Uid::genesis(i), Uid({i, 0}), Uid({i, 0, 0}), Uid({i, 0, 0, 0}), Uid::genesis(i), Uid({i / 2, 0})})
+      ASSERT_EQ(shard_of(uid), shard_of_digest(uid_digest(uid))) << uid.text();
+}
+
 TEST(ShardId, spreads_accounts_over_all_shards) {
   std::set<ShardId> reached;
   for (std::uint64_t i = 0; i < 16 * shard_count; ++i) reached.insert(shard_of(Uid::genesis(i)));
