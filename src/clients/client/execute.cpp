@@ -13,6 +13,12 @@ struct Execution : Gathering {
   Bytes query;
   SequenceNumber last;  // number and hash of the last request
   Hash head;
+  std::optional<std::pair<AccountState, Hash>> hashed;  // validators mostly acknowledge with the same state
+
+  [[nodiscard]] const Hash& leaf_of(const AccountState& state) {
+    if (!hashed || hashed->first != state) hashed.emplace(state, signing_leaf(driver.network.id, state));
+    return hashed->second;
+  }
 
   // What an honest validator must say after it has executed the proof.
   [[nodiscard]] bool confirmed_by(const AccountState& state) const {
@@ -44,7 +50,7 @@ void QuorumDriver::Impl::add_state(Execution& execution, const ValidatorConnecti
                                    SignedAccountState&& answer) {
   if (execution.finished) return;
   if (execution.confirmed_by(answer.state))
-    add_answer(execution, {validator.index(), signing_leaf(network.id, answer.state), std::move(answer.signature)});
+    add_answer(execution, {validator.index(), execution.leaf_of(answer.state), std::move(answer.signature)});
   else
     execution.verdict.add_silent(validator.info().name + " returned a state from before the execution");
 }
