@@ -203,7 +203,7 @@ constexpr Mutant unit_mutant_table[] = {
      {},
      "client/Latency.success_means_that_a_quorum_has_executed"},
     {"reported_is_repeat",
-     "a reported payment stands in for an equal one",
+     "a new payment is taken for an equal one that was reported",
      {},
      "client/Latency.a_payment_equal_to_a_reported_one_is_new"},
     {"batch_last_tag_only",
