@@ -9,6 +9,7 @@ import json
 import os
 import random
 import shutil
+import signal
 import sqlite3
 import subprocess
 import sys
@@ -56,6 +57,11 @@ class Distance:
         return file.name
 
 
+def signed(net):
+    with closing(sqlite3.connect(f"file:{net.dir}/wallet.sqlite?mode=ro", uri=True)) as wallet:
+        return wallet.execute("SELECT COUNT(*) FROM payment_references").fetchone()[0]
+
+
 class FromFile(unittest.TestCase):
     def test_each_row_is_paid_once_although_the_command_is_killed(self):
         directory, rows, kills = temporary_folder(), range(1, 500 * size + 1), min(2 * size, 5)
@@ -70,10 +76,6 @@ class FromFile(unittest.TestCase):
             with open(table, "w", encoding="utf-8-sig") as file:
                 file.write("\r\n".join(["Recipient;Amount;Memo;Reference", *lines]))
 
-        def signed():
-            with closing(sqlite3.connect(f"file:{net.dir}/wallet.sqlite?mode=ro", uri=True)) as wallet:
-                return wallet.execute("SELECT COUNT(*) FROM payment_references").fetchone()[0]
-
         def received():
             return [int(it["balance"]) - 10**9 for it in net.wallet("show").json["accounts"][1 : len(rows) + 1]]
 
@@ -86,7 +88,7 @@ class FromFile(unittest.TestCase):
         began = time.monotonic()
         for kill in range(1, kills + 1):
             with subprocess.Popen([os.environ["ZEF"], *command], stderr=subprocess.DEVNULL) as process:
-                wait_until(lambda kill=kill: signed() >= kill * len(rows) // (kills + 2), "progress")
+                wait_until(lambda kill=kill: signed(net) >= kill * len(rows) // (kills + 2), "progress")
                 time.sleep(0.07 * (kill - 1))  # in another step of the batch
                 process.kill()
         done(*command)
@@ -100,6 +102,33 @@ class FromFile(unittest.TestCase):
         with open(table, "w") as file:
             file.write(early["receipt"])
         done("wallet", "verify", table, "--dir", net.dir)
+
+    def test_a_rise_of_fees_stops_the_run_and_reports_the_paid_rows(self):
+        directory, rows = temporary_folder(), 3000
+        self.addCleanup(remove, directory)
+        net = Network(directory, "--accounts", "2", "--workers", "1")
+        self.addCleanup(net.kill)
+        table, proposal = os.path.join(directory, "payouts.csv"), os.path.join(directory, "next.json")
+        with open(table, "w") as file:
+            file.writelines(["to,amount,ref\n", *(f"1,5,r{row}\n" for row in range(rows))])
+        command = ["wallet", "transfer", "0", "--file", table, "--dir", net.dir, "--json"]
+        limit = ["--max-fee", done(*command, "--dry-run").json["fee_text"]]
+        done("epoch", "draft", "--out", proposal, "--fees-by", "100", "--dir", net.dir)
+        done("epoch", "approve", proposal, "--yes", "--dir", net.dir)
+
+        payer = Server(*command, *limit, "--network", Distance().network_file(net))
+        self.addCleanup(payer.kill)
+        wait_until(lambda: signed(net), "the first batch")
+        payer.ask_to_stop(signal.SIGSTOP)
+        done("epoch", "adopt", proposal, "--dir", net.dir)
+        done("epoch", "sweep", "--dir", net.dir)
+        payer.ask_to_stop(signal.SIGCONT)
+        stopped = payer.ready()
+
+        self.assertEqual((payer.process.wait(), stopped["ok"]), (1, False), stopped)
+        self.assertIn(stopped["paid"], range(1, rows))
+        self.assertEqual(done(*command).json["paid_earlier"], stopped["paid"])
+        wait_until(lambda: net.balance("1") == 10**9 + 5 * rows, "each row to be paid once")
 
 
 class FromShop(ShopCase):

@@ -56,6 +56,22 @@ ExitCode report_rows(const OperationFlags& flags, std::vector<wallet::RowProblem
   return ExitCode::usage;
 }
 
+// Never the status of bad input, which promises that no row was paid.
+ExitCode report_stopped(const OperationFlags& flags, client::Failure why, std::size_t rows, std::size_t paid,
+                        std::size_t paid_earlier) {
+  why.message += fmt::format("; {} of {} rows are confirmed, and repeating the command pays only the others",
+                             grouped(paid_earlier + paid), grouped(rows));
+  if (flags.json)
+    print_json({{"ok", false},
+                {"error", client::to_string(why.kind)},
+                {"message", why.message},
+                {"rows", rows},
+                {"paid", paid},
+                {"paid_earlier", paid_earlier}});
+  const ExitCode status = report_unsigned(why, false);
+  return status == ExitCode::usage ? ExitCode::failed : status;
+}
+
 }  // namespace
 
 Result<ExitCode> pay_file(const OperationFlags& flags) {
@@ -101,12 +117,7 @@ Result<ExitCode> pay_file(const OperationFlags& flags) {
     progress->update(paid, plan->unpaid.size());
   }));
   progress.reset();
-  if (!outcome) {
-    outcome.error().message +=
-        fmt::format("; {} of {} rows are confirmed, and repeating the command pays only the others",
-                    grouped(plan->paid + paid), grouped(file.lines.size()));
-    return report_unsigned(outcome.error(), flags.json);
-  }
+  if (!outcome) return report_stopped(flags, outcome.error(), file.lines.size(), paid, plan->paid);
   flags.print({{"ok", true},
                {"account", signing.uid.text()},
                {"rows", file.lines.size()},
