@@ -55,7 +55,7 @@ constexpr Mutant mutant_table[] = {
     {"row_without_vote", "T4: a cold row forgets its vote", {"cooling", 1, "tables", "while it was cold"}},
     {"cooled_before_stored",
      "T2: Cooled is logged although a write has failed",
-     {"cooling", 3, "tables", "before its table"}},
+     {"cooling", 1, "tables", "before its table"}},
     {"fetch_unlogged", "T3: a fetched row is not logged", {"cooling", 1, "tables", "cannot replay"}},
     {"merge_prefers_base", "T4: a merge keeps the older version of a row", {"cooling", 1, "tables", "never cools"}},
     {"merge_drops_tombstone", "T4: a merge drops closed accounts", {"cooling", 1, "tables", "never cools"}},
