@@ -5,6 +5,7 @@
 
 #include <deque>
 
+#include "store/faulty_store.h"
 #include "worker/testing/two_workers.h"
 
 namespace zef::worker {
@@ -111,6 +112,31 @@ TEST_F(BookkeeperTest, the_whole_past_is_served_from_few_books_after_each_restar
   EXPECT_LT(objects("workers/"), 150U) << "old slots are deleted";
   EXPECT_GT(validator.find("w0")->garbage_metrics().books, 0U);
   expect_whole_past();
+}
+
+TEST_F(BookkeeperTest, a_slow_store_shortens_a_page_of_history_instead_of_delaying_it) {
+  static zef::testing::SeededRng rng(1);  // outlives the stores
+  std::vector<store::FaultyStore*> stores;
+  validator.wrap_stores([&](std::unique_ptr<store::ObjectStore> inner) {
+    auto faulty = std::make_unique<store::FaultyStore>(std::move(inner), validator.executor(), rng);
+    stores.push_back(faulty.get());
+    return faulty;
+  });
+  validator.options().books.merge_from = 100;
+  validator.options().checkpoints.skipped_slots_max = 0;
+  validator.start_all();
+  for (int book = 0; book < 16; ++book) {
+    pay_next(0);
+    validator.executor().advance(seconds(10));
+  }
+  for (store::FaultyStore* slow : stores)
+    slow->set_plan({.delay_min = milliseconds(250), .delay_max = milliseconds(250)});
+  const MonotonicTime asked = validator.executor().now();
+  const auto page = std::get<ExecutedPage>(validator.ask(QueryExecuted{net.uid(0), SequenceNumber(0), 256}));
+  EXPECT_LT(validator.executor().now() - asked, seconds(5)) << "the timeout of clients";
+  EXPECT_FALSE(page.proofs.empty());
+  EXPECT_TRUE(page.more_from);
+  EXPECT_EQ(executed(0), hashes[0]);
 }
 
 // Three accounts of one group, each in a shard of its own, with several blocks of requests in each of two books.

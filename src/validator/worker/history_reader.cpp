@@ -12,6 +12,8 @@ using namespace protocol;
 
 // Books that one page may look into.
 constexpr std::size_t page_books_max = 16;
+// A page that holds a proof opens no further book after this time, so that it leaves before the client's timeout.
+constexpr Duration page_time_max = std::chrono::seconds(1);
 // What a page costs before it holds anything, as bytes of work.
 constexpr std::size_t page_cost_min = 512;
 
@@ -28,6 +30,7 @@ Answer not_now(const Error& error) {
 Task<Answer> PageReader::read(QueryExecuted query) const {
   ExecutedPage page;
   if (query.from.value() >= count) co_return page;
+  const MonotonicTime deadline = work.now() + page_time_max;
   const std::size_t limit = page_limit(query);
   const std::size_t group = ledger::group_of(shard_of(query.account));
   std::vector<Proof> newest = owned.journal.executed(query.account, query.from, limit, end, bytes_max);
@@ -50,6 +53,7 @@ Task<Answer> PageReader::read(QueryExecuted query) const {
   };
   for (Proof& proof : *proofs) add(std::move(proof));
   for (std::size_t reads = 0; next < newest_from && has_space() && reads < page_books_max; ++reads) {
+    if (!page.proofs.empty() && work.now() >= deadline) break;
     const auto chapter = co_await library.find(group, books, {query.account, true, next.value()});
     if (!chapter) co_return not_now(chapter.error());
     if (!*chapter)

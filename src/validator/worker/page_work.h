@@ -60,6 +60,7 @@ class PageWork {
     left_ -= static_cast<std::int64_t>(bytes);
     renew_next_turn();
   }
+  [[nodiscard]] MonotonicTime now() const { return executor_.now(); }
 
  private:
   struct Go {};
