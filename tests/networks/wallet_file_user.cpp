@@ -19,19 +19,6 @@ using namespace protocol;
 constexpr Duration wallet_poll_period = 5ms;
 constexpr Duration end_time_max = 600s;
 constexpr std::size_t history_max = 100'000;
-constexpr Duration history_time_max = 120s;
-
-// fetch_executed() also ends early if no validator responds in time, which says nothing about what they have stored.
-Task<std::vector<Proof>> fetch_history(Rig& rig, Uid account, SequenceNumber end) {
-  const MonotonicTime give_up = rig.loop.now() + history_time_max;
-  while (true) {
-    auto proofs = (co_await rig.quorum->fetch_executed(account, SequenceNumber(0), end)).value_or(std::vector<Proof>());
-    const std::uint64_t count =
-        proofs.empty() ? 0 : form_of(proofs.back())->back().request->sequence_number.value() + 1;
-    if (count >= end.value() || rig.loop.now() >= give_up) co_return proofs;
-    co_await sleep_for(rig.loop, 1s);
-  }
-}
 
 }  // namespace
 
@@ -89,24 +76,25 @@ Task<std::multiset<std::uint64_t>> paid_amounts(Rig& rig, Uid account, drills::D
     problems.push_back("the wallet's account: " + summary.error().message);
     co_return paid;
   }
-  const auto proofs = co_await fetch_history(rig, account, summary->next);
+  const auto proofs = co_await rig.quorum->fetch_executed(account, SequenceNumber(0), summary->next);
   SequenceNumber next(0);
-  for (const Proof& proof : proofs) {
-    const auto items = requests_of(rig.network->network(), proof);
-    ZEF_CHECK(items);  // it was verified
-    for (const auto& item : *items) {
-      if (item.request->sequence_number != next) continue;  // the first proof of a page may begin before it
-      next = SequenceNumber(next.value() + 1);
-      book.enter(*item.request);
-      const Operation operation = client::without_tag(item.request->operation);
-      const auto* transfer = std::get_if<Transfer>(&operation);
-      if (transfer != nullptr && transfer->payments.size() == 1)
-        paid.insert(transfer->payments.front().amount.value());
-      else
-        problems.push_back(fmt::format("the wallet did something else than it was told: operation {}",
-                                       item.request->sequence_number.value()));
+  if (proofs)
+    for (const Proof& proof : *proofs) {
+      const auto items = requests_of(rig.network->network(), proof);
+      ZEF_CHECK(items);  // it was verified
+      for (const auto& item : *items) {
+        if (item.request->sequence_number != next) continue;  // the first proof of a page may begin before it
+        next = SequenceNumber(next.value() + 1);
+        book.enter(*item.request);
+        const Operation operation = client::without_tag(item.request->operation);
+        const auto* transfer = std::get_if<Transfer>(&operation);
+        if (transfer != nullptr && transfer->payments.size() == 1)
+          paid.insert(transfer->payments.front().amount.value());
+        else
+          problems.push_back(fmt::format("the wallet did something else than it was told: operation {}",
+                                         item.request->sequence_number.value()));
+      }
     }
-  }
   if (next != summary->next)
     problems.push_back(fmt::format("of {} operations of the wallet, certificates of the first {} are found",
                                    summary->next.value(), next.value()));
