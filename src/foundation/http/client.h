@@ -35,18 +35,28 @@ struct Header {
   std::string value;
 };
 
+// The bytes [from, from + length) of a resource.
+struct Window {
+  std::uint64_t from = 0;
+  std::uint64_t length = 0;
+};
+
 struct Request {
   Method method = Method::get;
   std::string url;  // percent-encoded already: it is sent as it is
   std::vector<Header> headers;
   std::shared_ptr<const Bytes> body;      // of a PUT or POST; nothing: empty
   std::optional<Duration> total_timeout;  // else the client's
+  // What the caller's Range header asks for. A body of status 200 or 206 holds only that part, even if the server sends
+  // more, and any other body is cut at 64 KiB.
+  std::optional<Window> window = {};
 };
 
 struct Response {
   int status = 0;
   std::vector<Header> headers;
   Bytes body;
+  Bytes beginning = {};  // the first 64 bytes that the server sent as its body, also outside the window
 
   // The first header of that name, in any case of letters; "" if there is none.
   [[nodiscard]] std::string_view header(std::string_view name) const;

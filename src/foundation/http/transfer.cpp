@@ -10,6 +10,9 @@
 namespace zef::http {
 namespace {
 
+constexpr std::size_t error_body_max = 64U << 10;
+constexpr std::size_t beginning_bytes = 64;
+
 long milliseconds(Duration duration) {
   return std::max<long>(1, static_cast<long>(std::chrono::duration_cast<std::chrono::milliseconds>(duration).count()));
 }
@@ -108,16 +111,37 @@ void Transfer::set_limits(const ClientOptions& options) {
 // A large body may take its time, if it moves: 1 MB/s.
 void Transfer::moved(std::size_t bytes) { deadline_ += std::chrono::microseconds(bytes); }
 
+int Transfer::status() const {
+  long code = 0;
+  curl_easy_getinfo(easy_.get(), CURLINFO_RESPONSE_CODE, &code);
+  return static_cast<int>(code);
+}
+
+Window Transfer::part_to_keep() const {
+  if (!request_.window) return {0, UINT64_MAX};
+  if (status() == 200) return *request_.window;  // the server ignores ranges
+  return {0, status() == 206 ? request_.window->length : error_body_max};
+}
+
+bool Transfer::receive(ByteView bytes) {
+  moved(bytes.size());
+  append(response_.beginning, bytes.first(std::min(bytes.size(), beginning_bytes - response_.beginning.size())));
+  Bytes& body = response_.body;
+  const auto [from, length] = part_to_keep();
+  const auto skipped = std::min<std::uint64_t>(from - std::min(from, body_received_), bytes.size());
+  const auto kept = std::min<std::uint64_t>(bytes.size() - skipped, length - body.size());
+  body_received_ += skipped + kept;
+  too_large_ = body_received_ > body_max_;
+  if (too_large_) return false;
+  if (body.size() + kept > body.capacity()) body.reserve(std::min<std::uint64_t>(length, 2 * body.size() + kept));
+  append(body, bytes.subspan(skipped, kept));
+  window_full_ = skipped + kept < bytes.size();
+  return !window_full_;
+}
+
 std::size_t Transfer::on_body(char* data, std::size_t size, std::size_t count, void* self) {
-  auto& transfer = *static_cast<Transfer*>(self);
-  const std::size_t length = size * count;
-  if (transfer.response_.body.size() + length > transfer.body_max_) {
-    transfer.too_large_ = true;
-    return 0;
-  }
-  append(transfer.response_.body, {reinterpret_cast<const std::uint8_t*>(data), length});
-  transfer.moved(length);
-  return length;
+  const ByteView bytes(reinterpret_cast<const std::uint8_t*>(data), size * count);
+  return static_cast<Transfer*>(self)->receive(bytes) ? bytes.size() : 0;
 }
 
 std::size_t Transfer::on_header(char* data, std::size_t size, std::size_t count, void* self) {
@@ -172,13 +196,11 @@ Failure Transfer::failure_of(CURLcode code) const {
 }
 
 void Transfer::finish(CURLcode code) {
-  if (code != CURLE_OK) {
+  if (code != CURLE_OK && !window_full_) {
     done_(std::unexpected(failure_of(code)));
     return;
   }
-  long status = 0;
-  curl_easy_getinfo(easy_.get(), CURLINFO_RESPONSE_CODE, &status);
-  response_.status = static_cast<int>(status);
+  response_.status = status();
   done_(std::move(response_));
 }
 

@@ -50,6 +50,10 @@ class Transfer {
   [[nodiscard]] Failure failure_of(CURLcode code) const;
 
   void moved(std::size_t bytes);
+  [[nodiscard]] int status() const;
+  [[nodiscard]] Window part_to_keep() const;
+  // False ends the transfer.
+  bool receive(ByteView bytes);
 
   static std::size_t on_body(char* data, std::size_t size, std::size_t count, void* self);
   static std::size_t on_header(char* data, std::size_t size, std::size_t count, void* self);
@@ -65,9 +69,11 @@ class Transfer {
   Response response_;
   std::size_t body_max_ = 0;
   std::size_t body_sent_ = 0;
+  std::uint64_t body_received_ = 0;
   std::size_t header_bytes_ = 0;  // received
   bool may_be_sent_ = false;
   bool too_large_ = false;
+  bool window_full_ = false;
 };
 
 }  // namespace zef::http

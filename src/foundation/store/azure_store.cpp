@@ -142,7 +142,7 @@ Task<StoreResult<std::optional<Object>>> AzureStore::get(std::string key, std::o
   if (has_no_blob(answer)) co_return std::nullopt;
   if (answer.status == 416) co_return co_await head(std::move(key));
   if (answer.status != 200 && answer.status != 206) co_return std::unexpected(error_of(answer, false));
-  co_return object_in(answer, range, etag_of(answer));
+  co_return Object{std::move(answer.body), etag_of(answer)};
 }
 
 // For ranges that hold nothing: the version is wanted all the same.

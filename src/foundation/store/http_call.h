@@ -27,19 +27,26 @@ struct HttpCall {
   Query query;
   std::vector<http::Header> headers;
   Content body;
+  std::optional<http::Window> window = {};
 
   [[nodiscard]] static HttpCall of(http::Method method, std::string key, Content body = nullptr) {
     return {method, std::move(key), {}, {}, std::move(body)};
   }
   [[nodiscard]] static HttpCall read(std::string key, const std::optional<Range>& range) {
     HttpCall call = of(http::Method::get, std::move(key));
-    if (range) call.headers.push_back({"Range", range_header(*range)});
+    if (!range) return call;
+    call.headers.push_back({"Range", range_header(*range)});
+    call.window = {range->from, range->length};
     return call;
   }
   [[nodiscard]] http::Request request(const ObjectPlace& place, std::string_view encoded_query,
                                       std::vector<http::Header> signed_headers) const {
-    return {method, fmt::format("{}{}{}", place.url(), encoded_query.empty() ? "" : "?", encoded_query),
-            std::move(signed_headers), body, std::nullopt};
+    return {method,
+            fmt::format("{}{}{}", place.url(), encoded_query.empty() ? "" : "?", encoded_query),
+            std::move(signed_headers),
+            body,
+            std::nullopt,
+            window};
   }
 };
 
@@ -54,12 +61,6 @@ Task<StoreResult<http::Response>> send_with_keys(http::Client& client, Source& s
     if (!answer) co_return std::unexpected(to_store_error(answer.error()));
     if (!refuses_keys(*answer) || again || !co_await source.replaced(keys)) co_return std::move(*answer);
   }
-}
-
-// The object in a response of status 200 or 206 to HttpCall::read.
-[[nodiscard]] inline Object object_in(http::Response& response, const std::optional<Range>& range, Tag tag) {
-  if (range && response.status == 200) cut_to_range(*range, response.body);
-  return {std::move(response.body), std::move(tag)};
 }
 
 }  // namespace zef::store

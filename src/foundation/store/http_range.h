@@ -24,12 +24,4 @@ inline constexpr std::uint64_t range_end_max = std::uint64_t{1} << 62;
   return fmt::format("bytes={}-{}", range.from, range.from + length - 1);
 }
 
-// For servers that ignore ranges and send everything.
-inline void cut_to_range(const Range& range, Bytes& bytes) {
-  const auto from = std::min<std::uint64_t>(range.from, bytes.size());
-  const auto length = std::min<std::uint64_t>(range.length, bytes.size() - from);
-  bytes.erase(bytes.begin(), bytes.begin() + static_cast<std::ptrdiff_t>(from));
-  bytes.resize(length);
-}
-
 }  // namespace zef::store

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cctype>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
@@ -22,8 +23,6 @@
 
 namespace zef::store {
 namespace {
-
-constexpr Duration patience = std::chrono::minutes(1);
 
 template <class T>
 Task<StoreResult<T>> read_only() {
@@ -74,7 +73,8 @@ class ReadFolder final : public ReadOnlyStore {
     return store_fail(StoreErrorKind::denied, fmt::format("{}: {}", path.string(), std::strerror(error)));
   }
   static Read read(const std::filesystem::path& path, const std::optional<Range>& range) {
-    const files::Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    // Without O_NONBLOCK, opening a FIFO waits for a writer.
+    const files::Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY));
     if (!file.valid()) {
       if (errno == ENOENT || errno == ENOTDIR) return std::nullopt;
       return failed(path);
@@ -104,27 +104,47 @@ class ReadFolder final : public ReadOnlyStore {
 
 // ---- web servers
 
+// By content, as some hosts label every file without an extension as HTML.
+bool starts_as_html(ByteView beginning) {
+  std::string text(as_text(beginning));
+  text.erase(0, text.find_first_not_of(" \t\r\n\xEF\xBB\xBF"));
+  for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  return text.starts_with("<!doctype html") || text.starts_with("<html");
+}
+
 class WebStore final : public ReadOnlyStore {
  public:
   WebStore(std::unique_ptr<http::Client> client, std::string url) : client_(std::move(client)), url_(std::move(url)) {}
 
   Task<Read> get(std::string key, std::optional<Range> range) override {
-    for (const std::string& place : places(key)) {
+    std::vector<std::string> all = places(key);
+    if (grouped_) std::ranges::reverse(all);
+    Read absent = std::nullopt;  // the first denial, if there is any
+    for (const std::string& place : all) {
       auto object = co_await get_place(place, range);
-      if (!object || *object) co_return object;
+      if (object && *object) {
+        if (all.size() > 1) grouped_ = place != key;
+        co_return object;
+      }
+      if (!object && object.error().kind != StoreErrorKind::denied) co_return object;
+      if (absent) absent = std::move(object);
     }
-    co_return std::nullopt;
+    co_return absent;
   }
 
  private:
   Task<Read> get_place(std::string place, std::optional<Range> range) {
     http::Request request{.url = url_ + place, .headers = {}, .body = {}, .total_timeout = {}};
-    if (range) request.headers.push_back({"Range", range_header(*range)});
+    if (range) request.window = {range->from, range->length};
+    if (range && !is_beyond_servers(*range)) request.headers.push_back({"Range", range_header(*range)});
     auto answer = co_await client_->send(std::move(request));
     if (!answer) co_return std::unexpected(to_store_error(answer.error()));
     const int status = answer->status;
     if (status == 200 || status == 206) {
-      if (range && status == 200) cut_to_range(*range, answer->body);
+      // The middle of a file may hold any text, such as a memo.
+      const bool from_start = status == 200 || !range || range->from == 0;
+      if (from_start && starts_as_html(answer->beginning))
+        co_return store_fail(StoreErrorKind::denied, url_ + place + ": the server sent a web page instead of the file");
       co_return Object{.bytes = std::move(answer->body), .tag = {}};
     }
     if (status == 404 || status == 410) co_return std::nullopt;
@@ -138,7 +158,8 @@ class WebStore final : public ReadOnlyStore {
   }
 
   std::unique_ptr<http::Client> client_;
-  std::string url_;  // ends with '/'
+  std::string url_;       // ends with '/'
+  bool grouped_ = false;  // the layout in which a numbered object was last found; it is tried first
 };
 
 Result<std::unique_ptr<ObjectStore>> open_plain(Executor& executor, std::string_view url, std::string_view part) {
@@ -165,7 +186,7 @@ Result<std::unique_ptr<ObjectStore>> open_plain(Executor& executor, std::string_
 }  // namespace
 
 Result<std::unique_ptr<ObjectStore>> open_public_store(Executor& executor, Rng& rng, std::string_view url,
-                                                       std::string_view part) {
+                                                       std::string_view part, Duration patience) {
   auto opened = open_plain(executor, url, part);
   if (!opened) return opened;
   RetryOptions options;

@@ -18,9 +18,11 @@
 
 namespace zef::store {
 
-// Bucket `part` of the URL, with retries for a minute. A bucket that forbids listing answers `denied` for a
-// missing object; only the caller knows whether the object has to exist.
+// Bucket `part` of the URL. Temporary failures are retried for `patience`. Many hosts respond to a missing object with a
+// denial, a redirect or a web page. All three are `denied`; only the caller knows whether the object has to exist.
+// A ranged GET keeps only its range in memory, whatever the server sends.
 [[nodiscard]] Result<std::unique_ptr<ObjectStore>> open_public_store(Executor& executor, Rng& rng, std::string_view url,
-                                                                     std::string_view part);
+                                                                     std::string_view part,
+                                                                     Duration patience = std::chrono::minutes(1));
 
 }  // namespace zef::store

@@ -2,6 +2,7 @@
 #include "store/public_store.h"
 
 #include <gtest/gtest.h>
+#include <sys/stat.h>
 
 #include <atomic>
 
@@ -9,6 +10,7 @@
 #include "base/testing/seeded_rng.h"
 #include "base/testing/temp_folder.h"
 #include "http/testing/fake_server.h"
+#include "store/file_layout.h"
 #include "store/testing/folder_user.h"
 
 namespace zef::store {
@@ -82,6 +84,52 @@ TEST_F(PublicStoreTest, a_denial_a_redirect_or_a_timeout_never_means_missing) {
   }
   status = 408;
   EXPECT_EQ(get(*store, "books/b"), "y");
+}
+
+TEST_F(PublicStoreTest, finds_both_layouts_whatever_the_host_returns_for_missing_files) {
+  const std::string grouped = "heads/0000000000000001", flat = "heads/0000000000000002";
+  for (const int status : {403, 302, 200, 206}) {
+    FakeServer server([&](const FakeRequest& request) -> FakeReply {
+      if (request.path().ends_with(places_of(FolderLayout::grouped, grouped).front())) return {.body = "one"};
+      if (request.path().ends_with(flat)) return {.body = "two"};
+      return {.status = status, .body = "\n<!DOCTYPE html><title>Not found</title>"};
+    });
+    const auto store = open(server.url());
+    for (int i = 0; i < 5; ++i) EXPECT_EQ(get(*store, grouped, Range{0, 4}), "one") << status;
+    EXPECT_EQ(server.seen().size(), 6U);
+    EXPECT_EQ(get(*store, flat), "two");
+    const auto missing = executor_.run_until(store->get("heads/0000000000000003"));
+    ASSERT_FALSE(missing);
+    EXPECT_EQ(missing.error().kind, StoreErrorKind::denied);
+  }
+}
+
+TEST_F(PublicStoreTest, keeps_only_the_range_of_a_longer_response) {
+  const std::string body = std::string(100'000, 'a') + "needle" + std::string(4U << 20, 'z');
+  for (const int status : {200, 206}) {
+    FakeServer server([&](const FakeRequest&) { return FakeReply{.status = status, .body = body}; });
+    const auto store = open(server.url());
+    const auto object = executor_.run_until(store->get("books/b", Range{100'000, 6})).value();
+    ASSERT_LT(object->bytes.capacity(), 100U);
+    EXPECT_EQ(as_text(object->bytes), status == 200 ? "needle" : "aaaaaa");
+    EXPECT_EQ(get(*store, "books/b", Range{0, UINT64_MAX}).size(), body.size());
+    EXPECT_EQ(get(*store, "books/b", Range{0, 0}), "");
+  }
+}
+
+TEST_F(PublicStoreTest, a_fifo_counts_as_missing) {
+  const TempFolder folder;
+  ASSERT_EQ(::mkdir((folder / "certified").c_str(), 0700), 0);
+  ASSERT_EQ(::mkfifo((folder / "certified/head").c_str(), 0600), 0);
+  EXPECT_EQ(get(*open(folder / ""), "head"), "-");
+}
+
+TEST_F(PublicStoreTest, retries_only_within_its_patience) {
+  FakeServer server([](const FakeRequest&) { return FakeReply{.status = 503}; });
+  const auto store = open_public_store(executor_, rng_, server.url(), "certified", std::chrono::seconds(1)).value();
+  const MonotonicTime began = executor_.now();
+  EXPECT_EQ(executor_.run_until(store->get("head")).error().kind, StoreErrorKind::unavailable);
+  EXPECT_LE(executor_.now() - began, std::chrono::seconds(1));
 }
 
 }  // namespace

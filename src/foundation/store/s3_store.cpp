@@ -178,7 +178,7 @@ Task<StoreResult<std::optional<Object>>> S3Store::get(std::string key, std::opti
   if (answer.status == 404 && refusal_of(answer).code != "NoSuchBucket") co_return std::nullopt;
   if (answer.status == 416) co_return co_await head(std::move(key));
   if (answer.status != 200 && answer.status != 206) co_return std::unexpected(error_of(answer, false));
-  co_return object_in(answer, range, tag_of(answer));
+  co_return Object{std::move(answer.body), tag_of(answer)};
 }
 
 // For ranges that hold nothing: the version is wanted all the same.
