@@ -88,6 +88,7 @@ http::Request AzureStore::signed_request(const HttpCall& call, const AzureKeys& 
   std::vector<http::Header> headers = call.headers;
   headers.push_back({"x-ms-version", std::string(api_version)});
   headers.push_back({"x-ms-date", http_time(executor_.wall_now())});
+  if (call.writes_public_head()) headers.push_back({"x-ms-blob-cache-control", "no-store"});
   std::string query = canonical_query(call.query);
   if (!keys.bearer.empty()) {
     headers.push_back({"Authorization", "Bearer " + keys.bearer});

@@ -190,5 +190,15 @@ TEST(AzureErrors, say_what_to_do) {
   EXPECT_TRUE(message("AuthorizationPermissionMismatch", "no").contains("grant read"));
 }
 
+TEST_F(Azure, only_the_public_head_forbids_caching) {
+  FakeServer server([](const FakeRequest&) { return FakeReply{.status = 201, .headers = {{"ETag", "1"}}}; });
+  use(server, variables("a2V5", ""));
+  ASSERT_TRUE(executor_.run_until(store_->put_if_absent("head", content({}))));
+  ASSERT_TRUE(executor_.run_until(store_->put_if_match("head", content({}), Tag{"101"})));
+  ASSERT_TRUE(create());
+  for (const FakeRequest& request : server.seen())
+    EXPECT_EQ(request.header("x-ms-blob-cache-control"), request.path().ends_with("/head") ? "no-store" : "");
+}
+
 }  // namespace
 }  // namespace zef::store

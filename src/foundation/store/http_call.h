@@ -39,6 +39,8 @@ struct HttpCall {
     call.window = {range->from, range->length};
     return call;
   }
+  // `head` (books::newest_head_key) is the only public object that changes. Google caches it for an hour by default.
+  [[nodiscard]] bool writes_public_head() const { return method == http::Method::put && key == "head"; }
   [[nodiscard]] http::Request request(const ObjectPlace& place, std::string_view encoded_query,
                                       std::vector<http::Header> signed_headers) const {
     return {method,

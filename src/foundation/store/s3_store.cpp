@@ -88,6 +88,7 @@ http::Request S3Store::signed_request(const HttpCall& call, const SigningCredent
   if (puts && options_.checksum && !google()) headers.push_back({"x-amz-checksum-sha256", base64(hash.view())});
   if (options_.requester_pays) headers.push_back({"x-amz-request-payer", "requester"});
   if (puts) headers.push_back({"Content-Type", "application/octet-stream"});
+  if (call.writes_public_head()) headers.push_back({"Cache-Control", "no-store"});
   const ObjectPlace place = place_of(options_, call.key);
   const std::string host = place.host();
   const std::string query = canonical_query(call.query);

@@ -363,5 +363,17 @@ TEST(S3Errors, say_what_to_do) {
   EXPECT_TRUE(message(403, "AccessDenied").contains("s3:PutObject"));
 }
 
+TEST_F(S3, only_the_public_head_forbids_caching) {
+  for (const bool google : {false, true}) {
+    serve([](const FakeRequest&) { return FakeReply{.headers = {{"ETag", "1"}, {"x-goog-generation", "1"}}}; }, "",
+          google);
+    ASSERT_TRUE(executor_.run_until(store_->put_if_absent("head", content({}))));
+    ASSERT_TRUE(executor_.run_until(store_->put_if_match("head", content({}), Tag{"101"})));
+    ASSERT_TRUE(create());
+    for (const FakeRequest& request : server_->seen())
+      EXPECT_EQ(request.header("cache-control"), request.path().ends_with("/head") ? "no-store" : "");
+  }
+}
+
 }  // namespace
 }  // namespace zef::store
