@@ -235,7 +235,7 @@ std::size_t Index::block_of_received(const Uid& account, std::uint64_t number) c
 }
 
 Result<std::vector<Chapter>> Index::read_block(std::size_t block, ByteView bytes) const {
-  ZEF_TRY_ASSIGN(const auto& unpacked, ledger::unpack(blocks_.at(block).section, bytes));
+  ZEF_TRY_ASSIGN(const auto& unpacked, unpack_block(block, bytes));
   ZEF_TRY_ASSIGN(auto& chapters, ledger::decode_stored<std::vector<Chapter>>(unpacked));
   if (chapters.empty() || place_of(chapters.front()) != blocks_[block].first)
     return corrupt("a block's first account does not match the header");

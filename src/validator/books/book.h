@@ -144,6 +144,10 @@ class Index {
   // The block that has the account's request with this number, or its credit, if any has.
   [[nodiscard]] std::size_t block_of_executed(const protocol::Uid& account, protocol::SequenceNumber number) const;
   [[nodiscard]] std::size_t block_of_received(const protocol::Uid& account, std::uint64_t number) const;
+  [[nodiscard]] Result<Bytes> unpack_block(std::size_t block, ByteView bytes) const {
+    return ledger::unpack(blocks_.at(block).section, bytes);
+  }
+  // For a validator's own books; others are read with a BlockParser.
   [[nodiscard]] Result<std::vector<Chapter>> read_block(std::size_t block, ByteView bytes) const;
   [[nodiscard]] std::size_t memory() const { return filter_.size() + blocks_.size() * sizeof(Block); }
 

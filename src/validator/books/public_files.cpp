@@ -42,13 +42,11 @@ Result<void> check_shelves(const Catalog& catalog) {
   return {};
 }
 
-bool is_signed(const Network& network, const SignedHead& signed_head) {
-  const Bytes message = signed_message(network.id, signed_head.head);
-  for (std::uint64_t epoch = network.newest().epoch.value() + 1; epoch-- > 0;) {
-    const ValidatorInfo* info = network.in(Epoch(epoch)).committee.find(signed_head.head.validator);
-    if (info != nullptr && crypto::verify(info->public_key, message, signed_head.signature)) return true;
-  }
-  return false;
+// Before decoding: an empty shelf takes ten times its encoded size in memory.
+bool has_too_many_shelves(ByteView catalog) {
+  codec::Reader reader(catalog);
+  reader.raw(codec::encode(Catalog()).size() - 1);  // the fields before the list
+  return reader.uleb() > group_shards;
 }
 
 }  // namespace
@@ -63,28 +61,40 @@ SignedHead sign_head(Head head, const crypto::SigningKey& key) {
   return {std::move(head), signature};
 }
 
-Result<Head> open_head(const Network& network, ByteView bytes, std::optional<ValidatorIndex> validator) {
+Result<SignedHead> decode_head(const Network& network, ByteView bytes) {
   ZEF_TRY(check_version(bytes));
   ZEF_TRY_ASSIGN(auto& decoded, ledger::decode_stored<SignedHead>(bytes));
-  Head& head = decoded.head;
-  if (head.network != network.id)
+  if (decoded.head.network != network.id)
     return fail(ErrorKind::refused, fmt::format("belongs to network {}, but the genesis file is for network {}",
-                                                head.network.hex(), network.id.hex()));
-  const bool exists =
-      network.newest().committee.find(head.validator) != nullptr || network.committee.find(head.validator) != nullptr;
-  if (!exists) return corrupt(fmt::format("validator {} does not exist", head.validator.value()));
+                                                decoded.head.network.hex(), network.id.hex()));
+  if (decoded.head.number == 0) return corrupt("invalid head number 0");
+  return std::move(decoded);
+}
+
+std::optional<PublicKey> signer_of(const Network& network, const SignedHead& head) {
+  const Bytes message = signed_message(network.id, head.head);
+  for (std::uint64_t epoch = network.newest().epoch.value() + 1; epoch-- > 0;) {
+    const ValidatorInfo* info = network.in(Epoch(epoch)).committee.find(head.head.validator);
+    if (info != nullptr && crypto::verify(info->public_key, message, head.signature)) return info->public_key;
+  }
+  return std::nullopt;
+}
+
+Result<Head> open_head(const Network& network, ByteView bytes, std::optional<ValidatorIndex> validator) {
+  ZEF_TRY_ASSIGN(auto& decoded, decode_head(network, bytes));
+  Head& head = decoded.head;
   if (validator && head.validator != *validator)
     return corrupt(
         fmt::format("belongs to validator {}, not to validator {}", head.validator.value(), validator->value()));
-  if (!is_signed(network, decoded))
+  if (!signer_of(network, decoded))
     return corrupt(fmt::format("the signature of validator {} is not valid", head.validator.value()));
-  if (head.number == 0) return corrupt("invalid head number 0");
   return std::move(head);
 }
 
 Result<Catalog> open_catalog(const Head& head, std::size_t group, ByteView bytes) {
   if (crypto::sha256(bytes) != head.catalogs.at(group)) return corrupt("SHA-256 mismatch");
   ZEF_TRY(check_version(bytes));
+  if (has_too_many_shelves(bytes)) return corrupt("more shelves than shards");
   ZEF_TRY_ASSIGN(auto& catalog, ledger::decode_stored<Catalog>(bytes));
   if (catalog.network != head.network || catalog.validator != head.validator || catalog.group != group)
     return corrupt("belongs to a different network, validator or group");

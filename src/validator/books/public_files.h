@@ -102,6 +102,11 @@ inline constexpr std::string_view newest_head_key = "head";
 
 [[nodiscard]] SignedHead sign_head(Head head, const crypto::SigningKey& key);
 
+// Checks all but the signature. Errors: those of open_head().
+[[nodiscard]] Result<SignedHead> decode_head(const protocol::Network& network, ByteView bytes);
+// Which of the keys that have held the head's seat signed it; nothing: none that is known.
+[[nodiscard]] std::optional<protocol::PublicKey> signer_of(const protocol::Network& network, const SignedHead& head);
+
 // A head as its validator signed it, with the key of any epoch that is known. refused: it belongs to another network; invalid_input: another version of this
 // program wrote it. `validator`: which one it must be of, if that is known.
 [[nodiscard]] Result<Head> open_head(const protocol::Network& network, ByteView bytes,

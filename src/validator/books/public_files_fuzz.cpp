@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 
-#include "books/book.h"
+#include "books/block_parser.h"
 #include "books/public_files.h"
 #include "books/table.h"
 #include "books/testing/chapter_reader.h"
@@ -69,16 +69,42 @@ void check_book(ByteView input) {
   }
 }
 
+// The input is a block. Entry by entry it is accepted exactly if it is accepted whole, with as many entries.
+void check_block(ByteView input) {
+  codec::Reader start(input);
+  start.uleb();
+  const auto first = codec::read<books::Chapter>(start);
+  const books::Place place{protocol::shard_of(first.account), first.account, first.executed_from, first.received_from};
+  const ledger::PackedSection filter = ledger::pack({0xff}), block = ledger::pack(to_bytes(input));
+  Bytes header = codec::encode(std::pair(std::uint16_t{1}, books::Title()));
+  codec::encode_into(header, std::pair(books::Counts(), filter.section));
+  codec::encode_into(header, std::vector{std::pair(place, block.section)});
+  Bytes object = ledger::packed_begin(std::string_view("ZEFBOOK\0", 8), header);
+  const protocol::Hash hash = ledger::packed_hash(object);
+  append(object, filter.bytes);
+  const books::Index index = books::Index::decode(object, hash).value();
+  auto parser = books::BlockParser::open(index, 0, block.bytes);
+  std::size_t entries = 0;
+  Result<bool> more = parser ? parser->next() : std::unexpected(parser.error());
+  for (; more.value_or(false); more = parser->next()) ++entries;
+  const auto chapters = index.read_block(0, block.bytes);
+  check(chapters.has_value() == more.has_value());
+  if (!chapters) return;
+  for (const books::Chapter& it : *chapters) entries -= it.executed.size() + it.received.size() + it.evidence.size();
+  check(entries == 0);
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   static const protocol::Network network(genesis());
   if (size == 0) return 0;
   const ByteView bytes(data + 1, size - 1);
-  switch (data[0] % 4) {
+  switch (data[0] % 5) {
     case 0: check(!books::open_head(network, bytes)); break;  // nobody has the key
     case 1: check_catalog(bytes); break;
     case 2: check_table(bytes); break;
+    case 4: check_block(bytes); break;
     default: check_book(bytes); break;
   }
   return 0;
