@@ -90,7 +90,7 @@ zef_module(shop OPTIMIZE size USES base files codec crypto protocol net rest htt
   LIBRARIES nlohmann_json::nlohmann_json PkgConfig::qrcodegen)
 
 # Checks the books that validators publish, using the genesis alone.
-zef_module(audit USES base codec crypto protocol store ledger books TEST_USES shard)
+zef_module(audit USES base files codec crypto protocol store ledger books wallet TEST_USES shard)
 
 # Resource usage of a validator's processes: their registry in the store, price sheets, bills, and fees that cover them.
 zef_module(costs OPTIMIZE size USES base files codec crypto protocol store ledger LIBRARIES nlohmann_json::nlohmann_json)

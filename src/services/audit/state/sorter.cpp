@@ -1,0 +1,113 @@
+#include "audit/state/sorter.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <cstring>
+
+namespace zef::audit {
+namespace {
+
+bool sorts_before(ByteView a, ByteView b) { return as_text(a) < as_text(b); }
+
+// The directories that SQLite uses, in its order: /tmp is often in memory.
+files::Descriptor open_temporary_file() {
+  for (const char* directory : std::array<const char*, 3>{std::getenv("TMPDIR"), "/var/tmp", "/tmp"}) {
+    if (directory == nullptr || *directory == 0) continue;
+    std::string path = std::string(directory) + "/zef-audit-XXXXXX";
+    files::Descriptor file(::mkostemp(path.data(), O_CLOEXEC));
+    if (file.valid() && ::unlink(path.c_str()) == 0) return file;
+  }
+  return {};
+}
+
+}  // namespace
+
+void Sorter::note_failure() {
+  status_ = fail(
+      ErrorKind::io,
+      fmt::format("cannot use a temporary file: {}; set TMPDIR to a directory with free space", std::strerror(errno)));
+}
+
+void Sorter::add_record() {
+  ZEF_CHECK(!heap_ && !record_.empty() && record_.size() <= record_bytes_max);
+  if (unsorted_.size() + record_.size() > run_bytes_ || slots_.size() * sizeof(Slot) > run_bytes_) spill();
+  Slot slot{{}, static_cast<std::uint32_t>(unsorted_.size()), static_cast<std::uint16_t>(record_.size())};
+  std::memcpy(slot.prefix.data(), record_.data(), std::min(record_.size(), sizeof slot.prefix));
+  for (std::uint64_t& word : slot.prefix) word = std::byteswap(word);
+  slots_.push_back(slot);
+  append(unsorted_, record_);
+  bytes_added_ += record_.size();
+}
+
+Bytes Sorter::take_sorted() {
+  const auto record_of = [this](const Slot& slot) { return ByteView(unsorted_).subspan(slot.offset, slot.length); };
+  std::ranges::sort(slots_, [&](const Slot& a, const Slot& b) {
+    if (a.prefix[0] != b.prefix[0]) return a.prefix[0] < b.prefix[0];
+    return a.prefix[1] != b.prefix[1] ? a.prefix[1] < b.prefix[1] : sorts_before(record_of(a), record_of(b));
+  });
+  Bytes sorted(unsorted_.size() + slots_.size() * sizeof(Slot::length));
+  std::uint8_t* out = sorted.data();
+  for (const Slot& slot : slots_) {
+    std::memcpy(out, &slot.length, sizeof slot.length);
+    out = std::ranges::copy(record_of(slot), out + sizeof slot.length).out;
+  }
+  slots_.clear();
+  unsorted_.clear();
+  return sorted;
+}
+
+void Sorter::spill() {
+  const Bytes sorted = take_sorted();
+  if (!status_) return;
+  if (!file_.valid()) file_ = open_temporary_file();
+  if (!file_.valid() || !files::write_all(file_, sorted)) return note_failure();
+  const std::uint64_t offset = runs_.empty() ? 0 : runs_.back().end;
+  runs_.push_back({.offset = offset, .end = offset + sorted.size()});
+}
+
+// False: the run has ended.
+bool Sorter::advance(Run& run) {
+  constexpr std::size_t enough = record_bytes_max + sizeof(Slot::length);
+  if (const std::size_t left = run.buffer.size() - run.used; left < enough && run.offset < run.end) {
+    const std::size_t more = std::min(std::max(run_bytes_ / runs_.size(), enough), run.end - run.offset);
+    run.buffer.erase(run.buffer.begin(), run.buffer.end() - static_cast<std::ptrdiff_t>(left));
+    run.buffer.resize(left + more);
+    run.used = 0;
+    if (::lseek(file_.get(), static_cast<::off_t>(run.offset), SEEK_SET) < 0 ||
+        files::read_up_to(file_, std::span(run.buffer).subspan(left)) != more)
+      note_failure();
+    run.offset += more;
+  }
+  if (run.used == run.buffer.size() || !status_) return false;
+  codec::Reader reader(ByteView(run.buffer).subspan(run.used));
+  run.front = reader.raw(reader.fixed<std::uint16_t>());
+  run.used = run.buffer.size() - reader.rest().size();
+  return true;
+}
+
+ByteView Sorter::next() {
+  const auto later = [](const Run* a, const Run* b) { return sorts_before(b->front, a->front); };
+  if (!heap_) {
+    runs_.push_back({.buffer = take_sorted()});
+    slots_.shrink_to_fit();
+    unsorted_.shrink_to_fit();
+    heap_.emplace();
+    for (Run& run : runs_)
+      if (advance(run)) heap_->push_back(&run);
+    std::ranges::make_heap(*heap_, later);
+  } else if (!heap_->empty()) {
+    if (advance(*heap_->back()))
+      std::ranges::push_heap(*heap_, later);
+    else
+      heap_->pop_back();
+  }
+  if (heap_->empty() || !status_) return {};
+  std::ranges::pop_heap(*heap_, later);
+  bytes_returned_ += heap_->back()->front.size();
+  return heap_->back()->front;
+}
+
+}  // namespace zef::audit

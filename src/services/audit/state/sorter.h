@@ -1,0 +1,68 @@
+// An external merge sort of short byte strings in fixed memory. What does not fit goes to an unnamed file in $TMPDIR or
+// /var/tmp. Thread rule: one thread; blocks on the disk.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "audit/state/key.h"
+#include "base/result.h"
+#include "files/descriptor.h"
+
+namespace zef::audit {
+
+class Sorter {
+ public:
+  static constexpr std::size_t record_bytes_max = 2048;
+  explicit Sorter(std::size_t run_bytes = 8U << 20) : run_bytes_(run_bytes) {}
+
+  // One record, of parts that write_key() takes. Not after next().
+  template <class... Parts>
+  void add(const Parts&... parts) {
+    record_.clear();
+    {
+      codec::Writer writer(record_);
+      (write_key(writer, parts), ...);
+    }
+    add_record();
+  }
+  // The records in ascending order, each valid until the next call. Empty: the end, or status() has an error.
+  [[nodiscard]] ByteView next();
+  [[nodiscard]] const Result<void>& status() const { return status_; }
+
+  [[nodiscard]] std::uint64_t bytes_added() const { return bytes_added_; }
+  [[nodiscard]] std::uint64_t bytes_returned() const { return bytes_returned_; }
+
+ private:
+  struct Slot {
+    std::array<std::uint64_t, 2> prefix;  // decides most comparisons
+    std::uint32_t offset;
+    std::uint16_t length;
+  };
+  // Sorted records, each after its length (u16): first those in `buffer`, then those of the file up to `end`.
+  struct Run {
+    std::uint64_t offset = 0;
+    std::uint64_t end = 0;
+    Bytes buffer = {};
+    std::size_t used = 0;
+    ByteView front = {};
+  };
+  void add_record();
+  Bytes take_sorted();
+  void spill();
+  bool advance(Run& run);
+  void note_failure();
+
+  std::size_t run_bytes_;
+  Bytes record_;
+  Bytes unsorted_;
+  std::vector<Slot> slots_;
+  files::Descriptor file_;
+  std::vector<Run> runs_;
+  std::optional<std::vector<Run*>> heap_;  // set by the first next(); its last run gave the last record
+  std::uint64_t bytes_added_ = 0;
+  std::uint64_t bytes_returned_ = 0;
+  Result<void> status_;
+};
+
+}  // namespace zef::audit

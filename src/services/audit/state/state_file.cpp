@@ -1,0 +1,134 @@
+#include "audit/state/state_file.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+
+#include "files/descriptor.h"
+#include "ledger/crc32c.h"
+#include "wallet/database.h"
+
+namespace zef::audit {
+namespace {
+
+constexpr std::int64_t application_id = 0x5a454641;  // "ZEFA"
+constexpr std::int64_t state_version = 4;            // 1 to 3: legacy_state.h
+constexpr int cache_kib = 24 << 10;
+
+std::uint32_t checksum_of(ByteView key, ByteView packed) { return ledger::crc32c(key) ^ ledger::crc32c(packed); }
+
+void pack_zeros(ByteView value, Bytes& packed) {
+  packed.resize(2 * value.size());
+  std::uint8_t* out = packed.data();
+  for (const std::uint8_t* in = value.data(), * const end = in + value.size(); in != end;) {
+    *out++ = *in;
+    if (*in++ != 0) continue;
+    std::uint8_t run = 1;
+    for (; in != end && *in == 0 && run < UINT8_MAX; ++in) ++run;
+    *out++ = run;
+  }
+  packed.resize(static_cast<std::size_t>(out - packed.data()));
+}
+
+void unpack_zeros(ByteView packed, Bytes& value) {
+  std::size_t size = 0;
+  for (std::size_t i = 0; i < packed.size(); ++i) size += packed[i] == 0 && i + 1 < packed.size() ? packed[++i] : 1;
+  value.assign(size, 0);
+  std::uint8_t* out = value.data();
+  for (std::size_t i = 0; i < packed.size(); ++i) {
+    if (packed[i] == 0 && i + 1 < packed.size())
+      out += packed[++i];
+    else
+      *out++ = packed[i];
+  }
+}
+
+}  // namespace
+
+StateFile::StateFile(std::filesystem::path path) : path_(std::move(path)) { note(open()); }
+StateFile::~StateFile() = default;
+
+Result<void> StateFile::open() {
+  // Private, as it holds the key of the digests. SQLite reports a failure.
+  if (!path_.empty())
+    const files::Descriptor created(::open(path_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  ZEF_TRY_ASSIGN(auto& opened, wallet::Database::open(path_));
+  database_ = std::move(opened);
+  ZEF_TRY(database_->run(fmt::format(
+      "PRAGMA page_size = 16384; PRAGMA cache_size = -{}; PRAGMA secure_delete = OFF; PRAGMA {}; BEGIN EXCLUSIVE",
+      cache_kib, path_.empty() ? "journal_mode = OFF" : "locking_mode = EXCLUSIVE")));
+  ZEF_TRY_ASSIGN(const std::int64_t id, database_->pragma("application_id"));
+  ZEF_TRY_ASSIGN(const std::int64_t version, database_->pragma("user_version"));
+  ZEF_TRY_ASSIGN(const std::int64_t schema, database_->pragma("schema_version"));
+  if (id == 0 && schema == 0)
+    return database_->run(
+        fmt::format("PRAGMA application_id = {}; PRAGMA user_version = {}", application_id, state_version));
+  if (id != application_id)
+    return fail(ErrorKind::invalid_input, path_.string() + ": not a file written by 'zef audit --resume'");
+  if (version != state_version)
+    return fail(ErrorKind::invalid_input,
+                path_.string() + ": written by an incompatible version of zef: delete the file to start a new audit");
+  return {};
+}
+
+void StateFile::note(const Result<void>& outcome) {
+  if (outcome || !status_) return;
+  if (path_.empty())
+    status_ = fail(ErrorKind::io, "cannot use the audit's temporary file; set TMPDIR to a directory with free space");
+  else if (outcome.error().kind == ErrorKind::corrupt)
+    status_ = fail(ErrorKind::corrupt, path_.string() + " is damaged: delete the file to start a new audit");
+  else
+    status_ = outcome;
+}
+
+void StateFile::note_damage() { note(fail(ErrorKind::corrupt, "")); }
+
+void StateFile::commit() {
+  if (status_ && !path_.empty()) note(database_->run("COMMIT; BEGIN EXCLUSIVE"));
+}
+
+RawTable::RawTable(StateFile& file, std::string_view name)
+    : file_(file),
+      select_{fmt::format("SELECT * FROM {} WHERE key = ?", name),
+              fmt::format("SELECT * FROM {} WHERE key <= ? ORDER BY key DESC LIMIT 1", name),
+              fmt::format("SELECT * FROM {} WHERE key > ? ORDER BY key LIMIT 1", name)},
+      insert_(fmt::format("REPLACE INTO {} VALUES (?, ?)", name)),
+      delete_(fmt::format("DELETE FROM {}", name)) {
+  if (file_.status())
+    file_.note(file_.database_->run(
+        fmt::format("CREATE TABLE IF NOT EXISTS {} (key BLOB PRIMARY KEY, value BLOB) WITHOUT ROWID", name)));
+}
+
+void RawTable::erase(ByteView first, ByteView last) {
+  if (file_.status()) file_.note(file_.database_->run(delete_ + " WHERE key BETWEEN ? AND ?", first, last));
+}
+
+void RawTable::clear() {
+  if (file_.status()) file_.note(file_.database_->run(delete_));
+}
+
+void RawTable::write(ByteView key, ByteView value) {
+  if (!file_.status()) return;
+  pack_zeros(value, packed_);
+  codec::encode_into(packed_, checksum_of(key, packed_));
+  file_.note(file_.database_->run(insert_, key, packed_));
+}
+
+std::optional<Bytes> RawTable::find(Seek seek, ByteView key, Bytes& value) {
+  if (!file_.status()) return std::nullopt;
+  const auto read = [&](const wallet::Statement& row) -> Result<Bytes> {
+    Bytes found = row.bytes(0);
+    const Bytes stored = row.bytes(1);
+    codec::Reader reader(stored);
+    const ByteView packed = reader.raw(stored.size() - sizeof(std::uint32_t));
+    if (reader.error() || reader.fixed<std::uint32_t>() != checksum_of(found, packed))
+      return fail(ErrorKind::corrupt, "");
+    unpack_zeros(packed, value);
+    return found;
+  };
+  auto found = file_.database_->first(select_.at(static_cast<std::size_t>(seek)), read, key);
+  if (found) return std::move(*found);
+  file_.note(std::unexpected(found.error()));
+  return std::nullopt;
+}
+
+}  // namespace zef::audit
