@@ -10,6 +10,7 @@
 #include <map>
 #include <set>
 
+#include "cli/audit/metrics.h"
 #include "cli/help/help.h"
 #include "cli/program.h"
 #include "cli/server/gateway_command.h"
@@ -222,6 +223,11 @@ std::string metrics_page() {
         daemon::describe_service(figures, "shop", {});
         cli::describe_health(figures, shop::health_of(shop::ShopStatus{}));
       });
+  page += metrics_section(
+      "Auditor",
+      "`zef audit --watch` exports these metrics if `--metrics` is set. `source` is a URL, and `peer` its validator's "
+      "name.",
+      [](Figures& figures) { cli::describe_audit(figures, {.sources = {{.proven_read_at = 0}}}, 0, 0); });
   return page +
          metrics_section("Faucet", "`zef faucet` exports these metrics if `--metrics` is set.", [](Figures& figures) {
            daemon::describe_service(figures, "faucet", {});

@@ -144,23 +144,26 @@ class CrashTest {
   // What a validator has published follows from the genesis, and in the end it has published everything.
   Task<void> audit(std::size_t validator) {
     const std::string url = (rig_.network->dir() / fmt::format("validator-{}", validator) / "public").string();
-    const auto certified = store::open_public_store(rig_.loop, rig_.rng, url, "certified");
-    const auto states = store::open_public_store(rig_.loop, rig_.rng, url, "states");
-    ZEF_CHECK(certified && states);
-    audit::Auditor auditor({rig_.loop, rig_.network->genesis(), rig_.network->network(), **certified, **states});
+    const auto open = [&](std::string_view bucket) {
+      return store::open_public_store(rig_.loop, rig_.rng, url, bucket);
+    };
+    auto auditor =
+        audit::Auditor::open(rig_.loop, rig_.network->genesis(), rig_.network->network(), {{url, open}}, {}).value();
+    audit::SourceReport report;
     std::uint64_t executed = 0;
     for (const client::ChainState& chain : load_.chains()) executed += chain.next.value();
     const MonotonicTime give_up = rig_.loop.now() + check_time_max;
-    while (auditor.faults().empty() && auditor.figures().requests < executed) {
-      if (auto read = co_await auditor.advance(); !read || rig_.loop.now() > give_up) {
+    while (report.faults.empty() && report.figures.requests < executed) {
+      report = (co_await auditor.advance()).value().sources.front();
+      if (report.error || rig_.loop.now() > give_up) {
         problems_.push_back(fmt::format("the books of validator {} are not whole: {}", validator,
-                                        read ? "requests are missing" : read.error().message));
+                                        report.error ? report.error->message : "requests are missing"));
         co_return;
       }
       co_await sleep_for(rig_.loop, 500ms);
     }
-    audited_ += auditor.figures().requests;
-    for (const audit::Fault& fault : auditor.faults())
+    audited_ += report.figures.requests;
+    for (const audit::Fault& fault : report.faults)
       problems_.push_back(fmt::format("audit of validator {}: {} in {}, account {}: {}", validator, fault.rule,
                                       fault.file, fault.account, fault.what));
   }

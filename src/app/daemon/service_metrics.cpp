@@ -25,7 +25,17 @@ void describe_requests(metrics::Figures& page, const std::string& role, const re
 Result<ServiceMetrics> ServiceMetrics::open(net::Loop& loop, const ServiceMetricsFlags& flags, std::string role,
                                             const rest::Router& router, std::function<void(metrics::Figures&)> more,
                                             std::function<std::string()> obstacle) {
-  const auto pages = [role = std::move(role), &router, more = std::move(more),
+  const auto describe = [role, &router, more = std::move(more)](metrics::Figures& page) {
+    describe_service(page, role, router.counts());
+    if (more) more(page);
+  };
+  return open(loop, flags, std::move(role), describe, std::move(obstacle));
+}
+
+Result<ServiceMetrics> ServiceMetrics::open(net::Loop& loop, const ServiceMetricsFlags& flags, std::string role,
+                                            std::function<void(metrics::Figures&)> describe,
+                                            std::function<std::string()> obstacle) {
+  const auto pages = [role = std::move(role), describe = std::move(describe),
                       obstacle = std::move(obstacle)](std::string_view path) -> net::Page {
     if (path == "/readyz" && obstacle) {
       const std::string why = obstacle();
@@ -34,8 +44,7 @@ Result<ServiceMetrics> ServiceMetrics::open(net::Loop& loop, const ServiceMetric
     if (path == "/healthz") return {.body = "ok\n"};
     if (path != "/metrics") return {.status = 404, .body = "not found; the endpoints are /metrics and /healthz\n"};
     metrics::Figures page({{"role", role}, {"name", role}});
-    describe_service(page, role, router.counts());
-    if (more) more(page);
+    describe(page);
     return metrics_response(page);
   };
   ZEF_TRY_ASSIGN(auto& server, listen_for_metrics(loop, flags.listen, pages));

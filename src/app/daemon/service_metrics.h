@@ -1,4 +1,4 @@
-// The metrics port of the gateway, the shop and the faucet: /metrics and /healthz (docs/operate/monitoring.md).
+// The metrics port of the gateway, the shop, the faucet and the auditor: /metrics and /healthz (docs/operate/monitoring.md).
 //
 // Thread rule: the loop's thread.
 #pragma once
@@ -32,6 +32,10 @@ class ServiceMetrics {
   [[nodiscard]] static Result<ServiceMetrics> open(net::Loop& loop, const ServiceMetricsFlags& flags, std::string role,
                                                    const rest::Router& router,
                                                    std::function<void(metrics::Figures&)> more = {},
+                                                   std::function<std::string()> obstacle = {});
+  // For a process that serves no requests.
+  [[nodiscard]] static Result<ServiceMetrics> open(net::Loop& loop, const ServiceMetricsFlags& flags, std::string role,
+                                                   std::function<void(metrics::Figures&)> describe,
                                                    std::function<std::string()> obstacle = {});
   // "127.0.0.1:40001"; empty: it is off.
   [[nodiscard]] std::string address() const { return server_ ? net::to_string(server_->address()) : std::string(); }

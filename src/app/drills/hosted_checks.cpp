@@ -53,14 +53,15 @@ Task<Result<StoreContents>> read_contents(net::Loop& loop, const StandInStore& s
   co_return found;
 }
 
-Task<Result<audit::Figures>> audit_buckets(net::Loop& loop, const StandInStore& store,
-                                           const localnet::LocalNetwork& network) {
-  const auto certified = store.open_directly("certified"), states = store.open_directly("states");
+Task<Result<audit::SourceReport>> audit_buckets(net::Loop& loop, const StandInStore& store,
+                                                const localnet::LocalNetwork& network) {
   const protocol::Network known(network.genesis());
-  audit::Auditor auditor(
-      {.executor = loop, .genesis = network.genesis(), .network = known, .certified = *certified, .states = *states});
-  ZEF_CO_TRY(co_await auditor.advance());
-  co_return auditor.figures();
+  const audit::Location location =
+      audit::location_of("public", store.open_directly("certified"), store.open_directly("states"));
+  ZEF_CO_TRY_ASSIGN(auto& auditor, audit::Auditor::open(loop, network.genesis(), known, {location}, {}));
+  ZEF_CO_TRY_ASSIGN(auto& report, co_await auditor.advance());
+  if (const auto error = report.error()) co_return std::unexpected(*error);
+  co_return std::move(report.sources.front());
 }
 
 double monthly_store_bill(costs::Usage day, std::uint64_t bytes, const costs::PriceSheet& prices) {

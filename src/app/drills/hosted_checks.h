@@ -25,8 +25,8 @@ struct StoreContents {
 [[nodiscard]] Task<Result<StoreContents>> read_contents(net::Loop& loop, const StandInStore& store);
 
 // Of the buckets "certified" and "states".
-[[nodiscard]] Task<Result<audit::Figures>> audit_buckets(net::Loop& loop, const StandInStore& store,
-                                                         const localnet::LocalNetwork& network);
+[[nodiscard]] Task<Result<audit::SourceReport>> audit_buckets(net::Loop& loop, const StandInStore& store,
+                                                              const localnet::LocalNetwork& network);
 
 // Dollars for 30 days that are each like `day`, with `bytes` in the store.
 [[nodiscard]] double monthly_store_bill(costs::Usage day, std::uint64_t bytes, const costs::PriceSheet& prices);

@@ -1,27 +1,33 @@
-// Audits one account without reading the others: its whole history and its row, by the checker of whole audits, and the
-// certificates of its opening and of each credit that it received. The cost grows with the account's history.
-//
-// Thread rule: that of the stores.
+// What differs in the audit of one account: the requests that answer its claims are looked up one by one, and the result is
+// a conditional balance instead of a ledger. Thread rule: that of the workspace.
 #pragma once
 
-#include "audit/checker.h"
-#include "audit/public_reader.h"
-#include "audit/verdict.h"
+#include "audit/source.h"
 
 namespace zef::audit {
 
 struct AccountProof {
-  std::optional<protocol::ValidatorIndex> validator;  // nothing: the newest head is damaged
-  // As the validator published it, perhaps before the end of the history; nothing: no table lists the account.
-  std::optional<books::AccountRow> row;
-  AccountPast past;  // at the end of the published history, without fees earned
-  Figures figures;   // for the verdict
-  std::vector<Fault> faults;
+  books::AccountRow state;
+  bool is_known = false;  // to the genesis or any source
+  std::vector<std::string> gaps;
 };
 
-// Errors: not_found: nothing is public of this account; refused: it is of another network; those of reading.
-Task<Result<AccountProof>> prove_account(PublicReader& certified, PublicReader& states,
-                                         const protocol::Genesis& genesis, const protocol::Network& network,
-                                         protocol::Uid account);
+class AccountAudit {
+ public:
+  AccountAudit(Workspace& work, std::deque<Source>& sources) : work_(work), sources_(sources) {}
+
+  Task<Knowledge> knowledge_of(const Claim& claim, Source& claimant);
+  // After the claims were reviewed.
+  Task<Result<AccountProof>> prove();
+
+ private:
+  Task<std::optional<Fact>> find_anywhere(protocol::Uid account, std::uint64_t number, const Source* except);
+
+  Workspace& work_;
+  std::deque<Source>& sources_;
+  RequestFinder own_finder_;
+  RequestFinder other_finder_;
+  Sorter answered_;  // credits: sender, number, amount, source, the head that claimed it
+};
 
 }  // namespace zef::audit

@@ -1,115 +1,144 @@
-// What an auditor remembers of each account: where its past has come to, and sums of it. The past itself is looked at
-// once, in any order of the accounts; what one account's past says of another one is compared when both are known.
-//
-// Numbers of rules are those of docs/reference/protocol.md. Pure; one thread.
+// What an audit stores of each account: its certified requests, which all sources share; its position in the ledger; and
+// each source's view of it. Thread rule: that of the state file.
 #pragma once
 
-#include <deque>
-#include <string>
-#include <unordered_map>
+#include <map>
 
-#include "audit/credits.h"
-#include "books/table.h"
-#include "protocol/effects.h"
+#include "audit/state/lists.h"
 #include "protocol/genesis.h"
+#include "protocol/messages.h"
 
 namespace zef::audit {
 
-using AccountNumber = std::uint32_t;  // in the order in which they were first heard of
+using SourceId = std::uint64_t;
 
-// Why a past cannot be true. `rule`: one word, for programs.
-struct Problem {
-  std::string_view rule;
-  std::string what;
+// An account after some of its requests.
+struct Totals {
+  protocol::Hash head;              // of the last one
+  protocol::Balance spent = 0;      // with fees
+  std::uint64_t owner_changed = 0;  // 1 + the number of the last ChangeOwner; 0: none
+  bool closed = false;
+  static constexpr auto fields = codec::fields<&Totals::head, &Totals::spent, &Totals::owner_changed, &Totals::closed>;
 };
 
-struct AccountPast {
-  protocol::Uid uid;
-  protocol::SequenceNumber next;
-  protocol::Hash head;  // before its first request: its origin
-  // The request that created it, or the network of a genesis account. Not opened yet: what its first request named.
-  protocol::Hash origin;
-  std::uint64_t received = 0;                // credits
-  protocol::Balance spent = 0;               // by its requests, with their fees
-  protocol::Balance credited = 0;            // by its credits; of a genesis account its first balance too
-  std::optional<protocol::PublicKey> owner;  // as far as it is known
-  bool opened = false;                       // by the genesis, or by a request that was read
-  bool closed = false;
-  std::uint64_t since = 0;  // not opened, and somebody says it was: the first public head in which that stood
-  // The arrival number of the credit by the only request that could have opened it. Saved apart from the fields below.
-  static constexpr std::uint64_t never = UINT64_MAX;
-  std::uint64_t funded_at = never;
+// A request that a quorum certified.
+struct Fact {
+  Totals after;
+  protocol::Epoch epoch;
+  SourceId source = 0;  // where it was first read
+  protocol::Operation operation;
+  static constexpr auto fields = codec::fields<&Fact::after, &Fact::epoch, &Fact::source, &Fact::operation>;
+
+  // Without `previous`, on which neither effects nor fees depend.
+  [[nodiscard]] protocol::Request request(const protocol::Uid& account, std::uint64_t number) const {
+    return {epoch, account, protocol::SequenceNumber(number), {}, operation};
+  }
+};
+
+// A credit that a source claims.
+struct Receipt {
+  protocol::ReceivedCredit credit;
+  protocol::Balance total = 0;  // with all earlier ones
+  static constexpr auto fields = codec::fields<&Receipt::credit, &Receipt::total>;
+};
+
+struct Counters {
+  std::uint64_t requests = 0;
+  std::uint64_t credits = 0;
+  friend bool operator==(const Counters&, const Counters&) = default;
+  static constexpr auto fields = codec::fields<&Counters::requests, &Counters::credits>;
+};
+
+// What one source has published of an account.
+struct View {
+  SourceId source = 0;
+  std::uint64_t requests = 0;
+  ListTail receipts;
+  protocol::Balance credited = 0;
+  std::uint64_t funded_by = 0;  // 1 + the arrival of the credit by the only request that can open the account; 0: none
+  // The last heads that added history, each with the counters before it; oldest first.
+  std::vector<std::pair<std::uint64_t, Counters>> changes;
+  // How far the books of one scan reach (shelf_reader.h).
+  std::uint64_t scan = 0;
+  Counters scanned;
+  std::optional<Counters> row;
+  bool superseded = false;  // the row differs from the ledger
   static constexpr auto fields =
-      codec::fields<&AccountPast::uid, &AccountPast::next, &AccountPast::head, &AccountPast::origin,
-                    &AccountPast::received, &AccountPast::spent, &AccountPast::credited, &AccountPast::owner,
-                    &AccountPast::opened, &AccountPast::closed, &AccountPast::since>;
+      codec::fields<&View::source, &View::requests, &View::receipts, &View::credited, &View::funded_by, &View::changes,
+                    &View::scan, &View::scanned, &View::row, &View::superseded>;
+
+  [[nodiscard]] Counters counters() const { return {requests, receipts.size}; }
+  // Call before this head adds history.
+  void note_change(std::uint64_t head);
+  // The head that brought this request; 1 if that was more than a few rounds ago.
+  [[nodiscard]] std::uint64_t head_of_request(std::uint64_t number) const;
+};
+
+struct Opening {
+  protocol::Hash origin;  // of the opening request; of a genesis account, the network
+  protocol::PublicKey owner;
+  static constexpr auto fields = codec::fields<&Opening::origin, &Opening::owner>;
+};
+
+struct AccountRecord {
+  AccountPlace place;  // the key
+  ListTail facts;
+  Totals last;
+  protocol::Hash origin;  // that the first request names
+  // The ledger (ledger.h):
+  std::uint64_t withdrawn = 0;   // so many of the last facts are not in it
+  protocol::Balance income = 0;  // the genesis balance and all credits, without fees
+  std::uint64_t credits = 0;
+  std::optional<Opening> opening;
+  std::vector<View> views;
+  using Self = AccountRecord;
+  static constexpr auto fields = codec::fields<&Self::facts, &Self::last, &Self::origin, &Self::withdrawn,
+                                               &Self::income, &Self::credits, &Self::opening, &Self::views>;
+
+  [[nodiscard]] std::uint64_t accepted() const { return facts.size - withdrawn; }
+  [[nodiscard]] const View* view_of(SourceId source) const;  // nullptr: the source does not mention the account
 };
 
 class Accounts {
  public:
-  // Both must outlive this.
-  Accounts(const protocol::Genesis& genesis, const protocol::Network& network);
+  // All must outlive this.
+  Accounts(StateFile& file, const protocol::Genesis& genesis, const protocol::Network& network);
 
-  [[nodiscard]] AccountNumber number_of(const protocol::Uid& uid);
-  [[nodiscard]] AccountPast& operator[](AccountNumber number) { return accounts_[number]; }
-  [[nodiscard]] const AccountPast& operator[](AccountNumber number) const { return accounts_[number]; }
-  [[nodiscard]] const AccountPast* find(const protocol::Uid& uid) const;  // nullptr: never heard of
-  [[nodiscard]] std::size_t size() const { return accounts_.size(); }
+  // An account that was never stored is in its initial state.
+  [[nodiscard]] AccountRecord load(const AccountPlace& place);
+  void store(AccountRecord& record);
+  // Stored accounts in their order: the first one from a shard on, and the one after another.
+  [[nodiscard]] std::optional<AccountRecord> first(protocol::ShardId from = {}) { return above(key_of(from.value())); }
+  [[nodiscard]] std::optional<AccountRecord> after(const AccountRecord& record) { return above(key_of(record.place)); }
 
-  // The next request of the account, which a quorum certified. `since`: the first public head in which it stood.
-  [[nodiscard]] std::optional<Problem> execute(AccountNumber number, const protocol::Request& request,
-                                               const protocol::Hash& hash, std::uint64_t since, Credits& credits);
-  // The next credit of the account.
-  void receive(const CreditKey& credit, std::uint64_t since, Credits& credits);
-  [[nodiscard]] CreditKey key_of(AccountNumber recipient, const protocol::ReceivedCredit& credit);
-  // Applies a certified opening; `by` is the hash of its request. execute() does this for the requests that it is given.
-  [[nodiscard]] std::optional<Problem> open(const protocol::OpenAccount& operation, const protocol::Hash& by);
-  // Whether the requests read so far rule out that anybody has created this account, or ever will.
-  [[nodiscard]] bool cannot_exist(protocol::Uid uid) const;
+  // References are valid until the next call.
+  void append(AccountRecord& record, const Fact& fact);
+  [[nodiscard]] const Fact& fact(const AccountRecord& record, std::uint64_t number);
+  [[nodiscard]] Totals totals_after(const AccountRecord& record, std::uint64_t requests);
+  // Nothing: the account still has the owner for whom it was opened.
+  [[nodiscard]] std::optional<protocol::PublicKey> changed_owner(const AccountRecord& record, const Totals& totals);
 
-  // A table says that this account was opened, of which that is not known yet. `first_owner`: its owner is the one that
-  // it was opened for.
-  void claim(AccountNumber number, const books::AccountRow& row, bool first_owner, std::uint64_t head);
-  // A table shows the account without an owner, although it counts a credit by the only request that could open it.
-  void claim_never_opened(AccountNumber number);
+  void append(const AccountPlace& place, View& view, const protocol::ReceivedCredit& credit);
+  [[nodiscard]] const Receipt& receipt(const AccountPlace& place, const View& view, std::uint64_t arrival);
+  [[nodiscard]] protocol::Balance credited_after(const AccountPlace& place, const View& view, std::uint64_t credits);
 
-  // To go on later; restore() when there is nothing else.
-  struct Claim {
-    AccountNumber account = 0;
-    std::optional<protocol::PublicKey> owner;
-    std::optional<protocol::Hash> origin;
-    static constexpr auto fields = codec::fields<&Claim::account, &Claim::owner, &Claim::origin>;
-  };
-  struct Saved {
-    std::vector<AccountPast> accounts;
-    std::vector<Claim> claims;
-    protocol::Balance fees = 0;
-    static constexpr auto fields = codec::fields<&Saved::accounts, &Saved::claims, &Saved::fees>;
-  };
-  [[nodiscard]] Saved save() const;
-  void restore(Saved saved);
+  [[nodiscard]] bool is_genesis(const protocol::Uid& uid) const;
+  [[nodiscard]] protocol::Balance genesis_balance(const protocol::Uid& uid) const;  // 0 for other accounts
+  // Whether the facts rule out any further request of this account.
+  [[nodiscard]] bool has_ended(const AccountRecord& record);
 
-  // Of epochs after the first one, beside what save() gives.
-  [[nodiscard]] const std::vector<protocol::Balance>& later_fees() const { return later_fees_; }
-  void restore_later_fees(std::vector<protocol::Balance> fees) { later_fees_ = std::move(fees); }
-
-  // Whether it was a reward account in any epoch.
-  [[nodiscard]] bool is_rewarded(const protocol::Uid& uid) const;
-  // The most that fee totals can have brought to the account: of all requests, its validators' shares.
-  [[nodiscard]] protocol::Balance fees_for(const protocol::Uid& uid) const;
-  // Credits and earned fees, minus spending: the balance once nothing is in flight. Of a closed account, what was burned.
-  [[nodiscard]] protocol::Balance settled_balance(const AccountPast& account) const {
-    return account.credited + fees_for(account.uid) - account.spent;
-  }
+  // Rows of the source whose counters differ from the ledger's.
+  [[nodiscard]] std::uint64_t& superseded(SourceId source) { return superseded_[source]; }
 
  private:
+  std::optional<AccountRecord> above(ByteView key);
+
   const protocol::Genesis& genesis_;
   const protocol::Network& network_;
-  std::unordered_map<protocol::Uid, AccountNumber> numbers_;
-  std::deque<AccountPast> accounts_;
-  std::unordered_map<AccountNumber, Claim> claims_;
-  protocol::Balance fees_ = 0;                 // of all requests of epoch 0
-  std::vector<protocol::Balance> later_fees_;  // of epoch 1 and so on
+  Table<AccountRecord> records_;
+  Lists<Fact> facts_;
+  Lists<Receipt> receipts_;
+  std::map<SourceId, std::uint64_t> superseded_;
 };
 
 }  // namespace zef::audit

@@ -1,13 +1,14 @@
-// How many requests a second one core audits: everything that `zef audit` does but for the network. Accounts pay each
-// other round and round; certificates vouch for 10 requests or for 1, and validators sign 25 votes at once.
+// How many requests per second one core audits: all that `zef audit` does, but for the network.
 //
-// With ZEF_BENCH_PUBLIC=/folder the last past stays there, to be audited by the program.
+// With ZEF_BENCH_PUBLIC=DIR the history is written there instead, for the program to audit. ZEF_BENCH_ACCOUNTS overrides the
+// number of accounts.
 #include <benchmark/benchmark.h>
 
 #include <cstdlib>
 #include <fstream>
 
 #include "audit/testing/local_audit.h"
+#include "books/book.h"
 #include "books/publisher.h"
 #include "store/file_store.h"
 
@@ -20,11 +21,20 @@ using protocol::testing::TestNetwork;
 constexpr std::size_t requests_of_each = 50;
 constexpr std::size_t signed_at_once = 25;
 
-struct Public {
-  std::shared_ptr<store::MemoryState> certified = std::make_shared<store::MemoryState>();
-  std::shared_ptr<store::MemoryState> states = std::make_shared<store::MemoryState>();
-};
+// Writes one group's history and rows, in their order.
+using WriteGroup = std::function<void(std::size_t group, books::BookWriter&, books::TableWriter&)>;
 
+std::size_t accounts_or(std::int64_t usual) {
+  const char* wanted = std::getenv("ZEF_BENCH_ACCOUNTS");
+  return wanted == nullptr ? static_cast<std::size_t>(usual) : std::strtoull(wanted, nullptr, 10);
+}
+
+books::AccountRow genesis_row(const TestNetwork& net, const Uid& account) {
+  const GenesisAccount& first = net.genesis().accounts[account.parts()[0]];
+  return {.account = account, .owner = first.owner, .balance = first.balance.value(), .head = Hash{net.id().bytes}};
+}
+
+// Each account pays the next.
 std::vector<books::Chapter> past_of(const TestNetwork& net, std::size_t chain_length) {
   const std::size_t accounts = net.genesis().accounts.size();
   std::vector<books::Chapter> chapters(accounts);
@@ -55,59 +65,94 @@ std::vector<books::Chapter> past_of(const TestNetwork& net, std::size_t chain_le
 
 Task<Result<store::Content>> give(store::Content bytes) { co_return bytes; }
 
-void publish(const TestNetwork& net, const std::vector<books::Chapter>& past, Executor& executor,
-             store::ObjectStore& certified, store::ObjectStore& states,
-             const std::function<bool(Task<Result<books::Publisher::Published>>)>& run) {
-  books::Publisher publisher({.executor = executor,
-                              .certified = certified,
-                              .states = states,
-                              .network = net.network(),
-                              .validator = {},
-                              .key = net.validator_key(0)});
+void publish(const TestNetwork& net, const WriteGroup& write, zef::testing::ManualExecutor& executor,
+             store::ObjectStore& certified, store::ObjectStore& states) {
+  books::Publisher publisher({executor, certified, states, net.network(), {}, net.validator_key(0)});
   std::map<Hash, store::Content> written;
   std::vector<books::Publisher::Part> parts;
   for (std::uint32_t group = 0; group < ledger::group_count; ++group) {
-    books::BookWriter writer({.network = net.id(), .validator = {}, .group = group, .tier = 0, .merged = {}});
-    for (const books::Chapter& chapter : past)
-      if (shard_of(chapter.account).value() / books::group_shards == group) writer.add(chapter);
-    books::Publisher::Part part{.group = group, .shelf = {.shards = {}, .seen = 0, .books = {}, .table = {}}};
-    for (std::size_t i = 0; i < books::group_shards; ++i)
-      part.shelf.shards.emplace_back(static_cast<std::uint16_t>(group * books::group_shards + i));
+    books::BookWriter writer({.network = net.id(), .group = group});
+    books::TableWriter table({.network = net.id(), .group = group});
+    write(group, writer, table);
+    books::Publisher::Part part{.group = group, .table = std::move(table).finish()};
+    for (std::size_t i = 0; i < books::group_shards; ++i) part.shelf.shards.push_back(ledger::shard_in(group, i));
     books::WrittenBook book = std::move(writer).finish();
     part.shelf.books.push_back({book.hash, book.index_bytes, book.bytes.size(), 0});
     written.emplace(book.hash, store::content(std::move(book.bytes)));
     parts.push_back(std::move(part));
   }
-  ZEF_CHECK(run(
-      publisher.publish(std::move(parts), [&](const books::PublicBook& book) { return give(written.at(book.hash)); })));
+  const auto read = [&](const books::PublicBook& book) { return give(written.at(book.hash)); };
+  executor.run_until(publisher.publish(std::move(parts), read)).value();
 }
 
-// Arguments: requests for each certificate; accounts.
-void audit_a_validator(benchmark::State& state) {
-  const TestNetwork net({.accounts = static_cast<std::size_t>(state.range(1))});
-  const auto past = past_of(net, static_cast<std::size_t>(state.range(0)));
+void measure(benchmark::State& state, const TestNetwork& net, const WriteGroup& write) {
   zef::testing::ManualExecutor executor;
-  const Public buckets;
-  const auto run = [&](auto task) { return executor.run_until(std::move(task)).has_value(); };
-  publish(net, past, executor, *store::make_memory_store(executor, buckets.certified),
-          *store::make_memory_store(executor, buckets.states), run);
-  if (const char* folder = std::getenv("ZEF_BENCH_PUBLIC")) {
-    const std::string path(folder);
-    const auto certified = store::make_file_store(executor, path + "/certified").value();
-    const auto states = store::make_file_store(executor, path + "/states").value();
-    publish(net, past, executor, *certified, *states, run);
-    const Bytes genesis = codec::encode(net.genesis());
-    std::ofstream(path + "/genesis.bcs", std::ios::binary) << as_text(genesis);
+  if (const char* directory = std::getenv("ZEF_BENCH_PUBLIC")) {
+    const std::string path(directory);
+    publish(net, write, executor, *store::make_file_store(executor, path + "/certified").value(),
+            *store::make_file_store(executor, path + "/states").value());
+    std::ofstream(path + "/genesis.bcs", std::ios::binary) << as_text(codec::encode(net.genesis()));
+    return state.SkipWithError("written to ZEF_BENCH_PUBLIC, not measured");
   }
+  const testing::Buckets buckets;
+  publish(net, write, executor, *store::make_memory_store(executor, buckets.certified),
+          *store::make_memory_store(executor, buckets.states));
   std::uint64_t requests = 0;
   for (auto _ : state) {
-    testing::LocalAudit audit(net, buckets.certified, buckets.states);
-    ZEF_CHECK(audit.advance().has_value() && audit.auditor.faults().empty());
-    requests += audit.auditor.figures().requests;
+    testing::LocalAudit audit(net, {buckets});
+    ZEF_CHECK(audit.advance() && audit.report.verdict() == Verdict::clean);
+    requests += audit.figures().requests;
   }
   state.SetItemsProcessed(static_cast<std::int64_t>(requests));
 }
-BENCHMARK(audit_a_validator)->Args({10, 2000})->Args({1, 2000})->Args({10, 20'000})->Unit(benchmark::kMillisecond);
+
+// Arguments: requests for each certificate; accounts.
+void audit_payments(benchmark::State& state) {
+  const TestNetwork net({.accounts = accounts_or(state.range(1))});
+  const auto past = past_of(net, static_cast<std::size_t>(state.range(0)));
+  measure(state, net, [&](std::size_t group, books::BookWriter& book, books::TableWriter& table) {
+    for (const books::Chapter& chapter : past) {
+      if (ledger::group_of(shard_of(chapter.account)) != group) continue;
+      book.add(chapter);
+      table.add(genesis_row(net, chapter.account));
+    }
+  });
+}
+BENCHMARK(audit_payments)->Args({10, 2000})->Args({1, 2000})->Args({10, 20'000})->Unit(benchmark::kMillisecond);
+
+// Each genesis account opens and funds 250 others, under one certificate. Every account has a row.
+void audit_openings(benchmark::State& state) {
+  constexpr std::size_t children = 250;
+  const TestNetwork net({.accounts = accounts_or(state.range(0)) / children});
+  const crypto::SigningKey& owner = net.account_key(0);
+  std::vector<books::Certified> certified;
+  std::vector<std::tuple<ShardId, Uid, Hash>> accounts;
+  for (std::size_t i = 0; i < net.genesis().accounts.size(); ++i) {
+    protocol::testing::Chain parent(net, i);
+    accounts.emplace_back(shard_of(net.uid(i)), net.uid(i), Hash());
+    std::vector<Request> requests;
+    while (requests.size() < children) {
+      const Request& request = requests.emplace_back(parent.open_child(owner, Amount(1)));
+      const Uid child = request.account.child(request.sequence_number);
+      accounts.emplace_back(shard_of(child), child, hash_of(net.id(), request));
+    }
+    certified.push_back(books::certified_of(net.chain_proof(requests), {}));
+  }
+  std::ranges::sort(accounts);
+  measure(state, net, [&](std::size_t group, books::BookWriter& book, books::TableWriter& table) {
+    for (const auto& [shard, account, origin] : accounts) {
+      if (ledger::group_of(shard) != group) continue;
+      if (const auto parent = account.parent()) {
+        book.add({.account = account, .received = {{*parent, SequenceNumber(account.parts()[1]), Amount(1)}}});
+        table.add({.account = account, .owner = owner.public_key(), .balance = 1, .head = origin, .received = 1});
+      } else {
+        book.add({.account = account, .executed = {certified[account.parts()[0]]}});
+        table.add(genesis_row(net, account));
+      }
+    }
+  });
+}
+BENCHMARK(audit_openings)->Arg(200'000)->Unit(benchmark::kMillisecond);
 
 }  // namespace
 }  // namespace zef::audit

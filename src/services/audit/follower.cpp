@@ -14,20 +14,25 @@ using namespace protocol;
 
 constexpr std::size_t accounts_at_a_time = 64;
 constexpr std::size_t accounts_max = 4096;  // in memory, but for those that wait
+constexpr std::size_t batch_bytes_max = 16U << 20;
 constexpr int follow_tries_max = 40;
 constexpr Duration pause = std::chrono::milliseconds(250);
+
+// An estimate: the shortest operations take a hundred times their encoded size.
+std::size_t memory_of(const books::Certified& certified) {
+  const auto* chain = std::get_if<books::Chain>(&certified);
+  return codec::encode(certified).size() + (chain != nullptr ? chain->operations.size() * sizeof(Operation) : 0);
+}
 
 }  // namespace
 
 Task<Result<void>> Follower::follow(store::ObjectStore& certified) {
-  PublicReader reader(certified, "certified");
-  Heads heads(reader, parts_.network);
-  ZEF_CO_TRY_ASSIGN(const auto& newest, co_await heads.newest(1));
-  if (newest == nullptr) co_return nothing_published();
+  PublicReader reader(parts_.executor, certified, "certified");
+  ZEF_CO_TRY_ASSIGN(const NewestHead& newest, co_await require_newest_head(reader, parts_.network));
   for (;;) {
     const std::uint64_t accounts = figures_.accounts;
     left_out_ = 0;
-    ZEF_CO_TRY(co_await read_all(reader, newest->head));
+    ZEF_CO_TRY(co_await read_all(reader, newest.head->head));
     ZEF_CO_TRY(co_await bring_waiting());
     if (left_out_ == 0 || figures_.accounts == accounts) break;
     co_await sleep_for(parts_.executor, 4 * pause);  // some may be open then
@@ -38,10 +43,9 @@ Task<Result<void>> Follower::follow(store::ObjectStore& certified) {
 
 Task<Result<void>> Follower::read_all(PublicReader& reader, books::Head head) {
   for (std::size_t group = 0; group < head.catalogs.size(); ++group) {
-    if (!head.catalogs[group]) continue;
     ZEF_CO_TRY_ASSIGN(const auto& catalog, co_await read_catalog(reader, head, group));
     for (const books::Shelf& shelf : catalog.shelves)
-      for (const books::PublicBook& book : shelf.books) ZEF_CO_TRY(co_await read_book(reader, book));
+      for (const books::PublicBook& book : shelf.books) ZEF_CO_TRY(co_await read_book(reader, catalog, book));
   }
   co_return Result<void>{};
 }
@@ -60,22 +64,29 @@ Task<Result<void>> Follower::bring_waiting() {
   co_return Result<void>{};
 }
 
-Task<Result<void>> Follower::read_book(PublicReader& reader, books::PublicBook book) {
+Task<Result<void>> Follower::read_book(PublicReader& reader, const books::Catalog& catalog, books::PublicBook book) {
   if (read_.contains(book.hash)) co_return Result<void>{};
-  BlockReader<books::Index> blocks(reader, books::book_key(book.hash), book.index_bytes, book.bytes);
-  ZEF_CO_TRY(co_await blocks.open(book.hash, 0));
+  ZEF_CO_TRY_ASSIGN(auto& blocks, co_await BookBlocks::open(reader, catalog, book));
   const auto& merged = blocks.index().title().merged;
   const bool known = !merged.empty() && std::ranges::all_of(merged, [&](const Hash& it) { return read_.contains(it); });
   const std::uint64_t left_out = left_out_;
   std::map<Uid, Executed> accounts;
-  while (!known) {
-    ZEF_CO_TRY_ASSIGN(auto& chapters, co_await blocks.next());
-    for (books::Chapter& chapter : chapters)
-      if (!chapter.executed.empty()) std::ranges::move(chapter.executed, std::back_inserter(accounts[chapter.account]));
-    if (!chapters.empty() && accounts.size() < accounts_max) continue;
-    ZEF_CO_TRY(co_await bring_all(std::exchange(accounts, {})));
-    if (chapters.empty()) break;
+  std::size_t bytes = 0;
+  for (std::size_t block = 0, end = known ? 0 : blocks.index().block_count(); block < end; ++block) {
+    ZEF_CO_TRY_ASSIGN(auto& parser, co_await blocks.read(block, end));
+    for (;;) {
+      ZEF_CO_TRY_ASSIGN(const bool has_entry, blocks.named(parser.next()));
+      if (!has_entry) break;
+      auto* certified = std::get_if<books::Certified>(&parser.entry());
+      if (certified == nullptr) continue;
+      bytes += memory_of(*certified);
+      accounts[parser.account()].push_back(std::move(*certified));
+      if (accounts.size() < accounts_max && bytes < batch_bytes_max) continue;
+      ZEF_CO_TRY(co_await bring_all(std::exchange(accounts, {})));
+      bytes = 0;
+    }
   }
+  ZEF_CO_TRY(co_await bring_all(std::move(accounts)));
   if (left_out_ == left_out) read_.insert(book.hash);
   ++figures_.books;
   co_return Result<void>{};
@@ -108,7 +119,8 @@ Task<void> Follower::bring_one(Uid account, Executed executed, Result<void>& out
 }
 
 void Follower::keep(Uid account, Executed executed) {
-  const std::size_t bytes = codec::encode(executed).size();
+  std::size_t bytes = 0;
+  for (const books::Certified& certified : executed) bytes += memory_of(certified);
   if (waiting_bytes_ + bytes > waiting_bytes_max_) {
     ++left_out_;
     return;

@@ -11,7 +11,7 @@
 #include <map>
 #include <set>
 
-#include "audit/streams.h"
+#include "audit/block_reader.h"
 #include "base/executor.h"
 #include "protocol/genesis.h"
 
@@ -51,7 +51,7 @@ class Follower {
   enum class Step { done, waits };
 
   Task<Result<void>> read_all(PublicReader& reader, books::Head head);
-  Task<Result<void>> read_book(PublicReader& reader, books::PublicBook book);
+  Task<Result<void>> read_book(PublicReader& reader, const books::Catalog& catalog, books::PublicBook book);
   Task<Result<void>> bring_all(std::map<protocol::Uid, Executed> accounts);
   Task<Result<void>> bring_waiting();
   void keep(protocol::Uid account, Executed executed);

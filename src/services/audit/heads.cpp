@@ -3,130 +3,193 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <utility>
 
 #include "crypto/sha256.h"
+#include "ledger/corrupt.h"
 #include "protocol/epochs.h"
 
 namespace zef::audit {
 
 using namespace protocol;
 
-Result<PublicHead> open_public_head(const Network& network, Bytes bytes, std::optional<ValidatorIndex> validator) {
-  ZEF_TRY_ASSIGN(auto& head, books::open_head(network, bytes, validator));
-  const Hash hash = crypto::sha256(bytes);
-  return PublicHead{std::move(head), std::move(bytes), hash};
+namespace {
+
+constexpr std::size_t shelf_books_max = 16'384;
+constexpr int head_probes_max = 4096;  // a source that never runs out of heads is audited as far as this leads
+
+Result<void> learn_epoch(const Network& network, Epoch epoch, ByteView bytes) {
+  ZEF_TRY_ASSIGN(const auto& decision, ledger::decode_stored<Adoption>(bytes));
+  if (decision.what.next.number != epoch) return ledger::corrupt("contains the decision for a different epoch");
+  if (const auto learnt = learn(network, decision); !learnt) return ledger::corrupt(describe(learnt.error()));
+  return {};
 }
 
-Task<Result<PublicHead>> read_linked_head(PublicReader& certified, const Network& network, ValidatorIndex validator,
-                                          std::uint64_t number, Hash hash) {
-  const std::string key = books::head_key(number);
-  ZEF_CO_TRY_ASSIGN(auto& bytes, co_await certified.get(key));
-  if (crypto::sha256(bytes) != hash)
-    co_return certified.about(key,
-                              {ErrorKind::corrupt, "does not match the hash in the next head or in certified/head"});
-  auto head = open_public_head(network, std::move(bytes), validator);
-  if (!head) co_return certified.about(key, {ErrorKind::corrupt, head.error().message});
-  if (head->head.number != number)
-    co_return certified.about(key, {ErrorKind::corrupt, "contains a different head number"});
+class HeadSearch {
+ public:
+  HeadSearch(PublicReader& certified, const Network& network) : certified_(certified), network_(network) {}
+
+  Task<Result<NewestHead>> run(std::uint64_t known) {
+    // certified/head only says where to start.
+    ZEF_CO_TRY_ASSIGN(const NewestHead& hint, co_await probe(0));
+    const std::optional<Error> denial = certified_.denial();
+    std::optional<Error> mismatch;
+    if (hint.key) {
+      const std::string key = books::head_key(hint.head->id.number);
+      const auto bytes = co_await certified_.get(key, {0, head_bytes_max});
+      if (bytes && crypto::sha256(*bytes) == hint.head->id.hash)
+        found_ = hint;
+      else
+        mismatch =
+            bytes ? certified_.about(key, {ErrorKind::corrupt, "differs from certified/head"}).error() : bytes.error();
+    }
+    if (known > number()) ZEF_CO_TRY(co_await move_to(known));
+    ZEF_CO_TRY(co_await gallop());
+    if (mismatch && (!found_.key || found_.key == hint.key)) found_.stray = mismatch;
+    if (!found_.head && !found_.stray) found_ = hint;
+    if (!found_.head && !found_.stray) {
+      if (denial) co_return fail(denial->kind, denial->message + "; it is also possible that nothing is published yet");
+      co_return fail(ErrorKind::not_found,
+                     "nothing is published at this URL: specify the directory that contains certified/ and states/");
+    }
+    // A validator publishes an epoch before the heads that depend on it.
+    ZEF_CO_TRY(co_await learn_epochs());
+    if (!found_.stray) found_.stray = stray_epoch_;
+    found_.unreadable_epoch = unreadable_epoch_;
+    co_return std::move(found_);
+  }
+
+ private:
+  [[nodiscard]] std::uint64_t number() const { return found_.key ? found_.head->id.number : 0; }
+
+  Task<Result<void>> learn_epochs() {
+    while (!stray_epoch_) {
+      const Epoch epoch(network_.newest().epoch.value() + 1);
+      const std::string key = ledger::epoch_key(epoch);
+      ZEF_CO_TRY_ASSIGN(const auto& bytes, co_await certified_.probe(key, epoch_bytes_max));
+      unreadable_epoch_ = certified_.denial();
+      if (!bytes) break;
+      if (const auto learnt = learn_epoch(network_, epoch, *bytes); !learnt)
+        stray_epoch_ = certified_.about(key, learnt.error()).error();
+    }
+    co_return Result<void>();
+  }
+
+  // The head with this number; 0: certified/head.
+  Task<Result<NewestHead>> probe(std::uint64_t at) {
+    const std::string key = at == 0 ? std::string(books::newest_head_key) : books::head_key(at);
+    ZEF_CO_TRY_ASSIGN(const auto& bytes, co_await certified_.probe(key, head_bytes_max));
+    if (!bytes) co_return NewestHead();
+    const auto stray = [&](const Error& error) { return NewestHead{.stray = certified_.about(key, error).error()}; };
+    auto head = decode_public_head(network_, *bytes);
+    if (!head) co_return stray(head.error());
+    if (at != 0 && head->id.number != at) co_return stray({ErrorKind::corrupt, "contains a different head number"});
+    auto signer = books::signer_of(network_, *head);
+    if (!signer) {
+      ZEF_CO_TRY(co_await learn_epochs());
+      signer = books::signer_of(network_, *head);
+    }
+    if (!found_.key || (signer && head->head.validator == found_.head->head.validator))
+      co_return NewestHead{.head = std::move(*head), .key = signer};
+    const std::string why =
+        fmt::format("the signature of validator {} is not valid", found_.head->head.validator.value());
+    if (!unreadable_epoch_) co_return stray({ErrorKind::corrupt, why});
+    co_return stray(
+        {ErrorKind::io, fmt::format("{}; an unreadable epoch may explain this: {}", why, unreadable_epoch_->message)});
+  }
+
+  // Whether there is a valid head with this number.
+  Task<Result<bool>> move_to(std::uint64_t at) {
+    ZEF_CO_TRY_ASSIGN(NewestHead & there, co_await probe(at));
+    const bool is_valid = there.key.has_value();
+    if (there.head)
+      found_ = std::move(there);
+    else if (at == number() + 1)
+      found_.stray = std::move(there.stray);
+    co_return is_valid;
+  }
+
+  Task<Result<void>> gallop() {
+    std::uint64_t step = 1;
+    for (int i = 0; i < head_probes_max && number() + step > number(); ++i) {
+      ZEF_CO_TRY_ASSIGN(const bool moved, co_await move_to(number() + step));
+      if (!moved && step == 1) break;
+      step = moved ? 2 * step : 1;
+    }
+    co_return Result<void>();
+  }
+
+  PublicReader& certified_;
+  const Network& network_;
+  NewestHead found_;
+  std::optional<Error> stray_epoch_;
+  std::optional<Error> unreadable_epoch_;
+};
+
+}  // namespace
+
+Result<PublicHead> decode_public_head(const Network& network, ByteView bytes) {
+  ZEF_TRY_ASSIGN(auto& head, books::decode_head(network, bytes));
+  const HeadId id{head.head.number, crypto::sha256(bytes)};
+  if (id.number > SequenceNumber::max) return ledger::corrupt("the head number is out of range");
+  return PublicHead{std::move(head), id};
+}
+
+Task<Result<NewestHead>> find_newest_head(PublicReader& certified, const Network& network, std::uint64_t known) {
+  HeadSearch search(certified, network);
+  co_return co_await search.run(known);
+}
+
+Task<Result<NewestHead>> require_newest_head(PublicReader& certified, const Network& network) {
+  auto newest = co_await find_newest_head(certified, network);
+  if (newest && newest->stray) co_return std::unexpected(*newest->stray);
+  if (newest && !newest->key)
+    co_return fail(ErrorKind::corrupt,
+                   "no key of a known epoch has signed the heads; if this is a newcomer, retry after its adoption");
+  co_return newest;
+}
+
+Task<Result<PublicHead>> read_linked_head(PublicReader& certified, const Network& network, HeadId id,
+                                          std::uint64_t lowest, std::uint64_t highest) {
+  constexpr std::uint64_t batch = PublicReader::prefetch_count_max;
+  std::vector<PublicReader::Beginning> neighbours;
+  for (std::uint64_t i = 0; i < batch; ++i)
+    if (const std::uint64_t number = id.number / batch * batch + i; number >= lowest && number <= highest)
+      neighbours.push_back({books::head_key(number), head_bytes_max});
+  co_await certified.prefetch(std::move(neighbours));
+  const std::string key = books::head_key(id.number);
+  ZEF_CO_TRY_ASSIGN(const auto& bytes, co_await certified.get(key, {0, head_bytes_max}));
+  auto head = decode_public_head(network, bytes);
+  if (!head || head->id != id)
+    co_return certified.about(
+        key, {ErrorKind::corrupt, head ? "is not the head that the next one names" : head.error().message});
   co_return head;
 }
 
-Task<Result<books::Catalog>> read_catalog(PublicReader& certified, books::Head head, std::size_t group) {
-  const std::string key = books::catalog_key(head.catalogs[group].value());
-  ZEF_CO_TRY_ASSIGN(const auto& bytes, co_await certified.get(key));
-  auto catalog = books::open_catalog(head, group, bytes);
-  if (!catalog) co_return certified.about(key, catalog.error());
-  co_return catalog;
-}
-
-std::unexpected<Error> nothing_published() {
-  return fail(ErrorKind::not_found,
-              "nothing is published at this URL: specify the directory that contains certified/ and states/");
-}
-
-Task<Result<void>> Heads::learn_epochs() {
-  for (;;) {
-    const std::string key = ledger::epoch_key(Epoch(network_.newest().epoch.value() + 1));
-    ZEF_CO_TRY_ASSIGN(const auto& bytes, co_await certified_.probe(key));
-    unreadable_epoch_ = certified_.denial();
-    if (!bytes) co_return Result<void>{};
-    const auto wrong = [&](std::string_view why) {
-      key_ = key;
-      return certified_.about(key, {ErrorKind::corrupt, std::string(why)});
-    };
-    const auto decision = codec::decode<Adoption>(*bytes);
-    if (!decision) co_return wrong(codec::to_string(decision.error()));
-    if (ledger::epoch_key(decision->what.next.number) != key)
-      co_return wrong("contains the decision for a different epoch");
-    if (const auto learnt = learn(network_, *decision); !learnt) co_return wrong(describe(learnt.error()));
-  }
-}
-
-// Epochs are read after the head, because a validator publishes them before it.
-Task<Result<PublicHead>> Heads::open(Bytes bytes) {
-  ZEF_CO_TRY(co_await learn_epochs());
-  auto head =
-      open_public_head(network_, std::move(bytes), newest_ ? std::optional(newest_->head.validator) : std::nullopt);
-  if (head) co_return head;
-  if (is_damage(head.error()) && unreadable_epoch_)
-    co_return certified_.about(key_, {ErrorKind::io, fmt::format("{}; an unreadable epoch may explain this: {}",
-                                                                 head.error().message, unreadable_epoch_->message)});
-  co_return certified_.about(key_, head.error());
-}
-
-Task<Result<std::optional<PublicHead>>> Heads::probe(std::uint64_t number) {
-  key_ = books::head_key(number);
-  ZEF_CO_TRY_ASSIGN(auto& bytes, co_await certified_.probe(key_));
-  if (!bytes) co_return std::nullopt;
-  ZEF_CO_TRY_ASSIGN(auto& head, co_await open(std::move(*bytes)));
-  if (head.head.number != number)
-    co_return certified_.about(key_, {ErrorKind::corrupt, "contains a different head number"});
-  co_return std::move(head);
-}
-
-// certified/head is read every time: it leads across gaps in the numbers, which mirrors have.
-Task<Result<void>> Heads::take_hint(std::size_t links) {
-  key_ = books::newest_head_key;
-  ZEF_CO_TRY_ASSIGN(auto& bytes, co_await certified_.probe(key_));
-  if (!bytes || crypto::sha256(*bytes) == hint_) co_return Result<void>();
-  ZEF_CO_TRY_ASSIGN(auto& hint, co_await open(std::move(*bytes)));
-  const std::uint64_t known = newest_ ? newest_->head.number : 0;
-  const std::uint64_t number = hint.head.number;
-  Hash expected = hint.hash;
-  for (std::uint64_t i = 0; i < std::clamp<std::uint64_t>(number - std::min(known, number), 1, links); ++i) {
-    key_ = books::head_key(number - i);
-    ZEF_CO_TRY_ASSIGN(const auto& head,
-                      co_await read_linked_head(certified_, network_, hint.head.validator, number - i, expected));
-    expected = head.head.before;
-  }
-  hint_ = hint.hash;
-  if (number >= known) newest_ = std::move(hint);
-  co_return Result<void>();
-}
-
-Task<Result<const PublicHead*>> Heads::newest(std::size_t links) {
-  ZEF_CO_TRY(co_await take_hint(links));
-  for (;;) {
-    ZEF_CO_TRY_ASSIGN(auto& next, co_await probe(newest_ ? newest_->head.number + 1 : 1));
-    if (!next) co_return newest_ ? &*newest_ : nullptr;
-    if (newest_ && next->head.before != newest_->hash)
-      co_return certified_.about(key_, {ErrorKind::corrupt, "does not follow the previous head"});
-    newest_ = std::move(next);
-  }
-}
-
-Task<Result<std::optional<PublicHead>>> Heads::find_fork(books::Head earlier, Hash hash) {
-  const PublicHead& last = newest_.value();
-  if (last.hash == hash || last.head.before == hash) co_return std::nullopt;
-  auto same = co_await probe(earlier.number);
-  if (!same || (*same && (*same)->hash != hash)) co_return same;
-  for (std::uint64_t number = earlier.number; number < last.head.number; ++number) {
-    auto next = co_await probe(number + 1);
-    if (!next || !*next || (*next)->head.before != hash) co_return next;
-    hash = (*next)->hash;
+Task<Result<std::optional<PublicHead>>> find_contradiction(PublicReader& certified, const Network& network,
+                                                           PublicKey key, HeadId id) {
+  for (std::uint64_t number = id.number; number <= id.number + 1; ++number) {
+    ZEF_CO_TRY_ASSIGN(const auto& bytes, co_await certified.probe(books::head_key(number), head_bytes_max));
+    auto head = decode_public_head(network, bytes.value_or(Bytes()));
+    if (head && head->id.number == number && head->id != id && head->previous() != id &&
+        books::signer_of(network, *head) == key)
+      co_return std::move(*head);
   }
   co_return std::nullopt;
+}
+
+Task<Result<books::Catalog>> read_catalog(PublicReader& certified, const books::Head& head, std::size_t group) {
+  if (!head.catalogs[group]) co_return books::Catalog{.group = static_cast<std::uint32_t>(group)};
+  const std::string key = books::catalog_key(*head.catalogs[group]);
+  ZEF_CO_TRY_ASSIGN(const auto& bytes, co_await certified.get(key, {0, catalog_bytes_max + 1}));
+  if (bytes.size() > catalog_bytes_max)
+    co_return certified.about(key, {ErrorKind::corrupt, "exceeds the limit of 8 MiB"});
+  auto catalog = books::open_catalog(head, group, bytes);
+  // The head is of a known version, and names this file.
+  if (!catalog) co_return certified.about(key, {ErrorKind::corrupt, catalog.error().message});
+  if (std::ranges::any_of(catalog->shelves,
+                          [](const books::Shelf& shelf) { return shelf.books.size() > shelf_books_max; }))
+    co_return certified.about(key, {ErrorKind::corrupt, "a shelf exceeds the limit of 16,384 books"});
+  co_return catalog;
 }
 
 }  // namespace zef::audit

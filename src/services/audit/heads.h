@@ -1,7 +1,5 @@
-// Finds the newest head that a validator has published, with the epochs that it depends on, and checks that heads form one
-// chain. Every reader of public buckets starts here.
-//
-// Thread rule: that of the store. One call at a time.
+// Finds and reads the heads that a validator has published, with the epochs that they depend on. Every reader of public
+// buckets starts here. Thread rule: that of the reader.
 #pragma once
 
 #include <optional>
@@ -11,51 +9,47 @@
 
 namespace zef::audit {
 
-inline constexpr std::size_t links_checked = 64;  // heads that an audit requires, back from the newest
+inline constexpr std::uint64_t head_bytes_max = 4096;
+inline constexpr std::uint64_t epoch_bytes_max = 1U << 20;
+inline constexpr std::uint64_t catalog_bytes_max = 8U << 20;
 
-struct PublicHead {
-  books::Head head;
-  Bytes bytes;          // the signed object
-  protocol::Hash hash;  // of the object
+struct HeadId {
+  std::uint64_t number = 0;
+  protocol::Hash hash;  // of the signed object
+  friend bool operator==(const HeadId&, const HeadId&) = default;
+  static constexpr auto fields = codec::fields<&HeadId::number, &HeadId::hash>;
 };
-// Errors: those of books::open_head.
-[[nodiscard]] Result<PublicHead> open_public_head(const protocol::Network& network, Bytes bytes,
-                                                  std::optional<protocol::ValidatorIndex> validator = std::nullopt);
-// The head with this number, which a later one names by its hash.
+
+struct PublicHead : books::SignedHead {
+  HeadId id;
+  [[nodiscard]] HeadId previous() const { return {id.number - 1, head.before}; }
+};
+// Does not check the signature. Errors: those of books::decode_head.
+[[nodiscard]] Result<PublicHead> decode_public_head(const protocol::Network& network, ByteView bytes);
+
+struct NewestHead {
+  std::optional<PublicHead> head;          // the newest valid one
+  std::optional<protocol::PublicKey> key;  // nothing: the heads are signed by no key that is known
+  // An invalid object where a head or an epoch would be; set if there is no head.
+  std::optional<Error> stray;
+  // Access to the next epoch was denied: it may exist, so its absence proves no fault.
+  std::optional<Error> unreadable_epoch;
+};
+// The network learns the published epochs. `known`: the number of a head that was there earlier.
+[[nodiscard]] Task<Result<NewestHead>> find_newest_head(PublicReader& certified, const protocol::Network& network,
+                                                        std::uint64_t known = 0);
+// The same, but anything short of a head with a known key is an error.
+[[nodiscard]] Task<Result<NewestHead>> require_newest_head(PublicReader& certified, const protocol::Network& network);
+
+// A head that a later one names. Its neighbours from `lowest` to `highest` are read ahead.
 [[nodiscard]] Task<Result<PublicHead>> read_linked_head(PublicReader& certified, const protocol::Network& network,
-                                                        protocol::ValidatorIndex validator, std::uint64_t number,
-                                                        protocol::Hash hash);
-// The head must name a catalog for the group.
-[[nodiscard]] Task<Result<books::Catalog>> read_catalog(PublicReader& certified, books::Head head, std::size_t group);
-[[nodiscard]] std::unexpected<Error> nothing_published();
-
-class Heads {
- public:
-  // Both must outlive this. The network learns the published epochs.
-  Heads(PublicReader& certified, const protocol::Network& network) : certified_(certified), network_(network) {}
-
-  // Valid until the next call; nullptr: nothing is published. Checks up to `links` heads, from `certified/head` backwards.
-  // An error for which is_damage() holds is the fault of file().
-  Task<Result<const PublicHead*>> newest(std::size_t links);
-  // After newest(): a signed head that contradicts this earlier one. Heads that are gone end the search.
-  Task<Result<std::optional<PublicHead>>> find_fork(books::Head earlier, protocol::Hash hash);
-
-  [[nodiscard]] std::string file() const { return certified_.path_of(key_); }
-  // Set if access to the next epoch was denied: it may exist, so its absence proves no fault.
-  [[nodiscard]] const std::optional<Error>& unreadable_epoch() const { return unreadable_epoch_; }
-
- private:
-  Task<Result<void>> learn_epochs();
-  Task<Result<PublicHead>> open(Bytes bytes);
-  Task<Result<std::optional<PublicHead>>> probe(std::uint64_t number);
-  Task<Result<void>> take_hint(std::size_t links);
-
-  PublicReader& certified_;
-  const protocol::Network& network_;
-  std::string key_;  // read last
-  protocol::Hash hint_;
-  std::optional<PublicHead> newest_;
-  std::optional<Error> unreadable_epoch_;
-};
+                                                        HeadId id, std::uint64_t lowest, std::uint64_t highest);
+// A head of this key that contradicts the given one directly: it has the same number, or the next.
+[[nodiscard]] Task<Result<std::optional<PublicHead>>> find_contradiction(PublicReader& certified,
+                                                                         const protocol::Network& network,
+                                                                         protocol::PublicKey key, HeadId id);
+// Without shelves if the head names no catalog for the group.
+[[nodiscard]] Task<Result<books::Catalog>> read_catalog(PublicReader& certified, const books::Head& head,
+                                                        std::size_t group);
 
 }  // namespace zef::audit

@@ -2,12 +2,11 @@
 
 #include <fmt/format.h>
 
-#include <ranges>
 #include <utility>
 
-#include "audit/file_dates.h"
-#include "books/book.h"
-#include "books/table.h"
+#include "audit/block_reader.h"
+#include "audit/rounds.h"
+#include "audit/verdict.h"
 #include "crypto/sha256.h"
 #include "store/errors.h"
 
@@ -17,10 +16,11 @@ using namespace protocol;
 
 namespace {
 
-constexpr std::size_t heads_copied = 2 * links_checked;
 constexpr int copy_tries_max = 3;
 
 std::string evidence_key(const Hash& object) { return "forks/" + object.hex(); }
+
+store::Content content_of(const books::SignedHead& head) { return store::content(codec::encode(head)); }
 
 template <class T>
 Result<T> checked(store::StoreResult<T> result) {
@@ -31,15 +31,21 @@ Result<T> checked(store::StoreResult<T> result) {
 // The hashes of all its parts.
 template <class Index>
 bool is_whole_object(const Bytes& bytes, const Hash& hash) {
-  const auto index = Index::decode(bytes, hash);
+  const auto index = Index::decode(ByteView(bytes).first(std::min(bytes.size(), part_bytes_max)), hash);
   if (!index) return false;
-  std::uint64_t end = 0;
+  std::uint64_t end = ledger::packed_beginning(bytes);
   for (std::size_t block = 0; block < index->block_count(); ++block) {
     const auto [from, length] = index->range_of(block);
     end = from + length;
-    if (end > bytes.size() || !index->read_block(block, ByteView(bytes).subspan(from, length))) return false;
+    if (end > bytes.size()) return false;
+    const ByteView packed = ByteView(bytes).subspan(from, length);
+    if constexpr (std::same_as<Index, books::Index>) {
+      if (!index->unpack_block(block, packed)) return false;
+    } else {
+      if (!index->read_block(block, packed)) return false;
+    }
   }
-  return index->block_count() == 0 || end == bytes.size();
+  return end == bytes.size();
 }
 
 }  // namespace
@@ -64,6 +70,7 @@ Task<Result<void>> Mirror::put(store::ObjectStore& to, std::string key, store::C
 }
 
 Task<Result<void>> Mirror::copy(File file) {
+  if (whole_.contains({file.kind, file.hash})) co_return Result<void>();
   store::ObjectStore& to = file.kind == Kind::table ? parts_.to_states : parts_.to_certified;
   PublicReader& from = file.kind == Kind::table ? states_ : certified_;
   auto there = co_await to.get(file.key);
@@ -71,88 +78,98 @@ Task<Result<void>> Mirror::copy(File file) {
   if (!there && !is_damaged) co_return std::unexpected(store::to_error(std::move(there.error())));
   if (there && *there && is_whole(file, (*there)->bytes)) {
     ++figures_.kept;
+    whole_.emplace(file.kind, file.hash);
     co_return Result<void>();
   }
-  ZEF_CO_TRY_ASSIGN(auto& bytes, co_await from.get(file.key));
+  auto read = co_await from.get(file.key, {0, std::min(file.bytes_max, store::object_size_max - 1) + 1});
+  source_lacks_file_ = !read && is_absence(read.error());
+  ZEF_CO_TRY_ASSIGN(auto& bytes, std::move(read));
   if (!is_whole(file, bytes)) co_return fail(ErrorKind::corrupt, from.path_of(file.key) + ": the object is damaged");
   if (is_damaged) ZEF_CO_TRY(checked(co_await to.del(file.key)));
   ZEF_CO_TRY(co_await put(to, file.key, store::content(std::move(bytes))));
   ++(is_damaged || (there && *there) ? figures_.repaired : figures_.copied);
+  whole_.emplace(file.kind, file.hash);
   co_return Result<void>();
 }
 
-// The earlier heads and catalogs by which an audit dates files. Without them, a fault of the source would only be unproven.
-Task<Result<void>> Mirror::copy_dates(books::Head head, const Catalogs& catalogs) {
-  FileDates dates;
-  ZEF_CO_TRY_ASSIGN(const auto& used, co_await dates.learn(certified_, parts_.network, std::move(head), catalogs, 0));
-  for (const Hash& catalog : used.catalogs)
-    ZEF_CO_TRY(co_await copy({Kind::catalog, books::catalog_key(catalog), catalog}));
-  for (const auto& [number, hash] : used.heads) {
-    ZEF_CO_TRY_ASSIGN(const auto& own, co_await own_head(books::head_key(number)));
-    if (!own) ZEF_CO_TRY(co_await copy({Kind::head, books::head_key(number), hash}));
-  }
-  co_return Result<void>();
-}
-
-Task<Result<Catalogs>> Mirror::copy_shelves(books::Head head) {
-  Catalogs catalogs(head.catalogs.size());
+Task<Result<void>> Mirror::copy_shelves(books::Head head) {
   for (std::size_t group = 0; group < head.catalogs.size(); ++group) {
-    if (!head.catalogs[group]) continue;
-    // The catalog comes after what it names.
-    const File file{Kind::catalog, books::catalog_key(*head.catalogs[group]), *head.catalogs[group]};
+    const std::optional<Hash>& hash = head.catalogs[group];
+    if (!hash || whole_.contains({Kind::plain, *hash})) continue;
     ZEF_CO_TRY_ASSIGN(const auto& catalog, co_await read_catalog(certified_, head, group));
     for (const books::Shelf& shelf : catalog.shelves) {
       for (const books::PublicBook& book : shelf.books)
-        ZEF_CO_TRY(co_await copy({Kind::book, books::book_key(book.hash), book.hash}));
-      if (shelf.table) ZEF_CO_TRY(co_await copy({Kind::table, books::table_key(shelf.table->hash), shelf.table->hash}));
+        ZEF_CO_TRY(co_await copy({Kind::book, object_key(book), book.hash, book.bytes}));
+      if (const auto& table = shelf.table)
+        ZEF_CO_TRY(co_await copy({Kind::table, object_key(*table), table->hash, table->bytes}));
     }
-    ZEF_CO_TRY(co_await copy(file));
-    catalogs[group] = catalog;
+    // The catalog comes after what it names.
+    ZEF_CO_TRY(co_await copy({Kind::plain, books::catalog_key(*hash), *hash, catalog_bytes_max}));
   }
-  co_return catalogs;
+  co_return Result<void>();
+}
+
+Task<Result<void>> Mirror::copy_rounds(PublicHead newest) {
+  ZEF_CO_TRY_ASSIGN(const std::uint64_t oldest,
+                    co_await oldest_head_within(certified_, parts_.network, newest, clean_age_max));
+  ZEF_CO_TRY(co_await copy_shelves(newest.head));
+  for (HeadId id = newest.previous(); id.number >= oldest;) {
+    ZEF_CO_TRY_ASSIGN(const auto& head, co_await read_linked_head(certified_, parts_.network, id, oldest, id.number));
+    source_lacks_file_ = false;
+    if (auto done = co_await copy_shelves(head.head); !done && !source_lacks_file_) co_return done;
+    id = head.previous();
+  }
+  co_return Result<void>();
 }
 
 // Nothing: it is missing or damaged, so it proves nothing and may be replaced.
 Task<Result<std::optional<PublicHead>>> Mirror::own_head(std::string key) {
-  auto bytes = co_await own_.get(key);
-  auto head = bytes ? open_public_head(parts_.network, std::move(*bytes)) : std::unexpected(bytes.error());
+  const auto bytes = co_await own_.get(key, {0, head_bytes_max});
+  auto head = bytes ? decode_public_head(parts_.network, *bytes) : std::unexpected(bytes.error());
   if (head) co_return std::move(*head);
   if (is_damage(head.error()) || head.error().kind == ErrorKind::invalid_input) co_return std::nullopt;
   if (head.error().kind == ErrorKind::refused) head.error().message = own_.path_of(key) + ": " + head.error().message;
   co_return std::unexpected(std::move(head.error()));
 }
 
-// The newest head and those before it, as far as they are copied.
-Task<Result<std::vector<PublicHead>>> Mirror::read_chain(PublicHead newest) {
-  std::vector<PublicHead> chain{std::move(newest)};
-  while (chain.size() < heads_copied && chain.back().head.number > 1) {
-    const books::Head& later = chain.back().head;
-    ZEF_CO_TRY_ASSIGN(auto& head, co_await own_head(books::head_key(later.number - 1)));
-    if (head && head->hash == later.before) {
-      chain.push_back(std::move(*head));
-      continue;
-    }
-    auto read = co_await read_linked_head(certified_, parts_.network, later.validator, later.number - 1, later.before);
-    if (!read && chain.size() >= links_checked && read.error().kind != ErrorKind::unavailable) break;
-    if (!read) co_return std::unexpected(std::move(read.error()));
-    chain.push_back(std::move(*read));
-  }
-  co_return chain;
+// The mirror's newest head; number 0: it has none. Also learns the mirror's epochs, which the source may lack.
+Task<Result<HeadId>> Mirror::own_newest(const NewestHead& source) {
+  const auto own = co_await find_newest_head(own_, parts_.network);
+  if (!own && own.error().kind != ErrorKind::not_found) co_return std::unexpected(own.error());
+  if (own && !own->key && own->stray && own->stray->kind == ErrorKind::refused) co_return std::unexpected(*own->stray);
+  if (!own || !own->key) co_return HeadId();
+  if (own->key == source.key) co_return own->head->id;
+  co_return fail(ErrorKind::refused, fmt::format("the mirror holds validator {} with key {}, but the source is "
+                                                 "validator {} with key {}: use a separate mirror for each key",
+                                                 own->head->head.validator.value(), own->key->hex(),
+                                                 source.head->head.validator.value(), source.key->hex()));
 }
 
-// A head of the source that contradicts the mirror's newest one. Also notes whether the source is behind.
-Task<Result<std::optional<PublicHead>>> Mirror::compare_heads(Heads& heads, const PublicHead& newest) {
-  const auto own = co_await own_head(std::string(books::newest_head_key));
-  if (!own || !*own) co_return own;
-  const books::Head& last = (*own)->head;
-  if (last.validator != newest.head.validator)
-    co_return fail(
-        ErrorKind::refused,
-        fmt::format(
-            "the mirror holds validator {}, but the source is validator {}: use a separate mirror for each validator",
-            last.validator.value(), newest.head.validator.value()));
-  if (last.number <= newest.head.number) co_return co_await heads.find_fork(last, (*own)->hash);
-  figures_.behind = last.number - newest.head.number;
+// Follows the source's chain backwards and notes what the mirror lacks. Returns a head that contradicts the mirror.
+Task<Result<std::optional<PublicHead>>> Mirror::compare_heads(const NewestHead& newest) {
+  ZEF_CO_TRY_ASSIGN(const HeadId last, co_await own_newest(newest));
+  figures_.behind = last.number - std::min(last.number, newest.head->id.number);
+  PublicHead later = *newest.head;  // which names `id`, or is it
+  for (HeadId id = later.id; id.number > 0; id = later.previous()) {
+    ZEF_CO_TRY_ASSIGN(auto& own, co_await own_head(books::head_key(id.number)));
+    if (own && own->id == id) {
+      ++figures_.kept;
+      later = std::move(*own);
+      continue;
+    }
+    auto head =
+        co_await read_linked_head(certified_, parts_.network, id, std::min(last.number + 1, id.number), id.number);
+    // A head in the wrong place is damage, not evidence.
+    if (own && own->id.number == id.number && books::signer_of(parts_.network, *own)) co_return head.value_or(later);
+    if (!head && !is_absence(head.error())) co_return std::unexpected(head.error());
+    if (!head && (last.number == 0 || id.number < last.number)) break;
+    if (!head) {
+      figures_.unlinked = id.number;
+      co_return co_await find_contradiction(certified_, parts_.network, *newest.key, last);
+    }
+    lacking_.push_back(id);
+    later = std::move(*head);
+  }
   co_return std::nullopt;
 }
 
@@ -161,7 +178,7 @@ Task<Result<void>> Mirror::copy_epochs() {
   for (const Adoption& decision : parts_.network.epochs->decisions()) {
     const Epoch number = decision.what.next.number;
     const std::string key = ledger::epoch_key(number);
-    const auto there = co_await own_.get(key);
+    const auto there = co_await own_.get(key, {0, epoch_bytes_max});
     if (!there && !is_damage(there.error())) co_return std::unexpected(there.error());
     const Bytes bytes = codec::encode(decision);
     if (there && *there == bytes) continue;
@@ -172,36 +189,24 @@ Task<Result<void>> Mirror::copy_epochs() {
   co_return Result<void>();
 }
 
-Task<Result<void>> Mirror::copy_all(const std::vector<PublicHead>& chain) {
+Task<Result<void>> Mirror::copy_all(PublicHead newest) {
   ZEF_CO_TRY(co_await copy_epochs());
-  ZEF_CO_TRY_ASSIGN(const auto& catalogs, co_await copy_shelves(chain.front().head));
-  for (const PublicHead& head : std::views::reverse(chain))
-    ZEF_CO_TRY(co_await copy({Kind::head, books::head_key(head.head.number), head.hash}));
-  ZEF_CO_TRY(co_await copy_dates(chain.front().head, catalogs));
-  co_return co_await put(parts_.to_certified, std::string(books::newest_head_key), store::content(chain.front().bytes));
+  ZEF_CO_TRY(co_await copy_rounds(newest));
+  for (const HeadId& id : lacking_)
+    ZEF_CO_TRY(co_await copy({Kind::plain, books::head_key(id.number), id.hash, head_bytes_max}));
+  co_return co_await put(parts_.to_certified, std::string(books::newest_head_key), content_of(newest));
 }
 
 Task<Result<Mirror::Figures>> Mirror::run() {
-  figures_ = {};
-  Heads heads(certified_, parts_.network);
-  ZEF_CO_TRY_ASSIGN(const auto& found, co_await heads.newest(1));
-  if (found == nullptr) co_return nothing_published();
-  const PublicHead& newest = *found;
-  figures_.head = newest.head.number;
-  ZEF_CO_TRY_ASSIGN(auto& fork, co_await compare_heads(heads, newest));
-  const auto chain = co_await read_chain(newest);
-  if (!chain && !fork) co_return std::unexpected(chain.error());
-  for (std::size_t i = 0; !fork && i < chain->size(); ++i) {
-    ZEF_CO_TRY_ASSIGN(const auto& own, co_await own_head(books::head_key((*chain)[i].head.number)));
-    // A head in the wrong place is damage, not evidence.
-    if (own && own->hash != (*chain)[i].hash && own->head.number == (*chain)[i].head.number) fork = (*chain)[i];
-  }
+  ZEF_CO_TRY_ASSIGN(const NewestHead& newest, co_await require_newest_head(certified_, parts_.network));
+  figures_.head = newest.head->id.number;
+  ZEF_CO_TRY_ASSIGN(const auto& fork, co_await compare_heads(newest));
   if (const std::optional<PublicHead>& evidence = fork) {
-    const std::string key = evidence_key(evidence->hash);
+    const std::string key = evidence_key(evidence->id.hash);
     figures_.fork = "certified/" + key;
-    ZEF_CO_TRY(co_await put(parts_.to_certified, key, store::content(evidence->bytes)));
-  } else if (figures_.behind == 0) {
-    ZEF_CO_TRY(co_await copy_all(*chain));
+    ZEF_CO_TRY(co_await put(parts_.to_certified, key, content_of(*evidence)));
+  } else if (figures_.behind == 0 && figures_.unlinked == 0) {
+    ZEF_CO_TRY(co_await copy_all(*newest.head));
   }
   figures_.bytes = certified_.bytes() + states_.bytes();
   co_return figures_;

@@ -18,7 +18,8 @@ class MirrorTest : public ::testing::Test {
     const auto from_states = open(validator_.states());
     const auto to_certified = open(certified_);
     const auto to_states = open(states_);
-    Mirror mirror({.network = net_.network(),
+    Mirror mirror({.executor = executor_,
+                   .network = net_.network(),
                    .from_certified = *from_certified,
                    .from_states = *from_states,
                    .to_certified = *to_certified,

@@ -5,10 +5,14 @@
 #include <algorithm>
 #include <cctype>
 
+#include "base/parallel.h"
 #include "store/errors.h"
 
 namespace zef::audit {
 namespace {
+
+constexpr std::uint64_t cached_bytes_max = 8U << 20;  // before a prefetch
+constexpr std::uint64_t cache_entry_bytes = 512;
 
 // Some hosts and proxies answer with status 200 and a page of their own.
 bool is_web_page(ByteView bytes) {
@@ -20,7 +24,7 @@ bool is_web_page(ByteView bytes) {
 
 }  // namespace
 
-Task<Result<Bytes>> PublicReader::get(std::string key, std::optional<store::Range> range) {
+Task<Result<Bytes>> PublicReader::fetch(std::string key, store::Range range) {
   ++gets_;
   auto object = co_await store_.get(key, range);
   if (!object) co_return about(key, store::to_error(std::move(object.error())));
@@ -31,16 +35,46 @@ Task<Result<Bytes>> PublicReader::get(std::string key, std::optional<store::Rang
   co_return std::move((*object)->bytes);
 }
 
-Task<Result<std::optional<Bytes>>> PublicReader::probe(std::string key) {
+Task<Result<Bytes>> PublicReader::get(std::string key, store::Range range) {
+  if (const auto found = cache_.find(key); found != cache_.end()) {
+    const auto& [asked, bytes] = found->second;
+    if (!bytes) co_return bytes;
+    if (bytes->size() < asked || range.from + range.length <= asked) {
+      const ByteView rest = ByteView(*bytes).subspan(std::min(range.from, bytes->size()));
+      co_return to_bytes(rest.first(std::min(range.length, rest.size())));
+    }
+  }
+  co_return co_await fetch(std::move(key), range);
+}
+
+Task<Result<std::optional<Bytes>>> PublicReader::probe(std::string key, std::uint64_t bytes_max) {
   denial_.reset();
-  auto bytes = co_await get(std::move(key));
+  auto bytes = co_await fetch(std::move(key), {0, bytes_max});
   if (bytes) co_return std::move(*bytes);
-  Error& error = bytes.error();
-  if (error.kind == ErrorKind::not_found) co_return std::nullopt;
-  if (error.kind != ErrorKind::io) co_return std::unexpected(std::move(error));
-  if (bytes_ == 0) co_return fail(error.kind, error.message + "; it is also possible that nothing is published yet");
-  denial_ = std::move(error);
+  if (!is_absence(bytes.error())) co_return std::unexpected(std::move(bytes.error()));
+  if (bytes.error().kind == ErrorKind::io) denial_ = std::move(bytes.error());
   co_return std::nullopt;
+}
+
+Task<> PublicReader::fetch_into_cache(Beginning object) {
+  const std::uint64_t asked = std::clamp<std::uint64_t>(object.length, 1, prefetch_bytes_max);
+  auto bytes = co_await fetch(object.key, {0, asked});
+  cached_bytes_ += cache_entry_bytes + (bytes ? bytes->capacity() : 0);
+  cache_[object.key] = {asked, std::move(bytes)};
+}
+
+Task<> PublicReader::prefetch(std::vector<Beginning> objects) {
+  const auto is_cached = [this](const Beginning& object) { return cache_.contains(object.key); };
+  if (objects.size() > prefetch_count_max) objects.resize(prefetch_count_max);
+  if (cached_bytes_ > cached_bytes_max && !std::ranges::all_of(objects, is_cached)) clear_cache();
+  std::erase_if(objects, is_cached);
+  co_await in_parallel(executor_, objects.size(), objects.size(),
+                       [&](std::size_t i) { return fetch_into_cache(objects[i]); });
+}
+
+void PublicReader::clear_cache() {
+  cache_.clear();
+  cached_bytes_ = 0;
 }
 
 }  // namespace zef::audit

@@ -2,52 +2,82 @@
 
 #include <algorithm>
 
-#include "books/search.h"
+#include "audit/heads.h"
 
 namespace zef::audit {
 
 using namespace protocol;
 
-Task<Result<RequestFinder::Cached*>> RequestFinder::open(books::PublicBook book) {
-  file_ = certified_.path_of(books::book_key(book.hash));
-  if (const auto known = books_.find(book.hash); known != books_.end()) co_return &known->second;
-  BlockReader<books::Index> blocks(certified_, books::book_key(book.hash), book.index_bytes, book.bytes);
-  ZEF_CO_TRY(co_await blocks.open(book.hash, 0));
-  co_return &books_.emplace(book.hash, Cached{std::move(blocks), std::nullopt, {}}).first->second;
+namespace {
+
+constexpr std::uint64_t open_books_bytes_max = 16U << 20;
+
+}  // namespace
+
+std::optional<RequestFinder::Found> RequestFinder::find_nearby(const books::Wanted& wanted) const {
+  if (wanted.account != account_) return std::nullopt;
+  for (const auto& [numbers, bytes] : nearby_)
+    if (numbers.first.value() <= wanted.number && wanted.number < numbers.end.value())
+      return Found{codec::decode<books::Certified>(bytes).value(), file_};
+  return std::nullopt;
 }
 
-Task<Result<std::optional<RequestFinder::Found>>> RequestFinder::find(const books::Shelf& shelf, Uid account,
-                                                                      SequenceNumber number) {
-  if (std::exchange(shelf_, &shelf) != &shelf) books_.clear();
-  const books::Wanted wanted{account, true, number.value()};
-  const auto has_it = [&](const books::Certified& certified) {
-    const auto numbers = books::numbers_of(certified);
-    return numbers && numbers->first <= number && number < numbers->end;
-  };
-  std::vector<std::uint64_t> lengths;
-  for (const books::PublicBook& book : shelf.books) lengths.push_back(book.bytes);
-  books::Search search(lengths);
-  while (const auto place = search.next()) {
-    ZEF_CO_TRY_ASSIGN(const auto& opened, co_await open(shelf.books[*place]));
-    Cached& book = *opened;
-    if (!book.blocks.index().may_tell_of(account)) {
-      search.is_not_there(std::nullopt);
-      continue;
-    }
-    if (const std::size_t block = wanted.block_in(book.blocks.index()); book.block != block) {
-      book.blocks.skip_to(block);
-      ZEF_CO_TRY_ASSIGN(auto& chapters, co_await book.blocks.next());
-      book.block = block;
-      book.chapters = std::move(chapters);
-    }
-    for (const books::Chapter& chapter : book.chapters) {
-      if (chapter.account != account) continue;
-      if (const auto found = std::ranges::find_if(chapter.executed, has_it); found != chapter.executed.end())
-        co_return Found{*found, file_};
-    }
-    search.is_not_there(wanted.find_in(book.chapters).direction);
+Task<Result<RequestFinder::Direction>> RequestFinder::search_book(books::PublicBook book, books::Wanted wanted) {
+  if (books_bytes_ > open_books_bytes_max) {
+    books_.clear();
+    books_bytes_ = 0;
   }
-  co_return std::nullopt;
+  if (!books_.contains(book.hash)) {
+    ZEF_CO_TRY_ASSIGN(auto& opened, co_await BookBlocks::open(*certified_, catalog_, book));
+    books_bytes_ += sizeof opened + book.index_bytes + opened.index().memory();
+    books_.emplace(book.hash, std::move(opened));
+  }
+  BookBlocks& blocks = books_.at(book.hash);
+  if (!blocks.index().may_tell_of(wanted.account)) co_return std::nullopt;
+  const std::size_t block = wanted.block_in(blocks.index());
+  const std::uint64_t read_before = certified_->bytes();
+  ZEF_CO_TRY_ASSIGN(auto& parser, co_await blocks.read(block, block + 1));
+  books_bytes_ += certified_->bytes() - read_before;
+  account_ = wanted.account;
+  file_ = certified_->path_of(object_key(book));
+  nearby_.clear();
+  for (;;) {
+    ZEF_CO_TRY_ASSIGN(const bool has_entry, blocks.named(parser.next()));
+    if (!has_entry) break;
+    const auto* certified = std::get_if<books::Certified>(&parser.entry());
+    if (certified == nullptr || parser.account() != account_) continue;
+    if (const auto numbers = books::numbers_of(*certified)) nearby_.emplace_back(*numbers, codec::encode(*certified));
+  }
+  co_return nearby_.empty() ? Direction() : wanted.number <=> nearby_.front().first.first.value();
+}
+
+Task<Result<std::optional<RequestFinder::Found>>> RequestFinder::find(PublicReader& certified, const books::Head& head,
+                                                                      Uid account, std::uint64_t number) {
+  if (certified_ != &certified) {
+    *this = RequestFinder();
+    certified_ = &certified;
+  }
+  const ShardId shard = shard_of(account);
+  if (const std::size_t group = ledger::group_of(shard); catalog_hash_ != head.catalogs[group]) {
+    if (head.catalogs[group]) co_await certified.prefetch({{books::catalog_key(*head.catalogs[group])}});
+    ZEF_CO_TRY_ASSIGN(catalog_, co_await read_catalog(certified, head, group));
+    catalog_hash_ = head.catalogs[group];
+    nearby_.clear();
+  }
+  const auto shelf = std::ranges::find_if(
+      catalog_.shelves, [&](const books::Shelf& it) { return std::ranges::binary_search(it.shards, shard); });
+  if (shelf == catalog_.shelves.end() || number > SequenceNumber::max) co_return std::nullopt;
+  const books::Wanted wanted{std::move(account), true, number};
+  std::vector<std::uint64_t> lengths;
+  for (const books::PublicBook& book : shelf->books) lengths.push_back(book.bytes);
+  books::Search search(lengths);
+  for (;;) {
+    if (auto found = find_nearby(wanted)) co_return found;
+    const auto place = search.next();
+    if (!place) co_return std::nullopt;
+    ZEF_CO_TRY_ASSIGN(const Direction direction, co_await search_book(shelf->books[*place], wanted));
+    search.is_not_there(direction);
+  }
 }
 
 }  // namespace zef::audit

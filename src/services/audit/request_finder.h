@@ -1,40 +1,38 @@
-// Finds single requests in published books by account and number. It keeps the indexes of one shelf and one block of each
-// book, so ask in the order of books: by shard, account and number.
-//
-// Thread rule: that of the store. One call at a time.
+// Finds single certified requests in one head's books, through their indexes. Its caches are bounded, and work best if
+// requests are asked for by account. Thread rule: that of the reader.
 #pragma once
 
 #include <map>
 
-#include "audit/streams.h"
+#include "audit/block_reader.h"
+#include "books/search.h"
 
 namespace zef::audit {
 
 class RequestFinder {
  public:
-  explicit RequestFinder(PublicReader& certified) : certified_(certified) {}
-
   struct Found {
     books::Certified certified;  // not verified
     std::string file;
   };
-  // Nothing: no book of the shelf has it. The shelf must outlive this.
-  Task<Result<std::optional<Found>>> find(const books::Shelf& shelf, protocol::Uid account,
-                                          protocol::SequenceNumber number);
-  [[nodiscard]] const std::string& file() const { return file_; }  // read last
+  // Nothing: no book has it. The reader must outlive this.
+  Task<Result<std::optional<Found>>> find(PublicReader& certified, const books::Head& head, protocol::Uid account,
+                                          std::uint64_t number);
 
  private:
-  struct Cached {
-    BlockReader<books::Index> blocks;
-    std::optional<std::size_t> block;
-    std::vector<books::Chapter> chapters;
-  };
-  Task<Result<Cached*>> open(books::PublicBook book);
+  using Direction = std::optional<std::strong_ordering>;  // nothing: the book has no request of the account
+  Task<Result<Direction>> search_book(books::PublicBook book, books::Wanted wanted);
+  [[nodiscard]] std::optional<Found> find_nearby(const books::Wanted& wanted) const;
 
-  PublicReader& certified_;
-  const books::Shelf* shelf_ = nullptr;
-  std::map<protocol::Hash, Cached> books_;
+  PublicReader* certified_ = nullptr;
+  std::optional<protocol::Hash> catalog_hash_;
+  books::Catalog catalog_;
+  std::map<protocol::Hash, BookBlocks> books_;
+  std::uint64_t books_bytes_ = 0;
+  // One account's certificates in the block that was read last:
+  protocol::Uid account_;
   std::string file_;
+  std::vector<std::pair<books::Numbers, Bytes>> nearby_;
 };
 
 }  // namespace zef::audit

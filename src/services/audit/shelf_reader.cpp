@@ -1,6 +1,15 @@
 #include "audit/shelf_reader.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <ranges>
+
+#include "audit/block_reader.h"
+#include "audit/row_checker.h"
+#include "base/keyed_hash.h"
+#include "books/blocks.h"
+#include "ledger/corrupt.h"
 
 namespace zef::audit {
 
@@ -8,159 +17,260 @@ using namespace protocol;
 
 namespace {
 
-constexpr std::size_t accounts_between_progress = 1024;
+constexpr int book_attempts_max = 8;  // for books that are not listed oldest first
 
-template <class Stream>
-constexpr bool is_book = std::same_as<Stream, BookStream>;
+class ShelfReader {
+ public:
+  ShelfReader(const Reading& reading, books::Catalog catalog) : reading_(reading), catalog_(std::move(catalog)) {}
 
-template <class File>
-bool is_at(File& file, const AccountPlace& place) {
-  return file.stream.front() != nullptr && file.stream.place() == place;
-}
+  Task<Result<Coverage>> run() {
+    const Bytes key = key_of(replay_.id, catalog_.group);
+    Inventory inventory = work_.inventories.get(key).value_or(Inventory());
+    shards_ = std::move(inventory.shards);
+    for (auto& [id, book] : std::exchange(inventory.books, {})) books_.emplace(id, std::move(book));
+    const Result<void> done = co_await read_all();
+    const Coverage found = coverage();
+    inventory.shards = std::move(shards_);
+    for (auto& [id, book] : books_) inventory.books.emplace_back(id, std::move(book));
+    work_.inventories.put(key, inventory);
+    co_return done ? Result<Coverage>(found) : std::unexpected(done.error());
+  }
 
-bool may_come_next(const std::vector<books::Certified>& executed, SequenceNumber next) {
-  const auto numbers = executed.empty() ? std::nullopt : books::numbers_of(executed.front());
-  return !numbers || numbers->first <= next;
-}
+ private:
+  template <class Listed>
+  std::uint64_t id_of(const Listed& file) const {
+    SipHash hash({work_.header.digest_key.second, work_.header.digest_key.first});
+    hash.add(file.hash.view());
+    hash.add(file.index_bytes);
+    hash.add(file.bytes);
+    return hash.finish();
+  }
+  [[nodiscard]] ShardId shard_at(int slot) const {
+    return ledger::shard_in(catalog_.group, static_cast<std::size_t>(slot));
+  }
+  [[nodiscard]] bool is_faulty() const { return reading_.faults.count > faults_before_; }
+  [[nodiscard]] ShardMask mask_of(const books::Shelf& shelf) const {
+    ShardMask mask = 0;
+    for (const ShardId shard : shelf.shards) mask |= bit_of(shard);
+    return work_.only ? mask & bit_of(work_.only->shard) : mask;
+  }
+  [[nodiscard]] bool is_wanted(ShardId shard, const Uid& account, ShardMask mask) const {
+    return ledger::group_of(shard) == catalog_.group && (mask & bit_of(shard)) != 0 &&
+           (!work_.only || account == work_.only->account);
+  }
+  template <class Listed>
+  PublicReader::Beginning beginning_of(const Listed& file) const {
+    return {object_key(file), work_.only ? file.index_bytes : file.bytes + 1};
+  }
+  Task<Result<void>> report_progress() {
+    co_await work_.pace.report(reading_.source.url,
+                               reading_.certified.bytes() + reading_.states.bytes() - reading_.bytes_before,
+                               reading_.bytes_expected);
+    co_return work_.file.status();
+  }
+
+  // ---- the inventory
+
+  static void keep_only(Inventory::Book& book, ShardMask mask) {
+    book.read &= mask;
+    std::erase_if(book.portions, [&](const Inventory::Portion& it) { return (book.read & bit_of(it.shard)) == 0; });
+  }
+
+  // Forgets the files that the catalog no longer lists.
+  void take_stock() {
+    std::map<std::uint64_t, ShardMask> listed;
+    std::array<std::uint64_t, books::group_shards> tables{};
+    for (const books::Shelf& shelf : catalog_.shelves) {
+      const ShardMask mask = mask_of(shelf);
+      covered_ |= mask;
+      for (const books::PublicBook& book : shelf.books) listed[id_of(book)] |= mask;
+      for (const ShardId shard : shelf.shards) tables[slot_of(shard)] = shelf.table ? id_of(*shelf.table) : 0;
+    }
+    for (auto& [id, book] : books_) keep_only(book, listed[id]);
+    std::erase_if(books_, [](const auto& entry) { return entry.second.read == 0; });
+    for (std::size_t slot = 0; slot < tables.size(); ++slot)
+      if (shards_[slot].table != tables[slot]) shards_[slot] = {shards_[slot].digest, tables[slot], reading_.head()};
+  }
+
+  // The shards whose books are not known to hold exactly their history.
+  [[nodiscard]] ShardMask unbalanced() const {
+    std::array<std::uint64_t, books::group_shards> sums{};
+    for (const auto& [id, book] : books_)
+      for (const Inventory::Portion& portion : book.portions) sums[slot_of(portion.shard)] += portion.digest;
+    ShardMask mask = 0;
+    for (std::size_t slot = 0; slot < sums.size(); ++slot)
+      if (sums[slot] != shards_[slot].digest) mask |= ShardMask{1} << slot;
+    return mask;
+  }
+
+  [[nodiscard]] Coverage coverage() const {
+    Coverage sum{.shards = static_cast<std::uint64_t>(std::popcount(covered_))};
+    for (const Inventory::Shard& shard : shards_) sum.add(shard.rows.value_or(Coverage()));
+    for (const auto& [id, book] : books_)
+      for (const Inventory::Portion& portion : book.portions) sum.evidence += portion.evidence;
+    return sum;
+  }
+
+  // After a scan from the start: names the first account of each shard that has lost history.
+  void report_loss(ShardMask mask) {
+    for (; mask != 0; mask &= mask - 1) {
+      const ShardId shard = shard_at(std::countr_zero(mask));
+      Fault fault{reading_.certified.path_of(books::head_key(reading_.head())), "", "back",
+                  "history has left the books"};
+      for (auto record = work_.accounts.first(shard); record && record->place.shard == shard;
+           record = work_.accounts.after(*record)) {
+        const View* view = record->view_of(replay_.id);
+        const Counters left = view != nullptr && view->scan == replay_.scans ? view->scanned : Counters();
+        if (view == nullptr || left == view->counters()) continue;
+        fault.account = record->place.account.text();
+        fault.what = fmt::format("history shrank from {} requests and {} credits to {} and {}", view->requests,
+                                 view->receipts.size, left.requests, left.credits);
+        break;
+      }
+      reading_.faults.add(std::move(fault));
+    }
+  }
+
+  // ---- books
+
+  [[nodiscard]] books::Index::Blocks blocks_for(const books::Index& index, ShardMask mask) const {
+    if (!work_.only)
+      return index.blocks_of(shard_at(std::countr_zero(mask)), shard_at(static_cast<int>(std::bit_width(mask)) - 1));
+    if (!index.may_tell_of(work_.only->account)) return {};
+    const auto blocks = std::views::iota(std::size_t{0}, index.block_count());
+    const auto first_of = [&](std::size_t block) {
+      return AccountPlace{index.first_of(block).shard, index.first_of(block).account};
+    };
+    return {books::last_before(blocks, [&](std::size_t block) { return first_of(block) < *work_.only; }),
+            books::last_before(blocks, [&](std::size_t block) { return first_of(block) <= *work_.only; }) + 1};
+  }
+
+  Task<Result<void>> feed(BookBlocks& blocks, ShardMask mask, BookChecker& checker) {
+    const auto [first, end] = blocks_for(blocks.index(), mask);
+    for (std::size_t block = first; block < end && !is_faulty(); ++block) {
+      ZEF_CO_TRY_ASSIGN(auto& parser, co_await blocks.read(block, end));
+      while (!is_faulty()) {
+        ZEF_CO_TRY_ASSIGN(const bool has_entry, blocks.named(parser.next()));
+        if (!has_entry) break;
+        if (is_wanted(parser.shard(), parser.account(), mask)) checker.add(parser);
+      }
+      ZEF_CO_TRY(co_await report_progress());
+    }
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> read_book(books::PublicBook listed, ShardMask mask, Scan scan) {
+    Inventory::Book& book = books_[id_of(listed)];
+    mask &= ~book.read;
+    if (mask == 0) co_return Result<void>();
+    ZEF_CO_TRY_ASSIGN(auto& blocks, co_await BookBlocks::open(reading_.certified, catalog_, listed));
+    BookChecker checker(reading_, blocks.index(), scan);
+    Result<void> fed = co_await feed(blocks, mask, checker);
+    const BookChecker::Outcome outcome = checker.finish();
+    if (outcome.needs_epoch) fed = std::unexpected(reading_.unreadable_epoch.value());
+    for (std::size_t slot = 0; slot < books::group_shards; ++slot) {
+      shards_[slot].digest += outcome.added[slot];
+      const std::uint64_t evidence = outcome.has_gap ? 0 : outcome.evidence[slot];
+      if (outcome.counted[slot] != 0 || evidence != 0)
+        book.portions.push_back({ledger::shard_in(catalog_.group, slot), outcome.counted[slot], evidence});
+    }
+    ++replay_.books;
+    if (fed && !outcome.has_gap) book.read |= mask;
+    co_return fed;
+  }
+
+  Task<Result<void>> scan_books(std::vector<books::PublicBook> unread, ShardMask mask, bool from_start) {
+    Scan scan{.id = ++replay_.scans, .restated = unbalanced(), .from_start = from_start};
+    const auto is_read = [&](const books::PublicBook& book) { return (mask & ~books_[id_of(book)].read) == 0; };
+    std::erase_if(unread, is_read);
+    for (int attempt = 1; !unread.empty() && !is_faulty(); ++attempt) {
+      scan.last_attempt = unread.size() == 1 || attempt == book_attempts_max;
+      for (std::size_t i = 0; i < unread.size() && !is_faulty(); ++i) {
+        if (i % PublicReader::prefetch_count_max == 0) {
+          std::vector<PublicReader::Beginning> next;
+          for (const auto& book :
+               std::span(unread).subspan(i, std::min(unread.size() - i, PublicReader::prefetch_count_max)))
+            next.push_back(beginning_of(book));
+          co_await reading_.certified.prefetch(std::move(next));
+        }
+        ZEF_CO_TRY(co_await read_book(unread[i], mask, scan));
+      }
+      std::erase_if(unread, is_read);
+    }
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> read_books(const books::Shelf& shelf) {
+    ZEF_CO_TRY(co_await scan_books(shelf.books, mask_of(shelf), false));
+    const ShardMask doubtful = unbalanced() & mask_of(shelf);
+    if (doubtful == 0 || is_faulty()) co_return Result<void>();
+    for (auto& [id, book] : books_) keep_only(book, ~doubtful);
+    ZEF_CO_TRY(co_await scan_books(shelf.books, doubtful, true));
+    if (!is_faulty()) report_loss(unbalanced() & doubtful);
+    co_return Result<void>();
+  }
+
+  // ---- tables
+
+  Task<Result<void>> read_table(books::PublicTable listed, ShardMask mask) {
+    for (std::size_t slot = 0; slot < books::group_shards; ++slot)
+      if (shards_[slot].rows) mask &= ~(ShardMask{1} << slot);
+    if (mask == 0) co_return Result<void>();
+    co_await reading_.states.prefetch({beginning_of(listed)});
+    ZEF_CO_TRY_ASSIGN(auto& blocks, co_await TableBlocks::open(reading_.states, catalog_, listed));
+    const bool one_block = work_.only && blocks.index().block_count() > 0;
+    const std::size_t first = one_block ? blocks.index().block_of(work_.only->account) : 0;
+    const std::size_t end = one_block ? first + 1 : blocks.index().block_count();
+    std::array<Coverage, books::group_shards> counts{};
+    std::optional<AccountPlace> previous;
+    for (std::size_t block = first; block < end && !is_faulty(); ++block) {
+      ZEF_CO_TRY_ASSIGN(const auto& rows, co_await blocks.read(block, end));
+      if (std::exchange(previous, place_of(rows.back().account)) >= place_of(rows.front().account))
+        co_return blocks.named<void>(ledger::corrupt("accounts are not in ascending order across blocks"));
+      for (const books::AccountRow& row : rows) {
+        const AccountPlace place = place_of(row.account);
+        if (!is_wanted(place.shard, row.account, mask)) continue;
+        const std::size_t slot = slot_of(place.shard);
+        counts[slot].add({.rows = 1,
+                          .genesis_rows = work_.accounts.is_genesis(row.account),
+                          .oversized_rows = row.balance > work_.supply});
+        if (auto problem = check_row(reading_, place, row, shards_[slot].table_since == reading_.head()))
+          reading_.faults.add({reading_.states.path_of(object_key(listed)), row.account.text(),
+                               std::string(problem->rule), std::move(problem->what)});
+      }
+      ZEF_CO_TRY(co_await report_progress());
+    }
+    for (std::size_t slot = 0; slot < books::group_shards; ++slot)
+      if ((mask >> slot & 1) != 0) shards_[slot].rows = counts[slot];
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> read_all() {
+    take_stock();
+    ++replay_.scans;  // a shard without a shelf has no books to scan
+    report_loss(unbalanced() & ~covered_);
+    for (const books::Shelf& shelf : catalog_.shelves) {
+      ZEF_CO_TRY(co_await read_books(shelf));
+      if (shelf.table && !is_faulty()) ZEF_CO_TRY(co_await read_table(*shelf.table, mask_of(shelf)));
+    }
+    co_return Result<void>();
+  }
+
+  const Reading& reading_;
+  Workspace& work_ = reading_.work;
+  ReplayState& replay_ = reading_.source.replay;
+  const std::uint64_t faults_before_ = reading_.faults.count;
+  books::Catalog catalog_;
+  ShardMask covered_ = 0;
+  std::map<std::uint64_t, Inventory::Book> books_;
+  std::vector<Inventory::Shard> shards_;
+};
 
 }  // namespace
 
-Result<void> blame_or_fail(Checker& checker, const Error& error, std::string file, std::string_view rule) {
-  if (!is_damage(error)) return std::unexpected(error);
-  checker.blame(std::move(file), "", rule, error.message);
-  checker.set_incomplete();
-  return {};
-}
-
-template <class Listed, class Stream>
-Task<Result<void>> ShelfReader::open(PublicReader& reader, Listed listed, std::optional<AccountPlace> only,
-                                     std::vector<Open<Stream>>& into) {
-  Inventory::File& known = parts_.inventory.file(catalog_.group, listed);
-  const ShardMask wanted = mask_of(shelf_) & ~known.read;
-  if (wanted == 0) co_return Result<void>();
-  known.read |= wanted;
-  Stream stream = stream_of(reader, listed);
-  file_ = stream.path();
-  rule_ = is_book<Stream> ? "book" : "table";
-  ZEF_CO_TRY(co_await (only ? stream.open_index(listed.hash) : stream.open(listed.hash)));
-  const auto& title = stream.index().title();
-  if (title.network != catalog_.network || title.validator != catalog_.validator || title.group != catalog_.group)
-    co_return fail(ErrorKind::corrupt, "belongs to a different network, validator or group");
-  std::vector<Hash> merged;
-  if constexpr (is_book<Stream>) {
-    if (only && !stream.index().may_tell_of(only->account)) co_return Result<void>();
-    merged = title.merged;
-  }
-  if (only) ZEF_CO_TRY(co_await stream.seek(*only));
-  into.push_back({.stream = std::move(stream),
-                  .source = {.file = file_, .since = parts_.since(listed.hash, merged), .portions = &known.portions},
-                  .wanted = wanted});
-  co_return Result<void>();
-}
-
-Task<Result<void>> ShelfReader::open_all(std::optional<AccountPlace> only) {
-  for (const books::PublicBook& book : shelf_.books) ZEF_CO_TRY(co_await open(parts_.certified, book, only, books_));
-  if (!shelf_.table) co_return Result<void>();
-  co_return co_await open(parts_.states, *shelf_.table, only, table_);
-}
-
-template <class Stream>
-Task<Result<void>> ShelfReader::refill(Open<Stream>& file) {
-  file_ = file.source.file;
-  rule_ = is_book<Stream> ? "book" : "table";
-  return file.stream.fill();
-}
-
-// Gives the checker the requests or credits that come next, from the oldest book that has them; if none has, from the
-// oldest book, so that the checker reports the gap. Returns that book; nullptr: the account is finished.
-ShelfReader::Open<BookStream>* ShelfReader::read_some(const AccountPlace& place, SequenceNumber& next,
-                                                      const AccountPast& past) {
-  for (const bool forced : {false, true}) {
-    for (Open<BookStream>& book : books_) {
-      if (!is_at(book, place)) continue;
-      const books::Chapter& chapter = *book.stream.front();
-      if ((book.wanted & bit_of(place.shard)) == 0) {
-        book.requests_read = book.credits_read = true;
-        return &book;
-      }
-      const bool requests = !book.requests_read && (forced || may_come_next(chapter.executed, next));
-      const bool credits =
-          !book.credits_read && (forced || chapter.received.empty() || chapter.received_from <= past.received);
-      if (credits) parts_.checker.read_credits(book.source, chapter);
-      if (requests) parts_.checker.read_requests(book.source, chapter);
-      if (requests && !chapter.executed.empty()) next = std::max(next, chapter.executed_end());
-      book.requests_read |= requests;
-      book.credits_read |= credits;
-      if (requests || credits) return &book;
-    }
-  }
-  return nullptr;
-}
-
-Task<Result<void>> ShelfReader::read_account(AccountPlace place) {
-  const bool on_shelf = place.shard.value() / books::group_shards == catalog_.group &&
-                        std::ranges::binary_search(shelf_.shards, place.shard);
-  const auto is_wanted = [&](auto& file) {
-    return on_shelf && is_at(file, place) && (file.wanted & bit_of(place.shard));
-  };
-  Open<TableStream>* table = !table_.empty() && is_wanted(table_.front()) ? &table_.front() : nullptr;
-  if (table != nullptr || std::ranges::any_of(books_, is_wanted)) {
-    // Readers of single accounts rely on the filter.
-    for (Open<BookStream>& book : books_)
-      if (is_wanted(book) && !book.stream.index().may_tell_of(place.account))
-        parts_.checker.blame(book.source.file, place.account.text(), "book",
-                             "the book's Bloom filter omits the account");
-    const AccountPast& past = parts_.checker.begin(place.account, place.shard, table ? table->stream.front() : nullptr,
-                                                   table ? &table->source : nullptr);
-    SequenceNumber next = past.next;  // after what was read, though its signatures may not be verified yet
-    while (Open<BookStream>* book = read_some(place, next, past)) {
-      if (!book->requests_read || !book->credits_read) continue;
-      book->requests_read = book->credits_read = false;
-      if (!book->stream.pop()) ZEF_CO_TRY(co_await refill(*book));
-    }
-    parts_.checker.end();
-  }
-  for (Open<BookStream>& book : books_)
-    while (is_at(book, place))
-      if (!book.stream.pop()) ZEF_CO_TRY(co_await refill(book));
-  co_return Result<void>();
-}
-
-Task<Result<void>> ShelfReader::read_accounts() {
-  for (std::size_t count = 1;; ++count) {
-    if (count % accounts_between_progress == 0 && parts_.on_progress) parts_.on_progress();
-    std::optional<AccountPlace> place;
-    const auto see = [&](auto& file) {
-      if (file.stream.front() != nullptr && (!place || file.stream.place() < *place)) place = file.stream.place();
-    };
-    std::ranges::for_each(books_, see);
-    std::ranges::for_each(table_, see);
-    if (!place) co_return Result<void>();
-    ZEF_CO_TRY(co_await read_account(*place));
-    for (Open<TableStream>& table : table_)
-      if (is_at(table, *place) && !table.stream.pop()) ZEF_CO_TRY(co_await refill(table));
-  }
-}
-
-Result<void> ShelfReader::finish(const Result<void>& outcome) {
-  parts_.checker.flush();  // before the sources go
-  return outcome ? outcome : blame_or_fail(parts_.checker, outcome.error(), file_, rule_);
-}
-
-Task<Result<void>> ShelfReader::read_new() {
-  auto done = co_await open_all(std::nullopt);
-  if (done) done = co_await read_accounts();
-  co_return finish(done);
-}
-
-Task<Result<std::optional<books::AccountRow>>> ShelfReader::read_one(Uid account) {
-  const AccountPlace place{shard_of(account), account};
-  std::optional<books::AccountRow> row;
-  auto done = co_await open_all(place);
-  if (done && !table_.empty() && is_at(table_.front(), place)) row = *table_.front().stream.front();
-  if (done) done = co_await read_account(place);
-  ZEF_CO_TRY(finish(done));
-  co_return row;
+Task<Result<Coverage>> read_shelves(const Reading& reading, books::Catalog catalog) {
+  ShelfReader reader(reading, std::move(catalog));
+  co_return co_await reader.run();
 }
 
 }  // namespace zef::audit

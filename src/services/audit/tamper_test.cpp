@@ -15,6 +15,7 @@ using books::AccountRow;
 using books::Chapter;
 using books::testing::PublicValidator;
 using protocol::testing::TestNetwork;
+using testing::Buckets;
 using testing::LocalAudit;
 
 constexpr std::uint64_t tries = 25;  // for each life
@@ -23,11 +24,6 @@ const TestNetwork& tampered_network() {
   static const TestNetwork net({.accounts = 12, .fees = protocol::testing::test_fees});
   return net;
 }
-
-struct Buckets {
-  std::shared_ptr<store::MemoryState> certified = std::make_shared<store::MemoryState>();
-  std::shared_ptr<store::MemoryState> states = std::make_shared<store::MemoryState>();
-};
 
 std::optional<Bytes> get(const store::MemoryState& bucket, const std::string& key) {
   const auto object = bucket.get(key, std::nullopt).value();
@@ -42,7 +38,7 @@ std::vector<std::pair<bool, std::string>> files_of_newest(const Buckets& buckets
   while (get(*buckets.certified, books::head_key(number + 1))) ++number;
   const auto head =
       books::open_head(tampered_network().network(), get(*buckets.certified, books::head_key(number)).value()).value();
-  std::vector<std::pair<bool, std::string>> files{{true, "head"}, {true, books::head_key(number)}};
+  std::vector<std::pair<bool, std::string>> files{{true, books::head_key(number)}};
   for (std::size_t group = 0; group < ledger::group_count; ++group) {
     files.emplace_back(true, books::catalog_key(head.catalogs[group].value()));
     const auto catalog = books::open_catalog(head, group, get(*buckets.certified, files.back().second).value()).value();
@@ -73,11 +69,11 @@ TEST_P(Mirrors, that_damage_anything_are_found) {
   std::mt19937_64 random(GetParam());
   for (std::uint64_t i = 0; i < tries; ++i) {
     const Buckets mirror = copy_of(whole);
-    const auto& [is_certified, key] = files[i < 2 ? i : random() % files.size()];
+    const auto& [is_certified, key] = files[i < 1 ? i : random() % files.size()];
     store::MemoryState& bucket = is_certified ? *mirror.certified : *mirror.states;
     Bytes bytes = get(bucket, key).value();
     const auto kind = random() % 4;
-    if (kind == 0 && key != "head") {  // without its copy of the newest head, a reader begins with the first one
+    if (kind == 0) {
       ASSERT_TRUE(bucket.del(key));
     } else if (kind == 1) {
       bytes.resize(random() % bytes.size());

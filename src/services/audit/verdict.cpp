@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 
 namespace zef::audit {
@@ -20,16 +21,35 @@ std::vector<std::string> gaps_of(const Figures& figures) {
   note(figures.without_row, "genesis accounts that are missing from the tables");
   note(figures.open, "credits or accounts whose certified cause is not published");
   note(figures.under_way, "credits that were sent but are not published as received");
-  note(figures.late, "of those, credits that are overdue");
+  note(figures.late, "of those, credits that are older than the recipient's newest shelf");
   note(figures.overdrawn, "accounts that have spent more than they received in the published history");
   note(figures.unproven_fees, "reward accounts that claim more fees than the audited requests have paid");
   note(figures.evidence, "evidence records that show equivocation by more than a third of the committee");
+  note(figures.oversized, "table rows with a balance above the supply");
   return gaps;
 }
 
-Verdict verdict_of(const Figures& figures) {
+Verdict SourceReport::verdict() const {
   if (figures.faults > 0) return Verdict::faulty;
-  return gaps_of(figures).empty() ? Verdict::clean : Verdict::incomplete;
+  return figures.proven_head > 0 && gaps.empty() && !error ? Verdict::clean : Verdict::incomplete;
+}
+
+Verdict Report::verdict() const {
+  Verdict worst = sources.empty() || !gaps.empty() ? Verdict::incomplete : Verdict::clean;
+  for (const SourceReport& source : sources) worst = std::max(worst, source.verdict());
+  return worst;
+}
+
+std::uint64_t Report::sum(std::uint64_t Figures::* figure) const {
+  std::uint64_t sum = 0;
+  for (const SourceReport& source : sources) sum += source.figures.*figure;
+  return sum;
+}
+
+std::optional<Error> Report::error() const {
+  for (const SourceReport& source : sources)
+    if (source.error) return Error{source.error->kind, source.url + ": " + source.error->message};
+  return std::nullopt;
 }
 
 }  // namespace zef::audit

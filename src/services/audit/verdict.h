@@ -1,48 +1,120 @@
-// What an audit has covered, and the verdict that follows from it (docs/operate/auditing.md). Pure; any thread.
+// What an audit has found, and the verdict that follows (docs/operate/auditing.md). Pure; any thread.
 #pragma once
 
-#include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "codec/fields.h"
+#include "base/executor.h"
+#include "base/result.h"
+#include "protocol/types.h"
 
 namespace zef::audit {
 
+// In rounds (rounds.h).
+inline constexpr std::uint64_t clean_age_max = 4;         // of a proven head that gives a clean verdict
+inline constexpr std::uint64_t overdue_age = 60;          // at which an unanswered claim is a fault
+inline constexpr std::uint64_t await_seconds_max = 3600;  // for a claim's answer, while the verdict stays clean
+
+[[nodiscard]] inline std::uint64_t unix_seconds(const Clock& clock) {
+  return static_cast<std::uint64_t>(clock.wall_now().time_since_epoch() / std::chrono::seconds(1));
+}
+
+struct Fault {
+  std::string file;     // "certified/books/..."; of two that contradict each other, one
+  std::string account;  // empty: it concerns no single one
+  std::string rule;     // one word (docs/operate/auditing.md)
+  std::string what;
+};
+
+struct Faults {
+  static constexpr std::size_t listed_max = 1000;
+  std::vector<Fault> listed;
+  std::uint64_t count = 0;
+
+  void add(Fault fault) {
+    if (++count <= listed_max) listed.push_back(std::move(fault));
+  }
+};
+
+// With a clean verdict, `head` is the proven head; otherwise the newest. The counts up to `states` and from `under_way`
+// to `oversized` describe that head.
 struct Figures {
-  std::uint64_t head = 0;  // up to this one
+  std::uint64_t head = 0;
   std::uint64_t accounts = 0;
   std::uint64_t requests = 0;
   std::uint64_t certificates = 0;
   std::uint64_t credits = 0;
-  std::uint64_t states = 0;  // that the validator says accounts had
-  std::uint64_t books = 0;
-  std::uint64_t bytes = 0;  // that were read
+  std::uint64_t states = 0;  // rows
+  std::uint64_t books = 0;   // that were read
+  std::uint64_t bytes = 0;
   std::uint64_t gets = 0;
   std::uint64_t under_way = 0;      // credits that were caused and have not arrived
   std::uint64_t late = 0;           // of them, those that have been public for longer than the recipient's newest shelf
   std::uint64_t open = 0;           // credits and accounts of which the cause is not public yet
   std::uint64_t unpublished = 0;    // shards of which nothing is public yet
   std::uint64_t without_row = 0;    // genesis accounts that no table lists
-  std::uint64_t overdrawn = 0;      // accounts that have spent more than the published history gave them
+  std::uint64_t overdrawn = 0;      // accounts that have spent more than the ledger gave them
   std::uint64_t unproven_fees = 0;  // rows that claim more fees than the requests read have paid
   std::uint64_t evidence = 0;       // kept against the committee (C5)
-  std::uint64_t faults = 0;         // of which Auditor::faults() has the first ones
+  std::uint64_t oversized = 0;      // rows with a balance above the supply
+  std::uint64_t faults = 0;
+  std::uint64_t proven_head = 0;  // 0: none
+  std::uint64_t newest_head = 0;
+  std::uint64_t age = 0;         // of the proven head, in rounds
+  std::uint64_t behind = 0;      // requests of the ledger that the newest head lacks
+  std::uint64_t superseded = 0;  // rows whose counters differ from the ledger's
   friend bool operator==(const Figures&, const Figures&) = default;
   static constexpr auto fields =
       codec::fields<&Figures::head, &Figures::accounts, &Figures::requests, &Figures::certificates, &Figures::credits,
                     &Figures::states, &Figures::books, &Figures::bytes, &Figures::gets, &Figures::under_way,
                     &Figures::late, &Figures::open, &Figures::unpublished, &Figures::without_row, &Figures::overdrawn,
-                    &Figures::unproven_fees, &Figures::evidence, &Figures::faults>;
+                    &Figures::unproven_fees, &Figures::evidence, &Figures::oversized, &Figures::faults,
+                    &Figures::proven_head, &Figures::newest_head, &Figures::age, &Figures::behind,
+                    &Figures::superseded>;
+};
+// What the figures show to be unproven, one sentence for each kind.
+[[nodiscard]] std::vector<std::string> gaps_of(const Figures& figures);
+
+// How often one member's vote is in the certificates of one epoch that a source has kept.
+struct VoteShare {
+  std::uint64_t epoch = 0;
+  std::string validator;
+  std::uint64_t votes = 0;
+  std::uint64_t certificates = 0;
+  static constexpr auto fields =
+      codec::fields<&VoteShare::epoch, &VoteShare::validator, &VoteShare::votes, &VoteShare::certificates>;
 };
 
 // In the order of severity.
 enum class Verdict : std::uint8_t { clean, incomplete, faulty };
 [[nodiscard]] std::string_view name_of(Verdict verdict);
 
-// Why the audit is no proof, one sentence for each reason; empty if it is one.
-[[nodiscard]] std::vector<std::string> gaps_of(const Figures& figures);
-[[nodiscard]] Verdict verdict_of(const Figures& figures);
+struct SourceReport {
+  std::string url;
+  std::string name;                        // that the key had last; empty without a key
+  std::optional<protocol::PublicKey> key;  // nothing: no known key has signed a head
+  bool retired = false;                    // the key is no member of the newest known committee
+  Figures figures;
+  std::optional<std::uint64_t> proven_read_at;  // when the proven head was first read, in Unix seconds
+  std::vector<Fault> faults;                    // the first ones
+  std::vector<std::string> gaps;                // why the verdict is not clean
+  std::optional<Error> error;                   // why the source could not be read
+  std::vector<VoteShare> votes;
+
+  [[nodiscard]] Verdict verdict() const;
+};
+
+struct Report {
+  std::vector<SourceReport> sources;
+  std::vector<std::string> gaps;  // that belong to no single source
+  bool quorum = false;            // the clean sources are a quorum of the newest known committee
+
+  [[nodiscard]] Verdict verdict() const;  // the worst
+  [[nodiscard]] std::uint64_t sum(std::uint64_t Figures::* figure) const;
+  // Of the first source that has one, with its URL.
+  [[nodiscard]] std::optional<Error> error() const;
+};
 
 }  // namespace zef::audit

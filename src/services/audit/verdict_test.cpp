@@ -1,175 +1,146 @@
-// What "clean" requires, one case for each kind of lie or gap. sim/forgery_test.cpp searches for others.
-#include "audit/verdict.h"
-
-#include <gmock/gmock.h>
-#include <gtest/gtest.h>
-
-#include "audit/account_proof.h"
-#include "audit/forks.h"
-#include "audit/mirror.h"
-#include "audit/testing/local_audit.h"
-#include "crypto/sha256.h"
-#include "protocol/epochs.h"
-#include "store/errors.h"
-#include "store/testing/forwarding_store.h"
+// What "clean" requires, one case for each kind of lie or gap. tests/forgeries searches for others.
+#include "audit/testing/verdict_fixture.h"
 
 namespace zef::audit {
 namespace {
 
 using namespace protocol;
-using books::AccountRow;
-using books::Chapter;
 using protocol::testing::pay;
+using testing::Bucket;
 using ::testing::HasSubstr;
 using testing::LocalAudit;
 using ::testing::StartsWith;
-
-// Publishes whatever it is given, under a validator's key, and never admits to have seen a head.
-struct Bucket {
-  explicit Bucket(const protocol::testing::TestNetwork& network, std::uint16_t index = 0) : net(network) {
-    head = {.network = net.id(), .validator = ValidatorIndex(index), .number = 0, .before = {}, .catalogs = {}};
-    for (std::uint64_t i = 0; i < net.genesis().accounts.size(); ++i)
-      rows.push_back({.account = net.uid(i),
-                      .owner = net.account_key(i).public_key(),
-                      .balance = net.genesis().accounts[i].balance.value(),
-                      .next = {},
-                      .head = Hash{net.id().bytes}});
-  }
-  void execute(const Uid& account, const Proof& proof) { chapter(account).executed.emplace_back(proof); }
-  void receive(const Uid& account, const Uid& sender, std::uint64_t number, std::uint64_t amount) {
-    chapter(account).received.push_back({sender, SequenceNumber(number), Amount(amount)});
-  }
-  Chapter& chapter(const Uid& account) {
-    Chapter& found = chapters[{shard_of(account), account}];
-    found.account = account;
-    return found;
-  }
-  void publish(std::size_t groups = ledger::group_count) {
-    head.catalogs.assign(ledger::group_count, std::nullopt);
-    std::vector<AccountRow> sorted = rows;
-    std::ranges::sort(sorted, {}, [](const AccountRow& row) { return shard_of(row.account); });
-    for (std::uint32_t group = 0; group < groups; ++group) {
-      books::Shelf shelf;
-      for (std::size_t i = 0; i < books::group_shards; ++i)
-        shelf.shards.emplace_back(static_cast<std::uint16_t>(group * books::group_shards + i));
-      books::BookWriter book({net.id(), head.validator, group, 0, {}});
-      for (const auto& [place, content] : chapters)
-        if (ledger::group_of(place.first) == group) book.add(content);
-      if (!book.empty()) {
-        const books::WrittenBook written = std::move(book).finish();
-        shelf.books.push_back({written.hash, written.index_bytes, written.bytes.size(), 0});
-        put(*certified, books::book_key(written.hash), written.bytes);
-      }
-      books::TableWriter table({net.id(), head.validator, group});
-      for (const AccountRow& row : sorted)
-        if (ledger::group_of(shard_of(row.account)) == group) table.add(row);
-      const books::WrittenTable written = std::move(table).finish();
-      shelf.table = {written.hash, written.index_bytes, written.bytes.size()};
-      put(*states, books::table_key(written.hash), written.bytes);
-      const Bytes catalog = codec::encode(books::Catalog{1, net.id(), head.validator, group, {shelf}});
-      head.catalogs[group] = crypto::sha256(catalog);
-      put(*certified, books::catalog_key(crypto::sha256(catalog)), catalog);
-    }
-    ++head.number;
-    const Bytes bytes = codec::encode(books::sign_head(head, net.validator_key(head.validator.value())));
-    head.before = crypto::sha256(bytes);
-    put(*certified, books::head_key(head.number), bytes);
-    put(*certified, "head", bytes);
-  }
-  static void put(store::MemoryState& bucket, const std::string& key, const Bytes& bytes) {
-    ZEF_CHECK(bucket.del(key) && bucket.put_if_absent(key, store::content(bytes)));
-  }
-
-  const protocol::testing::TestNetwork& net;
-  books::Head head;
-  std::map<std::pair<ShardId, Uid>, Chapter> chapters;
-  std::vector<AccountRow> rows;
-  std::shared_ptr<store::MemoryState> certified = std::make_shared<store::MemoryState>();
-  std::shared_ptr<store::MemoryState> states = std::make_shared<store::MemoryState>();
-};
-
-class VerdictTest : public ::testing::Test {
- protected:
-  // The first fault or gap, or "clean".
-  static std::string summary(const Figures& figures, const std::vector<Fault>& faults) {
-    if (!faults.empty()) return faults.front().rule + ": " + faults.front().what;
-    return verdict_of(figures) == Verdict::clean ? "clean" : gaps_of(figures).at(0);
-  }
-  std::string audit(const Bucket& bucket, Bytes* saved = nullptr) {
-    LocalAudit local(net_, bucket.certified, bucket.states);
-    if (saved != nullptr && !saved->empty()) EXPECT_TRUE(local.auditor.restore(*saved));
-    if (const auto done = local.advance(); !done) return "error: " + done.error().message;
-    if (saved != nullptr && local.auditor.faults().empty()) *saved = local.auditor.save();
-    return summary(local.auditor.figures(), local.auditor.faults());
-  }
-  std::string audit_account(std::uint64_t account) {
-    LocalAudit local(net_, bucket_.certified, bucket_.states);
-    PublicReader certified(*local.certified, "certified");
-    PublicReader states(*local.states, "states");
-    const auto proof =
-        local.executor.run_until(prove_account(certified, states, net_.genesis(), net_.network(), net_.uid(account)))
-            .value();
-    return summary(proof.figures, proof.faults);
-  }
-  Result<Mirror::Figures> mirror(const Bucket& from, const Bucket& to) {
-    LocalAudit source(net_, from.certified, from.states);
-    const auto certified = store::make_memory_store(source.executor, to.certified);
-    const auto states = store::make_memory_store(source.executor, to.states);
-    Mirror copy({net_.network(), *source.certified, *source.states, *certified, *states});
-    return source.executor.run_until(copy.run());
-  }
-  // Account 0 pays account 2.
-  void transfer(Bucket& bucket, protocol::testing::Chain& payer, std::uint64_t amount) {
-    const std::uint64_t number = payer.sequence_number().value();
-    bucket.execute(net_.uid(0), payer.proof(pay(net_.uid(2), amount)));
-    bucket.receive(net_.uid(2), net_.uid(0), number, amount);
-  }
-
-  protocol::testing::TestNetwork net_;
-  protocol::testing::Chain alice_{net_, 0};
-  Bucket bucket_{net_};
-};
+using VerdictTest = testing::VerdictFixture;
 
 TEST_F(VerdictTest, a_certificate_under_another_account_is_a_fault) {
   bucket_.execute(net_.uid(1), alice_.proof(pay(net_.uid(2), 5)));
   bucket_.receive(net_.uid(2), net_.uid(1), 0, 5);
   bucket_.publish();
-  for (const std::string& found : {audit(bucket_), audit_account(1), audit_account(2)})
+  for (const std::string& found : {audit(), audit_account(1), audit_account(2)})
     EXPECT_EQ(found, "certificate: the certificate belongs to account 0");
 }
 
-TEST_F(VerdictTest, invented_money_is_never_clean_whatever_the_validator_has_seen) {
+TEST_F(VerdictTest, invented_money_is_never_proven) {
   const auto with_credit = [&](const Uid& sender, std::uint64_t amount) {
-    bucket_.chapters.clear();
-    bucket_.receive(net_.uid(1), sender, 0, amount);
-    bucket_.publish();
-    EXPECT_NE(audit_account(1), "clean");
-    return audit(bucket_);
+    Bucket liar(net_);
+    liar.receive(net_.uid(1), sender, 0, amount);
+    liar.publish();
+    EXPECT_NE(audit({liar}, {.account = net_.uid(1)}), "clean");
+    return audit({liar});
   };
   EXPECT_THAT(with_credit(net_.uid(999), 5), HasSubstr("which cannot exist"));
   EXPECT_THAT(with_credit(net_.uid(3), 1'000'000'000), StartsWith("supply: "));
   EXPECT_THAT(with_credit(net_.uid(3), 5), HasSubstr("certified cause is not published"));
-  bucket_.chapters.clear();
   for (const auto& [fees, finding] : {std::pair(5, "claim more fees"), std::pair(1'000'000'000, "supply: ")}) {
     bucket_.rows[1].fees = fees;
     bucket_.rows[1].balance = bucket_.rows[0].balance + fees;
     bucket_.publish();
-    EXPECT_THAT(audit(bucket_), HasSubstr(finding));
+    EXPECT_THAT(audit(), HasSubstr(finding));
   }
 }
 
-TEST_F(VerdictTest, missing_shards_rows_credits_and_funds_are_gaps) {
+TEST_F(VerdictTest, a_claim_is_unproven_for_59_rounds_and_then_overdue_however_it_is_repacked) {
+  bucket_.publish();
+  bucket_.receive(net_.uid(1), net_.uid(3), 0, 5);
+  for (std::uint64_t age = 0; age <= overdue_age; ++age) {
+    transfer(bucket_, alice_, 1, 1);
+    bucket_.publish();
+    if (age > clean_age_max && age < overdue_age - 1) continue;
+    const char* expected = age < clean_age_max ? "clean"
+                           : age < overdue_age ? "credits or accounts whose"
+                                               : "overdue: ";
+    for (const std::string& found : {audit(), audit_account(1), resume(bucket_)})
+      EXPECT_THAT(found, StartsWith(expected)) << age;
+    EXPECT_EQ(figures().proven_head, age < overdue_age ? 1U : 0U);
+    EXPECT_EQ(figures().requests, age < clean_age_max ? 0 : age + 1) << "a clean report describes the proven head";
+  }
+}
+
+TEST_F(VerdictTest, age_counts_rounds_for_any_number_of_workers) {
+  bucket_.publish();
+  bucket_.execute(net_.uid(0), alice_.proof(pay(net_.uid(2), 5)));
+  for (int round = 0; round < 3; ++round)
+    for (std::uint64_t& seen : bucket_.seen) {
+      seen = bucket_.head.number;
+      bucket_.publish();
+    }
+  EXPECT_EQ(resume(bucket_), "clean");
+  EXPECT_EQ(std::pair(figures().head, figures().newest_head), std::pair(1UL, 49UL));
+  bucket_.receive(net_.uid(2), net_.uid(0), 0, 5);
+  bucket_.publish();
+  EXPECT_EQ(resume(bucket_), "clean");
+  EXPECT_EQ(std::pair(figures().head, figures().age), std::pair(50UL, 0UL));
+}
+
+TEST_F(VerdictTest, a_liar_that_stops_publishing_is_clean_for_an_hour_only) {
+  bucket_.publish();
+  LocalAudit watch(net_, {bucket_});
+  const auto verdict_after = [&](int minutes) {
+    watch.executor.advance(std::chrono::minutes(minutes));
+    EXPECT_TRUE(watch.advance());
+    return watch.report.verdict();
+  };
+  for (const int minutes : {0, 600}) EXPECT_EQ(verdict_after(minutes), Verdict::clean);
+  bucket_.receive(net_.uid(1), net_.uid(3), 0, 5);
+  bucket_.publish();
+  for (const int minutes : {0, 59}) EXPECT_EQ(verdict_after(minutes), Verdict::clean);
+  EXPECT_EQ(verdict_after(1), Verdict::incomplete);
+}
+
+TEST_F(VerdictTest, another_source_can_contradict_a_claim_but_not_answer_it) {
+  transfer(bucket_, alice_, 5);
+  bucket_.publish();
+  for (const auto& [amount, finding] :
+       {std::pair(5U, "certified cause is not published"), std::pair(6U, "did not cause")}) {
+    Bucket other(net_, 1);
+    other.receive(net_.uid(2), net_.uid(0), 0, amount);
+    other.publish();
+    EXPECT_THAT(audit({other, bucket_}, {.account = net_.uid(2)}), HasSubstr(finding));
+    EXPECT_THAT(audit({other, bucket_}), HasSubstr(finding));
+    EXPECT_EQ(report_.sources[1].verdict(), Verdict::clean);
+  }
+}
+
+TEST_F(VerdictTest, missing_shards_rows_and_credits_are_gaps) {
   bucket_.publish(0);
-  EXPECT_EQ(audit(bucket_), "shards that are not published: 1024");
-  bucket_.execute(net_.uid(0), alice_.proof(pay(net_.uid(2), 1'000'001)));
+  EXPECT_EQ(audit(), "shards that are not published: 1024");
+  bucket_.execute(net_.uid(0), alice_.proof(pay(net_.uid(2), 5)));
   bucket_.publish();
-  EXPECT_THAT(audit(bucket_), HasSubstr("not published as received: 1"));
-  bucket_.receive(net_.uid(2), net_.uid(0), 0, 1'000'001);
-  bucket_.publish();
-  EXPECT_THAT(audit(bucket_), HasSubstr("spent more than"));
+  EXPECT_THAT(audit(), HasSubstr("not published as received: 1"));
   bucket_.rows.pop_back();
   bucket_.publish();
-  EXPECT_EQ(audit(bucket_), "genesis accounts that are missing from the tables: 1");
+  EXPECT_EQ(audit(), "genesis accounts that are missing from the tables: 1");
+}
+
+TEST_F(VerdictTest, spending_of_a_missed_payment_waits_for_any_source_and_is_never_overdue) {
+  Bucket other(net_, 1);
+  protocol::testing::Chain bob(net_, 1), carol(net_, 2);
+  transfer(other, bob, 500'000, 0);
+  other.publish();
+  transfer(bucket_, alice_, 7);
+  transfer(bucket_, alice_, 1'400'000);
+  transfer(bucket_, carol, 2'000'000, 3);
+  for (std::uint64_t i = 0; i <= overdue_age; ++i) bucket_.publish();
+  EXPECT_THAT(resume(bucket_), HasSubstr("spent more than"));
+  EXPECT_EQ(std::pair(figures().overdrawn, figures().behind), std::pair(2UL, 0UL));
+  EXPECT_EQ(audit({bucket_, other}, {.state_file = folder_ / "state"}), "clean");
+  EXPECT_EQ(std::pair(figures(0).behind, figures(1).behind), std::pair(1UL, 3UL));
+}
+
+TEST_F(VerdictTest, an_account_proof_takes_the_longest_chain_and_all_credits_once) {
+  Bucket second(net_, 1), third(net_, 2);
+  protocol::testing::Chain bob(net_, 1);
+  for (int i = 0; i < 40; ++i) transfer(bucket_, bob, 900'000, 0);
+  second.chapters = bucket_.chapters;
+  for (int i = 0; i < 40; ++i) transfer(second, alice_, 900'000, 1);
+  for (Bucket* source : {&bucket_, &second, &third}) source->publish();
+  EXPECT_THAT(audit_account(0), HasSubstr("exceeds the supply"));
+  EXPECT_THAT(audit_account(1), HasSubstr("spent more than"));
+  EXPECT_EQ(audit({bucket_, second, second}, {.account = net_.uid(0)}), "clean");
+  EXPECT_FALSE(report_.quorum);
+  EXPECT_EQ(audit({bucket_, second, third}, {.account = net_.uid(0)}), "clean");
+  EXPECT_TRUE(report_.quorum);
+  EXPECT_EQ(std::tuple(proof_.balance, proof_.next.value(), proof_.received), std::tuple(1'000'000, 40U, 40U));
 }
 
 TEST_F(VerdictTest, a_row_that_claims_requests_without_a_book_is_a_fault) {
@@ -179,127 +150,47 @@ TEST_F(VerdictTest, a_row_that_claims_requests_without_a_book_is_a_fault) {
   EXPECT_EQ(audit_account(0), "clean");
 }
 
-TEST_F(VerdictTest, a_resumed_audit_crosses_gaps_and_checks_rows_that_went_back) {
-  const Bucket copy(net_);
-  Bytes saved;
-  transfer(bucket_, alice_, 5);
+TEST_F(VerdictTest, an_old_table_is_superseded_and_a_new_one_must_not_be_behind_the_previous_books) {
+  for (int i = 0; i < 2; ++i) transfer(bucket_, alice_, 5);
+  for (int i = 0; i < 2; ++i) bucket_.publish();
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(resume(bucket_), "clean");
+  EXPECT_EQ(figures().superseded, 2U);
+  bucket_.rows[2].received = 1;
+  bucket_.rows[2].balance += 5;
   bucket_.publish();
+  const testing::Buckets copy;
   ASSERT_TRUE(mirror(bucket_, copy));
-  EXPECT_EQ(audit(copy, &saved), "clean");
-  for (std::size_t i = 0; i < 3 * links_checked; ++i) bucket_.publish(0);
-  transfer(bucket_, alice_, 6);
-  bucket_.publish();
-  ASSERT_TRUE(mirror(bucket_, copy));
-  EXPECT_EQ(audit(copy, &saved), "clean");
-  bucket_.rows[0].balance += 1;  // of the moment before its first request
-  bucket_.publish();
-  ASSERT_TRUE(mirror(bucket_, copy));
-  EXPECT_THAT(audit(copy, &saved), StartsWith("state: the table row's balance is"));
+  for (const std::string& found : {audit(), audit({copy}), audit_account(2), resume(bucket_), resume(bucket_)})
+    EXPECT_THAT(found, StartsWith("state: the row of a new table counts"));
 }
 
-TEST_F(VerdictTest, a_resumed_audit_reports_history_that_was_rewritten_or_removed) {
-  Bytes saved;
+TEST_F(VerdictTest, history_that_was_removed_or_rewritten_is_a_fault) {
   transfer(bucket_, alice_, 5);
   bucket_.publish();
-  EXPECT_EQ(audit(bucket_, &saved), "clean");
-  Bucket other(net_);
-  for (int i = 0; i < 2; ++i) other.publish();
-  EXPECT_THAT(audit(other, &saved), StartsWith("fork: "));
+  EXPECT_EQ(resume(bucket_), "clean");
   bucket_.chapters.clear();
   bucket_.publish();
-  EXPECT_THAT(audit(bucket_, &saved), StartsWith("back: "));
-  protocol::testing::Chain again(net_, 0);
-  transfer(bucket_, again, 6);
-  transfer(bucket_, again, 7);
-  bucket_.publish();
-  EXPECT_EQ(audit(bucket_), "clean");
-  EXPECT_NE(audit(bucket_, &saved), "clean");
+  for (const std::string& found : {audit(), resume(bucket_)}) EXPECT_THAT(found, StartsWith("back: history shrank"));
+  Bucket rewritten(net_);
+  for (const std::uint64_t amount : {5, 6}) {
+    protocol::testing::Chain again(net_, 0);
+    rewritten.chapters.clear();
+    rewritten.execute(net_.uid(0), again.proof(pay(net_.uid(2), amount)));
+    rewritten.publish();
+  }
+  EXPECT_THAT(audit({rewritten}), StartsWith("twice: "));
 }
 
 TEST_F(VerdictTest, a_fork_is_found_in_the_middle_of_a_history) {
   Bucket longer(net_, 1), forked(net_, 2);
   protocol::testing::Chain same(net_, 0), other(net_, 0);
   transfer(bucket_, alice_, 5);
-  for (const std::uint64_t amount : {5, 6, 7}) transfer(longer, same, amount);
+  for (std::uint64_t amount = 5; amount < 55; ++amount) transfer(longer, same, amount);
   for (const std::uint64_t amount : {5, 9}) transfer(forked, other, amount);
-  zef::testing::ManualExecutor executor;
-  std::vector<std::unique_ptr<store::ObjectStore>> stores;
-  std::deque<Auditor> auditors;
-  std::vector<ForkFinder::Audited> all;
-  for (Bucket* bucket : {&bucket_, &longer, &forked}) {
-    bucket->publish();
-    store::ObjectStore& certified = *stores.emplace_back(store::make_memory_store(executor, bucket->certified));
-    store::ObjectStore& states = *stores.emplace_back(store::make_memory_store(executor, bucket->states));
-    all.push_back(
-        {&auditors.emplace_back(Auditor::Parts{executor, net_.genesis(), net_.network(), certified, states}), "v"});
-    ASSERT_TRUE(executor.run_until(auditors.back().advance()));
-  }
-  ForkFinder finder;
-  const auto faults = executor.run_until(finder.find(all)).value();
-  EXPECT_EQ(faults[0].size() + faults[1].size(), 0U);
-  ASSERT_EQ(faults[2].size(), 1U);
-  EXPECT_THAT(faults[2][0].what, StartsWith("request 1 is"));
-  EXPECT_EQ(auditors[1].votes().at(first_epoch).by_validator, (std::vector<std::uint64_t>{3, 3, 3, 0}));
-}
-
-TEST_F(VerdictTest, a_mirror_keeps_signed_heads_and_reports_a_fork) {
-  const Bucket copy(net_);
-  transfer(bucket_, alice_, 5);
-  for (int i = 0; i < 2; ++i) bucket_.publish();
-  ASSERT_TRUE(mirror(bucket_, copy));
-  const Bytes head = copy.certified->get("head", std::nullopt).value()->bytes;
-  Bucket rewritten(net_), foreign(net_, 1);
-  for (int i = 0; i < 3; ++i) {
-    rewritten.publish();
-    const std::string evidence = mirror(rewritten, copy).value().fork;
-    ASSERT_THAT(evidence, StartsWith("certified/forks/")) << i;
-    EXPECT_TRUE(copy.certified->get(evidence.substr(evidence.find('/') + 1), std::nullopt).value());
-  }
-  foreign.publish();
-  EXPECT_EQ(mirror(foreign, copy).error().kind, ErrorKind::refused);
-  EXPECT_EQ(copy.certified->get("head", std::nullopt).value()->bytes, head);
-  EXPECT_EQ(audit(copy), "clean");
-}
-
-TEST_F(VerdictTest, a_web_page_in_place_of_a_file_is_never_a_fault) {
-  const Bytes page = to_bytes("\xEF\xBB\xBF\n<!DOCTYPE html><title>Not found</title>");
-  bucket_.publish();
-  for (const std::string& missing : {books::head_key(2), ledger::epoch_key(Epoch(1))})
-    Bucket::put(*bucket_.certified, missing, page);
-  EXPECT_EQ(audit(bucket_), "clean");
-  Bucket::put(*bucket_.certified, books::catalog_key(bucket_.head.catalogs[0].value()), page);
-  LocalAudit local(net_, bucket_.certified, bucket_.states);
-  EXPECT_EQ(local.advance().error().kind, ErrorKind::io);
-  EXPECT_EQ(local.faults(), "");
-}
-
-// Denies access to missing objects, as a bucket does that forbids listing, and to those below a prefix.
-class DenyingStore final : public store::testing::ForwardingStore {
- public:
-  DenyingStore(store::ObjectStore& inner, std::string prefix) : ForwardingStore(inner), prefix_(std::move(prefix)) {}
-  Task<store::StoreResult<std::optional<store::Object>>> get(std::string key,
-                                                             std::optional<store::Range> range) override {
-    auto object = co_await ForwardingStore::get(key, range);
-    if (!object.value() || key.starts_with(prefix_)) co_return store::store_fail(store::StoreErrorKind::denied, "403");
-    co_return object;
-  }
-
- private:
-  std::string prefix_;
-};
-
-TEST_F(VerdictTest, a_denial_is_an_error_and_never_a_fault) {
-  transfer(bucket_, alice_, 5);
-  bucket_.publish();
-  for (const std::string prefix : {"books/", "catalogs/", "heads/", "nothing/"}) {
-    LocalAudit local(net_, bucket_.certified, bucket_.states);
-    DenyingStore denying(*local.certified, prefix);
-    Auditor auditor({local.executor, net_.genesis(), net_.network(), denying, *local.states});
-    const auto done = local.executor.run_until(auditor.advance());
-    EXPECT_EQ(done ? ErrorKind::cancelled : done.error().kind,
-              prefix == "nothing/" ? ErrorKind::cancelled : ErrorKind::io);
-    EXPECT_EQ(auditor.figures().faults, 0U) << prefix;
-  }
+  for (Bucket* source : {&bucket_, &longer, &forked}) source->publish();
+  EXPECT_THAT(audit({bucket_, longer, forked}), StartsWith("differ: request 1 is"));
+  EXPECT_EQ(figures(0).faults + figures(1).faults, 0U);
+  EXPECT_EQ(std::pair(report_.sources[1].votes[0].votes, report_.sources[1].votes[3].votes), std::pair(50UL, 0UL));
 }
 
 }  // namespace

@@ -6,7 +6,6 @@
 // prove one account afterwards.
 #include <benchmark/benchmark.h>
 
-#include "audit/account_proof.h"
 #include "audit/testing/local_audit.h"
 #include "base/log.h"
 #include "worker/testing/test_validator.h"
@@ -46,16 +45,13 @@ Published look_at(const store::MemoryState& certified, const store::MemoryState&
 }
 
 // What `zef audit account` reads for an account: the most of ten.
-void count_proofs(benchmark::State& state, const TestNetwork& net, audit::testing::LocalAudit& audit) {
+void count_proofs(benchmark::State& state, const TestNetwork& net, const audit::testing::Buckets& buckets) {
   std::uint64_t gets = 0, bytes = 0;
   for (std::size_t i = 0; i < 10; ++i) {
-    audit::PublicReader certified(*audit.certified, "certified");
-    audit::PublicReader states(*audit.states, "states");
-    const auto proof = audit.executor.run_until(
-        audit::prove_account(certified, states, net.genesis(), net.network(), net.uid(i * accounts / 10)));
-    ZEF_CHECK(proof.has_value() && proof->row);
-    gets = std::max(gets, proof->figures.gets);
-    bytes = std::max(bytes, proof->figures.bytes);
+    audit::testing::LocalAudit audit(net, {buckets}, {.account = net.uid(i * accounts / 10)});
+    ZEF_CHECK(audit.advance() && audit.report.verdict() == audit::Verdict::clean);
+    gets = std::max(gets, audit.figures().gets);
+    bytes = std::max(bytes, audit.figures().bytes);
   }
   state.counters["account_gets"] = static_cast<double>(gets);
   state.counters["account_KB"] = static_cast<double>(bytes) / 1e3;
@@ -92,14 +88,14 @@ void watch_for_a_day(benchmark::State& state) {
       for (int i = 0; i < 6; ++i) {
         validator.executor().advance(seconds(10));
         if (minute < 60) continue;  // the first hour is what the auditor finds
-        ZEF_CHECK(audit.advance().has_value() && audit.auditor.faults().empty());
+        ZEF_CHECK(audit.advance().has_value() && audit.faults().empty());
         if (before) continue;
         before = look_at(*certified, *states);
-        at_first = audit.auditor.figures();
+        at_first = audit.figures();
       }
     }
     const Published after = look_at(*certified, *states);
-    const audit::Figures figures = audit.auditor.figures();
+    const audit::Figures figures = audit.figures();
     const double told = static_cast<double>(after.books + after.tables - before->books - before->tables);
     const double rest = static_cast<double>(after.rest - before->rest);
     const double read = static_cast<double>(figures.bytes - at_first.bytes);
@@ -110,7 +106,7 @@ void watch_for_a_day(benchmark::State& state) {
     state.counters["gets"] = static_cast<double>(figures.gets - at_first.gets);
     state.counters["ratio"] = read / (told + rest);
     state.counters["ratio_of_books"] = (read - rest) / told;
-    count_proofs(state, net, audit);
+    count_proofs(state, net, {certified, states});
   }
 }
 BENCHMARK(watch_for_a_day)->ArgName("payments_a_minute")->Arg(60)->Arg(600)->Iterations(1)->Unit(benchmark::kSecond);

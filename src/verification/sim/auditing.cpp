@@ -14,7 +14,7 @@ std::unique_ptr<store::ObjectStore> open_now(SimExecutor& machine, Bucket& bucke
       machine, std::shared_ptr<store::MemoryState>(&bucket.state(), [](store::MemoryState*) {}), {.immediate = true});
 }
 
-Task<void> read(audit::Auditor& auditor, std::optional<Result<void>>& outcome) {
+Task<void> read(audit::Auditor& auditor, std::optional<Result<audit::Report>>& outcome) {
   outcome.emplace(co_await auditor.advance());
 }
 
@@ -24,22 +24,22 @@ void audit_all(Schedule& schedule, SimExecutor& machine, const protocol::Genesis
                const std::vector<std::unique_ptr<Validator>>& validators, Journal& journal) {
   for (const auto& validator : validators) {
     if (!validator->publishes() || !validator->started()) continue;
-    const auto certified = open_now(machine, validator->certified());
-    const auto states = open_now(machine, validator->states());
+    const audit::Location location =
+        audit::location_of("public", open_now(machine, validator->certified()), open_now(machine, validator->states()));
     const protocol::Network rules(genesis);  // what is public tells of later epochs
-    audit::Auditor auditor({machine, genesis, rules, *certified, *states});
-    std::optional<Result<void>> outcome;
+    audit::Auditor auditor = audit::Auditor::open(machine, genesis, rules, {location}, {}).value();
+    std::optional<Result<audit::Report>> outcome;
     TaskScope scope;
     scope.spawn(read(auditor, outcome));
     schedule.run_until([&] { return outcome.has_value(); }, audit_time_max);
-    ZEF_CHECK(outcome);
+    const audit::SourceReport& report = outcome.value().value().sources.front();
     const std::string name = fmt::format("validator {}", validator->index());
-    if (!*outcome && outcome->error().kind != ErrorKind::not_found)
-      journal.violation("audit", name, outcome->error().message);
-    for (const audit::Fault& fault : auditor.faults())
+    if (report.error && report.error->kind != ErrorKind::not_found)
+      journal.violation("audit", name, report.error->message);
+    for (const audit::Fault& fault : report.faults)
       journal.violation("audit", name,
                         fmt::format("{} in {}, account {}: {}", fault.rule, fault.file, fault.account, fault.what));
-    journal.count("operations audited", auditor.figures().requests);
+    journal.count("operations audited", report.figures.requests);
   }
 }
 

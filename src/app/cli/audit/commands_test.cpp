@@ -9,6 +9,7 @@
 #include "books/testing/public_validator.h"
 #include "cli/audit/report.h"
 #include "cli/program.h"
+#include "files/files.h"
 #include "wallet/database.h"
 
 namespace zef::cli {
@@ -67,7 +68,7 @@ TEST_F(AuditCommand, says_that_all_is_well_and_with_damage_that_it_is_not) {
   EXPECT_TRUE(std::filesystem::file_size(folder_ / "report.html") > 1000);
   const auto books = std::filesystem::directory_iterator(std::filesystem::path(public_) / "certified" / "catalogs");
   for (const auto& catalog : books) std::ofstream(catalog.path(), std::ios::app) << "x";
-  EXPECT_EQ(run({public_, "--genesis", genesis_}), 1) << err_;
+  EXPECT_EQ(run({folder_ / "nothing", public_, "--genesis", genesis_}), 1) << "a fault outranks an error";
   EXPECT_NE(out_.find("catalog"), std::string::npos) << out_;
 }
 
@@ -75,6 +76,13 @@ TEST_F(AuditCommand, has_its_own_status_for_what_is_unproven_and_reports_who_vot
   validator_.pay(5, net_.uid(6), 7);
   for (const std::size_t worker : {0, 1}) validator_.publish(worker, false);
   put_files();
+  EXPECT_EQ(run({public_, "--genesis", genesis_}), 0) << err_;
+  EXPECT_NE(out_.find(", 1 round old\n"), std::string::npos) << out_;
+  for (std::uint64_t round = 0; round < audit::clean_age_max; ++round)
+    for (const std::size_t worker : {0, 1}) validator_.publish(worker, false);
+  put_files();
+  EXPECT_EQ(run({public_, folder_ / "nothing", "--genesis", genesis_, "--json"}), 2) << "an error outranks 8";
+  EXPECT_EQ(json()["validators"][1]["error"], "not_found");
   EXPECT_EQ(run({public_, "--genesis", genesis_, "--json"}), 8) << err_;
   EXPECT_EQ(json()["ok"], false);
   EXPECT_EQ(json()["verdict"], "incomplete");
@@ -114,6 +122,17 @@ TEST_F(AuditCommand, finds_two_histories_of_one_validator_at_any_url_and_forgets
   EXPECT_EQ(run({public_, rewritten, "--genesis", genesis_}), 1);
   EXPECT_EQ(run({public_, public_ + "/", "--genesis", genesis_, "--resume", file}), 0);
   EXPECT_NE(out_.find("not an independent source"), std::string::npos) << out_;
+}
+
+TEST_F(AuditCommand, leaves_a_resume_file_alone_that_is_not_its_own) {
+  const std::string database = folder_ / "past.sqlite";
+  ASSERT_EQ(run({"export", database, public_, "--genesis", genesis_}), 0) << err_;
+  for (const std::string& file : {database, genesis_}) {
+    const Bytes before = files::read_file(file, 1U << 24).value();
+    EXPECT_EQ(run({public_, "--genesis", genesis_, "--resume", file}), 2);
+    EXPECT_NE(err_.find("not a file written by"), std::string::npos) << err_;
+    EXPECT_EQ(files::read_file(file, 1U << 24).value(), before);
+  }
 }
 
 TEST_F(AuditCommand, proves_an_account) {
@@ -159,9 +178,9 @@ TEST_F(AuditCommand, tells_what_it_cannot_audit) {
 }
 
 TEST(AuditReport, shows_what_others_wrote_as_text_only) {
-  AuditReport report{.network = "00", .network_name = "<b>", .validators = {}, .seconds = 1};
-  report.validators.push_back({.url = "\"><script>", .name = "a&b", .figures = {.faults = 1}, .faults = {{}}});
-  report.validators[0].faults[0].what = "<img src=x>";
+  AuditReport report{{}, "00", "<b>", 1};
+  report.sources.push_back({.url = "\"><script>", .name = "a&b", .figures = {.faults = 1}, .faults = {{}}});
+  report.sources[0].faults[0].what = "<img src=x>";
   const std::string page = to_html(report);
   for (const char* text : {"<b>", "<script>", "<img", "a&b"}) EXPECT_EQ(page.find(text), std::string::npos) << text;
   EXPECT_NE(page.find("&lt;img src=x&gt;"), std::string::npos);

@@ -41,33 +41,30 @@ Result<std::unique_ptr<AuditExport>> AuditExport::create(const std::filesystem::
   return std::unique_ptr<AuditExport>(new AuditExport(std::move(database), file));
 }
 
-template <class... Values>
-void AuditExport::put(std::string_view sql, const Values&... values) {
-  if (outcome_) outcome_ = database_->run(sql, values...);
+audit::LedgerVisitor AuditExport::writer() {
+  const auto account = [this](const books::AccountRow& row) {
+    return database_->run("INSERT INTO account VALUES (?, ?, ?, ?, CAST(? AS NUMERIC), ?, CAST(? AS NUMERIC))",
+                          row.account.text(), row.owner ? row.owner->hex() : "", row.next.value(), row.received,
+                          codec::to_decimal(row.balance), row.closed, codec::to_decimal(row.fees));
+  };
+  const auto request = [this](const Request& it, const Hash& hash) {
+    return database_->run("INSERT INTO request VALUES (?, ?, ?, ?)", it.account.text(), it.sequence_number.value(),
+                          hash.hex(),
+                          codec::to_json(it.operation).dump(-1, ' ', false, codec::Json::error_handler_t::replace));
+  };
+  const auto credit = [this](const Uid& recipient, std::uint64_t arrival, const ReceivedCredit& it) {
+    return database_->run("INSERT INTO credit VALUES (?, ?, ?, ?, CAST(? AS NUMERIC))", recipient.text(), arrival,
+                          it.sender.text(), it.sequence_number.value(), codec::to_decimal(it.amount.value()));
+  };
+  return {account, request, credit};
 }
 
-void AuditExport::add(const Request& request, const Hash& hash) {
-  put("INSERT OR REPLACE INTO request VALUES (?, ?, ?, ?)", request.account.text(), request.sequence_number.value(),
-      hash.hex(), codec::to_json(request.operation).dump(-1, ' ', false, codec::Json::error_handler_t::replace));
-}
-
-void AuditExport::add(const Uid& recipient, std::uint64_t arrival, const ReceivedCredit& credit) {
-  put("INSERT OR REPLACE INTO credit VALUES (?, ?, ?, ?, CAST(? AS NUMERIC))", recipient.text(), arrival,
-      credit.sender.text(), credit.sequence_number.value(), codec::to_decimal(credit.amount.value()));
-}
-
-Result<void> AuditExport::finish(const audit::Accounts& accounts, const audit::Figures& figures) {
-  for (audit::AccountNumber number = 0; number < accounts.size(); ++number) {
-    const audit::AccountPast& account = accounts[number];
-    put("INSERT OR REPLACE INTO account VALUES (?, ?, ?, ?, CAST(? AS NUMERIC), ?, CAST(? AS NUMERIC))",
-        account.uid.text(), account.owner ? account.owner->hex() : "", account.next.value(), account.received,
-        codec::to_decimal(account.closed ? 0 : accounts.settled_balance(account)), account.closed,
-        codec::to_decimal(accounts.fees_for(account.uid)));
-  }
-  put("INSERT INTO audit VALUES (?, ?)", figures.head, std::string(audit::name_of(audit::verdict_of(figures))));
-  if (outcome_) outcome_ = database_->run("COMMIT;");
-  if (outcome_) unfinished_.clear();
-  return outcome_;
+Result<void> AuditExport::finish(const audit::Report& report) {
+  ZEF_TRY(database_->run("INSERT INTO audit VALUES (?, ?)", report.sources.front().figures.head,
+                         audit::name_of(report.verdict())));
+  ZEF_TRY(database_->run("COMMIT;"));
+  unfinished_.clear();
+  return {};
 }
 
 }  // namespace zef::cli

@@ -6,11 +6,13 @@
 #include <array>
 #include <set>
 
+#include "cli/program.h"
 #include "terminal/html.h"
 
 namespace zef::cli {
 
 using namespace terminal;
+using audit::SourceReport;
 
 namespace {
 
@@ -22,7 +24,8 @@ constexpr std::array columns{
     Column{"head", &audit::Figures::head},         Column{"accounts", &audit::Figures::accounts},
     Column{"requests", &audit::Figures::requests}, Column{"credits", &audit::Figures::credits},
     Column{"states", &audit::Figures::states},     Column{"in flight", &audit::Figures::under_way},
-    Column{"open", &audit::Figures::open},         Column{"faults", &audit::Figures::faults}};
+    Column{"open", &audit::Figures::open},         Column{"behind", &audit::Figures::behind},
+    Column{"faults", &audit::Figures::faults}};
 
 std::string rate_of(const AuditReport& report) {
   const std::uint64_t requests = report.sum(&audit::Figures::requests);
@@ -34,7 +37,10 @@ std::string rate_of(const AuditReport& report) {
 std::string conclusion_of(const AuditReport& report) {
   const std::uint64_t faults = report.faults();
   switch (report.verdict()) {
-    case audit::Verdict::clean: return "No faults: every request, credit and state follows from the genesis.";
+    case audit::Verdict::clean:
+      return std::string(
+                 "No faults: every request, credit and state follows from the genesis, through the proven heads.") +
+             (report.quorum ? "" : " The sources are no quorum, so they may omit payments.");
     case audit::Verdict::incomplete:
       return "Incomplete: nothing wrong was found, but the listed items are unproven. Audit again after the next "
              "publication.";
@@ -43,12 +49,25 @@ std::string conclusion_of(const AuditReport& report) {
   return fmt::format("{} fault{}: the published data is inconsistent.", grouped(faults), faults == 1 ? "" : "s");
 }
 
-std::string label_of(const AuditedValidator& validator) {
-  return validator.name.empty() ? validator.url : validator.name;
+std::string label_of(const SourceReport& validator) { return validator.name.empty() ? validator.url : validator.name; }
+
+// Since the proven head was first read.
+std::optional<std::uint64_t> age_seconds(const AuditReport& report, const SourceReport& source) {
+  if (!report.now || !source.proven_read_at) return std::nullopt;
+  return *report.now - std::min(*report.now, *source.proven_read_at);
 }
 
-std::vector<std::string> gaps_shown(const audit::Figures& figures) {
-  return figures.faults > 0 ? std::vector<std::string>() : audit::gaps_of(figures);
+std::vector<std::string> verdict_lines(const AuditReport& report, const SourceReport& source) {
+  std::vector<std::string> lines;
+  if (const audit::Figures& figures = source.figures; figures.proven_head > 0) {
+    lines.push_back(fmt::format("proven through head {}, {} round{} old", figures.proven_head, figures.age,
+                                figures.age == 1 ? "" : "s"));
+    if (const auto seconds = age_seconds(report, source))
+      lines.back() += fmt::format(", first read {} s ago", *seconds);
+  }
+  if (source.retired) lines.emplace_back("this key is no longer in the committee");
+  if (source.error) lines.push_back("unreadable: " + source.error->message);
+  return lines;
 }
 
 std::string shards_covered(const audit::Figures& figures) {
@@ -56,10 +75,10 @@ std::string shards_covered(const audit::Figures& figures) {
 }
 
 // One line for each epoch.
-std::vector<std::string> vote_lines(const AuditedValidator& validator) {
+std::vector<std::string> vote_lines(const SourceReport& validator) {
   std::vector<std::string> lines;
   for (std::size_t i = 0; i < validator.votes.size(); ++i) {
-    const VoteShare& share = validator.votes[i];
+    const audit::VoteShare& share = validator.votes[i];
     const bool first = i == 0 || validator.votes[i - 1].epoch != share.epoch;
     if (first)
       lines.push_back(fmt::format("votes in {} certificates of epoch {}:", grouped(share.certificates), share.epoch));
@@ -69,20 +88,49 @@ std::vector<std::string> vote_lines(const AuditedValidator& validator) {
   return lines;
 }
 
-}  // namespace
-
-std::vector<VoteShare> shares_of(const audit::VotesByEpoch& votes, const protocol::Network& network) {
-  std::vector<VoteShare> shares;
-  for (const auto& [epoch, counted] : votes) {
-    const protocol::Network* then = network.find(epoch);
-    for (std::size_t i = 0; then != nullptr && i < counted.by_validator.size(); ++i)
-      if (const protocol::ValidatorInfo& voter = then->committee.validators().at(i); voter.weight > 0)
-        shares.push_back({epoch.value(), voter.name, counted.by_validator[i], counted.certificates});
-  }
-  return shares;
+std::string findings_text(const AuditReport& report, const SourceReport& validator) {
+  const std::string name = visible(label_of(validator));
+  std::string text;
+  const std::size_t shown = std::min(faults_shown, validator.faults.size());
+  for (const audit::Fault& fault : std::span(validator.faults).first(shown))
+    text += fmt::format("{}: {}{}{}: {}\n  {}\n", name, fault.rule, fault.account.empty() ? "" : ", account ",
+                        fault.account, visible(fault.what), visible(fault.file));
+  if (shown < validator.figures.faults)
+    text +=
+        fmt::format("{}: and {} more; --json and --html list them\n", name, grouped(validator.figures.faults - shown));
+  for (const std::string& line : verdict_lines(report, validator)) text += fmt::format("{}: {}\n", name, visible(line));
+  for (const std::string& gap : validator.gaps) text += fmt::format("{}: {}\n", name, gap);
+  return text;
 }
 
+codec::Json verdict_json(audit::Verdict verdict, const std::optional<Error>& error) {
+  codec::Json json{{"ok", verdict == audit::Verdict::clean}, {"verdict", audit::name_of(verdict)}};
+  if (error) json.update({{"error", json_name_of(error->kind)}, {"message", error->message}});
+  return json;
+}
+
+codec::Json source_json(const AuditReport& report, const SourceReport& source) {
+  codec::Json entry = codec::to_json(source.figures);
+  entry.update({{"fault_count", source.figures.faults},
+                {"url", source.url},
+                {"validator", source.name},
+                {"key", source.key ? source.key->hex() : ""},
+                {"retired", source.retired},
+                {"gaps", source.gaps},
+                {"faults", codec::Json::array()},
+                {"votes", codec::to_json(source.votes)}});
+  entry.update(verdict_json(source.verdict(), source.error));
+  for (const audit::Fault& fault : source.faults)
+    entry["faults"].push_back(
+        {{"rule", fault.rule}, {"file", fault.file}, {"account", fault.account}, {"what", fault.what}});
+  if (const auto seconds = age_seconds(report, source)) entry["age_seconds"] = *seconds;
+  return entry;
+}
+
+}  // namespace
+
 std::string progress_line(const std::string& what, std::uint64_t done, std::uint64_t total, double seconds) {
+  if (total == 0 && done > 0) return fmt::format("{}  {:.1f} MB", what, static_cast<double>(done) / 1e6);
   done = std::min(done, total);
   const double part = total == 0 ? 1 : static_cast<double>(done) / static_cast<double>(total);
   const auto filled = static_cast<std::size_t>(part * bar_width);
@@ -96,83 +144,82 @@ std::string progress_line(const std::string& what, std::uint64_t done, std::uint
   return line;
 }
 
-std::uint64_t AuditReport::sum(std::uint64_t audit::Figures::* figure) const {
-  std::uint64_t sum = 0;
-  for (const AuditedValidator& validator : validators) sum += validator.figures.*figure;
-  return sum;
+std::optional<Error> AuditReport::total_failure() const {
+  const auto is_unreadable = [](const SourceReport& source) { return source.error.has_value(); };
+  return faults() == 0 && std::ranges::all_of(sources, is_unreadable) ? error() : std::nullopt;
 }
 
-audit::Verdict AuditReport::verdict() const {
-  audit::Verdict worst = audit::Verdict::clean;
-  for (const AuditedValidator& validator : validators) worst = std::max(worst, audit::verdict_of(validator.figures));
-  return worst;
-}
-
-ExitCode exit_code_for(audit::Verdict verdict) {
-  if (verdict == audit::Verdict::clean) return ExitCode::ok;
-  return verdict == audit::Verdict::incomplete ? ExitCode::incomplete : ExitCode::failed;
-}
-
-codec::Json verdict_json(const audit::Figures& figures, const std::vector<audit::Fault>& faults) {
-  codec::Json list = codec::Json::array();
-  for (const audit::Fault& fault : faults)
-    list.push_back({{"rule", fault.rule}, {"file", fault.file}, {"account", fault.account}, {"what", fault.what}});
-  const audit::Verdict verdict = audit::verdict_of(figures);
-  return {{"ok", verdict == audit::Verdict::clean},
-          {"verdict", audit::name_of(verdict)},
-          {"gaps", gaps_shown(figures)},
-          {"faults", std::move(list)}};
+ExitCode exit_code_for(const audit::Report& report) {
+  if (report.verdict() == audit::Verdict::faulty) return ExitCode::failed;
+  if (const auto error = report.error()) return exit_code_of(error->kind);
+  return report.verdict() == audit::Verdict::clean ? ExitCode::ok : ExitCode::incomplete;
 }
 
 codec::Json to_json(const AuditReport& report) {
-  codec::Json validators = codec::Json::array();
-  for (const AuditedValidator& validator : report.validators) {
-    codec::Json entry = codec::to_json(validator.figures);
-    entry["fault_count"] = validator.figures.faults;
-    entry["url"] = validator.url;
-    entry["validator"] = validator.name;
-    entry.update(verdict_json(validator.figures, validator.faults));
-    entry["votes"] = codec::to_json(validator.votes);
-    validators.push_back(std::move(entry));
-  }
-  return {{"ok", report.verdict() == audit::Verdict::clean},
-          {"verdict", audit::name_of(report.verdict())},
-          {"network", report.network},
-          {"seconds", report.seconds},
-          {"validators", std::move(validators)}};
+  codec::Json json = verdict_json(report.verdict(), report.faults() == 0 ? report.error() : std::nullopt);
+  json.update({{"quorum", report.quorum}, {"network", report.network}, {"seconds", report.seconds}});
+  for (const SourceReport& source : report.sources) json["validators"].push_back(source_json(report, source));
+  return json;
 }
 
-std::string findings_text(const AuditedValidator& validator) {
-  const std::string name = visible(label_of(validator));
-  std::string text;
-  const std::size_t shown = std::min(faults_shown, validator.faults.size());
-  for (const audit::Fault& fault : std::span(validator.faults).first(shown))
-    text += fmt::format("{}: {}{}{}: {}\n  {}\n", name, fault.rule, fault.account.empty() ? "" : ", account ",
-                        fault.account, visible(fault.what), visible(fault.file));
-  if (shown < validator.figures.faults)
+codec::Json to_json(const AuditReport& report, const books::AccountRow& state) {
+  const SourceReport& first = report.sources.front();
+  codec::Json json{{"account", state.account.text()},
+                   {"validator", first.name},
+                   {"head", first.figures.head},
+                   {"proven_head", first.figures.proven_head},
+                   {"newest_head", first.figures.newest_head},
+                   {"certified_next", state.next.value()},
+                   {"certified_hash", (state.next.value() == 0 ? protocol::Hash() : state.head).hex()},
+                   {"credits", state.received},
+                   {"gets", report.sum(&audit::Figures::gets)},
+                   {"bytes", report.sum(&audit::Figures::bytes)},
+                   {"gaps", report.gaps},
+                   {"faults", codec::Json::array()}};
+  if (report.faults() == 0)
+    json.update({{"balance", codec::to_decimal(state.balance)}, {"state", codec::to_json(state)}});
+  const codec::Json whole = to_json(report);
+  for (const codec::Json& source : whole["validators"])
+    for (const char* list : {"gaps", "faults"})
+      json[list].insert(json[list].end(), source[list].begin(), source[list].end());
+  json.update(whole);
+  return json;
+}
+
+std::string to_text(const AuditReport& report, const books::AccountRow& state) {
+  std::string text = fmt::format("account {}{}\n", state.account.text(),
+                                 state.closed  ? ", closed"
+                                 : state.owner ? ""
+                                               : ", not opened yet");
+  if (report.faults() == 0 && report.gaps.empty()) {
     text +=
-        fmt::format("{}: and {} more; --json and --html list them\n", name, grouped(validator.figures.faults - shown));
-  for (const std::string& gap : gaps_shown(validator.figures)) text += fmt::format("{}: {}\n", name, gap);
-  return text;
+        fmt::format("balance at least {}, unless the account has made request {}\nafter {} requests and {} credits\n",
+                    grouped(state.balance), state.next.value(), grouped(state.next.value()), grouped(state.received));
+    if (state.next.value() > 0) text += fmt::format("the last request is {}\n", state.head.hex());
+  }
+  for (const SourceReport& source : report.sources) text += findings_text(report, source);
+  for (const std::string& gap : report.gaps) text += gap + "\n";
+  return text + fmt::format("{}\n{} GETs, {} bytes\n", conclusion_of(report), report.sum(&audit::Figures::gets),
+                            grouped(report.sum(&audit::Figures::bytes)));
 }
 
 std::string to_text(const AuditReport& report) {
   std::vector<Table::Column> titles{{"validator"}, {"shards", true}};
   for (const auto& [title, figure] : columns) titles.push_back({std::string(title), true});
   Table table(std::move(titles));
-  for (const AuditedValidator& validator : report.validators) {
+  for (const SourceReport& validator : report.sources) {
     std::vector<std::string> cells{visible(label_of(validator)), shards_covered(validator.figures)};
     for (const auto& [title, figure] : columns) cells.push_back(grouped(validator.figures.*figure));
     table.add(std::move(cells));
   }
   std::string text = table.text() + "\n";
-  for (const AuditedValidator& validator : report.validators)
+  for (const SourceReport& validator : report.sources)
     for (const std::string& line : vote_lines(validator))
       text += visible(fmt::format("{}: {}", label_of(validator), line)) + "\n";
-  for (const AuditedValidator& validator : report.validators) text += findings_text(validator);
-  std::set<std::string_view> names;
-  for (const AuditedValidator& validator : report.validators)
-    if (!validator.name.empty() && !names.insert(validator.name).second)
+  for (const SourceReport& validator : report.sources) text += findings_text(report, validator);
+  std::set<protocol::PublicKey> keys;
+  for (const SourceReport& validator : report.sources)
+    if (validator.key && !keys.insert(*validator.key).second)
       text += visible(fmt::format("{}: {} is a second copy of this validator's data, not an independent source",
                                   validator.name, validator.url)) +
               "\n";
@@ -187,7 +234,7 @@ std::string to_html(const AuditReport& report) {
   page += "<div class=\"wide\"><table><tr><th>Validator</th><th class=\"n\">shards</th>";
   for (const auto& [title, figure] : columns) page += fmt::format("<th class=\"n\">{}</th>", title);
   page += "</tr>\n";
-  for (const AuditedValidator& validator : report.validators) {
+  for (const SourceReport& validator : report.sources) {
     page += fmt::format("<tr><td>{}<br><code>{}</code></td><td class=\"n\">{}</td>", escaped(validator.name),
                         escaped(validator.url), shards_covered(validator.figures));
     for (const auto& [title, figure] : columns)
@@ -197,16 +244,17 @@ std::string to_html(const AuditReport& report) {
   page += "</table></div>\n";
   const auto add_list = [&](std::string_view title, const auto& lines_of) {
     std::string items;
-    for (const AuditedValidator& validator : report.validators)
+    for (const SourceReport& validator : report.sources)
       for (const std::string& line : lines_of(validator))
         items += fmt::format("<li>{}: {}</li>\n", escaped(label_of(validator)), escaped(line));
     if (!items.empty()) page += fmt::format("<h2>{}</h2>\n<ul>\n{}</ul>\n", title, items);
   };
-  add_list("Unproven", [](const AuditedValidator& validator) { return gaps_shown(validator.figures); });
+  add_list("Sources", [&](const SourceReport& validator) { return verdict_lines(report, validator); });
+  add_list("Unproven", [](const SourceReport& validator) { return validator.gaps; });
   add_list("Votes", vote_lines);
   if (report.faults() > 0) {
     page += "<h2>Faults</h2>\n<table><tr><th>Validator</th><th>Rule</th><th>Account</th><th>What</th></tr>\n";
-    for (const AuditedValidator& validator : report.validators)
+    for (const SourceReport& validator : report.sources)
       for (const audit::Fault& fault : validator.faults)
         page += fmt::format("<tr><td>{}</td><td>{}</td><td>{}</td><td>{}<br><code>{}</code></td></tr>\n",
                             escaped(validator.name), escaped(fault.rule), escaped(fault.account), escaped(fault.what),

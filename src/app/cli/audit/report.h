@@ -10,42 +10,19 @@
 
 namespace zef::cli {
 
-// How often one member's vote is in the certificates of one epoch that a validator has kept.
-struct VoteShare {
-  std::uint64_t epoch = 0;
-  std::string validator;
-  std::uint64_t votes = 0;
-  std::uint64_t certificates = 0;
-  static constexpr auto fields =
-      codec::fields<&VoteShare::epoch, &VoteShare::validator, &VoteShare::votes, &VoteShare::certificates>;
-};
-// One entry for each member with weight.
-[[nodiscard]] std::vector<VoteShare> shares_of(const audit::VotesByEpoch& votes, const protocol::Network& network);
-
-struct AuditedValidator {
-  std::string url;
-  std::string name;  // of the genesis; empty: nothing was read
-  audit::Figures figures;
-  std::vector<audit::Fault> faults;
-  std::vector<VoteShare> votes{};
-};
-
-struct AuditReport {
+struct AuditReport : audit::Report {
   std::string network;       // its id, hexadecimal
   std::string network_name;  // for people
-  std::vector<AuditedValidator> validators;
   double seconds = 0;
+  std::optional<std::uint64_t> now;  // in Unix seconds, if ages are also shown in seconds
 
-  [[nodiscard]] std::uint64_t sum(std::uint64_t audit::Figures::* figure) const;
   [[nodiscard]] std::uint64_t faults() const { return sum(&audit::Figures::faults); }
-  [[nodiscard]] audit::Verdict verdict() const;  // the worst of all validators
+  // Set if there is nothing to report but errors.
+  [[nodiscard]] std::optional<Error> total_failure() const;
 };
 
-[[nodiscard]] terminal::ExitCode exit_code_for(audit::Verdict verdict);
-// "ok", "verdict", "gaps" and "faults".
-[[nodiscard]] codec::Json verdict_json(const audit::Figures& figures, const std::vector<audit::Fault>& faults);
-// The faults, or else the gaps, each after the validator's name.
-[[nodiscard]] std::string findings_text(const AuditedValidator& validator);
+// A fault outranks an unreadable source, which outranks what is unproven.
+[[nodiscard]] terminal::ExitCode exit_code_for(const audit::Report& report);
 
 // "alpha  [#####---------------]  25 %  12 MB/s  0:40 left"; `done` and `total` count bytes.
 [[nodiscard]] std::string progress_line(const std::string& what, std::uint64_t done, std::uint64_t total,
@@ -55,5 +32,9 @@ struct AuditReport {
 [[nodiscard]] std::string to_text(const AuditReport& report);
 // One page that needs nothing else. What others wrote stands in it as text only.
 [[nodiscard]] std::string to_html(const AuditReport& report);
+
+// Of one account.
+[[nodiscard]] codec::Json to_json(const AuditReport& report, const books::AccountRow& state);
+[[nodiscard]] std::string to_text(const AuditReport& report, const books::AccountRow& state);
 
 }  // namespace zef::cli

@@ -1,4 +1,4 @@
-// An audit of two buckets in memory, for tests.
+// An audit of buckets in memory, for tests.
 #pragma once
 
 #include <cstdlib>
@@ -17,31 +17,49 @@ inline std::uint64_t seeds_or(std::uint64_t usual) {
   return wanted == nullptr ? usual : std::strtoull(wanted, nullptr, 10);
 }
 
-struct LocalAudit {
-  LocalAudit(const protocol::testing::TestNetwork& net, std::shared_ptr<store::MemoryState> certified_state,
-             std::shared_ptr<store::MemoryState> states_state, Auditor::Options options = {})
-      : certified(store::make_memory_store(executor, std::move(certified_state))),
-        states(store::make_memory_store(executor, std::move(states_state))),
-        auditor({.executor = executor,
-                 .genesis = net.genesis(),
-                 .network = net.network(),
-                 .certified = *certified,
-                 .states = *states},
-                std::move(options)) {}
+struct Buckets {
+  std::shared_ptr<store::MemoryState> certified = std::make_shared<store::MemoryState>();
+  std::shared_ptr<store::MemoryState> states = std::make_shared<store::MemoryState>();
+};
 
-  Result<void> advance() { return executor.run_until(auditor.advance()); }
+struct LocalAudit {
+  LocalAudit(const protocol::testing::TestNetwork& net, const std::vector<Buckets>& sources,
+             Auditor::Options options = {})
+      : auditor(
+            Auditor::open(executor, net.genesis(), net.network(), locations_of(executor, sources), std::move(options))
+                .value()) {}
+  LocalAudit(const protocol::testing::TestNetwork& net, std::shared_ptr<store::MemoryState> certified,
+             std::shared_ptr<store::MemoryState> states, Auditor::Options options = {})
+      : LocalAudit(net, {Buckets{std::move(certified), std::move(states)}}, std::move(options)) {}
+
+  static std::vector<Location> locations_of(Executor& executor, const std::vector<Buckets>& sources) {
+    std::vector<Location> all;
+    for (const Buckets& source : sources)
+      all.push_back(location_of("source-" + std::to_string(all.size()),
+                                store::make_memory_store(executor, source.certified),
+                                store::make_memory_store(executor, source.states)));
+    return all;
+  }
+
+  // Fails if a source is unreadable.
+  Result<void> advance() {
+    ZEF_TRY_ASSIGN(report, executor.run_until(auditor.advance()));
+    if (const auto error = report.error()) return std::unexpected(*error);
+    return {};
+  }
+  [[nodiscard]] const Figures& figures(std::size_t source = 0) const { return report.sources.at(source).figures; }
   // One line for each fault.
   [[nodiscard]] std::string faults() const {
     std::string text;
-    for (const Fault& fault : auditor.faults())
-      text += fault.rule + " " + fault.file + " " + fault.account + ": " + fault.what + "\n";
+    for (const SourceReport& source : report.sources)
+      for (const Fault& fault : source.faults)
+        text += fault.rule + " " + fault.file + " " + fault.account + ": " + fault.what + "\n";
     return text;
   }
 
   zef::testing::ManualExecutor executor;
-  std::unique_ptr<store::ObjectStore> certified;
-  std::unique_ptr<store::ObjectStore> states;
   Auditor auditor;
+  Report report;
 };
 
 }  // namespace zef::audit::testing

@@ -1,0 +1,40 @@
+// The metrics of `zef audit --watch` (docs/operate/auditing.md).
+#pragma once
+
+#include <set>
+
+#include "audit/verdict.h"
+#include "metrics/figures.h"
+
+namespace zef::cli {
+
+// `now` and `passed_at` are Unix seconds.
+inline void describe_audit(metrics::Figures& page, const audit::Report& report, std::uint64_t passed_at,
+                           std::uint64_t now) {
+  page.gauge("zef_audit_last_pass_timestamp_seconds",
+             "Unix time at which the auditor last finished a pass; 0 during the first", passed_at);
+  page.gauge("zef_audit_quorum", "1 if the sources with a clean verdict are a quorum of the committee; otherwise 0",
+             report.quorum);
+  std::set<std::string_view> urls;
+  for (const audit::SourceReport& source : report.sources) {
+    if (!urls.insert(source.url).second) continue;
+    const audit::Figures& figures = source.figures;
+    const auto gauge = [&](std::string_view name, std::string_view help, metrics::Sample value) {
+      page.gauge(name, help, value, {{"source", source.url}, {"peer", source.name}});
+    };
+    gauge("zef_audit_clean", "1 if the source's verdict is clean; otherwise 0",
+          source.verdict() == audit::Verdict::clean);
+    gauge("zef_audit_readable", "1 if the last pass could read the source; otherwise 0", !source.error);
+    gauge("zef_audit_newest_head", "Number of the source's newest head", figures.newest_head);
+    gauge("zef_audit_proven_head", "Number of the source's newest proven head; 0 if there is none",
+          figures.proven_head);
+    gauge("zef_audit_behind_requests", "Requests of the ledger that the source has not published", figures.behind);
+    if (!source.proven_read_at) continue;
+    gauge("zef_audit_proven_age_rounds", "Publication rounds since the source's proven head", figures.age);
+    gauge("zef_audit_proven_age_seconds",
+          "Seconds since the auditor first read the source's proven head; grows at rest too",
+          now - std::min(now, *source.proven_read_at));
+  }
+}
+
+}  // namespace zef::cli

@@ -1,0 +1,69 @@
+#include "cli/audit/session.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "client/genesis_file.h"
+#include "store/public_store.h"
+
+namespace zef::cli {
+
+using namespace terminal;
+
+Result<AuditPlan> plan_of(std::vector<std::string> urls, const std::filesystem::path& dir,
+                          std::filesystem::path genesis) {
+  if (!dir.empty()) {
+    const std::size_t named = urls.size();
+    if (genesis.empty()) genesis = dir / "genesis.json";
+    std::error_code error;
+    if (genesis == dir / "genesis.json" && !std::filesystem::exists(genesis, error)) genesis = dir / "genesis.bcs";
+    for (std::size_t i = 0;; ++i) {
+      const auto validator = dir / fmt::format("validator-{}", i);
+      if (!std::filesystem::is_directory(validator, error)) break;
+      urls.push_back((validator / "public").string());
+    }
+    const auto exists = [&](const std::string& url) { return std::filesystem::exists(url, error); };
+    if (urls.size() > named && std::none_of(urls.begin() + static_cast<std::ptrdiff_t>(named), urls.end(), exists))
+      return fail(ErrorKind::not_found,
+                  fmt::format("{} has not published anything yet: start it with 'zef net up --public'", dir.string()));
+  }
+  if (urls.empty())
+    return invalid_usage(
+        "nothing to audit: specify a validator's public directory or bucket, or a local network with --dir");
+  if (genesis.empty())
+    return invalid_usage("--genesis is required: the genesis file is the only input that an audit trusts");
+  ZEF_TRY_ASSIGN(auto& read, client::read_genesis(genesis));
+  return AuditPlan{std::move(urls), std::move(read)};
+}
+
+Result<void> AuditSession::open(audit::Auditor::Options options, Duration patience) {
+  std::vector<audit::Location> locations;
+  for (const std::string& url : plan_.urls) {
+    const auto open_bucket = [this, url, patience](std::string_view bucket) {
+      return store::open_public_store(loop_, rng_, url, bucket, patience);
+    };
+    // A directory may appear later, but a malformed URL never gets better.
+    if (const auto tried = open_bucket("certified"); !tried && tried.error().kind == ErrorKind::invalid_input)
+      return std::unexpected(tried.error());
+    locations.push_back({url, open_bucket});
+  }
+  options.progress = [this](std::string_view step, std::uint64_t done, std::uint64_t total) {
+    if (std::exchange(step_, step) != step || !progress_) progress_.emplace(loop_, visible(step), progress_line);
+    progress_->update(done, total);
+  };
+  ZEF_TRY_ASSIGN(auto& opened,
+                 audit::Auditor::open(loop_, plan_.genesis, network_, std::move(locations), std::move(options)));
+  auditor_.emplace(std::move(opened));
+  return {};
+}
+
+Result<AuditReport> AuditSession::advance() {
+  ZEF_TRY_ASSIGN(auto& found, run(auditor().advance()));
+  return AuditReport{std::move(found), network_.id.hex(), plan_.genesis.network_name,
+                     std::chrono::duration<double>(loop_.now() - began_).count()};
+}
+
+bool AuditSession::pause(Duration time) { return !net::run_flow(loop_, stop_.asked().wait_for(time)); }
+
+}  // namespace zef::cli

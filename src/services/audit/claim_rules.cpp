@@ -1,0 +1,91 @@
+#include "audit/claim_rules.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "audit/verdict.h"
+#include "codec/json.h"
+
+namespace zef::audit {
+
+using namespace protocol;
+
+namespace {
+
+std::string text_of(const Claim& claim) {
+  const std::string amount = codec::to_decimal(claim.amount);
+  const std::string request = fmt::format("request {} of {}", claim.number, claim.sender.text());
+  switch (claim.kind) {
+    case Claim::Kind::sent: return fmt::format("the credit of {} by {} has not arrived", amount, request);
+    case Claim::Kind::received: return fmt::format("the account was credited {} by {}", amount, request);
+    case Claim::Kind::opened: return fmt::format("the account is shown as opened by {}", request);
+    case Claim::Kind::not_opened: return fmt::format("the table row has no owner, but counts a credit by {}", request);
+    case Claim::Kind::fees: break;
+  }
+  return fmt::format("the table row claims {} in fees", amount);
+}
+
+Ruling guilty(const Claim& claim, std::string_view rule, std::string_view why) {
+  return {.fault = Problem{rule, fmt::format("{}, {}", text_of(claim), why)}};
+}
+
+Ruling unanswered(const Claim& claim, const Knowledge& known) {
+  if (!known.overdue) return {.waits = true};
+  return guilty(claim, "overdue",
+                fmt::format("and this has had no answer for {} rounds, since head {}", overdue_age, claim.since));
+}
+
+Ruling compare_with_cause(const Claim& claim, const Fact& cause) {
+  const auto* open = std::get_if<OpenAccount>(&cause.operation);
+  if (claim.kind == Claim::Kind::received) {
+    const auto is_claimed = [&](const Delivery& it) {
+      return it.recipient.account == claim.account && it.amount && it.amount->value() == claim.amount;
+    };
+    if (std::ranges::none_of(deliveries_of(cause.request(claim.sender, claim.number), {}), is_claimed))
+      return guilty(claim, "credit", "which did not cause this credit");
+  } else if (claim.kind == Claim::Kind::not_opened) {
+    if (open != nullptr) return guilty(claim, "state", "which opened the account");
+  } else if (open == nullptr || open->new_id != claim.account) {
+    return guilty(claim, "creation", "which did not open it");
+  } else if (claim.origin && claim.origin != cause.after.head) {
+    return guilty(claim, claim.owner ? "state" : "creation", "which has a different hash");
+  } else if (claim.owner && claim.owner != open->new_owner) {
+    return guilty(claim, "state", "which names a different owner");
+  }
+  return {};
+}
+
+Ruling rule_on_fees(const Claim& claim, const Knowledge& known) {
+  if (!known.fees) return {.waits = true};
+  const Balance excess = claim.amount - *known.fees;
+  if (excess <= 0) return {};
+  if (excess <= known.supply && !known.seen) return unanswered(claim, known);
+  return guilty(claim, excess > known.supply ? "supply" : "state",
+                fmt::format("{} more than all requests have paid", codec::to_decimal(excess)));
+}
+
+}  // namespace
+
+Ruling rule_on(const Claim& claim, const Knowledge& known) {
+  if (claim.kind == Claim::Kind::fees) return rule_on_fees(claim, known);
+  if (claim.kind == Claim::Kind::sent) {
+    // What one account pays into one shard arrives in order.
+    if (claim.overtaken && known.seen)
+      return guilty(claim, "hidden", "but one by a later request has reached this shard");
+    return unanswered(claim, known);
+  }
+  if (known.cause)
+    if (Ruling ruling = compare_with_cause(claim, *known.cause); ruling.fault) return ruling;
+  const bool is_credit = claim.kind == Claim::Kind::received;
+  const std::string_view rule = is_credit ? "credit" : "creation";
+  if (is_credit && (claim.repeated || known.paired)) return guilty(claim, rule, "for the second time");
+  if (known.published) return {};
+  if (known.impossible) return guilty(claim, rule, "which cannot exist");
+  if (known.seen)
+    return guilty(claim, rule,
+                  fmt::format("which is missing although its shard was captured after head {}", claim.since));
+  return unanswered(claim, known);
+}
+
+}  // namespace zef::audit

@@ -1,0 +1,29 @@
+// Decides whether a claim is answered, is a fault, or may still be answered. A shelf's `seen` can only accuse.
+// Pure; any thread.
+#pragma once
+
+#include "audit/claims.h"
+#include "audit/ledger.h"
+
+namespace zef::audit {
+
+// What the audit knows that bears on one claim.
+struct Knowledge {
+  std::optional<Fact> cause;  // the request that the claim names, from any source
+  bool published = false;     // by the claim's source
+  bool paired = false;        // and its credits were matched already
+  bool impossible = false;    // no such request can ever be certified
+  // Fees that the source's requests have paid to the account; nothing: only that account is audited.
+  std::optional<protocol::Balance> fees;
+  protocol::Balance supply = 0;
+  bool seen = false;     // the source declares that the answering shards were captured after the claim was public
+  bool overdue = false;  // the claim's head has reached `overdue_age`
+};
+
+struct Ruling {
+  bool waits = false;
+  std::optional<Problem> fault;
+};
+[[nodiscard]] Ruling rule_on(const Claim& claim, const Knowledge& known);
+
+}  // namespace zef::audit

@@ -1,0 +1,227 @@
+#include "audit/ledger.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "protocol/effects.h"
+
+namespace zef::audit {
+
+using namespace protocol;
+
+namespace {
+
+constexpr std::string_view ledger_step = "computing balances";
+
+// C2, and I2: a new UID spells out the request that creates it, so no other can.
+std::optional<Problem> check_next(const AccountRecord& record, const Request& request) {
+  const std::uint64_t number = request.sequence_number.value();
+  const bool is_root = request.account.depth() == 1;
+  if (record.last.closed) return Problem{"chain", fmt::format("request {} follows the closing of the account", number)};
+  if (is_root && !record.opening) return Problem{"chain", "the account has requests, but is not in the genesis"};
+  if (number > 0 ? request.previous != record.last.head : is_root && request.previous != record.opening->origin)
+    return Problem{"chain", fmt::format("request {} does not contain the hash of the previous request", number)};
+  const auto* open = std::get_if<OpenAccount>(&request.operation);
+  const auto* start = std::get_if<StartInstance>(&request.operation);
+  if (open == nullptr && start == nullptr) return std::nullopt;
+  const Uid& uid = open != nullptr ? open->new_id : start->new_id;
+  if (uid.depth() == request.account.depth() + 1 && uid == request.account.child(request.sequence_number))
+    return std::nullopt;
+  return Problem{"creation", fmt::format("request {} creates {}, but that UID does not derive from the request", number,
+                                         uid.text())};
+}
+
+}  // namespace
+
+std::vector<Delivery> deliveries_of(const Request& request, const Hash& hash) {
+  std::vector<Delivery> deliveries;
+  for (const Effect& effect : effects_of(request, hash)) {
+    if (const auto* credit = std::get_if<Credit>(&effect))
+      deliveries.push_back({place_of(credit->recipient), credit->amount, std::nullopt});
+    else if (const Open* open = opening(effect))
+      deliveries.push_back({place_of(open->new_id),
+                            open->funding > Amount(0) ? std::optional(open->funding) : std::nullopt,
+                            Opening{hash, open->new_owner}});
+  }
+  return deliveries;
+}
+
+void Fees::add(Epoch epoch, Balance amount) {
+  if (by_epoch.size() <= epoch.value()) by_epoch.resize(epoch.value() + 1);
+  by_epoch[epoch.value()] += amount;
+}
+
+Balance Fees::share_of(const Network& network, const Uid& account) const {
+  Balance sum = 0;
+  for (std::size_t epoch = 0; epoch < by_epoch.size(); ++epoch) {
+    const auto& validators = network.in(Epoch(epoch)).committee.validators();
+    if (const auto shares = std::ranges::count(validators, account, &ValidatorInfo::reward_account))
+      sum += by_epoch[epoch] / static_cast<Balance>(validators.size()) * shares;
+  }
+  return sum;
+}
+
+std::vector<Uid> reward_accounts(const Network& network) {
+  std::set<Uid> accounts;
+  for (std::uint64_t epoch = 0; epoch <= network.newest().epoch.value(); ++epoch)
+    for (const ValidatorInfo& validator : network.in(Epoch(epoch)).committee.validators())
+      accounts.insert(validator.reward_account);
+  return {accounts.begin(), accounts.end()};
+}
+
+Ledger::Ledger(StateFile& file, Accounts& accounts, const Network& network, Sums& sums)
+    : accounts_(accounts), network_(network), sums_(sums), withdrawn_(file, "withdrawn"), unfunded_(file, "unfunded") {}
+
+std::optional<Problem> Ledger::append(AccountRecord& record, const VerifiedProof::Item& item,
+                                      const std::vector<Delivery>& deliveries, SourceId source) {
+  const Request& request = *item.request;
+  if (auto problem = check_next(record, request)) return problem;
+  if (record.facts.size == 0) record.origin = request.previous;
+  Totals after = record.last;
+  after.head = item.hash;
+  after.spent += amount_burned(request) + fee_of(network_, request).value();
+  for (const Delivery& delivery : deliveries) after.spent += delivery.amount.value_or(Amount(0)).value();
+  if (std::holds_alternative<ChangeOwner>(request.operation)) after.owner_changed = record.facts.size + 1;
+  after.closed = std::holds_alternative<CloseAccount>(request.operation);
+  accounts_.append(record, {after, request.epoch, source, request.operation});
+  has_grown_ = true;
+  if (record.withdrawn > 0) {
+    ++record.withdrawn;
+    return std::nullopt;
+  }
+  enter(request, deliveries);
+  if (!is_funded(record)) doubt(record.place);
+  return std::nullopt;
+}
+
+void Ledger::enter(const Request& request, const std::vector<Delivery>& deliveries) {
+  ++sums_.requests;
+  sums_.fees.add(request.epoch, fee_of(network_, request).value());
+  for (const auto& [recipient, amount, opened] : deliveries)
+    deliveries_.add(recipient, amount ? 1U : 0U, amount.value_or(Amount(0)).value(),
+                    opened ? codec::encode(*opened) : Bytes());
+}
+
+// An empty delivery has settle() check the account.
+void Ledger::doubt(const AccountPlace& place) {
+  if (std::exchange(doubted_, place) != place) deliveries_.add(place, 0U, 0U);
+}
+
+bool Ledger::is_funded(const AccountRecord& record) {
+  if (record.accepted() == 0) return true;
+  if (!record.opening || record.opening->origin != record.origin) return false;
+  const Balance lacking = accounts_.totals_after(record, record.accepted()).spent - record.income;
+  return lacking <= 0 || lacking <= sums_.fees.share_of(network_, record.place.account);
+}
+
+void Ledger::store_and_check(AccountRecord& record) {
+  accounts_.store(record);
+  if (!is_funded(record)) unfunded_.put(key_of(record.place));
+}
+
+void Ledger::reinstate_all() {
+  for (auto row = withdrawn_.first(); row; row = withdrawn_.above(row->key)) {
+    AccountRecord record = accounts_.load(KeyReader(row->key).place());
+    for (; record.withdrawn > 0; --record.withdrawn) {
+      const Fact& fact = accounts_.fact(record, record.accepted());
+      const Request request = fact.request(record.place.account, record.accepted());
+      enter(request, deliveries_of(request, fact.after.head));
+    }
+    accounts_.store(record);
+    doubt(record.place);
+  }
+  withdrawn_.clear();
+}
+
+Task<Result<void>> Ledger::deliver_all(Pace& pace) {
+  Sorter sorted = std::exchange(deliveries_, Sorter());
+  doubted_.reset();
+  for (ByteView next = sorted.next(); !next.empty();) {
+    AccountRecord record = accounts_.load(KeyReader(next).place());
+    for (const Bytes key = key_of(record.place); as_text(next).starts_with(as_text(key)); next = sorted.next()) {
+      KeyReader delivery(next.subspan(key.size()));
+      record.credits += delivery.number();
+      record.income += delivery.number();
+      if (!delivery.rest().empty()) record.opening = codec::read<Opening>(delivery);
+      if (pace.due()) co_await pace.report(ledger_step, sorted.bytes_returned(), sorted.bytes_added());
+    }
+    store_and_check(record);
+  }
+  co_return sorted.status();
+}
+
+void Ledger::withdraw_last(AccountRecord record) {
+  if (record.withdrawn++ == 0) withdrawn_.put(key_of(record.place));
+  const Request request = accounts_.fact(record, record.accepted()).request(record.place.account, record.accepted());
+  --sums_.requests;
+  sums_.fees.add(request.epoch, -Balance{fee_of(network_, request).value()});
+  accounts_.store(record);
+  for (const Delivery& delivery : deliveries_of(request, {})) {
+    AccountRecord recipient = accounts_.load(delivery.recipient);
+    if (delivery.opening) recipient.opening.reset();
+    if (delivery.amount) {
+      --recipient.credits;
+      recipient.income -= delivery.amount->value();
+    }
+    store_and_check(recipient);
+  }
+}
+
+Task<Result<void>> Ledger::settle(Pace& pace) {
+  if (!std::exchange(has_grown_, false)) co_return Result<void>();
+  reinstate_all();
+  ZEF_CO_TRY(co_await deliver_all(pace));
+  do {
+    while (const auto row = unfunded_.first()) {
+      AccountRecord record = accounts_.load(KeyReader(row->key).place());
+      is_funded(record) ? unfunded_.erase(row->key) : withdraw_last(std::move(record));
+      if (pace.due()) co_await pace.report(ledger_step, 0, 0);
+    }
+    // Every withdrawal also lowers the fee income.
+    for (const Uid& account : reward_accounts(network_)) {
+      AccountRecord record = accounts_.load(place_of(account));
+      store_and_check(record);
+    }
+  } while (unfunded_.first());
+  co_return Result<void>();
+}
+
+std::map<SourceId, Ledger::Waiting> Ledger::waiting() {
+  std::map<SourceId, Waiting> all;
+  for (auto row = withdrawn_.first(); row; row = withdrawn_.above(row->key)) {
+    const AccountRecord record = accounts_.load(KeyReader(row->key).place());
+    for (const View& view : record.views) {
+      if (view.requests <= record.accepted()) continue;
+      Waiting& its = all[view.source];
+      its.requests += view.requests - record.accepted();
+      its.overdrawn += record.opening ? 1 : 0;
+      its.since = std::min(its.since, view.head_of_request(record.accepted()));
+    }
+  }
+  return all;
+}
+
+books::AccountRow Ledger::state_of(const AccountRecord& record) {
+  const Balance fees = sums_.fees.share_of(network_, record.place.account);
+  books::AccountRow state = state_after(accounts_, record, {record.accepted(), record.credits}, record.income + fees);
+  state.fees = fees;
+  return state;
+}
+
+books::AccountRow state_after(Accounts& accounts, const AccountRecord& record, Counters counters, Balance income) {
+  const Totals totals = accounts.totals_after(record, counters.requests);
+  books::AccountRow state{.account = record.place.account,
+                          .owner = accounts.changed_owner(record, totals),
+                          .closed = totals.closed,
+                          .balance = totals.closed ? 0 : income - totals.spent,
+                          .next = SequenceNumber(counters.requests),
+                          .head = counters.requests == 0 && record.opening ? record.opening->origin : totals.head,
+                          .received = counters.credits};
+  if (!state.owner && record.opening) state.owner = record.opening->owner;
+  if (state.closed) state.owner.reset();
+  return state;
+}
+
+}  // namespace zef::audit

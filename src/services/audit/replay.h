@@ -1,0 +1,30 @@
+// Reads a source's heads in their order, each for what it changes, and finds the newest proven one. A claim dates from the
+// head in which it is first read, so repacking cannot renew it. Thread rule: that of the workspace.
+#pragma once
+
+#include "audit/book_checker.h"
+
+namespace zef::audit {
+
+// The fault of a damaged or missing file. The error's message starts with the file's path.
+[[nodiscard]] Fault fault_of(const Error& damage);
+
+// Continues with head `from`, up to the chain's newest or the first fault. A missing file of an earlier head only leaves
+// that head unproven.
+[[nodiscard]] Task<Result<void>> replay_heads(Reading reading, HeadChain& chain, std::uint64_t from);
+
+// The newest head of `overdue_age`; 0: none.
+[[nodiscard]] std::uint64_t overdue_head(Workspace& work, const ReplayState& replay);
+
+struct ProvenHead {
+  HeadRecord record;
+  std::uint64_t age = 0;                      // at most: a head that could not be read counts as a round
+  std::optional<std::uint64_t> next_read_at;  // HeadRecord::read_at of the head after it
+};
+// Updates replay.proven. `unproven`: the first head with a claim or request that waits.
+[[nodiscard]] std::optional<ProvenHead> find_proven_head(Workspace& work, ReplayState& replay, std::uint64_t unproven);
+
+// The figures that describe one head, apart from its claims.
+[[nodiscard]] Figures figures_of(const Workspace& work, const HeadRecord& head);
+
+}  // namespace zef::audit

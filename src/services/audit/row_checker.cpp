@@ -1,0 +1,95 @@
+#include "audit/row_checker.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "codec/json.h"
+
+namespace zef::audit {
+
+using namespace protocol;
+
+namespace {
+
+constexpr Balance claimed_fees_max = Balance{1} << 120;  // keeps sums from overflowing
+
+Problem wrong_state(std::string what) { return {"state", std::move(what)}; }
+
+std::optional<Problem> check_counters(Counters row, Counters least, Counters most) {
+  for (const auto& [kind, name] :
+       {std::pair(&Counters::requests, "requests"), std::pair(&Counters::credits, "credits")}) {
+    if (row.*kind > most.*kind)
+      return wrong_state(
+          fmt::format("the table row counts {} {}, but the books contain {}", row.*kind, name, most.*kind));
+    if (row.*kind < least.*kind)
+      return wrong_state(fmt::format("the row of a new table counts {} {}, but an earlier head's books contain {}",
+                                     row.*kind, name, least.*kind));
+  }
+  return std::nullopt;
+}
+
+std::optional<Problem> check_owner(const Reading& reading, const AccountRecord& record, const View& view,
+                                   const books::AccountRow& row, const Totals& totals) {
+  Workspace& work = reading.work;
+  const bool is_genesis = work.accounts.is_genesis(row.account);
+  const bool has_requests = row.next > SequenceNumber(0);
+  Claim claim{.kind = Claim::Kind::not_opened, .source = view.source, .since = reading.head(), .account = row.account};
+  if (!row.owner && !has_requests) {  // credited, and not opened yet
+    if (is_genesis) return wrong_state("the account has an owner, but its table row has none");
+    if (row.head != Hash()) return wrong_state("the table row has a head, but the account is not open");
+    if (view.funded_by > 0 && view.funded_by <= row.received) work.claims.add(claim);
+    return std::nullopt;
+  }
+  if (!is_genesis && row.account.depth() == 1)
+    return Problem{"creation", "the account has an owner, but is not in the genesis"};
+  std::optional<PublicKey> owner = work.accounts.changed_owner(record, totals);
+  if (is_genesis && !owner) owner = record.opening->owner;
+  if (has_requests ? row.head != totals.head : is_genesis && row.head != record.opening->origin)
+    return wrong_state("the table row's head is not the hash of the last request");
+  if (row.closed ? row.owner.has_value() : !row.owner || (owner && row.owner != owner))
+    return wrong_state("the table row has the wrong owner");
+  if (owner || row.closed) return std::nullopt;
+  claim.kind = Claim::Kind::opened;
+  claim.origin = has_requests ? record.origin : row.head;
+  claim.owner = row.owner;
+  work.claims.add(claim);
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<Problem> check_row(const Reading& reading, const AccountPlace& place, const books::AccountRow& row,
+                                 bool is_new) {
+  Workspace& work = reading.work;
+  AccountRecord record = work.accounts.load(place);
+  View& view = reading.view_in(record);
+  const Counters counters{row.next.value(), row.received};
+  const bool has_grown = !view.changes.empty() && view.changes.back().first == reading.head();
+  const Counters before = has_grown ? view.changes.back().second : view.counters();
+  if (auto problem = check_counters(counters, is_new ? before : Counters(), view.counters())) return problem;
+
+  const Totals totals = work.accounts.totals_after(record, counters.requests);
+  if (row.closed != totals.closed)
+    return wrong_state(row.closed ? "the table row is closed, but the account was not closed"
+                                  : "the table row is open, but the account was closed");
+  if (auto problem = check_owner(reading, record, view, row, totals)) return problem;
+  if (row.fees < 0 || row.fees > claimed_fees_max ||
+      (row.fees > 0 && !std::ranges::binary_search(reward_accounts(work.network), row.account)))
+    return wrong_state("the table row has fees that this account cannot have earned");
+  const Balance income = work.accounts.genesis_balance(row.account) +
+                         work.accounts.credited_after(place, view, counters.credits) + row.fees;
+  if (const Balance expected = row.closed ? 0 : income - totals.spent; row.balance != expected)
+    return wrong_state(fmt::format("the table row's balance is {}, but the history gives {}",
+                                   codec::to_decimal(row.balance), codec::to_decimal(expected)));
+  if (row.fees > 0)
+    work.claims.add({.kind = Claim::Kind::fees,
+                     .source = view.source,
+                     .since = reading.head(),
+                     .account = row.account,
+                     .amount = row.fees});
+  if (std::exchange(view.row, counters) != counters) work.accounts.store(record);
+  return std::nullopt;
+}
+
+}  // namespace zef::audit

@@ -1,0 +1,262 @@
+#include "audit/source.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "audit/legacy_state.h"
+
+namespace zef::audit {
+
+using namespace protocol;
+
+namespace {
+
+constexpr std::uint64_t links_required = 64;  // heads, back from the newest
+
+// An earlier release did not save the key; it is certain only while the seat has had no other.
+bool has_same_key(const Network& network, const ChainState& own, const ChainState& other) {
+  if (other.key || other.validator != own.validator) return other.key == own.key;
+  for (std::uint64_t epoch = 0; epoch <= network.newest().epoch.value(); ++epoch)
+    if (const ValidatorInfo* holder = network.in(Epoch(epoch)).committee.find(own.validator);
+        holder != nullptr && holder->public_key != own.key)
+      return false;
+  return true;
+}
+
+}  // namespace
+
+const Network& last_epoch_of(const Network& network, ValidatorIndex seat, const PublicKey& key) {
+  std::uint64_t epoch = network.newest().epoch.value();
+  while (epoch > 0 && network.in(Epoch(epoch)).committee.index_of(key) != seat) --epoch;
+  return network.in(Epoch(epoch));
+}
+
+Source::Source(Workspace& work, Location location) : work_(work), location_(std::move(location)) {
+  for (SourceState& saved : work.sources)
+    if (saved.url == without_final_slashes(url())) state_ = &saved;
+}
+
+void Source::note(const Result<void>& outcome) {
+  if (outcome) return;
+  if (is_damage(outcome.error()))
+    faults_.add(fault_of(outcome.error()));
+  else
+    error_ = outcome.error();
+}
+
+void Source::blame_head(std::string rule, std::string what) {
+  faults_.add({certified_->path_of(books::head_key(newest_.head->id.number)), "", std::move(rule), std::move(what)});
+}
+
+void Source::blame_fork(const HeadId& other) {
+  blame_head("fork",
+             fmt::format("the validator signed two histories: this source's heads contradict head {} with SHA-256 {}",
+                         other.number, other.hash.hex()));
+}
+
+void Source::clear_caches() {
+  if (!certified_) return;
+  certified_->clear_cache();
+  states_->clear_cache();
+}
+
+// ---- heads
+
+// A successor may take over its predecessor's URL, with a history of its own.
+Result<void> Source::identify() {
+  const ValidatorIndex seat = newest_.head->head.validator;
+  if (state_ != nullptr && state_->chain.validator != seat)
+    return fail(ErrorKind::refused,
+                fmt::format("this URL serves validator {}, but the saved audit is for validator {}: start a new audit",
+                            seat.value(), state_->chain.validator.value()));
+  if (const auto saved = state_ != nullptr ? state_->chain.key : std::nullopt; saved && saved != newest_.key) {
+    if (last_epoch_of(work_.network, seat, *newest_.key).epoch < last_epoch_of(work_.network, seat, *saved).epoch)
+      return fail(ErrorKind::refused,
+                  "a retired key has signed the newest head, but this URL served its successor before: check the URL");
+    state_ = nullptr;
+    proven_.reset();
+  }
+  if (state_ == nullptr) state_ = &work_.add_source(url());
+  state_->chain.validator = seat;
+  state_->chain.key = newest_.key;
+  return {};
+}
+
+Task<Result<void>> Source::find_newest() {
+  if (!certified_) {
+    ZEF_CO_TRY_ASSIGN(stores_[0], location_.open("certified"));
+    ZEF_CO_TRY_ASSIGN(stores_[1], location_.open("states"));
+    certified_.emplace(work_.executor, *stores_[0], "certified");
+    states_.emplace(work_.executor, *stores_[1], "states");
+  }
+  ZEF_CO_TRY_ASSIGN(newest_, co_await find_newest_head(*certified_, work_.network,
+                                                       state_ != nullptr ? state_->chain.newest.number : 0));
+  co_return newest_.key ? identify() : Result<void>();
+}
+
+Task<> Source::locate() {
+  if (has_faults()) co_return;
+  newest_ = {};
+  error_.reset();
+  unlinked_.reset();
+  if (const auto found = co_await find_newest(); !found) error_ = found.error();
+}
+
+Task<Result<void>> Source::follow_chain() {
+  const HeadId newest = newest_.head->id;
+  const ChainState& known = state_->chain;
+  HeadChain heads = chain();
+  if (newest.number < known.newest.number) {
+    if (newest.number >= known.base && heads.at(newest.number) != newest)
+      blame_fork(known.newest);
+    else if (newest_.stray)  // it hides the later heads, and is reported
+      newest_ = {.stray = std::move(newest_.stray)};
+    else
+      blame_head("back", fmt::format("head {} was published earlier, but the newest head is now {}",
+                                     known.newest.number, newest.number));
+    co_return Result<void>();
+  }
+  ZEF_CO_TRY_ASSIGN(const auto& fork, co_await heads.advance_to(newest));
+  if (fork) {
+    blame_fork(*fork);
+    co_return Result<void>();
+  }
+  ZEF_CO_TRY_ASSIGN(const bool is_linked,
+                    co_await heads.descend_to(newest.number - std::min(newest.number, links_required)));
+  if (!is_linked) unlinked_ = known.base;
+  if (!known.unlinked.empty()) unlinked_ = known.unlinked.back().number;
+  co_return Result<void>();
+}
+
+Task<> Source::link_with(SourceState& other, PublicReader* reader) {
+  if (!is_readable() || &other == state_ || other.chain.newest.number == 0 ||
+      !has_same_key(work_.network, state_->chain, other.chain))
+    co_return;
+  const bool is_ahead = state_->chain.newest.number >= other.chain.newest.number;
+  HeadChain longer = is_ahead ? chain() : HeadChain(work_.head_hashes, other.chain, work_.network, reader);
+  const auto link = co_await longer.link_to(is_ahead ? other.chain.newest : state_->chain.newest);
+  if (!link && is_ahead) note(std::unexpected(link.error()));
+  if (link == Link::forked)
+    blame_fork(other.chain.newest);
+  else if (link != Link::linked)
+    unlinked_ = other.chain.newest.number;
+}
+
+// ---- replays
+
+Task<Result<std::uint64_t>> Source::start_within(std::uint64_t rounds) {
+  ZEF_CO_TRY_ASSIGN(const std::uint64_t oldest,
+                    co_await oldest_head_within(*certified_, work_.network, *newest_.head, rounds));
+  HeadChain heads = chain();
+  ZEF_CO_TRY(co_await heads.descend_to(oldest - 1));
+  co_return std::max(oldest, state_->chain.base + 1);
+}
+
+Task<Result<void>> Source::replay_from(std::uint64_t head) {
+  HeadChain heads = chain();
+  co_return co_await replay_heads({work_, *state_, faults_, *certified_, *states_, newest_.unreadable_epoch}, heads,
+                                  std::min(head, state_->chain.newest.number));
+}
+
+Task<Result<void>> Source::replay_new() {
+  const HeadRecord& last = state_->replay.last;
+  std::uint64_t from = std::max(last.number + (last.whole ? 1 : 0), state_->chain.base + 1);
+  if (last.number == 0) {
+    ZEF_CO_TRY_ASSIGN(from, co_await start_within(clean_age_max));
+  }
+  ZEF_CO_TRY(co_await replay_from(from));
+  if (!has_faults()) compare_with_legacy_state(work_, *state_, faults_);
+  co_return Result<void>();
+}
+
+Task<bool> Source::read() {
+  if (is_readable()) note(co_await follow_chain());
+  const bool has_news =
+      is_readable() && (state_->replay.last.number != state_->chain.newest.number || !state_->replay.last.whole);
+  if (has_news) note(co_await replay_new());
+  clear_caches();
+  co_return has_news;
+}
+
+Task<bool> Source::read_further_back() {
+  if (!is_readable() || !state_->fresh) co_return false;
+  Result<std::uint64_t> start = state_->replay.first;
+  if (!proven_) start = co_await start_within(overdue_age);
+  if (!start) note(std::unexpected(start.error()));
+  state_->fresh = !start;
+  const bool restarts = start && *start < state_->replay.first;
+  if (restarts) {
+    state_->replay = {.id = ++work_.header.last_id};
+    note(co_await replay_from(*start));
+  }
+  clear_caches();
+  co_return restarts;
+}
+
+// ---- claims
+
+Task<std::optional<Fact>> Source::find_request(RequestFinder& finder, Uid account, std::uint64_t number) {
+  const auto in_last_proof = [&]() -> std::optional<Fact> {
+    if (!found_ || found_->proof().account != account) return std::nullopt;
+    for (const auto& [request, hash] : found_->requests())
+      if (request->sequence_number.value() == number)
+        return Fact{.after = {.head = hash}, .epoch = request->epoch, .operation = request->operation};
+    return std::nullopt;
+  };
+  if (auto fact = in_last_proof(); fact || !is_readable()) co_return fact;
+  const auto found = co_await finder.find(*certified_, newest_.head->head, account, number);
+  if (!found) note(std::unexpected(found.error()));
+  if (!found || !*found) co_return std::nullopt;
+  VerificationBatch batch(work_.network, work_.caches);
+  const std::size_t place = batch.add(books::proof_of(work_.network.id, account, (*found)->certified));
+  batch.run();
+  if (auto verified = take_proof_of(account, batch, place))
+    found_ = std::move(*verified);
+  else if (newest_.unreadable_epoch && std::holds_alternative<WrongEpoch>(verified.error()))
+    error_ = newest_.unreadable_epoch;
+  else
+    faults_.add({(*found)->file, account.text(), "certificate", why_invalid(verified.error())});
+  co_return in_last_proof();
+}
+
+void Source::begin_review() {
+  waiting_ = {};
+  unproven_ = UINT64_MAX;
+  overdue_ = overdue_head(work_, state_->replay);
+}
+
+bool Source::judge(const Claim& claim, Knowledge known) {
+  const ReplayState& replay = state_->replay;
+  const auto group_of = [&](ShardId shard) -> const auto& { return replay.outline.groups[ledger::group_of(shard)]; };
+  // A missing answer proves something only if everything was read.
+  if (!known.published && replay.last.whole && (!work_.only || is_readable())) {
+    const ShardId answering = shard_of(claim.kind == Claim::Kind::sent ? claim.account : claim.sender);
+    std::uint64_t seen = group_of(answering).seen[slot_of(answering)];
+    if (claim.kind == Claim::Kind::fees)
+      for (const Outline::Group& group : replay.outline.groups) seen = std::min(seen, std::ranges::min(group.seen));
+    known.seen = seen >= claim.since;
+    known.overdue = claim.since <= overdue_;
+  }
+  auto [waits, fault] = rule_on(claim, known);
+  if (fault) {
+    const std::optional<Hash>& catalog = group_of(shard_of(claim.account)).catalog;
+    faults_.add({"certified/" + (catalog ? books::catalog_key(*catalog) : books::head_key(claim.since)),
+                 claim.account.text(), std::string(fault->rule), std::move(fault->what)});
+  }
+  if (!waits) return false;
+  unproven_ = std::min(unproven_, claim.since);
+  ++(claim.kind == Claim::Kind::sent   ? waiting_.under_way
+     : claim.kind == Claim::Kind::fees ? waiting_.unproven_fees
+                                       : waiting_.open);
+  if (claim.kind == Claim::Kind::sent && known.seen) ++waiting_.late;
+  return true;
+}
+
+void Source::end_review(const Ledger::Waiting& waiting) {
+  waiting_.overdrawn = waiting.overdrawn;
+  withdrawn_ = waiting.requests;
+  proven_ = find_proven_head(work_, state_->replay, std::min(unproven_, waiting.since));
+}
+
+}  // namespace zef::audit

@@ -1,0 +1,89 @@
+// The verdict on one source, from its last review.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "audit/source.h"
+
+namespace zef::audit {
+
+using namespace protocol;
+
+namespace {
+
+// One entry for each member with weight.
+std::vector<VoteShare> shares_of(const std::vector<Votes>& by_epoch, const Network& network) {
+  std::vector<VoteShare> shares;
+  for (std::uint64_t epoch = 0; epoch < by_epoch.size(); ++epoch) {
+    const Votes& votes = by_epoch[epoch];
+    for (std::size_t i = 0; i < votes.by_validator.size(); ++i)
+      if (const ValidatorInfo& voter = network.in(Epoch(epoch)).committee.validators().at(i); voter.weight > 0)
+        shares.push_back({epoch, voter.name, votes.by_validator[i], votes.certificates});
+  }
+  return shares;
+}
+
+// A retired key never goes by a name that another key has now.
+std::string name_of_key(const Network& network, ValidatorIndex seat, const PublicKey& key) {
+  const std::string& name = last_epoch_of(network, seat, key).committee.validators().at(seat.value()).name;
+  const auto is_namesake = [&](const ValidatorInfo& it) { return it.name == name && it.public_key != key; };
+  return std::ranges::any_of(network.newest().committee.validators(), is_namesake) ? name + " (retired)" : name;
+}
+
+}  // namespace
+
+std::vector<std::string> Source::gaps(const Figures& newest) const {
+  if (has_unknown_key())
+    return {"no key of a known epoch has signed these heads; if this is a newcomer, audit it after its adoption"};
+  const bool is_young = proven_ && proven_->age <= clean_age_max;
+  const bool is_stalled =
+      is_young && proven_->next_read_at && *proven_->next_read_at + await_seconds_max <= unix_seconds(work_.executor);
+  std::vector<std::string> all =
+      gaps_of(is_young && !is_stalled ? Figures{.evidence = newest.evidence, .oversized = newest.oversized} : newest);
+  if (!is_young) all.push_back(fmt::format("no head of the last {} rounds is proven", clean_age_max));
+  if (is_stalled)
+    all.push_back(fmt::format("the head after {} has been unproven for over an hour", proven_->record.number));
+  if (unlinked_)
+    all.push_back(fmt::format("heads are missing, so head {} cannot be linked to head {} of the same key", newest.head,
+                              *unlinked_));
+  return all;
+}
+
+SourceReport Source::report() const {
+  SourceReport report{.url = url(), .faults = faults_.listed, .error = error_};
+  Figures& figures = report.figures = figures_of(work_, state_ != nullptr ? state_->replay.last : HeadRecord());
+  for (const auto count :
+       {&Figures::under_way, &Figures::late, &Figures::open, &Figures::overdrawn, &Figures::unproven_fees})
+    figures.*count = waiting_.*count;
+  figures.faults = faults_.count;
+  if (newest_.stray && is_damage(*newest_.stray)) {
+    ++figures.faults;
+    report.faults.push_back(fault_of(*newest_.stray));
+  } else if (!report.error) {
+    report.error = newest_.stray;
+  }
+  if (figures.faults == 0 && !report.error) report.gaps = gaps(figures);
+  if (figures.faults == 0 && proven_) {
+    if (report.gaps.empty() && !report.error) figures = figures_of(work_, proven_->record);
+    figures.proven_head = proven_->record.number;
+    figures.age = proven_->age;
+    report.proven_read_at = proven_->record.read_at;
+  }
+  if (certified_) {
+    figures.bytes = certified_->bytes() + states_->bytes();
+    figures.gets = certified_->gets() + states_->gets();
+  }
+  if (state_ == nullptr || !state_->chain.key) return report;
+  const ReplayState& replay = state_->replay;
+  figures.books = replay.books;
+  figures.newest_head = state_->chain.newest.number;
+  figures.behind = work_.header.ledger.requests - (replay.last.counts.requests - withdrawn_);
+  if (!work_.only) figures.superseded = work_.accounts.superseded(replay.id);
+  report.key = state_->chain.key;
+  report.name = name_of_key(work_.network, state_->chain.validator, *report.key);
+  report.retired = !work_.network.newest().committee.is_member(*report.key);
+  report.votes = shares_of(replay.votes, work_.network);
+  return report;
+}
+
+}  // namespace zef::audit

@@ -1,0 +1,160 @@
+// Sources: their keys, their chains of heads, their mirrors, and hosts that fail.
+#include "audit/testing/verdict_fixture.h"
+#include "store/errors.h"
+#include "store/testing/forwarding_store.h"
+
+namespace zef::audit {
+namespace {
+
+using namespace protocol;
+using testing::Bucket;
+using ::testing::HasSubstr;
+using testing::LocalAudit;
+using ::testing::StartsWith;
+using SourceTest = testing::VerdictFixture;
+
+TEST_F(SourceTest, a_fork_behind_missing_heads_is_never_clean) {
+  const testing::Buckets copy;
+  transfer(bucket_, alice_, 5);
+  bucket_.publish();
+  EXPECT_EQ(resume(bucket_), "clean");
+  ASSERT_TRUE(mirror(bucket_, copy));
+  Bucket twin(net_);
+  twin.publish();
+  twin.chapters = bucket_.chapters;
+  for (int i = 0; i < 70; ++i) twin.publish();
+  for (const std::uint64_t number : {3, 1, 2}) {
+    for (const std::string& found : {resume(twin), audit({bucket_, twin})})
+      EXPECT_THAT(found, StartsWith("fork: ")) << number;
+    EXPECT_NE(mirror(twin, copy).value().fork, "");
+    ASSERT_TRUE(twin.certified->del(books::head_key(number)));
+  }
+  EXPECT_EQ(audit({twin}), "clean");
+  for (const std::string& found : {resume(twin), resume(twin), audit({bucket_, twin})})
+    EXPECT_THAT(found, HasSubstr("cannot be linked"));
+  EXPECT_EQ(mirror(twin, copy).value().unlinked, 3U);
+}
+
+TEST_F(SourceTest, a_resumed_audit_follows_a_mirror_that_has_only_recent_files) {
+  const testing::Buckets copy;
+  for (std::uint64_t i = 1; i <= 2; ++i) {
+    for (int head = 0; head < 70; ++head) {
+      transfer(bucket_, alice_, 5);
+      bucket_.publish();
+    }
+    ASSERT_TRUE(mirror(bucket_, copy));
+    EXPECT_EQ(resume(copy), "clean");
+    EXPECT_EQ(figures().requests, 70 * i);
+  }
+  EXPECT_EQ(copy.certified->list("heads/", "", 1000).value().size(), 140U);
+  EXPECT_LE(copy.certified->list("books/", "", 1000).value().size(), 20U);
+}
+
+TEST_F(SourceTest, an_invalid_copy_of_the_head_is_ignored) {
+  Bucket foreign(net_, 1);
+  foreign.publish();
+  for (int i = 0; i < 9; ++i) bucket_.publish();
+  for (const Bytes& hint :
+       {Bytes{2, 0}, Bytes{1, 0}, Bytes(), foreign.certified->get("head", std::nullopt).value()->bytes}) {
+    Bucket::put(*bucket_.certified, "head", hint);
+    EXPECT_EQ(audit(), "clean");
+    EXPECT_EQ(figures().head, 9U);
+  }
+}
+
+TEST_F(SourceTest, unsigned_bytes_of_one_source_do_not_end_the_audit_of_others) {
+  Bucket other(net_, 1);
+  bucket_.publish();
+  LocalAudit watch(net_, {bucket_, other});
+  for (const std::string& key : {books::head_key(2), ledger::epoch_key(Epoch(1))})
+    for (const Bytes& bytes : {Bytes{2, 0}, Bytes{1, 0}}) {
+      Bucket::put(*bucket_.certified, key, bytes);
+      other.publish();
+      static_cast<void>(watch.advance());
+      EXPECT_NE(watch.report.sources[0].verdict(), Verdict::clean);
+      EXPECT_EQ(watch.figures(1).proven_head, other.head.number);
+      EXPECT_FALSE(watch.auditor.has_lasting_fault());
+      ASSERT_TRUE(bucket_.certified->del(key));
+    }
+  ASSERT_TRUE(watch.advance());
+  EXPECT_EQ(watch.report.verdict(), Verdict::clean);
+}
+
+TEST_F(SourceTest, an_unknown_key_is_unproven_unless_it_continues_a_known_one) {
+  Bucket newcomer(net_);
+  bucket_.publish();
+  for (Bucket* source : {&newcomer, &bucket_}) {
+    source->key = &net_.account_key(0);
+    source->publish();
+  }
+  EXPECT_THAT(audit({newcomer}), StartsWith("no key of a known epoch"));
+  EXPECT_EQ(report_.sources[0].name, "");
+  EXPECT_THAT(audit(), StartsWith("head: "));
+}
+
+TEST_F(SourceTest, a_mirror_keeps_signed_heads_and_reports_a_fork) {
+  const Bucket copy(net_);
+  transfer(bucket_, alice_, 5);
+  for (int i = 0; i < 2; ++i) bucket_.publish();
+  ASSERT_TRUE(mirror(bucket_, copy));
+  const Bytes head = copy.certified->get("head", std::nullopt).value()->bytes;
+  Bucket rewritten(net_), foreign(net_, 1);
+  for (int i = 0; i < 3; ++i) {
+    rewritten.publish();
+    const std::string evidence = mirror(rewritten, copy).value().fork;
+    ASSERT_THAT(evidence, StartsWith("certified/forks/")) << i;
+    EXPECT_TRUE(copy.certified->get(evidence.substr(evidence.find('/') + 1), std::nullopt).value());
+  }
+  foreign.publish();
+  EXPECT_EQ(mirror(foreign, copy).error().kind, ErrorKind::refused);
+  EXPECT_EQ(copy.certified->get("head", std::nullopt).value()->bytes, head);
+  EXPECT_EQ(audit({copy}), "clean");
+}
+
+TEST_F(SourceTest, a_web_page_in_place_of_a_file_is_never_a_fault) {
+  const Bytes page = to_bytes("\xEF\xBB\xBF\n<!DOCTYPE html><title>Not found</title>");
+  bucket_.publish();
+  for (const std::string& missing : {books::head_key(2), ledger::epoch_key(Epoch(1))})
+    Bucket::put(*bucket_.certified, missing, page);
+  EXPECT_EQ(audit(), "clean");
+  Bucket::put(*bucket_.certified, books::catalog_key(bucket_.head.catalogs[0].value()), page);
+  LocalAudit local(net_, bucket_.certified, bucket_.states);
+  EXPECT_EQ(local.advance().error().kind, ErrorKind::io);
+  EXPECT_EQ(local.faults(), "");
+}
+
+// Denies access to missing objects, as a bucket does that forbids listing, and to those below a prefix.
+class DenyingStore final : public store::testing::ForwardingStore {
+ public:
+  DenyingStore(store::ObjectStore& inner, const std::string& prefix) : ForwardingStore(inner), prefix_(prefix) {}
+  Task<store::StoreResult<std::optional<store::Object>>> get(std::string key,
+                                                             std::optional<store::Range> range) override {
+    auto object = co_await ForwardingStore::get(key, range);
+    if (!object.value() || key.starts_with(prefix_)) co_return store::store_fail(store::StoreErrorKind::denied, "403");
+    co_return object;
+  }
+
+ private:
+  const std::string& prefix_;
+};
+
+TEST_F(SourceTest, a_denial_is_an_error_and_the_next_pass_continues) {
+  transfer(bucket_, alice_, 5);
+  bucket_.publish();
+  for (std::string prefix : {"books/", "catalogs/", "heads/"}) {
+    zef::testing::ManualExecutor executor;
+    const auto certified = store::make_memory_store(executor, bucket_.certified);
+    const Location location = location_of("host", std::make_shared<DenyingStore>(*certified, prefix),
+                                          store::make_memory_store(executor, bucket_.states));
+    Auditor auditor = Auditor::open(executor, net_.genesis(), net_.network(), {location}, {}).value();
+    report_ = executor.run_until(auditor.advance()).value();
+    EXPECT_THAT(summary(), StartsWith("error: host: certified/" + prefix));
+    prefix = "nothing/";
+    report_ = executor.run_until(auditor.advance()).value();
+    EXPECT_EQ(summary(), "clean");
+    EXPECT_EQ(figures().requests, 1U);
+  }
+}
+
+}  // namespace
+}  // namespace zef::audit

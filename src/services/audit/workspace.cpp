@@ -1,0 +1,53 @@
+#include "audit/workspace.h"
+
+#include "base/keyed_hash.h"
+#include "protocol/epochs.h"
+
+namespace zef::audit {
+
+void Coverage::add(const Coverage& other) {
+  shards += other.shards;
+  rows += other.rows;
+  genesis_rows += other.genesis_rows;
+  oversized_rows += other.oversized_rows;
+  evidence += other.evidence;
+}
+
+Workspace::Workspace(Environment environment, const std::filesystem::path& path, Pace::OnProgress on_progress)
+    : Environment(environment), pace(executor, std::move(on_progress)), file(path) {}
+
+Result<void> Workspace::load() {
+  KeyedHash secret;  // with the random key of this process
+  secret.add(as_bytes("audit digest key"));
+  auto stored = headers_.first();
+  header = stored ? std::move(stored->value)
+                  : Header{.network = network.id, .digest_key = {secret.finish(), secret.finish()}};
+  if (header.network != network.id) return fail(ErrorKind::refused, "the saved audit is for a different network");
+  for (const protocol::Adoption& decision : header.epochs)
+    if (!protocol::learn(network, decision)) file.note_damage();
+  for (auto row = sources_.first(); row; row = sources_.above(row->key)) {
+    const ReplayState& replay = sources.emplace_back(std::move(row->value)).replay;
+    accounts.superseded(replay.id) = replay.superseded;
+  }
+  return file.status();
+}
+
+Result<void> Workspace::commit() {
+  header.epochs = network.epochs->decisions();
+  headers_.put(key_of(0U), header);
+  for (SourceState& source : sources) {
+    source.replay.superseded = accounts.superseded(source.replay.id);
+    sources_.put(key_of(source.chain.id), source);
+  }
+  file.commit();
+  return file.status();
+}
+
+SourceState& Workspace::add_source(std::string_view url) {
+  SourceState& source = sources.emplace_back();
+  source.url = without_final_slashes(url);
+  source.chain.id = source.replay.id = ++header.last_id;
+  return source;
+}
+
+}  // namespace zef::audit
