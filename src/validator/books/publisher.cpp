@@ -6,7 +6,10 @@
 #include <map>
 #include <utility>
 
+#include "base/parallel.h"
 #include "crypto/sha256.h"
+#include "crypto/verify.h"
+#include "ledger/objects.h"
 #include "store/errors.h"
 
 namespace zef::books {
@@ -16,6 +19,8 @@ using namespace protocol;
 using store::Content;
 
 constexpr std::size_t compared_in_a_turn = 4U << 20;
+constexpr std::size_t requests_in_flight = 16;
+constexpr std::uint64_t parallel_file_bytes_max = 2U << 20;  // larger files are copied one at a time, to bound memory
 constexpr int repairs_max = 3;
 constexpr int races_max = 100;  // heads that others made first, in one call
 
@@ -32,26 +37,68 @@ Result<T> named(std::string_view key, store::StoreResult<T> result) {
   return std::move(*result);
 }
 
+std::set<std::size_t> groups_in(const std::vector<Publisher::Part>& parts) {
+  std::set<std::size_t> groups;
+  for (const Publisher::Part& part : parts) groups.insert(part.group);
+  return groups;
+}
+
+using Upload = std::function<Task<Result<void>>()>;
+
+Task<> upload_unless_failed(const Upload& upload, Result<void>& outcome) {
+  if (!outcome) co_return;
+  if (auto done = co_await upload(); !done) outcome = std::move(done);
+}
+
+Task<Result<void>> upload_all(Executor& executor, std::vector<Upload> uploads, std::size_t width) {
+  Result<void> outcome;
+  co_await in_parallel(executor, uploads.size(), width,
+                       [&](std::size_t i) { return upload_unless_failed(uploads[i], outcome); });
+  co_return outcome;
+}
+
 }  // namespace
+
+const Shelf* shelf_with(const Catalog& catalog, ShardId shard) {
+  for (const Shelf& shelf : catalog.shelves)
+    if (std::ranges::binary_search(shelf.shards, shard)) return &shelf;
+  return nullptr;
+}
+
+bool is_listed(const Catalog& catalog, const Shelf& shelf, ShardId shard) {
+  const Shelf* listed = shelf_with(catalog, shard);
+  return listed != nullptr && listed->books == shelf.books && (!shelf.table || listed->table == shelf.table);
+}
 
 std::vector<ShardId> put_shelf(Catalog& catalog, Shelf shelf) {
   std::vector<ShardId> late;
-  std::optional<PublicTable> table;
-  const auto has = [](const Shelf& it, ShardId shard) { return std::ranges::binary_search(it.shards, shard); };
-  for (const Shelf& old : catalog.shelves) {
-    if (std::ranges::includes(old.shards, shelf.shards)) table = old.table;
-    if (old.seen < shelf.seen) continue;
-    std::ranges::copy_if(shelf.shards, std::back_inserter(late), [&](ShardId shard) { return has(old, shard); });
+  std::vector<Shelf> pieces;  // one per table
+  for (const ShardId shard : shelf.shards) {
+    const Shelf* old = shelf_with(catalog, shard);
+    if (old != nullptr && old->seen >= shelf.seen) {
+      late.push_back(shard);
+      continue;
+    }
+    const auto table = shelf.table || old == nullptr ? shelf.table : old->table;
+    auto piece = std::ranges::find(pieces, table, &Shelf::table);
+    if (piece == pieces.end()) piece = pieces.insert(piece, Shelf{{}, shelf.seen, shelf.books, table});
+    piece->shards.push_back(shard);
+    for (Shelf& other : catalog.shelves) std::erase(other.shards, shard);
   }
-  std::ranges::sort(late);
-  std::erase_if(shelf.shards, [&](ShardId shard) { return std::ranges::binary_search(late, shard); });
-  if (shelf.shards.empty()) return late;
-  for (Shelf& old : catalog.shelves) std::erase_if(old.shards, [&](ShardId shard) { return has(shelf, shard); });
   std::erase_if(catalog.shelves, [](const Shelf& old) { return old.shards.empty(); });
-  if (!shelf.table) shelf.table = table;
-  catalog.shelves.push_back(std::move(shelf));
+  std::ranges::move(pieces, std::back_inserter(catalog.shelves));
   std::ranges::sort(catalog.shelves, {}, [](const Shelf& it) { return it.shards.front(); });
   return late;
+}
+
+// A newcomer's key is in no epoch yet, but its workers must build on each other's heads.
+Result<Head> Publisher::open_own_head(ByteView bytes) const {
+  const auto own = codec::decode<SignedHead>(bytes);
+  if (own && own->head.version == public_version && own->head.network == parts_.network.id &&
+      own->head.validator == parts_.validator &&
+      crypto::verify(parts_.key.public_key(), signed_message(parts_.network.id, own->head), own->signature))
+    return own->head;
+  return open_head(parts_.network, bytes, parts_.validator);
 }
 
 Task<Result<std::uint64_t>> Publisher::newest() {
@@ -59,9 +106,11 @@ Task<Result<std::uint64_t>> Publisher::newest() {
   if (!newest_) {
     ZEF_CO_TRY_ASSIGN(const auto& hint, named(key, co_await parts_.certified.get(key)));
     if (hint) {
-      auto head = open_head(parts_.network, hint->bytes, parts_.validator);
+      auto head = open_own_head(hint->bytes);
       if (!head && head.error().kind != ErrorKind::corrupt) co_return about(key, head.error());
-      if (head) newest_ = {std::move(*head), crypto::sha256(hint->bytes)};  // else all are read again
+      if (head)
+        newest_ = {std::move(*head), crypto::sha256(hint->bytes),
+                   store::content(hint->bytes)};  // else all are read again
     }
   }
   for (;;) {
@@ -69,11 +118,11 @@ Task<Result<std::uint64_t>> Publisher::newest() {
     key = head_key(number);
     ZEF_CO_TRY_ASSIGN(const auto& object, named(key, co_await parts_.certified.get(key)));
     if (!object) co_return number - 1;
-    auto head = open_head(parts_.network, object->bytes, parts_.validator);
+    auto head = open_own_head(object->bytes);
     if (!head) co_return about(key, head.error());
     if (head->number != number || (newest_ && head->before != newest_->hash))
       co_return fail(ErrorKind::corrupt, fmt::format("public {}: does not follow the previous head", key));
-    newest_ = {std::move(*head), crypto::sha256(object->bytes)};
+    newest_ = {std::move(*head), crypto::sha256(object->bytes), store::content(object->bytes)};
   }
 }
 
@@ -107,34 +156,99 @@ Task<Result<void>> Publisher::copy(store::ObjectStore& store, std::string key, C
   co_return fail(ErrorKind::corrupt, fmt::format("public {}: the bytes read back differ from those written", key));
 }
 
-Task<Result<void>> Publisher::copy_books(const Part& part, const ReadBook& read) {
-  for (const PublicBook& book : part.shelf.books) {
-    if (copied_.contains(book.hash)) continue;
-    ZEF_CO_TRY_ASSIGN(const auto& bytes, co_await read(book));
-    if (bytes->size() != book.bytes)
-      co_return fail(ErrorKind::corrupt,
-                     fmt::format("the length of book {} does not match its shelf", book.hash.hex()));
-    ZEF_CO_TRY(co_await copy(parts_.certified, book_key(book.hash), bytes));
-    copied_.insert(book.hash);
-    co_await next_turn(parts_.executor);
-  }
+Task<Result<void>> Publisher::copy_book(PublicBook book, const ReadBook& read) {
+  ZEF_CO_TRY_ASSIGN(const auto& bytes, co_await read(book));
+  if (bytes->size() != book.bytes)
+    co_return fail(ErrorKind::corrupt, fmt::format("the length of book {} does not match its shelf", book.hash.hex()));
+  ZEF_CO_TRY(co_await copy(parts_.certified, book_key(book.hash), bytes));
+  copied_.insert(book.hash);
+  co_await next_turn(parts_.executor);
   co_return Result<void>();
 }
 
-// Notes its books and tables in copied_.
+Task<Result<bool>> Publisher::has_table(Hash table) {
+  const std::string key = table_key(table);
+  ZEF_CO_TRY_ASSIGN(const auto& got, named(key, co_await parts_.states.get(key, store::Range{0, 1})));
+  co_return got.has_value();
+}
+
+Task<Result<std::set<Hash>>> Publisher::missing_tables(std::set<Hash> tables) {
+  const std::vector<Hash> all(tables.begin(), tables.end());
+  const auto probe = [&](std::size_t i) { return has_table(all[i]); };
+  ZEF_CO_TRY_ASSIGN(const auto& present,
+                    co_await ledger::gather<bool>(parts_.executor, all.size(), requests_in_flight, probe));
+  for (std::size_t i = 0; i < all.size(); ++i)
+    if (present[i]) tables.erase(all[i]);
+  co_return tables;
+}
+
+// An unchanged table needs no upload, unless the bucket has lost it.
+Task<Result<void>> Publisher::copy_table(WrittenTable& table) {
+  const Content bytes = store::content(std::move(table.bytes));
+  if (copied_.contains(table.hash)) {
+    ZEF_CO_TRY_ASSIGN(const bool present, co_await has_table(table.hash));
+    if (present) co_return Result<void>();
+  }
+  co_return co_await copy(parts_.states, table_key(table.hash), bytes);
+}
+
+Task<Result<void>> Publisher::copy_files(std::vector<Part>& parts, const ReadBook& read) {
+  std::vector<Upload> small, large;
+  std::set<Hash> planned;
+  const auto plan = [&](const Hash& hash, std::uint64_t bytes, Upload upload) {
+    if (planned.insert(hash).second) (bytes > parallel_file_bytes_max ? large : small).push_back(std::move(upload));
+  };
+  for (Part& part : parts) {
+    for (const PublicBook& book : part.shelf.books)
+      if (!copied_.contains(book.hash)) plan(book.hash, book.bytes, [&] { return copy_book(book, read); });
+    if (!part.table) continue;
+    part.shelf.table = {part.table->hash, part.table->index_bytes, part.table->bytes.size()};
+    plan(part.table->hash, part.table->bytes.size(), [&] { return copy_table(*part.table); });
+  }
+  ZEF_CO_TRY(co_await upload_all(parts_.executor, std::move(small), requests_in_flight));
+  co_return co_await upload_all(parts_.executor, std::move(large), 1);
+}
+
+void Publisher::remember(const Hash& hash, const Catalog& catalog) {
+  catalogs_[catalog.group] = {hash, catalog};
+  for (const Shelf& shelf : catalog.shelves) {
+    for (const PublicBook& book : shelf.books) copied_.insert(book.hash);
+    if (shelf.table) copied_.insert(shelf.table->hash);
+  }
+}
+
 Task<Result<Catalog>> Publisher::catalog_of(std::size_t group) {
   if (!newest_ || !newest_->head.catalogs[group])
     co_return Catalog{public_version, parts_.network.id, parts_.validator, static_cast<std::uint32_t>(group)};
-  const std::string key = catalog_key(*newest_->head.catalogs[group]);
+  const Hash hash = *newest_->head.catalogs[group];
+  if (const auto known = catalogs_.find(group); known != catalogs_.end() && known->second.first == hash)
+    co_return known->second.second;
+  const std::string key = catalog_key(hash);
   ZEF_CO_TRY_ASSIGN(const auto& object, named(key, co_await parts_.certified.get(key)));
   if (!object) co_return fail(ErrorKind::corrupt, fmt::format("public {}: the object is missing", key));
   auto catalog = open_catalog(newest_->head, group, object->bytes);
   if (!catalog) co_return about(key, catalog.error());
-  for (const Shelf& shelf : catalog->shelves) {
-    for (const PublicBook& book : shelf.books) copied_.insert(book.hash);
-    if (shelf.table) copied_.insert(shelf.table->hash);
-  }
+  remember(hash, *catalog);
   co_return catalog;
+}
+
+Task<Result<Publisher::Catalogs>> Publisher::catalogs_of(std::set<std::size_t> groups) {
+  const std::vector<std::size_t> all(groups.begin(), groups.end());
+  const auto read = [&](std::size_t i) { return catalog_of(all[i]); };
+  ZEF_CO_TRY_ASSIGN(auto& found,
+                    co_await ledger::gather<Catalog>(parts_.executor, all.size(), requests_in_flight, read));
+  Catalogs catalogs;
+  for (std::size_t i = 0; i < all.size(); ++i) catalogs[all[i]] = std::move(found[i]);
+  co_return catalogs;
+}
+
+Task<Result<void>> Publisher::write_catalog(const Catalog& catalog, Head& next) {
+  const Content bytes = store::content(codec::encode(catalog));
+  const Hash hash = crypto::sha256(*bytes);
+  ZEF_CO_TRY(co_await copy(parts_.certified, catalog_key(hash), bytes));
+  next.catalogs[catalog.group] = hash;
+  remember(hash, catalog);
+  co_return Result<void>();
 }
 
 // The head after the newest one, its catalogs being there; the newest one itself if nothing in it would change.
@@ -143,30 +257,15 @@ Task<Result<Head>> Publisher::next_head(const std::vector<Part>& parts, Publishe
   Head next{.network = parts_.network.id, .validator = parts_.validator};
   next.catalogs.resize(ledger::group_count);
   if (newest_) next = newest_->head;
-  std::map<std::size_t, Catalog> catalogs;  // a group may have several parts
-  std::set<std::size_t> changed;
-  for (const Part& part : parts) {
-    if (!catalogs.contains(part.group)) {
-      ZEF_CO_TRY_ASSIGN(auto& read, co_await catalog_of(part.group));
-      catalogs.emplace(part.group, std::move(read));
-    }
-    Catalog& catalog = catalogs.at(part.group);
-    const Catalog before = catalog;
-    const auto late = put_shelf(catalog, part.shelf);
-    const bool is_there = std::ranges::any_of(before.shelves, [&](const Shelf& shelf) {
-      return shelf.seen == part.shelf.seen && shelf.books == part.shelf.books &&
-             std::ranges::includes(part.shelf.shards, shelf.shards);
-    });
-    if (!is_there) published.late.insert(published.late.end(), late.begin(), late.end());
-    if (catalog != before) changed.insert(part.group);
-  }
-  for (const std::size_t group : changed) {
-    const Content bytes = store::content(codec::encode(catalogs.at(group)));
-    const Hash hash = crypto::sha256(*bytes);
-    ZEF_CO_TRY(co_await copy(parts_.certified, catalog_key(hash), bytes));
-    next.catalogs[group] = hash;
-    co_await next_turn(parts_.executor);
-  }
+  ZEF_CO_TRY_ASSIGN(const Catalogs& before, co_await catalogs_of(groups_in(parts)));
+  Catalogs after = before;
+  for (const Part& part : parts)
+    for (const ShardId shard : put_shelf(after.at(part.group), part.shelf))
+      if (!is_listed(after.at(part.group), part.shelf, shard)) published.late.push_back(shard);
+  std::vector<Upload> uploads;
+  for (const auto& [group, catalog] : after)
+    if (catalog != before.at(group)) uploads.emplace_back([&] { return write_catalog(catalog, next); });
+  ZEF_CO_TRY(co_await upload_all(parts_.executor, std::move(uploads), requests_in_flight));
   if (!newest_ || next != newest_->head) {
     next.number = newest_ ? newest_->head.number + 1 : 1;
     next.before = newest_ ? newest_->hash : Hash();
@@ -175,44 +274,50 @@ Task<Result<Head>> Publisher::next_head(const std::vector<Part>& parts, Publishe
 }
 
 // The copy that readers begin with. It may lag, so nothing depends on whether this succeeds.
-Task<Result<void>> Publisher::tell(Content head, std::uint64_t number) {
+Task<Result<void>> Publisher::tell() {
+  told_ = false;
+  const Content head = newest_->bytes;
   const std::string key(newest_head_key);
   ZEF_CO_TRY_ASSIGN(const auto& old, named(key, co_await parts_.certified.get(key)));
   if (!old)
     ZEF_CO_TRY(named(key, co_await parts_.certified.put_if_absent(key, head)));
-  else if (const auto known = open_head(parts_.network, old->bytes, parts_.validator); !known || known->number < number)
+  else if (const auto known = open_own_head(old->bytes); !known || known->number < newest_->head.number)
     ZEF_CO_TRY(named(key, co_await parts_.certified.put_if_match(key, head, old->tag)));
+  told_ = true;
   co_return Result<void>();
+}
+
+// Reads first, as an earlier worker has usually copied the epoch.
+Task<Result<void>> Publisher::copy_epoch(std::size_t index) {
+  const Adoption& adoption = parts_.network.epochs->decisions()[index];
+  const std::string key = ledger::epoch_key(adoption.what.next.number);
+  const Content bytes = store::content(codec::encode(adoption));
+  ZEF_CO_TRY_ASSIGN(const bool same, co_await is_same(parts_.certified, key, bytes));
+  if (same) co_return Result<void>();
+  co_return co_await copy(parts_.certified, key, bytes);
 }
 
 // Certificates in the books are of these.
 Task<Result<void>> Publisher::copy_epochs() {
-  const std::vector<Adoption>& all = parts_.network.epochs->decisions();
-  for (; epochs_copied_ < all.size(); ++epochs_copied_)
-    ZEF_CO_TRY(co_await copy(parts_.certified, ledger::epoch_key(all[epochs_copied_].what.next.number),
-                             store::content(codec::encode(all[epochs_copied_]))));
+  const std::size_t count = parts_.network.epochs->decisions().size();
+  std::vector<Upload> uploads;
+  for (std::size_t i = epochs_copied_; i < count; ++i) uploads.emplace_back([this, i] { return copy_epoch(i); });
+  ZEF_CO_TRY(co_await upload_all(parts_.executor, std::move(uploads), requests_in_flight));
+  epochs_copied_ = count;
   co_return Result<void>();
+}
+
+Task<Result<void>> Publisher::refresh() {
+  if (!newest_) co_return Result<void>();
+  if (!told_) ZEF_CO_TRY(co_await tell());
+  co_return co_await copy_epochs();
 }
 
 Task<Result<Publisher::Published>> Publisher::publish(std::vector<Part> parts, ReadBook read) {
   ZEF_CO_TRY(co_await copy_epochs());
-  ZEF_CO_TRY(co_await newest());
-  std::set<std::size_t> groups;
-  for (Part& part : parts) {
-    if (groups.insert(part.group).second) ZEF_CO_TRY(co_await catalog_of(part.group));
-    if (part.table) {
-      part.shelf.table = {part.table->hash, part.table->index_bytes, part.table->bytes.size()};
-      const Content bytes = store::content(std::move(part.table->bytes));
-      // An unchanged table needs no upload, unless the bucket has lost it.
-      bool present = copied_.contains(part.table->hash);
-      if (const std::string key = table_key(part.table->hash); present) {
-        ZEF_CO_TRY_ASSIGN(const auto& got, named(key, co_await parts_.states.get(key, store::Range{0, 1})));
-        present = got.has_value();
-      }
-      if (!present) ZEF_CO_TRY(co_await copy(parts_.states, table_key(part.table->hash), bytes));
-    }
-    ZEF_CO_TRY(co_await copy_books(part, read));
-  }
+  if (!newest_) ZEF_CO_TRY(co_await newest());
+  ZEF_CO_TRY(co_await catalogs_of(groups_in(parts)));  // their files need no copy
+  ZEF_CO_TRY(co_await copy_files(parts, read));
   Published published;
   for (int i = 0; i < races_max; ++i) {
     ZEF_CO_TRY(co_await newest());
@@ -226,8 +331,8 @@ Task<Result<Publisher::Published>> Publisher::publish(std::vector<Part> parts, R
     const Content bytes = store::content(codec::encode(SignedHead{next, signature}));
     ZEF_CO_TRY_ASSIGN(const auto& put, named(key, co_await parts_.certified.put_if_absent(key, bytes)));
     if (std::holds_alternative<store::Exists>(put)) continue;
-    newest_ = {std::move(next), crypto::sha256(*bytes)};
-    ZEF_CO_TRY(co_await tell(bytes, published.head));
+    newest_ = {std::move(next), crypto::sha256(*bytes), bytes};
+    ZEF_CO_TRY(co_await tell());
     co_return published;
   }
   co_return fail(ErrorKind::unavailable, "too many conflicts with other publishing workers: retry later");

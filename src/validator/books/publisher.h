@@ -3,12 +3,13 @@
 // shelves of its own shards, and whoever finds the next head taken builds on that one.
 //
 // It may be killed anywhere: what a head names is there and was read back before the head was made, and whoever comes
-// next goes on. It runs in a worker beside payments, so it does little in one turn.
+// next goes on. It runs in a worker beside payments, so it does little in one turn. Small files are copied in parallel.
 //
 // Thread rule: one executor. One call at a time.
 #pragma once
 
 #include <functional>
+#include <map>
 #include <set>
 
 #include "base/executor.h"
@@ -36,8 +37,13 @@ class Publisher {
   // taken over and the shelf before was made, and before the state of the new one is taken.
   Task<Result<std::uint64_t>> newest();
 
-  // The catalog in that head; an empty one if nobody has published the group.
-  Task<Result<Catalog>> catalog_of(std::size_t group);
+  // The catalogs in that head, by group; an empty one if no worker has published the group.
+  using Catalogs = std::map<std::size_t, Catalog>;
+  Task<Result<Catalogs>> catalogs_of(std::set<std::size_t> groups);
+  // Those of the tables that the bucket does not hold.
+  Task<Result<std::set<protocol::Hash>>> missing_tables(std::set<protocol::Hash> tables);
+  // Updates what needs no new head: the epochs, and a `head` that an interrupted publication left behind.
+  Task<Result<void>> refresh();
 
   struct Part {
     std::size_t group = 0;  // of the shard map
@@ -48,7 +54,7 @@ class Publisher {
   using ReadBook = std::function<Task<Result<store::Content>>(PublicBook)>;
   struct Published {
     std::uint64_t head = 0;               // the newest one, which has all of it
-    std::vector<protocol::ShardId> late;  // a newer shelf of these was public already: left alone
+    std::vector<protocol::ShardId> late;  // left alone: a different shelf with at least the same `seen` was public
   };
   Task<Result<Published>> publish(std::vector<Part> parts, ReadBook read);
 
@@ -56,23 +62,39 @@ class Publisher {
   struct Newest {
     Head head;
     protocol::Hash hash;  // of its object
+    store::Content bytes;
   };
   Task<Result<void>> copy(store::ObjectStore& store, std::string key, store::Content bytes);
   Task<Result<bool>> is_same(store::ObjectStore& store, std::string key, store::Content bytes);
   Task<Result<void>> copy_epochs();
-  Task<Result<void>> copy_books(const Part& part, const ReadBook& read);
+  Task<Result<void>> copy_epoch(std::size_t index);
+  Task<Result<void>> copy_book(PublicBook book, const ReadBook& read);
+  Task<Result<void>> copy_table(WrittenTable& table);
+  Task<Result<void>> copy_files(std::vector<Part>& parts, const ReadBook& read);
+  Task<Result<bool>> has_table(protocol::Hash table);
+  void remember(const protocol::Hash& hash, const Catalog& catalog);
+  Task<Result<Catalog>> catalog_of(std::size_t group);
+  Task<Result<void>> write_catalog(const Catalog& catalog, Head& next);
+  [[nodiscard]] Result<Head> open_own_head(ByteView bytes) const;
 
   Task<Result<Head>> next_head(const std::vector<Part>& parts, Published& published);
-  Task<Result<void>> tell(store::Content head, std::uint64_t number);
+  Task<Result<void>> tell();
 
   Parts parts_;
   std::optional<Newest> newest_;
+  bool told_ = false;  // `head` was up to date after the last head that this publisher wrote, or after its start
+  std::map<std::size_t, std::pair<protocol::Hash, Catalog>> catalogs_;  // by group: the one last read or written
   std::size_t epochs_copied_ = 0;
   std::set<protocol::Hash> copied_;  // books and tables that are public, as far as this knows
 };
 
-// Puts the shelf into the catalog in place of older ones of its shards; of each shard the newer one stays. Without a
-// table of its own it keeps the one that all its shards had. The shards of which the catalog knew something newer.
+// Null if the catalog does not cover the shard.
+[[nodiscard]] const Shelf* shelf_with(const Catalog& catalog, protocol::ShardId shard);
+// Whether the catalog lists the shelf's books for this shard, and the shelf's table if it has one.
+[[nodiscard]] bool is_listed(const Catalog& catalog, const Shelf& shelf, protocol::ShardId shard);
+
+// Puts the shelf into the catalog in place of older ones of its shards; of each shard the newer one stays. A shelf
+// without a table is split so that each shard keeps its table. Returns the shards for which the catalog was newer.
 std::vector<protocol::ShardId> put_shelf(Catalog& catalog, Shelf shelf);
 
 }  // namespace zef::books

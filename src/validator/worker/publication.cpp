@@ -16,6 +16,33 @@ using namespace protocol;
 
 namespace {
 
+constexpr Duration first_round_delay = std::chrono::milliseconds(500);  // the first responses go first
+constexpr Duration cold_round_time = std::chrono::seconds(1);  // in a flush, no cold table is begun later in its round
+constexpr int rounds_in_a_row_max = 20;
+constexpr std::size_t groups_flushed_at_a_time = 4;
+// A backlog gets a head after this much, so that short lives make progress.
+constexpr std::size_t backlog_step_files = 64;
+constexpr std::uint64_t backlog_step_bytes = 32U << 20;
+
+// The table that the catalog lists for all of these shards.
+std::optional<books::PublicTable> common_table(const books::Catalog& catalog, const std::vector<ShardId>& shards) {
+  std::optional<books::PublicTable> table;
+  for (const ShardId shard : shards) {
+    const books::Shelf* shelf = books::shelf_with(catalog, shard);
+    if (shelf == nullptr || !shelf->table || (table && table != shelf->table)) return std::nullopt;
+    table = shelf->table;
+  }
+  return table;
+}
+
+std::set<Hash> books_listed_in(const books::Publisher::Catalogs& catalogs) {
+  std::set<Hash> hashes;
+  for (const auto& [group, catalog] : catalogs)
+    for (const books::Shelf& shelf : catalog.shelves)
+      for (const books::PublicBook& book : shelf.books) hashes.insert(book.hash);
+  return hashes;
+}
+
 // For a validator of so many accounts. A little short, as tables are looked at only once in each `every`.
 Duration table_period(Duration every, std::uint64_t accounts) {
   const auto periods = static_cast<int>(accounts <= 1'000'000 ? 1 : 24 * (1 + accounts / 70'000'000));
@@ -26,6 +53,8 @@ Duration table_period(Duration every, std::uint64_t accounts) {
 
 void Publication::start(ValidatorIndex validator) {
   validator_ = validator;
+  started_ = parts_.executor.now();
+  inherited_end_ = std::max<ledger::RecordNumber>(parts_.log.appended(), 1);  // replayed entries have number 0
   running_ = static_cast<bool>(options_.open);
   if (running_) scope_.spawn(run());
 }
@@ -39,13 +68,15 @@ Task<> Publication::flush(Duration limit) {
 }
 
 Task<> Publication::run() {
-  for (;;) {
-    const bool flushing = co_await flush_wanted_.wait_for(options_.every);
+  for (Occasion occasion = Occasion::start;; occasion = Occasion::period) {
+    const bool flushing =
+        co_await flush_wanted_.wait_for(occasion == Occasion::start ? first_round_delay : options_.every);
     flush_wanted_.set();  // drops the waiter of a wait that timed out
     flush_wanted_.reset();
-    const auto published = co_await publish();
+    const auto published = co_await publish(flushing ? Occasion::flush : occasion);
     running_ = published || published.error().kind != ErrorKind::fenced;
-    if (flushing || !running_) flushed_.set();
+    // A flush that was requested meanwhile needs a newer state than this one.
+    if ((flushing && !flush_wanted_.is_set()) || !running_) flushed_.set();
     if (!running_) co_return parts_.on_fenced(published.error());
     const bool was_failing = !std::exchange(failure_, published ? "" : published.error().message).empty();
     if (!published && !was_failing)
@@ -64,43 +95,107 @@ Task<Result<bool>> Publication::open_stores() {
   ZEF_CO_TRY_ASSIGN(states_, options_.open(urls.states));
   certified_ = std::move(certified);
   urls_ = std::move(urls);
-  published_ = {};
+  tables_ = {};
+  lost_tables_.reset();
+  caught_up_ = false;
   publisher_ = std::make_unique<books::Publisher>(
       books::Publisher::Parts{parts_.executor, *certified_, *states_, parts_.network, validator_, parts_.key});
   co_return true;
 }
 
-Task<Result<void>> Publication::publish() {
+Task<Result<void>> Publication::publish(Occasion occasion) {
   ZEF_CO_TRY_ASSIGN(const auto& wanted, co_await open_stores());
   if (!wanted) parts_.books.set_public(std::nullopt);
   if (!wanted || !parts_.books.writes_books()) co_return Result<void>{};
-  Epochs epochs;
-  parts_.shards.for_each([&](ShardId id, const OwnedShard& owned) { epochs[id] = owned.epoch; });
-  ZEF_CO_TRY_ASSIGN(const auto& seen, co_await publisher_->newest());
+  for (int i = 0; i < rounds_in_a_row_max; ++i) {
+    Round round{.occasion = occasion};
+    ZEF_CO_TRY(co_await publish_round(round));
+    if (round.late) continue;  // the next round has a higher `seen`
+    const bool flushing = occasion == Occasion::flush || occasion == Occasion::cold_tables;
+    if (!flushing || !round.tables_deferred || flush_wanted_.is_set()) break;
+    occasion = Occasion::cold_tables;
+  }
+  co_return Result<void>{};
+}
+
+Task<Result<void>> Publication::publish_round(Round& round) {
+  parts_.shards.for_each([&](ShardId id, const OwnedShard& owned) { round.epochs[id] = owned.epoch; });
+  ZEF_CO_TRY_ASSIGN(round.seen, co_await publisher_->newest());
   // Z2. If the head is still Active now, every successor will see this public head or a later one, and its shelves
   // will win over ours (books::put_shelf), however long this worker pauses from here on.
   if (!mutant("zombie_publishes")) ZEF_CO_TRY(co_await ledger::check_active(parts_.store, parts_.self));
-  std::vector<books::Publisher::Part> parts;
-  keys_.clear();
-  cold_rows_built_ = 0;
-  auto after = published_;
-  for (std::size_t group = 0; group < ledger::group_count; ++group)
-    ZEF_CO_TRY(co_await add_group(group, seen, epochs, after[group], parts));
-  const std::size_t epochs_known = parts_.network.epochs->decisions().size();
-  if (parts.empty() && (seen == 0 || epochs_known == epochs_published_)) {
-    published_ = std::move(after);
-    co_return Result<void>{};
+  ZEF_CO_TRY(co_await read_catalogs(round));
+  ZEF_CO_TRY_ASSIGN(const bool news, co_await has_news(round));
+  if (news) {
+    round.began = parts_.executor.now();
+    const std::size_t width = round.occasion == Occasion::period ? 1 : groups_flushed_at_a_time;
+    const auto capture = [&](std::size_t group) { return changed_shelves(round, group); };
+    ZEF_CO_TRY_ASSIGN(auto& groups,
+                      co_await ledger::gather<Shelves>(parts_.executor, ledger::group_count, width, capture));
+    ZEF_CO_TRY(co_await write_heads(round, std::move(groups)));
+    if (round.occasion != Occasion::start)
+      for (const std::size_t group : round.tables_made) tables_[group].made = round.began;
   }
-  const auto read = [this](const books::PublicBook& book) { return read_book(book); };
-  ZEF_CO_TRY_ASSIGN(const auto& published, co_await publisher_->publish(std::move(parts), read));
-  for (const ShardId shard : published.late) after[ledger::group_of(shard)] = {};
-  published_ = std::move(after);
-  epochs_published_ = epochs_known;
-  std::set<Hash> known;
-  for (const auto& [hash, key] : keys_) known.insert(hash);
-  parts_.books.set_public(std::move(known));
-  ++heads_;
+  std::set<Hash> known = books_listed_in(round.catalogs);
+  for (const auto& [hash, key] : round.keys) known.insert(hash);
+  if (round.occasion != Occasion::start) parts_.books.set_public(std::move(known));
+  caught_up_ = true;
+  co_return co_await publisher_->refresh();
+}
+
+Task<Result<void>> Publication::read_catalogs(Round& round) {
+  std::set<std::size_t> groups;
+  for (const auto& [shard, epoch] : round.epochs) groups.insert(ledger::group_of(shard));
+  ZEF_CO_TRY_ASSIGN(round.catalogs, co_await publisher_->catalogs_of(std::move(groups)));
+  if (!lost_tables_) {
+    std::set<Hash> listed;
+    for (const auto& [shard, epoch] : round.epochs)
+      if (const auto table = common_table(round.catalogs.at(ledger::group_of(shard)), {shard}))
+        listed.insert(table->hash);
+    ZEF_CO_TRY_ASSIGN(lost_tables_, co_await publisher_->missing_tables(std::move(listed)));
+  }
+  for (auto& [group, catalog] : round.catalogs)
+    for (books::Shelf& shelf : catalog.shelves)
+      if (shelf.table && lost_tables_->contains(shelf.table->hash)) shelf.table.reset();
   co_return Result<void>{};
+}
+
+// Null unless the shard has been here since the round began, and none of its history awaits conversion into books.
+const OwnedShard* Publication::publishable(const Round& round, ShardId shard) const {
+  const OwnedShard* owned = parts_.shards.find(shard);
+  const auto here = round.epochs.find(shard);
+  if (owned == nullptr || here == round.epochs.end() || here->second != owned->epoch) return nullptr;
+  return owned->history.empty() ? owned : nullptr;
+}
+
+// Whether the catalogs lack history or a table, or the period of tables has passed. Saves nothing.
+Task<Result<bool>> Publication::has_news(const Round& round) {
+  if (round.occasion == Occasion::cold_tables) co_return true;
+  for (const auto& [shard, epoch] : round.epochs) {
+    ZEF_CO_TRY(co_await parts_.books.find_list(shard));
+    const OwnedShard* owned = publishable(round, shard);
+    if (owned == nullptr) continue;
+    const std::size_t group = ledger::group_of(shard);
+    const books::Shelf* shelf = books::shelf_with(round.catalogs.at(group), shard);
+    const bool saved =
+        round.occasion == Occasion::start ? owned->journal.chapters(inherited_end_).empty() : owned->journal.empty();
+    if (!saved || shelf == nullptr || !shelf->table ||
+        !std::ranges::equal(shelf->books, owned->books, {}, &books::PublicBook::hash, &ledger::BookName::hash) ||
+        parts_.executor.now() - tables_[group].made.value_or(started_) >= options_.tables_every)
+      co_return true;
+  }
+  co_return false;
+}
+
+// New tables also join the shelves of shards that have come from different workers.
+bool Publication::needs_tables(const Round& round, std::size_t group) {
+  const Epochs here(round.epochs.lower_bound(ledger::shard_in(group, 0)),
+                    round.epochs.upper_bound(ledger::shard_in(group, ledger::group_size - 1)));
+  GroupTables& last = tables_[group];
+  if (here != last.epochs) last = {.epochs = here};
+  for (const auto& [shard, epoch] : here)
+    if (publishable(round, shard) != nullptr && !common_table(round.catalogs.at(group), {shard})) return true;
+  return !last.made || round.began - *last.made >= options_.tables_every;
 }
 
 // Accounts as they are now: what made them so will be in the next checkpoint.
@@ -124,103 +219,126 @@ std::size_t Publication::shelf_width(std::size_t group) const {
   return std::bit_floor(std::max<std::uint64_t>(options_.shelf_accounts_max / most, 1));
 }
 
-// One publication reads about one full shelf of cold rows, so that its books are not held up.
-Task<Result<bool>> Publication::add_tables(std::size_t group, const Rows& rows,
-                                           std::vector<books::Publisher::Part>& parts) {
-  std::optional<books::Catalog> catalog;
-  bool complete = true;
+// One round reads about one full shelf of cold rows, so that its books are not held up.
+bool Publication::may_build_cold_table(const Round& round) const {
+  if (round.cold_rows_built >= options_.shelf_accounts_max / 2 || flush_wanted_.is_set()) return false;
+  if (round.occasion != Occasion::cold_tables) return round.occasion == Occasion::period;
+  return round.cold_rows_built == 0 || parts_.executor.now() - round.began < cold_round_time;
+}
+
+// A shelf that keeps its table must not name it: a predecessor may still publish a newer table, and naming the older
+// one would take rows backwards. books::put_shelf takes the table from the head that ours follows.
+Task<Result<void>> Publication::add_tables(Round& round, std::size_t group, const Rows& rows, Shelves& parts) {
   for (books::Publisher::Part& part : parts) {
     ShelfView shelf;
     std::uint64_t count = 0;
     for (const ShardId shard : part.shelf.shards) count += shelf.emplace_back(&rows.at(shard))->count;
     if (has_cold_rows(shelf)) {
-      complete = complete && cold_rows_built_ < options_.shelf_accounts_max / 2;
-      if (!complete) continue;
-      if (!catalog) {
-        ZEF_CO_TRY_ASSIGN(catalog, co_await publisher_->catalog_of(group));
-      }
-      for (const books::Shelf& old : catalog->shelves)
-        if (std::ranges::includes(old.shards, part.shelf.shards)) part.shelf.table = old.table;
+      const auto listed = common_table(round.catalogs.at(group), part.shelf.shards);
       const Duration period = table_period(options_.tables_every, count * shard_count / shelf.size());
-      ZEF_CO_TRY_ASSIGN(const bool current, co_await is_table_current(parts_.tables, shelf, part.shelf.table, period));
+      ZEF_CO_TRY_ASSIGN(const bool current, co_await is_table_current(parts_.tables, shelf, listed, period));
       if (current) continue;
-      cold_rows_built_ += count;
+      if (!may_build_cold_table(round)) {
+        round.tables_deferred = true;
+        round.tables_made.erase(group);
+        continue;
+      }
+      round.cold_rows_built += count;
     }
     // The scrubber reports damage, which must not stop the books.
     const books::TableTitle title{parts_.network.id, validator_, static_cast<std::uint32_t>(group)};
     ZEF_CO_TRY_ASSIGN(auto& table, co_await ledger::allowing_damage(build_public_table(parts_.tables, shelf, title)));
-    if (table)
-      part.table = std::move(*table);
-    else
-      cold_rows_built_ -= count;
-  }
-  co_return complete;
-}
-
-// Whether the parts differ from what was published last.
-bool Publication::update(Published& last, const std::vector<books::Publisher::Part>& parts) {
-  std::vector<books::Shelf> shelves;
-  for (const books::Publisher::Part& part : parts) {
-    books::Shelf& shelf = shelves.emplace_back(part.shelf);
-    shelf.seen = 0;
-    for (const books::Shelf& old : last.shelves)
-      if (!shelf.table && std::ranges::includes(old.shards, shelf.shards))
-        shelf.table = old.table;  // as books::put_shelf does
-    if (part.table) shelf.table = {part.table->hash, part.table->index_bytes, part.table->bytes.size()};
-    if (!shelf.table) last.table_made.reset();  // shelves were joined: the next round makes a table
-  }
-  return std::exchange(last.shelves, shelves) != shelves;
-}
-
-Task<Result<void>> Publication::add_group(std::size_t group, std::uint64_t seen, const Epochs& epochs, Published& last,
-                                          std::vector<books::Publisher::Part>& parts) {
-  const MonotonicTime now = parts_.executor.now();
-  Epochs here_epochs;
-  for (const auto& entry : epochs)
-    if (ledger::group_of(entry.first) == group) here_epochs.insert(entry);
-  if (here_epochs != last.epochs) last = {.epochs = std::move(here_epochs)};
-  Rows rows;
-  const bool with_table = !last.table_made || now - *last.table_made >= options_.tables_every;
-  if (with_table) rows = co_await take_rows(group);
-  ZEF_CO_TRY(co_await parts_.checkpoints.save(group));
-
-  const std::size_t width = shelf_width(group);
-  std::map<std::pair<std::size_t, std::vector<Hash>>, books::Publisher::Part>
-      shelves;  // neighbours with the same books
-  for (std::size_t i = 0; i < ledger::group_size; ++i) {
-    const ShardId shard = ledger::shard_in(group, i);
-    ZEF_CO_TRY(co_await parts_.books.find_list(shard));
-    const OwnedShard* owned = parts_.shards.find(shard);
-    const auto here = epochs.find(shard);
-    if (owned == nullptr || here == epochs.end() || here->second != owned->epoch) continue;
-    if (with_table && !rows.contains(shard)) continue;
-    if (!owned->history.empty()) continue;  // its past is on its way into books
-    std::vector<Hash> hashes;
-    for (const ledger::BookName& book : owned->books) {
-      hashes.push_back(book.hash);
-      keys_[book.hash] = ledger::book_key(group, book.worker, book.number);
+    if (!table) {
+      round.cold_rows_built -= count;
+      continue;
     }
-    auto [shelf, fresh] = shelves.try_emplace({i / width, std::move(hashes)});
-    books::Shelf& its = shelf->second.shelf;
-    its.shards.push_back(shard);
-    if (!fresh) continue;
-    shelf->second.group = group;
-    its.seen = seen;
-    for (const ledger::BookName& book : owned->books)
-      its.books.push_back({book.hash, book.index_bytes, book.bytes, book.tier});
+    part.shelf.table = {table->hash, table->index_bytes, table->bytes.size()};
+    part.table = std::move(*table);
   }
-  std::vector<books::Publisher::Part> own;
-  for (auto& [key, part] : shelves) own.push_back(std::move(part));
-  if (with_table && !own.empty()) {
-    ZEF_CO_TRY_ASSIGN(const bool complete, co_await add_tables(group, rows, own));
-    if (complete) last.table_made = now;
-  }
-  if (update(last, own)) std::ranges::move(own, std::back_inserter(parts));
   co_return Result<void>{};
 }
 
-Task<Result<store::Content>> Publication::read_book(books::PublicBook book) {
-  const std::string key = keys_.at(book.hash);
+Task<Result<Publication::Shelves>> Publication::changed_shelves(Round& round, std::size_t group) {
+  if (!round.catalogs.contains(group)) co_return Shelves();
+  const bool with_tables = needs_tables(round, group);
+  const bool only_tables = round.occasion == Occasion::cold_tables;
+  if (only_tables && !with_tables) co_return Shelves();
+  Rows rows;
+  if (with_tables) rows = co_await take_rows(group);
+  const ledger::RecordNumber captured = parts_.log.appended();
+  ZEF_CO_TRY(co_await parts_.checkpoints.save(group));
+
+  const std::size_t width = shelf_width(group);
+  std::map<std::pair<std::size_t, std::vector<Hash>>, books::Shelf> shelves;  // neighbours with the same books
+  for (std::size_t i = 0; i < ledger::group_size; ++i) {
+    const ShardId shard = ledger::shard_in(group, i);
+    ZEF_CO_TRY(co_await parts_.books.find_list(shard));
+    const OwnedShard* owned = publishable(round, shard);
+    if (owned == nullptr || (with_tables && !rows.contains(shard))) continue;
+    // A save skips a shard that the map has given to a successor. Its books then end before its rows.
+    if (!owned->journal.chapters(captured).empty()) continue;
+    std::vector<Hash> hashes;
+    for (const ledger::BookName& book : owned->books) hashes.push_back(book.hash);
+    books::Shelf& shelf = shelves[{i / width, std::move(hashes)}];
+    shelf.shards.push_back(shard);
+    if (shelf.shards.size() > 1) continue;
+    shelf.seen = round.seen;
+    for (const ledger::BookName& book : owned->books) {
+      shelf.books.push_back({book.hash, book.index_bytes, book.bytes, book.tier});
+      round.keys[book.hash] = ledger::book_key(group, book.worker, book.number);
+    }
+  }
+  Shelves parts;
+  for (auto& [key, shelf] : shelves) parts.push_back({group, std::move(shelf)});
+  if (with_tables && !parts.empty()) {
+    round.tables_made.insert(group);
+    ZEF_CO_TRY(co_await add_tables(round, group, rows, parts));
+  }
+  std::erase_if(parts, [&](const books::Publisher::Part& part) {
+    const auto listed = [&](ShardId shard) { return books::is_listed(round.catalogs.at(group), part.shelf, shard); };
+    return (only_tables && !part.table) || std::ranges::all_of(part.shelf.shards, listed);
+  });
+  co_return parts;
+}
+
+Task<Result<void>> Publication::write_heads(Round& round, std::vector<Shelves> groups) {
+  std::set<Hash> known = books_listed_in(round.catalogs);
+  Shelves step;
+  std::uint64_t files = 0, bytes = 0;
+  for (Shelves& group : groups) {
+    for (books::Publisher::Part& part : group) {
+      for (const books::PublicBook& book : part.shelf.books) {
+        if (!known.insert(book.hash).second) continue;
+        ++files;
+        bytes += book.bytes;
+      }
+      if (part.table) bytes += part.table->bytes.size();
+      step.push_back(std::move(part));
+      if (caught_up_ || (files < backlog_step_files && bytes < backlog_step_bytes)) continue;
+      ZEF_CO_TRY(co_await write_head(round, std::exchange(step, {})));
+      files = bytes = 0;
+    }
+  }
+  co_return co_await write_head(round, std::move(step));
+}
+
+Task<Result<void>> Publication::write_head(Round& round, Shelves parts) {
+  if (parts.empty()) co_return Result<void>{};
+  std::set<Hash> still_lost = *lost_tables_;
+  for (const books::Publisher::Part& part : parts)
+    if (part.table) still_lost.erase(part.table->hash);
+  const auto read = [&](const books::PublicBook& book) { return read_book(round.keys.at(book.hash)); };
+  ZEF_CO_TRY_ASSIGN(const auto& published, co_await publisher_->publish(std::move(parts), read));
+  lost_tables_ = std::move(still_lost);
+  for (const ShardId shard : published.late) {
+    round.tables_made.erase(ledger::group_of(shard));
+    round.late |= publishable(round, shard) != nullptr;
+  }
+  ++heads_;
+  co_return Result<void>{};
+}
+
+Task<Result<store::Content>> Publication::read_book(std::string key) {
   ZEF_CO_TRY_ASSIGN(auto& got, co_await ledger::get_object(parts_.store, key));
   if (!got)
     co_return fail(ErrorKind::unavailable,

@@ -2,7 +2,8 @@
 // (ledger/public_urls.h, docs/operate/auditing.md): each time the shards are saved first, so that their books are whole.
 //
 // Payments never wait for a public bucket, and neither do checkpoints: what cannot be published now is published later.
-// A group that has not changed is not published again, so an idle validator adds nothing to its buckets.
+// Each round compares the shards with the public catalogs and publishes only the difference. An idle validator therefore
+// adds nothing to its buckets, and any successor resumes an interrupted publication (docs/internals/publication.md).
 //
 // Thread rule: one executor.
 #pragma once
@@ -34,6 +35,7 @@ class Publication {
     const protocol::Network& network;
     const crypto::Signer& key;
     ShardTable& shards;
+    const ledger::WorkerLog& log;
     Checkpointer& checkpoints;
     Bookkeeper& books;
     tables::Reader& tables;
@@ -57,23 +59,45 @@ class Publication {
   // The epochs of the shards that were here before the newest head was read: of others it proves nothing.
   using Epochs = std::map<protocol::ShardId, std::uint64_t>;
   using Rows = std::map<protocol::ShardId, AccountsView>;
-  // What this worker last published of a group.
-  struct Published {
+  using Shelves = std::vector<books::Publisher::Part>;
+  enum class Occasion {
+    start,  // only if predecessors left something unpublished; without cold tables
+    period,
+    flush,        // without cold tables, which could outlast the stop time
+    cold_tables,  // those that a flush has left out
+  };
+  struct Round {
+    Occasion occasion;
     Epochs epochs;
-    std::vector<books::Shelf> shelves;  // `seen` is 0; with the table that each has kept
-    std::optional<MonotonicTime> table_made;
+    std::uint64_t seen = 0;
+    books::Publisher::Catalogs catalogs;         // in head `seen`, without lost tables
+    std::map<protocol::Hash, std::string> keys;  // of books in the private store
+    std::set<std::size_t> tables_made;           // groups
+    MonotonicTime began;
+    std::uint64_t cold_rows_built = 0;
+    bool tables_deferred = false;
+    bool late = false;  // a predecessor's shelf took the place of one of ours
+  };
+  struct GroupTables {
+    Epochs epochs;
+    std::optional<MonotonicTime> made;
   };
   Task<> run();
-  Task<Result<void>> publish();
+  Task<Result<void>> publish(Occasion occasion);
+  Task<Result<void>> publish_round(Round& round);
   Task<Result<bool>> open_stores();
-  Task<Result<void>> add_group(std::size_t group, std::uint64_t seen, const Epochs& epochs, Published& last,
-                               std::vector<books::Publisher::Part>& parts);
-  static bool update(Published& last, const std::vector<books::Publisher::Part>& parts);
+  Task<Result<void>> read_catalogs(Round& round);
+  [[nodiscard]] const OwnedShard* publishable(const Round& round, protocol::ShardId shard) const;
+  Task<Result<bool>> has_news(const Round& round);
+  bool needs_tables(const Round& round, std::size_t group);
+  Task<Result<Shelves>> changed_shelves(Round& round, std::size_t group);
   Task<Rows> take_rows(std::size_t group);
   [[nodiscard]] std::size_t shelf_width(std::size_t group) const;
-  // Gives each shelf a new table, or the one that it keeps. False: some have to wait for a later publication.
-  Task<Result<bool>> add_tables(std::size_t group, const Rows& rows, std::vector<books::Publisher::Part>& parts);
-  Task<Result<store::Content>> read_book(books::PublicBook book);
+  [[nodiscard]] bool may_build_cold_table(const Round& round) const;
+  Task<Result<void>> add_tables(Round& round, std::size_t group, const Rows& rows, Shelves& parts);
+  Task<Result<void>> write_heads(Round& round, std::vector<Shelves> groups);
+  Task<Result<void>> write_head(Round& round, Shelves parts);
+  Task<Result<store::Content>> read_book(std::string key);
 
   Parts parts_;
   Options options_;
@@ -82,11 +106,12 @@ class Publication {
   std::shared_ptr<store::ObjectStore> certified_;
   std::shared_ptr<store::ObjectStore> states_;
   std::unique_ptr<books::Publisher> publisher_;
-  std::array<Published, ledger::group_count> published_;
-  std::size_t epochs_published_ = 0;
-  std::map<protocol::Hash, std::string> keys_;  // of books in the private store
+  std::array<GroupTables, ledger::group_count> tables_;
+  std::optional<std::set<protocol::Hash>> lost_tables_;  // listed, but not in the bucket; nothing: not checked yet
+  bool caught_up_ = false;                               // a round has ended since the buckets were opened
+  MonotonicTime started_;
+  ledger::RecordNumber inherited_end_ = 0;  // journal entries below this number are those of predecessors
   std::uint64_t heads_ = 0;
-  std::uint64_t cold_rows_built_ = 0;  // in this publication
   std::string failure_;
   bool running_ = false;
   Event flush_wanted_{parts_.executor};

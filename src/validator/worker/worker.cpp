@@ -221,7 +221,7 @@ void Worker::start_background_work(ValidatorIndex index) {
   health_.start();
   publication_ =
       std::make_unique<Publication>(Publication::Parts{world_.executor, world_.store, self_.id, network_, health_,
-                                                       shards_, *checkpointer_, books_, tables_, stopper()},
+                                                       shards_, *log_, *checkpointer_, books_, tables_, stopper()},
                                     options_.publication);
   publication_->start(index);
   converter_ = std::make_unique<Converter>(
@@ -358,9 +358,7 @@ Task<Result<void>> Worker::rest(Duration publication_time_max) {
   release();
   co_await save_for_successor();  // first: a platform may end the process before the public bucket responds
   co_await scrubber_->finish();
-  // Records that were replayed are those of a predecessor that ended without publishing.
-  if (!stopped_ && (done().operations > 0 || replayed_at_start_ > 0))
-    co_await publication_->flush(publication_time_max);
+  if (!stopped_) co_await publication_->flush(publication_time_max);
   co_return Result<void>{};
 }
 

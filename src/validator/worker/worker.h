@@ -141,7 +141,7 @@ class Worker {
   // until all is durable and seals its log.
   Task<Result<void>> drain();
   // The drain of a single worker, whose caller has stopped its clients: delivers fee totals and effects, saves all groups,
-  // and publishes for at most `publication_time_max` if it has executed anything. The caller then destroys the worker and
+  // and publishes what the catalogs lack, for at most `publication_time_max`. The caller then destroys the worker and
   // seals its log, which has at least slots_confirmed() slots.
   Task<Result<void>> rest(Duration publication_time_max);
   [[nodiscard]] ledger::Slot slots_confirmed() const { return log_ ? log_->slots_confirmed() : 0; }
