@@ -22,32 +22,48 @@ struct AccountPlace {
   return {protocol::shard_of(account), account};
 }
 
-inline void write_key(codec::Writer& key, std::uint64_t number) {
-  const auto length = static_cast<int>(std::bit_width(number) + 7) / 8;
-  key.fixed(static_cast<std::uint8_t>(length + 1));
-  for (int i = length; i-- > 0;) key.fixed(static_cast<std::uint8_t>(number >> 8 * i));
-}
-inline void write_key(codec::Writer& key, const protocol::Uid& uid) {
-  for (const std::uint64_t part : uid.parts()) write_key(key, part);
-  key.fixed(std::uint8_t{0});
-}
-inline void write_key(codec::Writer& key, const AccountPlace& place) {
-  write_key(key, place.shard.value());
-  write_key(key, place.account);
-}
-inline void write_key(codec::Writer& key, ByteView raw) { key.raw(raw); }
+class Key {
+ public:
+  static constexpr std::size_t bytes_max = 1024;  // more than two UIDs and some numbers take
+
+  template <class... Parts>
+  explicit Key(const Parts&... parts) {
+    (add(parts), ...);
+  }
+  [[nodiscard]] ByteView view() const { return {bytes_.data(), size_}; }
+
+ private:
+  void add(std::uint64_t number) {
+    ZEF_CHECK(size_ + 1 + sizeof number < bytes_max);
+    const auto length = static_cast<std::size_t>(std::bit_width(number) + 7) / 8;
+    bytes_[size_] = static_cast<std::uint8_t>(length + 1);
+    number = std::byteswap(number << (64 - 8 * length) % 64);
+    std::memcpy(&bytes_[size_ + 1], &number, sizeof number);
+    size_ += 1 + length;
+  }
+  void add(const protocol::Uid& uid) {
+    for (const std::uint64_t part : uid.parts()) add(part);
+    bytes_[size_++] = 0;
+  }
+  void add(const AccountPlace& place) {
+    add(place.shard.value());
+    add(place.account);
+  }
+  void add(ByteView raw) {
+    ZEF_CHECK(size_ + raw.size() < bytes_max);
+    std::ranges::copy(raw, &bytes_[std::exchange(size_, size_ + raw.size())]);
+  }
+
+  std::array<std::uint8_t, bytes_max> bytes_;
+  std::size_t size_ = 0;
+};
 
 template <class... Parts>
 [[nodiscard]] Bytes key_of(const Parts&... parts) {
-  Bytes key;
-  {
-    codec::Writer writer(key);
-    (write_key(writer, parts), ...);
-  }
-  return key;
+  return to_bytes(Key(parts...).view());
 }
 
-// Reads what write_key() wrote.
+// Reads a key's parts.
 class KeyReader : public codec::Reader {
  public:
   using Reader::Reader;

@@ -31,15 +31,15 @@ void Sorter::note_failure() {
       fmt::format("cannot use a temporary file: {}; set TMPDIR to a directory with free space", std::strerror(errno)));
 }
 
-void Sorter::add_record() {
-  ZEF_CHECK(!heap_ && !record_.empty() && record_.size() <= record_bytes_max);
-  if (unsorted_.size() + record_.size() > run_bytes_ || slots_.size() * sizeof(Slot) > run_bytes_) spill();
-  Slot slot{{}, static_cast<std::uint32_t>(unsorted_.size()), static_cast<std::uint16_t>(record_.size())};
-  std::memcpy(slot.prefix.data(), record_.data(), std::min(record_.size(), sizeof slot.prefix));
+void Sorter::add_record(ByteView record) {
+  ZEF_CHECK(!heap_ && !record.empty());
+  if (unsorted_.size() + record.size() > run_bytes_ || slots_.size() * sizeof(Slot) > run_bytes_) spill();
+  Slot slot{{}, static_cast<std::uint32_t>(unsorted_.size()), static_cast<std::uint16_t>(record.size())};
+  std::memcpy(slot.prefix.data(), record.data(), std::min(record.size(), sizeof slot.prefix));
   for (std::uint64_t& word : slot.prefix) word = std::byteswap(word);
   slots_.push_back(slot);
-  append(unsorted_, record_);
-  bytes_added_ += record_.size();
+  append(unsorted_, record);
+  bytes_added_ += record.size();
 }
 
 Bytes Sorter::take_sorted() {
@@ -70,7 +70,7 @@ void Sorter::spill() {
 
 // False: the run has ended.
 bool Sorter::advance(Run& run) {
-  constexpr std::size_t enough = record_bytes_max + sizeof(Slot::length);
+  constexpr std::size_t enough = Key::bytes_max + sizeof(Slot::length);
   if (const std::size_t left = run.buffer.size() - run.used; left < enough && run.offset < run.end) {
     const std::size_t more = std::min(std::max(run_bytes_ / runs_.size(), enough), run.end - run.offset);
     run.buffer.erase(run.buffer.begin(), run.buffer.end() - static_cast<std::ptrdiff_t>(left));

@@ -13,18 +13,12 @@ namespace zef::audit {
 
 class Sorter {
  public:
-  static constexpr std::size_t record_bytes_max = 2048;
-  explicit Sorter(std::size_t run_bytes = 8U << 20) : run_bytes_(run_bytes) {}
+  explicit Sorter(std::size_t run_bytes = 4U << 20) : run_bytes_(run_bytes) {}
 
-  // One record, of parts that write_key() takes. Not after next().
+  // One record, of the parts of a Key. Not after next().
   template <class... Parts>
   void add(const Parts&... parts) {
-    record_.clear();
-    {
-      codec::Writer writer(record_);
-      (write_key(writer, parts), ...);
-    }
-    add_record();
+    add_record(Key(parts...).view());
   }
   // The records in ascending order, each valid until the next call. Empty: the end, or status() has an error.
   [[nodiscard]] ByteView next();
@@ -47,14 +41,13 @@ class Sorter {
     std::size_t used = 0;
     ByteView front = {};
   };
-  void add_record();
+  void add_record(ByteView record);
   Bytes take_sorted();
   void spill();
   bool advance(Run& run);
   void note_failure();
 
   std::size_t run_bytes_;
-  Bytes record_;
   Bytes unsorted_;
   std::vector<Slot> slots_;
   files::Descriptor file_;

@@ -12,34 +12,47 @@ namespace {
 
 constexpr std::int64_t application_id = 0x5a454641;  // "ZEFA"
 constexpr std::int64_t state_version = 4;            // 1 to 3: legacy_state.h
-constexpr int cache_kib = 24 << 10;
+constexpr int cache_kib = 16 << 10;
 
 std::uint32_t checksum_of(ByteView key, ByteView packed) { return ledger::crc32c(key) ^ ledger::crc32c(packed); }
 
+// Both directions avoid branches on the data, which would mostly be mispredicted.
 void pack_zeros(ByteView value, Bytes& packed) {
-  packed.resize(2 * value.size());
+  packed.resize(value.size() + value.size() / 8 + 2);
   std::uint8_t* out = packed.data();
-  for (const std::uint8_t* in = value.data(), * const end = in + value.size(); in != end;) {
-    *out++ = *in;
-    if (*in++ != 0) continue;
-    std::uint8_t run = 1;
-    for (; in != end && *in == 0 && run < UINT8_MAX; ++in) ++run;
-    *out++ = run;
+  *out++ = static_cast<std::uint8_t>(value.size() % 8);
+  for (; value.size() >= 8; value = value.subspan(8)) {
+    std::uint8_t& mask = *out++;
+    unsigned bits = 0;
+    for (unsigned i = 0; i < 8; ++i) {
+      const unsigned is_kept = (*out = value[i]) != 0 ? 1 : 0;
+      bits |= is_kept << i;
+      out += is_kept;
+    }
+    mask = static_cast<std::uint8_t>(bits);
   }
-  packed.resize(static_cast<std::size_t>(out - packed.data()));
+  packed.resize(static_cast<std::size_t>(std::ranges::copy(value, out).out - packed.data()));
 }
 
-void unpack_zeros(ByteView packed, Bytes& value) {
-  std::size_t size = 0;
-  for (std::size_t i = 0; i < packed.size(); ++i) size += packed[i] == 0 && i + 1 < packed.size() ? packed[++i] : 1;
-  value.assign(size, 0);
+// `packed` is followed by its checksum, so one more byte can be read.
+bool unpack_zeros(ByteView packed, Bytes& value) {
+  if (packed.empty() || packed.front() >= packed.size()) return false;
+  const ByteView rest = packed.last(packed.front());
+  std::size_t size = rest.size();
+  std::size_t at = 1;
+  for (; at < packed.size() - rest.size(); size += 8) at += 1 + static_cast<std::size_t>(std::popcount(packed[at]));
+  if (at != packed.size() - rest.size()) return false;
+  value.resize(size);
   std::uint8_t* out = value.data();
-  for (std::size_t i = 0; i < packed.size(); ++i) {
-    if (packed[i] == 0 && i + 1 < packed.size())
-      out += packed[++i];
-    else
-      *out++ = packed[i];
+  for (const std::uint8_t* in = packed.data() + 1; in != rest.data();) {
+    const unsigned mask = *in++;
+    for (unsigned i = 0; i < 8; ++i) {
+      *out++ = static_cast<std::uint8_t>(*in * (mask >> i & 1));
+      in += mask >> i & 1;
+    }
   }
+  std::ranges::copy(rest, out);
+  return true;
 }
 
 }  // namespace
@@ -120,9 +133,8 @@ std::optional<Bytes> RawTable::find(Seek seek, ByteView key, Bytes& value) {
     const Bytes stored = row.bytes(1);
     codec::Reader reader(stored);
     const ByteView packed = reader.raw(stored.size() - sizeof(std::uint32_t));
-    if (reader.error() || reader.fixed<std::uint32_t>() != checksum_of(found, packed))
+    if (reader.error() || reader.fixed<std::uint32_t>() != checksum_of(found, packed) || !unpack_zeros(packed, value))
       return fail(ErrorKind::corrupt, "");
-    unpack_zeros(packed, value);
     return found;
   };
   auto found = file_.database_->first(select_.at(static_cast<std::size_t>(seek)), read, key);

@@ -1,7 +1,8 @@
 // What an audit knows, in an SQLite file: the --resume file, or an unnamed temporary one. Every table maps keys
 // (state/key.h) to values:
 //
-//   value = BCS in which each run of zeros is replaced by 0 and its length, then CRC-32C(that) ^ CRC-32C(key)
+//   value  = packed, CRC-32C(packed) ^ CRC-32C(key)
+//   packed = the length of the BCS modulo 8; for each 8 bytes, a mask and those that are not zero; the remaining bytes
 //
 // The first failure is kept in status(); from then on tables look empty and ignore writes, so callers check once, before
 // they use a result. Thread rule: one thread; blocks on the disk.
