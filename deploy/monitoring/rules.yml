@@ -145,6 +145,19 @@ groups:
         annotations:
           summary: 'Worker {{ $labels.name }} of {{ $labels.validator }} cannot publish for auditors'
           runbook: docs/operate/runbooks/publication-fails.md
+      - alert: ZefAuditUnproven
+        expr: min by (source) (zef_audit_clean) < 1
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: 'The auditor cannot prove a recent head of {{ $labels.source }}'
+          runbook: docs/operate/runbooks/audit-unproven.md
+      - alert: ZefAuditStopped
+        expr: time() - max by (instance) (last_over_time(zef_audit_last_pass_timestamp_seconds[1d]) > 0) > 1800
+        labels: {severity: page}
+        annotations:
+          summary: 'The auditor at {{ $labels.instance }} has stopped, as it does when it finds a fault'
+          runbook: docs/operate/runbooks/audit-stopped.md
       - alert: ZefProcessDown
         expr: up{job="zef", scales_to_zero!="true"} < 1
         for: 1m

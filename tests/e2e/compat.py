@@ -1,6 +1,7 @@
 """Networks that earlier versions stored open, whole, and go on, in the next epoch too (tests/compat/README.md says what is in
 them). They also stay whole through an upgrade to store format 5."""
 import glob
+import hashlib
 import json
 import os
 import shutil
@@ -218,14 +219,22 @@ class WithShop(Stored):
         wait_until(lambda: self.published_requests() == executed, "the old public books are continued")
 
     def resume_audit(self, version):
-        """Returns the bytes read by a fresh audit, by one from that release's state, and by the next."""
+        """Returns the bytes read by an audit from that release's state, and by the next."""
         self.unpack(version, "clean")
         shutil.copy(os.path.join(stored, f"version-{version}-clean.audit"), self.file("audit"))
         audit = ("audit", "validator-0/public", "--genesis", "genesis.json", "--json")
         fresh, first, second = (done(*audit, *flags, cwd=self.dir).json["validators"][0]
                                 for flags in ((), ("--resume", "audit"), ("--resume", "audit")))
         self.assertEqual([first["requests"], second["requests"]], [fresh["requests"]] * 2)
-        return fresh["bytes"], first["bytes"], second["bytes"]
+        # The saved accounts are compared: one request hash is changed wherever the file holds it.
+        last = done("audit", "account", "0", *audit[1:], cwd=self.dir).json["certified_hash"]
+        with open(os.path.join(stored, f"version-{version}-clean.audit"), "rb") as file:
+            saved = file.read()[:-32].replace(bytes.fromhex(last), bytes(32))
+        with open(self.file("audit"), "wb") as file:
+            file.write(saved + hashlib.sha256(saved[saved.index(b"ZEFAUDIT"):]).digest())
+        faults = run(*audit, "--resume", "audit", cwd=self.dir).json["validators"][0]["faults"]
+        self.assertIn(("twice", "0"), [(fault["rule"], fault["account"]) for fault in faults])
+        return first["bytes"], second["bytes"]
 
 
 class Version3(WithShop):
@@ -233,7 +242,7 @@ class Version3(WithShop):
         self.assertEqual((ids, [payment["memo"] for payment in payments]), ([1, 2], ["order 7", "order 8"]))
 
     def test_an_audit_resumes_from_the_file_of_that_release(self):
-        _, first, second = self.resume_audit(3)
+        first, second = self.resume_audit(3)
         self.assertLess(second, first)
 
     def test_version_3_that_was_stopped(self):
@@ -284,8 +293,8 @@ class Version4(WithShop):
         self.go_on(server, other_requests=self.claim_cheque())
 
     def test_an_audit_resumes_from_the_file_of_that_release(self):
-        fresh, first, _ = self.resume_audit(4)
-        self.assertLess(first, fresh)
+        first, second = self.resume_audit(4)
+        self.assertLess(second, first)
 
     def test_version_4_that_was_stopped(self):
         self.open_and_continue("clean")

@@ -1,0 +1,28 @@
+# The alerts on `zef audit --watch`.
+rule_files: [../../deploy/monitoring/rules.yml]
+evaluation_interval: 1m
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'zef_audit_clean{source="recovers"}', values: '0x20 1x40'}
+      - {series: 'zef_audit_clean{source="stuck"}', values: '1x5 0x55'}
+      - {series: 'zef_audit_last_pass_timestamp_seconds{instance="runs"}', values: '0+60x60'}
+      - {series: 'zef_audit_last_pass_timestamp_seconds{instance="first-pass"}', values: '0x60'}
+      - {series: 'zef_audit_last_pass_timestamp_seconds{instance="exited"}', values: '0+60x10 stale'}
+    alert_rule_test:
+      - {eval_time: 35m, alertname: ZefAuditUnproven}
+      - {eval_time: 35m, alertname: ZefAuditStopped}
+      - eval_time: 45m
+        alertname: ZefAuditUnproven
+        exp_alerts:
+          - exp_labels: {severity: ticket, source: stuck}
+            exp_annotations:
+              summary: 'The auditor cannot prove a recent head of stuck'
+              runbook: docs/operate/runbooks/audit-unproven.md
+      - eval_time: 45m
+        alertname: ZefAuditStopped
+        exp_alerts:
+          - exp_labels: {severity: page, instance: exited}
+            exp_annotations:
+              summary: 'The auditor at exited has stopped, as it does when it finds a fault'
+              runbook: docs/operate/runbooks/audit-stopped.md
