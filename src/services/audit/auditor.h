@@ -1,4 +1,4 @@
-// Audits what validators publish (books/public_files.h), with the genesis and GET alone; docs/operate/auditing.md has the
+// Audits what validators publish (books/public_files.h), with the genesis and GET alone; docs/reference/audit-rules.md has the
 // rules. One *pass* replays each source's new heads (source.h), computes the ledger from all their requests (ledger.h),
 // reviews their claims (claims.h) and names each one's newest proven head. All state is on disk (workspace.h).
 //

@@ -1,4 +1,4 @@
-// What an audit has found, and the verdict that follows (docs/operate/auditing.md). Pure; any thread.
+// What an audit has found, and the verdict that follows (docs/reference/audit-rules.md). Pure; any thread.
 #pragma once
 
 #include <optional>
@@ -24,7 +24,7 @@ inline constexpr std::uint64_t await_seconds_max = 3600;  // for a claim's answe
 struct Fault {
   std::string file;     // "certified/books/..."; of two that contradict each other, one
   std::string account;  // empty: it concerns no single one
-  std::string rule;     // one word (docs/operate/auditing.md)
+  std::string rule;     // one word (docs/reference/audit-rules.md)
   std::string what;
 };
 

@@ -38,9 +38,9 @@ std::string conclusion_of(const AuditReport& report) {
   const std::uint64_t faults = report.faults();
   switch (report.verdict()) {
     case audit::Verdict::clean:
-      return std::string(
-                 "No faults: every request, credit and state follows from the genesis, through the proven heads.") +
-             (report.quorum ? "" : " The sources are no quorum, so they may omit payments.");
+      return std::string("No faults: every request, credit and state follows from the genesis.") +
+             (report.sum(&audit::Figures::age) == 0 ? "" : " Heads after the proven ones await their answers.") +
+             (report.quorum ? "" : " The sources are not a quorum, so they may omit payments.");
     case audit::Verdict::incomplete:
       return "Incomplete: nothing wrong was found, but the listed items are unproven. Audit again after the next "
              "publication.";
