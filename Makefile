@@ -8,6 +8,7 @@ unexport SECONDS
 ROUNDS ?= 100
 SEEDS ?= 100
 FIRST ?= 1
+FORGERIES ?= 10000
 FROM ?= 588fdfa
 MINUTES ?= 60
 PREFIX ?= /usr/local
@@ -106,9 +107,9 @@ soak: setup-build ## the same for MINUTES=60, with new seeds, in eight scenarios
 mutants: setup-test ## break each rule in turn: its pinned seed or unit test must detect the fault
 	@scripts/mutants
 
-forgeries: setup-test ## audit 100 forged publications for each of SEEDS=100 validators: no lie may pass as clean
-	@scripts/build mutants zef_sim_tests
-	@ZEF_AUDIT_SEEDS=$(SEEDS) build/mutants/src/zef_sim_tests --gtest_filter='Seeds/Forgeries.*' --gtest_brief=1
+forgeries: setup-test ## audit FORGERIES=10000 forged publications, from seed FIRST=1: each lie must reach status 1
+	@scripts/build release zef_forgeries
+	@build/release/tests/forgeries/zef_forgeries --first $(FIRST) --count $(FORGERIES)
 
 bench: setup-test build ## micro-benchmarks, and the cost of a transfer (zef bench core)
 	@scripts/bench

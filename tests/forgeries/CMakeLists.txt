@@ -1,0 +1,22 @@
+# A forger of publications, and an oracle for the audit commands. Neither may include a header of the auditor.
+
+# shape.cpp is compiled again because zef_sim would bring simulated signatures with it.
+add_library(zef_forger OBJECT EXCLUDE_FROM_ALL publication.cpp real_run.cpp mutator.cpp forger.cpp oracle.cpp
+  "${PROJECT_SOURCE_DIR}/src/verification/sim/shape.cpp")
+target_link_libraries(zef_forger PUBLIC zef_books_testing)
+zef_compile_as(zef_forger books OPTIMIZE size)
+
+add_library(zef_forgery_trials OBJECT EXCLUDE_FROM_ALL command.cpp outputs.cpp user.cpp trials.cpp main.cpp)
+target_link_libraries(zef_forgery_trials PUBLIC zef_cli SQLite::SQLite3)
+zef_compile_as(zef_forgery_trials cli)
+
+zef_unity(zef_forger)
+zef_unity(zef_forgery_trials)
+
+# As in `zef`, the optimised copy of each inline function comes first.
+zef_optimized_objects(optimized cli)
+add_executable(zef_forgeries ${optimized})
+target_link_libraries(zef_forgeries PRIVATE zef_forger zef_forgery_trials)
+
+add_test(NAME e2e/forgeries COMMAND zef_forgeries --count 200)
+set_tests_properties(e2e/forgeries PROPERTIES TIMEOUT 900 LABELS e2e)
