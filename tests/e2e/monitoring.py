@@ -149,7 +149,9 @@ class Running(unittest.TestCase):
         self.assertGreater(len(expressions), 40)
         # What fees are worth is told to controllers that are started by hand: tests/e2e/costs.py looks at it. A folder
         # lends no credentials, and this network has no signer. audit_watch.py checks the auditor's metrics.
-        elsewhere = re.compile("zef_cost_fees_dollars_per_hour|zef_store_credentials_end_seconds|zef_signer_|zef_audit_")
+        elsewhere = re.compile(
+            "zef_cost_fees_dollars_per_hour|zef_store_credentials_end_seconds|zef_signer_|zef_audit_"
+        )
         missing = {one for one in expressions if not elsewhere.search(one)}
 
         def all_there():

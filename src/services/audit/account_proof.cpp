@@ -13,7 +13,8 @@ Task<std::optional<Fact>> AccountAudit::find_anywhere(Uid account, std::uint64_t
 
 Task<Knowledge> AccountAudit::knowledge_of(const Claim& claim, Source& claimant) {
   Knowledge known;
-  if (claim.kind == Claim::Kind::fees || claimant.has_faults()) co_return known;
+  if (claim.kind == Claim::Kind::fees || claimant.has_faults() || claimant.is_futile(claim)) co_return known;
+  co_await work_.pace.report("looking up requests", answered_.bytes_added() + 1, 0);
   known.cause = co_await claimant.find_request(own_finder_, claim.sender, claim.number);
   known.published = known.cause.has_value();
   if (!known.cause) known.cause = co_await find_anywhere(claim.sender, claim.number, &claimant);

@@ -85,7 +85,7 @@ Task<Result<void>> Auditor::State::review() {
 }
 
 Report Auditor::State::report() {
-  Report report;
+  Report report{.ledger_requests = work.header.ledger.requests};
   for (const std::string& url : urls) report.sources.emplace_back(source_at(url)->report()).url = url;
   const Committee& committee = work.network.newest().committee;
   unsigned __int128 weight = 0;
@@ -110,6 +110,7 @@ Result<Auditor> Auditor::open(Executor& executor, const Genesis& genesis, const 
   if (!options.state_file.empty()) ZEF_TRY(migrate_legacy_state(environment, options.state_file));
   auto state = std::make_unique<State>(environment, options);
   ZEF_TRY(state->work.load());
+  if (locations.size() > 1) state->work.delay_max = options.delay_max;
   if (options.account) state->work.only = place_of(*options.account);
   for (Location& location : locations) {
     state->urls.push_back(location.url);
@@ -135,8 +136,7 @@ Task<Result<Report>> Auditor::advance() {
   for (Source& source : state.sources) restarted |= co_await source.read_further_back();
   if (restarted) ZEF_CO_TRY(co_await state.review());
   for (Source& source : state.sources) source.clear_caches();
-  // A fault is not saved, so the next run finds it again.
-  if ((has_news || restarted) && !has_lasting_fault() && !state.work.sources.empty()) ZEF_CO_TRY(state.work.commit());
+  if (has_news || restarted || has_lasting_fault()) ZEF_CO_TRY(state.work.commit());
   ZEF_CO_TRY(state.work.file.status());
   co_return state.report();
 }

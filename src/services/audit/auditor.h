@@ -27,11 +27,13 @@ struct LedgerVisitor {
 class Auditor {
  public:
   struct Options {
-    // Continues from this file, and saves each pass in it until a fault is found. Empty: a temporary file.
+    // Continues from this file, and saves each pass in it. Empty: a temporary file.
     std::filesystem::path state_file = {};
     // Audits only this account's history and claims; without a state file.
     std::optional<protocol::Uid> account = {};
     Pace::OnProgress progress = {};
+    // How long a slow source may hold up the others in one pass (PublicReader::limit_delay).
+    std::optional<Duration> delay_max = {};
   };
   // The references must outlive the auditor. The network learns the published epochs. Errors: those of the state file.
   [[nodiscard]] static Result<Auditor> open(Executor& executor, const protocol::Genesis& genesis,
@@ -42,7 +44,7 @@ class Auditor {
 
   // One pass. The report has what is wrong with a source; an error is one of the local disk, and is final.
   Task<Result<Report>> advance();
-  // Whether a fault was found that no later pass can clear.
+  // Whether a fault was found that no later pass of this auditor can clear.
   [[nodiscard]] bool has_lasting_fault() const;
 
   // After a pass with Options::account, whose report it updates. The state follows from the longest chain and all sources'

@@ -34,6 +34,7 @@ Ruled<VerifiedProof> take_proof_of(const Uid& account, VerificationBatch& batch,
 }
 
 std::string why_invalid(const Refusal& refusal) {
+  if (std::holds_alternative<WrongEpoch>(refusal)) return "the certificate is of an epoch that no source publishes";
   const auto* invalid = std::get_if<InvalidCertificate>(&refusal);
   return invalid != nullptr ? invalid->why : describe(refusal);
 }
@@ -79,8 +80,8 @@ BookChecker::Outcome BookChecker::finish() {
 }
 
 void BookChecker::blame(std::string_view rule, std::string what) {
-  reading_.faults.add({reading_.certified.path_of(books::book_key(index_.hash())), record_.place.account.text(),
-                       std::string(rule), std::move(what)});
+  reading_.source.faults.add({reading_.certified.path_of(books::book_key(index_.hash())), record_.place.account.text(),
+                              std::string(rule), std::move(what)});
   broken_ = true;
 }
 
@@ -89,6 +90,7 @@ void BookChecker::begin_account(const AccountPlace& place) {
   record_ = work_.accounts.load(place);
   view_ = &reading_.view_in(record_);
   broken_ = false;
+  last_credit_.reset();
   if (std::exchange(view_->scan, scan_.id) != scan_.id) view_->scanned = {};
   // Readers of single accounts rely on the filter.
   if (!index_.may_tell_of(place.account)) blame("book", "the book's Bloom filter omits the account");
@@ -102,8 +104,8 @@ bool BookChecker::follows(std::uint64_t Counters::* kind, std::uint64_t number) 
   outcome_.has_gap = true;
   if (scan_.last_attempt)
     blame(reached < known ? "back" : "missing",
-          fmt::format("{} {} to {} are missing from the books", kind == &Counters::requests ? "requests" : "credits",
-                      reached, number - 1));
+          fmt::format("{} {} to {} are missing from the earlier books",
+                      kind == &Counters::requests ? "requests" : "credits", reached, number - 1));
   return false;
 }
 
@@ -193,6 +195,10 @@ void BookChecker::check_credit(const books::NumberedCredit& entry) {
     if (work_.accounts.receipt(place, *view_, arrival).credit == credit) return count(&Counters::credits, arrival);
     return blame("credit", fmt::format("credit {} is published twice with different contents", arrival));
   }
+  // Other repetitions are found by the review, after they have taken disk space.
+  if (std::exchange(last_credit_, credit) == credit)
+    return blame("credit", fmt::format("request {} of {} is credited for the second time",
+                                       credit.sequence_number.value(), credit.sender.text()));
   if (credit.amount.value() > work_.supply)
     return blame("supply",
                  fmt::format("credit {} is {}, which exceeds the total supply", arrival, credit.amount.value()));

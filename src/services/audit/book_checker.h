@@ -13,7 +13,7 @@ namespace zef::audit {
 struct Reading {
   Workspace& work;
   SourceState& source;
-  Faults& faults;
+  Faults& damage;  // missing and damaged files, which can be repaired
   PublicReader& certified;
   PublicReader& states;
   std::optional<Error> unreadable_epoch;  // NewestHead::unreadable_epoch
@@ -22,6 +22,7 @@ struct Reading {
   std::uint64_t bytes_expected = 0;
 
   [[nodiscard]] std::uint64_t head() const { return source.replay.last.number; }
+  [[nodiscard]] bool has_faults() const { return source.faults.count + damage.count > 0; }
   // Adds the view if the source has none.
   [[nodiscard]] View& view_in(AccountRecord& record) const;
 };
@@ -87,7 +88,8 @@ class BookChecker {
 
   AccountRecord record_;
   View* view_ = nullptr;  // in record_
-  bool broken_ = false;   // the rest of this account is skipped
+  std::optional<protocol::ReceivedCredit> last_credit_;
+  bool broken_ = false;  // the rest of this account is skipped
 };
 
 }  // namespace zef::audit

@@ -32,8 +32,9 @@ Ruling guilty(const Claim& claim, std::string_view rule, std::string_view why) {
 
 Ruling unanswered(const Claim& claim, const Knowledge& known) {
   if (!known.overdue) return {.waits = true};
-  return guilty(claim, "overdue",
-                fmt::format("and this has had no answer for {} rounds, since head {}", overdue_age, claim.since));
+  const std::string why =
+      fmt::format("and this has had no answer for {} rounds, since head {}", overdue_age, claim.since);
+  return {.waits = true, .fault = guilty(claim, "overdue", why).fault};
 }
 
 Ruling compare_with_cause(const Claim& claim, const Fact& cause) {

@@ -1,4 +1,5 @@
-// A claim is stored as its subject, then its kind (u8) and `since` (u64, big-endian). Subjects:
+// A claim is stored as its subject, then its kind (u8) and `since` (u64, big-endian; its top bit is
+// `overtaken`). Subjects:
 //
 //   credit = source, 0, recipient's shard, sender, request number (descending), recipient, amount
 //   other  = source, kind, shard of the parent, account, BCS of origin and owner, BCS of the amount of fees
@@ -10,6 +11,7 @@ using namespace protocol;
 
 namespace {
 
+constexpr std::uint8_t overtaken_bit = 0x80;
 using Suffix = std::array<std::uint8_t, 1 + sizeof(std::uint64_t)>;
 
 Suffix suffix_of(Claim::Kind kind, std::uint64_t since) {
@@ -44,7 +46,8 @@ Claim decode_claim(ByteView record) {
     if (claim.kind == Claim::Kind::fees) claim.amount = codec::read<Balance>(reader);
   }
   reader.raw(1);
-  claim.since = std::byteswap(reader.fixed<std::uint64_t>());
+  claim.overtaken = (reader.rest().front() & overtaken_bit) != 0;
+  claim.since = std::byteswap(reader.fixed<std::uint64_t>() & ~std::uint64_t{overtaken_bit});
   return claim;
 }
 
@@ -87,8 +90,9 @@ Task<Result<void>> Claims::review(Pace& pace, Keep keep) {
     if (kind_of(first) == Claim::Kind::sent && received == 1) continue;
     Claim claim = decode_claim(received > 1 ? last_received : first);
     claim.repeated = received > 1;
-    claim.overtaken =
+    claim.overtaken |=
         claim.kind == Claim::Kind::sent && !last_received.empty() && overtakes(decode_claim(last_received), claim);
+    if (claim.overtaken) first[first.size() - sizeof claim.since] |= overtaken_bit;
     if (co_await keep(claim)) unanswered_.put(first);
   }
   co_return sorted.status();

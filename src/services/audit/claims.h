@@ -46,6 +46,7 @@ class Claims {
   // Calls `keep` with every claim that no other cancels, and forgets those for which it returns false.
   using Keep = std::function<Task<bool>(const Claim&)>;
   Task<Result<void>> review(Pace& pace, Keep keep);
+  [[nodiscard]] std::uint64_t stored() { return unanswered_.size(); }
 
  private:
   Table<> unanswered_;

@@ -43,11 +43,16 @@ class HeadSearch {
             bytes ? certified_.about(key, {ErrorKind::corrupt, "differs from certified/head"}).error() : bytes.error();
     }
     if (known > number()) ZEF_CO_TRY(co_await move_to(known));
+    const std::optional<Error> known_denial = certified_.denial();
     ZEF_CO_TRY(co_await gallop());
+    if (found_.key && known > number() && !found_.stray) found_.stray = known_denial;
     if (mismatch && (!found_.key || found_.key == hint.key)) found_.stray = mismatch;
     if (!found_.head && !found_.stray) found_ = hint;
     if (!found_.head && !found_.stray) {
       if (denial) co_return fail(denial->kind, denial->message + "; it is also possible that nothing is published yet");
+      if (known > 0)
+        co_return fail(ErrorKind::not_found,
+                       fmt::format("this URL served head {} earlier, and has no head now", known));
       co_return fail(ErrorKind::not_found,
                      "nothing is published at this URL: specify the directory that contains certified/ and states/");
     }

@@ -62,6 +62,7 @@ class Ledger {
     std::uint64_t since = UINT64_MAX;  // the first head that has one
   };
   [[nodiscard]] std::map<SourceId, Waiting> waiting();
+  [[nodiscard]] std::uint64_t waiting_accounts() { return withdrawn_.size(); }
   // After settle(): the account with all effects of the ledger's requests, fee income included.
   [[nodiscard]] books::AccountRow state_of(const AccountRecord& record);
 

@@ -122,7 +122,7 @@ Result<void> migrate_legacy_state(Environment environment, const std::filesystem
   return outcome;
 }
 
-void compare_with_legacy_state(Workspace& work, const SourceState& source, Faults& faults) {
+void compare_with_legacy_state(Workspace& work, SourceState& source) {
   const Bytes first = key_of(source.chain.id);
   for (auto row = work.earlier.above(first); row; row = work.earlier.above(row->key)) {
     KeyReader key(row->key);
@@ -130,8 +130,8 @@ void compare_with_legacy_state(Workspace& work, const SourceState& source, Fault
     const AccountRecord record = work.accounts.load(key.place());
     const View* view = record.view_of(source.replay.id);
     if (auto problem = compare_account(work, record, view != nullptr ? *view : View(), row->value))
-      faults.add({"certified/" + books::head_key(source.chain.newest.number), record.place.account.text(),
-                  std::string(problem->rule), std::move(problem->what)});
+      source.faults.add({"certified/" + books::head_key(source.chain.newest.number), record.place.account.text(),
+                         std::string(problem->rule), std::move(problem->what)});
   }
   work.earlier.erase(first, key_of(source.chain.id + 1));
 }

@@ -16,6 +16,6 @@ namespace zef::audit {
 [[nodiscard]] Result<void> migrate_legacy_state(Environment environment, const std::filesystem::path& path);
 
 // After the source's newest head was read.
-void compare_with_legacy_state(Workspace& work, const SourceState& source, Faults& faults);
+void compare_with_legacy_state(Workspace& work, SourceState& source);
 
 }  // namespace zef::audit

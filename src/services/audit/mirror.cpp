@@ -81,15 +81,27 @@ Task<Result<void>> Mirror::copy(File file) {
     whole_.emplace(file.kind, file.hash);
     co_return Result<void>();
   }
+  const bool existed = is_damaged || std::exchange(*there, std::nullopt).has_value();
   auto read = co_await from.get(file.key, {0, std::min(file.bytes_max, store::object_size_max - 1) + 1});
   source_lacks_file_ = !read && is_absence(read.error());
   ZEF_CO_TRY_ASSIGN(auto& bytes, std::move(read));
   if (!is_whole(file, bytes)) co_return fail(ErrorKind::corrupt, from.path_of(file.key) + ": the object is damaged");
   if (is_damaged) ZEF_CO_TRY(checked(co_await to.del(file.key)));
   ZEF_CO_TRY(co_await put(to, file.key, store::content(std::move(bytes))));
-  ++(is_damaged || (there && *there) ? figures_.repaired : figures_.copied);
+  ++(existed ? figures_.repaired : figures_.copied);
   whole_.emplace(file.kind, file.hash);
   co_return Result<void>();
+}
+
+// A file is held whole, so the index of a large one must first confirm its length.
+template <class Listed>
+Task<Result<void>> Mirror::copy_listed(const books::Catalog& catalog, Listed listed) {
+  const Kind kind = BlockReader<Listed>::is_book ? Kind::book : Kind::table;
+  if (listed.bytes > part_bytes_max && !whole_.contains({kind, listed.hash})) {
+    const auto opened = co_await BlockReader<Listed>::open(kind == Kind::book ? certified_ : states_, catalog, listed);
+    if (!opened && !is_absence(opened.error())) co_return std::unexpected(opened.error());
+  }
+  co_return co_await copy({kind, object_key(listed), listed.hash, listed.bytes});
 }
 
 Task<Result<void>> Mirror::copy_shelves(books::Head head) {
@@ -98,10 +110,8 @@ Task<Result<void>> Mirror::copy_shelves(books::Head head) {
     if (!hash || whole_.contains({Kind::plain, *hash})) continue;
     ZEF_CO_TRY_ASSIGN(const auto& catalog, co_await read_catalog(certified_, head, group));
     for (const books::Shelf& shelf : catalog.shelves) {
-      for (const books::PublicBook& book : shelf.books)
-        ZEF_CO_TRY(co_await copy({Kind::book, object_key(book), book.hash, book.bytes}));
-      if (const auto& table = shelf.table)
-        ZEF_CO_TRY(co_await copy({Kind::table, object_key(*table), table->hash, table->bytes}));
+      for (const books::PublicBook& book : shelf.books) ZEF_CO_TRY(co_await copy_listed(catalog, book));
+      if (const auto& table = shelf.table) ZEF_CO_TRY(co_await copy_listed(catalog, *table));
     }
     // The catalog comes after what it names.
     ZEF_CO_TRY(co_await copy({Kind::plain, books::catalog_key(*hash), *hash, catalog_bytes_max}));

@@ -53,6 +53,8 @@ class Mirror {
   [[nodiscard]] static bool is_whole(const File& file, const Bytes& bytes);
   Task<Result<void>> copy(File file);
   Task<Result<void>> put(store::ObjectStore& to, std::string key, store::Content bytes);
+  template <class Listed>
+  Task<Result<void>> copy_listed(const books::Catalog& catalog, Listed listed);
   Task<Result<void>> copy_shelves(books::Head head);
   Task<Result<void>> copy_rounds(PublicHead newest);
   Task<Result<std::optional<PublicHead>>> own_head(std::string key);

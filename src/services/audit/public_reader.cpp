@@ -6,6 +6,7 @@
 #include <cctype>
 
 #include "base/parallel.h"
+#include "crypto/sha256.h"
 #include "store/errors.h"
 
 namespace zef::audit {
@@ -13,6 +14,8 @@ namespace {
 
 constexpr std::uint64_t cached_bytes_max = 8U << 20;  // before a prefetch
 constexpr std::uint64_t cache_entry_bytes = 512;
+constexpr Duration time_per_get = std::chrono::seconds(1);
+constexpr Duration time_per_byte = std::chrono::microseconds(50);
 
 // Some hosts and proxies answer with status 200 and a page of their own.
 bool is_web_page(ByteView bytes) {
@@ -25,11 +28,17 @@ bool is_web_page(ByteView bytes) {
 }  // namespace
 
 Task<Result<Bytes>> PublicReader::fetch(std::string key, store::Range range) {
+  if (delay_max_ && delay_ > *delay_max_)
+    co_return about(key, {ErrorKind::unavailable,
+                          "the source is too slow to be watched beside others: audit it alone, or use a mirror"});
   ++gets_;
+  const MonotonicTime asked = executor_.now();
   auto object = co_await store_.get(key, range);
+  const Duration allowed = time_per_get + time_per_byte * (object && *object ? std::ssize((*object)->bytes) : 0);
+  delay_ = std::max(Duration::zero(), delay_ + (executor_.now() - asked) - allowed);
   if (!object) co_return about(key, store::to_error(std::move(object.error())));
   if (!*object) co_return fail(ErrorKind::not_found, fmt::format("{}: the object is missing", path_of(key)));
-  if (is_web_page((*object)->bytes))
+  if (range.from == 0 && is_web_page((*object)->bytes) && !key.ends_with(crypto::sha256((*object)->bytes).hex()))
     co_return fail(ErrorKind::io, fmt::format("{}: the server sent a web page instead of the file", path_of(key)));
   bytes_ += (*object)->bytes.size();
   co_return std::move((*object)->bytes);

@@ -35,7 +35,7 @@ Result<void> excuse_or_blame(const Reading& reading, const Error& error, bool is
   ZEF_TRY(reading.work.file.status());
   if (!is_newest && is_absence(error)) return {};
   if (!is_damage(error)) return std::unexpected(error);
-  reading.faults.add(fault_of(error));
+  reading.damage.add(fault_of(error));
   return {};
 }
 
@@ -57,7 +57,7 @@ Task<Result<void>> read_head(Reading& reading, books::Head head, bool is_newest)
     whole = whole && replay.groups[group];
     replay.last.coverage.add(replay.groups[group].value_or(Coverage()));
   }
-  replay.last.whole = whole && reading.faults.count == 0;
+  replay.last.whole = whole && !reading.has_faults();
   reading.work.heads.put(key_of(replay.id, head.number), replay.last);
   co_return outcome;
 }
@@ -80,7 +80,7 @@ Fault fault_of(const Error& damage) {
 Task<Result<void>> replay_heads(Reading reading, HeadChain& chain, std::uint64_t from) {
   const std::uint64_t newest = reading.source.chain.newest.number;
   reading.bytes_before = reading.certified.bytes() + reading.states.bytes();
-  for (std::uint64_t number = from; number <= newest && reading.faults.count == 0; ++number) {
+  for (std::uint64_t number = from; number <= newest && !reading.has_faults(); ++number) {
     auto head = co_await read_linked_head(reading.certified, reading.work.network, chain.at(number), from, newest);
     if (head)
       ZEF_CO_TRY(co_await read_head(reading, std::move(head->head), number == newest));

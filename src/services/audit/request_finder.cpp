@@ -1,6 +1,7 @@
 #include "audit/request_finder.h"
 
 #include <algorithm>
+#include <set>
 
 #include "audit/heads.h"
 
@@ -11,6 +12,7 @@ using namespace protocol;
 namespace {
 
 constexpr std::uint64_t open_books_bytes_max = 16U << 20;
+constexpr int bisections_max = 64;  // each takes time in proportion to the books, so the rest are searched in turn
 
 }  // namespace
 
@@ -71,13 +73,21 @@ Task<Result<std::optional<RequestFinder::Found>>> RequestFinder::find(PublicRead
   std::vector<std::uint64_t> lengths;
   for (const books::PublicBook& book : shelf->books) lengths.push_back(book.bytes);
   books::Search search(lengths);
-  for (;;) {
-    if (auto found = find_nearby(wanted)) co_return found;
+  auto found = find_nearby(wanted);
+  for (int step = 0; step < bisections_max && !found; ++step) {
     const auto place = search.next();
-    if (!place) co_return std::nullopt;
+    if (!place) break;
     ZEF_CO_TRY_ASSIGN(const Direction direction, co_await search_book(shelf->books[*place], wanted));
     search.is_not_there(direction);
+    found = find_nearby(wanted);
   }
+  std::set<Hash> searched;
+  for (const std::size_t place : search.left()) {
+    if (found || !searched.insert(shelf->books[place].hash).second) continue;
+    ZEF_CO_TRY(co_await search_book(shelf->books[place], wanted));
+    found = find_nearby(wanted);
+  }
+  co_return found;
 }
 
 }  // namespace zef::audit

@@ -75,6 +75,7 @@ Task<Result<std::uint64_t>> oldest_head_within(PublicReader& certified, const Ne
       changed = co_await outline.move_to(certified, earlier->head);
     else
       changed = std::unexpected(earlier.error());
+    if (!changed && changed.error().kind == ErrorKind::corrupt) co_return oldest.id.number - 1;
     if (changed) age.add(*changed);
     if (!changed || age.rounds() > rounds) break;
     oldest = std::move(*earlier);

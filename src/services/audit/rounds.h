@@ -42,7 +42,8 @@ class Age {
   std::uint32_t rounds_ = 0;
 };
 
-// The number of the oldest head of at most this age. A head or catalog that cannot be used ends the search.
+// The number of the oldest head of at most this age. The search ends before a missing head or catalog, and at a
+// damaged one, so that the replay reports it.
 [[nodiscard]] Task<Result<std::uint64_t>> oldest_head_within(PublicReader& certified, const protocol::Network& network,
                                                              PublicHead newest, std::uint64_t rounds);
 

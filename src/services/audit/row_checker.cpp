@@ -63,6 +63,8 @@ std::optional<Problem> check_row(const Reading& reading, const AccountPlace& pla
                                  bool is_new) {
   Workspace& work = reading.work;
   AccountRecord record = work.accounts.load(place);
+  const bool is_blank = row == books::AccountRow{.account = row.account} && !work.accounts.is_genesis(row.account);
+  if (is_blank && record.view_of(reading.source.replay.id) == nullptr) return std::nullopt;  // it shows no account
   View& view = reading.view_in(record);
   const Counters counters{row.next.value(), row.received};
   const bool has_grown = !view.changes.empty() && view.changes.back().first == reading.head();

@@ -48,7 +48,7 @@ class ShelfReader {
   [[nodiscard]] ShardId shard_at(int slot) const {
     return ledger::shard_in(catalog_.group, static_cast<std::size_t>(slot));
   }
-  [[nodiscard]] bool is_faulty() const { return reading_.faults.count > faults_before_; }
+  [[nodiscard]] bool is_faulty() const { return reading_.source.faults.count > faults_before_; }
   [[nodiscard]] ShardMask mask_of(const books::Shelf& shelf) const {
     ShardMask mask = 0;
     for (const ShardId shard : shelf.shards) mask |= bit_of(shard);
@@ -127,7 +127,7 @@ class ShelfReader {
                                  view->receipts.size, left.requests, left.credits);
         break;
       }
-      reading_.faults.add(std::move(fault));
+      reading_.source.faults.add(std::move(fault));
     }
   }
 
@@ -167,7 +167,9 @@ class ShelfReader {
     BookChecker checker(reading_, blocks.index(), scan);
     Result<void> fed = co_await feed(blocks, mask, checker);
     const BookChecker::Outcome outcome = checker.finish();
-    if (outcome.needs_epoch) fed = std::unexpected(reading_.unreadable_epoch.value());
+    if (outcome.needs_epoch)
+      fed = blocks.named<void>(fail(ErrorKind::io, "a certificate is of an epoch that is withheld or invented: " +
+                                                       reading_.unreadable_epoch.value().message));
     for (std::size_t slot = 0; slot < books::group_shards; ++slot) {
       shards_[slot].digest += outcome.added[slot];
       const std::uint64_t evidence = outcome.has_gap ? 0 : outcome.evidence[slot];
@@ -196,6 +198,7 @@ class ShelfReader {
         ZEF_CO_TRY(co_await read_book(unread[i], mask, scan));
       }
       std::erase_if(unread, is_read);
+      std::ranges::reverse(unread);
     }
     co_return Result<void>();
   }
@@ -235,8 +238,8 @@ class ShelfReader {
                           .genesis_rows = work_.accounts.is_genesis(row.account),
                           .oversized_rows = row.balance > work_.supply});
         if (auto problem = check_row(reading_, place, row, shards_[slot].table_since == reading_.head()))
-          reading_.faults.add({reading_.states.path_of(object_key(listed)), row.account.text(),
-                               std::string(problem->rule), std::move(problem->what)});
+          reading_.source.faults.add({reading_.states.path_of(object_key(listed)), row.account.text(),
+                                      std::string(problem->rule), std::move(problem->what)});
       }
       ZEF_CO_TRY(co_await report_progress());
     }
@@ -259,7 +262,7 @@ class ShelfReader {
   const Reading& reading_;
   Workspace& work_ = reading_.work;
   ReplayState& replay_ = reading_.source.replay;
-  const std::uint64_t faults_before_ = reading_.faults.count;
+  const std::uint64_t faults_before_ = reading_.source.faults.count;
   books::Catalog catalog_;
   ShardMask covered_ = 0;
   std::map<std::uint64_t, Inventory::Book> books_;

@@ -12,7 +12,7 @@
 
 namespace zef::audit {
 
-// A false entry is added to the reading's faults; a damaged or unreadable file is an error. Either ends the reading.
+// A false entry is added to the source's faults; a damaged or unreadable file is an error. Either ends the reading.
 [[nodiscard]] Task<Result<Coverage>> read_shelves(const Reading& reading, books::Catalog catalog);
 
 }  // namespace zef::audit

@@ -40,19 +40,19 @@ Source::Source(Workspace& work, Location location) : work_(work), location_(std:
 void Source::note(const Result<void>& outcome) {
   if (outcome) return;
   if (is_damage(outcome.error()))
-    faults_.add(fault_of(outcome.error()));
+    damage_.add(fault_of(outcome.error()));
   else
     error_ = outcome.error();
 }
 
-void Source::blame_head(std::string rule, std::string what) {
-  faults_.add({certified_->path_of(books::head_key(newest_.head->id.number)), "", std::move(rule), std::move(what)});
+Fault Source::head_fault(std::string rule, std::string what) const {
+  return {certified_->path_of(books::head_key(newest_.head->id.number)), "", std::move(rule), std::move(what)};
 }
 
 void Source::blame_fork(const HeadId& other) {
-  blame_head("fork",
-             fmt::format("the validator signed two histories: this source's heads contradict head {} with SHA-256 {}",
-                         other.number, other.hash.hex()));
+  state_->faults.add(head_fault(
+      "fork", fmt::format("the validator signed two histories: this source's heads contradict head {} with SHA-256 {}",
+                          other.number, other.hash.hex())));
 }
 
 void Source::clear_caches() {
@@ -90,6 +90,8 @@ Task<Result<void>> Source::find_newest() {
     certified_.emplace(work_.executor, *stores_[0], "certified");
     states_.emplace(work_.executor, *stores_[1], "states");
   }
+  certified_->limit_delay(work_.delay_max);
+  states_->limit_delay(work_.delay_max);
   ZEF_CO_TRY_ASSIGN(newest_, co_await find_newest_head(*certified_, work_.network,
                                                        state_ != nullptr ? state_->chain.newest.number : 0));
   co_return newest_.key ? identify() : Result<void>();
@@ -113,8 +115,8 @@ Task<Result<void>> Source::follow_chain() {
     else if (newest_.stray)  // it hides the later heads, and is reported
       newest_ = {.stray = std::move(newest_.stray)};
     else
-      blame_head("back", fmt::format("head {} was published earlier, but the newest head is now {}",
-                                     known.newest.number, newest.number));
+      damage_.add(head_fault("back", fmt::format("head {} was published earlier, but the newest head is now {}",
+                                                 known.newest.number, newest.number)));
     co_return Result<void>();
   }
   ZEF_CO_TRY_ASSIGN(const auto& fork, co_await heads.advance_to(newest));
@@ -124,14 +126,15 @@ Task<Result<void>> Source::follow_chain() {
   }
   ZEF_CO_TRY_ASSIGN(const bool is_linked,
                     co_await heads.descend_to(newest.number - std::min(newest.number, links_required)));
-  if (!is_linked) unlinked_ = known.base;
-  if (!known.unlinked.empty()) unlinked_ = known.unlinked.back().number;
+  if (!is_linked) unlinked_ = fmt::format("head {}", known.base);
+  if (!known.unlinked.empty())
+    unlinked_ = fmt::format("head {}, which was audited earlier", known.unlinked.back().number);
   co_return Result<void>();
 }
 
 Task<> Source::link_with(SourceState& other, PublicReader* reader) {
   if (!is_readable() || &other == state_ || other.chain.newest.number == 0 ||
-      !has_same_key(work_.network, state_->chain, other.chain))
+      (reader == nullptr && other.faults.count > 0) || !has_same_key(work_.network, state_->chain, other.chain))
     co_return;
   const bool is_ahead = state_->chain.newest.number >= other.chain.newest.number;
   HeadChain longer = is_ahead ? chain() : HeadChain(work_.head_hashes, other.chain, work_.network, reader);
@@ -140,7 +143,8 @@ Task<> Source::link_with(SourceState& other, PublicReader* reader) {
   if (link == Link::forked)
     blame_fork(other.chain.newest);
   else if (link != Link::linked)
-    unlinked_ = other.chain.newest.number;
+    unlinked_ = fmt::format("head {} at {}{}", other.chain.newest.number, other.url,
+                            reader == nullptr ? ", which was audited earlier" : "");
 }
 
 // ---- replays
@@ -155,7 +159,7 @@ Task<Result<std::uint64_t>> Source::start_within(std::uint64_t rounds) {
 
 Task<Result<void>> Source::replay_from(std::uint64_t head) {
   HeadChain heads = chain();
-  co_return co_await replay_heads({work_, *state_, faults_, *certified_, *states_, newest_.unreadable_epoch}, heads,
+  co_return co_await replay_heads({work_, *state_, damage_, *certified_, *states_, newest_.unreadable_epoch}, heads,
                                   std::min(head, state_->chain.newest.number));
 }
 
@@ -166,7 +170,7 @@ Task<Result<void>> Source::replay_new() {
     ZEF_CO_TRY_ASSIGN(from, co_await start_within(clean_age_max));
   }
   ZEF_CO_TRY(co_await replay_from(from));
-  if (!has_faults()) compare_with_legacy_state(work_, *state_, faults_);
+  if (!has_faults()) compare_with_legacy_state(work_, *state_);
   co_return Result<void>();
 }
 
@@ -216,12 +220,13 @@ Task<std::optional<Fact>> Source::find_request(RequestFinder& finder, Uid accoun
   else if (newest_.unreadable_epoch && std::holds_alternative<WrongEpoch>(verified.error()))
     error_ = newest_.unreadable_epoch;
   else
-    faults_.add({(*found)->file, account.text(), "certificate", why_invalid(verified.error())});
+    state_->faults.add({(*found)->file, account.text(), "certificate", why_invalid(verified.error())});
   co_return in_last_proof();
 }
 
 void Source::begin_review() {
   waiting_ = {};
+  overdue_claims_ = {};
   unproven_ = UINT64_MAX;
   overdue_ = overdue_head(work_, state_->replay);
 }
@@ -230,7 +235,7 @@ bool Source::judge(const Claim& claim, Knowledge known) {
   const ReplayState& replay = state_->replay;
   const auto group_of = [&](ShardId shard) -> const auto& { return replay.outline.groups[ledger::group_of(shard)]; };
   // A missing answer proves something only if everything was read.
-  if (!known.published && replay.last.whole && (!work_.only || is_readable())) {
+  if (!known.published && replay.last.whole && (!work_.only || (is_readable() && !is_futile(claim)))) {
     const ShardId answering = shard_of(claim.kind == Claim::Kind::sent ? claim.account : claim.sender);
     std::uint64_t seen = group_of(answering).seen[slot_of(answering)];
     if (claim.kind == Claim::Kind::fees)
@@ -241,8 +246,9 @@ bool Source::judge(const Claim& claim, Knowledge known) {
   auto [waits, fault] = rule_on(claim, known);
   if (fault) {
     const std::optional<Hash>& catalog = group_of(shard_of(claim.account)).catalog;
-    faults_.add({"certified/" + (catalog ? books::catalog_key(*catalog) : books::head_key(claim.since)),
-                 claim.account.text(), std::string(fault->rule), std::move(fault->what)});
+    (waits ? overdue_claims_ : state_->faults)
+        .add({"certified/" + (catalog ? books::catalog_key(*catalog) : books::head_key(claim.since)),
+              claim.account.text(), std::string(fault->rule), std::move(fault->what)});
   }
   if (!waits) return false;
   unproven_ = std::min(unproven_, claim.since);

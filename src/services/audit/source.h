@@ -35,14 +35,18 @@ class Source {
   [[nodiscard]] PublicReader* reader() { return is_readable() ? &*certified_ : nullptr; }
   [[nodiscard]] bool has_unknown_key() const { return newest_.head && !newest_.key; }
   // Apart from stray objects, which no signature covers and which may go away.
-  [[nodiscard]] bool has_faults() const { return faults_.count > 0; }
+  [[nodiscard]] bool has_faults() const {
+    return damage_.count + overdue_claims_.count > 0 || (state_ != nullptr && state_->faults.count > 0);
+  }
+  // Whether so many claims wait in this review that looking for this one's answer cannot prove another head.
+  [[nodiscard]] bool is_futile(const Claim& claim) const { return waiting_.open >= 100 && claim.since >= unproven_; }
   void clear_caches();
 
  private:
   [[nodiscard]] bool is_readable() const { return newest_.key && !error_ && !has_faults(); }
   [[nodiscard]] HeadChain chain() { return {work_.head_hashes, state_->chain, work_.network, &*certified_}; }
   void note(const Result<void>& outcome);
-  void blame_head(std::string rule, std::string what);
+  [[nodiscard]] Fault head_fault(std::string rule, std::string what) const;
   void blame_fork(const HeadId& other);
   Task<Result<void>> find_newest();
   Result<void> identify();
@@ -58,16 +62,17 @@ class Source {
   std::optional<PublicReader> certified_;
   std::optional<PublicReader> states_;
   SourceState* state_ = nullptr;
-  Faults faults_;
+  Faults damage_;                                 // of the copy at this URL; the next run looks again
   std::optional<protocol::VerifiedProof> found_;  // by find_request(), last
 
   // Of this pass:
   NewestHead newest_;
   std::optional<Error> error_;
-  std::optional<std::uint64_t> unlinked_;  // a head of this key that missing heads separate from the newest
+  std::optional<std::string> unlinked_;  // a head of this key that missing heads separate from the newest
 
   // Of the last review:
-  Figures waiting_;  // the counts of claims and accounts
+  Figures waiting_;        // the counts of claims and accounts
+  Faults overdue_claims_;  // a later run may find their answers
   std::uint64_t withdrawn_ = 0;
   std::uint64_t unproven_ = 0;  // the first head with any of those
   std::uint64_t overdue_ = 0;   // the last head whose claims are

@@ -44,18 +44,27 @@ std::vector<std::string> Source::gaps(const Figures& newest) const {
   if (is_stalled)
     all.push_back(fmt::format("the head after {} has been unproven for over an hour", proven_->record.number));
   if (unlinked_)
-    all.push_back(fmt::format("heads are missing, so head {} cannot be linked to head {} of the same key", newest.head,
-                              *unlinked_));
+    all.push_back(fmt::format("heads are missing, so head {} cannot be linked to {}", newest.head, *unlinked_));
+  if (work_.only && newest.unproven_fees > 0 && !is_young)
+    all.emplace_back("only an audit of all accounts proves fee income");
+  // The ledger holds whichever request was read first.
+  const auto is_conflict = [](const Fault& fault) { return fault.rule == "twice" || fault.rule == "differ"; };
+  for (const SourceState& other : work_.sources)
+    if (std::ranges::any_of(other.faults.listed, is_conflict))
+      all.push_back(other.url + " has shown a conflicting certificate, so the ledger is in doubt");
   return all;
 }
 
 SourceReport Source::report() const {
-  SourceReport report{.url = url(), .faults = faults_.listed, .error = error_};
+  SourceReport report{.url = url(), .error = error_};
   Figures& figures = report.figures = figures_of(work_, state_ != nullptr ? state_->replay.last : HeadRecord());
   for (const auto count :
        {&Figures::under_way, &Figures::late, &Figures::open, &Figures::overdrawn, &Figures::unproven_fees})
     figures.*count = waiting_.*count;
-  figures.faults = faults_.count;
+  for (const Faults& faults : {state_ != nullptr ? state_->faults : Faults(), damage_, overdue_claims_}) {
+    figures.faults += faults.count;
+    report.faults.insert(report.faults.end(), faults.listed.begin(), faults.listed.end());
+  }
   if (newest_.stray && is_damage(*newest_.stray)) {
     ++figures.faults;
     report.faults.push_back(fault_of(*newest_.stray));

@@ -23,11 +23,13 @@ TEST_F(SourceTest, a_fork_behind_missing_heads_is_never_clean) {
   twin.publish();
   twin.chapters = bucket_.chapters;
   for (int i = 0; i < 70; ++i) twin.publish();
+  std::filesystem::copy(folder_ / "state", folder_ / "before");
   for (const std::uint64_t number : {3, 1, 2}) {
     for (const std::string& found : {resume(twin), audit({bucket_, twin})})
       EXPECT_THAT(found, StartsWith("fork: ")) << number;
     EXPECT_NE(mirror(twin, copy).value().fork, "");
     ASSERT_TRUE(twin.certified->del(books::head_key(number)));
+    std::filesystem::copy(folder_ / "before", folder_ / "state", std::filesystem::copy_options::overwrite_existing);
   }
   EXPECT_EQ(audit({twin}), "clean");
   for (const std::string& found : {resume(twin), resume(twin), audit({bucket_, twin})})
@@ -48,6 +50,45 @@ TEST_F(SourceTest, a_resumed_audit_follows_a_mirror_that_has_only_recent_files) 
   }
   EXPECT_EQ(copy.certified->list("heads/", "", 1000).value().size(), 140U);
   EXPECT_LE(copy.certified->list("books/", "", 1000).value().size(), 20U);
+}
+
+TEST_F(SourceTest, a_signed_junk_catalog_cannot_shorten_the_replay) {
+  for (const Bytes& junk : {to_bytes("junk"), to_bytes("<html>")}) {
+    Bucket liar(net_);
+    liar.publish();
+    liar.head.catalogs[3] = crypto::sha256(junk);
+    Bucket::put(*liar.certified, books::catalog_key(crypto::sha256(junk)), junk);
+    liar.sign();
+    liar.publish();
+    EXPECT_THAT(audit({liar}), StartsWith("catalog: "));
+  }
+}
+
+TEST_F(SourceTest, a_fault_is_saved_and_so_is_the_progress_of_other_sources) {
+  Bucket liar(net_, 1), twin(net_), reformed(net_, 1);
+  liar.rows[0].balance += 1;
+  transfer(bucket_, alice_, 5);
+  for (Bucket* source : {&bucket_, &liar, &twin, &reformed}) source->publish();
+  EXPECT_THAT(audit({bucket_, liar}, {.state_file = folder_ / "state"}), StartsWith("state: "));
+  EXPECT_THAT(audit({twin, reformed}, {.state_file = folder_ / "state"}), StartsWith("fork: "));
+  EXPECT_EQ(report_.sources[1].faults.at(0).rule, "state");
+}
+
+TEST_F(SourceTest, a_repaired_file_clears_its_fault) {
+  transfer(bucket_, alice_, 5);
+  bucket_.publish();
+  const testing::Buckets copy;
+  ASSERT_TRUE(mirror(bucket_, copy));
+  copy.certified->damage(copy.certified->list("books/", "", 1).value().front(), Bytes(100));
+  for (int i = 0; i < 2; ++i) EXPECT_THAT(resume(copy), StartsWith("book: "));
+  ASSERT_TRUE(mirror(bucket_, copy));
+  EXPECT_EQ(resume(copy), "clean");
+}
+
+TEST_F(SourceTest, the_first_head_has_no_predecessor) {
+  bucket_.head.before.bytes[0] = 1;
+  bucket_.publish();
+  EXPECT_THAT(audit(), StartsWith("head: "));
 }
 
 TEST_F(SourceTest, an_invalid_copy_of_the_head_is_ignored) {
@@ -154,6 +195,35 @@ TEST_F(SourceTest, a_denial_is_an_error_and_the_next_pass_continues) {
     EXPECT_EQ(summary(), "clean");
     EXPECT_EQ(figures().requests, 1U);
   }
+}
+
+class SlowStore final : public store::testing::ForwardingStore {
+ public:
+  SlowStore(store::ObjectStore& inner, Executor& executor) : ForwardingStore(inner), executor_(executor) {}
+  Task<store::StoreResult<std::optional<store::Object>>> get(std::string key,
+                                                             std::optional<store::Range> range) override {
+    co_await sleep_for(executor_, std::chrono::seconds(4));
+    co_return co_await ForwardingStore::get(key, range);
+  }
+
+ private:
+  Executor& executor_;
+};
+
+TEST_F(SourceTest, a_slow_source_does_not_hold_up_a_watcher) {
+  Bucket slow(net_, 1);
+  for (Bucket* source : {&bucket_, &slow}) source->publish();
+  zef::testing::ManualExecutor executor;
+  const auto certified = store::make_memory_store(executor, slow.certified);
+  std::vector<Location> locations = LocalAudit::locations_of(executor, {bucket_});
+  locations.push_back(location_of("slow", std::make_shared<SlowStore>(*certified, executor),
+                                  store::make_memory_store(executor, slow.states)));
+  Auditor auditor =
+      Auditor::open(executor, net_.genesis(), net_.network(), locations, {.delay_max = std::chrono::seconds(10)})
+          .value();
+  report_ = executor.run_until(auditor.advance()).value();
+  EXPECT_THAT(summary(), HasSubstr("too slow"));
+  EXPECT_EQ(report_.sources[0].verdict(), Verdict::clean);
 }
 
 }  // namespace

@@ -23,7 +23,7 @@ std::vector<std::string> gaps_of(const Figures& figures) {
   note(figures.under_way, "credits that were sent but are not published as received");
   note(figures.late, "of those, credits that are older than the recipient's newest shelf");
   note(figures.overdrawn, "accounts that have spent more than they received in the published history");
-  note(figures.unproven_fees, "reward accounts that claim more fees than the audited requests have paid");
+  note(figures.unproven_fees, "rows that claim more fees than the audited requests have paid");
   note(figures.evidence, "evidence records that show equivocation by more than a third of the committee");
   note(figures.oversized, "table rows with a balance above the supply");
   return gaps;

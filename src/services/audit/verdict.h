@@ -26,12 +26,14 @@ struct Fault {
   std::string account;  // empty: it concerns no single one
   std::string rule;     // one word (docs/reference/audit-rules.md)
   std::string what;
+  static constexpr auto fields = codec::fields<&Fault::file, &Fault::account, &Fault::rule, &Fault::what>;
 };
 
 struct Faults {
   static constexpr std::size_t listed_max = 1000;
   std::vector<Fault> listed;
   std::uint64_t count = 0;
+  static constexpr auto fields = codec::fields<&Faults::listed, &Faults::count>;
 
   void add(Fault fault) {
     if (++count <= listed_max) listed.push_back(std::move(fault));
@@ -108,8 +110,9 @@ struct SourceReport {
 
 struct Report {
   std::vector<SourceReport> sources;
-  std::vector<std::string> gaps;  // that belong to no single source
-  bool quorum = false;            // the clean sources are a quorum of the newest known committee
+  std::vector<std::string> gaps;      // that belong to no single source
+  std::uint64_t ledger_requests = 0;  // also from heads after the proven ones
+  bool quorum = false;                // the clean sources are a quorum of the newest known committee
 
   [[nodiscard]] Verdict verdict() const;  // the worst
   [[nodiscard]] std::uint64_t sum(std::uint64_t Figures::* figure) const;

@@ -1,5 +1,6 @@
 // What "clean" requires, one case for each kind of lie or gap. tests/forgeries searches for others.
 #include "audit/testing/verdict_fixture.h"
+#include "wallet/database.h"
 
 namespace zef::audit {
 namespace {
@@ -54,6 +55,37 @@ TEST_F(VerdictTest, a_claim_is_unproven_for_59_rounds_and_then_overdue_however_i
     EXPECT_EQ(figures().proven_head, age < overdue_age ? 1U : 0U);
     EXPECT_EQ(figures().requests, age < clean_age_max ? 0 : age + 1) << "a clean report describes the proven head";
   }
+}
+
+TEST_F(VerdictTest, a_hidden_credit_is_found_across_passes) {
+  bucket_.publish();
+  bucket_.execute(net_.uid(0), alice_.proof(pay(net_.uid(2), 5)));
+  transfer(bucket_, alice_, 6);
+  bucket_.publish();
+  EXPECT_EQ(resume(bucket_), "clean");
+  std::ranges::fill(bucket_.seen, 2);
+  bucket_.publish();
+  for (const std::string& found : {audit(), resume(bucket_)}) EXPECT_THAT(found, StartsWith("hidden: "));
+}
+
+TEST_F(VerdictTest, a_late_answer_clears_an_overdue_claim) {
+  bucket_.receive(net_.uid(2), net_.uid(0), 0, 5);
+  for (std::uint64_t i = 0; i <= overdue_age; ++i) bucket_.publish();
+  for (int i = 0; i < 2; ++i) EXPECT_THAT(resume(bucket_), StartsWith("overdue: "));
+  bucket_.execute(net_.uid(0), alice_.proof(pay(net_.uid(2), 5)));
+  bucket_.publish();
+  EXPECT_EQ(resume(bucket_), "clean");
+}
+
+TEST_F(VerdictTest, a_state_file_that_has_lost_a_claim_is_damaged) {
+  bucket_.receive(net_.uid(2), net_.uid(0), 0, 5);
+  bucket_.publish();
+  EXPECT_NE(resume(bucket_), "clean");
+  ASSERT_TRUE(wallet::Database::open(folder_ / "state").value()->run("DELETE FROM claim"));
+  zef::testing::ManualExecutor executor;
+  const auto opened = Auditor::open(executor, net_.genesis(), net_.network(), {}, {.state_file = folder_ / "state"});
+  ASSERT_FALSE(opened);
+  EXPECT_EQ(opened.error().kind, ErrorKind::corrupt);
 }
 
 TEST_F(VerdictTest, age_counts_rounds_for_any_number_of_workers) {
@@ -190,6 +222,7 @@ TEST_F(VerdictTest, a_fork_is_found_in_the_middle_of_a_history) {
   for (Bucket* source : {&bucket_, &longer, &forked}) source->publish();
   EXPECT_THAT(audit({bucket_, longer, forked}), StartsWith("differ: request 1 is"));
   EXPECT_EQ(figures(0).faults + figures(1).faults, 0U);
+  EXPECT_EQ(report_.sources[1].verdict(), Verdict::incomplete) << "being read first proves nothing";
   EXPECT_EQ(std::pair(report_.sources[1].votes[0].votes, report_.sources[1].votes[3].votes), std::pair(50UL, 0UL));
 }
 

@@ -16,6 +16,11 @@ void Coverage::add(const Coverage& other) {
 Workspace::Workspace(Environment environment, const std::filesystem::path& path, Pace::OnProgress on_progress)
     : Environment(environment), pace(executor, std::move(on_progress)), file(path) {}
 
+// Checksums cannot reveal a lost row, and in these tables a loss would improve the verdict.
+std::uint64_t Workspace::count_rows() {
+  return claims.stored() + ledger.waiting_accounts() + earlier.size() + sources_.size();
+}
+
 Result<void> Workspace::load() {
   KeyedHash secret;  // with the random key of this process
   secret.add(as_bytes("audit digest key"));
@@ -23,6 +28,7 @@ Result<void> Workspace::load() {
   header = stored ? std::move(stored->value)
                   : Header{.network = network.id, .digest_key = {secret.finish(), secret.finish()}};
   if (header.network != network.id) return fail(ErrorKind::refused, "the saved audit is for a different network");
+  if (header.rows != count_rows()) file.note_damage();
   for (const protocol::Adoption& decision : header.epochs)
     if (!protocol::learn(network, decision)) file.note_damage();
   for (auto row = sources_.first(); row; row = sources_.above(row->key)) {
@@ -33,12 +39,14 @@ Result<void> Workspace::load() {
 }
 
 Result<void> Workspace::commit() {
+  if (sources.empty()) return file.status();  // a mistaken genesis must not bind the file
   header.epochs = network.epochs->decisions();
-  headers_.put(key_of(0U), header);
   for (SourceState& source : sources) {
     source.replay.superseded = accounts.superseded(source.replay.id);
     sources_.put(key_of(source.chain.id), source);
   }
+  header.rows = count_rows();
+  headers_.put(key_of(0U), header);
   file.commit();
   return file.status();
 }

@@ -103,9 +103,10 @@ struct SourceState {
   std::string url;
   ChainState chain;
   ReplayState replay;
+  Faults faults;      // that its signed heads prove, so they are final
   bool fresh = true;  // no pass has reached its newest head yet
-  static constexpr auto fields =
-      codec::fields<&SourceState::url, &SourceState::chain, &SourceState::replay, &SourceState::fresh>;
+  static constexpr auto fields = codec::fields<&SourceState::url, &SourceState::chain, &SourceState::replay,
+                                               &SourceState::faults, &SourceState::fresh>;
 };
 
 // An account as an earlier release has audited it (legacy_state.h).
@@ -128,10 +129,11 @@ struct Workspace : Environment {
     protocol::NetworkId network;
     std::pair<std::uint64_t, std::uint64_t> digest_key;  // secret, so that no validator can make digests collide
     std::uint64_t last_id = 0;
+    std::uint64_t rows = 0;  // count_rows()
     Ledger::Sums ledger;
     std::vector<protocol::Adoption> epochs;
-    static constexpr auto fields =
-        codec::fields<&Header::network, &Header::digest_key, &Header::last_id, &Header::ledger, &Header::epochs>;
+    static constexpr auto fields = codec::fields<&Header::network, &Header::digest_key, &Header::last_id, &Header::rows,
+                                                 &Header::ledger, &Header::epochs>;
   };
 
   Workspace(Environment environment, const std::filesystem::path& path, Pace::OnProgress on_progress = {});
@@ -143,7 +145,8 @@ struct Workspace : Environment {
   SourceState& add_source(std::string_view url);
 
   const protocol::Balance supply = protocol::supply_of(genesis);
-  std::optional<AccountPlace> only;  // the one account that is audited; nothing: all
+  std::optional<AccountPlace> only;   // the one account that is audited; nothing: all
+  std::optional<Duration> delay_max;  // Auditor::Options
   Pace pace;
   StateFile file;
   Header header;
@@ -158,6 +161,8 @@ struct Workspace : Environment {
   protocol::RootCaches caches = protocol::make_caches(network.committee, 1U << 16, 1, 0);
 
  private:
+  std::uint64_t count_rows();
+
   Table<Header> headers_{file, "header"};
   Table<SourceState> sources_{file, "source"};
 };

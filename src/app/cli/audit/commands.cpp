@@ -82,11 +82,12 @@ Result<void> await_newest(const AuditFlags& flags, AuditSession& session, AuditR
     bool waits = false;
     for (std::size_t i = 0; i < first.size(); ++i) {
       audit::SourceReport& source = report.sources[i];
-      if (source.figures.proven_head >= first[i].figures.newest_head || source.figures.faults > 0) continue;
+      if (source.figures.proven_head >= first[i].figures.newest_head || source.figures.faults > 0 || source.error)
+        continue;
       source.gaps.push_back(fmt::format("head {} is not proven yet", first[i].figures.newest_head));
       waits = true;
     }
-    if (!waits || report.faults() > 0 || report.error() || session.loop().now() >= deadline) return {};
+    if (!waits || report.faults() > 0 || session.loop().now() >= deadline) return {};
     if (is_first) print_err("zef: waiting for later heads, for at most an hour\n");
     if (!session.pause(std::chrono::seconds(flags.every))) return {};
     auto next = session.advance();
@@ -102,7 +103,8 @@ Result<ExitCode> run_audit(const AuditFlags& flags) {
   ZEF_TRY_ASSIGN(auto& plan, plan_of(flags.urls, flags.dir, flags.genesis));
   AuditSession session(std::move(plan));
   // A watcher returns to an unavailable source in its next pass, and so does not keep the others waiting.
-  ZEF_TRY(session.open({.state_file = flags.resume}, std::chrono::seconds(flags.watch ? 10 : 60)));
+  ZEF_TRY(session.open(
+      {.state_file = flags.resume, .delay_max = flags.watch ? std::optional(std::chrono::seconds(10)) : std::nullopt}));
   if (flags.watch) return watch_sources(flags, session);
   ZEF_TRY_ASSIGN(auto& report, session.advance());
   if (!flags.through.empty()) ZEF_TRY(await_newest(flags, session, report));

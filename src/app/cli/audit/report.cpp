@@ -157,7 +157,10 @@ ExitCode exit_code_for(const audit::Report& report) {
 
 codec::Json to_json(const AuditReport& report) {
   codec::Json json = verdict_json(report.verdict(), report.faults() == 0 ? report.error() : std::nullopt);
-  json.update({{"quorum", report.quorum}, {"network", report.network}, {"seconds", report.seconds}});
+  json.update({{"quorum", report.quorum},
+               {"ledger_requests", report.ledger_requests},
+               {"network", report.network},
+               {"seconds", report.seconds}});
   for (const SourceReport& source : report.sources) json["validators"].push_back(source_json(report, source));
   return json;
 }
@@ -195,6 +198,7 @@ std::string to_text(const AuditReport& report, const books::AccountRow& state) {
     text +=
         fmt::format("balance at least {}, unless the account has made request {}\nafter {} requests and {} credits\n",
                     grouped(state.balance), state.next.value(), grouped(state.next.value()), grouped(state.received));
+    if (report.ledger_requests > state.next.value()) text += "a later head shows that it has made that request\n";
     if (state.next.value() > 0) text += fmt::format("the last request is {}\n", state.head.hex());
   }
   for (const SourceReport& source : report.sources) text += findings_text(report, source);

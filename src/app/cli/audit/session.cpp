@@ -37,7 +37,8 @@ Result<AuditPlan> plan_of(std::vector<std::string> urls, const std::filesystem::
   return AuditPlan{std::move(urls), std::move(read)};
 }
 
-Result<void> AuditSession::open(audit::Auditor::Options options, Duration patience) {
+Result<void> AuditSession::open(audit::Auditor::Options options) {
+  const Duration patience = options.delay_max.value_or(std::chrono::minutes(1));
   std::vector<audit::Location> locations;
   for (const std::string& url : plan_.urls) {
     const auto open_bucket = [this, url, patience](std::string_view bucket) {

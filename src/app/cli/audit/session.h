@@ -19,8 +19,8 @@ class AuditSession {
  public:
   explicit AuditSession(AuditPlan plan) : plan_(std::move(plan)) {}
 
-  // `patience`: how long a source's temporary failures are retried within one pass.
-  [[nodiscard]] Result<void> open(audit::Auditor::Options options, Duration patience = std::chrono::minutes(1));
+  // Temporary failures are retried for `delay_max`, or a minute.
+  [[nodiscard]] Result<void> open(audit::Auditor::Options options);
   [[nodiscard]] Result<AuditReport> advance();
   // cancelled: a signal asked to stop.
   template <class T>

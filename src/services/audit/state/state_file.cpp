@@ -105,18 +105,27 @@ RawTable::RawTable(StateFile& file, std::string_view name)
               fmt::format("SELECT * FROM {} WHERE key <= ? ORDER BY key DESC LIMIT 1", name),
               fmt::format("SELECT * FROM {} WHERE key > ? ORDER BY key LIMIT 1", name)},
       insert_(fmt::format("REPLACE INTO {} VALUES (?, ?)", name)),
-      delete_(fmt::format("DELETE FROM {}", name)) {
+      name_(name) {
   if (file_.status())
     file_.note(file_.database_->run(
         fmt::format("CREATE TABLE IF NOT EXISTS {} (key BLOB PRIMARY KEY, value BLOB) WITHOUT ROWID", name)));
 }
 
 void RawTable::erase(ByteView first, ByteView last) {
-  if (file_.status()) file_.note(file_.database_->run(delete_ + " WHERE key BETWEEN ? AND ?", first, last));
+  if (file_.status())
+    file_.note(file_.database_->run("DELETE FROM " + name_ + " WHERE key BETWEEN ? AND ?", first, last));
 }
 
 void RawTable::clear() {
-  if (file_.status()) file_.note(file_.database_->run(delete_));
+  if (file_.status()) file_.note(file_.database_->run("DELETE FROM " + name_));
+}
+
+std::uint64_t RawTable::size() {
+  if (!file_.status()) return 0;
+  const auto read = [](const wallet::Statement& row) { return Result<std::uint64_t>(row.integer(0)); };
+  const auto count = file_.database_->first("SELECT COUNT(*) FROM " + name_, read);
+  if (!count) file_.note(std::unexpected(count.error()));
+  return count ? count->value() : 0;
 }
 
 void RawTable::write(ByteView key, ByteView value) {

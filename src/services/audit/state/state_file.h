@@ -48,6 +48,7 @@ class RawTable {
   void erase(ByteView first, ByteView last);
   void erase(ByteView key) { erase(key, key); }
   void clear();
+  [[nodiscard]] std::uint64_t size();
 
  protected:
   enum class Seek : std::uint8_t { equal, at_most, above };
@@ -60,7 +61,7 @@ class RawTable {
   StateFile& file_;
   std::array<std::string, 3> select_;
   std::string insert_;
-  std::string delete_;
+  std::string name_;
   Bytes packed_;
 };
 

@@ -63,6 +63,9 @@ struct Bucket : Buckets {
       head.catalogs[group] = crypto::sha256(catalog);
       put(*certified, books::catalog_key(crypto::sha256(catalog)), catalog);
     }
+    sign();
+  }
+  void sign() {
     ++head.number;
     const Bytes bytes =
         codec::encode(books::sign_head(head, key != nullptr ? *key : net.validator_key(head.validator.value())));
