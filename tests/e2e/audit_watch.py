@@ -13,22 +13,22 @@ RULES = pathlib.Path(__file__).parents[2] / "deploy/monitoring/rules.yml"
 
 class Watch(unittest.TestCase):
     def setUp(self):
-        self.folder = pathlib.Path(temporary_folder())
-        self.addCleanup(remove, str(self.folder))
-        self.network = Network(str(self.folder), "--public", "--accounts", "8", "--workers", "2")
+        self.root = pathlib.Path(temporary_folder())
+        self.addCleanup(remove, str(self.root))
+        self.network = Network(str(self.root), "--public", "--accounts", "8", "--workers", "2")
         self.addCleanup(self.network.kill)
         self.genesis = ("--genesis", f"{self.network.dir}/genesis.json")
         self.buckets = [f"{self.network.dir}/validator-{i}/public" for i in range(4)]
         wait_until(lambda: run("audit", "--dir", self.network.dir).status == 0, "all validators publish")
 
     def start(self, *arguments):
-        auditor = Server("audit", *arguments, *self.genesis, "--every", 1, "--json", err=self.folder / "errors")
+        auditor = Server("audit", *arguments, *self.genesis, "--every", 1, "--json", err=self.root / "errors")
         self.addCleanup(auditor.kill)
         return auditor
 
     def test_a_watcher_outlasts_a_bad_source_and_resumes_after_a_kill(self):
-        copy = self.folder / "copy"
-        arguments = (*self.buckets[:3], copy, "--resume", self.folder / "state")
+        copy = self.root / "copy"
+        arguments = (*self.buckets[:3], copy, "--resume", self.root / "state")
         watcher = self.start(*arguments, "--watch", "--metrics", "127.0.0.1:0")
         report = watcher.ready()
         self.assertEqual((report["quorum"], report["validators"][3]["error"]), (True, "not_found"))
@@ -62,13 +62,13 @@ class Watch(unittest.TestCase):
 
     def test_through_newest_waits_for_the_answer_to_a_head(self):
         self.assertEqual(self.network.stop(), 0)
-        copy = shutil.copytree(self.buckets[0], self.folder / "copy")
+        copy = shutil.copytree(self.buckets[0], self.root / "copy")
         # Head 1 has the shards of only one of the two workers, so it is proven through a later head.
         for file in (copy / "certified").rglob("*"):
             if file.name == "head" or file.is_file() and "heads" in file.parts and int(file.name, 16) > 1:
                 file.unlink()
         for interrupted in (True, False):
-            (self.folder / "errors").unlink(missing_ok=True)
+            (self.root / "errors").unlink(missing_ok=True)
             waiting = self.start(copy, "--through", "newest")
             wait_until(lambda: "waiting for later heads" in waiting.errors(), "the audit waits")
             if interrupted:

@@ -43,10 +43,10 @@ TEST_P(AuditorSeeds, an_honest_validator_raises_no_alarm_at_any_moment) {
   validator.live(200);
   validator.publish(0, true);
   LocalAudit following(net, validator.certified(), validator.states());
-  const zef::testing::TempFolder folder;
+  const zef::testing::TempFolder directory;
   for (int round = 0; round < 6; ++round) {
     LocalAudit fresh(net, validator.certified(), validator.states());
-    LocalAudit resumed(net, validator.certified(), validator.states(), {.state_file = folder / "state"});
+    LocalAudit resumed(net, validator.certified(), validator.states(), {.state_file = directory / "state"});
     for (LocalAudit* audit : {&fresh, &following, &resumed}) {
       ASSERT_TRUE(audit->advance());
       ASSERT_EQ(audit->faults(), "");

@@ -24,7 +24,7 @@ struct ProvenHead {
 // Updates replay.proven. `unproven`: the first head with a claim or request that waits.
 [[nodiscard]] std::optional<ProvenHead> find_proven_head(Workspace& work, ReplayState& replay, std::uint64_t unproven);
 
-// The figures that describe one head, apart from its claims.
+// The counts that describe one head, apart from its claims.
 [[nodiscard]] Figures figures_of(const Workspace& work, const HeadRecord& head);
 
 }  // namespace zef::audit

@@ -1,9 +1,9 @@
 #include "audit/request_finder.h"
 
-#include <algorithm>
 #include <set>
 
 #include "audit/heads.h"
+#include "books/publisher.h"
 
 namespace zef::audit {
 
@@ -66,9 +66,8 @@ Task<Result<std::optional<RequestFinder::Found>>> RequestFinder::find(PublicRead
     catalog_hash_ = head.catalogs[group];
     nearby_.clear();
   }
-  const auto shelf = std::ranges::find_if(
-      catalog_.shelves, [&](const books::Shelf& it) { return std::ranges::binary_search(it.shards, shard); });
-  if (shelf == catalog_.shelves.end() || number > SequenceNumber::max) co_return std::nullopt;
+  const books::Shelf* shelf = books::shelf_with(catalog_, shard);
+  if (shelf == nullptr || number > SequenceNumber::max) co_return std::nullopt;
   const books::Wanted wanted{std::move(account), true, number};
   std::vector<std::uint64_t> lengths;
   for (const books::PublicBook& book : shelf->books) lengths.push_back(book.bytes);

@@ -23,13 +23,14 @@ TEST_F(SourceTest, a_fork_behind_missing_heads_is_never_clean) {
   twin.publish();
   twin.chapters = bucket_.chapters;
   for (int i = 0; i < 70; ++i) twin.publish();
-  std::filesystem::copy(folder_ / "state", folder_ / "before");
+  std::filesystem::copy(directory_ / "state", directory_ / "before");
   for (const std::uint64_t number : {3, 1, 2}) {
     for (const std::string& found : {resume(twin), audit({bucket_, twin})})
       EXPECT_THAT(found, StartsWith("fork: ")) << number;
     EXPECT_NE(mirror(twin, copy).value().fork, "");
     ASSERT_TRUE(twin.certified->del(books::head_key(number)));
-    std::filesystem::copy(folder_ / "before", folder_ / "state", std::filesystem::copy_options::overwrite_existing);
+    std::filesystem::copy(directory_ / "before", directory_ / "state",
+                          std::filesystem::copy_options::overwrite_existing);
   }
   EXPECT_EQ(audit({twin}), "clean");
   for (const std::string& found : {resume(twin), resume(twin), audit({bucket_, twin})})
@@ -69,8 +70,8 @@ TEST_F(SourceTest, a_fault_is_saved_and_so_is_the_progress_of_other_sources) {
   liar.rows[0].balance += 1;
   transfer(bucket_, alice_, 5);
   for (Bucket* source : {&bucket_, &liar, &twin, &reformed}) source->publish();
-  EXPECT_THAT(audit({bucket_, liar}, {.state_file = folder_ / "state"}), StartsWith("state: "));
-  EXPECT_THAT(audit({twin, reformed}, {.state_file = folder_ / "state"}), StartsWith("fork: "));
+  EXPECT_THAT(audit({bucket_, liar}, {.state_file = directory_ / "state"}), StartsWith("state: "));
+  EXPECT_THAT(audit({twin, reformed}, {.state_file = directory_ / "state"}), StartsWith("fork: "));
   EXPECT_EQ(report_.sources[1].faults.at(0).rule, "state");
 }
 

@@ -76,7 +76,7 @@ struct Figures {
                     &Figures::proven_head, &Figures::newest_head, &Figures::age, &Figures::behind,
                     &Figures::superseded>;
 };
-// What the figures show to be unproven, one sentence for each kind.
+// What the counts show to be unproven, one sentence for each kind.
 [[nodiscard]] std::vector<std::string> gaps_of(const Figures& figures);
 
 // How often one member's vote is in the certificates of one epoch that a source has kept.

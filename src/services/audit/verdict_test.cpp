@@ -81,9 +81,9 @@ TEST_F(VerdictTest, a_state_file_that_has_lost_a_claim_is_damaged) {
   bucket_.receive(net_.uid(2), net_.uid(0), 0, 5);
   bucket_.publish();
   EXPECT_NE(resume(bucket_), "clean");
-  ASSERT_TRUE(wallet::Database::open(folder_ / "state").value()->run("DELETE FROM claim"));
+  ASSERT_TRUE(wallet::Database::open(directory_ / "state").value()->run("DELETE FROM claim"));
   zef::testing::ManualExecutor executor;
-  const auto opened = Auditor::open(executor, net_.genesis(), net_.network(), {}, {.state_file = folder_ / "state"});
+  const auto opened = Auditor::open(executor, net_.genesis(), net_.network(), {}, {.state_file = directory_ / "state"});
   ASSERT_FALSE(opened);
   EXPECT_EQ(opened.error().kind, ErrorKind::corrupt);
 }
@@ -155,7 +155,7 @@ TEST_F(VerdictTest, spending_of_a_missed_payment_waits_for_any_source_and_is_nev
   for (std::uint64_t i = 0; i <= overdue_age; ++i) bucket_.publish();
   EXPECT_THAT(resume(bucket_), HasSubstr("spent more than"));
   EXPECT_EQ(std::pair(figures().overdrawn, figures().behind), std::pair(2UL, 0UL));
-  EXPECT_EQ(audit({bucket_, other}, {.state_file = folder_ / "state"}), "clean");
+  EXPECT_EQ(audit({bucket_, other}, {.state_file = directory_ / "state"}), "clean");
   EXPECT_EQ(std::pair(figures(0).behind, figures(1).behind), std::pair(1UL, 3UL));
 }
 

@@ -47,8 +47,8 @@ TEST(StateFile, lists_return_any_entry_while_they_grow) {
 }
 
 TEST(StateFile, keeps_only_what_was_committed_and_reports_damage) {
-  const zef::testing::TempFolder folder;
-  const std::filesystem::path path = folder / "state";
+  const zef::testing::TempFolder directory;
+  const std::filesystem::path path = directory / "state";
   {
     StateFile file(path);
     Table<std::string> table(file, "words");

@@ -103,7 +103,7 @@ class VerdictFixture : public ::testing::Test {
     return summary();
   }
   std::string audit() { return audit({bucket_}); }
-  std::string resume(const Buckets& source) { return audit({source}, {.state_file = folder_ / "state"}); }
+  std::string resume(const Buckets& source) { return audit({source}, {.state_file = directory_ / "state"}); }
   std::string audit_account(std::uint64_t account) { return audit({bucket_}, {.account = net_.uid(account)}); }
   [[nodiscard]] const Figures& figures(std::size_t source = 0) const { return report_.sources.at(source).figures; }
 
@@ -121,7 +121,7 @@ class VerdictFixture : public ::testing::Test {
     bucket.receive(net_.uid(to), payer.account(), number, amount);
   }
 
-  zef::testing::TempFolder folder_;
+  zef::testing::TempFolder directory_;
   protocol::testing::TestNetwork net_;
   protocol::testing::Chain alice_{net_, 0};
   Bucket bucket_{net_};
