@@ -34,11 +34,13 @@ Task<Result<AccountProof>> AccountAudit::prove() {
     if (open != nullptr && open->new_id == account) record.opening = {fact->after.head, open->new_owner};
   }
   Counters counters;
+  bool is_known = record.opening || !record.views.empty();
   std::map<SourceId, std::uint64_t> heads;  // that the verdicts describe
   for (const Source& source : sources_) {
     if (source.state() == nullptr || source.has_faults()) continue;
     const Figures figures = source.report().figures;
     heads[source.state()->replay.id] = figures.head;
+    is_known |= source.state()->replay.last.coverage.rows > 0;
     counters.requests = std::max(counters.requests, figures.requests);
   }
   Balance income = work_.accounts.genesis_balance(account);
@@ -52,8 +54,7 @@ Task<Result<AccountProof>> AccountAudit::prove() {
     ++counters.credits;
     income += amount;
   }
-  AccountProof proof{.state = state_after(work_.accounts, record, counters, income),
-                     .is_known = record.opening || !record.views.empty()};
+  AccountProof proof{.state = state_after(work_.accounts, record, counters, income), .is_known = is_known};
   const Balance left = income - work_.accounts.totals_after(record, counters.requests).spent;
   if (left < 0) proof.gaps.emplace_back("the account has spent more than these sources show it to have received");
   if (left > work_.supply)

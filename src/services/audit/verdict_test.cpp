@@ -182,6 +182,15 @@ TEST_F(VerdictTest, a_row_that_claims_requests_without_a_book_is_a_fault) {
   EXPECT_EQ(audit_account(0), "clean");
 }
 
+TEST_F(VerdictTest, a_blank_row_counts_as_no_account_but_gets_a_verdict) {
+  bucket_.rows.push_back({.account = net_.uid(999)});
+  bucket_.publish();
+  EXPECT_EQ(audit(), "clean");
+  EXPECT_EQ(figures().accounts, net_.genesis().accounts.size());
+  EXPECT_EQ(audit_account(999), "clean");
+  EXPECT_EQ(proof_, bucket_.rows.back());
+}
+
 TEST_F(VerdictTest, an_old_table_is_superseded_and_a_new_one_must_not_be_behind_the_previous_books) {
   for (int i = 0; i < 2; ++i) transfer(bucket_, alice_, 5);
   for (int i = 0; i < 2; ++i) bucket_.publish();
