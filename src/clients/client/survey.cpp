@@ -1,5 +1,7 @@
 #include "client/survey.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <limits>
 
@@ -10,7 +12,7 @@
 namespace zef::client {
 namespace {
 
-constexpr std::size_t roots = 16;  // no signature is verified here
+constexpr std::size_t roots = 16;
 
 // The most that validators of more than f weight have executed at least.
 std::uint64_t executed_by_some_honest(const Network& network, const std::vector<Standing>& standings) {
@@ -50,18 +52,34 @@ Task<> Survey::ask_totals(std::size_t index, Duration time_max, Standing& standi
     standing.trouble = describe_complaint(totals.error());
 }
 
-// Only silence and Unavailable count against a validator: any other refusal comes from one that works.
-Task<> Survey::probe(std::size_t index, Query query, Duration time_max, Standing& standing) {
-  const bool needs_key = std::holds_alternative<QueryAccount>(query);
-  const auto answer = co_await validators_[index]->ask(std::move(query), time_max);
+// The epoch never ends, so this changes nothing and is refused: as Unavailable by a validator that has lost votes. Any other
+// refusal comes from one that works.
+Task<> Survey::probe_vote(std::size_t index, Duration time_max, Standing& standing) {
+  const AskStanding query{Uid::genesis(0), Epoch(std::numeric_limits<std::uint64_t>::max()), {}};
+  const auto answer = co_await validators_[index]->ask(query, time_max);
   const auto* refused = answer ? std::get_if<Refused>(&*answer) : nullptr;
   if (const auto* unavailable = refused != nullptr ? std::get_if<Unavailable>(&refused->why) : nullptr)
     standing.unfit = unavailable->why;
   else if (!answer && standing.unfit.empty())
-    standing.unfit =
-        (needs_key ? "no signed response: " : "no response to a request for a vote: ") + answer.error().message;
-  else if (answer && needs_key)
+    standing.unfit = "no response to a request for a vote: " + answer.error().message;
+}
+
+Task<> Survey::probe_key(std::size_t index, Duration time_max, Standing& standing) {
+  ValidatorConnection& validator = *validators_[index];
+  Nonce nonce{};  // the time, so that a recorded response does not count
+  std::ranges::copy(codec::encode(static_cast<std::uint64_t>(executor_.wall_now().time_since_epoch().count())),
+                    nonce.bytes.begin());
+  const std::uint64_t bad_signatures = validator.counters().bad_signatures;
+  const auto state = co_await validator.account(Uid::genesis(0), nonce, time_max);
+  if (state)
     memories_[index].signed_at = executor_.now();
+  else if (const auto* unavailable = std::get_if<Unavailable>(std::get_if<Refusal>(&state.error())))
+    standing.unfit = unavailable->why;
+  else if (validator.counters().bad_signatures > bad_signatures)
+    standing.unfit =
+        fmt::format("it does not sign with the key that has this seat in epoch {}", network_.epoch.value());
+  else if (standing.unfit.empty())
+    standing.unfit = "no signed response: " + describe_complaint(state.error());
 }
 
 Task<> Survey::ask(std::size_t index, Duration time_max, SurveyEconomy economy, Standing& standing) {
@@ -72,12 +90,10 @@ Task<> Survey::ask(std::size_t index, Duration time_max, SurveyEconomy economy, 
   standing.spared = economy.resting == index ||
                     (net::is_http(validators_[index]->address()) && lasts(memory.voted_at, economy.hosted_lasts));
   if (standing.spared) co_return;
-  // The epoch never ends, so this changes nothing and is refused: as Unavailable by a validator that has lost votes.
-  const Uid account = Uid::genesis(0);
-  std::vector<Query> probes{AskStanding{account, Epoch(std::numeric_limits<std::uint64_t>::max()), {}}};
-  if (!lasts(memory.signed_at, economy.signature_lasts)) probes.emplace_back(QueryAccount{account, {}});
-  co_await in_parallel(executor_, probes.size() + 1, probes.size() + 1, [&](std::size_t i) {
-    return i == 0 ? ask_totals(index, time_max, standing) : probe(index, probes[i - 1], time_max, standing);
+  const std::size_t probes = lasts(memory.signed_at, economy.signature_lasts) ? 2 : 3;
+  co_await in_parallel(executor_, probes, probes, [&](std::size_t i) {
+    if (i == 0) return ask_totals(index, time_max, standing);
+    return i == 1 ? probe_vote(index, time_max, standing) : probe_key(index, time_max, standing);
   });
   if (standing.votes())
     memory.voted_at = executor_.now();

@@ -20,7 +20,7 @@ struct Standing {
   std::string trouble;           // then: why
   Duration latency{};            // of its answer
   std::uint64_t behind = 0;      // requests that others have executed and it has not
-  std::string unfit{};           // it responds, but does not sign or does not vote: why
+  std::string unfit{};           // it responds, but does not vote, or not with its seat's key: why
   bool spared = false;           // it was not queried, and counts as voting (SurveyEconomy)
 
   [[nodiscard]] bool responds() const { return totals || spared; }
@@ -55,7 +55,8 @@ class Survey {
   };
   Task<> ask(std::size_t index, Duration time_max, SurveyEconomy economy, Standing& standing);
   Task<> ask_totals(std::size_t index, Duration time_max, Standing& standing);
-  Task<> probe(std::size_t index, Query query, Duration time_max, Standing& standing);
+  Task<> probe_vote(std::size_t index, Duration time_max, Standing& standing);
+  Task<> probe_key(std::size_t index, Duration time_max, Standing& standing);
 
   Executor& executor_;
   const Network& network_;

@@ -94,6 +94,21 @@ TEST_F(SurveyTest, does_not_count_a_validator_that_responds_but_cannot_sign_or_v
   }
 }
 
+TEST_F(SurveyTest, counts_only_a_signature_of_the_seated_key) {
+  net.set_away(1, true);
+  net[0].set_fault(Fault::bad_signature);
+  const NetworkStandings seen = look();
+  EXPECT_EQ(seen.validators[0].unfit, "it does not sign with the key that has this seat in epoch 0");
+  EXPECT_FALSE(seen.quorum);
+}
+
+TEST_F(SurveyTest, counts_a_validator_once_if_two_addresses_lead_to_it) {
+  auto addresses = net.addresses();
+  addresses[1] = addresses[2] = addresses[0];
+  Survey other(net.executor, *net.transport, net.network.network(), addresses);
+  EXPECT_FALSE(net.run(other.look(std::chrono::seconds(1))).quorum);
+}
+
 TEST_F(SurveyTest, spares_signatures_and_resting_validators) {
   const SurveyEconomy economy{.signature_lasts = std::chrono::hours(1), .resting = 3};
   net.set_away(1, true);
