@@ -117,12 +117,32 @@ struct VoteFlags {
   bool force = false;
 };
 
+Result<void> copy_epochs(const protocol::Network& from, const protocol::Network& to) {
+  for (const protocol::Adoption& decision : from.epochs->decisions())
+    if (const auto learnt = protocol::learn(to, decision); !learnt)
+      return fail(ErrorKind::invalid_input, describe(learnt.error()));
+  return {};
+}
+
+// If the proposal does not follow the newest epoch that `known` has, the validators are asked for the missing ones.
+Result<reconfig::EpochProposal> read_next_proposal(const std::filesystem::path& file, const EpochNetworkFlags& flags,
+                                                   const protocol::Network& known) {
+  auto proposal = reconfig::read_proposal(file, known.newest());
+  if (proposal || proposal.error().kind != ErrorKind::invalid_input || (flags.dir.empty() && flags.network.empty()))
+    return proposal;
+  ZEF_TRY_ASSIGN(const auto& session, WalletSession::open_newest(flags.files()));
+  ZEF_TRY(copy_epochs(session->network, known));
+  return reconfig::read_proposal(file, known.newest());
+}
+
+EpochNetworkFlags network_of(const VoterFlags& voter) { return {voter.dir, voter.genesis, voter.network}; }
+
 // The proposal, with the votes of all files.
-Result<reconfig::EpochProposal> gather(const VoteFlags& flags, const protocol::Network& newest) {
-  auto proposal = reconfig::read_proposal(flags.file, newest);
+Result<reconfig::EpochProposal> gather(const VoteFlags& flags, const protocol::Network& known) {
+  auto proposal = read_next_proposal(flags.file, network_of(flags.voter), known);
   if (!proposal) return proposal;
   for (const auto& path : flags.others) {
-    ZEF_TRY_ASSIGN(const auto& other, reconfig::read_proposal(path, newest));
+    ZEF_TRY_ASSIGN(const auto& other, reconfig::read_proposal(path, known.newest()));
     ZEF_TRY(attributed_to(path.string(), proposal->merge(other)));
   }
   return proposal;
@@ -141,8 +161,8 @@ Result<void> agree(const VoteFlags& flags) {
 
 Result<void> approve(const VoteFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& ballots, Ballots::open(flags.voter));
+  ZEF_TRY_ASSIGN(auto& proposal, gather(flags, ballots.network));
   const protocol::Network& newest = ballots.network.newest();
-  ZEF_TRY_ASSIGN(auto& proposal, gather(flags, newest));
   if (flags.round) proposal.enter(protocol::Round(*flags.round), newest);
   print_out("epoch {} of network {}:\n", proposal.next.number.value(), newest.id.hex());
   const auto lines = reconfig::differences(ballots.now(), proposal.next);
@@ -161,10 +181,9 @@ Result<void> approve(const VoteFlags& flags) {
   return {};
 }
 
-// Nothing new: what is known is told again.
-Result<void> tell_all(const EpochNetworkFlags& flags, const std::optional<protocol::Adoption>& decision) {
-  ZEF_TRY_ASSIGN(const auto& session, WalletSession::open_network(flags.files()));
-  WalletSession& to = *session;
+// Sends the validators all epochs that the session knows, and a new decision if there is one.
+Result<void> tell_all(WalletSession& to, const EpochNetworkFlags& flags,
+                      const std::optional<protocol::Adoption>& decision) {
   if (decision)
     if (const auto learnt = protocol::learn(to.network, *decision); !learnt)
       return fail(ErrorKind::invalid_input, describe(learnt.error()));
@@ -204,8 +223,8 @@ Result<void> check_ready(const protocol::Network& newest, const protocol::NewEpo
 
 Result<void> adopt_proposal(const VoteFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& ballots, Ballots::open(flags.voter));
+  ZEF_TRY_ASSIGN(auto& proposal, gather(flags, ballots.network));
   const protocol::Network& newest = ballots.network.newest();
-  ZEF_TRY_ASSIGN(auto& proposal, gather(flags, newest));
   if (!flags.force && proposal.approval(newest) && !proposal.decision(newest))
     ZEF_TRY(check_ready(newest, proposal.next));
   ZEF_TRY(ballots.adopt(proposal));
@@ -217,22 +236,25 @@ Result<void> adopt_proposal(const VoteFlags& flags) {
     return {};
   }
   print_out("epoch {} is decided\n", proposal.next.number.value());
-  if (!flags.voter.dir.empty() || !flags.voter.network.empty())
-    return tell_all({flags.voter.dir, flags.voter.genesis, flags.voter.network}, decision);
+  if (!flags.voter.dir.empty() || !flags.voter.network.empty()) {
+    ZEF_TRY_ASSIGN(const auto& session, WalletSession::open_network(network_of(flags.voter).files()));
+    ZEF_TRY(copy_epochs(ballots.network, session->network));  // earlier epochs may be only in the voter's store
+    return tell_all(*session, network_of(flags.voter), decision);
+  }
   print_out("next: run 'zef epoch announce {}' to inform all validators\n", flags.file.string());
   return {};
 }
 
 Result<void> announce(const EpochFlags& flags) {
-  if (flags.file.empty()) return tell_all(flags.network, std::nullopt);
   ZEF_TRY_ASSIGN(const auto& session, WalletSession::open_network(flags.network.files()));
+  if (flags.file.empty()) return tell_all(*session, flags.network, std::nullopt);
+  ZEF_TRY_ASSIGN(const auto& proposal, read_next_proposal(flags.file, flags.network, session->network));
   const protocol::Network& newest = session->network.newest();
-  ZEF_TRY_ASSIGN(const auto& proposal, reconfig::read_proposal(flags.file, newest));
   const auto decision = proposal.decision(newest);
   if (!decision)
     return fail(ErrorKind::refused, fmt::format("the proposal is not decided yet: it has not been adopted by {}",
                                                 reconfig::missing_from(proposal.adopted, newest.committee)));
-  return tell_all(flags.network, decision);
+  return tell_all(*session, flags.network, decision);
 }
 
 // ---- flags
