@@ -7,7 +7,6 @@
 #include <filesystem>
 
 #include "costs/fee_plan.h"
-#include "net/transport.h"
 #include "protocol/address.h"
 #include "protocol/vacant_seats.h"
 
@@ -35,8 +34,7 @@ Result<std::pair<std::string, std::string>> halves(std::string_view flag, const 
 }
 
 Result<void> set_address(std::string_view flag, Seat& seat, const std::string& address) {
-  if (const auto good = net::parse_public_address(address); !good)
-    return bad_change("{}: {}", flag, good.error().message);
+  if (const auto good = check_seat_address(address); !good) return bad_change("{}: {}", flag, good.error().message);
   seat.address = address;
   return {};
 }

@@ -38,6 +38,21 @@ Bytes signed_bytes_of(const Descriptor& descriptor) {
 
 std::string text_of(const Descriptor& descriptor) { return codec::to_json(descriptor).dump(2) + "\n"; }
 
+Result<void> check_seat_address(const std::string& text) {
+  auto address = net::parse_public_address(text);
+  if (address && net::is_http(*address)) {
+    const std::size_t start = text.find("://") + 3;
+    const std::string server = text.substr(start, text.find('/', start) - start);
+    address = net::parse_address(server);
+    if (!address) address = net::parse_address(server + ":443");
+  }
+  if (!address) return bad_descriptor("the validator's address: " + address.error().message);
+  if (address->port == 0 || net::is_every_address(address->host))
+    return bad_descriptor(
+        fmt::format("clients cannot connect to {}: give the host and port at which they reach the validator", text));
+  return {};
+}
+
 Result<void> check_labels(const Descriptor& descriptor) {
   if (descriptor.name.empty() || !is_label(descriptor.name, label_bytes_max))
     return bad_descriptor("the validator's name must be 1 to 64 printable ASCII characters");
@@ -45,12 +60,7 @@ Result<void> check_labels(const Descriptor& descriptor) {
     return bad_descriptor("the network's name must be at most 64 printable ASCII characters");
   if (!is_label(descriptor.address, descriptor_address_bytes_max))
     return bad_descriptor("the validator's address must be at most 255 printable ASCII characters");
-  const auto address = net::parse_public_address(descriptor.address);
-  if (!address) return bad_descriptor("the validator's address: " + address.error().message);
-  if (!net::is_http(*address) && (address->port == 0 || net::is_every_address(address->host)))
-    return bad_descriptor(fmt::format(
-        "clients cannot connect to {}: give the host and port at which they reach the validator", descriptor.address));
-  return {};
+  return check_seat_address(descriptor.address);
 }
 
 Result<Descriptor> parse_descriptor(std::string_view text) {

@@ -41,6 +41,8 @@ struct Descriptor {
 [[nodiscard]] Bytes signed_bytes_of(const Descriptor& descriptor);
 [[nodiscard]] std::string text_of(const Descriptor& descriptor);
 
+// Refuses what clients cannot connect to, such as a wildcard address. Errors: invalid_input.
+[[nodiscard]] Result<void> check_seat_address(const std::string& text);
 // Checks the name, the address and the network's name. Errors: invalid_input.
 [[nodiscard]] Result<void> check_labels(const Descriptor& descriptor);
 // Checks everything, including the signature. Errors: invalid_input; those of read_descriptor() name the file.
