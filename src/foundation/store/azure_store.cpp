@@ -35,7 +35,7 @@ class AzureStore final : public ObjectStore, public KeyHolder {
   Task<StoreResult<std::monostate>> del(std::string key) override;
   Task<StoreResult<std::vector<std::string>>> list(std::string prefix, std::string start_after,
                                                    std::size_t limit) override;
-  [[nodiscard]] std::optional<WallTime> keys_end() const override { return keys_.end(); }
+  [[nodiscard]] std::optional<WallTime> keys_end() override { return keys_.end(); }
 
  private:
   Task<StoreResult<http::Response>> send(HttpCall call);

@@ -42,7 +42,7 @@ class CredentialSource {
   [[nodiscard]] Task<StoreResult<SigningCredentials>> get() { return keys_.get(); }
   // The store refused these: all sources are read again. Whether there are others now.
   [[nodiscard]] Task<bool> replaced(SigningCredentials refused) { return keys_.replaced(std::move(refused)); }
-  [[nodiscard]] std::optional<WallTime> end() const { return keys_.end(); }
+  [[nodiscard]] std::optional<WallTime> end() { return keys_.end(); }
 
  private:
   using Found = StoreResult<Lent<SigningCredentials>>;

@@ -30,7 +30,7 @@ struct Lent {
 class KeyHolder {
  public:
   virtual ~KeyHolder() = default;
-  [[nodiscard]] virtual std::optional<WallTime> keys_end() const = 0;  // nothing: they do not expire
+  [[nodiscard]] virtual std::optional<WallTime> keys_end() = 0;  // see RenewedKeys::end()
 };
 
 template <class Keys>
@@ -42,7 +42,7 @@ class RenewedKeys {
 
   // The error of the fetch, if there never were any keys.
   [[nodiscard]] Task<StoreResult<Keys>> get() {
-    if (!lent_ || (expires_within(renew_before) && executor_.now() >= ask_again_)) begin_fetch();
+    if (!lent_ || is_due()) begin_fetch();
     if (!lent_ || (fetching_ && !failed_ && expires_within(Duration::zero()))) co_await fetched_.wait();
     if (lent_) co_return lent_->keys;
     co_return std::unexpected(*trouble_);
@@ -56,10 +56,15 @@ class RenewedKeys {
     co_return lent_->keys != refused;
   }
 
-  // Nothing: they do not expire, or there are none yet.
-  [[nodiscard]] std::optional<WallTime> end() const { return lent_ ? lent_->expires : std::nullopt; }
+  // Nothing: they do not expire, or there are none yet. It starts a renewal that is due, so that the keys of a monitored
+  // process without requests come near their end only if they cannot be renewed.
+  [[nodiscard]] std::optional<WallTime> end() {
+    if (lent_ && is_due()) begin_fetch();
+    return lent_ ? lent_->expires : std::nullopt;
+  }
 
  private:
+  [[nodiscard]] bool is_due() const { return expires_within(renew_before) && executor_.now() >= ask_again_; }
   [[nodiscard]] bool expires_within(Duration time) const {
     return lent_->expires && executor_.wall_now() + time >= *lent_->expires;
   }

@@ -49,7 +49,7 @@ class S3Store final : public ObjectStore, public KeyHolder {
   Task<StoreResult<std::vector<std::string>>> list(std::string prefix, std::string start_after,
                                                    std::size_t limit) override;
   Task<StoreResult<std::monostate>> check_settings() override;
-  [[nodiscard]] std::optional<WallTime> keys_end() const override {
+  [[nodiscard]] std::optional<WallTime> keys_end() override {
     return credentials_ ? credentials_->end() : std::nullopt;
   }
 

@@ -19,7 +19,7 @@ Result<std::unique_ptr<ServerStore>> ServerStore::open(Executor& executor, Rng& 
   options.file.create_at_first_write = true;  // the URL may be mistyped
   ZEF_TRY_ASSIGN(auto& opened, open_store(executor, url, options));
   auto made = std::make_unique<ServerStore>();
-  made->keys_ = dynamic_cast<const KeyHolder*>(opened.get());
+  made->keys_ = dynamic_cast<KeyHolder*>(opened.get());
   if (is_slow_store(url)) {
     const FaultPlan latency{.delay_min = std::chrono::milliseconds(20), .delay_max = std::chrono::milliseconds(40)};
     opened = std::make_unique<FaultyStore>(std::move(opened), executor, rng, latency);

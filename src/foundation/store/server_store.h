@@ -69,7 +69,7 @@ class ServerStore {
   Executor* executor_ = nullptr;
   MeteredStore* metered_ = nullptr;
   WatchedStore* watched_ = nullptr;
-  const KeyHolder* keys_ = nullptr;
+  KeyHolder* keys_ = nullptr;
   HedgingStore* hedging_ = nullptr;  // over a network only
   std::unique_ptr<ObjectStore> top_;
   std::unique_ptr<ServerStore> companion_;

@@ -1,0 +1,29 @@
+#include "store/renewed_keys.h"
+
+#include <gtest/gtest.h>
+
+#include "base/testing/manual_executor.h"
+
+namespace zef::store {
+namespace {
+
+Task<StoreResult<Lent<int>>> lend_until(WallTime end) { co_return Lent<int>{1, end}; }
+
+TEST(RenewedKeys, stay_far_from_their_end_while_only_monitored) {
+  using std::chrono::minutes;
+  zef::testing::ManualExecutor executor;
+  int loans = 0;
+  RenewedKeys<int> keys(executor, [&] {
+    ++loans;
+    return lend_until(executor.wall_now() + minutes(60));
+  });
+  ASSERT_TRUE(executor.run_until(keys.get()));
+  for (int minute = 0; minute < 150; ++minute) {
+    executor.advance(minutes(1));
+    ASSERT_GE(keys.end().value() - executor.wall_now(), minutes(4));
+  }
+  EXPECT_EQ(loans, 3);
+}
+
+}  // namespace
+}  // namespace zef::store
