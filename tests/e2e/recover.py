@@ -219,6 +219,18 @@ class Mistakes(Committee):
 
 
 class Changes(Committee):
+    def test_a_validator_with_a_signer_recovers_while_the_signer_is_stopped(self):
+        self.found_committee()
+        self.servers["alpha"].stop()
+        done("validator", "init", "alpha", "--signer", f"127.0.0.1:{free_port(self.ports)}")
+        remove("alpha/store")
+        run = self.recover("--store", self.url("new")).reach(WAITING)
+        adopt("alpha/recovery-1/proposal.json")
+        run.finish()
+        self.serve("signer", "--config", "alpha/zef.toml")
+        self.start("alpha")
+        self.assert_recovered(1)
+
     def test_a_new_address_a_rival_proposal_a_lost_key_and_the_operators_own_servers(self):
         self.found_committee()
         self.servers["alpha"].stop()

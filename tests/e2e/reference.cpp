@@ -210,7 +210,8 @@ std::string metrics_page() {
         for (const std::string_view price : costs::price_names) rates.classes.push_back({price, 0});
         describe(figures, rates);
       });
-  page += metrics_section("Single process", "`zef validator` exports these metrics beside those of its roles.",
+  page += metrics_section("Single process",
+                          "`zef validator` exports these metrics beside those of its roles and the `zef_cost` metrics.",
                           [](Figures& figures) { daemon::describe_single(figures, {}); });
   page += metrics_section("Signer", "`zef signer` exports these metrics.",
                           [](Figures& figures) { daemon::describe_signer(figures, {}); });

@@ -58,6 +58,28 @@ ConfigurableCommand configurable_of(CLI::App& app, std::string name, CommandKind
   return {&app, std::move(command)};
 }
 
+// The file's store id and anchor describe the file's store, so they do not apply to another one for a newcomer. The
+// servers keep their pin, so the old key cannot start on the new store.
+void omit_old_store(const ConfigurableCommand& chosen, const std::set<std::string>& given, config::File& file) {
+  if (chosen.command.name != "store" || !given.contains("store") || !given.contains("newcomer") ||
+      !chosen.app->get_option("--newcomer")->as<bool>())
+    return;
+  const auto names_other_store = [&](const config::Entry& entry) {
+    return entry.table.empty() && entry.key == "store" && entry.values != chosen.app->get_option("--store")->results();
+  };
+  if (std::ranges::any_of(file.entries, names_other_store))
+    std::erase_if(file.entries,
+                  [](const config::Entry& entry) { return entry.key == "store-id" || entry.key == "anchor"; });
+}
+
+UnusedSettings unused_settings(const config::Schema& schema, const config::Command& role, const config::File& file,
+                               const config::Environment& environment, const std::set<std::string>& set) {
+  UnusedSettings unused{schema.doubts_about(environment), schema.ignored_by(role, file, environment)};
+  for (std::string& message : config::misplaced_settings(role, file, set))
+    unused.warnings.push_back(std::move(message));
+  return unused;
+}
+
 Result<void> configure(Program& program, const ConfigurableCommand& chosen, std::string path, Configuration& result) {
   std::set<std::string> given;
   for (const config::Flag& flag : chosen.command.flags)
@@ -70,10 +92,16 @@ Result<void> configure(Program& program, const ConfigurableCommand& chosen, std:
   config::Environment environment = zef_environment();
   if (!is_named) path = environment["ZEF_CONFIG"];
   const config::Schema schema = schema_of(program.app);
-  ZEF_TRY_ASSIGN(const auto& file, path.empty() ? config::File() : read_configuration(schema, path));
+  ZEF_TRY_ASSIGN(auto& file, path.empty() ? config::File() : read_configuration(schema, path));
   program.config_file = path;
+  omit_old_store(chosen, given, file);
   ZEF_TRY_ASSIGN(result.settings, schema.settings_for(chosen.command, file, environment, given));
-  for (const config::Setting& setting : result.settings) ZEF_TRY(apply_setting(*chosen.app, setting));
+  for (const config::Setting& setting : result.settings) {
+    ZEF_TRY(apply_setting(*chosen.app, setting));
+    given.insert(setting.key);
+  }
+  if (chosen.command.kind == CommandKind::role)
+    program.unused = unused_settings(schema, chosen.command, file, environment, given);
   return {};
 }
 
@@ -176,6 +204,16 @@ std::shared_ptr<const Configuration> add_configuration(Program& program) {
         ->force_callback();
   }
   return result;
+}
+
+Result<void> check_paths(const CLI::App& command) {
+  for (const CLI::Option* option : command.get_options())
+    for (const std::string& value : option->results()) {
+      const config::Flag flag{.key = option->get_single_name(), .type = flag_type_of(*option)};
+      if (std::error_code ignored; value.starts_with('~') && !std::filesystem::exists(value, ignored))
+        ZEF_TRY(attributed_to(option->get_name(), config::check_no_tilde(flag, visible(value))));
+    }
+  return {};
 }
 
 std::string plain_message(const std::string& message) {

@@ -186,6 +186,7 @@ int run_command(int argc, const char* const* argv) {
   }
   if (configuration->error) return tell_error(*configuration->error, json);
   if (!program.chosen) return usage_error(innermost(program.app), "a command is required", json);
+  if (const auto paths = check_paths(innermost(program.app)); !paths) return tell_error(paths.error(), json);
   // Before the command, so that none begins something that it cannot verify.
   const auto& path = crypto::chosen_verify_path();
   const auto code = path ? program.chosen() : std::unexpected(path.error());

@@ -59,6 +59,12 @@ Result<std::string> with_changes(const File& file, NewKeys keys, const Listeners
   return with_keys(changed, keys);
 }
 
+std::string signer_table(const File& file, const std::string& address) {
+  const auto is_taken = [](const Entry& entry) { return entry.table.empty() && entry.key == "signer"; };
+  if (address.empty() || std::ranges::any_of(file.entries, is_taken)) return "";
+  return in_style_of(file, "\n[signer]\nlisten = " + toml_string(address) + "\nrefuse-opaque-roots = true\n");
+}
+
 std::string first_file(const File& draft, const NewKeys& keys, const Listeners& listeners) {
   std::string tables;
   // Unless the draft has the table, or one of the keys that the table would override.
@@ -77,12 +83,11 @@ std::string first_file(const File& draft, const NewKeys& keys, const Listeners& 
       "[controller]\nworkers-min = 2\nworkers-max = 2\n# metrics = \"127.0.0.1:7008\"\n");
   add({"gateway", "balancer-address"},
       "[gateway]\nbalancer = [" + toml_string(listeners.balancer) + "]\n# listen = \"0.0.0.0:8080\"\n");
-  if (!listeners.signer.empty())
-    add({"signer"}, "[signer]\nlisten = " + toml_string(listeners.signer) + "\nrefuse-opaque-roots = true\n");
   constexpr std::string_view heading =
       "# Configuration of a validator. Keys are spelt like flags, and paths are relative to this file.\n"
       "# Check it with 'zef config check'. Never change store-id: it keeps the key from voting twice.\n";
-  return in_style_of(draft, heading) + with_keys(draft, keys) + in_style_of(draft, tables);
+  return in_style_of(draft, heading) + with_keys(draft, keys) + in_style_of(draft, tables) +
+         signer_table(draft, listeners.signer);
 }
 
 }  // namespace zef::config

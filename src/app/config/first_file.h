@@ -20,6 +20,8 @@ struct Listeners {
 
 // A complete file. `draft` is what the operator has written already, which may be nothing.
 [[nodiscard]] std::string first_file(const File& draft, const NewKeys& keys, const Listeners& listeners);
+// What to append to `file` for a signer at this address: nothing if it is empty, or the file has the table.
+[[nodiscard]] std::string signer_table(const File& file, const std::string& address);
 // The text of `file` with further keys, which it does not have yet. The operator's lines are kept as they are.
 [[nodiscard]] std::string with_keys(const File& file, const NewKeys& keys);
 // The text of `file` with new values for `keys`, in every table that has them and at the top level. Listeners that are

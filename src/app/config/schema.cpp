@@ -61,7 +61,8 @@ std::string variable_for(std::string_view words) {
 
 // Values that were not meant for a flag: the groups of flags in zef.env, and Kubernetes' service links.
 bool is_foreign(const std::string& variable, const std::string& value) {
-  return value.starts_with("--") || (variable.ends_with("_PORT") && value.starts_with("tcp://"));
+  return value.starts_with("--") || (variable.ends_with("_PORT") && value.starts_with("tcp://")) ||
+         variable.contains("_PORT_") || variable.ends_with("_SERVICE_HOST") || variable.ends_with("_SERVICE_PORT");
 }
 
 const Flag* flag_named(const Command& command, const std::string& key) {
@@ -109,6 +110,9 @@ Result<std::optional<Setting>> from_variable(const Flag& flag, const std::string
   for (; flag.repeats && rest.contains(','); rest.remove_prefix(rest.find(',') + 1))
     setting.values.emplace_back(trimmed(rest.substr(0, rest.find(','))));
   setting.values.emplace_back(trimmed(rest));
+  for (const std::string& one : setting.values)
+    if (const auto plain = check_no_tilde(flag, one); !plain)
+      return fail(ErrorKind::invalid_input, name + ": " + plain.error().message);
   return setting;
 }
 
@@ -200,7 +204,11 @@ std::string Schema::problem_of(const Entry& entry) const {
   }
   if (flag == nullptr) return why_unknown(entry);
   const std::string_view expected = wrong_type(*flag, entry);
-  return expected.empty() ? "" : fmt::format("'{}' must be {}", entry.key, expected);
+  if (!expected.empty()) return fmt::format("'{}' must be {}", entry.key, expected);
+  for (const std::string& value : entry.values)
+    if (const auto plain = check_no_tilde(*flag, value); !plain)
+      return fmt::format("'{}': {}", entry.key, plain.error().message);
+  return "";
 }
 
 std::vector<std::string> Schema::problems_of(const File& file) const {
@@ -265,9 +273,67 @@ std::vector<std::string> Schema::doubts_about(const Environment& environment) co
       continue;
     auto candidates = nearest_names(word, known);
     for (std::string& candidate : candidates) candidate.insert(0, "ZEF_");
-    if (!candidates.empty()) doubts.push_back(fmt::format("{} has no effect{}", name, suggestion_of(candidates)));
+    doubts.push_back(fmt::format("{} has no effect{}", name, suggestion_of(candidates)));
   }
   return doubts;
+}
+
+std::vector<std::string> Schema::ignored_by(const Command& command, const File& file,
+                                            const Environment& environment) const {
+  std::set<std::string> read;
+  for (const Flag& flag : command.flags)
+    for (const Source& source : sources_of(command, flag)) read.insert({source.variable, source.key});
+  std::vector<std::string> ignored;
+  for (const Entry& entry : file.entries)
+    if (entry.table.empty() && entry.kind != Entry::Kind::table && !read.contains(entry.key))
+      ignored.push_back(entry.key);
+  for (const std::string& name : variables())
+    if (environment.contains(name) && !environment.at(name).empty() && !read.contains(name)) ignored.push_back(name);
+  return ignored;
+}
+
+std::set<std::string> Schema::roles_of(const File& file, const Environment& environment) const {
+  std::map<std::string, std::set<std::string>> readers;  // of each setting, by its origin
+  std::set<std::string> roles;
+  std::set<std::string> signing;  // the commands that have a key or a signer
+  for (const Command& command : commands_)
+    for (const Setting& setting : settings_for(command, file, environment).value_or(std::vector<Setting>())) {
+      readers[setting.origin].insert(command.name);
+      if (is_one_of(setting.key, {"key", "signer"})) signing.insert(command.name);
+    }
+  for (const auto& [origin, names] : readers)
+    if (names.size() == 1) roles.insert(*names.begin());
+  for (const Entry& entry : file.entries)
+    if (entry.kind == Entry::Kind::table) roles.insert(entry.key);
+  std::erase_if(roles, [this](const std::string& name) {
+    return table_named(name) == nullptr || table_named(name)->kind != Command::Kind::role;
+  });
+  const bool signs = signing.contains("worker");
+  // The workers' copy of a file names no key, so that only the signer's user can open it.
+  if (signs && !signing.contains("signer")) roles.erase("signer");
+  // These two can run on top-level keys alone.
+  if (signs && (roles.contains("balancer") || roles.contains("controller"))) roles.insert("worker");
+  if (signs && roles.empty()) roles.insert("validator");
+  return roles;
+}
+
+std::vector<std::string> misplaced_settings(const Command& command, const File& file,
+                                            const std::set<std::string>& set) {
+  std::vector<std::string> messages;
+  if (command.name != "validator") return messages;
+  for (const Entry& entry : file.entries)
+    if (is_one_of(entry.table, {"worker", "balancer", "controller", "gateway"}) && !is_per_role(entry.key) &&
+        flag_named(command, entry.key) != nullptr && !set.contains(entry.key))
+      messages.push_back(
+          fmt::format("{}: 'zef validator' ignores '{}' in [{}]: set it in [validator], or above the first table",
+                      file.place_of(entry), entry.key, entry.table));
+  return messages;
+}
+
+Result<void> check_no_tilde(const Flag& flag, const std::string& value) {
+  const bool names_home = value == "~" || (value.starts_with('~') && value.contains('/'));
+  if (!names_home || !is_path(flag, value)) return {};
+  return fail(ErrorKind::invalid_input, fmt::format("the ~ in {} is not expanded: write the full path", value));
 }
 
 bool names_input(const Flag& flag, const std::string& value) {

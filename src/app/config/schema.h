@@ -54,8 +54,13 @@ class Schema {
   [[nodiscard]] Result<std::vector<Setting>> settings_for(const Command& command, const File& file,
                                                           const Environment& environment,
                                                           const std::set<std::string>& given = {}) const;
-  // One message for each variable that has no effect but resembles one that has.
+  // One message for each variable that no command reads.
   [[nodiscard]] std::vector<std::string> doubts_about(const Environment& environment) const;
+  // The top-level keys and the variables that only other commands read.
+  [[nodiscard]] std::vector<std::string> ignored_by(const Command& command, const File& file,
+                                                    const Environment& environment) const;
+  // The servers that the configuration is meant for.
+  [[nodiscard]] std::set<std::string> roles_of(const File& file, const Environment& environment) const;
 
  private:
   // A place where a flag's value may be: a variable, or else a key of the file.
@@ -74,6 +79,14 @@ class Schema {
   std::vector<Command> commands_;
   std::map<std::string, Flag> shared_;  // the top-level keys
 };
+
+// One message for each setting that `zef validator` would use if it were not in the table of one of its roles. `set` has
+// the flags that it gets from elsewhere.
+[[nodiscard]] std::vector<std::string> misplaced_settings(const Command& command, const File& file,
+                                                          const std::set<std::string>& set);
+
+// Refuses a path that starts with a ~ which no shell has expanded.
+[[nodiscard]] Result<void> check_no_tilde(const Flag& flag, const std::string& value);
 
 // Whether this value of the flag names a file or directory that the command reads.
 [[nodiscard]] bool names_input(const Flag& flag, const std::string& value);

@@ -86,8 +86,29 @@ TEST(Schema, ignores_variables_that_were_not_meant_for_it) {
     EXPECT_EQ(settings_of(command, "", environment), "") << command;
   EXPECT_EQ(settings_of("validator", "", environment), "listen=h:2");
   EXPECT_EQ(settings_of("worker", "", {{"ZEF_NEWCOMER", "maybe"}}), "ZEF_NEWCOMER: expected true or false");
-  EXPECT_EQ(Schema(testing::sample_commands()).doubts_about({{"ZEF_STROE", "a"}, {"ZEF_SOURCE", "/s"}}),
-            std::vector<std::string>{"ZEF_STROE has no effect; did you mean 'ZEF_STORE'?"});
+  EXPECT_EQ(
+      Schema(testing::sample_commands()).doubts_about({{"ZEF_STROE", "a"}, {"ZEF_SOURCE", "/s"}}),
+      (std::vector<std::string>{"ZEF_SOURCE has no effect", "ZEF_STROE has no effect; did you mean 'ZEF_STORE'?"}));
+  const Environment links{{"ZEF_SERVICE_HOST", "h"}, {"ZEF_SERVICE_PORT", "1"}, {"ZEF_PORT_1_TCP_PROTO", "tcp"}};
+  EXPECT_TRUE(Schema(testing::sample_commands()).doubts_about(links).empty());
+}
+
+TEST(Schema, refuses_a_path_in_the_home_directory) {
+  EXPECT_TRUE(settings_of("worker", "genesis = '~/g'").contains("the ~ in ~/g is not expanded"));
+  EXPECT_TRUE(settings_of("worker", "", {{"ZEF_KEY", "~zef/k"}}).starts_with("ZEF_KEY: the ~"));
+  EXPECT_EQ(settings_of("worker", "genesis = '~g'"), "genesis=d/~g");
+}
+
+TEST(Schema, finds_the_servers_that_a_configuration_is_meant_for) {
+  using Roles = std::set<std::string>;
+  const auto roles_of = [](std::string_view text, const Environment& environment = {}) {
+    return Schema(testing::sample_commands()).roles_of(parse_file("zef.toml", text).value(), environment);
+  };
+  EXPECT_EQ(roles_of("store = 's'\n[logs]"), Roles{});
+  EXPECT_EQ(roles_of("key = 'k'"), Roles{"validator"});
+  EXPECT_EQ(roles_of("key = 'k'\n[signer]"), Roles{"signer"});
+  EXPECT_EQ(roles_of("signer-address = 'h:1'\n[signer]\n[worker]"), Roles{"worker"});
+  EXPECT_EQ(roles_of("cores = 2", {{"ZEF_GATEWAY_LISTEN", "h:1"}}), (Roles{"gateway", "worker"}));
 }
 
 TEST(Schema, never_confirms_or_chooses_an_action) {

@@ -7,6 +7,7 @@
 #include "net/flow.h"
 #include "net/system_rng.h"
 #include "store/conformance_probe.h"
+#include "store/open_store.h"
 
 namespace zef::daemon {
 namespace {
@@ -24,10 +25,16 @@ void add_anchor_option(CLI::App& app, std::string& url) {
       ->envname("ZEF_ANCHOR");
 }
 
-Result<void> attach_anchor(Executor& executor, Rng& rng, store::ServerStore& server, const std::string& url) {
+Result<void> check_anchor_url(const std::string& url, const std::string& store_url) {
   if (url.empty()) return {};
   if (url.starts_with("memory:")) return terminal::invalid_usage("a memory: anchor would end with its process");
-  ZEF_TRY(check_anchor_is_apart(url, server.url()));
+  ZEF_TRY(check_anchor_is_apart(url, store_url));
+  return terminal::attributed_to("--anchor", store::check_store_url(url));
+}
+
+Result<void> attach_anchor(Executor& executor, Rng& rng, store::ServerStore& server, const std::string& url) {
+  if (url.empty()) return {};
+  ZEF_TRY(check_anchor_url(url, server.url()));
   ZEF_TRY_ASSIGN(auto& anchor, terminal::attributed_to("--anchor", store::ServerStore::open(executor, rng, url, 1)));
   auto joined = std::make_unique<ledger::ExternalAnchor>(server.store(), anchor->store());
   server.join(std::move(anchor), std::move(joined));

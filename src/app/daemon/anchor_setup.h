@@ -13,6 +13,9 @@ namespace zef::daemon {
 
 void add_anchor_option(CLI::App& app, std::string& url);
 
+// What the two URLs alone show. An empty `url` means no anchor.
+[[nodiscard]] Result<void> check_anchor_url(const std::string& url, const std::string& store_url);
+
 // Makes `server.store()` keep its anchor at this URL; does nothing for an empty one. Makes no request.
 [[nodiscard]] Result<void> attach_anchor(Executor& executor, Rng& rng, store::ServerStore& server,
                                          const std::string& url);

@@ -142,6 +142,8 @@ void SingleValidator::route_to(const worker::Worker* worker) {
 void SingleValidator::on_awake() {
   watch_store();  // a health check may have woken it
   living_ = life_.worker();
+  options_.costs.measures = [this] { return costs_wanted_; };
+  meter_.emplace(parts_.process.loop, parts_.process.store->store(), options_.costs).start();
   if (!std::exchange(recording_, true)) scope_.spawn(keep_records());
 }
 
@@ -151,6 +153,8 @@ void SingleValidator::on_gone() {
   route_to(nullptr);
   earlier_work_ = work();
   living_ = nullptr;
+  if (meter_ && meter_->rates()) last_rates_ = meter_->rates();
+  meter_.reset();
   changed_.set();
   changed_.reset();
   scope_.spawn(after_life());
@@ -249,6 +253,13 @@ void SingleValidator::add_health_routes() {
                                     {"cause", backing_off() ? public_cause() : ""},
                                     {"wakes", life_.metrics().wakes}}));
       });
+}
+
+std::optional<costs::Rates> SingleValidator::cost_rates() {
+  costs_wanted_ = true;
+  if (meter_ && meter_->rates()) return meter_->rates();
+  if (last_rates_ && parts_.process.loop.wall_now() - last_rates_->until > std::chrono::hours(1)) last_rates_.reset();
+  return last_rates_;
 }
 
 SingleValidator::Metrics SingleValidator::metrics() const {

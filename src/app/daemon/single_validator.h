@@ -14,6 +14,7 @@
 #include <string>
 
 #include "balancer/balancer.h"
+#include "costs/cost_meter.h"
 #include "daemon/process.h"
 #include "daemon/server_logs.h"
 #include "gateway/gateway.h"
@@ -36,6 +37,7 @@ class SingleValidator {
     balancer::Options balancer;      // an empty host: no plain binary port
     gateway::Options gateway;        // but for the balancers
     std::function<ServerWork(const worker::Worker&)> work_of;
+    costs::CostMeter::Options costs;  // but for `measures`
   };
   struct Addresses {
     std::optional<net::Address> binary, binary_tls;
@@ -61,6 +63,9 @@ class SingleValidator {
 
   [[nodiscard]] Metrics metrics() const;
   [[nodiscard]] const worker::Worker* worker() const { return life_.worker(); }  // nullptr unless awake
+  [[nodiscard]] ledger::WorkerId worker_id() const { return life_.worker_id(); }
+  // Measuring reads the store, so it begins after the first call and pauses at rest. A result lasts for an hour of rest.
+  [[nodiscard]] std::optional<costs::Rates> cost_rates();
   [[nodiscard]] const balancer::Balancer& balancer() const { return balancer_; }
   [[nodiscard]] gateway::Gateway& gateway() { return *gateway_; }
 
@@ -105,6 +110,9 @@ class SingleValidator {
   costs::Usage recorded_;                   // by the registry entries of earlier wakes
   std::uint64_t recorded_wakes_ = 0;
   bool recording_ = false;
+  bool costs_wanted_ = false;
+  std::optional<costs::CostMeter> meter_;  // while awake
+  std::optional<costs::Rates> last_rates_;
   Event changed_{parts_.process.loop};  // set and reset at once
   TaskScope scope_;                     // last: its tasks use everything above
 };

@@ -5,6 +5,8 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "crypto/sealed.h"
+#include "files/files.h"
+#include "files/private_file.h"
 #include "net/flow.h"
 #include "signer/cloud_signer.h"
 #include "signer/hsm_signer.h"
@@ -64,6 +66,20 @@ Result<crypto::SigningKey> KeyFlags::open_file(const Secret& secret) const {
   ZEF_CHECK(secret);
   return crypto::open_with(*secret,
                            [&](const crypto::SecretBytes& text) { return crypto::read_sealed_file(key, text); });
+}
+
+Result<void> KeyFlags::check_files() const {
+  ZEF_TRY_ASSIGN(const auto& secret, passphrase.file.empty() ? Result<Secret>() : read_secret());
+  if (key.starts_with(hsm_scheme)) return signer::PinGuard{pin_refusal_file, passphrase.file}.check();
+  if (!is_file()) return {};
+  if (secret) {
+    ZEF_TRY(open_file(secret));
+    return {};
+  }
+  ZEF_TRY(files::open_private_file(key));
+  ZEF_TRY_ASSIGN(const auto& sealed, files::read_file(key, crypto::sealed_size_max));
+  ZEF_TRY(attributed_to(key, crypto::sealed_public_key(sealed)));
+  return {};
 }
 
 Result<std::unique_ptr<crypto::Signer>> KeyFlags::open(net::Loop& loop, Secret secret) const {

@@ -4,11 +4,14 @@
 
 namespace zef::setup {
 
-InterimValidator::InterimValidator(net::Loop& loop, const std::filesystem::path& config,
+InterimValidator::InterimValidator(net::Loop& loop, const std::filesystem::path& config, const std::string& key,
                                    const std::filesystem::path& log)
     : loop_(loop),
       process_(loop, log.parent_path().filename(),
-               {localnet::ProcessKind::worker, "validator", log, {"validator", "--config=" + config.string()}},
+               {localnet::ProcessKind::worker,
+                "validator",
+                log,
+                {"validator", "--config=" + config.string(), "--key=" + key}},
                /*restart_delay=*/std::chrono::milliseconds(500), [] {}) {}
 
 Result<void> InterimValidator::start() {

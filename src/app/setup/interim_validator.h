@@ -10,7 +10,9 @@ namespace zef::setup {
 
 class InterimValidator {
  public:
-  InterimValidator(net::Loop& loop, const std::filesystem::path& config, const std::filesystem::path& log);
+  // It opens `key` itself: a configured signer is stopped, or still has the old key.
+  InterimValidator(net::Loop& loop, const std::filesystem::path& config, const std::string& key,
+                   const std::filesystem::path& log);
   InterimValidator(const InterimValidator&) = delete;
   InterimValidator& operator=(const InterimValidator&) = delete;
   ~InterimValidator() { stop(); }

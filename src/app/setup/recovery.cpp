@@ -44,7 +44,8 @@ class Recovery {
         records_(std::move(records)),
         record_(records_.back()),
         path_(record_.path(directory)),
-        validator_(peers.loop, directory.config_path(), path_ / "validator.log") {}
+        validator_(peers.loop, directory.config_path(), record_.new_key.flags(directory).key, path_ / "validator.log") {
+  }
 
   Result<void> run() {
     output_.progress("the new key is " + record_.new_key.flags(directory_).key);

@@ -18,6 +18,7 @@
 #include <charconv>
 #include <filesystem>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -69,10 +70,18 @@ using Action = std::function<Result<ExitCode>()>;
   return result ? Result<ExitCode>(ExitCode::ok) : std::unexpected(result.error());
 }
 
+// What the configuration file and the environment set, but the chosen command does not read.
+struct UnusedSettings {
+  std::vector<std::string> warnings;        // about likely mistakes
+  std::vector<std::string> of_other_roles;  // names of keys and variables
+};
+
 struct Program {
   CLI::App app;
   Action chosen;                      // of the command that the arguments name
   std::filesystem::path config_file;  // the configuration file that this command reads, if any
+  UnusedSettings unused;
+  std::map<std::string, Action> dry_runs;  // of the servers, by name (daemon/startup.h)
 };
 
 // A subcommand with an action. The reference lives as long as the program.

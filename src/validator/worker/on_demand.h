@@ -64,6 +64,8 @@ class OnDemand {
   [[nodiscard]] Duration retry_after() const;
   // nullptr unless it is awake.
   [[nodiscard]] Worker* worker() const { return state_ == State::awake ? worker_.get() : nullptr; }
+  // Also of a worker that is waking or falling asleep, which signs too. Zero if there is none.
+  [[nodiscard]] ledger::WorkerId worker_id() const { return worker_ ? worker_->id() : ledger::WorkerId{}; }
   [[nodiscard]] const Metrics& metrics() const { return metrics_; }
   // Those of the worker. Without one: what the last worker knew of lost votes, and why the last wake failed.
   [[nodiscard]] std::vector<Fault> faults() const;

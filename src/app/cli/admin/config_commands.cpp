@@ -73,12 +73,6 @@ class ConfigFindings {
         if (cause.empty()) add(setting, cause = fault_of_value(flag, value, open_files));
       if (cause.empty() && !setting.values.empty()) good[setting.key] = &setting;
     }
-    if (good.contains("workers-min") && good.contains("workers-max") &&
-        whole_number<int>(good["workers-max"]->values.front()) < whole_number<int>(good["workers-min"]->values.front()))
-      add(*good["workers-max"], "the value is less than workers-min");
-    if (good.contains("metrics") && good.contains("listen") && good["metrics"]->values == good["listen"]->values)
-      if (const auto address = net::parse_listen_address(good["listen"]->values.front()); address && address->port != 0)
-        add(*good["metrics"], "'listen' has the same address: give each a port of its own");
     if (open_files && good.contains("genesis")) check_network(*good["genesis"], good["network"]);
   }
 
@@ -131,8 +125,30 @@ ExitCode print_findings(const ConfigCheckFlags& flags, const config::File& file,
   return ExitCode::usage;
 }
 
+Result<ExitCode> dry_run(const Program& program, const CLI::App& server) {
+  for (const CLI::Option* option : server.get_options())
+    if (option->get_required() && option->empty() && option->get_name() != "--name")  // which differs between workers
+      return invalid_usage("{} is required", option->get_name());
+  return program.dry_runs.at(server.get_name())();
+}
+
+// The flags of `program` have received the settings of `servers`.
+void check_starts(const Program& program, const std::map<std::string, Configuration>& servers,
+                  ConfigFindings& findings) {
+  std::map<std::string, std::vector<std::string>> failing;  // by cause
+  for (const auto& [name, configuration] : servers)
+    if (const auto started = dry_run(program, *program.app.get_subcommand(name)); !started)
+      failing[configuration.with_origins(started.error()).message].push_back("'zef " + name + "'");
+  for (const auto& [cause, names] : failing)
+    findings.add(fmt::format("{} would not start: {}", fmt::join(names, " and "), cause));
+  if (!failing.empty())
+    print_err(
+        "note: remove the tables of roles that do not run from this file. If command lines add flags, use "
+        "--syntax-only\n");
+}
+
 Result<ExitCode> check_configuration(const ConfigCheckFlags& flags) {
-  Program program;  // whose flags receive the values, but never run
+  Program program;  // whose flags receive the values
   add_commands(program);
   const config::Schema schema = schema_of(program.app);
   config::Environment environment = zef_environment();
@@ -148,6 +164,8 @@ Result<ExitCode> check_configuration(const ConfigCheckFlags& flags) {
   });
   std::vector<config::Setting> shown;
   bool has_settings = false;
+  const std::set<std::string> roles = schema.roles_of(file, environment);
+  std::map<std::string, Configuration> servers;
   for (const ConfigurableCommand& one : configurable_commands(program.app)) {
     const auto settings = schema.settings_for(one.command, file, environment);
     if (!settings) {
@@ -157,7 +175,9 @@ Result<ExitCode> check_configuration(const ConfigCheckFlags& flags) {
     findings.check(one, *settings, !flags.syntax_only);
     has_settings = has_settings || !settings->empty();
     if (one.command.name == flags.show) shown = *settings;
+    if (roles.contains(one.command.name)) servers[one.command.name].settings = *settings;
   }
+  if (!flags.syntax_only && findings.problems().empty()) check_starts(program, servers, findings);
   if (!has_settings && findings.problems().empty())
     return path.empty() ? invalid_usage("there is nothing to check: name a configuration file, or set ZEF_CONFIG")
                         : invalid_usage("{} has no settings: check that it was saved completely", path.string());
@@ -179,7 +199,8 @@ void add_config_commands(Program& program) {
       {"validator", "worker", "balancer", "controller", "signer", "gateway", "status", "doctor", "logs", "costs"},
       "Also list the settings that this command receives, with the origin of each");
   app.add_flag("--syntax-only", flags.syntax_only,
-               "Do not look at the files that the configuration names, which may exist only on another machine");
+               "Check each setting alone, without the files that it names. Use this if those files are on another "
+               "machine, or if command lines supply further flags");
   add_json_flag(app, flags.json);
 }
 

@@ -143,6 +143,19 @@ std::string cost_table_of(const std::vector<LoadCost>& costs, const FeeSchedule&
 
 }  // namespace
 
+void CostMeterFlags::add_to(CLI::App& app) {
+  app.add_option("--provider", provider,
+                 "Price sheet for the cost calculation: a name from 'zef prices', or a file. Default: the sheet that "
+                 "matches the store's URL")
+      ->check(not_empty());
+  app.add_option("--unit-price", unit_dollars,
+                 "Value of one unit of the network's currency in dollars, for comparing fees with costs")
+      ->check(CLI::PositiveNumber);
+  add_cores_to(app);
+  add_ranged(app, "--costs-ms", every_ms, 10, 86'400'000,
+             "Interval in milliseconds between updates of the cost metrics from the usage records in the store");
+}
+
 void FeeCheckFlags::add_prices_to(CLI::App& app) {
   app.add_option(
          "--provider", provider,

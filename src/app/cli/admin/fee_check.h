@@ -31,6 +31,12 @@ struct PriceFlags {
   }
 };
 
+// Of a server that exports cost metrics.
+struct CostMeterFlags : PriceFlags {
+  std::uint64_t every_ms = 600'000;
+  void add_to(CLI::App& app);
+};
+
 struct FeeCheckFlags : PriceFlags {
   std::string loads = "100..10000";
   double years = 10;

@@ -23,10 +23,7 @@ Result<ValidatorDirectory> open_validator_directory(const std::filesystem::path&
 std::string how_to_start(const ValidatorDirectory& directory) {
   const std::string config = visible(shell_word(directory.config_path()));
   if (directory.setting("signer").empty()) return "start it with: zef validator --config " + config;
-  return fmt::format(
-      "start it with these commands, each with --config {}: zef signer, zef worker --name w0, zef worker --name w1, "
-      "zef balancer and zef controller\n'zef validator' would open the key itself, without the signer",
-      config);
+  return fmt::format("start it with: zef signer --config {0}, and then: zef validator --config {0}", config);
 }
 
 std::string shell_word(const std::string& text) {

@@ -178,7 +178,9 @@ Result<void> write_configuration(const InitPlan& plan, const ValidatorInitFlags&
   if (!flags.signer.empty() && directory.written("signer").empty()) add("signer-address", flags.signer);
   if (directory.written("store-id").empty())
     return directory.write(config::first_file(directory.file(), keys, listeners_for(address, flags.signer)));
-  return keys.empty() ? Result<void>() : directory.write(config::with_keys(directory.file(), keys));
+  const std::string text =
+      config::with_keys(directory.file(), keys) + config::signer_table(directory.file(), flags.signer);
+  return text == directory.file().text ? Result<void>() : directory.write(text);
 }
 
 void tell_next_steps(const ValidatorInitFlags& flags, const ValidatorDirectory& directory, const InitPlan& plan,
@@ -193,6 +195,10 @@ void tell_next_steps(const ValidatorInitFlags& flags, const ValidatorDirectory& 
   if (!is_present(directory.joined_path()))
     print_err("Send {} to the other operators, then run: zef validator join {} --genesis FILE\n",
               visible(directory.descriptor_path().string()), visible(shell_word(flags.directory)));
+  else if (!flags.signer.empty())
+    print_err(
+        "Start 'zef signer', then restart the validator or its workers. Votes on epochs now need an approver "
+        "(docs/operate/signer.md).\n");
 }
 
 Result<void> init_validator(const ValidatorInitFlags& flags) {

@@ -4,7 +4,7 @@
 #include "base/log.h"
 #include "cli/commands.h"
 #include "daemon/process.h"
-#include "daemon/server_logs.h"
+#include "daemon/startup.h"
 #include "ledger/shard_map.h"
 #include "metrics/roles.h"
 #include "net/asio_transport.h"
@@ -88,8 +88,10 @@ Result<std::optional<net::Address>> listen_with_tls(const BalancerFlags& flags) 
   return listen_address("--tls-listen", flags.tls_listen);
 }
 
-Result<ExitCode> run_balancer(const BalancerFlags& flags) {
-  ZEF_TRY_ASSIGN(const auto& logs, ServerLogs::open(flags.log, {"balancer", flags.listen}));
+Result<ExitCode> run_balancer(const BalancerFlags& flags, const Startup& startup) {
+  ZEF_TRY_ASSIGN(const auto& logs, startup.open_logs(flags.log, {"balancer", flags.listen}));
+  ZEF_TRY(check_listeners(
+      {{"--listen", flags.listen}, {"--tls-listen", flags.tls_listen}, {"--metrics", flags.metrics.listen}}));
   balancer::Options options;
   ZEF_TRY_ASSIGN(options.address, listen_address("--listen", flags.listen));
   ZEF_TRY_ASSIGN(options.tls_address, listen_with_tls(flags));
@@ -99,6 +101,7 @@ Result<ExitCode> run_balancer(const BalancerFlags& flags) {
       options.tls_address ? net::make_tcp_transport(process.loop, flags.certificate)
                           : net::make_tcp_transport(process.loop);
   if (!transport) return std::unexpected(transport.error());
+  if (startup.dry_run) return ExitCode::ok;
   ZEF_TRY(process.open_store(flags.store));
   options.server.connections_max = flags.connections_max;
   options.server.calls_per_connection_max = flags.calls_per_connection_max;
@@ -115,8 +118,8 @@ Result<ExitCode> run_balancer(const BalancerFlags& flags) {
 }  // namespace
 
 void add_balancer_command(Program& program) {
-  auto [app, flags] = add_command(
-      program, program.app, "balancer",
+  auto [app, flags] = add_server(
+      program, "balancer",
       "Run a balancer, which accepts a validator's client connections and routes queries to its workers", run_balancer);
   app.add_option("--listen", flags.listen,
                  "Address for client connections without TLS, as HOST:PORT. Port 0: any free port");

@@ -9,7 +9,7 @@
 #include "controller/fleet.h"
 #include "costs/cost_meter.h"
 #include "daemon/process.h"
-#include "daemon/server_logs.h"
+#include "daemon/startup.h"
 #include "metrics/roles.h"
 
 namespace zef::cli {
@@ -45,8 +45,7 @@ struct ControllerFlags : ProcessFlags {
   std::uint64_t up_after_ms = 15'000, cool_down_ms = 30'000, down_window_ms = 600'000, down_every_ms = 120'000;
   std::filesystem::path genesis;
   std::filesystem::path network;
-  PriceFlags prices;
-  std::uint64_t costs_ms = 600'000;
+  CostMeterFlags prices;
 };
 
 Result<controller::ControllerOptions> options_of(const ControllerFlags& flags) {
@@ -59,6 +58,10 @@ Result<controller::ControllerOptions> options_of(const ControllerFlags& flags) {
   if (flags.pool && (!flags.workers_file.empty() || !flags.stateful_set.empty()))
     return invalid_usage(
         "--pool cannot be used with --workers-file or --stateful-set: the platform starts and stops a pool's workers");
+  if (flags.workers_file.empty() && flags.stateful_set.empty() && !flags.pool && flags.workers_min != flags.workers_max)
+    return invalid_usage(
+        "specify --workers-file (local processes) or --stateful-set (Kubernetes) for autoscaling, --pool for workers "
+        "that a platform scales, or set --workers-min equal to --workers-max for a fixed number of workers");
   controller::ControllerOptions options;
   options.pool = flags.pool;
   options.law = {.min = flags.workers_min,
@@ -122,7 +125,7 @@ Task<Result<ExitCode>> serve_controller(ControllerProcess& process, controller::
   costs::CostMeter meter(process.loop, process.store->store(),
                          {.prices = std::move(process.prices),
                           .measures = [&controller] { return controller.status().leads; },
-                          .every = milliseconds(flags.costs_ms)});
+                          .every = milliseconds(flags.prices.every_ms)});
   meter.start();
   const auto describe = [&controller, &view, &meter](metrics::Figures& page) {
     metrics::describe(page, controller.status());
@@ -147,23 +150,23 @@ Task<Result<ExitCode>> serve_controller(ControllerProcess& process, controller::
   co_return ExitCode::ok;
 }
 
-Result<ExitCode> run_controller(const ControllerFlags& flags) {
-  ZEF_TRY_ASSIGN(const auto& logs, ServerLogs::open(flags.log, {"controller", flags.name}));
+Result<ExitCode> run_controller(const ControllerFlags& flags, const Startup& startup) {
+  ZEF_TRY_ASSIGN(const auto& logs, startup.open_logs(flags.log, {"controller", flags.name}));
   ZEF_TRY_ASSIGN(auto& options, options_of(flags));
   ZEF_TRY_ASSIGN(auto& prices, flags.prices.open(flags.store.url));
   ControllerProcess process;
   process.prices = std::move(prices);
-  ZEF_TRY_ASSIGN(auto& driver, open_driver(process.loop, flags.workers_file, flags.stateful_set));
-  if (driver == nullptr && !flags.pool && flags.workers_min != flags.workers_max)
-    return invalid_usage(
-        "specify --workers-file (local processes) or --stateful-set (Kubernetes) for autoscaling, --pool for workers "
-        "that a platform scales, or set --workers-min equal to --workers-max for a fixed number of workers");
+  // A dry run may be outside the cluster.
+  ZEF_TRY_ASSIGN(auto& driver,
+                 open_driver(process.loop, flags.workers_file, startup.dry_run ? "" : flags.stateful_set));
   if (driver == nullptr) driver = std::make_unique<controller::FixedDriver>(flags.workers_min);
   process.driver = std::move(driver);
   ZEF_TRY(process.join_validator(flags.tls, flags.name));
-  ZEF_TRY(process.open_store(flags.store, flags.anchor));
   ZEF_TRY_ASSIGN(auto& network, NetworkAccess::open(process.loop, flags.genesis, flags.network));
   process.network = std::move(network);
+  ZEF_TRY(check_anchor_url(flags.anchor, flags.store.url));
+  if (startup.dry_run) return ExitCode::ok;
+  ZEF_TRY(process.open_store(flags.store, flags.anchor));
   ZEF_TRY(process.open_metrics(flags.metrics, "controller", flags.name, /*needs_store=*/false));
   LogShipping shipping(*logs, process.loop, process.rng, process.store->store());
   return run_flow(process.loop, shipping.around(serve_controller(process, std::move(options), flags, shipping)));
@@ -176,8 +179,8 @@ void add_time(CLI::App& app, const char* name, std::uint64_t& ms, const char* wh
 }  // namespace
 
 void add_controller_commands(Program& program) {
-  auto [app, flags] = add_command(
-      program, program.app, "controller",
+  auto [app, flags] = add_server(
+      program, "controller",
       "Run a controller, which handles a validator's failover and autoscaling. Additional controllers are standbys",
       run_controller);
   app.add_option(
@@ -223,16 +226,7 @@ void add_controller_commands(Program& program) {
                  "zef_network metrics");
   app.add_option("--network", flags.network,
                  "Path of network.json, which lists the validators' addresses. Needs --genesis");
-  app.add_option("--provider", flags.prices.provider,
-                 "Price sheet for the cost calculation: a name from 'zef prices', or a file. Default: the sheet that "
-                 "matches the store's URL")
-      ->check(not_empty());
-  app.add_option("--unit-price", flags.prices.unit_dollars,
-                 "Value of one unit of the network's currency in dollars, for comparing fees with costs")
-      ->check(CLI::PositiveNumber);
-  flags.prices.add_cores_to(app);
-  add_time(app, "--costs-ms", flags.costs_ms,
-           "Interval in milliseconds between updates of the cost metrics from the usage records in the store");
+  flags.prices.add_to(app);
   flags.add_to(app);
 }
 

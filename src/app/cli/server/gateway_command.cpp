@@ -5,8 +5,8 @@
 #include "client/genesis_file.h"
 #include "client/network_file.h"
 #include "client/transport.h"
-#include "daemon/server_logs.h"
 #include "daemon/service_metrics.h"
+#include "daemon/startup.h"
 #include "daemon/version.h"
 #include "files/files.h"
 #include "net/asio_transport.h"
@@ -81,14 +81,17 @@ Task<Result<void>> drain_gateway(gateway::Gateway& gateway) {
   co_return Result<void>{};
 }
 
-Result<void> run_gateway(const GatewayFlags& flags) {
-  ZEF_TRY(ServerLogs::open(flags.log, {"gateway", flags.http.listen}));
+Result<void> run_gateway(const GatewayFlags& flags, const Startup& startup) {
+  ZEF_TRY(startup.open_logs(flags.log, {"gateway", flags.http.listen}));
   ZEF_TRY_ASSIGN(auto& balancers, balancers_of(flags));
   ZEF_TRY_ASSIGN(auto& page, flags.web.page(flags.genesis));
   page.operator_view = !flags.controller.empty();
   ZEF_TRY_ASSIGN(auto& operator_view, operator_view_of(flags));
   net::Loop loop;
   ZEF_TRY_ASSIGN(const auto& place, flags.http.open(loop));
+  ZEF_TRY(check_listeners(
+      {{"--listen", flags.http.socket.empty() ? flags.http.listen : ""}, {"--metrics", flags.metrics.listen}}));
+  if (startup.dry_run) return {};
   ServerSignals stop(loop);
   // One address is waited for while its balancer restarts; of several, the next one is tried at once.
   const bool resumes =
@@ -165,8 +168,8 @@ void describe_gateway(metrics::Figures& page, const gateway::Gateway::Metrics& n
 }
 
 void add_gateway_command(Program& program) {
-  auto [app, flags] = add_command(program, program.app, "gateway",
-                                  "Run a gateway, which serves a validator's HTTP API and the web wallet", run_gateway);
+  auto [app, flags] = add_server(program, "gateway",
+                                 "Run a gateway, which serves a validator's HTTP API and the web wallet", run_gateway);
   flags.http.add_to(app, "Address for the HTTP API and the web wallet");
   app.add_option("--balancer", flags.balancers,
                  "Address of one of the validator's balancers, as HOST:PORT or tls://HOST:PORT");

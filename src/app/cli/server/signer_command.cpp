@@ -5,8 +5,8 @@
 #include "cli/commands.h"
 #include "client/genesis_file.h"
 #include "daemon/process.h"
-#include "daemon/server_logs.h"
 #include "daemon/signer_metrics.h"
+#include "daemon/startup.h"
 #include "daemon/validator_key.h"
 #include "ledger/seat.h"
 #include "ledger/shard_map.h"
@@ -71,10 +71,11 @@ Task<Result<ExitCode>> serve_signer(SignerProcess& process, signer::Gate& gate, 
   co_return ExitCode::ok;
 }
 
-Result<ExitCode> run_signer(const SignerFlags& flags) {
+Result<ExitCode> run_signer(const SignerFlags& flags, const Startup& startup) {
   LogFlags log = flags.log;
   log.keep = "stderr";  // it may only read the store: its log is what it says on stderr
-  ZEF_TRY(ServerLogs::open(log, {"signer", flags.name}));
+  ZEF_TRY(startup.open_logs(log, {"signer", flags.name}));
+  ZEF_TRY(check_listeners({{"--listen", flags.listen}, {"--metrics", flags.metrics.listen}}));
   ZEF_TRY_ASSIGN(const auto& address, listen_address("--listen", flags.listen));
   ZEF_TRY_ASSIGN(const auto& genesis, with_join_caution(client::read_known_genesis(flags.genesis)));
   const protocol::Network network(genesis);
@@ -85,6 +86,10 @@ Result<ExitCode> run_signer(const SignerFlags& flags) {
   for (const std::string& text : flags.approvers) {
     ZEF_TRY_ASSIGN(const auto& approver, attributed_to("--approver", public_key_from(text)));
     options.approvers.push_back(approver);
+  }
+  if (startup.dry_run) {
+    ZEF_TRY(flags.key.check_files());
+    return as_exit(Process().join_validator(flags.tls, flags.name));
   }
 
   std::unique_ptr<signer::Vault> vault;  // first: nothing of this process is to be in the other one
@@ -128,8 +133,8 @@ Result<ExitCode> run_signer(const SignerFlags& flags) {
 }  // namespace
 
 void add_signer_command(Program& program) {
-  auto [app, flags] = add_command(program, program.app, "signer",
-                                  "Run a signer, which holds a validator's key and signs for its workers", run_signer);
+  auto [app, flags] = add_server(program, "signer",
+                                 "Run a signer, which holds a validator's key and signs for its workers", run_signer);
   app.add_option("--genesis", flags.genesis, "Genesis file of the network")->required();
   flags.key.add_to(app)->required();
   app.add_flag("--newcomer", flags.newcomer,

@@ -4,6 +4,7 @@
 
 #include <csignal>
 #include <map>
+#include <set>
 
 #include "base/log.h"
 #include "cli/commands.h"
@@ -12,14 +13,14 @@
 #include "daemon/allocator.h"
 #include "daemon/process.h"
 #include "daemon/process_usage.h"
-#include "daemon/server_logs.h"
-#include "daemon/validator_key.h"
+#include "daemon/startup.h"
+#include "daemon/worker_key.h"
 #include "ledger/pool.h"
 #include "ledger/roster.h"
 #include "metrics/roles.h"
 #include "net/asio_transport.h"
 #include "net/own_address.h"
-#include "signer/remote_signer.h"
+#include "signer/watched_key.h"
 #include "store/conformance_probe.h"
 #include "store/open_store.h"
 #include "worker/worker.h"
@@ -39,8 +40,7 @@ constexpr Duration predecessor_wait = std::chrono::seconds(2);  // what a restar
 struct WorkerFlags : ProcessFlags {
   std::string listen = "127.0.0.1:0";
   std::filesystem::path genesis;
-  KeyFlags key;
-  std::string signer;
+  WorkerKeyFlags key;
   WorkerTuning tuning;
   std::string internal_listen = "127.0.0.1:0";
   std::string advertise;
@@ -71,6 +71,8 @@ struct WorkerAddresses {
 };
 
 Result<WorkerAddresses> addresses_of(const WorkerFlags& flags) {
+  ZEF_TRY(check_listeners(
+      {{"--listen", flags.listen}, {"--internal-listen", flags.internal_listen}, {"--metrics", flags.metrics.listen}}));
   WorkerAddresses out;
   ZEF_TRY_ASSIGN(out.client, listen_address("--listen", flags.listen));
   ZEF_TRY_ASSIGN(out.internal, listen_address("--internal-listen", flags.internal_listen));
@@ -100,22 +102,6 @@ worker::WorkerOptions::Usage usage_of(const store::ServerStore& store) {
                     .failed = asked.put.failures + asked.get.failures + asked.list.failures + asked.del.failures,
                     .hedged = hedges.second_reads,
                     .hedged_first = hedges.second_was_first}};
-}
-
-// The key, or whoever signs with it for this worker.
-Result<std::unique_ptr<crypto::Signer>> open_key(Process& process, const WorkerFlags& flags, KeyFlags::Secret secret,
-                                                 std::function<ledger::WorkerId()> worker) {
-  if (flags.signer.empty()) return flags.key.open(process.loop, std::move(secret));
-  ZEF_TRY_ASSIGN(const auto& address, attributed_to("--signer", net::parse_address(flags.signer)));
-  auto remote = std::make_unique<signer::RemoteSigner>(process.loop, *process.internal, address, std::move(worker));
-  // With --wait-for-store the signer may start later than this worker, as it waits for the store too.
-  for (;;) {
-    const auto opened = run_flow(process.loop, remote->open());  // tries for 30 s
-    if (opened) return remote;
-    if (!flags.guard.wait_for_store || opened.error().kind != ErrorKind::unavailable)
-      return std::unexpected(opened.error());
-    log::warning("cli", "waiting for the signer: {}", opened.error().message);
-  }
 }
 
 // A validator that runs goes on, as an update must not stop it.
@@ -174,7 +160,7 @@ class ProfileWindow {
 
 Task<Result<ExitCode>> serve_worker(Process& process, worker::Worker& worker, const WorkerFlags& flags,
                                     LogShipping& shipping) {
-  if (flags.signer.empty()) flags.guard.warn_unless_pinned();
+  if (flags.key.signer.empty()) flags.guard.warn_unless_pinned();
   ZEF_CO_TRY(
       attributed_to("the store does not meet a validator's requirements",
                     co_await store::probe(process.store->store(), process.loop, process.rng, ledger::probe_prefix)));
@@ -218,19 +204,20 @@ Task<Result<ExitCode>> serve_worker(Process& process, worker::Worker& worker, co
   co_return ExitCode::ok;
 }
 
-Result<ExitCode> run_named_worker(const WorkerFlags& flags, const std::string& certificate) {
-  ZEF_TRY_ASSIGN(const auto& logs, ServerLogs::open(flags.log, {"worker", flags.tuning.options.name}));
+Result<ExitCode> run_named_worker(const WorkerFlags& flags, const Startup& startup, const std::string& certificate) {
+  ZEF_TRY_ASSIGN(const auto& logs, startup.open_logs(flags.log, {"worker", flags.tuning.options.name}));
   ZEF_TRY(crypto::check_verification());
   return_idle_memory();
   log::info("cli", "worker {} verifies signatures with {}", flags.tuning.options.name, name_of(zef_verify_path()));
   ZEF_TRY_ASSIGN(const auto& addresses, addresses_of(flags));
   ZEF_TRY_ASSIGN(const auto& genesis, with_join_caution(client::read_known_genesis(flags.genesis)));
-  if (flags.key.key.empty() == flags.signer.empty()) return invalid_usage("specify exactly one of --key and --signer");
-  ZEF_TRY_ASSIGN(auto& secret, flags.signer.empty() ? flags.key.read_secret() : KeyFlags::Secret());
+  ZEF_TRY(check_anchor_url(flags.tuning.anchor, flags.store.url));
+  ZEF_TRY_ASSIGN(auto& secret, flags.key.prepare(startup));
 
   Process process;
   const auto clients = net::make_tcp_transport(process.loop);
   ZEF_TRY(process.join_validator(flags.tls, certificate));
+  if (startup.dry_run) return ExitCode::ok;
   ZEF_TRY(process.open_store(flags.store, flags.tuning.anchor));
   ZEF_TRY(process.open_metrics(flags.metrics, "worker", flags.tuning.options.name, /*needs_store=*/true));
   // Before the key is opened: a signer waits for the store too.
@@ -238,8 +225,7 @@ Result<ExitCode> run_named_worker(const WorkerFlags& flags, const std::string& c
   ZEF_TRY(run_flow(process.loop, admit_anchored(process.loop, *process.store, flags.tuning.options.name,
                                                 flags.guard.wait_for_store)));
 
-  worker::WorkerOptions options =
-      flags.tuning.options_for(process, flags.store, /*key_is_local=*/flags.signer.empty() && flags.key.is_file());
+  worker::WorkerOptions options = flags.tuning.options_for(process, flags.store, flags.key.is_in_memory());
   options.client_address = addresses.client;
   options.internal_address = addresses.internal;
   options.client_advertised = addresses.client_advertised;
@@ -247,8 +233,9 @@ Result<ExitCode> run_named_worker(const WorkerFlags& flags, const std::string& c
   options.predecessor_wait = predecessor_wait;
   options.moves.successor_wait = std::chrono::seconds(flags.successor_wait_s);
   const worker::Worker* self = nullptr;
-  ZEF_TRY_ASSIGN(const auto& key, open_key(process, flags, std::move(secret), [&self] { return self->id(); }));
-  if (flags.signer.empty()) flags.key.warn_of_unspendable_fees(genesis, key->public_key());
+  ZEF_TRY_ASSIGN(const auto& key, flags.key.open(process, std::move(secret), flags.guard.wait_for_store,
+                                                 [&self] { return self->id(); }));
+  if (flags.key.signer.empty()) flags.key.own.warn_of_unspendable_fees(genesis, key->public_key());
   worker::Worker worker({process.loop, process.rng, process.store->store(), *clients, *process.internal}, genesis, *key,
                         std::move(options));
   self = &worker;
@@ -261,12 +248,25 @@ Result<ExitCode> run_named_worker(const WorkerFlags& flags, const std::string& c
   return run_flow(process.loop, shipping.around(serve_worker(process, worker, flags, shipping)));
 }
 
-Result<ExitCode> run_worker(const WorkerFlags& flags) {
-  if (flags.tuning.options.name != ledger::auto_name) return run_named_worker(flags, flags.tuning.options.name);
+// For a dry run: a worker's name is usually on its command line, and its machine may have only that certificate.
+std::string any_worker_certificate(const std::filesystem::path& tls) {
+  std::error_code ignored;
+  std::set<std::string> names;
+  for (const auto& file : std::filesystem::directory_iterator(tls, ignored))
+    if (const std::string name = file.path().stem(); name.starts_with('w') && whole_number<unsigned>(name.substr(1)))
+      names.insert(name);
+  return names.empty() ? std::string(ledger::pool_certificate) : *names.begin();
+}
+
+Result<ExitCode> run_worker(const WorkerFlags& flags, const Startup& startup) {
+  if (startup.dry_run && flags.tuning.options.name.empty())
+    return run_named_worker(flags, startup, any_worker_certificate(flags.tls));
+  if (flags.tuning.options.name != ledger::auto_name)
+    return run_named_worker(flags, startup, flags.tuning.options.name);
   WorkerFlags named = flags;
   net::SystemRng rng;
   named.tuning.options.name = ledger::pool_worker_name(rng);
-  return run_named_worker(named, std::string(ledger::pool_certificate));
+  return run_named_worker(named, startup, std::string(ledger::pool_certificate));
 }
 
 }  // namespace
@@ -358,8 +358,8 @@ ServerWork work_of(const worker::Worker& worker) {
 
 void add_worker_command(Program& program) {
   auto [app, flags] =
-      add_command(program, program.app, "worker",
-                  "Run a worker, which votes and executes payments for a share of a validator's accounts", run_worker);
+      add_server(program, "worker",
+                 "Run a worker, which votes and executes payments for a share of a validator's accounts", run_worker);
   app.add_option(
          "--name", flags.tuning.options.name,
          "Name of the worker (w0, w1, ...), which determines its shards and its certificate in the --tls directory. "
@@ -367,9 +367,6 @@ void add_worker_command(Program& program) {
       ->required();
   app.add_option("--genesis", flags.genesis, "Genesis file of the network")->required();
   flags.key.add_to(app);
-  flags.key.add_server_options_to(app);
-  app.add_option("--signer", flags.signer,
-                 "Address of the 'zef signer' that signs for this worker, as HOST:PORT. An alternative to --key");
   app.add_option(
          "--tls", flags.tls,
          "Directory with the validator's ca.pem and this process's NAME.pem and NAME.key (see 'zef keys certificates')")

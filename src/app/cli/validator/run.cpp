@@ -3,6 +3,7 @@
 #include <cstdlib>
 
 #include "base/log.h"
+#include "cli/admin/fee_check.h"
 #include "cli/server/gateway_command.h"
 #include "cli/server/worker_command.h"
 #include "client/genesis_file.h"
@@ -11,8 +12,9 @@
 #include "daemon/allocator.h"
 #include "daemon/service_metrics.h"
 #include "daemon/single_validator.h"
-#include "daemon/validator_key.h"
+#include "daemon/startup.h"
 #include "daemon/version.h"
+#include "daemon/worker_key.h"
 #include "gateway/relay.h"
 #include "gateway/upstream.h"
 #include "metrics/roles.h"
@@ -29,7 +31,9 @@ namespace {
 
 struct SingleFlags : ProcessFlags {
   std::filesystem::path genesis;
-  KeyFlags key;
+  WorkerKeyFlags key;
+  std::filesystem::path tls;
+  CostMeterFlags prices;
   std::string listen = "127.0.0.1:0";
   std::string tls_listen;
   std::string http_listen;
@@ -48,11 +52,13 @@ struct SingleFlags : ProcessFlags {
 Result<void> check_single_flags(const SingleFlags& flags) {
   for (const auto& [flag, missing] : {std::pair("--store", flags.store.url.empty()),
                                       {"--genesis", flags.genesis.empty()},
-                                      {"--key", flags.key.key.empty()}})
+                                      {"--key", flags.key.own.key.empty() && flags.key.signer.empty()}})
     if (missing)
       return invalid_usage(
           "{} is required: pass it, or name a configuration file with --config. 'zef validator init' creates one",
           flag);
+  if (!flags.key.signer.empty() && flags.tls.empty())
+    return invalid_usage("--signer needs --tls, the directory with ca.pem, w0.pem and w0.key");
   const bool needs_certificate = flags.https || !flags.tls_listen.empty();
   if (needs_certificate && (flags.certificate.certificate.empty() || flags.certificate.key.empty()))
     return invalid_usage("--https and --tls-listen need --certificate and --certificate-key");
@@ -82,9 +88,9 @@ Result<HttpFlags> http_flags_of(const SingleFlags& flags) {
 }
 
 Result<SingleValidator::Options> single_options(const SingleFlags& flags, Process& process,
-                                                const HttpFlags::Place& http) {
+                                                const HttpFlags::Place& http, gateway::PageOptions page) {
   SingleValidator::Options options{.work_of = work_of};
-  options.life.worker = flags.tuning.options_for(process, flags.store, flags.key.is_file());
+  options.life.worker = flags.tuning.options_for(process, flags.store, flags.key.is_in_memory());
   options.life.worker.raise_format = flags.raise_format;
   options.life.idle_time = std::chrono::seconds(flags.rest_after_s);
   options.life.admit = [&flags, &process] { return flags.guard.admit(process.loop, *process.store); };
@@ -99,7 +105,6 @@ Result<SingleValidator::Options> single_options(const SingleFlags& flags, Proces
   }
   options.balancer.server.connections_max = flags.connections_max + gateway::Upstream::connections;
   options.balancer.hold_time_max = std::chrono::milliseconds(flags.hold_ms);
-  ZEF_TRY_ASSIGN(auto& page, flags.web.page(flags.web.gateways.empty() ? "" : flags.genesis));
   options.gateway = {.address = http.address,
                      .door = http.door,
                      .version = std::string(version.number),
@@ -117,6 +122,7 @@ Task<Result<void>> serve_single(Process& process, SingleValidator& validator, co
   process.pages->serving([&validator](metrics::Figures& page) {
     describe_single(page, validator.metrics());
     if (const worker::Worker* worker = validator.worker()) metrics::describe(page, worker->figures(), worker->stages());
+    if (const auto rates = validator.cost_rates()) metrics::describe(page, *rates);
     metrics::describe(page, validator.balancer().metrics());
     describe_requests(page, "gateway", validator.gateway().router().counts());
     describe_gateway(page, validator.gateway().metrics());
@@ -135,34 +141,48 @@ Task<Result<void>> serve_single(Process& process, SingleValidator& validator, co
   co_return co_await validator.stop();
 }
 
-Result<void> run_single(const SingleFlags& flags) {
-  ZEF_TRY_ASSIGN(const auto& logs, ServerLogs::open(flags.log, {"validator", "w0"}));
+Result<void> run_single(const SingleFlags& flags, const Startup& startup) {
+  ZEF_TRY_ASSIGN(const auto& logs, startup.open_logs(flags.log, {"validator", "w0"}));
   ZEF_TRY(check_single_flags(flags));
   ZEF_TRY(flags.guard.pinned());
   ZEF_TRY_ASSIGN(const auto& http_flags, http_flags_of(flags));
+  ZEF_TRY(check_listeners({{"--listen", flags.listen},
+                           {"--tls-listen", flags.tls_listen},
+                           {"--http-listen", http_flags.listen},
+                           {"--metrics", flags.metrics.listen}}));
+  ZEF_TRY(check_anchor_url(flags.tuning.anchor, flags.store.url));
+  ZEF_TRY_ASSIGN(auto& prices, flags.prices.open(flags.store.url));
   ZEF_TRY(crypto::check_verification());
   return_idle_memory();
   ZEF_TRY_ASSIGN(const auto& genesis, with_join_caution(client::read_known_genesis(flags.genesis)));
-  ZEF_TRY_ASSIGN(auto& secret, flags.key.read_secret());
+  ZEF_TRY_ASSIGN(auto& page, flags.web.page(flags.web.gateways.empty() ? "" : flags.genesis));
+  ZEF_TRY_ASSIGN(auto& secret, flags.key.prepare(startup));
 
   Process process;
   if (!flags.drill_clock.empty()) {
     ZEF_TRY_ASSIGN(auto& shift, attributed_to("--drill-clock", net::ClockShift::open(flags.drill_clock)));
     net::shift_clocks(process.loop, std::move(shift));
   }
-  process.certificate = flags.certificate;
+  if (!flags.key.signer.empty()) ZEF_TRY(process.join_validator(flags.tls, "w0"));
+  if (!flags.certificate.key.empty()) process.certificate = flags.certificate;
   ZEF_TRY_ASSIGN(const auto& http, http_flags.open(process.loop));
   const Result<std::unique_ptr<net::Transport>> outside =
       flags.tls_listen.empty() ? net::make_tcp_transport(process.loop)
                                : net::make_tcp_transport(process.loop, flags.certificate);
   if (!outside) return std::unexpected(outside.error());
-  ZEF_TRY_ASSIGN(const auto& key, flags.key.open(process.loop, std::move(secret)));
+  if (startup.dry_run) return {};
+
   ZEF_TRY(process.open_store(flags.store, flags.tuning.anchor));
   ZEF_TRY(process.open_metrics(flags.metrics, "validator", "w0", /*needs_store=*/true));
+  const SingleValidator* self = nullptr;
+  ZEF_TRY_ASSIGN(const auto& key, flags.key.open(process, std::move(secret), flags.guard.wait_for_store,
+                                                 [&self] { return self->worker_id(); }));
   flags.guard.warn_unless_pinned();
-  flags.key.warn_of_unspendable_fees(genesis, key->public_key());
-  ZEF_TRY_ASSIGN(auto& options, single_options(flags, process, http));
+  flags.key.own.warn_of_unspendable_fees(genesis, key->public_key());
+  ZEF_TRY_ASSIGN(auto& options, single_options(flags, process, http, std::move(page)));
+  options.costs = {.prices = std::move(prices), .every = std::chrono::milliseconds(flags.prices.every_ms)};
   SingleValidator validator({process, *logs, **outside, genesis, *key}, std::move(options));
+  self = &validator;
   return run_flow(process.loop, serve_single(process, validator, http));
 }
 
@@ -195,11 +215,11 @@ Result<void> run_relay(const RelayFlags& flags) {
 }  // namespace
 
 CLI::App& add_validator_command(Program& program) {
-  auto [app, flags] = add_command(program, program.app, "validator",
-                                  "Run a whole validator in one process, which rests while it is idle", run_single);
+  auto [app, flags] = add_server(program, "validator",
+                                 "Run a whole validator in one process, which rests while it is idle", run_single);
   app.add_option("--genesis", flags.genesis, "Genesis file of the network. Required");
   flags.key.add_to(app);
-  flags.key.add_server_options_to(app);
+  app.add_option("--tls", flags.tls, "With --signer: directory with the validator's ca.pem, w0.pem and w0.key");
   app.add_option(
       "--http-listen", flags.http_listen,
       "Address for the HTTP API, as HOST:PORT. Default: 0.0.0.0:$PORT if the environment sets PORT, otherwise "
@@ -225,6 +245,7 @@ CLI::App& add_validator_command(Program& program) {
   add_ranged(app, "--hold-ms", flags.hold_ms, 1'000, 600'000,
              "Time in milliseconds for which a query waits for a wake");
   flags.web.add_to(app);
+  flags.prices.add_to(app);
   flags.tuning.add_to(app);
   flags.add_to(app);
   flags.metrics.add_health_to(app);

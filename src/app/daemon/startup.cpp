@@ -1,0 +1,46 @@
+#include "daemon/startup.h"
+
+#include <fmt/format.h>
+
+#include <vector>
+
+#include "base/log.h"
+#include "net/own_address.h"
+
+namespace zef::daemon {
+namespace {
+
+bool need_same_port(const net::Address& one, const net::Address& other) {
+  if (one.port == 0 || one.port != other.port || one.host.contains(':') != other.host.contains(':')) return false;
+  return one.host == other.host || net::is_every_address(one.host) || net::is_every_address(other.host);
+}
+
+}  // namespace
+
+Result<std::unique_ptr<ServerLogs>> Startup::open_logs(const LogFlags& flags, log::Process who) const {
+  if (dry_run) {
+    log::set_level(log::Level::warning);
+    return nullptr;
+  }
+  ZEF_TRY_ASSIGN(auto& logs, ServerLogs::open(flags, std::move(who)));
+  for (const std::string& warning : unused.warnings) log::warning("cli", "{}", terminal::visible(warning));
+  if (!unused.of_other_roles.empty())
+    log::info("cli", "this role ignores the settings {}", fmt::format("{}", fmt::join(unused.of_other_roles, ", ")));
+  return std::move(logs);
+}
+
+Result<void> check_listeners(std::initializer_list<Listener> listeners) {
+  std::vector<std::pair<std::string_view, net::Address>> taken;
+  for (const Listener& listener : listeners) {
+    if (listener.address.empty() || listener.address == "off") continue;
+    ZEF_TRY_ASSIGN(auto& address, listen_address(listener.flag, listener.address));
+    for (const auto& [flag, other] : taken)
+      if (need_same_port(address, other))
+        return terminal::invalid_usage("{} and {} both use port {}: give each a port of its own", flag, listener.flag,
+                                       address.port);
+    taken.emplace_back(listener.flag, std::move(address));
+  }
+  return {};
+}
+
+}  // namespace zef::daemon

@@ -1,0 +1,163 @@
+"""Operating a network of `zef validator` processes, each with the directory and configuration of the first guide."""
+
+import os
+import shutil
+import unittest
+import urllib.request
+from pathlib import Path
+
+from docs_shell import free_port
+from support import done, run, wait_until
+from validator_setup import Case, contents, variables
+
+WALLET = ("--wallet", "wallet.sqlite", "--passphrase-file", "alpha/passphrase")
+
+
+def config(name):
+    return "--config", f"{name}/zef.toml"
+
+
+def page(url):
+    with urllib.request.urlopen(url) as response:
+        return response.read().decode()
+
+
+class Operators(Case):
+    def found_all(self, *names):
+        for name in names:
+            self.init(name)
+        descriptors = [f"{name}/descriptor.json" for name in names]
+        done("genesis", "create", *descriptors, "--out", "genesis.json", "--accounts", 2, "--balance", 10**6, *WALLET)
+        for name in names:
+            done("validator", "join", name, "--genesis", "genesis.json")
+
+    def start(self, name, *flags, **options):
+        return self.serve("validator", *config(name), *flags, **options)
+
+    def pay(self):
+        done("wallet", "transfer", 0, 1, 5, *WALLET, "--genesis", "genesis.json", "--network", "network.json")
+
+    def new_address(self):
+        self.ports.append(free_port(self.ports))
+        return f"127.0.0.1:{self.ports[-1]}"
+
+
+class Committee(Operators):
+    def setUp(self):
+        super().setUp()
+        names = ("alpha", "beta", "gamma", "delta")
+        self.found_all(*names)
+        self.servers = {name: self.start(name) for name in names}
+
+    def change_fees(self, epoch, *voters):
+        proposal = f"{epoch}.json"
+        done("epoch", "draft", "--out", proposal, "--fees-by", 10, *config("alpha"))
+        for name in voters:
+            done("epoch", "approve", proposal, "--yes", *config(name))
+        outcomes = [done("epoch", "adopt", proposal, *config(name)) for name in voters]
+        self.assertIn(f"the network is in epoch {epoch}", outcomes[-1].out)
+
+    def test_an_operator_who_missed_an_epoch_casts_the_deciding_vote(self):
+        self.change_fees(1, "alpha", "beta", "gamma")
+        done("epoch", "sweep", *config("alpha"))
+        self.servers["delta"].stop()
+        self.change_fees(2, "alpha", "gamma", "beta")  # beta has epoch 1 only in its store
+        run("epoch", "sweep", *config("alpha"))  # incomplete without delta
+        self.change_fees(3, "alpha", "beta", "delta")  # delta has epoch 2 nowhere
+        self.pay()
+
+    def test_a_replacement_without_a_seat_is_no_voter(self):
+        self.servers["delta"].stop()
+        done("validator", "init", "new", "--name", "delta", "--address", self.servers["delta"].line["client"])
+        done("epoch", "draft", "--out", "next.json", "--replace", "delta=new/descriptor.json", *config("alpha"))
+        done("validator", "join", "new", "--genesis", "genesis.json", "--proposal", "next.json")
+        self.start("new")
+        done("status", "--once", *config("alpha"))
+        self.servers["gamma"].stop()
+        self.refused(3, "no quorum", "status", "--once", *config("alpha"))
+        doctor = run("doctor", *config("alpha"))
+        self.assertNotEqual(doctor.status, 0)
+        self.assertIn("does not sign with the key that has this seat", " ".join(doctor.out.split()))
+
+
+class Alone(Operators):
+    def setUp(self):
+        super().setUp()
+        self.found_all("alpha")
+
+    def test_a_signer_added_later_signs_in_every_wake(self):
+        done("validator", "init", "alpha", "--signer", self.new_address())
+        done("config", "check", "alpha/zef.toml")
+        signer = self.serve("signer", *config("alpha"))
+        os.remove("alpha/validator.key")
+        gateway = self.start("alpha", "--rest-after-s", 1).line["gateway"]
+        for _ in range(2):
+            self.pay()
+            wait_until(lambda: '"resting"' in page(f"{gateway}/v1/status"), "the validator rests")
+        self.assertRegex(page(f"http://{signer.line['metrics']}/metrics"), r"zef_signer_refusals_total\S* 0\n")
+
+    def test_cost_metrics_outlast_a_wake(self):
+        ready = self.start("alpha", "--rest-after-s", 1, "--costs-ms", 100, "--provider", "s3-standard").line
+
+        def has_costs():
+            return "zef_cost_dollars_per_hour{" in page(f"http://{ready['metrics']}/metrics")
+
+        self.assertFalse(has_costs())
+        for _ in range(2):  # the first rest records the usage
+            self.pay()
+            wait_until(lambda: '"resting"' in page(f"{ready['gateway']}/v1/status"), "the validator rests")
+        self.assertTrue(has_costs())
+
+    def test_the_check_refuses_what_a_server_refuses(self):
+        text, address = Path("alpha/zef.toml").read_text(), self.new_address()
+        shutil.copy("alpha/tls/w0.key", "alpha/other")
+        for role, lines, cause in [
+            ("validator", "https = true", "need --certificate"),
+            ("validator", "https = true\ncertificate = 'tls/w1.pem'\ncertificate-key = 'other'", "other"),
+            ("validator", f"http-listen = '{address}'\nmetrics = '{address}'", "a port of its own"),
+            ("validator", "key = 'other'", "other"),
+            ("validator", "anchor = 'floppy:'", "--anchor"),
+            ("validator", "log-spool = '~/logs'", "is not expanded"),
+            ("worker", "name = 'w7'", "w7."),
+            ("worker", "name = 'w0'\nadvertise = '0.0.0.0'", "--advertise"),
+            ("signer", "passphrase-file = 'other'", "passphrase"),
+            ("balancer", f"tls-listen = '{address}'", "must be used together"),
+            ("controller", "target = 0.9", "oscillate"),
+            ("gateway", "controller = 'http://127.0.0.1:1'", "--operator-token-file"),
+        ]:
+            with self.subTest(lines):
+                table = f"[{role}]\n"
+                Path("alpha/new.toml").write_text(
+                    (text if table in text else text + table).replace(table, f"{table}{lines}\n")
+                )
+                started = run(role, "--config", "alpha/new.toml")
+                self.assertIn(started.status, (2, 4, 5), started)
+                self.assertIn(cause, started.err)
+                self.refused(2, cause, "config", "check", "alpha/new.toml")
+
+    def test_the_check_leaves_a_running_validator_alone(self):
+        self.start("alpha")
+        before = contents("alpha")
+        done("config", "check", "alpha/zef.toml", env=variables(ZEF_LOG_SPOOL="spool"))
+        self.assertEqual(contents("alpha"), before)
+        self.assertFalse(Path("spool").exists())
+        self.refused(2, "is not expanded", "keys", "certificates", "~/tls")
+
+    def test_unused_settings_are_reported_at_start(self):
+        with open("alpha/zef.toml", "a") as file:
+            file.write("[worker]\nflush-delay-ms = 5\n")
+        log = self.start("alpha", env=variables(ZEF_ANCHRO="a", ZEF_WORKERS_MAX="3")).errors()
+        self.assertIn("ZEF_ANCHRO has no effect; did you mean 'ZEF_ANCHOR'?", log)
+        self.assertIn("ignores 'flush-delay-ms' in [worker]", log)
+        self.assertRegex(log, "this role ignores the settings .*ZEF_WORKERS_MAX")
+
+    def test_only_a_newcomers_store_escapes_the_configured_id(self):
+        self.start("alpha")
+        other = ("--store", f"file://{self.root}/other", *config("alpha"))
+        self.refused(4, "no id", "store", "init", "--validator", 0, *other, env=variables(ZEF_NEWCOMER="true"))
+        done("store", "init", "--validator", 0, "--newcomer", *other)
+        self.refused(4, "id", "worker", "--name", "w0", *other)
+
+
+if __name__ == "__main__":
+    unittest.main()
