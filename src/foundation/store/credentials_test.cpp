@@ -286,6 +286,39 @@ TEST_F(Credentials, a_web_identity_takes_its_role) {
   EXPECT_EQ(got(), "W2/S/T") << "a profile may name one as well";
 }
 
+TEST_F(Credentials, a_passing_refusal_of_the_token_service_is_no_denial) {
+  std::ofstream(folder_ / "token") << "to.ken";
+  variables_["AWS_WEB_IDENTITY_TOKEN_FILE"] = folder_ / "token";
+  variables_["AWS_ROLE_ARN"] = "arn:aws:iam::1:role/zef";
+  for (const std::string code : {"Throttling", "InvalidIdentityToken", "IDPCommunicationError", "AccessDenied"}) {
+    FakeServer server([&](const FakeRequest&) {
+      return FakeReply{.status = 400,
+                       .body = fmt::format("<ErrorResponse><Error><Code>{}</Code></Error></ErrorResponse>", code)};
+    });
+    variables_["AWS_ENDPOINT_URL_STS"] = server.url();
+    make();
+    EXPECT_EQ(get().error().kind, code == "AccessDenied" ? StoreErrorKind::denied : StoreErrorKind::unavailable)
+        << code;
+  }
+}
+
+TEST_F(Credentials, a_gcloud_login_is_exchanged_for_a_token) {
+  FakeServer server([](const FakeRequest& request) {
+    if (request.body != "grant_type=refresh_token&client_id=i&client_secret=s&refresh_token=1%2F%2Fr")
+      return FakeReply{.status = 400};
+    return FakeReply{.body = R"({"access_token": "T", "expires_in": 3599})"};
+  });
+  std::ofstream(folder_ / "user") << R"({"type": "authorized_user", "client_id": "i", "client_secret": "s", )"
+                                  << R"("refresh_token": "1//r", "token_uri": ")" << server.url() << R"("})";
+  CredentialOptions options;
+  options.google_identity = true;
+  options.environment = [this](const std::string& name) {
+    return name == "GOOGLE_APPLICATION_CREDENTIALS" ? folder_ / "user" : "";
+  };
+  source_ = CredentialSource::make(executor_, std::move(options)).value();
+  EXPECT_EQ(got(), "//T");
+}
+
 // ---- none
 
 TEST_F(Credentials, without_any_says_where_they_may_be) {

@@ -46,6 +46,18 @@ std::optional<Bytes> sign_rsa(const std::string& pem, std::string_view text) {
   return signature;
 }
 
+http::Request form_request(const std::string& url, const std::string& body) {
+  return {http::Method::post, url, {{"Content-Type", "application/x-www-form-urlencoded"}}, content(to_bytes(body))};
+}
+
+// RFC 6749, section 6. The token gets the scopes of the user's login.
+std::string refresh_grant(const nlohmann::json& user) {
+  std::string body = "grant_type=refresh_token";
+  for (const char* name : {"client_id", "client_secret", "refresh_token"})
+    body += fmt::format("&{}={}", name, percent_encoded(text_member(user, name)));
+  return body;
+}
+
 }  // namespace
 
 GoogleToken::GoogleToken(Executor& executor, http::Client& client, std::string scope, Environment environment)
@@ -76,11 +88,16 @@ Task<GoogleToken::Found> GoogleToken::of_account(std::string file) {
   const auto plain = codec::plain_text(as_text(*bytes));
   if (!plain) co_return bad("cannot be read: " + plain.error());
   const auto account = nlohmann::json::parse(*plain, nullptr, false);
-  if (text_member(account, "type") != "service_account")
-    co_return bad("is not a service account key file; other credential types are not supported");
-  const std::string address = text_member(account, "token_uri");
+  const bool is_user = text_member(account, "type") == "authorized_user";
+  if (!is_user && text_member(account, "type") != "service_account")
+    co_return bad(
+        "is neither a service account's key nor the result of 'gcloud auth application-default login' without "
+        "impersonation");
+  std::string address = text_member(account, "token_uri");
+  if (is_user && address.empty()) address = "https://oauth2.googleapis.com/token";
   if (!address.starts_with("https://") && !address.starts_with("http://127.0.0.1:"))
     co_return bad("has no https URL in token_uri");
+  if (is_user) co_return co_await ask(form_request(address, refresh_grant(account)), address);
 
   const auto now = std::chrono::duration_cast<std::chrono::seconds>(executor_.wall_now().time_since_epoch());
   const nlohmann::json header{{"alg", "RS256"}, {"typ", "JWT"}, {"kid", text_member(account, "private_key_id")}};
@@ -95,9 +112,7 @@ Task<GoogleToken::Found> GoogleToken::of_account(std::string file) {
   const std::string body =
       fmt::format("grant_type={}&assertion={}.{}", percent_encoded("urn:ietf:params:oauth:grant-type:jwt-bearer"), text,
                   base64url(*signature));
-  co_return co_await ask(
-      {http::Method::post, address, {{"Content-Type", "application/x-www-form-urlencoded"}}, content(to_bytes(body))},
-      address);
+  co_return co_await ask(form_request(address, body), address);
 }
 
 Task<GoogleToken::Found> GoogleToken::ask(http::Request request, std::string who) {

@@ -1,4 +1,4 @@
-// Access tokens for Google's services: of the service account whose key file GOOGLE_APPLICATION_CREDENTIALS names, else of
+// Access tokens for Google's services: of the service account or user whose file GOOGLE_APPLICATION_CREDENTIALS names, else of
 // the one that the machine, pod or function runs as, which its metadata service lends.
 //
 // Thread rule: the executor's thread. Tasks must end, or be dropped, before the source.

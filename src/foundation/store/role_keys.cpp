@@ -173,7 +173,10 @@ Task<LentKeys> keys_of_web_identity(http::Client& client, const CredentialOption
         fmt::format("no credentials: the token service (STS) does not respond ({})", answer.error().message));
   if (answer->status == 200) co_return keys_in_xml(answer->body);
   const Refusal refusal = refusal_of(*answer);
-  const bool passes = answer->status >= 500 || answer->status == 429 || refusal.code == "IDPCommunicationError";
+  // STS reports InvalidIdentityToken also while it cannot fetch the issuer's keys.
+  const bool passes =
+      answer->status >= 500 || answer->status == 429 ||
+      is_one_of(refusal.code, {"IDPCommunicationError", "Throttling", "ThrottlingException", "InvalidIdentityToken"});
   co_return store_fail(passes ? StoreErrorKind::unavailable : StoreErrorKind::denied,
                        fmt::format("the token service (STS) issued no keys of the role {} for the token in {} ({})",
                                    identity.role, identity.token_file, shown(refusal)));
