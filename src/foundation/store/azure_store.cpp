@@ -17,6 +17,7 @@ namespace zef::store {
 namespace {
 
 constexpr std::string_view api_version = "2021-12-02";
+constexpr std::string_view start_from_version = "2026-02-06";  // the first whose listings take startFrom
 constexpr std::size_t azure_page_max = 5000;
 
 class AzureStore final : public ObjectStore, public KeyHolder {
@@ -51,6 +52,7 @@ class AzureStore final : public ObjectStore, public KeyHolder {
   Executor& executor_;
   std::unique_ptr<http::Client> client_;
   std::unique_ptr<http::Client> login_;  // for the token of a workload; trusts whom the machine trusts
+  bool has_start_from_ = true;           // until the server refuses it. One that ignores it only lists more
   RenewedKeys<AzureKeys> keys_;          // last: its tasks use all of the above
 };
 
@@ -86,7 +88,8 @@ Task<StoreResult<Lent<AzureKeys>>> AzureStore::find_keys() {
 http::Request AzureStore::signed_request(const HttpCall& call, const AzureKeys& keys) const {
   const ObjectPlace place = place_of(options_, call.key);
   std::vector<http::Header> headers = call.headers;
-  headers.push_back({"x-ms-version", std::string(api_version)});
+  const bool starts_from = std::ranges::count(call.query, "startFrom", &Query::value_type::first) > 0;
+  headers.push_back({"x-ms-version", std::string(starts_from ? start_from_version : api_version)});
   headers.push_back({"x-ms-date", http_time(executor_.wall_now())});
   if (call.writes_public_head()) headers.push_back({"x-ms-blob-cache-control", "no-store"});
   std::string query = canonical_query(call.query);
@@ -173,7 +176,13 @@ Task<StoreResult<std::vector<std::string>>> AzureStore::list(std::string prefix,
                   .headers = {}};
     if (!(options_.prefix + prefix).empty()) call.query.emplace_back("prefix", options_.prefix + prefix);
     if (!marker.empty()) call.query.emplace_back("marker", marker);
+    const bool starts_from = has_start_from_ && start_after > prefix && start_after.starts_with(prefix);
+    if (starts_from) call.query.emplace_back("startFrom", options_.prefix + start_after);  // inclusive
     ZEF_CO_TRY_ASSIGN(const auto& answer, co_await send(std::move(call)));
+    if (starts_from && answer.status == 400) {
+      has_start_from_ = false;
+      continue;
+    }
     if (answer.status != 200) co_return std::unexpected(error_of(answer, false));
     pugi::xml_document document;
     const bool whole = document.load_buffer(answer.body.data(), answer.body.size());
@@ -201,7 +210,7 @@ StoreError azure_error(const Refusal& refusal, bool writes, const AzureOptions& 
     return StoreError{StoreErrorKind::denied, fmt::format("{} ({})", what_to_do, text)};
   };
   if (is_one_of(code, {"ServerBusy", "AccountBeingCreated"}) || refusal.status == 429)
-    return {StoreErrorKind::throttled, text};
+    return throttling(refusal, writes);
   if (is_one_of(code, {"Md5Mismatch", "ContainerBeingDeleted", "PendingCopyOperation"}))
     return {StoreErrorKind::unavailable, text};
   if (refusal.status == 507 || code == "InsufficientStorage")

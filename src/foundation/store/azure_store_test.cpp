@@ -63,10 +63,31 @@ TEST_F(Azure, codes_of_a_put_are_told_apart) {
   EXPECT_EQ(create().error().kind, StoreErrorKind::denied);
   status = 503;
   code = "ServerBusy";
-  EXPECT_EQ(create().error().kind, StoreErrorKind::throttled);
+  EXPECT_EQ(create().error().kind, StoreErrorKind::ambiguous);
+  EXPECT_EQ(executor_.run_until(store_->get("key")).error().kind, StoreErrorKind::throttled);
   status = 500;
   code = "OperationTimedOut";
   EXPECT_EQ(create().error().kind, StoreErrorKind::ambiguous);
+}
+
+TEST_F(Azure, a_listing_starts_at_its_key_if_the_server_can) {
+  for (const bool can : {true, false}) {
+    std::atomic<int> from_key = 0, whole = 0;
+    FakeServer server([&](const FakeRequest& request) {
+      const bool starts =
+          request.target.contains("startFrom=pre%2Fwal%2F1") && request.header("x-ms-version") == "2026-02-06";
+      ++(starts ? from_key : whole);
+      if (starts && !can) return FakeReply{.status = 400, .headers = {{"x-ms-error-code", "InvalidHeaderValue"}}};
+      return FakeReply{.body =
+                           "<EnumerationResults><Blobs><Blob><Name>pre/wal/1</Name></Blob>"
+                           "<Blob><Name>pre/wal/2</Name></Blob></Blobs></EnumerationResults>"};
+    });
+    use(server, variables("a2V5", ""));
+    for (int i = 0; i < 2; ++i)
+      EXPECT_EQ(executor_.run_until(store_->list("wal/", "wal/1", 9)).value(), std::vector<std::string>{"wal/2"});
+    EXPECT_EQ(from_key, can ? 2 : 1);
+    EXPECT_EQ(whole, can ? 0 : 2);
+  }
 }
 
 TEST_F(Azure, a_token_stands_in_the_query_and_nothing_is_signed) {

@@ -51,4 +51,8 @@ std::string shown(const Refusal& refusal) {
                      refusal.message.empty() ? "" : ": ", refusal.message);
 }
 
+StoreError throttling(const Refusal& refusal, bool writes) {
+  return {writes && refusal.status >= 500 ? StoreErrorKind::ambiguous : StoreErrorKind::throttled, shown(refusal)};
+}
+
 }  // namespace zef::store

@@ -23,5 +23,7 @@ struct Refusal {
 
 // The line for people: "403 AccessDenied: Access Denied".
 [[nodiscard]] std::string shown(const Refusal& refusal);
+// For a refusal that asks the client to slow down. No provider promises that a write with a 5xx status had no effect.
+[[nodiscard]] StoreError throttling(const Refusal& refusal, bool writes);
 
 }  // namespace zef::store

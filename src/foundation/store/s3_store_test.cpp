@@ -279,7 +279,8 @@ TEST_F(S3, answers_of_a_put_are_told_apart) {
     return create().error().kind;
   };
   EXPECT_EQ(kind_of(refusal(409, "ConditionalRequestConflict")), StoreErrorKind::unavailable);
-  EXPECT_EQ(kind_of(refusal(503, "SlowDown")), StoreErrorKind::throttled);
+  EXPECT_EQ(kind_of(refusal(503, "SlowDown")), StoreErrorKind::ambiguous);
+  EXPECT_EQ(kind_of(refusal(429, "SlowDown")), StoreErrorKind::throttled);
   EXPECT_EQ(kind_of(refusal(500, "UnknownError")), StoreErrorKind::ambiguous);
   EXPECT_EQ(kind_of({.status = 502}), StoreErrorKind::ambiguous);
   EXPECT_EQ(kind_of({.status = 408}), StoreErrorKind::ambiguous);
