@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <vector>
 
@@ -25,6 +26,19 @@ namespace zef::client {
 namespace {
 
 using Connected = Result<std::unique_ptr<net::Connection>>;
+
+bool environment_names_proxy() {
+  return std::ranges::any_of(
+      std::array{"HTTPS_PROXY", "https_proxy", "http_proxy", "ALL_PROXY", "all_proxy"}, [](const char* name) {
+        const char* const value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): nobody writes the environment
+        return value != nullptr && *value != '\0';
+      });
+}
+
+bool was_not_sent(const http::Outcome& outcome) {
+  return !outcome && (outcome.error().kind == http::FailureKind::never_sent ||
+                      outcome.error().kind == http::FailureKind::untrusted);
+}
 
 // The owner's side of a connection whose frames come from something other than one socket. The owner's handlers run in
 // posts only, so they may destroy the connection.
@@ -125,6 +139,23 @@ class HttpEnd final : public RelayedEnd {
 
   void tell_other_of_end() override {}
 
+  // A proxy may be the only way out, or may not reach an internal validator. The route that works is kept.
+  Task<http::Outcome> send_by_any_route(http::Request request) {
+    request.proxied = proxied_;
+    http::Outcome first = co_await http_->send(request);
+    if (!has_proxy_ || !was_not_sent(first)) co_return first;
+    request.proxied = !request.proxied;
+    http::Outcome second = co_await http_->send(request);
+    if (was_not_sent(second)) {
+      first.error().message +=
+          fmt::format("; {} the proxy: {}", request.proxied ? "through" : "without", second.error().message);
+      co_return first;
+    }
+    // A proxy answers plain HTTP itself if the validator is down, which says nothing about the route.
+    if (second && second->header("content-type").starts_with(binary)) proxied_ = request.proxied;
+    co_return second;
+  }
+
   Task<> post(std::uint64_t id, std::shared_ptr<const Bytes> query) {
     const http::Request request{.method = http::Method::post,
                                 .url = peer() + "/v1/queries",
@@ -133,10 +164,10 @@ class HttpEnd final : public RelayedEnd {
                                 .total_timeout = std::nullopt};
     bytes_ += query->size();
     const MonotonicTime began = executor().now();
-    http::Outcome outcome = co_await http_->send(request);
+    http::Outcome outcome = co_await send_by_any_route(request);
     // The server may have closed an idle connection at the moment when it was used again.
     if (!outcome && outcome.error().kind == http::FailureKind::unknown && executor().now() - began < resume_time_max)
-      outcome = co_await http_->send(request);
+      outcome = co_await send_by_any_route(request);
     bytes_ -= query->size();
     if (outcome) co_return on_response(id, *outcome);
     const auto& [kind, message] = outcome.error();
@@ -177,6 +208,8 @@ class HttpEnd final : public RelayedEnd {
   }
 
   std::unique_ptr<http::Client> http_;
+  const bool has_proxy_ = environment_names_proxy();
+  bool proxied_ = has_proxy_ && peer().starts_with("https:");
   MonotonicTime paused_until_ = MonotonicTime::min();
   protocol::Refusal pause_reason_;
   std::uint64_t bytes_ = 0;  // of the queries in flight
@@ -306,6 +339,8 @@ class ClientTransport final : public net::Transport {
                std::move_only_function<void(Connected)> done) override {
     dialler_->dial(address, limits,
                    [dialler = dialler_.get(), address, limits, done = std::move(done)](Connected made) mutable {
+                     if (!made && !net::is_http(address) && environment_names_proxy())
+                       made.error().message += " (the environment's proxy is used only for validators with a URL)";
                      if (!made) return done(std::move(made));
                      auto end = std::make_shared<ResumingEnd>(*dialler, limits, address);
                      end->use(std::move(*made));

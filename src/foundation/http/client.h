@@ -8,7 +8,7 @@
 // Thread rule: a client and its tasks belong to one executor; transfers run on one thread of the client's own, and
 // their outcomes are posted. It may be destroyed with transfers under way: they are cut off, and tasks that still wait
 // are never resumed (their owner drops them). The executor must outlive the client. Redirects are not followed, proxies
-// of the environment are not used, answers are not decompressed.
+// of the environment are used only on request, answers are not decompressed.
 #pragma once
 
 #include <cstdint>
@@ -50,6 +50,7 @@ struct Request {
   // What the caller's Range header asks for. A body of status 200 or 206 holds only that part, even if the server sends
   // more, and any other body is cut at 64 KiB.
   std::optional<Window> window = {};
+  bool proxied = false;  // follow HTTPS_PROXY, http_proxy, ALL_PROXY and NO_PROXY, as curl does
 };
 
 struct Response {
