@@ -13,6 +13,8 @@ data:
   store-id: ""
   # URL of the external anchor in which the store is enrolled (docs/operate/rollback-protection.md). Empty: none.
   anchor: ""
+  # "true" for a key that is not in the genesis: the validator joins later, or has replaced its key.
+  newcomer: "false"
   # Maximum write-ahead log writes per second and worker. Lower values cut the store's bill and add latency. 0: no limit.
   flushes-per-second: "40"
   workers-min: "1"

@@ -98,6 +98,9 @@ spec:
             - name: ZEF_STORE_ID
               valueFrom:
                 configMapKeyRef: {name: zef, key: store-id, optional: true}
+            - name: ZEF_NEWCOMER
+              valueFrom:
+                configMapKeyRef: {name: zef, key: newcomer, optional: true}
             - name: ZEF_ANCHOR
               valueFrom:
                 configMapKeyRef: {name: zef, key: anchor, optional: true}

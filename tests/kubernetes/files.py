@@ -10,7 +10,7 @@ import unittest
 
 import yaml
 from harness import call, chart, merged, source
-from support import done, remove, temporary_folder, zef
+from support import Server, done, remove, temporary_folder, zef
 
 least = {"image": {"repository": "registry.example.org/zef"}, "store": {"url": "s3://bucket", "id": "0" * 32}}
 everything = {
@@ -104,6 +104,8 @@ class Chart(unittest.TestCase):
             ({"balancer": {"tls": {"only": True}}}, "needs balancer.tls.secret"),
             ({"settings": {"store": "s3://other"}}, "use store.url"),
             ({"settings": {"anchor": "s3://other"}}, "store.anchor"),
+            ({"store": {"url": "gcs://bucket"}}, "store.url has no credentials: add ?auth=identity"),
+            ({"store": {"url": "gcs://a?auth=identity", "anchor": "gcs://b"}}, "store.anchor has no credentials"),
             ({"store": {"anchor": "s3://bucket"}}, "the store itself"),
             ({"store": {"anchor": "file:///srv/anchor"}}, "store/anchor"),
         ]:
@@ -121,6 +123,19 @@ class Chart(unittest.TestCase):
         self.assertEqual(secrets_of(objects["StatefulSet", "zef-worker"]), {"w0.key", "w1.key"})
         self.assertEqual(secrets_of(objects["Deployment", "zef-controller"]), {"controller.key"})
         self.assertEqual(secrets_of(objects["Deployment", "zef-signer"]), {"signer.key", "validator.key", "passphrase"})
+
+    def test_the_stores_identity_reaches_every_role_but_the_gateway(self):
+        annotation, label = "azure.workload.identity/client-id", "azure.workload.identity/use"
+        objects = rendered(merged(everything, {"common": {"serviceAccountAnnotations": {annotation: "1"}}}))
+        self.assert_admitted(objects)
+        pods = {
+            name: one["spec"]["template"] for (_, name), one in objects.items() if "template" in one.get("spec", {})
+        }
+        labelled = {name for name, pod in pods.items() if pod["metadata"]["labels"].get(label) == "true"}
+        annotated = {name for (_, name), one in objects.items() if annotation in one["metadata"].get("annotations", {})}
+        self.assertEqual(set(pods) - labelled, {"zef-gateway"})
+        self.assertEqual(annotated, labelled)
+        self.assertNotIn(label, template(everything).stdout)
 
     def test_the_manifests_say_what_the_chart_says(self):
         copy = shutil.copytree(os.path.join(source, "deploy/kubernetes"), os.path.join(self.folder, "kubernetes"))
@@ -159,6 +174,8 @@ class Chart(unittest.TestCase):
                 given[name] = data[reference["key"]]
         role = manifest["name"]
         known = re.findall(r"^  --([a-z-]+)", done(role, "--help").out, re.M)
+        if "newcomer" in known:
+            self.assertEqual(data[references["ZEF_NEWCOMER"]["key"]], "false")
         wanted = {name: value for name, value in file.items() if name in known and not isinstance(value, dict)}
         wanted = {**wanted, **file.get(role, {}), **flags_of(charted)}
         del wanted["store-id"]
@@ -191,7 +208,8 @@ class Image(unittest.TestCase):
         cls.root = os.path.join(cls.folder, "root")
         with tarfile.open(os.environ["ZEF_IMAGE"]) as image:
             (manifest,) = json.load(image.extractfile("manifest.json"))
-            cls.settings = json.load(image.extractfile(manifest["Config"]))["config"]
+            cls.description = json.load(image.extractfile(manifest["Config"]))
+            cls.settings = cls.description["config"]
             for layer in manifest["Layers"]:
                 with tarfile.open(fileobj=io.BytesIO(image.extractfile(layer).read())) as files:
                     files.extractall(cls.root)
@@ -200,6 +218,35 @@ class Image(unittest.TestCase):
         again = os.path.join(self.folder, "again.tar")
         call(os.path.join(source, "scripts/image"), zef, again, "--name", "localhost/zef:test")
         call("cmp", again, os.environ["ZEF_IMAGE"])
+
+    def test_every_layer_has_a_history_entry(self):
+        self.assertEqual(len(self.description["history"]), len(self.description["rootfs"]["diff_ids"]))
+
+    def test_a_short_name_runs(self):
+        short = os.path.join(self.folder, "short.tar")
+        call(os.path.join(source, "scripts/image"), zef, short, "--name", "zef:short")
+        call(os.path.join(source, "scripts/cluster"), "load", os.environ["ZEF_CLUSTER"], short)
+        call(
+            "kubectl",
+            "run",
+            "short",
+            "--image=zef:short",
+            "--image-pull-policy=Never",
+            "--restart=Never",
+            "--",
+            "version",
+        )
+        self.addCleanup(call, "kubectl", "delete", "pod/short")
+        call("kubectl", "wait", "pod/short", "--for=jsonpath={.status.phase}=Succeeded", "--timeout=60s")
+
+    def test_the_health_check_has_its_tools(self):
+        gateway = Server("gateway", "--balancer", "127.0.0.1:1", "--listen", "127.0.0.1:0", err=f"{self.folder}/log")
+        self.addCleanup(gateway.kill)
+        inside = ("env", "-i", *self.settings["Env"], shutil.which("chroot"), "--userspec=10001:10001", self.root)
+        check = (*inside, "health-check", gateway.ready()["client"], "/var/lib/zef/was-ready")
+        call(*check)
+        gateway.kill()
+        self.assertEqual(call(*check, check=False).returncode, 1)
 
     def test_the_program_gets_private_files_from_variables_as_the_images_user(self):
         self.assertEqual(self.settings["User"], "10001:10001")

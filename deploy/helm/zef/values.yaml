@@ -108,7 +108,7 @@ common:
   podLabels: {}
   podAnnotations: {}
   podSpec: {}  # Fields of the pod, such as nodeSelector, tolerations, affinity or priorityClassName.
-  serviceAccountAnnotations: {}
+  serviceAccountAnnotations: {}  # The workload identity for the store. Gateways do not get these.
 
 networkPolicy:
   enabled: true

@@ -79,6 +79,9 @@ spec:
             - name: ZEF_STORE_ID
               valueFrom:
                 configMapKeyRef: {name: zef, key: store-id, optional: true}
+            - name: ZEF_NEWCOMER
+              valueFrom:
+                configMapKeyRef: {name: zef, key: newcomer, optional: true}
           envFrom:
             # Separate, read-only store credentials.
             - secretRef: {name: zef-signer-store-credentials}

@@ -30,9 +30,15 @@ metadata:
     app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}
 {{- end }}
 
-{{- define "zef.serviceAccount" -}}
+{{/* As JSON. The common ones grant access to the store, which the public gateway must not have. */}}
+{{- define "zef.serviceAccountAnnotations" -}}
 {{- $values := (first .).Values -}}
-{{- $annotations := merge dict ((index $values (last .)).serviceAccountAnnotations | default dict) $values.common.serviceAccountAnnotations -}}
+{{- $common := eq (last .) "gateway" | ternary dict $values.common.serviceAccountAnnotations -}}
+{{- merge dict ((index $values (last .)).serviceAccountAnnotations | default dict) $common | toJson -}}
+{{- end }}
+
+{{- define "zef.serviceAccount" -}}
+{{- $annotations := include "zef.serviceAccountAnnotations" . | fromJson -}}
 {{- if eq (last .) "init" }}{{ $annotations = merge (include "zef.hook" "-1" | fromYaml) $annotations }}{{ end -}}
 apiVersion: v1
 kind: ServiceAccount

@@ -9,10 +9,15 @@ The pod template of a role. Takes (root context, role, description), where the d
 {{- $id := list $ $role }}{{ $own := index $.Values $role }}{{ $common := $.Values.common }}
 {{- $server := ne $role "init" }}
 {{- $user := eq $role "signer" | ternary 10002 10001 }}
+{{- $labels := merge (include "zef.labels" $id | fromYaml) ($own.podLabels | default dict) $common.podLabels }}
+{{- /* AKS gives the identity only to pods with this label. */}}
+{{- if hasKey (include "zef.serviceAccountAnnotations" $id | fromJson) "azure.workload.identity/client-id" }}
+{{- $labels = merge $labels (dict "azure.workload.identity/use" "true") }}
+{{- end }}
 {{- $annotations := merge dict ($own.podAnnotations | default dict) $common.podAnnotations }}
 {{- if $server }}{{ $_ := set $annotations "checksum/settings" (include "zef.toml" $id | sha256sum) }}{{ end -}}
 metadata:
-  labels: {{ merge (include "zef.labels" $id | fromYaml) ($own.podLabels | default dict) $common.podLabels | toJson }}
+  labels: {{ toJson $labels }}
   annotations: {{ toJson $annotations }}
 spec:
   {{- $spec := include "zef.podSpec" (dict "root" $ "role" $role "pod" $pod "user" $user) | fromYaml }}

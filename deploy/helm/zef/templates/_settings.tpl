@@ -16,6 +16,13 @@
 {{- if and .balancer.tls.only (not .balancer.tls.secret) }}{{ fail "balancer.tls.only needs balancer.tls.secret" }}{{ end -}}
 {{- if and .gateway.ingress.host (not .gateway.enabled) }}{{ fail "gateway.ingress.host needs gateway.enabled" }}{{ end -}}
 {{- if eq .store.url (.store.anchor | default "") }}{{ fail "store.anchor is the store itself: name another bucket" }}{{ end -}}
+{{- if not (or .store.credentialsSecret .common.env .worker.env) -}}
+{{- range $key, $url := pick .store "url" "anchor" -}}
+{{- if and (hasPrefix "gcs://" $url) (not (regexMatch "[?&]auth=" $url)) -}}
+{{- fail (printf "store.%s has no credentials: add ?auth=identity for a workload identity, or set store.credentialsSecret" $key) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
 {{- range $key := list "store" "store-id" "anchor" -}}
 {{- if hasKey $.Values.settings $key }}{{ fail (printf "remove settings.%s: use store.url, store.id and store.anchor" $key) }}{{ end -}}
 {{- end -}}
