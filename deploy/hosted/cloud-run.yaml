@@ -6,6 +6,8 @@ metadata:
   name: zef
   annotations:
     run.googleapis.com/ingress: all
+    # Public without a binding for allUsers, which new organisations forbid.
+    run.googleapis.com/invoker-iam-disabled: "true"
 spec:
   template:
     metadata:
@@ -35,12 +37,16 @@ spec:
             - --passphrase-file=/var/lib/zef/passphrase
             - --listen=off
             - --metrics=off
+            # Each stream occupies one of the instance's concurrent requests. Half remain for payments.
+            - --max-event-streams=500
             - --log-format=json
           env:
             - {name: ZEF_STORE, value: "gcs://BUCKET/validator?auth=identity"}
             - {name: ZEF_STORE_ID, value: STORE_ID_HEX}
             # The external anchor, such as gcs://OTHER_BUCKET/anchor?auth=identity. Empty: none.
             - {name: ZEF_ANCHOR, value: ""}
+            # "true" for a key that is not in the genesis.
+            - {name: ZEF_NEWCOMER, value: "false"}
             - name: GENESIS
               valueFrom:
                 secretKeyRef: {name: zef-genesis, key: latest}

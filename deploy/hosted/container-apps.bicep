@@ -15,6 +15,13 @@ param storeId string = ''
 @description('URL of the external anchor, in another storage account to which the identity may write. Empty: none.')
 param anchor string = ''
 
+@description('The key is not in the genesis: the validator joins later, or has replaced its key.')
+param newcomer bool = false
+
+@description('Appended to the store\'s prefix. Each new key needs another one, such as -2.')
+@maxLength(16)
+param storeSuffix string = ''
+
 @description('The output of `make image`, in a registry.')
 param image string = ''
 
@@ -32,7 +39,7 @@ param validatorKey string = ''
 param passphrase string = ''
 
 var storageBlobDataContributor = 'ba92f5b4-2d11-453d-a403-e96b0029c9fe'
-var store = 'azure://zef/validator?account=${account.name}'
+var store = 'azure://zef/validator${storeSuffix}?account=${account.name}'
 
 resource identity 'Microsoft.ManagedIdentity/userAssignedIdentities@2023-01-31' = {
   name: name
@@ -131,6 +138,7 @@ resource app 'Microsoft.App/containerApps@2024-03-01' = if (!empty(storeId)) {
             { name: 'ZEF_STORE', value: store }
             { name: 'ZEF_STORE_ID', value: storeId }
             { name: 'ZEF_ANCHOR', value: anchor }
+            { name: 'ZEF_NEWCOMER', value: string(newcomer) }
             { name: 'AZURE_CLIENT_ID', value: identity.properties.clientId }
             { name: 'GENESIS', value: genesis }
             { name: 'VALIDATOR_KEY', secretRef: 'validator-key' }

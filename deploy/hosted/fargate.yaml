@@ -19,6 +19,16 @@ Parameters:
     Default: ""
     AllowedPattern: ^[a-z0-9.-]*$
     Description: Name of a bucket in this region, under another account, for the external anchor. Leave it empty for none
+  Newcomer:
+    Type: String
+    Default: "false"
+    AllowedValues: ["true", "false"]
+    Description: The key is not in the genesis, because the validator joins later or has replaced its key
+  StoreSuffix:
+    Type: String
+    Default: ""
+    AllowedPattern: ^[a-z0-9-]*$
+    Description: Appended to the prefixes of the store and the anchor. Each new key needs another one, such as -2
   Image: {Type: String, Default: "", Description: "The output of `make image`, in a registry"}
   Architecture: {Type: String, Default: X86_64, AllowedValues: [X86_64, ARM64]}
   WorkersMin: {Type: Number, Default: 2, MinValue: 1}
@@ -66,7 +76,7 @@ Resources:
             Statement:
               - Effect: Allow
                 Action: ["s3:GetObject", "s3:PutObject", "s3:DeleteObject"]
-                Resource: !Sub ${Store.Arn}/validator/*
+                Resource: !Sub ${Store.Arn}/validator${StoreSuffix}/*
               - {Effect: Allow, Action: ["s3:ListBucket", "s3:GetBucketVersioning"], Resource: !GetAtt Store.Arn}
         - !If
           - Anchored
@@ -76,7 +86,7 @@ Resources:
               Statement:
                 - Effect: Allow
                   Action: ["s3:GetObject", "s3:PutObject", "s3:DeleteObject"]
-                  Resource: !Sub arn:${AWS::Partition}:s3:::${AnchorBucket}/anchor/*
+                  Resource: !Sub arn:${AWS::Partition}:s3:::${AnchorBucket}/anchor${StoreSuffix}/*
                 - Effect: Allow
                   Action: ["s3:ListBucket", "s3:GetBucketVersioning"]
                   Resource: !Sub arn:${AWS::Partition}:s3:::${AnchorBucket}
@@ -192,6 +202,12 @@ Resources:
         - Name: worker
           Image: !Ref Image
           StopTimeout: 120
+          HealthCheck:
+            Command: [CMD, health-check, "127.0.0.1:7009", /var/lib/zef/was-ready]
+            Interval: 10
+            Timeout: 10
+            Retries: 6
+            StartPeriod: 300
           EntryPoint:
             - with-files
             - /var/lib/zef/genesis.json=GENESIS
@@ -217,10 +233,11 @@ Resources:
             - --wait-for-store
             - --log-format=json
           Environment:
-            - {Name: ZEF_STORE, Value: !Sub "s3://${Store}/validator?region=${AWS::Region}"}
+            - {Name: ZEF_STORE, Value: !Sub "s3://${Store}/validator${StoreSuffix}?region=${AWS::Region}"}
             - {Name: ZEF_STORE_ID, Value: !Ref StoreId}
             - Name: ZEF_ANCHOR
-              Value: !If [Anchored, !Sub "s3://${AnchorBucket}/anchor?region=${AWS::Region}", ""]
+              Value: !If [Anchored, !Sub "s3://${AnchorBucket}/anchor${StoreSuffix}?region=${AWS::Region}", ""]
+            - {Name: ZEF_NEWCOMER, Value: !Ref Newcomer}
           Secrets:
             - {Name: GENESIS, ValueFrom: !Sub "${Genesis}:genesis.json::"}
             - {Name: VALIDATOR_KEY, ValueFrom: !Sub "${Keys}:validator.key::"}
@@ -248,6 +265,12 @@ Resources:
         - Name: controller
           Image: !Ref Image
           StopTimeout: 10
+          HealthCheck:
+            Command: [CMD, health-check, "127.0.0.1:7009", /var/lib/zef/was-ready]
+            Interval: 10
+            Timeout: 10
+            Retries: 6
+            StartPeriod: 300
           EntryPoint:
             - with-files
             - /var/lib/zef/genesis.json=GENESIS
@@ -267,10 +290,10 @@ Resources:
             - --wait-for-store
             - --log-format=json
           Environment:
-            - {Name: ZEF_STORE, Value: !Sub "s3://${Store}/validator?region=${AWS::Region}"}
+            - {Name: ZEF_STORE, Value: !Sub "s3://${Store}/validator${StoreSuffix}?region=${AWS::Region}"}
             - {Name: ZEF_STORE_ID, Value: !Ref StoreId}
             - Name: ZEF_ANCHOR
-              Value: !If [Anchored, !Sub "s3://${AnchorBucket}/anchor?region=${AWS::Region}", ""]
+              Value: !If [Anchored, !Sub "s3://${AnchorBucket}/anchor${StoreSuffix}?region=${AWS::Region}", ""]
           Secrets:
             - {Name: GENESIS, ValueFrom: !Sub "${Genesis}:genesis.json::"}
             - {Name: NETWORK, ValueFrom: !Sub "${Genesis}:network.json::"}
@@ -305,7 +328,7 @@ Resources:
             - --wait-for-store
             - --log-format=json
           Environment:
-            - {Name: ZEF_STORE, Value: !Sub "s3://${Store}/validator?region=${AWS::Region}"}
+            - {Name: ZEF_STORE, Value: !Sub "s3://${Store}/validator${StoreSuffix}?region=${AWS::Region}"}
             - {Name: ZEF_STORE_ID, Value: !Ref StoreId}
           PortMappings: [{ContainerPort: 7000}, {ContainerPort: 7009}]
           LogConfiguration:
@@ -387,10 +410,10 @@ Resources:
 
 Outputs:
   Store:
-    Value: !Sub s3://${Store}/validator?region=${AWS::Region}
+    Value: !Sub s3://${Store}/validator${StoreSuffix}?region=${AWS::Region}
   Anchor:
     Condition: Anchored
-    Value: !Sub s3://${AnchorBucket}/anchor?region=${AWS::Region}
+    Value: !Sub s3://${AnchorBucket}/anchor${StoreSuffix}?region=${AWS::Region}
   TaskRole:
     Value: !GetAtt TaskRole.Arn
   Genesis:

@@ -15,7 +15,8 @@ import cfnlint.decode
 import googleapiclient
 import jsonschema
 import yaml
-from support import done, remove, temporary_folder, wait_until, zef
+from docs_shell import free_port
+from support import Server, done, remove, temporary_folder, wait_until, zef
 
 source = pathlib.Path(os.environ["ZEF_SOURCE"])
 cloud_run, container_apps, fargate = (
@@ -73,6 +74,8 @@ class Schemas(Files):
 
 
 class Commands(Files):
+    newcomer = "false"
+
     def setUp(self):
         self.home = pathlib.Path(temporary_folder())
         self.addCleanup(remove, self.home)
@@ -89,6 +92,9 @@ class Commands(Files):
         network = done("genesis", "check", genesis, "--json").json["network"]
         validators = [{"index": 0, "name": "alpha", "address": "127.0.0.1:1"}]
         (self.home / "network.json").write_text(json.dumps({"network": network, "validators": validators}))
+        self.pin(store)
+
+    def pin(self, store):
         self.settings = {"ZEF_STORE": store, "ZEF_STORE_ID": done("store", "id", "--store", store).out.strip()}
 
     def assert_serves(self, command, variables):
@@ -97,6 +103,8 @@ class Commands(Files):
         own = pathlib.Path(temporary_folder())
         self.addCleanup(remove, own)
         environment = {"PATH": f"{source}/deploy/image:{os.path.dirname(zef)}", "PORT": "0", **self.settings}
+        if "ZEF_NEWCOMER" in variables:
+            environment["ZEF_NEWCOMER"] = self.newcomer
         if "ZEF_ANCHOR" in variables:  # a role that needs it does not start without it
             environment["ZEF_ANCHOR"] = self.anchor
         for name, variable in re.findall(r"^/var/lib/zef/(\S+)=(\w+)$", "\n".join(command), re.M):
@@ -111,6 +119,7 @@ class Commands(Files):
         self.addCleanup(process.kill)
         wait_until(lambda: process.poll() is not None or '"ready":true' in (own / "output").read_text(), "it starts")
         self.assertIsNone(process.poll(), (own / "output").read_text())
+        return json.loads(re.search(r'^.*"ready":true.*$', (own / "output").read_text(), re.M)[0])
 
     def test_cloud_run(self):
         (container,) = yaml.safe_load(cloud_run)["spec"]["template"]["spec"]["containers"]
@@ -127,7 +136,47 @@ class Commands(Files):
         for role in ("Worker", "Controller", "Balancer"):
             (container,) = resources[f"{role}Task"]["Properties"]["ContainerDefinitions"]
             variables = [one["Name"] for one in container["Environment"] + container.get("Secrets", [])]
-            self.assert_serves([*container["EntryPoint"], *container["Command"]], variables)
+            ready = self.assert_serves([*container["EntryPoint"], *container["Command"]], variables)
+            if role != "Balancer":  # which the load balancer probes
+                _, program, address, _ = container["HealthCheck"]["Command"]
+                self.assertIn(f"--metrics=0.0.0.0:{address.split(':')[1]}", container["Command"])
+                subprocess.run([source / "deploy/image" / program, ready["metrics"], self.home / role], check=True)
+
+
+class NewcomerCommands(Commands):
+    newcomer = "True"  # as Azure spells it
+
+    def setUp(self):
+        super().setUp()
+        genesis = ("--genesis", self.home / "genesis.json")
+        key, secret = self.home / "validator.key", ("--passphrase-file", self.home / "passphrase")
+        stores = ("--store", self.settings["ZEF_STORE"], "--anchor", self.anchor)
+        founder = Server("validator", *genesis, *stores, "--key", key, *secret)
+        self.addCleanup(founder.kill)
+        network = self.home / "network.json"
+        network.write_text(network.read_text().replace("127.0.0.1:1", founder.ready()["client"]))
+        key.unlink()
+        done("keys", "create", key, *secret)
+        store, self.anchor = f"file://{self.home}/store-2", f"{self.anchor}-2"
+        stores = ("--store", store, "--anchor", self.anchor)
+        done("store", "init", *genesis, *stores, "--validator", 0, "--newcomer", "--network", network)
+        self.pin(store)
+
+
+class HealthCheck(Files):
+    def test_a_live_process_must_have_been_ready_once(self):
+        address = f"127.0.0.1:{free_port([])}"
+        waiting = Server("balancer", "--store", f"file://{self.folder}/none", "--wait-for-store", "--metrics", address)
+        self.addCleanup(waiting.kill)
+
+        def check():
+            command = [source / "deploy/image/health-check", address, self.folder / "was-ready"]
+            return subprocess.run(command, capture_output=True, text=True)
+
+        wait_until(lambda: "error: 503" in check().stderr, "the server listens")
+        self.assertEqual(check().returncode, 1)
+        (self.folder / "was-ready").touch()
+        self.assertEqual(check().returncode, 0)
 
 
 if __name__ == "__main__":
