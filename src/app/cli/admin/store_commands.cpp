@@ -67,7 +67,22 @@ struct InitFlags {
   std::filesystem::path network;
   std::string anchor;
   UnattendedSetup unattended;
+  const Program* program = nullptr;
 };
+
+// A newcomer's store refuses the keys of earlier epochs, but not one that the newest epoch has seated.
+Result<void> check_seated_keys_are_barred(const protocol::Network& newest) {
+  if (newest.epoch == protocol::first_epoch) return {};
+  const protocol::Committee& previous = newest.find(protocol::Epoch(newest.epoch.value() - 1))->committee;
+  for (const protocol::ValidatorInfo& validator : newest.committee.validators())
+    if (validator.weight > 0 && !previous.is_member(validator.public_key))
+      return fail(
+          ErrorKind::refused,
+          fmt::format("the configuration names another store, and a new one would accept the current key of {}, which "
+                      "may have voted: use 'zef validator recover' (docs/operate/runbooks/lost-store.md)",
+                      validator.name));
+  return {};
+}
 
 Result<void> run_init(const InitFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& genesis, client::read_genesis(flags.genesis));
@@ -92,6 +107,7 @@ Result<void> run_init(const InitFlags& flags) {
       return fail(ErrorKind::unavailable,
                   "too few validators responded to determine the current epoch: retry, or get an up-to-date "
                   "network.json.epochs file from another operator");
+    if (flags.program->replaces_store) ZEF_TRY(check_seated_keys_are_barred(session->network.newest()));
   }
   const ledger::StoreIdentity identity{protocol::network_id_of(genesis),
                                        protocol::ValidatorIndex(static_cast<std::uint16_t>(flags.validator))};
@@ -193,6 +209,7 @@ void add_store_commands(Program& program) {
       program, group, "init",
       "Check and initialise the store of a new validator. Run this once, and never for a key that has already voted",
       run_init);
+  flags.program = &program;
   app.add_option("--genesis", flags.genesis, "Genesis file of the network")->required();
   app.add_option("--validator", flags.validator, "Index of the validator in the committee, counting from 0")
       ->required();
