@@ -8,6 +8,7 @@
 #include "base/parallel.h"
 #include "client/verdict.h"
 #include "net/http_address.h"
+#include "protocol/epochs.h"
 
 namespace zef::client {
 namespace {
@@ -118,6 +119,21 @@ Task<NetworkStandings> Survey::look(Duration time_max, SurveyEconomy economy) {
   }
   all.quorum = answering >= network_.committee.quorum();
   co_return all;
+}
+
+Task<> Survey::ask_epochs(std::size_t index, Duration time_max) {
+  const auto answer = co_await validators_[index]->ask(AskEpochs{Epoch(network_.epoch.value() + 1)}, time_max);
+  if (const auto* known = answer ? std::get_if<KnownEpochs>(&*answer) : nullptr)
+    for (const Adoption& decision : known->decisions)
+      if (!protocol::learn(network_, decision)) break;
+}
+
+Task<> Survey::learn_epochs(NetworkStandings seen, Duration time_max) {
+  std::vector<std::size_t> responding;
+  for (std::size_t i = 0; i < seen.validators.size(); ++i)
+    if (seen.validators[i].totals) responding.push_back(i);
+  co_await in_parallel(executor_, responding.size(), validators_.size(),
+                       [&](std::size_t i) { return ask_epochs(responding[i], time_max); });
 }
 
 }  // namespace zef::client

@@ -47,6 +47,8 @@ class Survey {
 
   // Asks all at once. Takes no longer than `time_max`.
   [[nodiscard]] Task<NetworkStandings> look(Duration time_max, SurveyEconomy economy = {});
+  // Adds to the network the certified epochs that the validators which responded know beyond it.
+  [[nodiscard]] Task<> learn_epochs(NetworkStandings seen, Duration time_max);
 
  private:
   struct Memory {
@@ -55,6 +57,7 @@ class Survey {
   };
   Task<> ask(std::size_t index, Duration time_max, SurveyEconomy economy, Standing& standing);
   Task<> ask_totals(std::size_t index, Duration time_max, Standing& standing);
+  Task<> ask_epochs(std::size_t index, Duration time_max);
   Task<> probe_vote(std::size_t index, Duration time_max, Standing& standing);
   Task<> probe_key(std::size_t index, Duration time_max, Standing& standing);
 

@@ -40,13 +40,18 @@ Result<std::unique_ptr<NetworkAccess>> NetworkAccess::open(net::Loop& loop, cons
 Task<Result<void>> NetworkAccess::follow(store::ObjectStore& store) {
   ZEF_CO_TRY_ASSIGN(const auto& seat, co_await ledger::current_seat(store, network_));
   own_ = seat ? std::optional<std::size_t>(seat->value()) : std::nullopt;
+  survey_newest_committee();
+  co_return Result<void>{};
+}
+
+bool NetworkAccess::survey_newest_committee() {
   const protocol::Network& newest = network_.newest();
-  if (std::exchange(surveyed_, newest.epoch) == newest.epoch) co_return Result<void>{};
+  if (std::exchange(surveyed_, newest.epoch) == newest.epoch) return false;
   addresses_.clear();
   for (const protocol::Seat& next : network_.epochs->decisions().back().what.next.seats)
     addresses_.push_back(net::parse_public_address(next.address).value_or(net::Address{next.address, 0}));
   survey_.emplace(loop_, *transport_, newest, addresses_);
-  co_return Result<void>{};
+  return true;
 }
 
 Task<bool> NetworkAccess::reaches_own_address(Duration time_max, std::string store_mark) {
@@ -62,7 +67,18 @@ Task<bool> NetworkAccess::reaches_own_address(Duration time_max, std::string sto
 }
 
 Task<> NetworkAccess::look(Duration time_max, client::SurveyEconomy economy, StatusView& view) {
-  view.network = co_await survey_->look(time_max, economy);
+  client::NetworkStandings standings = co_await survey_->look(time_max, economy);
+  // The store may have missed the epoch that gave a seat another key or address.
+  if (!std::ranges::all_of(standings.validators, &client::Standing::votes)) {
+    const auto own_key =
+        own_ ? std::optional(network_.find(surveyed_)->committee.validators()[*own_].public_key) : std::nullopt;
+    co_await survey_->learn_epochs(standings, time_max);
+    if (survey_newest_committee()) {
+      if (own_key && !network_.newest().committee.is_member(*own_key)) own_ = economy.resting = std::nullopt;
+      standings = co_await survey_->look(time_max, economy);
+    }
+  }
+  view.network = std::move(standings);
   view.seen.quorum = view.network->quorum;
   view.seen.peers.clear();
   for (const client::Standing& one : view.network->validators)

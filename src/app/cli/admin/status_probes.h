@@ -35,6 +35,7 @@ class NetworkAccess {
 
  private:
   NetworkAccess(net::Loop& loop, const protocol::Genesis& genesis);
+  bool survey_newest_committee();  // whether it is another than before
 
   net::Loop& loop_;
   protocol::Network network_;
