@@ -73,12 +73,30 @@ class Committee(Operators):
         self.change_fees(3, "alpha", "beta", "delta")  # delta has epoch 2 nowhere
         self.pay()
 
-    def test_a_replacement_without_a_seat_is_no_voter(self):
-        self.servers["delta"].stop()
-        done("validator", "init", "new", "--name", "delta", "--address", self.servers["delta"].line["client"])
+    def start_replacement(self, address):
+        done("validator", "init", "new", "--name", "delta", "--address", address)
         done("epoch", "draft", "--out", "next.json", "--replace", "delta=new/descriptor.json", *config("alpha"))
         done("validator", "join", "new", "--genesis", "genesis.json", "--proposal", "next.json")
         self.start("new")
+
+    def test_after_a_key_replacement(self):
+        self.start_replacement(self.new_address())
+        self.servers["gamma"].stop()
+        for step in (["approve", "--yes"], ["adopt"]):
+            for name in ("alpha", "beta", "delta"):
+                done("epoch", *step, "next.json", *config(name))
+        with self.subTest("the new key, which may have voted, gets no second store"):
+            store = ("--store", f"file://{self.root}/other", *config("new"))
+            self.refused(4, "zef validator recover", "store", "init", "--validator", 3, "--newcomer", *store)
+        with self.subTest("a validator that missed the epoch counts the new key"):
+            for name in ("beta", "delta"):
+                self.servers[name].stop()
+            self.start("gamma")
+            done("status", "--once", *config("gamma"))
+
+    def test_a_replacement_without_a_seat_is_no_voter(self):
+        self.servers["delta"].stop()
+        self.start_replacement(self.servers["delta"].line["client"])
         done("status", "--once", *config("alpha"))
         self.servers["gamma"].stop()
         self.refused(3, "no quorum", "status", "--once", *config("alpha"))
@@ -102,6 +120,13 @@ class Alone(Operators):
             self.pay()
             wait_until(lambda: '"resting"' in page(f"{gateway}/v1/status"), "the validator rests")
         self.assertRegex(page(f"http://{signer.line['metrics']}/metrics"), r"zef_signer_refusals_total\S* 0\n")
+        signer.stop()
+        wait_until(lambda: "signer" in run("status", "--once", *config("alpha")).err, "the fault is known at rest")
+
+    def test_a_signer_is_not_configured_by_halves(self):
+        with open("alpha/zef.toml", "a") as file:
+            file.write("[signer]\n")
+        self.refused(2, "set 'listen' there", "validator", "init", "alpha", "--signer", self.new_address())
 
     def test_cost_metrics_outlast_a_wake(self):
         ready = self.start("alpha", "--rest-after-s", 1, "--costs-ms", 100, "--provider", "s3-standard").line
@@ -123,6 +148,8 @@ class Alone(Operators):
             ("validator", "https = true\ncertificate = 'tls/w1.pem'\ncertificate-key = 'other'", "other"),
             ("validator", f"http-listen = '{address}'\nmetrics = '{address}'", "a port of its own"),
             ("validator", "key = 'other'", "other"),
+            ("validator", "key = 'pkcs11:nonsense'", "URL"),
+            ("validator", "key = 'gcpkms://nonsense'", "gcpkms"),
             ("validator", "anchor = 'floppy:'", "--anchor"),
             ("validator", "log-spool = '~/logs'", "is not expanded"),
             ("worker", "name = 'w7'", "w7."),

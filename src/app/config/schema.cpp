@@ -267,7 +267,7 @@ std::vector<std::string> Schema::doubts_about(const Environment& environment) co
   for (const std::string& name : variables()) known.push_back(name.substr(prefix_size));
   std::vector<std::string> doubts;
   for (const auto& [name, value] : environment) {
-    if (!name.starts_with("ZEF_") || is_foreign(name, value)) continue;
+    if (!name.starts_with("ZEF_") || value.empty() || is_foreign(name, value)) continue;
     const std::string word = name.substr(prefix_size);
     if (std::ranges::count(known, word) > 0 || is_one_of(word, {"CONFIG", "DIR", "VERIFY", "WORKERS", "COSTS"}))
       continue;

@@ -37,7 +37,7 @@ SingleValidator::SingleValidator(Parts parts, Options options)
       balancer_(parts.process.loop, parts.process.rng, parts.process.store->store(), *transport_, balancer_options()) {
   balancer_.know_network(protocol::Network(parts.genesis).id);
   ServerPages& pages = *parts.process.pages;
-  pages.watch({.known = [this] { return life_.faults(); },
+  pages.watch({.known = [this] { return faults(); },
                .check = [this](Duration fresh_for) { return life_.check_health(fresh_for); }});
   pages.ready_unless([this] {
     // To a worker, a store that was deleted looks like a takeover.
@@ -90,6 +90,7 @@ Task<Result<void>> SingleValidator::start() {
       log::warning("store", "'zef status' cannot find this process before its first wake: {}", noted.error().message);
   }
   started_ = true;
+  if (options_.has_signer) scope_.spawn(watch_signer());
   go_quiet();
   co_return Result<void>{};
 }
@@ -151,6 +152,11 @@ void SingleValidator::on_gone() {
   if (const std::string missing = parts_.process.store->missing_directory(); !missing.empty())
     log::error("store", "the store was deleted or moved: {}", missing);
   route_to(nullptr);
+  if (options_.has_signer && living_ != nullptr) {
+    const auto last = living_->faults();
+    const auto fault = std::ranges::find(last, "signer", &ledger::peer::Fault::cause);
+    signer_trouble_ = fault == last.end() ? "" : fault->detail;
+  }
   earlier_work_ = work();
   living_ = nullptr;
   if (meter_ && meter_->rates()) last_rates_ = meter_->rates();
@@ -218,6 +224,21 @@ void SingleValidator::go_quiet() {
 }
 
 // ---- what others see
+
+// An awake worker watches its signer itself. Without a worker, the request makes the signer use neither its store nor its key.
+Task<> SingleValidator::watch_signer() {
+  for (;; co_await sleep_for(parts_.process.loop, std::chrono::seconds(2))) {
+    if (life_.worker_id() != ledger::WorkerId{}) continue;
+    const auto responds = co_await ledger::check_key(parts_.key);
+    signer_trouble_ = responds ? "" : responds.error().message;
+  }
+}
+
+std::vector<ledger::peer::Fault> SingleValidator::faults() const {
+  std::vector<ledger::peer::Fault> all = life_.faults();
+  if (life_.worker() == nullptr && !signer_trouble_.empty()) all.push_back({"signer", signer_trouble_});
+  return all;
+}
 
 std::string_view SingleValidator::state() const {
   const LifeState now = life_.state();

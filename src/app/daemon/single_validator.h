@@ -38,6 +38,7 @@ class SingleValidator {
     gateway::Options gateway;        // but for the balancers
     std::function<ServerWork(const worker::Worker&)> work_of;
     costs::CostMeter::Options costs;  // but for `measures`
+    bool has_signer = false;
   };
   struct Addresses {
     std::optional<net::Address> binary, binary_tls;
@@ -84,6 +85,9 @@ class SingleValidator {
   void on_awake();
   void on_gone();
 
+  Task<> watch_signer();
+  [[nodiscard]] std::vector<ledger::peer::Fault> faults() const;
+
   Task<> after_life();
   Task<> keep_records();
   [[nodiscard]] ServerWork work() const;
@@ -100,6 +104,7 @@ class SingleValidator {
   std::unique_ptr<gateway::Gateway> gateway_;
 
   std::optional<ledger::WorkerId> routed_to_;
+  std::string signer_trouble_;
   bool started_ = false;
   bool entering_ = false;       // a query waits for the worker, and the balancer holds all others
   bool refused_ = false;        // the outcome of the last enter()

@@ -20,6 +20,10 @@ bool need_same_port(const net::Address& one, const net::Address& other) {
 Result<std::unique_ptr<ServerLogs>> Startup::open_logs(const LogFlags& flags, log::Process who) const {
   if (dry_run) {
     log::set_level(log::Level::warning);
+    std::error_code error;
+    if (flags.keep == "store" &&
+        (std::filesystem::is_regular_file(flags.spool, error) || error == std::errc::not_a_directory))
+      return terminal::invalid_usage("--log-spool is not a directory");
     return nullptr;
   }
   ZEF_TRY_ASSIGN(auto& logs, ServerLogs::open(flags, std::move(who)));

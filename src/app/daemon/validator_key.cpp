@@ -6,7 +6,6 @@
 #include "base/log.h"
 #include "crypto/sealed.h"
 #include "files/files.h"
-#include "files/private_file.h"
 #include "net/flow.h"
 #include "signer/cloud_signer.h"
 #include "signer/hsm_signer.h"
@@ -27,6 +26,12 @@ constexpr std::string_view arn_scheme = "arn:";
 constexpr double kms_free_signatures_per_second = 1;
 constexpr double free_signatures_per_second_min = 0.5;          // clients must not give up on a query meanwhile
 constexpr Duration kms_trial_period = std::chrono::minutes(1);  // each trial is billed
+
+// Makes no request.
+Result<std::unique_ptr<signer::CloudKey>> cloud_key(Executor& executor, const std::string& url) {
+  return url.starts_with(google_scheme) ? signer::open_google_key(executor, url, store::process_environment())
+                                        : signer::open_aws_key(executor, url, {});
+}
 
 }  // namespace
 
@@ -68,17 +73,26 @@ Result<crypto::SigningKey> KeyFlags::open_file(const Secret& secret) const {
                            [&](const crypto::SecretBytes& text) { return crypto::read_sealed_file(key, text); });
 }
 
-Result<void> KeyFlags::check_files() const {
-  ZEF_TRY_ASSIGN(const auto& secret, passphrase.file.empty() ? Result<Secret>() : read_secret());
-  if (key.starts_with(hsm_scheme)) return signer::PinGuard{pin_refusal_file, passphrase.file}.check();
-  if (!is_file()) return {};
-  if (secret) {
-    ZEF_TRY(open_file(secret));
+Result<void> KeyFlags::check_files(const protocol::Genesis& genesis, bool newcomer) const {
+  if (!is_file() && !key.starts_with(hsm_scheme)) {
+    net::Loop loop;
+    ZEF_TRY(cloud_key(loop, key));
     return {};
   }
-  ZEF_TRY(files::open_private_file(key));
+  if (passphrase.file.empty()) print_err("warning: without 'passphrase-file', the server needs a terminal to start\n");
+  ZEF_TRY_ASSIGN(const auto& secret, passphrase.file.empty() ? Result<Secret>() : read_secret());
+  if (!is_file()) {
+    ZEF_TRY(signer::check_hsm_url(key));
+    return signer::PinGuard{pin_refusal_file, passphrase.file}.check();
+  }
+  if (secret) ZEF_TRY(open_file(secret));
   ZEF_TRY_ASSIGN(const auto& sealed, files::read_file(key, crypto::sealed_size_max));
-  ZEF_TRY(attributed_to(key, crypto::sealed_public_key(sealed)));
+  ZEF_TRY_ASSIGN(const auto& public_key, attributed_to(key, crypto::sealed_public_key(sealed)));
+  if (!newcomer && std::ranges::count(genesis.validators, public_key, &protocol::ValidatorInfo::public_key) == 0)
+    print_err(
+        "warning: {} is not in the genesis and 'newcomer' is not set, so the server starts only if its store has an "
+        "epoch that seats this key\n",
+        visible(key));
   return {};
 }
 
@@ -101,9 +115,7 @@ Task<Result<std::unique_ptr<crypto::Signer>>> KeyFlags::open_async(Executor& exe
                       signer::HsmSigner::open(executor, key, std::move(*secret), [guard] { guard.note_refusal(); }));
     co_return std::make_unique<signer::WatchedKey>(executor, std::move(hsm), std::move(options));
   }
-  ZEF_CO_TRY_ASSIGN(auto& service, key.starts_with(google_scheme)
-                                       ? signer::open_google_key(executor, key, store::process_environment())
-                                       : signer::open_aws_key(executor, key, {}));
+  ZEF_CO_TRY_ASSIGN(auto& service, cloud_key(executor, key));
   auto kms = std::make_unique<signer::CloudSigner>(executor, std::move(service));
   ZEF_CO_TRY(co_await kms->open());
   options.name = "the KMS";

@@ -33,7 +33,7 @@ struct KeyFlags {
   [[nodiscard]] Result<Secret> read_secret() const;
   [[nodiscard]] Result<crypto::SigningKey> open_file(const Secret& secret) const;
   // What open() would find wrong with the key's files. It never prompts, and sends no PIN: an HSM counts the attempts.
-  [[nodiscard]] Result<void> check_files() const;
+  [[nodiscard]] Result<void> check_files(const protocol::Genesis& genesis, bool newcomer) const;
   // Of either kind, in this process. Turns the loop.
   [[nodiscard]] Result<std::unique_ptr<crypto::Signer>> open(net::Loop& loop, Secret secret) const;
   // The same as a task, which this object outlives. Only a KMS is awaited; the others block.

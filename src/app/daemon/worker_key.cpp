@@ -13,14 +13,15 @@ void WorkerKeyFlags::add_to(CLI::App& app) {
                  "Address of the 'zef signer' that signs for this process, as HOST:PORT. An alternative to --key");
 }
 
-Result<KeyFlags::Secret> WorkerKeyFlags::prepare(const Startup& startup) const {
+Result<KeyFlags::Secret> WorkerKeyFlags::prepare(const Startup& startup, const protocol::Genesis& genesis,
+                                                 bool newcomer) const {
   if (own.key.empty() == signer.empty()) return terminal::invalid_usage("specify exactly one of --key and --signer");
   if (!signer.empty()) {
     ZEF_TRY(terminal::attributed_to("--signer", net::parse_address(signer)));
     return std::nullopt;
   }
   if (!startup.dry_run) return own.read_secret();
-  ZEF_TRY(own.check_files());
+  ZEF_TRY(own.check_files(genesis, newcomer));
   return std::nullopt;
 }
 

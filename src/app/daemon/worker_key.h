@@ -21,7 +21,8 @@ struct WorkerKeyFlags {
   void add_to(CLI::App& app);
   [[nodiscard]] bool is_in_memory() const { return signer.empty() && own.is_file(); }
   // Validates the flags, and returns KeyFlags::read_secret(). A dry run tests the key's files instead.
-  [[nodiscard]] Result<KeyFlags::Secret> prepare(const Startup& startup) const;
+  [[nodiscard]] Result<KeyFlags::Secret> prepare(const Startup& startup, const protocol::Genesis& genesis,
+                                                 bool newcomer) const;
   // A signer needs `process.internal`, and signs on behalf of `worker`. `waits`: retry an outage without a limit.
   [[nodiscard]] Result<std::unique_ptr<crypto::Signer>> open(Process& process, KeyFlags::Secret secret, bool waits,
                                                              std::function<ledger::WorkerId()> worker) const;

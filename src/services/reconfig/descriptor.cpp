@@ -47,7 +47,8 @@ Result<void> check_seat_address(const std::string& text) {
     if (!address) address = net::parse_address(server + ":443");
   }
   if (!address) return bad_descriptor("the validator's address: " + address.error().message);
-  if (address->port == 0 || net::is_every_address(address->host))
+  const bool is_zero = address->host.find_first_not_of("0.") == std::string::npos;  // resolvers read 0 as 0.0.0.0
+  if (address->port == 0 || is_zero || net::is_every_address(address->host))
     return bad_descriptor(
         fmt::format("clients cannot connect to {}: give the host and port at which they reach the validator", text));
   return {};

@@ -32,7 +32,7 @@ TEST(Descriptor, is_refused_after_any_change) {
 
 TEST(Descriptor, needs_an_address_that_clients_can_reach) {
   for (const char* address : {"", "alpha", "0.0.0.0:7000", "[::]:7000", "alpha:0", "tls://0.0.0.0:7000",
-                              "http://0.0.0.0:80/zef", "https://0.0.0.0", "https://[::]", "a\x1b:7000"})
+                              "http://0.0.0.0:80/zef", "https://0.0.0.0", "https://[::]", "http://0:80", "a\x1b:7000"})
     EXPECT_FALSE(parse_descriptor(text_of(signed_descriptor(address)))) << address;
   for (const char* address : {"tls://alpha:7000", "https://alpha", "https://alpha:7001/zef", "http://127.0.0.1:7001"})
     EXPECT_TRUE(parse_descriptor(text_of(signed_descriptor(address)))) << address;

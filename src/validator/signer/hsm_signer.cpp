@@ -88,4 +88,9 @@ void HsmSigner::request(ByteView message, Signed then) const {
   if (!taken) answer(fail(ErrorKind::unavailable, "the HSM's request queue is full"));
 }
 
+Result<void> check_hsm_url(const std::string& url) {
+  ZEF_TRY(parse_hsm_url(url));
+  return {};
+}
+
 }  // namespace zef::signer

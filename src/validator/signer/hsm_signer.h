@@ -36,4 +36,7 @@ class HsmSigner final : public crypto::Signer {
   std::unique_ptr<State> state_;
 };
 
+// What HsmSigner::open() would find wrong with the URL itself. It loads no library.
+[[nodiscard]] Result<void> check_hsm_url(const std::string& url);
+
 }  // namespace zef::signer

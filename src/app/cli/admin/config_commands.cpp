@@ -136,6 +136,7 @@ Result<ExitCode> dry_run(const Program& program, const CLI::App& server) {
 void check_starts(const Program& program, const std::map<std::string, Configuration>& servers,
                   ConfigFindings& findings) {
   std::map<std::string, std::vector<std::string>> failing;  // by cause
+  if (servers.empty()) print_err("warning: there is no key, signer or role's table, so no server was checked\n");
   for (const auto& [name, configuration] : servers)
     if (const auto started = dry_run(program, *program.app.get_subcommand(name)); !started)
       failing[configuration.with_origins(started.error()).message].push_back("'zef " + name + "'");

@@ -5,6 +5,8 @@
 // the key is generated.
 #include <fmt/core.h>
 
+#include <algorithm>
+
 #include "cli/admin/keys_commands.h"
 #include "cli/admin/store_access.h"
 #include "cli/admin/validator_directory.h"
@@ -111,6 +113,22 @@ Result<reconfig::Descriptor> draft_descriptor(const ValidatorInitFlags& flags, c
   return descriptor;
 }
 
+// The operator's own [signer] table is never edited.
+Result<void> check_signer(const std::string& signer, const std::string& address, const config::File& file) {
+  if (signer.empty()) return {};
+  if (signer == address) return invalid_usage("--signer is the validator's own address: give it a port of its own");
+  const std::string port = signer.substr(signer.rfind(':'));
+  const auto is_table = [](const config::Entry& entry) {
+    return entry.key == "signer" && entry.kind == config::Entry::Kind::table;
+  };
+  const auto listens = [&](const config::Entry& entry) {
+    return entry.table == "signer" && entry.key == "listen" && entry.values.front().ends_with(port);
+  };
+  if (std::ranges::none_of(file.entries, is_table) || std::ranges::any_of(file.entries, listens)) return {};
+  return invalid_usage("{}: [signer] does not listen at {}: set 'listen' there, or remove the table",
+                       file.path.string(), signer);
+}
+
 Result<void> check_store_for(const InitPlan& plan, const ValidatorInitFlags& flags,
                              const ValidatorDirectory& directory) {
   StoreAccess access;
@@ -207,6 +225,7 @@ Result<void> init_validator(const ValidatorInitFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& directory, open_validator_directory(flags.directory));
   ZEF_TRY_ASSIGN(auto& descriptor, draft_descriptor(flags, directory));
   ZEF_TRY_ASSIGN(const auto& plan, plan_init(flags, directory));
+  ZEF_TRY(check_signer(flags.signer, descriptor.address, directory.file()));
   ZEF_TRY(check_store_for(plan, flags, directory));
   ZEF_TRY(check_anchor_for(plan, flags, directory));
   ZEF_TRY(sign_descriptor(plan, descriptor));

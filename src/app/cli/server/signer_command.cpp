@@ -88,7 +88,7 @@ Result<ExitCode> run_signer(const SignerFlags& flags, const Startup& startup) {
     options.approvers.push_back(approver);
   }
   if (startup.dry_run) {
-    ZEF_TRY(flags.key.check_files());
+    ZEF_TRY(flags.key.check_files(genesis, flags.newcomer));
     return as_exit(Process().join_validator(flags.tls, flags.name));
   }
 

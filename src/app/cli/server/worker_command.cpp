@@ -212,7 +212,7 @@ Result<ExitCode> run_named_worker(const WorkerFlags& flags, const Startup& start
   ZEF_TRY_ASSIGN(const auto& addresses, addresses_of(flags));
   ZEF_TRY_ASSIGN(const auto& genesis, with_join_caution(client::read_known_genesis(flags.genesis)));
   ZEF_TRY(check_anchor_url(flags.tuning.anchor, flags.store.url));
-  ZEF_TRY_ASSIGN(auto& secret, flags.key.prepare(startup));
+  ZEF_TRY_ASSIGN(auto& secret, flags.key.prepare(startup, genesis, flags.tuning.options.newcomer));
 
   Process process;
   const auto clients = net::make_tcp_transport(process.loop);

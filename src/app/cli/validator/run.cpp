@@ -89,7 +89,7 @@ Result<HttpFlags> http_flags_of(const SingleFlags& flags) {
 
 Result<SingleValidator::Options> single_options(const SingleFlags& flags, Process& process,
                                                 const HttpFlags::Place& http, gateway::PageOptions page) {
-  SingleValidator::Options options{.work_of = work_of};
+  SingleValidator::Options options{.work_of = work_of, .has_signer = !flags.key.signer.empty()};
   options.life.worker = flags.tuning.options_for(process, flags.store, flags.key.is_in_memory());
   options.life.worker.raise_format = flags.raise_format;
   options.life.idle_time = std::chrono::seconds(flags.rest_after_s);
@@ -156,7 +156,7 @@ Result<void> run_single(const SingleFlags& flags, const Startup& startup) {
   return_idle_memory();
   ZEF_TRY_ASSIGN(const auto& genesis, with_join_caution(client::read_known_genesis(flags.genesis)));
   ZEF_TRY_ASSIGN(auto& page, flags.web.page(flags.web.gateways.empty() ? "" : flags.genesis));
-  ZEF_TRY_ASSIGN(auto& secret, flags.key.prepare(startup));
+  ZEF_TRY_ASSIGN(auto& secret, flags.key.prepare(startup, genesis, flags.tuning.options.newcomer));
 
   Process process;
   if (!flags.drill_clock.empty()) {
