@@ -269,7 +269,9 @@ std::vector<std::string> Schema::doubts_about(const Environment& environment) co
   for (const auto& [name, value] : environment) {
     if (!name.starts_with("ZEF_") || value.empty() || is_foreign(name, value)) continue;
     const std::string word = name.substr(prefix_size);
-    if (std::ranges::count(known, word) > 0 || is_one_of(word, {"CONFIG", "DIR", "VERIFY", "WORKERS", "COSTS"}))
+    // The others are no flags: the program itself, its systemd units or its build scripts read them.
+    if (std::ranges::count(known, word) > 0 ||
+        is_one_of(word, {"CONFIG", "DIR", "VERIFY", "WORKERS", "COSTS", "SOURCE", "SKIP_SETUP"}))
       continue;
     auto candidates = nearest_names(word, known);
     for (std::string& candidate : candidates) candidate.insert(0, "ZEF_");

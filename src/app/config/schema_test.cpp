@@ -87,8 +87,8 @@ TEST(Schema, ignores_variables_that_were_not_meant_for_it) {
   EXPECT_EQ(settings_of("validator", "", environment), "listen=h:2");
   EXPECT_EQ(settings_of("worker", "", {{"ZEF_NEWCOMER", "maybe"}}), "ZEF_NEWCOMER: expected true or false");
   EXPECT_EQ(
-      Schema(testing::sample_commands()).doubts_about({{"ZEF_STROE", "a"}, {"ZEF_SOURCE", "/s"}}),
-      (std::vector<std::string>{"ZEF_SOURCE has no effect", "ZEF_STROE has no effect; did you mean 'ZEF_STORE'?"}));
+      Schema(testing::sample_commands()).doubts_about({{"ZEF_STROE", "a"}, {"ZEF_QUORUM", "3"}, {"ZEF_SOURCE", "/s"}}),
+      (std::vector<std::string>{"ZEF_QUORUM has no effect", "ZEF_STROE has no effect; did you mean 'ZEF_STORE'?"}));
   const Environment links{{"ZEF_SERVICE_HOST", "h"}, {"ZEF_SERVICE_PORT", "1"}, {"ZEF_PORT_1_TCP_PROTO", "tcp"}};
   EXPECT_TRUE(Schema(testing::sample_commands()).doubts_about(links).empty());
 }
