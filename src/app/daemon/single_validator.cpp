@@ -90,7 +90,7 @@ Task<Result<void>> SingleValidator::start() {
       log::warning("store", "'zef status' cannot find this process before its first wake: {}", noted.error().message);
   }
   started_ = true;
-  if (options_.has_signer) scope_.spawn(watch_signer());
+  if (signer_ != nullptr) scope_.spawn(watch_signer());
   go_quiet();
   co_return Result<void>{};
 }
@@ -152,7 +152,7 @@ void SingleValidator::on_gone() {
   if (const std::string missing = parts_.process.store->missing_directory(); !missing.empty())
     log::error("store", "the store was deleted or moved: {}", missing);
   route_to(nullptr);
-  if (options_.has_signer && living_ != nullptr) {
+  if (signer_ != nullptr && living_ != nullptr) {
     const auto last = living_->faults();
     const auto fault = std::ranges::find(last, "signer", &ledger::peer::Fault::cause);
     signer_trouble_ = fault == last.end() ? "" : fault->detail;
@@ -225,11 +225,11 @@ void SingleValidator::go_quiet() {
 
 // ---- what others see
 
-// An awake worker watches its signer itself. Without a worker, the request makes the signer use neither its store nor its key.
+// An awake worker watches its signer itself.
 Task<> SingleValidator::watch_signer() {
   for (;; co_await sleep_for(parts_.process.loop, std::chrono::seconds(2))) {
-    if (life_.worker_id() != ledger::WorkerId{}) continue;
-    const auto responds = co_await ledger::check_key(parts_.key);
+    if (life_.worker() != nullptr) continue;
+    const auto responds = co_await signer_->ping();
     signer_trouble_ = responds ? "" : responds.error().message;
   }
 }

@@ -19,6 +19,7 @@
 #include "daemon/server_logs.h"
 #include "gateway/gateway.h"
 #include "net/memory_network.h"
+#include "signer/remote_signer.h"
 #include "worker/on_demand.h"
 
 namespace zef::daemon {
@@ -38,7 +39,6 @@ class SingleValidator {
     gateway::Options gateway;        // but for the balancers
     std::function<ServerWork(const worker::Worker&)> work_of;
     costs::CostMeter::Options costs;  // but for `measures`
-    bool has_signer = false;
   };
   struct Addresses {
     std::optional<net::Address> binary, binary_tls;
@@ -104,6 +104,7 @@ class SingleValidator {
   std::unique_ptr<gateway::Gateway> gateway_;
 
   std::optional<ledger::WorkerId> routed_to_;
+  const signer::RemoteSigner* signer_ = dynamic_cast<const signer::RemoteSigner*>(&parts_.key);  // nullptr: none
   std::string signer_trouble_;
   bool started_ = false;
   bool entering_ = false;       // a query waits for the worker, and the balancer holds all others

@@ -79,13 +79,16 @@ void RemoteSigner::request_probe(const protocol::NetworkId& /*network*/, const c
 }
 
 Task<Result<void>> RemoteSigner::check() const {
-  const bool has_worker = worker_ && worker_() != ledger::WorkerId{};  // a validator at rest has none
-  if (has_worker && (!found_old_ || executor_.now() - *found_old_ >= upgrade_look_period)) {
+  if (worker_ && (!found_old_ || executor_.now() - *found_old_ >= upgrade_look_period)) {
     const auto said = co_await ask(AskHealth{worker_()}, Duration::zero());
     if (!said && said.error().kind != ErrorKind::not_found) co_return std::unexpected(said.error());
     if (const auto* terms = said ? std::get_if<Terms>(&*said) : nullptr) note(*terms);
     co_return Result<void>{};
   }
+  co_return co_await ping();
+}
+
+Task<Result<void>> RemoteSigner::ping() const {
   ZEF_CO_TRY(co_await ask(AskKey{}, Duration::zero()));
   co_return Result<void>{};
 }

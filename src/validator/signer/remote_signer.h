@@ -35,6 +35,9 @@ class RemoteSigner final : public AsyncSigner<ledger::ExternalKey> {
   // that key. The key outlives this object.
   [[nodiscard]] Task<Result<void>> act_for(protocol::NetworkId network, const crypto::SigningKey& approver);
 
+  // Whether the signer responds. It needs no worker, and the signer uses neither its store nor its key.
+  [[nodiscard]] Task<Result<void>> ping() const;
+
   [[nodiscard]] Task<Result<void>> check() const override;
   [[nodiscard]] ledger::SigningPace pace() const override { return pace_; }
   [[nodiscard]] std::uint64_t billed() const override { return billed_; }

@@ -89,7 +89,7 @@ Result<HttpFlags> http_flags_of(const SingleFlags& flags) {
 
 Result<SingleValidator::Options> single_options(const SingleFlags& flags, Process& process,
                                                 const HttpFlags::Place& http, gateway::PageOptions page) {
-  SingleValidator::Options options{.work_of = work_of, .has_signer = !flags.key.signer.empty()};
+  SingleValidator::Options options{.work_of = work_of};
   options.life.worker = flags.tuning.options_for(process, flags.store, flags.key.is_in_memory());
   options.life.worker.raise_format = flags.raise_format;
   options.life.idle_time = std::chrono::seconds(flags.rest_after_s);
