@@ -11,7 +11,7 @@ class Drills(unittest.TestCase):
         """Runs a drill, whose own verdict is its exit status."""
         # The longest is scheduled for 70 s, and some disks take half a minute to delete its stores.
         outcome = run("drill", *arguments, "--json", timeout=240)
-        self.assertEqual(outcome.status, 0, str(outcome))
+        self.assertEqual(outcome.status, 0, f"{outcome.out[:3000]}\n{outcome}")  # the verdict precedes a long timeline
         report = outcome.json
         self.assertGreater(report["acknowledged"], 100)
         for figure in ("lost", "duplicated", "client_errors"):
