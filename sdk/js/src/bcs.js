@@ -5,7 +5,7 @@
 // alternative, fixed bytes are hexadecimal text, and an account is text like "3/0/17". Numbers of 64 bits and more are
 // BigInt; where they are written, whole numbers that JavaScript holds exactly and decimal text will do.
 
-import { fromHex, join, toHex, utf8 } from "./bytes.js";
+import { fromHex, joinAll, toHex, utf8 } from "./bytes.js";
 
 /**
  * @template T
@@ -26,7 +26,7 @@ export class Writer {
     this.raw(Uint8Array.of(...bytes, value));
   }
   bytes() {
-    return join(...this.parts);
+    return joinAll(this.parts);
   }
 }
 

@@ -16,8 +16,11 @@ export function fromHex(text, length) {
   return bytes;
 }
 
-/** @param {Uint8Array[]} parts @returns {Uint8Array<ArrayBuffer>} */
-export function join(...parts) {
+/** @param {Uint8Array[]} parts */
+export const join = (...parts) => joinAll(parts);
+
+/** For more parts than a call can have arguments. @param {Uint8Array[]} parts @returns {Uint8Array<ArrayBuffer>} */
+export function joinAll(parts) {
   const all = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
   let at = 0;
   for (const part of parts) {

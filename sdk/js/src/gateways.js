@@ -7,7 +7,7 @@ import { Busy, isTransientStatus } from "./busy.js";
 import { isTransient, Refused, Unavailable } from "./errors.js";
 import { StragglerWait, stragglerWaitMs } from "./stragglers.js";
 import { Answer, Query, Request } from "./types.js";
-import { join } from "./bytes.js";
+import { joinAll } from "./bytes.js";
 
 const binary = "application/octet-stream";
 const answerMost = 4 << 20; // bytes, as in a frame of the protocol
@@ -49,7 +49,7 @@ async function bytesOf(response) {
     await reader.cancel();
     throw new Unavailable("the gateway's response is too long");
   }
-  return join(...parts);
+  return joinAll(parts);
 }
 
 /**

@@ -157,6 +157,13 @@ test("what is no value is refused", () => {
   assert.throws(() => encode(types.Hash, "00"), /32 bytes/);
 });
 
+test("a genesis may have more accounts than a call has arguments", async () => {
+  const large = JSON.parse(genesis);
+  large.accounts = Array(100_000).fill(large.accounts[0]);
+  const network = await Network.fromGenesis(JSON.stringify(large));
+  assert.equal(network.genesis.accounts.length, 100_000);
+});
+
 test("numbers of files stay exact", () => {
   const { a, b, c } = parseExactly(
     '{"a": 18446744073709551615, "b": "1234567890123456789", "c": [1.5, 0.12345678901234567]}',
