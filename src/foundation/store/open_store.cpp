@@ -56,6 +56,10 @@ bool is_remote_store(std::string_view url) {
   return url.starts_with(s3_scheme) || url.starts_with(azure_scheme) || url.starts_with(gcs_scheme);
 }
 
+bool limits_writes_per_object(std::string_view url) {
+  return url.starts_with(gcs_scheme) || (url.starts_with(s3_scheme) && url.contains(".r2.cloudflarestorage.com"));
+}
+
 bool is_slow_store(std::string_view url) { return url.starts_with(slow_scheme); }
 
 std::optional<std::string_view> directory_of_store(std::string_view url) {

@@ -41,6 +41,9 @@ struct OpenOptions {
 // Over a network: worth hedging.
 [[nodiscard]] bool is_remote_store(std::string_view url);
 
+// The provider allows one write per second and object.
+[[nodiscard]] bool limits_writes_per_object(std::string_view url);
+
 // slow://, whose latency is added by ServerStore.
 [[nodiscard]] bool is_slow_store(std::string_view url);
 // Each request takes tens of milliseconds.

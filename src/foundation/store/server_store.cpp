@@ -8,6 +8,7 @@
 #include "store/errors.h"
 #include "store/faulty_store.h"
 #include "store/open_store.h"
+#include "store/paced_store.h"
 #include "store/retrying_store.h"
 
 namespace zef::store {
@@ -28,9 +29,11 @@ Result<std::unique_ptr<ServerStore>> ServerStore::open(Executor& executor, Rng& 
   made->url_ = url;
   made->executor_ = &executor;
   made->metered_ = metered.get();
-  auto watched = std::make_unique<WatchedStore>(std::move(metered), executor, rng);
+  std::unique_ptr<ObjectStore> below = std::move(metered);
+  if (limits_writes_per_object(url)) below = std::make_unique<PacedStore>(std::move(below), executor);
+  auto watched = std::make_unique<WatchedStore>(std::move(below), executor, rng);
   made->watched_ = watched.get();
-  std::unique_ptr<ObjectStore> below = std::move(watched);
+  below = std::move(watched);
   if (has_latency(url)) {
     auto hedging = std::make_unique<HedgingStore>(std::move(below), executor);
     made->hedging_ = hedging.get();
