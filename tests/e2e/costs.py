@@ -134,6 +134,27 @@ class Fees(unittest.TestCase):
                        "--passphrase-file", self.passphrase, *fees)
         return path, outcome.err
 
+    def test_create_chooses_fees_for_the_expected_load(self):
+        prices = ("--provider", "s3-standard", "--unit-price", "0.00000001")
+
+        def create(name, *flags):
+            path = os.path.join(self.folder, name)
+            keys = ("--validators", 1, "--keys-dir", path + "-keys", "--passphrase-file", self.passphrase)
+            return path, run("genesis", "create", "--out", path, *keys, "--json", *flags)
+
+        path, chosen = create("chosen.json", *prices, "--load", 5)
+        self.assertTrue(4.5 < chosen.json["break_even_load"] < 5.02, chosen)
+        self.assertEqual([run("genesis", "check", path, *prices, "--load", it).status for it in (4, 5, 5000)], [1, 0, 0])
+        _, given = create("given.json", *prices, "--load", 5, "--fee-base", 100)
+        self.assertEqual(given.json["fees"]["base"], 100)
+        self.assertGreater(given.json["break_even_load"], 100)
+        self.assertIn("do not cover", given.err)
+        self.assertEqual(create("small.json", *prices, "--load", 5, "--min-credit", 1)[1].json["fees"]["min_credit"], 1)
+        for flags in (("--load", 5), ("--load", 5, "--unit-price", "1e-300")):
+            path, refused = create("refused.json", *flags)
+            self.assertEqual((refused.status, os.path.exists(path)), (2, False), refused)
+            self.assertIn("--unit-price", refused.err)
+
     def test_proposed_fees_pay_at_every_load(self):
         path, _ = self.genesis("poor.json", "--fee-base", 1, "--fee-per-byte", 0, "--fee-per-remote-effect", 0)
         prices = ("--provider", "s3-standard", "--unit-price", "0.0000001", "--load", "100..10000")

@@ -47,6 +47,13 @@ Bill bill_of(const Usage& used, Duration time, const PriceSheet& prices, const B
   if (hosted) add("platform time", "container_hour", number(used.hosted_ms) / 3.6e6);
   // A pool's balancers and controller still need machines.
   const bool machines = !hosted || used.run_ms > used.hosted_ms;
+  if (hosted && machines && prices.dollars("load_balancer_hour")) add("load balancer", "load_balancer_hour", hours);
+  if (const double idle = prices.dollars("idle_after_wake").value_or(0); hosted && !machines && idle > 0) {
+    // Frequent wakes cost no more than an instance that never stops.
+    const double resting_hours = std::max(hours - number(used.hosted_ms) / 3.6e6, 0.0);
+    const double wakes_max = resting_hours * prices.dollars("container_hour").value_or(0) / idle;
+    add("idle platform time", "idle_after_wake", std::min(options.wakes.value_or(number(used.wakes)), wakes_max));
+  }
   add("CPU", "core_hour", machines ? std::max(core_hours / options.utilisation, options.cores_min * hours) : 0);
   return bill;
 }

@@ -17,7 +17,8 @@ struct BillOptions {
   double cores_min = 2;  // at least so many, all the time
   // Hosted processes are billed as containers of one vCPU, if the sheet has that price; otherwise they run on machines.
   bool containers = true;
-  bool scales_to_zero = false;  // a period without any usage has no machine either
+  bool scales_to_zero = false;    // a period without any usage has no machine either
+  std::optional<double> wakes{};  // replaces Usage::wakes, for a forecast with fractions
 };
 
 struct BillItem {

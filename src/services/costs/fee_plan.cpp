@@ -69,7 +69,8 @@ Costs costs_at(double load, const LoadModel& model, const PriceSheet& prices, co
 }
 
 std::uint64_t units(double dollars, const FeePlanOptions& options) {
-  return static_cast<std::uint64_t>(std::ceil(std::max(dollars, 0.0) / options.unit_dollars));
+  constexpr double units_max = 1e18;  // more than any valid fee
+  return static_cast<std::uint64_t>(std::ceil(std::clamp(dollars / options.unit_dollars, 0.0, units_max)));
 }
 
 }  // namespace
@@ -87,11 +88,24 @@ std::optional<double> LoadCost::least_unit(const protocol::FeeSchedule& fees) co
 
 LoadCost cost_at(double load, const LoadModel& model, const PriceSheet& prices, const FeePlanOptions& options) {
   LoadCost cost{.load = load, .dollars = 0, .an_hour = {}};
+  BillOptions bill = options.bill;
+  bill.wakes = activity_of(load, options.deployment).wakes;
   cost.an_hour = bill_of(model.in_an_hour(load, options.deployment, options.bill.utilisation), std::chrono::hours(1),
-                         prices, options.bill);
+                         prices, bill);
   cost.dollars = cost.an_hour.dollars / (load * 3600) + model.kept_bytes() * kept_byte(prices, options);
   cost.dollars += 2 * cold_read_dollars(prices);  // the payer and the recipient
   return cost;
+}
+
+std::optional<double> break_even_load(const protocol::FeeSchedule& fees, const LoadModel& model,
+                                      const PriceSheet& prices, const FeePlanOptions& options) {
+  constexpr double steps_per_decade = 1000;
+  const double income = fee_of(fees, payment) * options.unit_dollars;
+  for (int step = 0;; ++step) {
+    const double load = load_min * std::pow(10, step / steps_per_decade);
+    if (load > load_max) return std::nullopt;
+    if (cost_at(load, model, prices, options).dollars <= income) return load;
+  }
 }
 
 std::vector<std::string_view> kinds_unpaid(const protocol::FeeSchedule& fees, const std::vector<double>& loads,

@@ -51,6 +51,13 @@ struct LoadCost {
 [[nodiscard]] LoadCost cost_at(double load, const LoadModel& model, const PriceSheet& prices,
                                const FeePlanOptions& options);
 
+inline constexpr double load_min = 1e-5;  // about one operation per day
+inline constexpr double load_max = 1e7;
+
+// The lowest load at which a payment's fee covers its cost, to a quarter of a per cent; nothing if there is none.
+[[nodiscard]] std::optional<double> break_even_load(const protocol::FeeSchedule& fees, const LoadModel& model,
+                                                    const PriceSheet& prices, const FeePlanOptions& options);
+
 // Kinds of requests whose fee is less than what they cost at one of these loads, the payment apart: "new account", ...
 [[nodiscard]] std::vector<std::string_view> kinds_unpaid(const protocol::FeeSchedule& fees,
                                                          const std::vector<double>& loads, const LoadModel& model,

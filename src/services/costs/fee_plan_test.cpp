@@ -174,6 +174,36 @@ TEST(LoadModel, lets_a_single_process_rest_and_a_pool_grow) {
   EXPECT_GT(model.in_an_hour(100'000, {.mode = Mode::pool}, 0.6).hosted_ms, 5 * 3'600'000U);
 }
 
+double platform_dollars(const std::string& sheet, double load, const Deployment& deployment) {
+  const auto cost = cost_at(load, LoadModel::built_in(), find_price_sheet(sheet).value(), {.deployment = deployment});
+  double dollars = 0;
+  for (const BillItem& item : cost.an_hour.items)
+    if (item.price.ends_with("_hour") || item.price == "idle_after_wake") dollars += item.dollars.value();
+  return dollars;
+}
+
+TEST(FeePlan, covers_the_smallest_pool_of_the_fargate_template) {
+  const double template_dollars = 3.5 * 0.04048 + 11 * 0.004445 + 0.0225;  // vCPUs, GB and the load balancer
+  EXPECT_NEAR(platform_dollars("s3-standard", 1, {.mode = Mode::pool}), template_dollars + 0.005, 0.005);
+}
+
+TEST(FeePlan, bills_15_minutes_per_wake_on_cloud_run_but_no_more_than_the_whole_day) {
+  const auto hours_per_day = [](double wakes) {
+    return 24 * platform_dollars("gcs", wakes / 86'400, {.mode = Mode::single, .wakes_per_day = wakes}) / 0.0954;
+  };
+  EXPECT_NEAR(hours_per_day(10), 2.5, 0.01);
+  EXPECT_NEAR(hours_per_day(300), 24, 0.01);
+}
+
+TEST(FeePlan, breaks_even_where_the_fees_pay_for_the_machines) {
+  const auto sheet = prices({{"core_hour", 0.18}});  // two cores: $0.0001 per second
+  const auto load = [&](std::uint64_t fee) {
+    return break_even_load({.base = fee}, LoadModel::built_in(), sheet, {.unit_dollars = 1e-9});
+  };
+  EXPECT_NEAR(load(2000).value(), 50, 0.2);
+  EXPECT_EQ(load(1), std::nullopt);
+}
+
 TEST(Account, of_a_single_process_includes_its_rests) {
   const WallTime noon{hours(24 * 20'000 + 12)};
   Register all;

@@ -14,6 +14,7 @@ namespace {
 
 constexpr double seconds_an_hour = 3600;
 constexpr double seconds_before_rest = 120;  // zef validator --rest-after-s
+constexpr double pool_workers_min = 2;       // so that failover has a target, as in deploy/hosted/fargate.yaml
 // Of one worker: a signature every 5 ms at most, of which one per second may be for free queries alone.
 constexpr double worker_signatures_max = 200, free_signatures_max = 1;
 constexpr double trial_signatures = 1.0 / 60;  // per second, of an idle key
@@ -115,8 +116,8 @@ Usage LoadModel::in_an_hour(double load) const {
   return used;
 }
 
-Usage LoadModel::in_an_hour(double load, const Deployment& deployment, double utilisation) const {
-  double awake = 1, wakes = 0;  // the part of the hour, and how often
+Activity activity_of(double load, const Deployment& deployment) {
+  double awake = 1, wakes = 0;
   if (deployment.mode == Mode::single && deployment.wakes_per_day) {
     // The operations come in as many bursts, one per second if the time suffices.
     wakes = *deployment.wakes_per_day / 24;
@@ -127,10 +128,15 @@ Usage LoadModel::in_an_hour(double load, const Deployment& deployment, double ut
     awake = 1 - at_rest;
     wakes = load * seconds_an_hour * at_rest;
   }
+  return {.awake = awake, .wakes = wakes};
+}
+
+Usage LoadModel::in_an_hour(double load, const Deployment& deployment, double utilisation) const {
+  const auto [awake, wakes] = activity_of(load, deployment);
   const double busy_load = awake > 0 ? load / awake : 0;
   Usage busy = in_an_hour(busy_load);
-  const double workers =
-      std::max(std::ceil(static_cast<double>(busy.cpu_us) / 1e6 / seconds_an_hour / utilisation), 1.0);
+  const double workers = std::max(std::ceil(static_cast<double>(busy.cpu_us) / 1e6 / seconds_an_hour / utilisation),
+                                  deployment.mode == Mode::pool ? pool_workers_min : 1.0);
   busy.run_ms = rounded((workers + (deployment.mode == Mode::single ? 0 : 2)) * seconds_an_hour * 1e3);
   if (deployment.mode != Mode::machines) {
     busy.hosted_ms = rounded(workers * seconds_an_hour * 1e3);

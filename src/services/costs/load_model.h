@@ -23,6 +23,12 @@ struct Deployment {
   double kms_signatures_per_second_max = 0;  // 0: no limit
 };
 
+struct Activity {
+  double awake = 1;  // the share of the time
+  double wakes = 0;  // per hour
+};
+[[nodiscard]] Activity activity_of(double load, const Deployment& deployment);
+
 class LoadModel {
  public:
   // What `zef bench cost --json` printed. invalid_input, naming what is missing.

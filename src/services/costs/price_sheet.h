@@ -18,17 +18,19 @@
 
 namespace zef::costs {
 
-inline constexpr std::array<std::string_view, 11> price_names{
-    "million_puts",     // and of each million of the next three
-    "million_lists",    //
-    "million_gets",     //
-    "million_deletes",  //
-    "gb_month_stored",  //
-    "gb_written",       // to the store; most providers take nothing
-    "gb_read",          // from it, in its own region
-    "gb_sent",          // to clients, over the internet
-    "core_hour",        // of a machine, with its memory
-    "container_hour",   // of one vCPU with 1 GB on a container platform
+inline constexpr std::array<std::string_view, 13> price_names{
+    "million_puts",        // and of each million of the next three
+    "million_lists",       //
+    "million_gets",        //
+    "million_deletes",     //
+    "gb_month_stored",     //
+    "gb_written",          // to the store; most providers take nothing
+    "gb_read",             // from it, in its own region
+    "gb_sent",             // to clients, over the internet
+    "core_hour",           // of a machine, with its memory
+    "container_hour",      // of one vCPU with the memory of the provider's file in deploy/hosted
+    "load_balancer_hour",  // in front of a pool
+    "idle_after_wake",     // the container time from a rest until the platform stops the instance
     "million_kms_signatures",
 };
 

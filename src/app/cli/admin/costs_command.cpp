@@ -171,6 +171,8 @@ std::string bill_text(const Report& report) {
   const auto unit_of = [](std::string_view price) -> std::pair<std::string_view, double> {
     if (price.starts_with("million_")) return {"", 1e6};
     if (price == "core_hour") return {" core hours", 1};
+    if (price == "load_balancer_hour") return {" hours", 1};
+    if (price == "idle_after_wake") return {" wakes", 1};
     if (price == "container_hour") return {" container hours", 1};
     return {price == "gb_month_stored" ? " GB months" : " GB", 1};
   };

@@ -18,8 +18,6 @@ using protocol::FeeSchedule;
 namespace {
 
 constexpr std::uint64_t measured_bytes_max = 1U << 20;
-constexpr double load_min = 1e-5;  // about one operation per day
-constexpr double load_max = 1e7;
 
 std::optional<double> parse_load(std::string_view text) {
   const auto load = whole_number<double>(text);
@@ -233,6 +231,27 @@ Result<ExitCode> check_fees(const FeeSchedule& fees, const FeeCheckFlags& flags,
               fmt::join(missing, ", "));
   if (!pays) print_err("zef: these fees do not cover a validator's costs at every load listed\n");
   return pays ? ExitCode::ok : ExitCode::failed;
+}
+
+Result<FeeSchedule> choose_fees(const FeeCheckFlags& flags) {
+  if (flags.unit_dollars <= 0)
+    return invalid_usage("--load needs --unit-price, the value of one unit in dollars, to choose the fees");
+  ZEF_TRY_ASSIGN(const auto& plan, fee_plan_of(flags));
+  const FeeSchedule fees = plan.cheapest_with_minimum();
+  if (!plan.pays(fees)) return invalid_usage("--unit-price {:g}: no fee is large enough", flags.unit_dollars);
+  return fees;
+}
+
+Result<FeeSummary> summarise_fees(const FeeSchedule& fees, const FeeCheckFlags& flags) {
+  if (flags.unit_dollars <= 0) return FeeSummary{};
+  ZEF_TRY_ASSIGN(const auto& plan, fee_plan_of(flags));
+  const auto load = break_even_load(fees, plan.model, plan.prices, plan.options);
+  const std::string rate =
+      !load ? "none"
+            : (*load < 100 ? fmt::format("{:.3g}", *load) : fmt::format("{:.0f}", *load)) + " payments per second";
+  return FeeSummary{
+      .text = fmt::format("\nfees: {}\nbreak-even load on {}: {}\n", flags_of(fees), visible(plan.prices.name), rate),
+      .json = {{"break_even_load", json_or_null(load)}}};
 }
 
 Result<void> warn_of_fees(const FeeSchedule& fees, const FeeCheckFlags& flags) {

@@ -51,6 +51,16 @@ struct FeeCheckFlags : PriceFlags {
 // Prints what each load costs and earns, and the cheapest schedule that pays for all; `failed` if this one does not.
 [[nodiscard]] Result<terminal::ExitCode> check_fees(const protocol::FeeSchedule& fees, const FeeCheckFlags& flags,
                                                     bool json);
+// The lowest fees that cover the loads, with a minimum payment against unopened recipients.
+[[nodiscard]] Result<protocol::FeeSchedule> choose_fees(const FeeCheckFlags& flags);
+
+// The fees and their break-even load; empty without a unit price.
+struct FeeSummary {
+  std::string text;
+  codec::Json json = codec::Json::object();
+};
+[[nodiscard]] Result<FeeSummary> summarise_fees(const protocol::FeeSchedule& fees, const FeeCheckFlags& flags);
+
 // Warns on stderr if the schedule does not pay; says nothing if nobody told what a unit is worth, unless there are no
 // fees at all.
 [[nodiscard]] Result<void> warn_of_fees(const protocol::FeeSchedule& fees, const FeeCheckFlags& flags);

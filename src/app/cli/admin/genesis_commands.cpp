@@ -36,6 +36,7 @@ struct CreateFlags {
   protocol::FeeSchedule fees = default_fees();
   std::uint64_t min_credit = 1;
   FeeCheckFlags fee_check;
+  bool has_load = false, has_fees = false, has_min_credit = false;
   PassphraseOptions passphrase;
   bool json = false;
 };
@@ -127,21 +128,24 @@ Result<void> check_flags(const CreateFlags& flags) {
   return require_absent(flags.wallet);
 }
 
-void print_genesis(const protocol::Genesis& genesis, bool json) {
+void print_genesis(const protocol::Genesis& genesis, bool json, const FeeSummary& fees = {}) {
   const protocol::Network network(genesis);
   if (json) {
-    return print_json({{"network", network.id.hex()},
-                       {"name", genesis.network_name},
-                       {"validators", codec::to_json(genesis.validators)},
-                       {"accounts", genesis.accounts.size()},
-                       {"supply", codec::to_decimal(protocol::supply_of(genesis))},
-                       {"fees", codec::to_json(genesis.fees)}});
+    codec::Json out({{"network", network.id.hex()},
+                     {"name", genesis.network_name},
+                     {"validators", codec::to_json(genesis.validators)},
+                     {"accounts", genesis.accounts.size()},
+                     {"supply", codec::to_decimal(protocol::supply_of(genesis))},
+                     {"fees", codec::to_json(genesis.fees)}});
+    out.update(fees.json);
+    return print_json(out);
   }
   Table table({{"validator"}, {"weight", true}, {"reward account", true}, {"public key"}});
   for (const auto& validator : genesis.validators)
     table.add({validator.name, grouped(validator.weight), validator.reward_account.text(), validator.public_key.hex()});
-  print_out("network {} ({})\n{} accounts, supply {}\n\n{}", network.id.hex(), genesis.network_name,
-            grouped(std::uint64_t{genesis.accounts.size()}), grouped(protocol::supply_of(genesis)), table.text());
+  print_out("network {} ({})\n{} accounts, supply {}\n\n{}{}", network.id.hex(), genesis.network_name,
+            grouped(std::uint64_t{genesis.accounts.size()}), grouped(protocol::supply_of(genesis)), table.text(),
+            fees.text);
 }
 
 Result<void> write_keys(const CreateFlags& flags, const protocol::Genesis& genesis, Collected& all) {
@@ -171,7 +175,12 @@ Result<void> create_genesis(const CreateFlags& flags) {
   ZEF_TRY(collect_validators(flags, all));
   ZEF_TRY(collect_accounts(flags, all));
   protocol::FeeSchedule fees = flags.fees;
-  fees.min_credit = protocol::Amount(flags.min_credit);
+  const bool choose = flags.has_load && !flags.has_fees;
+  if (choose) {
+    ZEF_TRY_ASSIGN(fees, choose_fees(flags.fee_check));
+  }
+  if (flags.has_min_credit || !choose) fees.min_credit = protocol::Amount(flags.min_credit);
+  ZEF_TRY_ASSIGN(const auto& summary, summarise_fees(fees, flags.fee_check));
   ZEF_TRY(warn_of_fees(fees, flags.fee_check));
   net::SystemRng rng;
   ZEF_TRY_ASSIGN(const auto& genesis, make_genesis(rng, flags.name, all.seats, fees, std::move(all.accounts)));
@@ -179,7 +188,7 @@ Result<void> create_genesis(const CreateFlags& flags) {
   ZEF_TRY(client::write_genesis(flags.out, genesis));
   if (!all.endpoints.empty())
     ZEF_TRY(client::write_network_file(network_path_of(flags), {protocol::network_id_of(genesis), all.endpoints}));
-  print_genesis(genesis, flags.json);
+  print_genesis(genesis, flags.json, summary);
   return {};
 }
 
@@ -230,7 +239,17 @@ void add_create(Program& program, CLI::App& genesis) {
   app.add_option("--fee-per-instance-account", flags.fees.per_instance_account,
                  "Fee in units that each validator earns per account that takes part in a new swap or settlement");
   app.add_option("--min-credit", flags.min_credit, "Smallest amount, in units, that a payment may transfer");
-  flags.fee_check.add_prices_to(app);
+  flags.fee_check.add_to(app);
+  const auto sets = [](bool& given) { return [&given](const std::string& /*value*/) { given = true; }; };
+  for (CLI::Option* option : app.get_options())
+    if (option->get_name().starts_with("--fee-")) option->each(sets(flags.has_fees));
+  app.get_option("--min-credit")->each(sets(flags.has_min_credit));
+  app.get_option("--load")
+      ->each(sets(flags.has_load))
+      ->default_str("")
+      ->description(
+          "Lowest sustained load that you expect, in operations per second. With --unit-price and no --fee flag, "
+          "chooses the lowest fees that cover it");
   flags.passphrase.add_to(app);
   add_json_flag(app, flags.json);
 }
