@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "base/concurrent.h"
 #include "base/parallel.h"
 #include "client/census.h"
 #include "client/pace.h"
@@ -12,7 +13,8 @@
 namespace zef::client {
 namespace {
 
-constexpr std::size_t catch_ups_at_once = 64;
+constexpr std::size_t comparisons_at_once = 2048;  // enough to keep distant validators busy
+constexpr std::size_t catch_ups_at_once = 256;
 constexpr int catch_up_attempts_max = 3;
 constexpr std::size_t failures_max = 256;  // in a row: it is not about these accounts, then
 
@@ -36,6 +38,11 @@ class Leveller {
   }
 
  private:
+  struct Screening {
+    std::vector<Uid> suspects;
+    std::size_t unanswered = 0;  // in a row
+  };
+
   // Waits for as long as the newcomer's backlog of effects keeps shrinking. Returns its number of accounts.
   Task<std::uint64_t> wait_for_openings() {
     Executor& executor = quorum_.executor();
@@ -63,16 +70,32 @@ class Leveller {
                                    newcomer_.info().name));
     std::vector<Uid> fresh;
     std::ranges::copy_if(*open, std::back_inserter(fresh), [&](const Uid& it) { return it.depth() == depth; });
-    co_await in_parallel(quorum_.executor(), fresh.size(), catch_ups_at_once,
-                         [&](std::size_t i) { return level(fresh[i]); });
+    Screening screening;
+    co_await in_parallel(quorum_.executor(), fresh.size(), comparisons_at_once,
+                         [&](std::size_t i) { return screen(fresh[i], screening); });
+    co_await in_parallel(quorum_.executor(), screening.suspects.size(), catch_ups_at_once,
+                         [&](std::size_t i) { return level(screening.suspects[i]); });
     if (failures_ >= failures_max) co_return failed(FailureKind::unavailable, report_.left.back().why);
     co_return std::ranges::any_of(*open, [&](const Uid& it) { return it.depth() >= depth; });
+  }
+
+  // One round trip shows that an account needs nothing. During an outage, level() finds and reports the cause.
+  Task<void> screen(Uid account, Screening& screening) {
+    ++report_.compared;
+    if (screening.unanswered <= comparisons_at_once) {
+      co_await pace_.turn();
+      Concurrent committee(quorum_.executor(), quorum_.query_account(account));
+      const auto its = co_await newcomer_.account(account, {}, quorum_.options().query_time_max);
+      const auto theirs = co_await committee.result();
+      screening.unanswered = its && theirs ? 0 : screening.unanswered + 1;
+      if (its && theirs && its->next == theirs->next && its->head == theirs->head) co_return;
+    }
+    screening.suspects.push_back(std::move(account));
   }
 
   Task<void> level(Uid account) {
     if (failures_ >= failures_max) co_return;
     co_await pace_.turn();
-    ++report_.compared;
     std::string why;
     for (int attempt = 0; attempt < catch_up_attempts_max; ++attempt)
       if (why = co_await compare(account); why.empty()) break;
