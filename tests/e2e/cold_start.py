@@ -1,5 +1,6 @@
-"""Both clients pay through a platform that answers by itself while it starts the validator."""
+"""Both clients pay through a platform that refuses or holds requests while it starts the validator."""
 
+import concurrent.futures
 import http.client
 import http.server
 import json
@@ -10,14 +11,15 @@ import time
 import unittest
 import urllib.parse
 
+from day_two import WALLET, Operators, config
 from support import Network, done, remove, temporary_folder
 
 LIBRARY = os.path.join(os.environ["ZEF_SOURCE"], "sdk", "js", "src", "index.js")
 PAY = """
 const { Client, Key, Network } = await import(process.argv[1]);
 const { readFile } = await import("node:fs/promises");
-const [genesis, gateway, phrase] = process.argv.slice(2);
-const client = new Client(await Network.fromGenesis(await readFile(genesis, "utf8")), [gateway], { tries: 1 });
+const [genesis, gateway, phrase, options] = process.argv.slice(2);
+const client = new Client(await Network.fromGenesis(await readFile(genesis, "utf8")), [gateway], JSON.parse(options));
 await client.pay({ from: "0", key: await Key.fromPhrase(phrase, 0), to: "1", amount: 100n, save() {} });
 """
 PAUSE_SECONDS = 2
@@ -26,18 +28,19 @@ REFUSALS = [(429, {}), (500, {}), (502, {}), (503, {"Retry-After": PAUSE_SECONDS
 
 class Platform(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
-        body = self.rfile.read(int(self.headers["Content-Length"]))
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        time.sleep(max(0, self.server.starts_at - time.monotonic()))
         self.server.requests.append((time.monotonic(), body))
         if self.server.refusals:
             status, headers = self.server.refusals.pop(0)
             data = b"<html>Starting</html>"
         else:
             gateway = http.client.HTTPConnection(self.server.gateway, timeout=30)
-            gateway.request("POST", self.path, body, dict(self.headers))
+            gateway.request(self.command, self.path, body, dict(self.headers))
             response = gateway.getresponse()
             status, headers, data = (
                 response.status,
-                {"Content-Type": response.getheader("Content-Type")},
+                {name: response.getheader(name, "") for name in ("Content-Type", "Zef-Store")},
                 response.read(),
             )
             gateway.close()
@@ -47,8 +50,25 @@ class Platform(http.server.BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(data)
 
+    do_GET = do_POST
+
     def log_message(self, *_):
         pass
+
+
+def start_platform(test, server_class):
+    platform = server_class(("127.0.0.1", 0), Platform)
+    platform.handle_error = lambda *_: None  # a client has given up a held request
+    platform.refusals, platform.requests, platform.starts_at = [], [], 0
+    threading.Thread(target=platform.serve_forever, daemon=True).start()
+    test.addCleanup(platform.server_close)
+    test.addCleanup(platform.shutdown)
+    return platform
+
+
+def pay_by_library(genesis, url, phrase, **options):
+    arguments = [LIBRARY, genesis, url, phrase, json.dumps(options)]
+    subprocess.run(["node", "--input-type=module", "-e", PAY, *arguments], check=True, timeout=60)
 
 
 class ColdStart(unittest.TestCase):
@@ -57,12 +77,9 @@ class ColdStart(unittest.TestCase):
         self.addCleanup(remove, self.folder)
         self.net = Network(self.folder, "--validators", "1", "--accounts", "2", "--workers", "1", "--gateway")
         self.addCleanup(self.net.kill)
-        self.platform = http.server.HTTPServer(("127.0.0.1", 0), Platform)
+        self.platform = start_platform(self, http.server.HTTPServer)
         self.platform.gateway = urllib.parse.urlsplit(self.net.line["validators"][0]["gateway"]).netloc
-        self.platform.refusals, self.platform.requests = list(REFUSALS), []
-        threading.Thread(target=self.platform.serve_forever, daemon=True).start()
-        self.addCleanup(self.platform.server_close)
-        self.addCleanup(self.platform.shutdown)
+        self.platform.refusals = list(REFUSALS)
         self.url = f"http://127.0.0.1:{self.platform.server_port}"
 
     def expect_one_patient_payment(self):
@@ -85,9 +102,31 @@ class ColdStart(unittest.TestCase):
         self.expect_one_patient_payment()
 
     def test_the_library(self):
-        arguments = [LIBRARY, self.net.line["genesis"], self.url, self.net.wallet("phrase").json["phrase"]]
-        subprocess.run(["node", "--input-type=module", "-e", PAY, *arguments], check=True, timeout=60)
+        pay_by_library(self.net.line["genesis"], self.url, self.net.wallet("phrase").json["phrase"], tries=1)
         self.expect_one_patient_payment()
+
+
+class HeldRequests(Operators):
+    def test_clients_and_status_wait_for_a_start_of_25_seconds(self):
+        platform = start_platform(self, http.server.ThreadingHTTPServer)
+        platform.gateway, url = self.new_address(), f"http://127.0.0.1:{platform.server_port}"
+        done("validator", "init", "alpha", "--name", "alpha", "--address", url, "--workers", 1)
+        done("genesis", "create", "alpha/descriptor.json", "--out", "genesis.json", "--accounts", 2, *WALLET)
+        done("validator", "join", "alpha", "--genesis", "genesis.json")
+        self.start("alpha", "--http-listen", platform.gateway)
+        files = (*WALLET, "--genesis", "genesis.json", "--network", "network.json")
+        phrase = done("wallet", "phrase", *files, "--json").json["phrase"]
+        platform.starts_at = time.monotonic() + 25
+        calls = [
+            (pay_by_library, "genesis.json", url, phrase),
+            (done, "wallet", "transfer", 1, 0, 5, *files),
+            (done, "status", "--once", *config("alpha")),
+            (done, "status", "--once", "--url", url, *config("alpha")),
+            (done, "doctor", *config("alpha")),
+        ]
+        with concurrent.futures.ThreadPoolExecutor(len(calls)) as pool:
+            for call in [pool.submit(*it) for it in calls]:
+                call.result()
 
 
 if __name__ == "__main__":

@@ -63,7 +63,7 @@ Task<bool> bring_one_into(QuorumDriver::Impl& driver, ValidatorConnection& valid
 
 Task<bool> ask_epochs(QuorumDriver::Impl& driver, ValidatorConnection& validator, Retries retries) {
   const Epoch from(driver.network.newest().epoch.value() + 1);
-  const auto answer = co_await validator.ask(AskEpochs{from}, driver.options.query_time_max, std::move(retries));
+  const auto answer = co_await validator.ask(AskEpochs{from}, driver.read_time_max(validator), std::move(retries));
   if (!answer) co_return false;
   if (const auto* known = std::get_if<KnownEpochs>(&*answer)) {
     for (const Adoption& decision : known->decisions)
@@ -119,10 +119,10 @@ Task<void> QuorumDriver::Impl::learn_at_first() {
 Task<void> QuorumDriver::Impl::learn_epochs() { (void)co_await learn_epochs(options.straggler_time); }
 
 Task<bool> QuorumDriver::Impl::learn_epochs(Duration patience) {
-  // A caller that waits for a whole query also waits for its retries.
-  if (patience >= options.query_time_max) patience = std::max(patience, options.busy_time_max);
   for (;;) {
     Impl& last = newest();
+    // A caller that waits for a whole query also waits for its retries, and for a cold start.
+    if (patience >= options.query_time_max) patience = std::max(patience, last.quorum_read_time_max());
     const auto query = std::make_shared<Broadcast>(executor);
     last.broadcast(*query, Whom::all,
                    [&](auto& validator) { return ask_epochs(last, validator, query->retries(patience)); });

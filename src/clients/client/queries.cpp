@@ -5,6 +5,7 @@
 #include <set>
 
 #include "client/quorum_impl.h"
+#include "net/http_address.h"
 #include "protocol/effects.h"
 
 namespace zef::client {
@@ -138,7 +139,7 @@ struct StatesQuery : Broadcast {
   Task<bool> ask(QuorumDriver::Impl& driver, ValidatorConnection& validator, Uid account) {
     Nonce nonce;
     driver.rng.fill(nonce.bytes);
-    auto state = co_await validator.account(account, nonce, driver.options.query_time_max,
+    auto state = co_await validator.account(account, nonce, driver.read_time_max(validator),
                                             retries(driver.options.busy_time_max));
     if (state) {
       if (state->next < agreed_next) validator.set_late(false);  // only a client that waits can catch it up
@@ -228,13 +229,23 @@ bool shows_split_votes(const Network& network, const ReportedStates& reported) {
 
 }  // namespace
 
+Duration QuorumDriver::Impl::read_time_max(const ValidatorConnection& validator) const {
+  return std::max(options.query_time_max,
+                  net::is_http(validator.address()) ? options.start_time_max : Duration::zero());
+}
+
+Duration QuorumDriver::Impl::quorum_read_time_max() const {
+  Duration longest = options.busy_time_max;
+  for (const auto& validator : validators) longest = std::max(longest, read_time_max(*validator));
+  return longest;
+}
+
 Task<ReportedStates> QuorumDriver::Impl::ask_states(Uid account, Stragglers stragglers) {
   const MonotonicTime began = executor.now();
   const auto query = std::make_shared<StatesQuery>(executor);
   if (first_look && !first_look->is_set()) query->abandon();  // one query with retries is enough
   broadcast(*query, Whom::all, [&](auto& validator) { return query->ask(*this, validator, account); });
-  co_await query->wait_for_weight(network.committee.quorum(),
-                                  executor.now() + std::max(options.query_time_max, options.busy_time_max));
+  co_await query->wait_for_weight(network.committee.quorum(), executor.now() + quorum_read_time_max());
   read_time = executor.now() - began;
   // The others may know more, such as an abandoned order.
   if (const auto next = agreed_number(network, query->reported); next && stragglers == Stragglers::optional) {

@@ -48,6 +48,7 @@ struct DriverOptions {
   net::RpcClientOptions rpc;
   Duration busy_time_max = std::chrono::seconds(15);  // to retry reads of epochs and accounts, as during a cold start
   Duration agreed_time = std::chrono::milliseconds(150);  // replaces straggler_time if a quorum agrees on an account
+  Duration start_time_max = cold_start_time_max;  // replaces query_time_max to read epochs and accounts at a URL
 };
 
 // Whether to wait for validators that were late before (ValidatorConnection::is_late).

@@ -172,6 +172,9 @@ struct QuorumDriver::Impl {
   [[nodiscard]] Duration question_time(MonotonicTime deadline) const {
     return std::min(until(deadline), options.answer_time_max);
   }
+  // For the reads of epochs and accounts, with which every operation begins: at one validator, and for a quorum.
+  [[nodiscard]] Duration read_time_max(const ValidatorConnection& validator) const;
+  [[nodiscard]] Duration quorum_read_time_max() const;
   // Sleeps for `delay`, but not beyond the deadline.
   [[nodiscard]] auto pause(Duration delay, MonotonicTime deadline) const {
     return sleep_for(executor, std::min(delay, until(deadline)));

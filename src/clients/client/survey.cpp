@@ -91,6 +91,7 @@ Task<> Survey::ask(std::size_t index, Duration time_max, SurveyEconomy economy, 
   standing.spared = economy.resting == index ||
                     (net::is_http(validators_[index]->address()) && lasts(memory.voted_at, economy.hosted_lasts));
   if (standing.spared) co_return;
+  if (net::is_http(validators_[index]->address()) && !memory.failed) time_max = std::max(time_max, cold_start_time_max);
   const std::size_t probes = lasts(memory.signed_at, economy.signature_lasts) ? 2 : 3;
   co_await in_parallel(executor_, probes, probes, [&](std::size_t i) {
     if (i == 0) return ask_totals(index, time_max, standing);
@@ -100,6 +101,7 @@ Task<> Survey::ask(std::size_t index, Duration time_max, SurveyEconomy economy, 
     memory.voted_at = executor_.now();
   else
     memory = {};
+  memory.failed = !standing.votes();
 }
 
 Task<NetworkStandings> Survey::look(Duration time_max, SurveyEconomy economy) {

@@ -54,6 +54,7 @@ class Survey {
   struct Memory {
     std::optional<MonotonicTime> signed_at;
     std::optional<MonotonicTime> voted_at;  // when it last passed all probes
+    bool failed = false;                    // in the last look, so the next one does not wait for a cold start
   };
   Task<> ask(std::size_t index, Duration time_max, SurveyEconomy economy, Standing& standing);
   Task<> ask_totals(std::size_t index, Duration time_max, Standing& standing);

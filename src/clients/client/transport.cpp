@@ -161,7 +161,7 @@ class HttpEnd final : public RelayedEnd {
                                 .url = peer() + "/v1/queries",
                                 .headers = {{"Content-Type", binary}, {"Accept", binary}},
                                 .body = query,
-                                .total_timeout = std::nullopt};
+                                .total_timeout = cold_start_time_max};
     bytes_ += query->size();
     const MonotonicTime began = executor().now();
     http::Outcome outcome = co_await send_by_any_route(request);

@@ -19,6 +19,9 @@
 
 namespace zef::client {
 
+// How long a platform may hold the first query to a URL while it starts the validator.
+inline constexpr Duration cold_start_time_max = std::chrono::seconds(40);
+
 // Why a validator gave nothing to go on: it did not answer (or not sensibly), or it refused.
 using Complaint = std::variant<Error, Refusal>;
 template <class T>

@@ -4,6 +4,7 @@
 
 #include "base/parallel.h"
 #include "client/retry.h"
+#include "net/http_address.h"
 #include "net/rpc.h"
 #include "protocol/verification.h"
 
@@ -15,8 +16,9 @@ constexpr Duration answer_time = std::chrono::seconds(15);  // a validator at re
 // The answer, if it is of this type; otherwise why not.
 template <class T>
 Task<std::expected<T, std::string>> ask(Executor& executor, net::RpcClient& validator, protocol::Query query) {
-  const auto bytes = co_await client::call_with_retries(
-      executor, validator, std::make_shared<const Bytes>(codec::encode(query)), answer_time);
+  const auto bytes =
+      co_await client::call_with_retries(executor, validator, std::make_shared<const Bytes>(codec::encode(query)),
+                                         net::is_http(validator.address()) ? client::cold_start_time_max : answer_time);
   if (!bytes) co_return std::unexpected("does not respond: " + bytes.error().message);
   auto answer = codec::decode<protocol::Answer>(*bytes);
   if (auto* wanted = answer ? std::get_if<T>(&*answer) : nullptr) co_return std::move(*wanted);

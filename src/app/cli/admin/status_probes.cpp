@@ -58,7 +58,8 @@ Task<bool> NetworkAccess::reaches_own_address(Duration time_max, std::string sto
   if (!own_ || *own_ >= addresses_.size()) co_return false;
   const net::Address address = addresses_[*own_];
   if (net::is_http(address)) {
-    const health::SingleSeen seen = co_await ask_single_process(loop_, address.host, std::move(store_mark));
+    const health::SingleSeen seen =
+        co_await ask_single_process(loop_, address.host, std::move(store_mark), client::cold_start_time_max);
     co_return seen.state == health::SingleSeen::State::resting;
   }
   const auto connected = co_await from_callback<Result<std::unique_ptr<net::Connection>>>(
@@ -159,19 +160,20 @@ Task<> WorkerProbe::look(const controller::Fleet& fleet, ledger::peer::AskHealth
   view.members = std::move(members);
 }
 
-Task<http::Outcome> fetch_page(Executor& executor, std::string url) {
-  const auto client = http::Client::make(executor, {.total_timeout = std::chrono::seconds(5), .body_max = 4U << 20});
+Task<http::Outcome> fetch_page(Executor& executor, std::string url, Duration time_max) {
+  const auto client = http::Client::make(executor, {.total_timeout = time_max, .body_max = 4U << 20});
   if (!client) co_return std::unexpected(http::Failure{http::FailureKind::never_sent, client.error().message});
   http::Request request;
   request.url = std::move(url);
   co_return co_await (*client)->send(std::move(request));
 }
 
-Task<health::SingleSeen> ask_single_process(Executor& executor, std::string url, std::string store_mark) {
+Task<health::SingleSeen> ask_single_process(Executor& executor, std::string url, std::string store_mark,
+                                            Duration time_max) {
   using enum health::SingleSeen::State;
   constexpr std::size_t text_max = 4096;
   url += url.ends_with('/') ? "readyz" : "/readyz";
-  const http::Outcome page = co_await fetch_page(executor, url);
+  const http::Outcome page = co_await fetch_page(executor, url, time_max);
   const auto unanswered = [&url](const std::string& why) {
     return health::SingleSeen{.state = silent, .silence = health::Redactor().text(fmt::format("{}: {}", url, why))};
   };

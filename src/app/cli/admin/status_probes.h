@@ -68,9 +68,12 @@ class WorkerProbe {
   std::map<ledger::WorkerId, Link> links_;
 };
 
-// GET, for at most 5 s and 4 MiB.
-[[nodiscard]] Task<http::Outcome> fetch_page(Executor& executor, std::string url);
+inline constexpr Duration page_time_max = std::chrono::seconds(5);
+
+// GET, for at most 4 MiB.
+[[nodiscard]] Task<http::Outcome> fetch_page(Executor& executor, std::string url, Duration time_max = page_time_max);
 // The /readyz below this URL, which does not wake the process. A process of another store counts as silence.
-[[nodiscard]] Task<health::SingleSeen> ask_single_process(Executor& executor, std::string url, std::string store_mark);
+[[nodiscard]] Task<health::SingleSeen> ask_single_process(Executor& executor, std::string url, std::string store_mark,
+                                                          Duration time_max);
 
 }  // namespace zef::cli

@@ -101,9 +101,10 @@ Task<Result<void>> StatusReader::read_processes(StatusView& view) {
   if (note && (newest == nullptr || note->started > newest->began)) metrics = note->metrics;
   if (url_.empty() && !metrics) co_return Result<void>{};
   ZEF_CO_TRY_ASSIGN(store_mark_, co_await daemon::store_mark(store_));
-  if (!url_.empty() || !metrics->empty())
-    view.seen.single =
-        co_await ask_single_process(access_.loop, url_.empty() ? "http://" + *metrics : url_, store_mark_);
+  if (!url_.empty())
+    view.seen.single = co_await ask_single_process(access_.loop, url_, store_mark_, client::cold_start_time_max);
+  else if (!metrics->empty())
+    view.seen.single = co_await ask_single_process(access_.loop, "http://" + *metrics, store_mark_, page_time_max);
   else
     view.seen.single = {.silence = "it has no metrics address, so its state is unknown without --url or --network"};
   co_return Result<void>{};
