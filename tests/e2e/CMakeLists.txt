@@ -114,7 +114,7 @@ if(NOT ZEF_SANITIZE)
 endif()
 # Restarts the same program. Only `make update` replaces a release.
 zef_script_test(e2e/restart update.py ARGUMENTS Restart LABELS e2e TIMEOUT 600)
-foreach(group IN ITEMS start network validator standalone)
+foreach(group IN ITEMS start network validator guide standalone)
   zef_script_test(e2e/docs/${group} docs.py ARGUMENTS ${group} LABELS e2e TIMEOUT 600)
 endforeach()
 foreach(class IN ITEMS Killed Mistakes Changes)

@@ -3,7 +3,7 @@
     docs.py [--update] [--static] [GROUP or PAGE ...]
 
 --update rewrites shown output that differs. --static only checks directives, subcommands, flags and make targets. The
-groups are start, network, validator and standalone; a page's group follows from its path and its fixture.
+groups are start, network, validator, guide and standalone; a page's path and fixture decide its group.
 
 An `sh` block holds commands. A `console` block holds `$ command` lines, each followed by its output, in which a line
 `...` matches any lines. Blocks in other languages are data. A command that ends in `&` runs in the background.
@@ -13,6 +13,8 @@ For the page:
     use network           a running `zef net up --dir demo` after one payment, shared with other pages
     use stopped network   the same network after Ctrl-C, which publishes its books
     use validator         the state at the end of docs/operate/test-validator.md, shared with other pages
+    use guide             the four validators of docs/operate/first-validator.md, shared with other pages. The page runs
+                          twice: with alpha as one process, and as separate ones
     use ... private       a fixture that is not shared
 For the next block or `run`:
     skip REASON           do not run it; subcommands, flags and make targets are still checked
@@ -47,7 +49,7 @@ from docs_shell import Shell
 from support import patience, run
 
 source = Path(os.environ["ZEF_SOURCE"])
-GROUPS = ("start", "network", "validator", "standalone")
+GROUPS = ("start", "network", "validator", "guide", "standalone")
 VALIDATOR_PAGE = "docs/operate/test-validator.md"
 GUIDE_PAGE = "docs/operate/first-validator.md"
 READY = r'"ready":true.*\n|Ctrl-C.*\n'
@@ -55,6 +57,15 @@ NETWORK = """
 <!-- test: background -->
 <!-- test: run zef net up --dir demo --accounts 10 --public -->
 <!-- test: run zef wallet transfer 0 1 1000 --dir demo -->
+"""
+GUIDE_SECTION = "## Run separate processes"
+AFTER_GUIDE = """
+<!-- test: run export ZEF_CONFIG=alpha/zef.toml PUBLIC=file://$PWD/public -->
+<!-- test: run zef store publish --config beta/zef.toml --certified $PUBLIC/certified --states $PUBLIC/states -->
+<!-- test: stop beta -->
+<!-- test: run zef validator --config beta/zef.toml --publish-every-ms 1000 & -->
+<!-- test: retry -->
+<!-- test: run zef status --once && zef audit $PUBLIC --genesis genesis.json -->
 """
 # With --update, how long a `retry` command may print other output before that output is taken as the new one.
 UPDATE_PATIENCE_S = 3
@@ -188,13 +199,21 @@ def run_page(shell, page, update=False):
         print(f"{page.name}: updated the output of {len(outputs)} commands")
 
 
-def run_together(pages, update):
+def set_ups(page):
+    """The fixtures on which the page runs, each as a page; None if it needs none."""
+    if page.fixture == "guide":
+        text = (source / GUIDE_PAGE).read_text()
+        return [Page(GUIDE_PAGE, part + AFTER_GUIDE) for part in (text[: text.index(GUIDE_SECTION)], text)]
+    return [page.fixture and (load(VALIDATOR_PAGE) if page.fixture == "validator" else Page("fixture", NETWORK))]
+
+
+def run_together(pages, set_up, update):
     """Runs pages that share one fixture, or one page without a fixture. Yields the problems."""
     with contextlib.closing(Shell()) as shell:
         if pages[0].name == VALIDATOR_PAGE:
             run_page(shell, pages.pop(0), update)
-        elif pages[0].fixture:
-            run_page(shell, load(VALIDATOR_PAGE) if pages[0].fixture == "validator" else Page("fixture", NETWORK))
+        elif set_up:
+            run_page(shell, set_up)
         for page in pages:
             began = time.monotonic()
             if page.fixture == "stopped network" and shell.background:
@@ -239,8 +258,9 @@ def main():
                 problems.append(str(error))
     for batch in [] if arguments.static else batches(pages):
         try:
-            for problem in run_together(batch, arguments.update):
-                problems.append(problem)
+            for set_up in set_ups(batch[0]):
+                for problem in run_together(batch, set_up, arguments.update):
+                    problems.append(problem)
         except (PageError, AssertionError) as error:
             problems.append(str(error))
 

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 
 ELISION = "..."
 BLOCK_OPTIONS = ("skip", "status", "varies", "retry", "background", "file", "by")
-FIXTURE = re.compile(r"(network|stopped network|validator)( private)?")
+FIXTURE = re.compile(r"(network|stopped network|validator|guide)( private)?")
 
 # What differs from run to run. Both texts are reduced by these patterns before they are compared.
 VARIABLE = [
