@@ -11,10 +11,11 @@ FIRST ?= 1
 FORGERIES ?= 10000
 FROM ?= 588fdfa
 MINUTES ?= 60
+ACCOUNTS ?= 1000000
 PREFIX ?= /usr/local
 
 .PHONY: help setup setup-build setup-package setup-test setup-stores setup-lint setup-arm64 build install package run test \
-  long crash copies stores slow update model sim soak mutants forgeries bench format lint asan tsan fuzz arm64 graph reference \
+  long crash copies stores slow update rehearsal model sim soak mutants forgeries bench format lint asan tsan fuzz arm64 graph reference \
   thorough clean image kubernetes s3 hosted setup-image setup-kubernetes setup-s3 setup-hosted
 
 help: ## what can be made
@@ -87,6 +88,13 @@ update: setup-test ## replace the release FROM=588fdfa (or cdf6ad7, 1c4121e) by 
 		$(if $(filter cdf6ad7,$(FROM)),&& python3 -B tests/e2e/update_shared.py) \
 		$(if $(filter cdf6ad7 1c4121e,$(FROM)),&& python3 -B tests/e2e/cheques.py \
 		OtherPrograms.test_wallets_with_cheques_stay_usable)
+
+rehearsal: setup-test ## MINUTES=60 of payments, faults and operators' tasks, with ACCOUNTS=1000000 and the schedule SEED=1
+	@scripts/build release zef
+	@rm -rf build/rehearsal
+	@earlier=$$(scripts/earlier 1c4121e) && ZEF="$(CURDIR)/build/release/zef" PYTHONPATH=tests/e2e \
+		PROMETHEUS="$(CURDIR)/tests/monitoring/prometheus/usr/bin" python3 -B tests/rehearsal/rehearse.py build/rehearsal \
+		--earlier "$$earlier" --minutes "$(MINUTES)" --accounts "$(ACCOUNTS)" --seed "$(or $(SEED),1)"
 
 sim: setup-test ## test the simulation, then simulate SEEDS=100 networks with faults and Byzantine participants, from seed FIRST=1
 	@scripts/test mutants

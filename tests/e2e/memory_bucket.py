@@ -15,8 +15,9 @@ ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.sta
 }
 
 
-def tag_of(content):
-    return hashlib.sha1(content).hexdigest()
+def access_key(headers):
+    credential = re.search("Credential=([^/]+)", headers.get("authorization", ""))
+    return credential and credential[1]
 
 
 def error(status, code):
@@ -47,8 +48,7 @@ class Connection(socketserver.StreamRequestHandler):
         body = self.rfile.read(length)
         if len(body) < length:
             return False
-        with self.server.lock:
-            status, content, tag = self.server.respond(method, urllib.parse.urlsplit(target), headers, body)
+        status, content, tag = self.server.serve(method, urllib.parse.urlsplit(target), headers, body)
         head = f'HTTP/1.1 {status} -\r\nETag: "{tag}"\r\nContent-Length: {len(content)}\r\n\r\n'
         self.wfile.write(head.encode() + (b"" if method == "HEAD" else content))
         return True
@@ -96,11 +96,17 @@ class Bucket(socketserver.ThreadingTCPServer):
             self.writes = list(backup)
             self.objects = {key: content for key, content in dict(backup).items() if content is not None}
 
-    def respond(self, method, url, headers, body):
+    def tag(self, key):
+        return hashlib.sha1(self.objects[key]).hexdigest()
+
+    def serve(self, method, url, headers, body):
         """Returns the status, the body and the entity tag."""
-        credential = re.search("Credential=([^/]+)", headers.get("authorization", ""))
-        if not credential or credential[1] in self.killed:
-            return error(403, "AccessDenied")
+        with self.lock:
+            if access_key(headers) in {None, *self.killed}:
+                return error(403, "AccessDenied")
+            return self.respond(method, url, headers, body)
+
+    def respond(self, method, url, headers, body):
         query = dict(urllib.parse.parse_qsl(url.query, keep_blank_values=True))
         if "versioning" in query:
             return 200, b"<VersioningConfiguration/>", ""
@@ -114,15 +120,15 @@ class Bucket(socketserver.ThreadingTCPServer):
         if content is None and (method != "PUT" or "if-match" in headers):
             return error(404, "NoSuchKey")
         if method == "PUT":
-            changed = "if-match" in headers and headers["if-match"].strip('"') != tag_of(content)
+            changed = "if-match" in headers and headers["if-match"].strip('"') != self.tag(key)
             if changed or ("if-none-match" in headers and content is not None):
                 return error(412, "PreconditionFailed")
             self.write(key, body)
-            return 200, b"", tag_of(body)
+            return 200, b"", self.tag(key)
         if span := re.fullmatch(r"bytes=(\d+)-(\d*)", headers.get("range", "")):
             part = content[int(span[1]) : int(span[2] or len(content)) + 1]
-            return (206, part, tag_of(content)) if part else error(416, "InvalidRange")
-        return 200, content, tag_of(content)
+            return (206, part, self.tag(key)) if part else error(416, "InvalidRange")
+        return 200, content[:], self.tag(key)
 
     def listing(self, query):
         after = query.get("continuation-token") or query.get("start-after", "")

@@ -36,11 +36,11 @@ def write_private(path, text):
 
 
 class Prometheus:
-    """With the shipped configuration, but scraping twice per second. $PROMETHEUS is the directory of the program."""
+    """With the shipped configuration, except for its intervals. $PROMETHEUS is the directory of the program."""
 
-    def __init__(self, folder, rules, targets):
+    def __init__(self, folder, rules, targets, interval="500ms"):
         folder = pathlib.Path(folder)
-        settings = (shipped / "prometheus.yml").read_text().replace("interval: 10s", "interval: 500ms")
+        settings = (shipped / "prometheus.yml").read_text().replace("interval: 10s", f"interval: {interval}")
         (folder / "prometheus.yml").write_text(settings.replace("[metrics.json]", f"['{targets}']"))
         (folder / "rules.yml").write_text(rules)
         port = free_port()

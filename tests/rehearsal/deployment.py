@@ -1,0 +1,48 @@
+"""Everything that runs in a rehearsal, and its first day."""
+import json
+import pathlib
+
+from clients import Clients
+from machine import Service
+from observers import Observers
+from organisation import Organisation, in_parallel
+from support import zef
+from verdict import BALANCE
+
+FOUNDERS = {"alpha": "pool", "beta": "fleet", "gamma": "single", "delta": "single"}
+HERE = pathlib.Path(__file__).parent
+
+
+class Deployment:
+    def __init__(self, machine, settings):
+        self.machine, self.settings, self.history = machine, settings, machine.history
+        self.members = [Organisation(machine, settings, *it, settings.earlier) for it in FOUNDERS.items()]
+        self.applicant = Organisation(machine, settings, "epsilon", "single", zef)
+        everyone = [*self.members, self.applicant]
+        links = [link for it in everyone for link in (it.frames, it.http)]
+        self.links = Service(machine, "links", ["node", HERE / "links.mjs", json.dumps(links)])
+        self.clients = Clients(machine, settings, everyone)
+        self.observers = Observers(machine)
+        self.proposals = 0
+
+    def start(self):
+        self.links.start()
+        in_parallel(Organisation.init, self.members)
+        self.applicant.init("--anchor", self.applicant.anchor.url)
+        descriptors = [f"{it.name}/descriptor.json" for it in self.members]
+        accounts = [*self.clients.create_keys(), f"--account=epsilon/validator.key:{BALANCE}"]
+        create = ("genesis", "create", *descriptors, *accounts, "--out", "genesis.json")
+        self.machine.done(*create, program=self.settings.earlier)
+        self.machine.done(HERE / "genesis.mjs", self.settings.accounts, program="node")
+        for step in (Organisation.join, Organisation.start, Organisation.await_health):
+            in_parallel(step, self.members)
+        self.clients.create_wallets()
+        self.observers.watch(self.members)
+        self.clients.start()
+
+    def stop(self):
+        self.clients.stop()
+        in_parallel(lambda it: it.done("doctor"), self.members)
+        self.observers.stop()
+        in_parallel(Organisation.stop, self.members)
+        self.observers.export_ledger()

@@ -1,0 +1,104 @@
+// The network between the validators and everyone else. It delays all traffic, and records every vote that passes.
+//
+//   node links.mjs LINKS    LINKS is a JSON list of { validator, protocol: "frames" or "http", outer, inner }, with ports
+//
+// The lines "cut VALIDATOR" and "heal VALIDATOR" on stdin start and end a partition. As with TCP, data waits meanwhile.
+import { Buffer } from "node:buffer";
+import { createHash } from "node:crypto";
+import { once } from "node:events";
+import * as net from "node:net";
+import process from "node:process";
+import { createInterface } from "node:readline";
+import { setTimeout as sleep } from "node:timers/promises";
+
+import { decode, encode, types } from "../../sdk/js/src/index.js";
+import { epochOf } from "../../sdk/js/src/network.js";
+import { record } from "./history.mjs";
+
+const oneWayMs = 50;
+const [submitOrderTag, votedTag] = [0, 1];
+const partitioned = new Set();
+
+/** Each returns the id and the bounds of the body of the message at an offset, or null if its header is incomplete. */
+const headerReaders = {
+  frames(bytes, at) {
+    if (bytes.length < at + 12) return null;
+    return { id: bytes.readUInt32LE(at + 4), start: at + 12, end: at + 4 + bytes.readUInt32LE(at) };
+  },
+  http(bytes, at) {
+    const start = bytes.indexOf("\r\n\r\n", at) + 4;
+    if (start < 4) return null;
+    const length = /^content-length: *(\d+)/im.exec(bytes.toString("latin1", at, start))?.[1] ?? 0;
+    return { id: 0, start, end: start + Number(length) };
+  },
+};
+
+/** Returns a function that takes the chunks of a stream, and reports its messages that start with the tag. */
+function tap(protocol, tag, report) {
+  let rest = Buffer.alloc(0);
+  return (chunk) => {
+    const bytes = rest.length ? Buffer.concat([rest, chunk]) : chunk;
+    let at = 0;
+    for (let it; (it = headerReaders[protocol](bytes, at)) && it.end <= bytes.length; at = it.end)
+      if (it.start < it.end && bytes[it.start] === tag) report(it.id, bytes.subarray(it.start, it.end));
+    rest = bytes.subarray(at);
+  };
+}
+
+function recordVote(validator, message, waited) {
+  const { value } = decode(types.Answer, new Uint8Array(message)).Voted.vote;
+  const [{ request }] = Object.values(value.kind);
+  const slot = `epoch ${epochOf(value)}, account ${request.account}, number ${request.sequence_number}`;
+  const hash = createHash("sha256").update(encode(types.Request, request)).digest("hex");
+  record("vote", { validator, slot, request: hash.slice(0, 16), waited });
+}
+
+/** Returns a function that runs actions in order, each after its trip. */
+function delayLine(validator, opensAt) {
+  let last = Promise.resolve();
+  return (action) => {
+    const due = Math.max(performance.now(), opensAt) + oneWayMs;
+    last = last.then(async () => {
+      if (due > performance.now()) await sleep(due - performance.now());
+      while (partitioned.has(validator)) await sleep(250);
+      action();
+    });
+  };
+}
+
+function carry({ validator, protocol, inner }, client) {
+  const inward = delayLine(validator, performance.now() + 2 * oneWayMs); // after TCP's handshake
+  const outward = delayLine(validator, 0);
+  const arrivals = new Map();
+  const seeQueries = tap(protocol, submitOrderTag, (id) => arrivals.set(id, Date.now()));
+  const seeResponses = tap(protocol, votedTag, (id, message) => {
+    recordVote(validator, message, (Date.now() - arrivals.get(id)) / 1000);
+    arrivals.delete(id);
+  });
+  const server = new net.Socket();
+  inward(() => server.connect(inner, "127.0.0.1").setNoDelay());
+  client.on("data", (chunk) =>
+    inward(() => {
+      seeQueries(chunk);
+      server.write(chunk);
+    }),
+  );
+  server.on("data", (chunk) => {
+    seeResponses(chunk);
+    outward(() => client.write(chunk));
+  });
+  client.on("error", () => {}).on("close", () => inward(() => server.destroySoon()));
+  server.on("error", () => {}).on("close", () => outward(() => client.destroySoon()));
+}
+
+for (const link of JSON.parse(process.argv[2])) {
+  const listener = net.createServer({ noDelay: true }, (client) => carry(link, client));
+  await once(listener.listen(link.outer, "127.0.0.1"), "listening");
+}
+console.log(JSON.stringify({ ready: true }));
+for await (const line of createInterface({ input: process.stdin })) {
+  const [command, validator] = line.split(" ");
+  if (command === "cut") partitioned.add(validator);
+  else partitioned.delete(validator);
+}
+process.exit();

@@ -1,0 +1,99 @@
+// The JavaScript clients: honest payers that each use a random account, and a dishonest owner.
+//
+//   node payers.mjs SETTINGS    JSON: { seed, names, gateways, first, accounts, shop }; `first` is their first account
+//
+// SIGTERM lets each payment finish. Every account whose payment was interrupted then pays once more.
+import { Buffer } from "node:buffer";
+import { readFileSync } from "node:fs";
+import process from "node:process";
+import { setTimeout as sleep } from "node:timers/promises";
+
+import { Client, Network, NotPossible, Refused, Unavailable } from "../../sdk/js/src/index.js";
+import { record } from "./history.mjs";
+import { balance, keyOf, randomIntegers } from "./population.mjs";
+
+const payerCount = 4;
+const periodMs = 2000;
+const { seed, names, gateways, first, accounts, shop } = JSON.parse(process.argv[2]);
+const firstDishonest = Math.floor(accounts * 0.9);
+const network = await Network.fromBytes(new Uint8Array(readFileSync("genesis.bcs")));
+const client = new Client(network, gateways);
+const interrupted = new Set();
+let payments = 0;
+let stopping = false;
+
+/** Follows the SDK's manual: after any error but NotPossible, a saved order is finished. */
+async function pay(from, to, amount) {
+  const id = `js-${payments++}`;
+  const key = await keyOf(from);
+  const payment = { from: String(from), to: String(to), amount };
+  let saved;
+  const save = (order) => void (saved = order);
+  record("begin", { id, client: "JavaScript", ...payment });
+  for (;;) {
+    try {
+      if (saved) await client.finish(saved, key);
+      else {
+        const { executed } = await client.pay({ ...payment, key, memoText: id, wait: "certificate", save });
+        record("told", { id, outcome: "final" });
+        await executed;
+      }
+      return record("told", { id, outcome: "done" });
+    } catch (error) {
+      if (error instanceof NotPossible) return record("told", { id, outcome: "failed", detail: String(error) });
+      if (!(error instanceof Unavailable || error instanceof Refused)) throw error;
+      record("told", { id, outcome: "unknown", detail: String(error) });
+      interrupted.add(from);
+      await sleep(1000);
+    }
+  }
+}
+
+async function keepPaying(payer) {
+  const draw = randomIntegers(`${seed} payer ${payer}`);
+  const share = Math.floor((firstDishonest - first) / payerCount);
+  while (!stopping) {
+    const from = first + payer * share + draw(0, share);
+    const to = draw(0, 4) ? draw(from + 1, accounts) : shop;
+    const amount = draw(0, 50) ? draw(1, 1000) : 10 * balance;
+    await Promise.all([pay(from, to, amount), sleep(draw(periodMs / 2, periodMs * 1.5))]);
+  }
+}
+
+/** Gets one validator's vote for a request, and keeps asking it to vote for a conflicting one. */
+async function keepCheating(validator) {
+  const draw = randomIntegers(`${seed} cheat ${validator}`);
+  const ask = (query) => client.ask(validator, query).catch(() => null);
+  const rivals = [];
+  for (let account = firstDishonest + validator; !stopping; await sleep(2 * periodMs)) {
+    if (validator >= network.validators.length) continue;
+    for (const order of rivals.length ? [rivals.at(-1), rivals[draw(0, rivals.length)]] : []) {
+      const response = await ask({ SubmitOrder: { order } });
+      if (response?.Refused?.why.PreviousRequestPending) record("refusal", { validator: names[validator] });
+    }
+    const read = await ask({ QueryAccount: { account: String(account), nonce: "00".repeat(16) } });
+    if (!read?.SignedAccountState) continue;
+    const [order, rival] = await Promise.all([1, 2].map((it) => signOrder(read.SignedAccountState.state, it)));
+    if ((await ask({ SubmitOrder: { order } }))?.Voted) rivals.push(rival);
+    account += gateways.length;
+  }
+}
+
+async function signOrder({ account, next, head }, amount) {
+  const id = `cheat-${payments++}`;
+  const key = await keyOf(Number(account));
+  const payment = { recipient: { Account: { uid: String(first) } }, amount, memo: Buffer.from(id).toString("hex") };
+  const operation = { Transfer: { payments: [payment] } };
+  const request = { epoch: network.epoch, account, sequence_number: next, previous: head, operation };
+  record("begin", { id, client: "dishonest", from: account, to: String(first), amount });
+  return { request, owner: key.publicKey, signature: await network.sign(key, request), proof: null };
+}
+
+process.on("SIGTERM", () => (stopping = true));
+console.log(JSON.stringify({ ready: true }));
+await Promise.all([
+  ...Array.from({ length: payerCount }, (_, payer) => keepPaying(payer)),
+  ...gateways.map((_, validator) => keepCheating(validator)),
+]);
+await Promise.all([...interrupted].map((account) => pay(account, shop, 1)));
+client.close();

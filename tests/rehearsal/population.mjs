@@ -1,0 +1,17 @@
+// The accounts that fill the genesis. Their keys repeat, because a million would take an hour to generate.
+import { createHash } from "node:crypto";
+
+import { Key } from "../../sdk/js/src/index.js";
+
+export const keyCount = 1000;
+export const balance = 1_000_000_000;
+
+export const keyOf = (account) => Key.fromSeed(sha256(`key ${account % keyCount}`));
+
+/** Returns a seeded function that draws integers from `low` up to, but excluding, `high`. */
+export function randomIntegers(seed) {
+  let draws = 0;
+  return (low, high) => low + (sha256(`${seed} ${draws++}`).readUInt32LE() % (high - low));
+}
+
+export const sha256 = (data) => createHash("sha256").update(data).digest();

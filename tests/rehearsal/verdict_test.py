@@ -1,0 +1,93 @@
+"""Each check of the rehearsal fails on a history with its violation. Every hour's schedule has every fault."""
+import unittest
+import xml.etree.ElementTree
+
+import plot
+import report
+import schedule
+import verdict
+from history import by_kind
+
+
+def entry(kind, at=1, **fields):
+    return {"kind": kind, "at": at, **fields}
+
+
+def vote(at, validator="alpha", request="a", waited=0.05):
+    return entry("vote", at, validator=validator, slot=at, request=request, waited=waited)
+
+
+def alert(at, name="ZefValidatorDown", severity="page", subject="alpha"):
+    return entry("alert", at, name=name, severity=severity, subject=subject)
+
+
+class Verdict(unittest.TestCase):
+    def setUp(self):
+        """One payment to the shop, and an outage of alpha from 100 s to 220 s."""
+        self.ledger = {"p": [("7", "0", 5)]}
+        self.entries = [
+            entry("run", 0, seed=1, minutes=10, accounts=1000),
+            entry("begin", id="p", client="wallet", to="0", amount=5, **{"from": "7"}),
+            entry("told", 1.5, id="p", outcome="done"),
+            entry("received", id="p", key="k", amount=5),
+            entry("refusal", validator="alpha"),
+            entry("audit", report={"verdict": "clean", "validators": []}),
+            entry("step", 220, name="kill a validator", validator="alpha", began=100),
+            alert(150),
+            *(vote(at) for at in range(600) if not 100 < at < 220),
+            entry("end", 600),
+        ]
+
+    def found(self, *more, without=()):
+        history = by_kind([it for it in self.entries if it["kind"] not in without] + list(more))
+        return {it.partition(":")[0] for it in verdict.violations(history, self.ledger)}
+
+    def test_a_correct_history_passes_also_with_repetitions(self):
+        self.assertEqual(self.found(vote(3), entry("received", id="p", key="k", amount=5)), set())
+
+    def test_the_ledger_differs(self):
+        paid = self.ledger["p"]
+        for name, self.ledger in {"lost": {}, "doubled": {"p": paid * 2}, "altered": {"p": [("7", "0", 6)]}}.items():
+            self.assertEqual(self.found(), {name, "misreported"})
+        self.ledger = {"p": paid, "q": [("7", "8", 5)]}
+        self.assertEqual(self.found(), {"invented"})
+
+    def test_a_client_is_told_something_wrong(self):
+        failed, unknown = (entry("told", id="p", outcome=it) for it in ("failed", "unknown"))
+        self.assertEqual(self.found(failed, without=["told"]), {"false failure"})
+        self.assertEqual(self.found(unknown, without=["told"]), {"frozen"})
+        self.assertEqual(self.found(entry("received", id="p", key="other", amount=5)), {"misreported"})
+        self.ledger = {}
+        self.assertEqual(self.found(failed, without=["told", "received"]), {"refused", "untested"})
+
+    def test_a_validator_signs_twice_or_is_accused(self):
+        self.assertEqual(self.found(vote(3, request="b")), {"signed twice"})
+        self.assertEqual(self.found(entry("audit", report={"verdict": "faulty", "validators": []})), {"accused"})
+        self.assertEqual(self.found(entry("problem", what="a crash")), {"problem"})
+
+    def test_alerts_do_not_match_outages(self):
+        for useless in (alert(210), alert(150, "ZefValidatorLags", "ticket")):
+            self.assertEqual(self.found(useless, without=["alert"]), {"no alert"})
+        for unfounded in (alert(50), alert(300), alert(150, subject="beta"), alert(400, "ZefNoQuorum")):
+            self.assertEqual(self.found(unfounded), {"page without an outage"})
+        self.assertEqual(self.found(without=["step"]), {"outage without a fault"})
+
+    def test_the_report_and_the_plot_show_the_history(self):
+        crash = entry("step", 410, name=verdict.CRASH, validator="alpha", began=400)
+        history = by_kind([*self.entries, crash, vote(401.5, waited=1.25)])
+        for line in ("wallet, until done: p50 0.50 s", "failovers: 1.5 s", "alerts after: 50 s"):
+            self.assertIn(line, "\n".join(report.lines(history)))
+        self.assertIn(verdict.CRASH, xml.etree.ElementTree.fromstring(plot.svg(history)).itertext())
+
+
+class Schedule(unittest.TestCase):
+    def test_the_seed_decides_the_order_of_all_faults(self):
+        plans = [tuple(it.name for it in schedule.plan(seed, 60)) for seed in [0, *range(20)]]
+        self.assertEqual(len(set(plans)), 20)
+        for names in plans:
+            self.assertLess({it.name for it in schedule.FAULTS}, set(names))
+            self.assertEqual((names[:4], names.count("change the fees")), (("upgrade",) * 4, 2))
+
+
+if __name__ == "__main__":
+    unittest.main()
