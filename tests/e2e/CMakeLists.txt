@@ -85,7 +85,7 @@ zef_script_test(e2e/doctor/Running doctor.py ARGUMENTS Running Single LABELS e2e
 foreach(class IN ITEMS Setup Configuration)
   zef_script_test(e2e/validator_setup/${class} validator_setup.py ARGUMENTS ${class} LABELS e2e TIMEOUT 600)
 endforeach()
-foreach(class IN ITEMS Committee Alone Proxy)
+foreach(class IN ITEMS Committee Founding Alone Proxy)
   zef_script_test(e2e/day_two/${class} day_two.py ARGUMENTS ${class} LABELS e2e TIMEOUT 600)
 endforeach()
 zef_script_test(e2e/external_keys/Hsm external_keys.py ARGUMENTS Hsm LABELS e2e TIMEOUT 300)

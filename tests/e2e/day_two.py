@@ -105,6 +105,17 @@ class Committee(Operators):
         self.assertIn("does not sign with the key that has this seat", " ".join(doctor.out.split()))
 
 
+class Founding(Operators):
+    def test_a_binary_genesis_stays_binary(self):
+        self.init("alpha")
+        done("genesis", "create", "alpha/descriptor.json", "--out", "genesis.bcs")
+        for _ in range(2):
+            done("validator", "join", "alpha", "--genesis", "genesis.bcs")
+        os.remove("alpha/genesis.json")
+        self.start("alpha")
+        done("doctor", *config("alpha"))
+
+
 class Alone(Operators):
     def setUp(self):
         super().setUp()

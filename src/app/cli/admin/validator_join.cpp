@@ -93,6 +93,21 @@ Result<void> check_installed_genesis(const std::filesystem::path& path, const pr
                           path.string()));
 }
 
+// A binary genesis is installed in that form too, because every command would take seconds to parse a large one as JSON.
+Result<void> install_genesis(const JoinFlags& flags, const ValidatorDirectory& directory,
+                             const protocol::Genesis& genesis, bool newcomer) {
+  if (!is_present(directory.genesis_path())) ZEF_TRY(client::write_genesis(directory.genesis_path(), genesis));
+  config::NewKeys keys;
+  if (newcomer && directory.written("newcomer").empty()) keys.emplace_back("newcomer", "true");
+  if (flags.genesis.extension() == ".bcs" && directory.spelling_of(directory.genesis_path()) == "genesis.json") {
+    ZEF_TRY(client::write_genesis(directory / "genesis.bcs", genesis));
+    keys.emplace_back("genesis", "\"genesis.bcs\"");
+  }
+  if (keys.empty()) return {};
+  ZEF_TRY_ASSIGN(const auto& text, config::with_changes(directory.file(), std::move(keys), {}, {}));
+  return directory.write(text);
+}
+
 void print_joined(const JoinFlags& flags, const ValidatorDirectory& directory, const protocol::Genesis& genesis,
                   const StoreSetup& setup, const protocol::Seat& seat) {
   if (flags.json)
@@ -128,9 +143,8 @@ Result<void> join_network(const JoinFlags& flags) {
   const protocol::Network network(genesis);
   ZEF_TRY_ASSIGN(const auto& addresses, client::read_network_file(given.network, network));
   ZEF_TRY(reconfig::check_meant_for(own, genesis.network_name));
-  const std::filesystem::path genesis_path = directory.genesis_path();
   const std::filesystem::path network_path = directory.network_path();
-  ZEF_TRY(check_installed_genesis(genesis_path, network.id));
+  ZEF_TRY(check_installed_genesis(directory.genesis_path(), network.id));
 
   const auto founder = network.committee.index_of(own.public_key);
   if (!founder && flags.proposal.empty())
@@ -153,9 +167,7 @@ Result<void> join_network(const JoinFlags& flags) {
   ZEF_TRY(initialise(setup));
 
   ZEF_TRY(files::write_file(directory.joined_path(), as_bytes(network.id.hex() + "\n")));
-  if (setup.newcomer && directory.written("newcomer").empty())
-    ZEF_TRY(directory.write(config::with_keys(directory.file(), {{"newcomer", "true"}})));
-  if (!is_present(genesis_path)) ZEF_TRY(client::write_genesis(genesis_path, genesis));
+  ZEF_TRY(install_genesis(flags, directory, genesis, setup.newcomer));
   if (const auto installed = client::read_network_file(network_path, network); !installed || *installed != addresses)
     ZEF_TRY(client::write_network_file(network_path, addresses));
   if (session) ZEF_TRY(client::write_epochs_file(client::epochs_path(network_path), session->network));
