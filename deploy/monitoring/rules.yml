@@ -82,8 +82,20 @@ groups:
         annotations:
           summary: '{{ $labels.validator }} cannot reach a quorum of validators, so payments cannot complete'
           runbook: docs/operate/runbooks/no-quorum.md
+      # While another worker is ready, the controller fails over to it.
       - alert: ZefStoreTrouble
-        expr: max by (validator, role, name) (zef_store_trouble or zef_fault{cause="store"}) > 0
+        expr: >-
+          max by (validator, role, name) (zef_store_trouble or zef_fault{cause="store"}) > 0
+          and on (validator) zef_ready{role="worker"} == 1
+        for: 15s
+        labels: {severity: ticket}
+        annotations:
+          summary: '{{ $labels.name }} of {{ $labels.validator }} cannot use its object store, but a worker can'
+          runbook: docs/operate/runbooks/store-trouble.md
+      - alert: ZefStoreTrouble
+        expr: >-
+          max by (validator, role, name) (zef_store_trouble or zef_fault{cause="store"}) > 0
+          unless on (validator) zef_ready{role="worker"} == 1
         for: 15s
         labels: {severity: page}
         annotations:

@@ -52,6 +52,27 @@ tests:
       - {eval_time: 9m, alertname: ZefCertificateExpires}
       - {eval_time: 9m, alertname: ZefStoreCredentialsExpire}
 
+  - name: a worker that loses its store pages only once no other worker is ready
+    interval: 15s
+    input_series:
+      - {series: 'zef_store_trouble{validator="a",role="worker",name="w0"}', values: '1x20'}
+      - {series: 'zef_ready{validator="a",role="worker",name="w1"}', values: '1x8 0x12'}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: ZefStoreTrouble
+        exp_alerts:
+          - exp_labels: {severity: ticket, validator: a, role: worker, name: w0}
+            exp_annotations:
+              summary: 'w0 of a cannot use its object store, but a worker can'
+              runbook: docs/operate/runbooks/store-trouble.md
+      - eval_time: 3m
+        alertname: ZefStoreTrouble
+        exp_alerts:
+          - exp_labels: {severity: page, validator: a, role: worker, name: w0}
+            exp_annotations:
+              summary: 'w0 of a cannot read from or write to its object store'
+              runbook: docs/operate/runbooks/store-trouble.md
+
   - name: each fault fires its alert
     interval: 15s
     input_series:
