@@ -52,11 +52,14 @@ class Clients:
 
     def create_wallets(self):
         directory = self.machine.dir
+        (directory / "shop").mkdir()
+        shutil.copy(directory / "network.json", directory / "shop")
+        for words in (["create"], ["passphrase", "--remove"]):
+            self.machine.done(*self.wallet("shop", *words), program=self.program)
+        shutil.copytree(directory / "shop", directory / "wallet")  # `create` would check every key of the genesis again
         for name in ("shop", "wallet"):
-            (directory / name).mkdir()
-            shutil.copy(directory / "network.json", directory / name)
-            for words in (["create"], ["import", f"{name}.key"], ["passphrase", "--remove"]):
-                self.machine.done(*self.wallet(name, *words), program=self.program)
+            key = (f"{name}.key", "--keys-passphrase-file", "passphrase")
+            self.machine.done(*self.wallet(name, "import", *key), program=self.program)
         shutil.copytree(directory / "wallet", directory / "copy")
         rights = {"invoices": True, "pay_from": list(map(str, range(SHOP_ACCOUNTS))), "a_day": 10**15}
         write_private(directory / "tokens.json", json.dumps([{"name": "shop", "token": TOKEN, **rights}]))

@@ -18,6 +18,14 @@ import json
 import os
 import time
 
+# The steps that the report singles out.
+CRASH, FEES, ADMISSION, RECOVERY = (
+    "kill a worker",
+    "change the fees",
+    "admit, and lower the fees",
+    "restore and recover",
+)
+
 
 class History:
     def __init__(self, path):

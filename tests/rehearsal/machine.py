@@ -10,7 +10,7 @@ import time
 from memory_bucket import ENVIRONMENT
 from support import Outcome, zef
 
-COMMAND_SECONDS_MAX = 1800
+COMMAND_SECONDS_MAX = 3600
 FENCED = 6
 
 

@@ -1,6 +1,7 @@
 """The operators' tasks, with the commands of the manual. Each takes the deployment, an organisation and a generator."""
 import time
 
+import faults
 from machine import COMMAND_SECONDS_MAX, wait_for
 from support import zef
 
@@ -39,19 +40,28 @@ def decide(deployment, proposal, rng, absent=None):
 
 
 def change_fees(deployment, organisation, rng):
-    """docs/operate/reconfiguration.md"""
+    """docs/operate/reconfiguration.md. A worker crashes during the sweep, which may then have to be repeated."""
     decide(deployment, draft(deployment, organisation, f"--fees-by={rng.choice([-20, -10, 10, 25])}"), rng)
-    organisation.done("epoch", "sweep")
+
+    def crash():
+        time.sleep(rng.uniform(5, 20))
+        faults.kill(deployment, rng.choice([it for it in deployment.members if it.having("worker")]), rng, 10, "worker")
+
+    crashing = deployment.machine.thread(crash)
+    swept = organisation.run("epoch", "sweep").status == 0
+    crashing.join()
+    if not swept:
+        organisation.done("epoch", "sweep")
 
 
 def admit(deployment, organisation, rng):
-    """docs/operate/reconfiguration.md"""
+    """docs/operate/reconfiguration.md. Lower fees make up for the fifth share."""
     newcomer = deployment.applicant
-    proposal = draft(deployment, organisation, "--add", f"{newcomer.name}/descriptor.json")
+    proposal = draft(deployment, organisation, "--add", f"{newcomer.name}/descriptor.json", "--fees-by=-20")
     newcomer.configure("table-copies = 2")
     newcomer.join("--proposal", proposal, "--network", f"{organisation.name}/network.json")
     newcomer.start()
-    newcomer.done("epoch", "follow", proposal)
+    newcomer.done("books", "follow", "--to", newcomer.address, "--from", organisation.public.web_url)
     organisation.done("epoch", "ready", proposal)
     decide(deployment, proposal, rng)
     deployment.members.append(newcomer)

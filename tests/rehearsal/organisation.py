@@ -27,6 +27,7 @@ class Organisation:
             {"validator": name, "protocol": it, "outer": machine.free_port(), "inner": machine.free_port()}
             for it in ("frames", "http")
         )
+        self.address = f"127.0.0.1:{self.frames['outer']}"
         self.services, self.metrics = [], []
         for index, words in enumerate(SHAPES[shape]):
             self.metrics.append(f"127.0.0.1:{machine.free_port()}")
@@ -56,12 +57,11 @@ class Organisation:
         self.edit("\nstore-id =", f"\n{line}\nstore-id =")
 
     def init(self, *flags):
-        address = f"127.0.0.1:{self.frames['outer']}"
-        flags += ("--name", self.name, "--address", address, "--store", self.store.url)
+        flags += ("--name", self.name, "--address", self.address, "--store", self.store.url)
         if self.shape == "fleet":
             flags += ("--signer", f"127.0.0.1:{self.machine.free_port()}")
         self.machine.done("validator", "init", self.name, *flags, program=self.program)
-        self.edit(address, f"127.0.0.1:{self.frames['inner']}")
+        self.edit(self.address, f"127.0.0.1:{self.frames['inner']}")
         for key in ("http-listen", "listen"):
             self.edit(f'# {key} = "0.0.0.0:8080"', f'{key} = "127.0.0.1:{self.http["inner"]}"')
         if self.shape == "fleet":  # docs/operate/signer.md, "Votes on epochs"
@@ -69,6 +69,8 @@ class Organisation:
             approver = self.done("keys", "create", *key).out.strip()
             self.edit("[signer]", f'[signer]\napprover = "{approver}"')
             self.voting_flags = ("--approver-key", *key)
+        self.edit("genesis.json", "genesis.bcs")  # release 1c4121e would otherwise install it as JSON
+        self.edit("[validator]", f'[validator]\nmetrics = "{self.metrics[0]}"')  # for the process that a recovery runs
         if self.shape == "pool":
             self.edit("workers-min = 2\nworkers-max = 2", "pool = true")
         self.configure(f"publish-every-ms = {5000 * min(60, self.settings.minutes)}")  # an hour has the default

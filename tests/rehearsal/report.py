@@ -1,7 +1,8 @@
 """Measurements from a history, as text."""
 import collections
 
-from verdict import ALERT_SECONDS, CRASH, alert_delay, grouped, outages
+from history import ADMISSION, CRASH, FEES, RECOVERY
+from verdict import ALERT_SECONDS, alert_delay, grouped, outages
 
 
 def quantile(values, share):
@@ -35,6 +36,9 @@ def lines(history):
         if seconds := [it for _, it in latencies(history, client, outcome)]:
             quantiles = ", ".join(f"p{it} {quantile(seconds, it / 100):.2f} s" for it in (50, 90, 99))
             yield f"{client}, until {outcome}: {quantiles}"
+    for step in history["step"]:
+        if step["name"] in (FEES, ADMISSION, RECOVERY):
+            yield f"{step['name']}: {step['at'] - step['began']:.0f} s"
     yield "failovers: " + ", ".join(f"{it:.1f} s" for it in sorted(failovers(history)))
     delays = [alert_delay(history, it) for it in outages(history) if it.ended - it.began >= ALERT_SECONDS]
     yield "alerts after: " + (", ".join(f"{it:.0f} s" for it in sorted(filter(None, delays))) or "no long outage")

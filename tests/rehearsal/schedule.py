@@ -8,7 +8,7 @@ import time
 import faults
 import operations
 from deployment import FOUNDERS
-from verdict import CRASH
+from history import ADMISSION, CRASH, FEES, RECOVERY
 
 LONG = 110  # seconds: enough for every alert
 PAUSE = 10  # at least, between two steps
@@ -55,10 +55,10 @@ def plan(seed, minutes):
     for step in itertools.chain(*(rng.sample(FAULTS, len(FAULTS)) for _ in range(1 + minutes // 30))):
         if sum(it.seconds for it in steps) + step.seconds <= FAULT_SHARE * seconds:
             steps.append(step)
-    steps += [Step("change the fees", operations.change_fees, seconds / 10)] * 2
-    steps.append(Step("admit epsilon", operations.admit, seconds / 8))
-    steps.append(Step("restore and recover", operations.restore_and_recover, seconds / 8, tuple(FOUNDERS)))
-    upgrades = [Step("upgrade", operations.upgrade, seconds / 80, (it,)) for it in FOUNDERS]
+    steps.append(Step(FEES, operations.change_fees, seconds / 7))
+    steps.append(Step(ADMISSION, operations.admit, seconds / 7))
+    steps.append(Step(RECOVERY, operations.restore_and_recover, seconds / 6, tuple(FOUNDERS)))
+    upgrades = [Step("upgrade", operations.upgrade, seconds / 50, (it,)) for it in FOUNDERS]
     return rng.sample(upgrades, len(upgrades)) + rng.sample(steps, len(steps))
 
 

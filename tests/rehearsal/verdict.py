@@ -7,7 +7,6 @@ import sqlite3
 
 BALANCE = 10**9  # of each account in the genesis; a larger payment must fail
 SHOP = 0  # the account at which the shop is paid
-CRASH = "kill a worker"
 OUTAGE_SECONDS = 15  # without a vote from a validator
 ALERT_SECONDS = 100  # the rules' longest `for` on an outage, plus the intervals of probe, scrape and evaluation
 CLEAR_SECONDS = 60  # for which a page may outlast its outage

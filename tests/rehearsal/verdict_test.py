@@ -6,7 +6,7 @@ import plot
 import report
 import schedule
 import verdict
-from history import by_kind
+from history import ADMISSION, CRASH, FEES, RECOVERY, by_kind
 
 
 def entry(kind, at=1, **fields):
@@ -73,11 +73,11 @@ class Verdict(unittest.TestCase):
         self.assertEqual(self.found(without=["step"]), {"outage without a fault"})
 
     def test_the_report_and_the_plot_show_the_history(self):
-        crash = entry("step", 410, name=verdict.CRASH, validator="alpha", began=400)
+        crash = entry("step", 410, name=CRASH, validator="alpha", began=400)
         history = by_kind([*self.entries, crash, vote(401.5, waited=1.25)])
         for line in ("wallet, until done: p50 0.50 s", "failovers: 1.5 s", "alerts after: 50 s"):
             self.assertIn(line, "\n".join(report.lines(history)))
-        self.assertIn(verdict.CRASH, xml.etree.ElementTree.fromstring(plot.svg(history)).itertext())
+        self.assertIn(CRASH, xml.etree.ElementTree.fromstring(plot.svg(history)).itertext())
 
 
 class Schedule(unittest.TestCase):
@@ -85,8 +85,8 @@ class Schedule(unittest.TestCase):
         plans = [tuple(it.name for it in schedule.plan(seed, 60)) for seed in [0, *range(20)]]
         self.assertEqual(len(set(plans)), 20)
         for names in plans:
-            self.assertLess({it.name for it in schedule.FAULTS}, set(names))
-            self.assertEqual((names[:4], names.count("change the fees")), (("upgrade",) * 4, 2))
+            self.assertLess({it.name for it in schedule.FAULTS} | {ADMISSION, FEES, RECOVERY}, set(names))
+            self.assertEqual(names[:4], ("upgrade",) * 4)
 
 
 if __name__ == "__main__":
