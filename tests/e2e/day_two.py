@@ -134,6 +134,31 @@ class Alone(Operators):
         signer.stop()
         wait_until(lambda: "signer" in run("status", "--once", *config("alpha")).err, "the fault is known at rest")
 
+    def test_the_doctor_has_the_process_repair_its_store(self):
+        first = self.start("alpha")
+        self.pay()
+        first.stop()
+        second = self.start("alpha", "--checkpoint-every-ms", 3_600_000)
+        self.pay()
+        for file in filter(Path.is_file, Path("alpha/store/checkpoints").rglob("*")):
+            file.write_bytes(file.read_bytes()[:-1] + bytes([file.read_bytes()[-1] ^ 1]))
+        self.assertIn("attempting a repair", run("doctor", *config("alpha")).err)
+        wait_until(lambda: run("doctor", *config("alpha")).status == 0, "the checkpoints are replaced")
+        second.kill()
+        self.start("alpha")
+        self.pay()
+
+    def test_the_metrics_report_the_certificate_that_fails_first(self):
+        done("validator", "init", "alpha", "--signer", self.new_address())
+        self.serve("signer", *config("alpha"))
+        public = ("--https", "--certificate", "alpha/tls/w1.pem", "--certificate-key", "alpha/tls/w1.key")
+        metrics = f"http://{self.start('alpha', *public).line['metrics']}/metrics"
+        for key in ("alpha/tls/w0.key", "alpha/tls/w1.key"):
+            self.assertRegex(page(metrics), r"zef_certificate_end_seconds{.*} [1-9]")
+            os.rename(key, "away")
+            self.assertRegex(page(metrics), r"zef_certificate_end_seconds{.*} 0\n")
+            os.rename("away", key)
+
     def test_a_signer_is_not_configured_by_halves(self):
         with open("alpha/zef.toml", "a") as file:
             file.write("[signer]\n")

@@ -3,6 +3,8 @@ import re
 import signal
 import time
 
+from machine import wait_for
+
 
 def victims(organisation, rng, role):
     """One process of the role, or all processes."""
@@ -52,6 +54,5 @@ def rot(deployment, organisation, rng, seconds):
         if key := organisation.store.rot(re.compile(pattern).match, rng):
             deployment.history.say(f"  a bit flips in {key}")
     time.sleep(seconds)
-    if organisation.run("doctor").status != 0:
-        organisation.done("doctor")
+    wait_for(lambda: organisation.run("doctor").status == 0, "the damage is repaired", 600)
     kill(deployment, organisation, rng, 0)

@@ -17,7 +17,7 @@ void ProcessFlags::add_to(CLI::App& app) {
 Result<void> Process::join_validator(const std::filesystem::path& tls, const std::string& name) {
   ZEF_TRY_ASSIGN(auto& transport, open_internal(loop, tls, name));
   internal = std::move(transport);
-  certificate = {tls / (name + ".pem"), tls / (name + ".key")};
+  certificates.push_back({tls / (name + ".pem"), tls / (name + ".key")});
   return {};
 }
 
@@ -30,7 +30,7 @@ Result<void> Process::open_store(const StoreFlags& flags, const std::string& anc
 
 Result<void> Process::open_metrics(const MetricsFlags& flags, std::string role, std::string name, bool needs_store) {
   pages = std::make_unique<ServerPages>(
-      ServerPages::Parts{loop, *store, std::move(role), std::move(name), certificate, needs_store});
+      ServerPages::Parts{loop, *store, std::move(role), std::move(name), certificates, needs_store});
   return pages->open(flags);
 }
 

@@ -41,9 +41,9 @@ struct Process {
   std::unique_ptr<store::ServerStore> store;
   std::unique_ptr<net::Transport> internal;
   std::unique_ptr<ServerPages> pages;
-  net::PublicTlsFiles certificate;  // the metrics report when it expires; empty: none
+  std::vector<net::PublicTlsFiles> certificates;  // the metrics report the first expiry
 
-  // Sets `internal` and `certificate`.
+  // Sets `internal`, and adds to `certificates`.
   [[nodiscard]] Result<void> join_validator(const std::filesystem::path& tls, const std::string& name);
   // Sets `store`, and logs its outages from now on.
   [[nodiscard]] Result<void> open_store(const StoreFlags& flags, const std::string& anchor = "");

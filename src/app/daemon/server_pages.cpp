@@ -148,10 +148,12 @@ void describe_faults(metrics::Figures& page, const std::vector<ledger::peer::Fau
 metrics::Figures ServerPages::figures() const {
   ProcessState state{
       .serving = state_.empty(), .ready = why_unready().empty(), .credentials_end = parts_.store.keys_end()};
-  if (const net::PublicTlsFiles& files = parts_.certificate; !files.certificate.empty()) {
+  for (const net::PublicTlsFiles& files : parts_.certificates) {
+    if (files.certificate.empty()) continue;
     // A certificate without its key is not used, and the next start would fail.
     const auto end = net::end_of_certificate(files.certificate);
-    state.certificate_end = end && net::TlsContext::load(files).has_value() ? *end : WallTime();
+    const WallTime usable_until = end && net::TlsContext::load(files).has_value() ? *end : WallTime();
+    state.certificate_end = std::min(usable_until, state.certificate_end.value_or(usable_until));
   }
   metrics::Figures page({{"role", parts_.role}, {"name", parts_.name}});
   describe_process(page, state);

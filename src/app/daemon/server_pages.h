@@ -58,10 +58,10 @@ class ServerPages {
   struct Parts {
     net::Loop& loop;
     store::ServerStore& store;
-    std::string role;                 // "worker", "balancer", "controller"
-    std::string name;                 // "w0"; of the others, what the operator calls them
-    net::PublicTlsFiles certificate;  // whose end is told; empty: none
-    bool needs_store = false;         // while the store is away it is not ready
+    std::string role;                               // "worker", "balancer", "controller"
+    std::string name;                               // "w0"; of the others, what the operator calls them
+    std::vector<net::PublicTlsFiles> certificates;  // entries without a file are ignored
+    bool needs_store = false;                       // while the store is away it is not ready
   };
   explicit ServerPages(Parts parts) : parts_(std::move(parts)) {}
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "daemon/scrub_request.h"
 #include "daemon/single_note.h"
 #include "ledger/external_key.h"
 
@@ -145,6 +146,9 @@ void SingleValidator::on_awake() {
   living_ = life_.worker();
   options_.costs.measures = [this] { return costs_wanted_; };
   meter_.emplace(parts_.process.loop, parts_.process.store->store(), options_.costs).start();
+  while_awake_.spawn(serve_scrub_requests(parts_.process.loop, parts_.process.store->store(), [this] {
+    if (worker::Worker* worker = life_.worker()) worker->scrub_soon();
+  }));
   if (!std::exchange(recording_, true)) scope_.spawn(keep_records());
 }
 
@@ -161,6 +165,7 @@ void SingleValidator::on_gone() {
   living_ = nullptr;
   if (meter_ && meter_->rates()) last_rates_ = meter_->rates();
   meter_.reset();
+  while_awake_.clear();
   changed_.set();
   changed_.reset();
   scope_.spawn(after_life());

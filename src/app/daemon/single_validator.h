@@ -120,7 +120,8 @@ class SingleValidator {
   std::optional<costs::CostMeter> meter_;  // while awake
   std::optional<costs::Rates> last_rates_;
   Event changed_{parts_.process.loop};  // set and reset at once
-  TaskScope scope_;                     // last: its tasks use everything above
+  TaskScope while_awake_;
+  TaskScope scope_;  // last: its tasks use everything above
 };
 
 // Adds the metrics that only `zef validator` has.

@@ -156,6 +156,10 @@ class Worker {
   [[nodiscard]] const ledger::BlockedShards& blocked() const { return shards_.blocked(); }
   // The same after a real write and a real signature, unless one has succeeded within `fresh_for`. Takes 4 s at most.
   Task<Health> check_health(Duration fresh_for);
+  // Verifies and repairs all of its stored state in the background, if it serves.
+  void scrub_soon() {
+    if (serving_) scrubber_->scrub_all_soon();
+  }
 
   // Gives shards to another worker (docs/internals/shard-map.md, "Planned moves"). Returns when the map has told what became of it:
   // given, or cancelled. Errors: refused, unavailable, fenced.

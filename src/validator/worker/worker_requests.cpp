@@ -151,7 +151,7 @@ void Worker::on_peer_call(Caller caller, ByteView body) {
                },
                [&](Scrub&) {
                  if (!serving_) return answer(CommandAnswer{not_serving});
-                 scrubber_->scrub_all_soon();
+                 scrub_soon();
                  answer(CommandAnswer{});
                },
                [&](Take& take) {

@@ -9,6 +9,7 @@
 #include "client/genesis_file.h"
 #include "client/network_file.h"
 #include "daemon/process.h"
+#include "daemon/scrub_request.h"
 #include "ledger/external_key.h"
 #include "ledger/public_urls.h"
 #include "ledger/seat.h"
@@ -215,6 +216,8 @@ void Doctor::check_objects() {
         health::passed(Check::store, done ? "the shard map, checkpoints, WAL and books are intact"
                                           : "no damage found, but not all objects were verified: raise --timeout-s"));
   bool repairing = false;
+  if (view_ && view_->seen.single && view_->seen.single->state != health::SingleSeen::State::silent)
+    repairing = run_within(loop(), step_time_max, daemon::request_scrub(access_->store->store())).has_value();
   if (access_->fleet)
     for (const controller::FleetMember& member : access_->fleet->members())
       if (member.report) repairing |= net::run_flow(loop(), access_->fleet->scrub(member.head.worker)).has_value();

@@ -96,7 +96,7 @@ Result<ExitCode> run_balancer(const BalancerFlags& flags, const Startup& startup
   ZEF_TRY_ASSIGN(options.address, listen_address("--listen", flags.listen));
   ZEF_TRY_ASSIGN(options.tls_address, listen_with_tls(flags));
   Process process;
-  process.certificate = flags.certificate;
+  process.certificates.push_back(flags.certificate);
   const Result<std::unique_ptr<net::Transport>> transport =
       options.tls_address ? net::make_tcp_transport(process.loop, flags.certificate)
                           : net::make_tcp_transport(process.loop);

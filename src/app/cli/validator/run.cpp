@@ -164,7 +164,7 @@ Result<void> run_single(const SingleFlags& flags, const Startup& startup) {
     net::shift_clocks(process.loop, std::move(shift));
   }
   if (!flags.key.signer.empty()) ZEF_TRY(process.join_validator(flags.tls, "w0"));
-  if (!flags.certificate.key.empty()) process.certificate = flags.certificate;
+  process.certificates.push_back(flags.certificate);
   ZEF_TRY_ASSIGN(const auto& http, http_flags.open(process.loop));
   const Result<std::unique_ptr<net::Transport>> outside =
       flags.tls_listen.empty() ? net::make_tcp_transport(process.loop)
