@@ -102,7 +102,7 @@ zef_script_test(e2e/busy_audit busy_audit.py LABELS e2e long SERIAL TIMEOUT 600
   ENVIRONMENT "ZEF_STEADY_LOAD=$<TARGET_FILE:zef_steady_load>")
 zef_script_test(e2e/costs costs.py LABELS e2e TIMEOUT 600)
 zef_script_test(e2e/epochs epochs.py LABELS e2e TIMEOUT 600)
-zef_script_test(e2e/cold_start cold_start.py LABELS e2e TIMEOUT 120)
+zef_script_test(e2e/cold_start cold_start.py LABELS e2e TIMEOUT 300)
 zef_script_test(e2e/accidents accidents.py LABELS e2e TIMEOUT 300)
 zef_script_test(e2e/vacant_seats vacant_seats.py LABELS e2e TIMEOUT 300)
 foreach(class IN ITEMS Version1 Version3 Version4)

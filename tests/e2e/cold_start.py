@@ -5,14 +5,17 @@ import http.client
 import http.server
 import json
 import os
+import pathlib
+import re
+import signal
 import subprocess
 import threading
 import time
 import unittest
 import urllib.parse
 
-from day_two import WALLET, Operators, config
-from support import Network, done, remove, temporary_folder
+from day_two import WALLET, Operators, config, page
+from support import Network, done, remove, temporary_folder, wait_until
 
 LIBRARY = os.path.join(os.environ["ZEF_SOURCE"], "sdk", "js", "src", "index.js")
 PAY = """
@@ -127,6 +130,26 @@ class HeldRequests(Operators):
         with concurrent.futures.ThreadPoolExecutor(len(calls)) as pool:
             for call in [pool.submit(*it) for it in calls]:
                 call.result()
+
+
+class HostedPeer(Operators):
+    def test_its_silence_delays_no_check_and_its_loss_is_noticed_when_the_quorum_needs_it(self):
+        hosted = self.new_address()
+        self.found_all("alpha", "beta", "gamma", "delta")
+        for file in ("network.json", "alpha/network.json"):
+            network = json.loads(pathlib.Path(file).read_text())
+            network["validators"][3]["address"] = f"http://{hosted}"
+            pathlib.Path(file).write_text(json.dumps(network))
+        self.start("beta")
+        gamma, delta = self.start("gamma"), self.start("delta", "--http-listen", hosted)
+        for words in (["worker", "--name", "w0"], ["worker", "--name", "w1"], ["balancer"], ["controller"]):
+            metrics = f"http://{self.serve(*words, *config('alpha')).line['metrics']}/metrics"
+        wait_until(lambda: re.search(r'peer_votes{.*"delta".*} 1', page(metrics)), "delta is seen to vote")
+        delta.process.send_signal(signal.SIGSTOP)
+        self.assertIn("delta", done("doctor", "--timeout-s", 35, *config("alpha")).out)
+        for server in (gamma, delta):
+            server.kill()
+        wait_until(lambda: re.search(r"zef_network_quorum{.*} 0", page(metrics)), "the quorum is reported lost")
 
 
 if __name__ == "__main__":

@@ -84,6 +84,9 @@ Task<> Survey::probe_key(std::size_t index, Duration time_max, Standing& standin
 }
 
 Task<> Survey::ask(std::size_t index, Duration time_max, SurveyEconomy economy, Standing& standing) {
+  standing = {};
+  standing.name = validators_[index]->info().name;
+  standing.address = net::to_string(validators_[index]->address());
   Memory& memory = memories_[index];
   const auto lasts = [this](std::optional<MonotonicTime> at, Duration time) {
     return at && executor_.now() - *at < time;
@@ -91,7 +94,6 @@ Task<> Survey::ask(std::size_t index, Duration time_max, SurveyEconomy economy, 
   standing.spared = economy.resting == index ||
                     (net::is_http(validators_[index]->address()) && lasts(memory.voted_at, economy.hosted_lasts));
   if (standing.spared) co_return;
-  if (net::is_http(validators_[index]->address()) && !memory.failed) time_max = std::max(time_max, cold_start_time_max);
   const std::size_t probes = lasts(memory.signed_at, economy.signature_lasts) ? 2 : 3;
   co_await in_parallel(executor_, probes, probes, [&](std::size_t i) {
     if (i == 0) return ask_totals(index, time_max, standing);
@@ -100,26 +102,46 @@ Task<> Survey::ask(std::size_t index, Duration time_max, SurveyEconomy economy, 
   if (standing.votes())
     memory.voted_at = executor_.now();
   else
-    memory = {};
-  memory.failed = !standing.votes();
+    memory.signed_at = memory.voted_at = std::nullopt;
+}
+
+bool Survey::is_quorum(const std::vector<Standing>& standings, bool counts_spared) const {
+  Weight voting = 0;
+  for (std::size_t i = 0; i < standings.size(); ++i)
+    if (standings[i].votes() && (counts_spared || !standings[i].spared)) voting += validators_[i]->weight();
+  return voting >= network_.committee.quorum();
+}
+
+// Once a validator fails, old results no longer make a quorum, and a silent one that is needed gets time to start.
+Task<> Survey::ask_hosted_again(Duration time_max, SurveyEconomy economy, std::vector<Standing>& standings) {
+  bool any_fails = false;
+  for (std::size_t i = 0; i < standings.size(); ++i) any_fails |= validators_[i]->weight() > 0 && !standings[i].votes();
+  const bool needed = any_fails && !is_quorum(standings, /*counts_spared=*/false);
+  std::vector<std::size_t> again;
+  for (std::size_t i = 0; i < standings.size(); ++i) {
+    if (!net::is_http(validators_[i]->address()) || economy.resting == i) continue;
+    const bool may_be_starting = economy.awaits_starts && !standings[i].responds() && !memories_[i].failed;
+    if (standings[i].spared ? needed : may_be_starting && (needed || economy.own == i)) again.push_back(i);
+  }
+  const Duration patience = economy.awaits_starts ? std::max(time_max, cold_start_time_max - time_max) : time_max;
+  economy.hosted_lasts = {};
+  co_await in_parallel(executor_, again.size(), again.size(),
+                       [&](std::size_t i) { return ask(again[i], patience, economy, standings[again[i]]); });
 }
 
 Task<NetworkStandings> Survey::look(Duration time_max, SurveyEconomy economy) {
   NetworkStandings all;
   all.validators.resize(validators_.size());
-  Weight answering = 0;
-  co_await in_parallel(executor_, validators_.size(), validators_.size(), [&](std::size_t i) {
-    all.validators[i].name = validators_[i]->info().name;
-    all.validators[i].address = net::to_string(validators_[i]->address());
-    return ask(i, time_max, economy, all.validators[i]);
-  });
+  co_await in_parallel(executor_, validators_.size(), validators_.size(),
+                       [&](std::size_t i) { return ask(i, time_max, economy, all.validators[i]); });
+  co_await ask_hosted_again(time_max, economy, all.validators);
   const std::uint64_t executed = executed_by_some_honest(network_, all.validators);
   for (std::size_t i = 0; i < all.validators.size(); ++i) {
     Standing& standing = all.validators[i];
-    if (standing.votes()) answering += validators_[i]->weight();
+    memories_[i].failed = !standing.votes();
     if (standing.totals) standing.behind = executed - std::min(executed, standing.totals->executed);
   }
-  all.quorum = answering >= network_.committee.quorum();
+  all.quorum = is_quorum(all.validators, /*counts_spared=*/true);
   co_return all;
 }
 

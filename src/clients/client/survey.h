@@ -37,6 +37,8 @@ struct SurveyEconomy {
   Duration signature_lasts{};            // a signature may be billed: none is requested for so long after the last one
   Duration hosted_lasts{};               // a query wakes a hosted (http or https) validator: it gets none for so long
   std::optional<std::size_t> resting{};  // this validator is known to be healthy and at rest: it gets no query
+  bool awaits_starts = false;            // of hosted validators, if the quorum needs them or the seat is `own`
+  std::optional<std::size_t> own{};
 };
 
 class Survey {
@@ -45,7 +47,7 @@ class Survey {
   Survey(Executor& executor, net::Transport& transport, const Network& network,
          const std::vector<net::Address>& addresses);
 
-  // Asks all at once. Takes no longer than `time_max`.
+  // Asks all at once, for at most `time_max`. Hosted validators on which the result depends may be asked again.
   [[nodiscard]] Task<NetworkStandings> look(Duration time_max, SurveyEconomy economy = {});
   // Adds to the network the certified epochs that the validators which responded know beyond it.
   [[nodiscard]] Task<> learn_epochs(NetworkStandings seen, Duration time_max);
@@ -57,6 +59,8 @@ class Survey {
     bool failed = false;                    // in the last look, so the next one does not wait for a cold start
   };
   Task<> ask(std::size_t index, Duration time_max, SurveyEconomy economy, Standing& standing);
+  [[nodiscard]] bool is_quorum(const std::vector<Standing>& standings, bool counts_spared) const;
+  Task<> ask_hosted_again(Duration time_max, SurveyEconomy economy, std::vector<Standing>& standings);
   Task<> ask_totals(std::size_t index, Duration time_max, Standing& standing);
   Task<> ask_epochs(std::size_t index, Duration time_max);
   Task<> probe_vote(std::size_t index, Duration time_max, Standing& standing);

@@ -115,10 +115,15 @@ Task<> StatusReader::read_peers(Depth depth, StatusView& view) {
   client::SurveyEconomy economy;
   if (depth == Depth::quick) economy = {.signature_lasts = quick_test_lasts, .hosted_lasts = std::chrono::minutes(5)};
   const Duration time_max = depth == Depth::quick ? quick_survey_time_max : survey_time_max;
+  const bool url_is_silent =
+      !url_.empty() && view.seen.single && view.seen.single->state == health::SingleSeen::State::silent;
+  economy.awaits_starts = depth != Depth::quick && !url_is_silent;  // which has had its time
+  economy.own = network_->own_seat();
   // If its address is closed, a query tells why.
   if (depth != Depth::doctor && view.seen.single && view.seen.single->state == health::SingleSeen::State::resting) {
     const bool open = co_await network_->reaches_own_address(time_max, store_mark_);
     if (open) economy.resting = network_->own_seat();
+    economy.awaits_starts &= open;
   }
   co_await network_->look(time_max, economy, view);
 }
@@ -227,8 +232,8 @@ Task<> ControllerView::watch_network() {
   constexpr Duration period = std::chrono::seconds(10);
   constexpr Duration period_while_failing = std::chrono::seconds(1);  // as at the network's start
   constexpr Duration follow_period = std::chrono::minutes(1);
-  constexpr client::SurveyEconomy economy{.signature_lasts = std::chrono::minutes(1),
-                                          .hosted_lasts = std::chrono::hours(1)};
+  constexpr client::SurveyEconomy economy{
+      .signature_lasts = std::chrono::minutes(1), .hosted_lasts = std::chrono::hours(1), .awaits_starts = true};
   for (MonotonicTime next_follow = parts_.loop.now();;) {
     if (parts_.loop.now() >= next_follow) {
       if (const auto followed = co_await parts_.network->follow(parts_.store);

@@ -27,8 +27,8 @@ using health::Check;
 namespace {
 
 constexpr std::chrono::seconds step_time_max{15};
-constexpr std::chrono::seconds status_time_max{30};
-constexpr std::size_t certificates_max = 2048;  // in --tls: one for each of 1024 workers, and more
+constexpr std::chrono::seconds status_time_max{110};  // includes two cold starts: its own, and those of its peers
+constexpr std::size_t certificates_max = 2048;        // in --tls: one for each of 1024 workers, and more
 
 // Has the certificate authenticate itself to itself, which is what its peers will do.
 Result<void> try_handshake(const net::TlsFiles& files) {
