@@ -1,9 +1,12 @@
 """The faults. Each takes the deployment, an organisation, a generator and a duration, and ends what it has begun."""
+import functools
 import re
 import signal
 import time
 
 from machine import wait_for
+
+UNAVAILABLE = 3
 
 
 def victims(organisation, rng, role):
@@ -43,16 +46,21 @@ def partition(deployment, organisation, rng, seconds, others=0):
     isolated = [organisation, *rng.sample([it for it in deployment.members if it is not organisation], others)]
     for it in isolated:
         deployment.links.tell(f"cut {it.name}")
-    time.sleep(seconds)
+    end = time.monotonic() + seconds
+    witness = next(it for it in deployment.members if it not in isolated) if others else organisation
+    status = witness.run("status", "--once")
+    assert status.status == UNAVAILABLE, f"{witness.name} does not report the partition: {status}"
+    time.sleep(max(0, end - time.monotonic()))
     for it in isolated:
         deployment.links.tell(f"heal {it.name}")
 
 
-def rot(deployment, organisation, rng, seconds):
+def rot(deployment, organisation, rng):
     """The doctor has the workers repair the damage (runbooks/store-damaged.md). A crash then proves the repair."""
-    for pattern in ("checkpoints/", "workers/.*/log/", "tables/.*-0$"):
-        if key := organisation.store.rot(re.compile(pattern).match, rng):
-            deployment.history.say(f"  a bit flips in {key}")
-    time.sleep(seconds)
+    for pattern in map(re.compile, ("tables/.*-0$", "checkpoints/", "workers/.*/log/")):
+        key = wait_for(functools.partial(organisation.store.rot, pattern.match, rng), f"there is a {pattern.pattern}")
+        deployment.history.say(f"  a bit flips in {key}")
+    first = organisation.run("doctor")
+    assert re.search("^FAILURE +store", first.out, re.M), f"the doctor found no damage: {first}"
     wait_for(lambda: organisation.run("doctor").status == 0, "the damage is repaired", 600)
     kill(deployment, organisation, rng, 0)

@@ -2,8 +2,8 @@
 
 Several processes append to it. The kinds, and their further keys:
 
-  run       seed, minutes, accounts      the load starts; `end` marks its end
-  step      name, validator, began       a fault or an operator's task has ended
+  run       seed, validators, accounts   the load starts; `end` marks its end
+  step      name, validator, began, alert   a fault or a task has ended; with `alert`, it must cause that and an outage
   begin     id, client, from, to, amount a client starts a payment, whose memo is the id
   told      id, outcome, detail          what the client reported: final, done, failed or unknown
   received  id, key, amount              the shop has reported an incoming payment

@@ -36,7 +36,8 @@ def rehearse(settings):
         record.say(f"setting up {settings.accounts:,} accounts in {settings.directory}")
         deployment = Deployment(machine, settings)
         deployment.start()
-        record.add("run", seed=settings.seed, minutes=settings.minutes, accounts=settings.accounts)
+        names = [it.name for it in (*deployment.members, deployment.applicant)]
+        record.add("run", seed=settings.seed, validators=names, accounts=settings.accounts)
         schedule.perform(deployment)
         record.add("end")
         record.say("stopping and auditing")

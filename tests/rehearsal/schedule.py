@@ -21,10 +21,11 @@ class Step:
     action: object
     seconds: float  # planned
     among: tuple = ()  # the organisations that it can affect; by default, any member
+    alert: str = ""  # that it must cause
 
 
-def fault(name, action, seconds, among=(), **options):
-    return Step(name, functools.partial(action, seconds=seconds, **options), seconds + PAUSE, among)
+def fault(name, action, seconds, among=(), alert="", **options):
+    return Step(name, functools.partial(action, seconds=seconds, **options), seconds + PAUSE, among, alert)
 
 
 SEPARATE = ("alpha", "beta")
@@ -36,15 +37,15 @@ FAULTS = [
     fault("kill a gateway", faults.kill, 3, SEPARATE, role="gateway"),
     fault("kill a single process", faults.kill, 1, ("gamma", "delta")),
     fault("kill the shop", faults.kill_shop, 1),
-    fault("kill a validator", faults.kill, LONG),
+    fault("kill a validator", faults.kill, LONG, alert="ZefValidatorDown"),
     fault("freeze a worker", faults.freeze, 25, SEPARATE, role="worker"),
-    fault("freeze the signer", faults.freeze, LONG, ("beta",), role="signer"),
-    fault("freeze a validator", faults.freeze, LONG),
+    fault("freeze the signer", faults.freeze, LONG, ("beta",), alert="ZefCannotSign", role="signer"),
+    fault("freeze a validator", faults.freeze, LONG, alert="ZefValidatorDown"),
     fault("cut a worker from its store", faults.cut_from_store, 40, SEPARATE, role="worker"),
-    fault("cut a validator from its store", faults.cut_from_store, LONG),
-    fault("partition a validator", faults.partition, LONG),
-    fault("partition two validators", faults.partition, LONG, others=1),
-    *[fault("rot objects", faults.rot, 5)] * 2,
+    fault("cut a validator from its store", faults.cut_from_store, LONG, alert="ZefStoreTrouble"),
+    fault("partition a validator", faults.partition, LONG, alert="ZefValidatorSilent"),
+    fault("partition two validators", faults.partition, LONG, alert="ZefNoQuorum", others=1),
+    Step("rot objects", faults.rot, 150),
 ]
 
 
@@ -78,5 +79,5 @@ def perform(deployment):
             step.action(deployment, organisation, rng)
             organisation.await_health()
         finally:
-            history.add("step", name=step.name, validator=organisation.name, began=began)
+            history.add("step", name=step.name, validator=organisation.name, began=began, alert=step.alert)
     time.sleep(max(PAUSE, end - time.time()))

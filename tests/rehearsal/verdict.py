@@ -10,6 +10,8 @@ SHOP = 0  # the account at which the shop is paid
 OUTAGE_SECONDS = 15  # without a vote from a validator
 ALERT_SECONDS = 100  # the rules' longest `for` on an outage, plus the intervals of probe, scrape and evaluation
 CLEAR_SECONDS = 60  # for which a page may outlast its outage
+RESUME_SECONDS = 30  # for which an outage may outlast its step, while the clients back off
+ACCUSATIONS = ("ZefDoubleSigning", "ZefLostVotes")
 
 Outage = collections.namedtuple("Outage", "validator began ended")
 
@@ -89,42 +91,64 @@ def concerns(alert, outage):
     return alert["subject"] == outage.validator or alert["name"] == "ZefNoQuorum"
 
 
+def is_direct(alert):
+    """Tickets about an outage's consequences do not count."""
+    return alert["severity"] == "page" or alert["name"] == "ZefValidatorSilent"
+
+
 def alert_delay(history, outage):
-    """Seconds until an alert named the outage, or None. Tickets about its consequences do not count."""
+    """Seconds until an alert named the outage, or None."""
     for alert in history["alert"]:
-        is_direct = alert["severity"] == "page" or alert["name"] == "ZefValidatorSilent"
-        if is_direct and concerns(alert, outage) and 0 < alert["at"] - outage.began <= ALERT_SECONDS:
+        if is_direct(alert) and concerns(alert, outage) and 0 < alert["at"] - outage.began <= ALERT_SECONDS:
             return alert["at"] - outage.began
     return None
 
 
-def check_alerts(history):
+def explains(step, outage):
+    affected = step["validator"] == outage.validator or step["alert"] == "ZefNoQuorum"
+    return affected and step["began"] - OUTAGE_SECONDS < outage.began and outage.ended < step["at"] + RESUME_SECONDS
+
+
+def check_outages(history):
     start, observed = history["run"][0]["at"], list(outages(history))
     for it in observed:
         text = f"{it.validator} did not vote from {it.began - start:.0f} s to {it.ended - start:.0f} s"
         if it.ended - it.began >= ALERT_SECONDS and alert_delay(history, it) is None:
             yield f"no alert: {text}"
-        if not any(step["began"] < it.ended and it.began < step["at"] for step in history["step"]):
+        if not any(explains(step, it) for step in history["step"]):
             yield f"outage without a fault: {text}"
+    for step in (it for it in history["step"] if it["alert"]):
+        caused = [it for it in observed if explains(step, it)]
+        alerts = [it for it in history["alert"] if it["name"] == step["alert"] and is_direct(it)]
+        if not any(concerns(alert, it) and it.began < alert["at"] < it.ended for it in caused for alert in alerts):
+            yield f"no alert: '{step['name']}' at {step['began'] - start:.0f} s caused no outage with {step['alert']}"
+
+
+def check_pages(history):
+    start, observed = history["run"][0]["at"], list(outages(history))
     unfounded = collections.defaultdict(list)
-    for alert in history["alert"]:
-        current = (it for it in observed if it.began < alert["at"] < it.ended + CLEAR_SECONDS)
-        if alert["severity"] == "page" and not any(concerns(alert, it) for it in current):
-            unfounded[alert["name"], alert["subject"]].append(alert["at"] - start)
+    for page in (it for it in history["alert"] if it["severity"] == "page"):
+        current = (it for it in observed if it.began < page["at"] < it.ended + CLEAR_SECONDS)
+        silent = {it.validator for it in current if concerns(page, it)}
+        if page["name"] in ACCUSATIONS or len(silent) < (2 if page["name"] == "ZefNoQuorum" else 1):
+            unfounded[page["name"], page["subject"]].append(page["at"] - start)
     for (name, subject), times in unfounded.items():
-        yield f"page without an outage: {name} for {subject}, between {times[0]:.0f} s and {times[-1]:.0f} s"
+        yield f"unfounded page: {name} for {subject}, between {times[0]:.0f} s and {times[-1]:.0f} s"
 
 
 def check_coverage(history):
-    for kind in ("told", "received", "vote", "refusal", "audit"):
+    for kind in ("told", "received", "audit"):
         if not history[kind]:
             yield f"untested: the history has no entry of the kind '{kind}'"
+    for kind in ("vote", "refusal"):
+        for name in set(history["run"][0]["validators"]) - grouped(history[kind], "validator").keys():
+            yield f"untested: the history has no {kind} of {name}"
 
 
 def violations(history, ledger):
     """Without a ledger, the run has ended early, and a `problem` says why."""
     yield from (f"problem: {it['what']}" for it in history["problem"])
-    for check in (check_votes, check_audits, check_alerts, check_coverage):
+    for check in (check_votes, check_audits, check_outages, check_pages, check_coverage):
         yield from check(history)
     if ledger is not None:
         yield from check_payments(history, ledger)

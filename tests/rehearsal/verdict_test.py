@@ -26,13 +26,13 @@ class Verdict(unittest.TestCase):
         """One payment to the shop, and an outage of alpha from 100 s to 220 s."""
         self.ledger = {"p": [("7", "0", 5)]}
         self.entries = [
-            entry("run", 0, seed=1, minutes=10, accounts=1000),
+            entry("run", 0, seed=1, validators=["alpha"], accounts=1000),
             entry("begin", id="p", client="wallet", to="0", amount=5, **{"from": "7"}),
             entry("told", 1.5, id="p", outcome="done"),
             entry("received", id="p", key="k", amount=5),
             entry("refusal", validator="alpha"),
             entry("audit", report={"verdict": "clean", "validators": []}),
-            entry("step", 220, name="kill a validator", validator="alpha", began=100),
+            entry("step", 220, name="kill a validator", validator="alpha", began=100, alert="ZefValidatorDown"),
             alert(150),
             *(vote(at) for at in range(600) if not 100 < at < 220),
             entry("end", 600),
@@ -66,14 +66,20 @@ class Verdict(unittest.TestCase):
         self.assertEqual(self.found(entry("problem", what="a crash")), {"problem"})
 
     def test_alerts_do_not_match_outages(self):
-        for useless in (alert(210), alert(150, "ZefValidatorLags", "ticket")):
+        for useless in (alert(210), alert(150, "ZefValidatorSilent", "ticket")):
             self.assertEqual(self.found(useless, without=["alert"]), {"no alert"})
-        for unfounded in (alert(50), alert(300), alert(150, subject="beta"), alert(400, "ZefNoQuorum")):
-            self.assertEqual(self.found(unfounded), {"page without an outage"})
-        self.assertEqual(self.found(without=["step"]), {"outage without a fault"})
+        for unfounded in (alert(50), alert(300), alert(150, subject="beta")):
+            self.assertEqual(self.found(unfounded), {"unfounded page"})
+        for name in ("ZefNoQuorum", *verdict.ACCUSATIONS):
+            self.assertEqual(self.found(alert(150, name)), {"unfounded page"})
+        harmless = entry("step", 500, name="freeze", validator="alpha", began=400, alert="ZefValidatorDown")
+        self.assertEqual(self.found(harmless), {"no alert"})
+        for validator, at in (("beta", 220), ("alpha", 120)):
+            other = entry("step", at, name="upgrade", validator=validator, began=100, alert="")
+            self.assertEqual(self.found(other, without=["step"]), {"outage without a fault"})
 
     def test_the_report_and_the_plot_show_the_history(self):
-        crash = entry("step", 410, name=CRASH, validator="alpha", began=400)
+        crash = entry("step", 410, name=CRASH, validator="alpha", began=400, alert="")
         history = by_kind([*self.entries, crash, vote(401.5, waited=1.25)])
         for line in ("wallet, until done: p50 0.50 s", "failovers: 1.5 s", "alerts after: 50 s"):
             self.assertIn(line, "\n".join(report.lines(history)))
