@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cmath>
 
 #include "costs/account.h"
 #include "costs/fee_plan.h"
@@ -74,6 +75,12 @@ Result<FeeCheckPlan> fee_plan_of(const FeeCheckFlags& flags) {
   ZEF_TRY_ASSIGN(auto& prices, find_price_sheet(flags.provider.empty() ? "s3-standard" : flags.provider));
   ZEF_TRY_ASSIGN(auto& loads, parse_loads(flags.loads));
   Deployment deployment = flags.deployment;
+  for (const auto& [name, value] : {std::pair("--cores", flags.cores),
+                                    {"--years", flags.years},
+                                    {"--unit-price", flags.unit_dollars},
+                                    {"--wakes-per-day", deployment.wakes_per_day.value_or(0)},
+                                    {"--key-signatures-per-second", deployment.kms_signatures_per_second_max}})
+    if (!std::isfinite(value)) return invalid_usage("{} {}: expected a finite number", name, value);
   for (const Mode mode : {Mode::pool, Mode::single})
     if (flags.mode == name_of(mode)) deployment.mode = mode;
   if (deployment.wakes_per_day && deployment.mode != Mode::single)
@@ -236,6 +243,7 @@ Result<ExitCode> check_fees(const FeeSchedule& fees, const FeeCheckFlags& flags,
 Result<FeeSchedule> choose_fees(const FeeCheckFlags& flags) {
   if (flags.unit_dollars <= 0)
     return invalid_usage("--load needs --unit-price, the value of one unit in dollars, to choose the fees");
+  if (flags.deployment.wakes_per_day == 0.0) return invalid_usage("--wakes-per-day 0: a load needs at least one wake");
   ZEF_TRY_ASSIGN(const auto& plan, fee_plan_of(flags));
   const FeeSchedule fees = plan.cheapest_with_minimum();
   if (!plan.pays(fees)) return invalid_usage("--unit-price {:g}: no fee is large enough", flags.unit_dollars);

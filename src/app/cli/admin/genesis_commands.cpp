@@ -178,6 +178,14 @@ Result<void> create_genesis(const CreateFlags& flags) {
   const bool choose = flags.has_load && !flags.has_fees;
   if (choose) {
     ZEF_TRY_ASSIGN(fees, choose_fees(flags.fee_check));
+    const std::uint64_t planned = fees.min_credit.value();
+    if (!flags.has_min_credit && planned > 1)
+      print_err("the smallest payment will be {} units; --min-credit changes that\n", grouped(planned));
+    else if (flags.min_credit < planned)
+      print_err(
+          "warning: with --min-credit below {}, payments to unopened accounts can cost validators more than their "
+          "sender\n",
+          planned);
   }
   if (flags.has_min_credit || !choose) fees.min_credit = protocol::Amount(flags.min_credit);
   ZEF_TRY_ASSIGN(const auto& summary, summarise_fees(fees, flags.fee_check));

@@ -144,7 +144,8 @@ Result<void> join_network(const JoinFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& addresses, client::read_network_file(given.network, network));
   ZEF_TRY(reconfig::check_meant_for(own, genesis.network_name));
   const std::filesystem::path network_path = directory.network_path();
-  ZEF_TRY(check_installed_genesis(directory.genesis_path(), network.id));
+  for (const auto& installed : {directory.genesis_path(), directory / "genesis.bcs"})
+    ZEF_TRY(check_installed_genesis(installed, network.id));
 
   const auto founder = network.committee.index_of(own.public_key);
   if (!founder && flags.proposal.empty())
