@@ -66,10 +66,13 @@ groups:
         annotations:
           summary: 'The single process of {{ $labels.validator }} is not ready to serve'
           runbook: docs/operate/runbooks/wake-fails.md
+      # The short window keeps an outage that has ended from paging.
       - alert: ZefQueriesFail
         expr: >-
           sum by (validator) (rate(zef_balancer_given_up_total[2m]))
           > 0.25 * sum by (validator) (rate(zef_balancer_queries_total[2m]))
+          unless (sum by (validator) (rate(zef_balancer_given_up_total[40s])) == 0
+          and sum by (validator) (rate(zef_balancer_queries_total[40s])) > 0)
         for: 2m
         labels: {severity: page}
         annotations:

@@ -73,6 +73,15 @@ tests:
               summary: 'w0 of a cannot read from or write to its object store'
               runbook: docs/operate/runbooks/store-trouble.md
 
+  - name: failed queries do not page once queries succeed again
+    interval: 15s
+    input_series:
+      - {series: 'zef_balancer_queries_total{validator="a"}', values: '0+100x20'}
+      - {series: 'zef_balancer_given_up_total{validator="a"}', values: '0+100x7 700x12'}
+    alert_rule_test:
+      - {eval_time: 150s, alertname: ZefQueriesFail}
+      - {eval_time: 3m, alertname: ZefQueriesFail}
+
   - name: each fault fires its alert
     interval: 15s
     input_series:
