@@ -3,6 +3,7 @@ import bisect
 import os
 import random
 import tempfile
+import threading
 import time
 
 from memory_bucket import Bucket, access_key, error
@@ -10,6 +11,8 @@ from memory_bucket import Bucket, access_key, error
 PUT_SECONDS, OTHER_SECONDS = 0.040, 0.020
 MISHAP_SHARE = 1 / 2000  # of each: a slow response, a 503 without effect, and a 500 after the request took effect
 SLOW_SECONDS = 1
+CLIENT_TIMEOUT = 21  # seconds
+LATE_SHARE = 1 / 20  # of the requests that time out in a partition: these still arrive after it
 
 
 class Extent:
@@ -35,19 +38,33 @@ class CloudBucket(Bucket):
         self.sorted_keys = []
         self.random = random.Random(seed)
         self.public = public
-        self.cut_off = set()  # access keys whose requests are held up, and arrive when the partition ends
+        self.cut_off = set()  # access keys
+        self.healed = threading.Event()
         super().__init__()
         self.web_url = f"http://127.0.0.1:{self.server_address[1]}/bucket/v"
 
     def part(self, name):
         return self.url.replace("?", f"/{name}?")
 
+    def partition(self, senders, seconds):
+        self.healed.clear()
+        self.cut_off = senders
+        time.sleep(seconds)
+        self.cut_off = set()
+        self.healed.set()
+
+    def hold(self):
+        """Few requests are kept, and they resume gradually: a thousand waking threads would stall every bucket."""
+        if not self.healed.wait(None if self.random.random() < LATE_SHARE else CLIENT_TIMEOUT):
+            raise ConnectionAbortedError
+        time.sleep(self.random.uniform(0, 2))
+
     def serve(self, method, url, headers, body):
         sender = access_key(headers)
         if not sender and not (self.public and method in ("GET", "HEAD")):
             return error(403, "AccessDenied")
-        while sender in self.cut_off:
-            time.sleep(0.5)
+        if sender in self.cut_off:
+            self.hold()
         mishap = {0: "slow", 1: "refused", 2: "ambiguous"}.get(int(self.random.random() / MISHAP_SHARE))
         time.sleep(SLOW_SECONDS if mishap == "slow" else PUT_SECONDS if method == "PUT" else OTHER_SECONDS)
         if mishap == "refused":

@@ -44,5 +44,6 @@ class Deployment:
         self.clients.stop()
         in_parallel(lambda it: it.done("doctor"), self.members)
         self.observers.stop()
-        in_parallel(Organisation.stop, self.members)
+        for member in self.members:
+            member.stop()  # which publishes the last payments
         self.observers.export_ledger()

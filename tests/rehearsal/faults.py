@@ -37,9 +37,7 @@ def freeze(_deployment, organisation, rng, seconds, role=None):
 
 
 def cut_from_store(_deployment, organisation, rng, seconds, role=None):
-    organisation.store.cut_off = {it.name for it in victims(organisation, rng, role)}
-    time.sleep(seconds)
-    organisation.store.cut_off = set()
+    organisation.store.partition({it.name for it in victims(organisation, rng, role)}, seconds)
 
 
 def partition(deployment, organisation, rng, seconds, others=0):

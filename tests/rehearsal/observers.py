@@ -51,9 +51,9 @@ class Observers:
 
     def export_ledger(self):
         """Completes the continuous audit, and has a fresh one write ledger.sqlite."""
-        given = (*self.sources, "--genesis", "genesis.bcs", "--json")
-        resumed = self.machine.thread(self.machine.done, "audit", *given, "--resume", "audit.state")
-        report = self.machine.done("audit", "export", "ledger.sqlite", *given).json
+        given = (*self.sources, "--genesis", "genesis.bcs")
+        export = self.machine.thread(self.machine.done, "audit", "export", "ledger.sqlite", *given)
+        report = self.machine.done("audit", *given, "--resume", "audit.state", "--json").json
         self.history.add("audit", report=report)
-        resumed.join()
+        export.join()
         assert report["quorum"], "the final audit does not cover a quorum"

@@ -66,5 +66,6 @@ if __name__ == "__main__":
     given.directory.mkdir(parents=True)
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    sys.setswitchinterval(0.05)  # each of the hundreds of threads that wait for the interpreter wakes this often
     rehearse(given)
     sys.exit(judge(given.directory))
