@@ -134,7 +134,7 @@ export class Client extends Reader {
    * @param {string} to @param {boolean} newAccount
    */
   async checkRecipient(to, newAccount = false) {
-    const recipient = await this.account(to);
+    const recipient = await this.recipient(to);
     if (recipient?.closed) throw new NotPossible(`account ${to} is closed; funds sent to it would be burned`);
     if (!recipient?.owner && !newAccount)
       throw new NotPossible(`account ${to} is not open, so funds sent to it may be lost; set newAccount to pay anyway`);

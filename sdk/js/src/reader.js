@@ -75,10 +75,11 @@ export class Reader extends Gateways {
     return (await this.#answers(uid)).map((answer) => (answer === "unknown" ? null : answer));
   }
 
-  /** @param {string} account @param {number} [attempt] @returns {Promise<(any | "unknown" | null)[]>} */
-  async #answers(account, attempt = 1) {
+  /** @param {string} account @returns {Promise<(any | "unknown" | null)[]>} */
+  async #answers(account, attempt = 1, isRecipient = false) {
     // A quorum that disagrees may be two honest validators and a faulty one: then the slow one is worth waiting for.
     const settled = (/** @type {any[]} */ answers) => {
+      if (isRecipient && this.#isOpen(answers)) return true;
       const said = answers.map((it) => it && [it.next, it.head, it.owner, it.closed, it.balance, it.pending].join());
       return said.some((it) => it && this.weigh(said, (other) => other === it) >= this.network.quorum);
     };
@@ -95,6 +96,21 @@ export class Reader extends Gateways {
     const answers = await this.survey(ask, { settled, grace: disputeGrace(attempt) });
     this.readMs = performance.now() - started;
     return answers;
+  }
+
+  /** Whether a quorum has the account open, and more than f of it at one position. @param {any[]} answers */
+  #isOpen(answers) {
+    const positions = answers.map((it) => it?.owner && !it.closed && [it.next, it.head, it.owner].join());
+    const isBacked = (/** @type {unknown} */ it) => it && this.weigh(positions, (other) => other === it) > this.network.faulty;
+    return this.weigh(positions, Boolean) >= this.network.quorum && positions.some(isBacked);
+  }
+
+  /**
+   * As `account`, but without waiting for agreement on the balance, which a busy shop's rarely has.
+   * @param {string} account @returns {Promise<Pick<Account, "owner" | "closed"> | null>}
+   */
+  async recipient(account) {
+    return this.#read(await readAddress(this.network, account), true);
   }
 
   /**
@@ -153,11 +169,11 @@ export class Reader extends Gateways {
   }
 
   /** @param {string} account @returns {Promise<Latest | null>} */
-  async #read(account) {
+  async #read(account, isRecipient = false) {
     encode(Uid, account); // throws if it is none
     const look = this.meet();
     return this.again(async (attempt) => {
-      const answers = await this.during(look, () => this.#answers(account, attempt));
+      const answers = await this.during(look, () => this.#answers(account, attempt, isRecipient));
       const states = answers.map((it) => (it === "unknown" ? null : it));
       const backed = (/** @type {(it: any) => any} */ part) =>
         states.filter(

@@ -105,6 +105,17 @@ test("a silent validator adds at most one round trip, and is waited for once", a
   assert.deepEqual(worst, column(1));
 });
 
+test("a payment to a busy account does not wait for a silent validator again", async (t) => {
+  const world = await LockStep.start(t);
+  const client = await world.client();
+  world.drops = (validator) => validator === 3;
+  world.validators.faults[0] = ({ QueryAccount: asked }) =>
+    asked?.account === "1" ? world.validators.state(0, "1", asked.nonce, { balance: 5n }) : null;
+  await world.run(client.pay(basic));
+  assert.equal((await world.run(client.pay({ ...basic, amount: 51n }))).waited, 0);
+  assert.ok((await world.run(client.account("1"))).waited > 0);
+});
+
 test("a late validator is waited for again once it has responded in time", async (t) => {
   const world = await LockStep.start(t);
   const client = await world.client();
