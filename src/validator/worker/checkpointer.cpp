@@ -118,6 +118,9 @@ Task<> Checkpointer::run() {
   for (;;) {
     const Duration step = options_.every / ledger::group_count;
     co_await sleep_for(parts_.executor, std::min(step, look_again_max));
+    // The age of a group that arrives later counts from its arrival.
+    for (std::size_t group = 0; group < ledger::group_count; ++group)
+      if (!owns_any_of(group)) saved_at_[group] = parts_.executor.now();
     if (!due()) continue;
     last_ = parts_.executor.now();
     last_bytes_ = parts_.log.metrics().bytes;

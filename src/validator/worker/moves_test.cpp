@@ -37,6 +37,13 @@ struct WorkerMoves : TwoWorkers {
   std::string other = home == "w0" ? "w1" : "w0";
 };
 
+TEST_F(WorkerMoves, do_not_make_the_checkpoints_of_a_long_running_worker_look_stale) {
+  validator.start_all();
+  validator.executor().advance(std::chrono::minutes(5));
+  ASSERT_TRUE(give(home, other, shards_of(home)));
+  EXPECT_LE(validator.find(other)->figures().oldest_checkpoint, std::chrono::minutes(1));
+}
+
 TEST_F(WorkerMoves, a_move_carries_votes_executions_effects_and_history) {
   validator.start_all();
   Chain alice(net, 0);
