@@ -117,6 +117,11 @@ Task<Result<std::vector<OwnedShard>>> rescue(Executor& executor, store::ObjectSt
   for (const auto& head : heads)
     if (head && std::holds_alternative<Active>(head->value.state))
       first_slots.emplace(head->value.worker, head->value.trim);
+  // Nor can the slots before its newest checkpoint. No scrub reads those any more, so they may be damaged.
+  for (const auto& [shard, entry] : entries)
+    if (const auto first = first_slots.find(entry.owner);
+        first != first_slots.end() && entry.checkpoint && entry.checkpoint->epoch == entry.epoch)
+      first->second = std::max(first->second, entry.checkpoint->slot);
   std::erase_if(changes, [&](const OwnerChange& change) { return !first_slots.contains(change.next_owner); });
   for (OwnerChange& change : changes) change.from = first_slots.at(change.next_owner);
   ZEF_CO_TRY_ASSIGN(auto& changed, co_await change_owners(executor, store, rng, std::move(changes)));

@@ -2,6 +2,7 @@
 #include "worker/scrubber.h"
 
 #include "ledger/objects.h"
+#include "ledger/ownership.h"
 #include "ledger/seal.h"
 #include "ledger/upgrade.h"
 #include "worker/testing/anchored_workers.h"
@@ -49,6 +50,19 @@ struct Repair : testing::AnchoredWorkers {
 TEST_F(Repair, of_a_damaged_checkpoint) {
   rot(checkpoint());
   expect_found_and_repaired(checkpoint());
+}
+
+TEST_F(Repair, of_a_slot_holds_when_its_worker_inherits_shards_and_crashes) {
+  const ledger::WorkerId heir = entry().owner, victim = validator.find(other)->id();
+  rot(ledger::slot_key(heir, entry().checkpoint.value().slot - 1));
+  validator.find(home)->scrub_soon();
+  pass(1);
+  ASSERT_THAT(findings(), ::testing::IsEmpty());
+  crash_all();
+  ASSERT_TRUE(run(ledger::rescue(executor, joined, rng, {}, victim, [&](protocol::ShardId) { return heir; })));
+  EXPECT_THAT(findings(), ::testing::IsEmpty());
+  validator.start_all();
+  expect_whole_after_a_crash();
 }
 
 TEST_F(Repair, of_a_damaged_group) {
