@@ -2,7 +2,7 @@
 // Groups of keys that own shared accounts, and their approvals (docs/reference/protocol.md: S1, S2, S4). No I/O.
 
 import { encode } from "./bcs.js";
-import { fromHex, toHex } from "./bytes.js";
+import { fromHex, toHex, trimKey } from "./bytes.js";
 import { sha256, signedMessage } from "./network.js";
 import { Approval, Asking, Group as GroupType } from "./types.js";
 import { isUsableKey } from "./verify.js";
@@ -28,8 +28,8 @@ const noSignature = () => ({ signature: "00".repeat(64), index: 0, size: 0, path
 export async function makeGroup({ members, threshold }) {
   if (typeof members === "string" || !members?.[Symbol.iterator])
     throw new TypeError("members must be a list of public keys");
-  const keys = [...members].map((key, i) => {
-    if (typeof key === "string" && /^[0-9a-f]{64}$/i.test(key)) return key.toLowerCase();
+  const keys = [...members].map(trimKey).map((key, i) => {
+    if (typeof key === "string" && /^[0-9a-f]{64}$/i.test(key)) return key;
     throw new RangeError(`member ${i + 1} is not a public key: expected 64 hexadecimal digits`);
   });
   keys.sort();

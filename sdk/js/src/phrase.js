@@ -18,18 +18,21 @@ export async function phraseOf(entropy) {
 /** @param {Uint8Array} bytes */
 const bitsOf = (bytes) => Array.from(bytes, (byte) => byte.toString(2).padStart(8, "0")).join("");
 
+/** The words of a text. If they are numbered from 1 without a gap, as in columns, the numbers give their order. @param {string} text */
+function orderedWords(text) {
+  const tokens = text.normalize("NFKD").toLowerCase().replace(/\p{Cf}/gu, "").match(/\p{L}+|[0-9]+/gu) ?? [];
+  const written = tokens.flatMap((word, i) => (/^[0-9]/.test(word) ? [] : [{ word, number: Number(tokens[i - 1]) }]));
+  const numbered = [...written].sort((a, b) => a.number - b.number);
+  return (numbered.every((it, i) => it.number === i + 1) ? numbered : written).map((it) => it.word);
+}
+
 /**
- * Validates and normalises a phrase. Case, digits, commas and line breaks are ignored, and the first four letters of each
+ * Validates and normalises a phrase. Case, punctuation and line breaks are ignored, and the first four letters of each
  * word are enough. Throws RangeError for an invalid phrase.
  * @param {string} text
  */
 export async function readPhrase(text) {
-  const given = text
-    .normalize("NFKD")
-    .toLowerCase()
-    .split(/[^\p{L}]+/u)
-    .filter((word) => word !== "");
-  const places = given.map((word, i) => {
+  const places = orderedWords(text).map((word, i) => {
     const place = words.findIndex((it) => it === word || (word.length >= 4 && it.startsWith(word)));
     if (place < 0) throw new RangeError(`word ${i + 1}, “${word.slice(0, 20)}”, is not a recovery phrase word`);
     return place;

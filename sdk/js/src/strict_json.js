@@ -25,7 +25,7 @@ export function parseStrictly(text) {
     value = JSON.parse(text);
   } catch {
     // The parser's message quotes the text, which could be a secret that was opened by mistake.
-    throw new RangeError(text.trim() === "" ? "it is empty" : "it is not valid JSON, and may have been cut or edited");
+    throw new RangeError(text.trim() === "" ? "it is empty" : `it is not valid JSON: ${syntaxError(text)}`);
   }
   /** @type {Set<string>[]} the keys of the objects that are open */
   const open = [];
@@ -38,6 +38,30 @@ export function parseStrictly(text) {
     keys.add(key);
   }
   return value;
+}
+
+/** What mail, chat or an editor has done to a JSON object. @param {string} text */
+function syntaxError(text) {
+  const strings = /"(?:[^"\\]|\\[^])*"?/g;
+  const outside = text.replace(strings, '""');
+  const [odd] = /[^ -~\t\r\n]/u.exec(outside) ?? [];
+  if (odd) {
+    /** @type {[RegExp, string][]} */
+    const kinds = [
+      [/\u00a0/, "no-break space"],
+      [/\p{Cf}/u, "invisible character"],
+      [/[\u2018-\u201f«»]/, "typographic quote"],
+    ];
+    const kind = kinds.find(([pattern]) => pattern.test(odd))?.[1] ?? "character";
+    return `unexpected ${kind} U+${odd.codePointAt(0)?.toString(16).toUpperCase().padStart(4, "0")}`;
+  }
+  const bare = outside.trim();
+  if (bare.indexOf("{") > 0) return `unexpected '${bare[0]}'; remove the text before the JSON`;
+  if (text.match(strings)?.some((it) => /[\r\n]/.test(it.trimEnd())))
+    return "unexpected line break, as from a program that wraps long lines";
+  const isClosed = bare.includes("{") && bare.split("{").length === bare.split("}").length;
+  const [after] = bare.slice(bare.lastIndexOf("}") + 1).trim();
+  return isClosed && after ? `unexpected '${after}'; remove the text after the JSON` : "it may have been cut or edited";
 }
 
 /**

@@ -4,6 +4,19 @@
 
 namespace zef::codec {
 
+std::string detail::in_words(const JsonError& error) {
+  const std::size_t colon = error.message.find(": ");
+  std::string place;
+  for (std::string path = error.message.substr(0, colon); !path.empty();) {
+    const std::size_t last = path.find_last_of(".[");
+    const std::string step = path.substr(last + 1);
+    if (!place.empty()) place += " of ";
+    place += path[last] == '[' ? "entry " + std::to_string(std::stoull(step) + 1) : "'" + step + "'";
+    path.resize(last);
+  }
+  return place + error.message.substr(place.empty() ? colon + 2 : colon);
+}
+
 std::string to_decimal(__int128 value) {
   // The magnitude of the smallest value does not fit a signed type.
   auto rest = value < 0 ? -static_cast<unsigned __int128>(value) : static_cast<unsigned __int128>(value);

@@ -32,8 +32,10 @@ concept TextForm = requires(const T& value, std::string_view text) {
 };
 
 struct JsonError {
-  std::string message;
+  std::string message;  // "PATH: cause"
 };
+// The message with its path in words: "entry 1 of 'payments'" for ".payments[0]".
+[[nodiscard]] std::string in_words(const JsonError& error);
 
 template <class T>
 void from_json(const Json& json, T& value, const std::string& path);
@@ -181,10 +183,10 @@ template <class T>
   if (!json) return std::unexpected(json.error());
   try {
     T value{};
-    detail::from_json(*json, value, std::string(type_name<T>));
+    detail::from_json(*json, value, "");
     return value;
   } catch (const detail::JsonError& error) {
-    return std::unexpected(error.message);
+    return std::unexpected(detail::in_words(error));
   }
 }
 

@@ -20,6 +20,19 @@ TEST(JsonParser, refuses_repeated_names_on_request) {
   EXPECT_TRUE(parse_json(R"({"a":{"a":1},"b":{"a":2}})", RepeatedNames::refuse));
 }
 
+TEST(JsonParser, names_what_mail_and_editors_have_added) {
+  for (const auto& [text, cause] :
+       std::vector<std::pair<std::string, std::string>>{{"{\"a\": \"12\r\n34\"}", "line break"},
+                                                        {"Hello,\n{}", "'H': remove the text before"},
+                                                        {"{}\nRegards", "'R': remove the text after"},
+                                                        {"> {}", "'>'"},
+                                                        {"{\u00a0}", "no-break space U+00A0"},
+                                                        {"{}\u200b", "invisible character U+200B"},
+                                                        {"{\u201ca\u201d: 1}", "typographic quote U+201C"},
+                                                        {R"({"a": 1 "b": 2})", "a comma or a colon is missing"}})
+    EXPECT_TRUE(parse_json(text).error().contains(cause)) << parse_json(text).error();
+}
+
 TEST(JsonParser, limits_nesting) {
   EXPECT_TRUE(parse_json(std::string(64, '[') + std::string(64, ']')));
   EXPECT_EQ(parse_json(std::string(65, '[') + std::string(65, ']')).error(),

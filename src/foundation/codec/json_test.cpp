@@ -138,53 +138,54 @@ std::string error_after(std::string_view part, std::string_view replacement) {
 }
 
 TEST(Json, errors_name_the_place_and_what_was_expected) {
-  EXPECT_EQ(error_after("true", "1"), "Order.urgent: expected true or false");
-  EXPECT_EQ(error_after("65535", "65536"), "Order.small: expected an unsigned number in range");
-  EXPECT_EQ(error_after("65535", "-1"), "Order.small: expected an unsigned number in range");
-  EXPECT_EQ(error_after("65535", "1.5"), "Order.small: expected an unsigned number in range");
-  EXPECT_EQ(error_after("65535", "99999999999999999999"), "Order.small: expected an unsigned number in range");
-  EXPECT_EQ(error_after("\"-5\"", "-5"), "Order.balance: expected a decimal number as a string");
-  EXPECT_EQ(error_after("\"-5\"", "\"5x\""), "Order.balance: expected a decimal number as a string");
-  EXPECT_EQ(error_after("01020304", "010203"), "Order.id: expected a hex string of the right length");
-  EXPECT_EQ(error_after("\"01020304\"", "7"), "Order.id: expected a hex string");
+  EXPECT_EQ(error_after("true", "1"), "'urgent': expected true or false");
+  EXPECT_EQ(error_after("65535", "65536"), "'small': expected an unsigned number in range");
+  EXPECT_EQ(error_after("65535", "-1"), "'small': expected an unsigned number in range");
+  EXPECT_EQ(error_after("65535", "1.5"), "'small': expected an unsigned number in range");
+  EXPECT_EQ(error_after("65535", "99999999999999999999"), "'small': expected an unsigned number in range");
+  EXPECT_EQ(error_after("\"-5\"", "-5"), "'balance': expected a decimal number as a string");
+  EXPECT_EQ(error_after("\"-5\"", "\"5x\""), "'balance': expected a decimal number as a string");
+  EXPECT_EQ(error_after("01020304", "010203"), "'id': expected a hex string of the right length");
+  EXPECT_EQ(error_after("\"01020304\"", "7"), "'id': expected a hex string");
   EXPECT_EQ(error_after("/1/2", "/1/3"),
-            "Order.payments[0].recipient.Account.uid: expected the text form of this type");
-  EXPECT_EQ(error_after("abcd", "abc"), "Order.payments[0].memo: expected a hex string");
-  EXPECT_EQ(error_after("abcd", "0011223344"), "Order.payments[0].memo: expected a different number of elements");
+            "'uid' of 'Account' of 'recipient' of entry 1 of 'payments': expected the text form of this type");
+  EXPECT_EQ(error_after("abcd", "abc"), "'memo' of entry 1 of 'payments': expected a hex string");
+  EXPECT_EQ(error_after("abcd", "0011223344"),
+            "'memo' of entry 1 of 'payments': expected a different number of elements");
   EXPECT_EQ(error_after("9223372036854775807", "9223372036854775808"),
-            "Order.payments[1].amount: expected an unsigned number in range");
-  EXPECT_EQ(error_after("{\"Burn\":{}}", "{\"Bern\":{}}"), "Order.payments[1].recipient: unknown alternative");
+            "'amount' of entry 2 of 'payments': expected an unsigned number in range");
+  EXPECT_EQ(error_after("{\"Burn\":{}}", "{\"Bern\":{}}"), "'recipient' of entry 2 of 'payments': unknown alternative");
   EXPECT_EQ(error_after("{\"Burn\":{}}", "{\"Burn\":{},\"Account\":{}}"),
-            "Order.payments[1].recipient: expected an object with one member");
+            "'recipient' of entry 2 of 'payments': expected an object with one member");
   EXPECT_EQ(error_after("{\"Burn\":{}}", "{\"Burn\":{\"x\":1}}"),
-            "Order.payments[1].recipient.Burn: unknown field 'x'");
-  EXPECT_EQ(error_after("[9,\"05060708\"]", "[9]"), "Order.pair: expected an array of two");
-  EXPECT_EQ(error_after("[9,", "[\"9\","), "Order.pair[0]: expected an unsigned number in range");
+            "'Burn' of 'recipient' of entry 2 of 'payments': unknown field 'x'");
+  EXPECT_EQ(error_after("[9,\"05060708\"]", "[9]"), "'pair': expected an array of two");
+  EXPECT_EQ(error_after("[9,", "[\"9\","), "entry 1 of 'pair': expected an unsigned number in range");
 }
 
 TEST(Json, refuses_unknown_and_missing_fields) {
-  EXPECT_EQ(error_after("\"urgent\"", "\"urgend\""), "Order: unknown field 'urgend'");
-  EXPECT_EQ(error_after("\"urgent\":true,", ""), "Order: field 'urgent' is missing");
-  EXPECT_EQ(error_after("\"amount\":7,", ""), "Order.payments[0]: field 'amount' is missing");
-  EXPECT_EQ(from_json<Order>("[]").error(), "Order: expected an object");
+  EXPECT_EQ(error_after("\"urgent\"", "\"urgend\""), "unknown field 'urgend'");
+  EXPECT_EQ(error_after("\"urgent\":true,", ""), "field 'urgent' is missing");
+  EXPECT_EQ(error_after("\"amount\":7,", ""), "entry 1 of 'payments': field 'amount' is missing");
+  EXPECT_EQ(from_json<Order>("[]").error(), "expected an object");
 }
 
 TEST(Json, refuses_numbers_of_elements_outside_the_bounds) {
   Order order = sample_order();
   order.payments.clear();
-  EXPECT_EQ(from_json<Order>(to_json(order).dump()).error(), "Order.payments: expected a different number of elements");
+  EXPECT_EQ(from_json<Order>(to_json(order).dump()).error(), "'payments': expected a different number of elements");
   order.payments.resize(3);
-  EXPECT_EQ(from_json<Order>(to_json(order).dump()).error(), "Order.payments: expected a different number of elements");
+  EXPECT_EQ(from_json<Order>(to_json(order).dump()).error(), "'payments': expected a different number of elements");
 }
 
 TEST(Json, refuses_what_is_no_json) {
   const auto error = [](std::string_view text) { return from_json<Order>(text).error(); };
   EXPECT_EQ(error(" \n"), "not valid JSON: the input is empty");
-  EXPECT_EQ(error("{"), "not valid JSON, from line 1, column 2 on");
-  EXPECT_EQ(error("nul"), "not valid JSON, from line 1, column 4 on");
-  EXPECT_EQ(error("{} {}"), "not valid JSON, from line 1, column 4 on");
-  EXPECT_EQ(error("{\n  \"a\": 1,\n  }"), "not valid JSON, from line 3, column 3 on");
-  EXPECT_EQ(error("{\r\n  \"a\": 1 // one\r\n}"), "not valid JSON, from line 2, column 10 on");
+  EXPECT_EQ(error("{"), "not valid JSON, from line 1, column 2 on; the text is cut off");
+  EXPECT_EQ(error("nul"), "not valid JSON, from line 1, column 4 on; the text is cut off");
+  EXPECT_EQ(error("{} {}"), "not valid JSON, from line 1, column 4 on; unexpected '{': remove the text after the JSON");
+  EXPECT_EQ(error("{\n  \"a\": 1,\n  }"), "not valid JSON, from line 3, column 3 on; unexpected '}'");
+  EXPECT_EQ(error("{\r\n  \"a\": 1 // one\r\n}"), "not valid JSON, from line 2, column 10 on; unexpected '/'");
   EXPECT_EQ(error(std::string(100'000, '[')), "JSON that is nested more than 64 levels deep") << "deep nesting";
 }
 

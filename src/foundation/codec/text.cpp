@@ -90,4 +90,43 @@ std::expected<std::string, std::string> plain_text(std::string_view text) {
   return std::string(as_text(ByteView(out).first(*size)));
 }
 
+Character first_character(ByteView text) {
+  const std::uint8_t lead = text[0];
+  const std::size_t size = lead < 0x80 ? 1 : lead >= 0xf0 ? 4 : lead >= 0xe0 ? 3 : 2;
+  if (size == 1) return {lead, 1};
+  constexpr std::uint32_t replacement = 0xfffd;
+  if (lead < 0xc0 || size > text.size()) return {replacement, 1};
+  std::uint32_t code = lead & (0x7fU >> size);
+  for (std::size_t i = 1; i < size; ++i) {
+    if ((text[i] & 0xc0U) != 0x80) return {replacement, 1};
+    code = (code << 6U) | (text[i] & 0x3fU);
+  }
+  return {code, size};
+}
+
+Decoration decoration_of(std::uint32_t code) {
+  const auto among = [code](std::u32string_view all) { return all.contains(code); };
+  const auto within = [code](std::uint32_t first, std::uint32_t last) { return code >= first && code <= last; };
+  if (among(U" \t\r\n\u00a0\u2028\u2029\u202f\u205f\u3000") || within(0x2000, 0x200a)) return Decoration::space;
+  if (among(U"\u00ad\ufeff") || within(0x200b, 0x200f) || within(0x202a, 0x202e) || within(0x2060, 0x2069))
+    return Decoration::invisible;
+  if (among(U"\"'`\u00ab\u00bb\u2039\u203a") || within(0x2018, 0x201f)) return Decoration::quote;
+  if (among(U"\u00b7\u2043\u3001\u3002") || within(0x2010, 0x2027) || within(0x25a0, 0x25ff))
+    return Decoration::punctuation;
+  return Decoration::none;
+}
+
+std::string_view trim_pasted(std::string_view text) {
+  std::size_t first = text.size(), end = text.size();
+  for (std::size_t at = 0; at < text.size();) {
+    const Character next = first_character(as_bytes(text.substr(at)));
+    if (decoration_of(next.code) == Decoration::none) {
+      first = std::min(first, at);
+      end = at + next.size;
+    }
+    at += next.size;
+  }
+  return text.substr(first, end - first);
+}
+
 }  // namespace zef::codec

@@ -27,4 +27,17 @@ enum class TextEncoding { unmarked, utf8, utf16_little, utf16_big, utf32 };
 // without a mark.
 [[nodiscard]] std::expected<std::string, std::string> plain_text(std::string_view text);
 
+struct Character {
+  std::uint32_t code = 0;
+  std::size_t size = 1;  // in bytes
+};
+// The first character of UTF-8 text, which must not be empty. An invalid byte is U+FFFD.
+[[nodiscard]] Character first_character(ByteView text);
+
+// What chat programs, mail and word processors add to text.
+enum class Decoration { none, space, invisible, quote, punctuation };
+[[nodiscard]] Decoration decoration_of(std::uint32_t code);
+// A pasted value without the spaces, quotes and invisible characters around it.
+[[nodiscard]] std::string_view trim_pasted(std::string_view text);
+
 }  // namespace zef::codec

@@ -4,9 +4,12 @@
 #include <sodium.h>
 
 #include <algorithm>
+#include <charconv>
 #include <string>
+#include <vector>
 
 #include "base/check.h"
+#include "codec/text.h"
 #include "crypto/recovery_words.h"
 #include "crypto/sha256.h"
 
@@ -78,39 +81,17 @@ std::optional<SecretBytes> entropy_of(const Places& places) {
 
 // ---- text as people write it
 
-struct Character {
-  std::uint32_t code = 0;
-  std::size_t size = 1;  // bytes
-};
-
-// Of what is no UTF-8, one byte that stands for no letter.
-Character first_character(ByteView text) {
-  const std::uint8_t lead = text[0];
-  const std::size_t size = lead < 0x80 ? 1 : lead >= 0xf0 ? 4 : lead >= 0xe0 ? 3 : 2;
-  if (size == 1) return {lead, 1};
-  constexpr std::uint32_t no_letter = 0xfffd;
-  if (lead < 0xc0 || size > text.size()) return {no_letter, 1};
-  std::uint32_t code = lead & (0x7fU >> size);
-  for (std::size_t i = 1; i < size; ++i) {
-    if ((text[i] & 0xc0U) != 0x80) return {no_letter, 1};
-    code = (code << 6U) | (text[i] & 0x3fU);
-  }
-  return {code, size};
-}
-
 constexpr char nothing = 0;
 
-// A small letter, a space between words, nothing, or '?' for what no word of the list has.
+// A small letter, a digit, a space between words, nothing, or '?' for what no word of the list has.
 char plain(std::uint32_t code) {
   constexpr std::uint32_t full_width = 0xff01 - 0x21;
   if (code >= 0xff01 && code <= 0xff5e) code -= full_width;
   if (code >= 'A' && code <= 'Z') return static_cast<char>(code - 'A' + 'a');
-  if (code >= 'a' && code <= 'z') return static_cast<char>(code);
-  if (code < 0x80 || code == 0xa0 || (code >= 0x2000 && code <= 0x200a) || code == 0x2028 || code == 0x2029 ||
-      code == 0x202f || code == 0x205f || code == 0x3000)
-    return ' ';
-  if (code == 0xfeff || code == 0xad || (code >= 0x200b && code <= 0x200d) || code == 0x2060) return nothing;
-  return '?';
+  if ((code >= 'a' && code <= 'z') || (code >= '0' && code <= '9')) return static_cast<char>(code);
+  const codec::Decoration decoration = codec::decoration_of(code);
+  if (decoration == codec::Decoration::invisible) return nothing;
+  return code < 0x80 || decoration != codec::Decoration::none ? ' ' : '?';
 }
 
 // Not longer than the text.
@@ -118,12 +99,32 @@ SecretBytes plain_words(ByteView text) {
   SecretBytes buffer(text.size());
   std::size_t size = 0;
   while (!text.empty()) {
-    const Character character = first_character(text);
+    const codec::Character character = codec::first_character(text);
     text = text.subspan(character.size);
     if (const char letter = plain(character.code); letter != nothing)
       buffer.data()[size++] = static_cast<std::uint8_t>(letter);
   }
   return secret_of(buffer.view().first(size));
+}
+
+// The words of plain text. If they are numbered from 1 without a gap, as in columns, the numbers give their order.
+std::vector<std::string_view> ordered_words(std::string_view text) {
+  constexpr std::string_view separators = " 0123456789";
+  std::vector<std::string_view> written, numbered(words_max);
+  for (std::size_t number = 0; !text.empty();) {
+    const std::string_view word = text.substr(0, text.find_first_of(separators));
+    if (word.empty()) {
+      const auto digits = std::from_chars(text.begin(), text.end(), number).ptr - text.begin();
+      text.remove_prefix(std::max<std::size_t>(static_cast<std::size_t>(digits), 1));
+      continue;
+    }
+    written.push_back(word);
+    if (number >= 1 && number <= words_max) numbered[number - 1] = word;
+    number = 0;
+    text.remove_prefix(word.size());
+  }
+  numbered.resize(written.size());
+  return std::ranges::count(numbered, "") == 0 ? numbered : written;
 }
 
 Error unknown_word(std::size_t number, std::string_view word) {
@@ -174,14 +175,9 @@ Result<RecoveryPhrase> RecoveryPhrase::parse(ByteView text) {
   if (text.size() > recovery_text_size_max)
     return fail(ErrorKind::invalid_input, "the input is too long for a recovery phrase");
   const SecretBytes letters = plain_words(text);
-  std::string_view rest = as_text(letters.view());
   Places places;
   std::size_t count = 0;
-  while (true) {
-    rest.remove_prefix(std::min(rest.find_first_not_of(' '), rest.size()));
-    if (rest.empty()) break;
-    const std::string_view word = rest.substr(0, rest.find(' '));
-    rest.remove_prefix(word.size());
+  for (const std::string_view word : ordered_words(as_text(letters.view()))) {
     const auto place = find_recovery_word(word);
     if (!place) return std::unexpected(unknown_word(count + 1, word));
     if (count++ < words_max) places.add(*place);

@@ -27,8 +27,14 @@ struct TokenEntry {
 };
 
 std::expected<std::vector<Token>, std::string> parse_tokens(std::string_view text, const protocol::NetworkId& network) {
-  ZEF_TRY(codec::parse_json(text, codec::RepeatedNames::refuse_different));
-  ZEF_TRY_ASSIGN(const auto& entries, codec::from_json<std::vector<TokenEntry>>(text));
+  ZEF_TRY_ASSIGN(auto& json, codec::parse_json(text, codec::RepeatedNames::refuse_different));
+  for (codec::Json& entry : json) {
+    if (!entry.is_object()) continue;
+    entry.emplace("invoices", false);
+    entry.emplace("pay_from", codec::Json::array());
+    entry.emplace("a_day", 0);
+  }
+  ZEF_TRY_ASSIGN(const auto& entries, codec::from_json<std::vector<TokenEntry>>(json.dump()));
   std::vector<Token> tokens;
   for (const TokenEntry& entry : entries) {
     Token& token = tokens.emplace_back(Token{entry.name, entry.token, entry.invoices, {}, entry.a_day});

@@ -3,7 +3,7 @@
 //
 //   [{"name": "shop", "token": "<at least 32 characters>", "invoices": true, "pay_from": ["0"], "a_day": 1000000}]
 //
-// Every token may look; `invoices`: make them. Values only; reading blocks.
+// Every token may read. Its other permissions default to none. Values only; reading blocks.
 #pragma once
 
 #include <algorithm>

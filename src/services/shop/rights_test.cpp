@@ -38,6 +38,12 @@ TEST_F(RightsTest, finds_who_asks) {
     EXPECT_EQ(rights->find(wrong), nullptr);
 }
 
+TEST_F(RightsTest, permissions_default_to_none) {
+  const Token token = read(R"([{"name": "viewer", "token": ")" + secret + "\"}]").value().tokens().at(0);
+  EXPECT_TRUE(!token.invoices && token.pay_from.empty() && token.a_day.value() == 0);
+  EXPECT_TRUE(read(R"([{"name": "viewer"}])").error().message.ends_with(": entry 1: field 'token' is missing"));
+}
+
 TEST_F(RightsTest, a_name_may_have_an_old_and_a_new_secret) {
   const std::string next(32, 'y');
   const auto rights = read("[" + entry("shop", secret) + "," + entry("shop", next) + "]");

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "cli/commands.h"
+#include "codec/text.h"
 #include "crypto/sealed.h"
 #include "crypto/verify.h"
 #include "daemon/validator_key.h"
@@ -98,6 +99,14 @@ Result<void> make_certificates(const CertificateFlags& flags) {
   return {};
 }
 
+// The output of `zef wallet key`, with or without --json.
+std::optional<crypto::PublicKey> pasted_key(std::string_view text) {
+  const auto json = codec::parse_json(text);
+  if (json && json->size() == 1 && json->contains("public_key") && json->front().is_string())
+    text = json->front().get_ref<const std::string&>();
+  return crypto::PublicKey::parse_hex(codec::trim_pasted(text));
+}
+
 }  // namespace
 
 std::array<CLI::Option*, 2> add_new_passphrase_flags(CLI::App& app, PassphraseOptions& options) {
@@ -176,15 +185,17 @@ std::string unspendable_reward(const std::string& validator) {
 }
 
 Result<crypto::PublicKey> public_key_from(const std::string& text) {
-  if (const auto key = crypto::PublicKey::parse_hex(text)) {
-    if (!crypto::is_usable(*key)) return fail(ErrorKind::invalid_input, text + " is not a usable Ed25519 key");
-    return *key;
+  auto key = pasted_key(text);
+  if (!key) {
+    const auto content = files::read_file(text, crypto::sealed_size_max);
+    if (!content)
+      return invalid_usage("'{}' is neither a public key (64 hexadecimal digits) nor a readable key file: {}",
+                           visible(text), content.error().message);
+    key = pasted_key(codec::plain_text(as_text(*content)).value_or(""));
+    if (!key) return attributed_to(text, crypto::sealed_public_key(*content));
   }
-  const auto content = files::read_file(text, crypto::sealed_size_max);
-  if (!content)
-    return invalid_usage("'{}' is neither a public key (64 hexadecimal digits) nor a readable key file: {}", text,
-                         content.error().message);
-  return attributed_to(text, crypto::sealed_public_key(*content));
+  if (!crypto::is_usable(*key)) return fail(ErrorKind::invalid_input, key->hex() + " is not a usable Ed25519 key");
+  return *key;
 }
 
 }  // namespace zef::cli
