@@ -3,17 +3,17 @@
 // the link in its session storage, so that it survives a reload, and shows the route `#claim=UID` in its place.
 
 const storageKey = (/** @type {string} */ name) => `cheque ${name}`;
-const fragmentOf = (/** @type {string} */ text) => text.slice(text.indexOf("#") + 1).trim();
-const keptLengthMax = 5000; // more than a valid link has
+const keptLengthMax = 70_000; // more than the SDK accepts
 
-/** Whether a link or a fragment may contain a cheque's key, even if it is damaged. @param {string} text */
-export const isChequeLink = (text) => /^(?!pay=)(.*&(amp;)?)?(cheque|key)(=|%3d)/is.test(fragmentOf(text));
+/** Whether a text may contain a cheque's key, even if it is damaged, wrapped or encoded. @param {string} text */
+export const isChequeLink = (text) =>
+  !/^([^#\s]*#)?pay=\S*$/.test(text.trim()) && /(cheque|key)(=|%(25)*3d|-3d)/i.test(text.replace(/[\s>\\]/g, ""));
 
 /** Keeps a link for this tab, and returns the route that shows it. @param {string} link */
 export function keepLink(link) {
-  const fragment = fragmentOf(link).slice(0, keptLengthMax);
-  const name = /^[0-9/]*/.exec(new URLSearchParams(fragment).get("cheque") ?? "")?.[0] ?? "";
-  sessionStorage.setItem(storageKey(name), fragment);
+  const text = link.slice(0, keptLengthMax).replace(/^#/, "");
+  const name = /cheque=([0-9/]*)/.exec(text.replace(/%2f/gi, "/"))?.[1] ?? "";
+  sessionStorage.setItem(storageKey(name), text);
   return `claim=${name}`;
 }
 

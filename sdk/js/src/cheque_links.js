@@ -13,15 +13,15 @@ import { encode } from "./bcs.js";
 import { fromHex, join, toHex, utf8 } from "./bytes.js";
 import { childOf, Key, nodeOf } from "./keys.js";
 import { sha256 } from "./network.js";
+import { PastedLink } from "./pasted_link.js";
 import { Uid } from "./types.js";
 
 /** @typedef {import("./address.js").Identified} Identified */
 
 export const variantCount = 256;
 const purpose = 1;
-const linkLengthMax = 4096;
+export const pastedLengthMax = 64 * 1024; // of a message that contains a link
 const networkDigits = 16;
-const fieldNames = ["cheque", "key", "network"];
 
 /** The branch of a recovery phrase from which its cheques' keys derive. It controls no other account. */
 export class Chequebook {
@@ -53,23 +53,30 @@ export const writeChequeLink = (network, cheque, seed, base) =>
   `${base.split("#")[0]}#cheque=${cheque}&key=${toHex(seed)}&network=${network.id.slice(0, networkDigits)}`;
 
 /**
- * Reads a whole link or its fragment. Throws RangeError if it is damaged or for another network.
+ * Finds a link or its fragment in pasted text. Throws RangeError if it is damaged or for another network.
  * @param {Identified} network @param {string} link @returns {Promise<{ cheque: string, key: Key }>}
  */
 export async function readChequeLink(network, link) {
   if (typeof link !== "string") throw new TypeError(`a cheque link must be a string, not ${typeof link}`);
-  if (link.length > linkLengthMax) throw damagedLink(`it has more than ${linkLengthMax} characters`);
-  const fields = new URLSearchParams(link.slice(link.indexOf("#") + 1).trim());
-  const [cheque, seed, id] = fieldNames.map((name) => {
-    const values = fields.getAll(name);
-    if (values.length !== 1) throw damagedLink(`it has ${values.length === 0 ? "no" : "more than one"} “${name}”`);
+  if (link.length > pastedLengthMax)
+    throw new RangeError(`this text has more than ${pastedLengthMax} characters; give only the cheque link`);
+  const pasted = new PastedLink(link);
+  /** @param {string} name @param {string[]} values @param {string} malformed */
+  const only = (name, values, malformed) => {
+    if (values.length === 0) throw damagedLink(pasted.has(name) ? malformed : `it has no “${name}”`);
+    if (values.length > 1)
+      throw new RangeError(`this text has more than one “${name}”; give one cheque link at a time`);
     return values[0];
-  });
-  if ([...fields.keys()].length > fieldNames.length) throw damagedLink("it has an unknown part");
-  if (!/^[0-9a-f]{64}$/i.test(seed)) throw damagedLink("its key is not 64 hexadecimal digits");
-  if (!/^[0-9a-f]{16}$/i.test(id)) throw damagedLink(`its network is not ${networkDigits} hexadecimal digits`);
+  };
+  const cheque = only("cheque", pasted.accountValues("cheque"), "its ID is invalid");
+  const seed = only("key", pasted.hexValues("key", 64), "its key is not 64 hexadecimal digits");
+  const id = only(
+    "network",
+    pasted.hexValues("network", networkDigits),
+    `its network is not ${networkDigits} hexadecimal digits`,
+  );
   const own = network.id.slice(0, networkDigits);
-  if (id.toLowerCase() !== own)
+  if (id !== own)
     throw new RangeError(`this cheque is for network ${id}, not for ${own}; open it in a wallet of that network`);
   const uid = await readAddress(network, cheque).catch((error) => {
     throw error instanceof InvalidAddress ? damagedLink("its ID is invalid") : error;

@@ -27,6 +27,7 @@ test("a link is read as mail programs and people pass it on", async () => {
   for (const text of [
     `\ufeff ${link}\r\n`,
     `\ufeff${fragment}`,
+    ...[...link].map((_, at) => `> Order #12: ${link.slice(0, at)}\r\n> ${link.slice(at)}\nBest`),
     fragment.split("&").reverse().join("&"),
     fragment.replaceAll("/", "%2F").replace(seed, seed.toUpperCase()),
     fragment.replace("3/0/17", await addressOf(network, "3/0/17")),
@@ -40,10 +41,10 @@ test("a bad link is refused with its cause, and is not quoted", async () => {
   const refuses = (at, text, cause) =>
     assert.rejects(readChequeLink(at, text), (it) => cause.test(it.message) && !it.message.includes("abab"));
   for (let length = 0; length < link.length; ++length) await refuses(network, link.slice(0, length), /damaged/);
-  await refuses(network, `${link}&cheque=4/0`, /more than one “cheque”/);
-  await refuses(network, `${link}&amount=5`, /unknown part/);
+  await refuses(network, `${link} ${link.replace("3/0/17", "4/0")}`, /more than one “cheque”/);
+  await refuses(network, `${link}1`, /16 hexadecimal digits/);
   await refuses(network, link.replace("3/0/17", seed), /ID is invalid/);
   await refuses(network, link.replace(seed, seed.slice(1)), /64 hexadecimal digits/);
-  await refuses(network, link + " ".repeat(4096), /more than 4096/);
+  await refuses(network, link + " ".repeat(65536), /more than 65536/);
   await refuses(other, link, /for network 1{16}, not for 2{16}/);
 });

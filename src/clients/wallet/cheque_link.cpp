@@ -3,10 +3,9 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <array>
-#include <optional>
 
 #include "protocol/address.h"
+#include "wallet/pasted_link.h"
 
 namespace zef::wallet {
 namespace {
@@ -14,9 +13,6 @@ namespace {
 constexpr std::size_t link_seed_bytes = 32;
 constexpr std::size_t link_network_bytes = 8;
 constexpr std::size_t link_base_bytes_max = 2048;
-constexpr std::array<std::string_view, 3> link_field_names{"cheque", "key", "network"};
-
-using LinkFields = std::array<std::string_view, link_field_names.size()>;
 
 std::unexpected<Error> damaged_link(std::string_view cause) {
   return fail(ErrorKind::invalid_input,
@@ -25,45 +21,20 @@ std::unexpected<Error> damaged_link(std::string_view cause) {
                           cause));
 }
 
-std::string_view fragment_of(std::string_view text) {
-  constexpr std::string_view blanks = " \t\r\n";
-  text.remove_prefix(std::min(text.find_first_not_of(blanks), text.size()));
-  text = text.substr(0, text.find_last_not_of(blanks) + 1);
-  const std::size_t mark = text.find('#');
-  return mark == std::string_view::npos ? text : text.substr(mark + 1);
+Result<std::string> only_value(const PastedLink& link, const std::string& name, const std::set<std::string>& values,
+                               std::string_view form) {
+  if (!link.has(name)) return damaged_link(fmt::format("its part '{}' is missing", name));
+  if (values.empty()) return damaged_link(fmt::format("its part '{}' is not {}", name, form));
+  if (values.size() > 1)
+    return fail(ErrorKind::invalid_input,
+                fmt::format("the text has two parts named '{}'; give one cheque link at a time", name));
+  return *values.begin();
 }
 
-// The values, in the order of link_field_names.
-Result<LinkFields> split_link(std::string_view fragment) {
-  LinkFields values;
-  while (!fragment.empty()) {
-    const std::string_view field = fragment.substr(0, fragment.find('&'));
-    fragment.remove_prefix(std::min(field.size() + 1, fragment.size()));
-    const std::string_view name = field.substr(0, field.find('='));
-    const auto index = static_cast<std::size_t>(std::ranges::find(link_field_names, name) - link_field_names.begin());
-    if (index == values.size()) return damaged_link("it has a part other than 'cheque', 'key' and 'network'");
-    if (!values[index].empty()) return damaged_link(fmt::format("it has two parts named '{}'", name));
-    values[index] = field.substr(std::min(name.size() + 1, field.size()));
-    if (values[index].empty()) return damaged_link(fmt::format("its part '{}' is empty", name));
-  }
-  for (std::size_t index = 0; index < values.size(); ++index)
-    if (values[index].empty()) return damaged_link(fmt::format("its part '{}' is missing", link_field_names[index]));
-  return values;
-}
-
-Result<Bytes> link_bytes(std::string_view name, std::string_view digits, std::size_t size) {
-  auto bytes = from_hex(digits);
-  if (!bytes || bytes->size() != size)
-    return damaged_link(fmt::format("its part '{}' is not {} hexadecimal digits", name, 2 * size));
-  return std::move(*bytes);
-}
-
-// Some programs percent-encode the slashes of a link that passes through them.
-std::string with_plain_slashes(std::string text) {
-  for (const std::string_view escape : {"%2F", "%2f"})
-    for (std::size_t at = text.find(escape); at != std::string::npos; at = text.find(escape, at))
-      text.replace(at, escape.size(), "/");
-  return text;
+Result<Bytes> link_bytes(const PastedLink& link, const std::string& name, std::size_t size) {
+  ZEF_TRY_ASSIGN(const auto& digits, only_value(link, name, link.hex_values(name, 2 * size),
+                                                fmt::format("{} hexadecimal digits", 2 * size)));
+  return from_hex(digits).value();
 }
 
 }  // namespace
@@ -84,23 +55,24 @@ std::string format_cheque_link(const protocol::NetworkId& network, const ChequeL
 }
 
 Result<ChequeLink> parse_cheque_link(const protocol::NetworkId& network, std::string_view text) {
-  if (text.size() > cheque_link_bytes_max)
-    return damaged_link(fmt::format("it is longer than {} bytes", cheque_link_bytes_max));
-  const std::string_view fragment = fragment_of(text);
-  if (!fragment.contains('='))
+  if (text.size() > cheque_text_bytes_max)
+    return fail(ErrorKind::invalid_input,
+                fmt::format("the text is longer than {} bytes; give only the cheque link", cheque_text_bytes_max));
+  const PastedLink link(text);
+  if (!link.has("cheque") && !link.has("key"))
     return fail(
         ErrorKind::invalid_input,
         "this is not a cheque link, or its end is cut off; a link has the form URL#cheque=...&key=...&network=...");
-  ZEF_TRY_ASSIGN(const auto& fields, split_link(fragment));
-  ZEF_TRY_ASSIGN(const auto& seed, link_bytes("key", fields[1], link_seed_bytes));
-  ZEF_TRY_ASSIGN(const auto& prefix, link_bytes("network", fields[2], link_network_bytes));
+  ZEF_TRY_ASSIGN(const auto& id, only_value(link, "cheque", link.account_values("cheque"), "the ID of a cheque"));
+  ZEF_TRY_ASSIGN(const auto& seed, link_bytes(link, "key", link_seed_bytes));
+  ZEF_TRY_ASSIGN(const auto& prefix, link_bytes(link, "network", link_network_bytes));
   const ByteView ours = network.view().first(link_network_bytes);
   if (!std::ranges::equal(prefix, ours))
     return fail(ErrorKind::refused,
                 fmt::format("the cheque link is for another network: its network ID starts with {}, and this wallet's "
                             "with {}; use a wallet of the cheque's network",
                             to_hex(prefix), to_hex(ours)));
-  auto cheque = protocol::parse_address(network, with_plain_slashes(std::string(fields[0])));
+  auto cheque = protocol::parse_address(network, id);
   if (!cheque || !cheque->parent()) return damaged_link("its part 'cheque' is not the ID of a cheque");
   return ChequeLink{std::move(*cheque), crypto::SigningKey::from_seed(seed)};
 }
@@ -113,7 +85,8 @@ std::string without_link_keys(std::string text) {
     const std::size_t digits = std::min(text.find_first_not_of("0123456789abcdefABCDEF", at), text.size()) - at;
     if (digits > harmless_digits_max) text.replace(at, digits, "(secret)");
   }
-  return text;
+  if (PastedLink(text).hex_values("key", 2 * link_seed_bytes).empty()) return text;
+  return "a cheque link is not expected here; pass it to 'zef wallet cheque claim'";
 }
 
 }  // namespace zef::wallet

@@ -16,6 +16,7 @@
 namespace zef::wallet {
 
 inline constexpr std::size_t cheque_link_bytes_max = 4096;
+inline constexpr std::size_t cheque_text_bytes_max = 64 * 1024;  // of a message that contains a link
 
 struct ChequeLink {
   protocol::Uid cheque;
@@ -28,7 +29,7 @@ struct ChequeLink {
 [[nodiscard]] std::string format_cheque_link(const protocol::NetworkId& network, const ChequeLink& link,
                                              std::string_view base = {});
 
-// Reads a whole link or its fragment, ignoring white space around it. invalid_input: cut or edited. refused: the link
+// Finds a link or its fragment in pasted text. invalid_input: cut or edited. refused: the link
 // is for another network. Whether the key opens the cheque is known only to the validators.
 [[nodiscard]] Result<ChequeLink> parse_cheque_link(const protocol::NetworkId& network, std::string_view text);
 

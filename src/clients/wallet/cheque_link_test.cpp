@@ -44,18 +44,28 @@ TEST_F(ChequeLinks, are_read_as_people_pass_them_on) {
     expect_read(text);
 }
 
+TEST_F(ChequeLinks, survive_a_line_wrap_anywhere_and_stay_secret) {
+  const std::string filtered = "?url=%2523cheque%3D3%2F0%2F17%26key%3D" + seed + "%26network%3D1111111111111111&key=7";
+  for (const std::string& whole : {link, filtered})
+    for (std::size_t at = 0; at <= whole.size(); ++at) {
+      const std::string text = "> Order #12: " + whole.substr(0, at) + "\r\n> " + whole.substr(at) + "\nBest";
+      expect_read(text);
+      EXPECT_FALSE(parse_cheque_link(network, without_link_keys(text)));
+    }
+}
+
 TEST_F(ChequeLinks, are_refused_when_cut_anywhere) {
   for (std::size_t size = 0; size < link.size(); ++size) expect_refused(link.substr(0, size), "cut");
 }
 
 TEST_F(ChequeLinks, name_what_is_wrong_and_quote_no_key) {
   expect_refused("cheque=3/0/17&key=" + seed + "&network=2222222222222222", "another network");
-  expect_refused(link + "&key=" + seed, "two parts named 'key'");
-  expect_refused(link + "&" + seed, "a part other than");
+  expect_refused(link + "&key=" + std::string(64, 'a'), "two parts named 'key'");
+  expect_refused(link + "1", "not 16 hexadecimal digits");
   expect_refused("cheque=3" + rest, "not the ID of a cheque");
   expect_refused("cheque=3/0/17-0000" + rest, "not the ID of a cheque");
   expect_refused("cheque=" + seed + rest, "not the ID of a cheque");
-  expect_refused(link + std::string(cheque_link_bytes_max, ' '), "longer than");
+  expect_refused(link + std::string(cheque_text_bytes_max, ' '), "longer than");
   EXPECT_EQ(without_link_keys("'" + link + "' is wrong"),
             "'https://example.com/#cheque=3/0/17&key=(secret)&network=1111111111111111' is wrong");
 }

@@ -12,6 +12,7 @@
 #include "crypto/secret_text.h"
 #include "files/files.h"
 #include "wallet/cheques.h"
+#include "wallet/pasted_link.h"
 
 namespace zef::cli {
 
@@ -106,7 +107,7 @@ Result<ExitCode> write_cheque(const ChequeFlags& flags) {
 
 Result<std::string> link_text(const ChequeFlags& flags) {
   if (!flags.file.empty()) {
-    constexpr std::size_t file_bytes_max = 4 * wallet::cheque_link_bytes_max;  // in any encoding
+    constexpr std::size_t file_bytes_max = 4 * wallet::cheque_text_bytes_max;  // in any encoding
     ZEF_TRY_ASSIGN(const auto& content, files::read_file(flags.file, file_bytes_max));
     auto text = codec::plain_text(as_text(content));
     if (!text) return invalid_usage("{}: {}", flags.file.string(), text.error());
@@ -168,14 +169,15 @@ Result<ExitCode> claim_cheque(const ChequeFlags& flags) {
     return flags.reject("claimed", fmt::format("cheque {} was already claimed by another wallet, which may be its "
                                                "writer's; nothing was received",
                                                cheque.text()));
-  return flags.reject("already_claimed",
-                      fmt::format("cheque {} was already claimed by this wallet, and is its account {}; nothing more "
-                                  "was received",
-                                  cheque.text(), session->address(cheque)));
+  return flags.reject(
+      "already_claimed",
+      fmt::format("cheque {} was already claimed by this wallet or a copy of it, and is its account {}; nothing more "
+                  "was received",
+                  cheque.text(), session->address(cheque)));
 }
 
 Result<Uid> cheque_to_cancel(const ChequeFlags& flags, const protocol::NetworkId& network) {
-  if (flags.link.contains('=')) {
+  if (flags.link.contains('=') || wallet::PastedLink(flags.link).has("key")) {
     ZEF_TRY_ASSIGN(auto& link, wallet::parse_cheque_link(network, flags.link));
     return std::move(link.cheque);
   }
