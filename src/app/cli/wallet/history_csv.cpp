@@ -12,11 +12,14 @@ namespace {
 
 using namespace protocol;
 
-// A cell that stays what it is: in quotes, and behind an apostrophe where it would be taken for a formula.
+// A quoted cell, with an apostrophe wherever a spreadsheet would start a formula. One that splits on semicolons ignores
+// these quotes, and starts a cell after each semicolon.
 std::string cell(std::string_view text) {
   std::string out = "\"";
-  if (!text.empty() && std::string_view("=+-@\t\r").find(text.front()) != std::string_view::npos) out += '\'';
+  bool at_start = true;
   for (const char c : text) {
+    if (at_start && std::string_view("=+-@\t\r").contains(c)) out += '\'';
+    at_start = c == ';' || (at_start && (c == ' ' || c == '"'));
     if (c == '"') out += '"';
     out += c;
   }

@@ -41,5 +41,13 @@ TEST(HistoryCsv, text_of_others_stays_text) {
   EXPECT_NE(text.find(",6,,,\"say \"\"hi\"\", now\\x0d\\x0ayes\","), std::string::npos) << text;
 }
 
+TEST(HistoryCsv, has_no_formula_for_a_spreadsheet_that_splits_on_semicolons) {
+  wallet::HistoryEntry entry;
+  entry.kind = wallet::HistoryEntry::Kind::received;
+  entry.sender = Uid::genesis(3);
+  entry.payments = {payment(0, 5, R"( @a;=1+2; -3;"+4;b=5)")};
+  EXPECT_TRUE(csv_lines(entry).contains(R"(" '@a;'=1+2; '-3;""'+4;b=5")")) << csv_lines(entry);
+}
+
 }  // namespace
 }  // namespace zef::cli
