@@ -164,6 +164,33 @@ class Shop(ShopCase):
         refused = run("wallet", "serve", "--dir", self.net.dir, "--tokens", self.path("tokens.json"))
         self.assertEqual(refused.status, 4, refused)
 
+    def test_returns_and_refunds_count_once_even_without_the_state_file(self):
+        customer = self.path("customer.sqlite")
+        done("wallet", "backup", customer, "--dir", self.net.dir)
+        invoice = {"reference": "r", "account": "0", "amount": 1000, "count_earlier": True}
+
+        def pay_unmatched():
+            done("wallet", "transfer", 1, 0, 1000, "--memo", "r", "--dir", self.net.dir, "--wallet", customer)
+            return wait_until(lambda: self.ask("GET", "/v1/unmatched-payments")[1]["payments"], "it arrives")[0]["id"]
+
+        self.serve()
+        payment = pay_unmatched()
+        path = f"/v1/unmatched-payments/{payment}/return"
+        attempts = (("looks", "a"), ("poor", "b"), ("shop", "c"), ("shop", "c"), ("shop", "d"))
+        responses = [self.ask("POST", path, token=token, Idempotency_Key=key) for token, key in attempts]
+        self.assertEqual([status for status, _ in responses], [403, 403, 200, 200, 409], responses)
+        self.assertEqual([responses[3][1][key] for key in ("to", "amount", "sequence_number")], ["1", "1000", "0"])
+        self.assertNotEqual(pay_unmatched(), payment)
+        self.assertEqual(self.ask("POST", "/v1/invoices", invoice)[1]["paid"], "1000")
+        self.assertEqual(self.ask("POST", "/v1/invoices/r/assign", {"payment": payment})[0], 409)
+        self.assertEqual(self.ask("POST", "/v1/invoices/r/refunds", Idempotency_Key="e")[0], 200)
+
+        self.server.kill()
+        self.serve("--state", self.path("new.shop"))
+        pay_unmatched()
+        again = self.ask("POST", "/v1/invoices", invoice)[1]
+        self.assertEqual((again["status"], again["refunded"]), ("settled", "0"))
+
     def test_requests_at_the_same_moment(self):
         self.serve()
 

@@ -87,6 +87,10 @@ Schema new_refund_schema(codec::Schemas& /*schemas*/) {
        {"to?", described(account_schema(), "A UID or a checked address. Default: the account that paid")}});
 }
 
+Schema new_return_schema(codec::Schemas& /*schemas*/) {
+  return object_schema("NewReturn", {{"to?", described(account_schema(), "Default: the account that paid")}});
+}
+
 Schema accounts_schema(codec::Schemas& /*schemas*/) {
   const Schema account = object_schema(
       "Account",
@@ -105,6 +109,7 @@ Schema new_invoice_schema(codec::Schemas& /*schemas*/) {
        {"account", account_schema()},
        {"amount", amount_schema()},
        {"description?", described(of_type("string"), "Shown to the customer; at most 200 bytes")},
+       {"return_url?", described(of_type("string"), "The page to which the checkout leads back; at most 500 bytes")},
        {"expires_in?", described(of_type("integer"), "Seconds until the invoice expires")},
        {"expires_at?", time_schema()},
        {"count_earlier?", described(of_type("boolean"), "Assigns the unmatched payments that have this memo")}});
@@ -313,6 +318,14 @@ ShopEndpoints shop_endpoints() {
                                  "Counts an unmatched payment towards the invoice", assignment_schema),
       .unmatched = list_endpoint("/v1/unmatched-payments", "listUnmatchedPayments",
                                  "Incoming payments that belong to no invoice, newest first", unmatched_schema),
+      .return_payment = {.method = "POST",
+                         .path = "/v1/unmatched-payments/{id}/return",
+                         .summary = "Pays an unmatched payment back, after which no invoice can count it",
+                         .parameters = {{"id", "The payment's id", of_type("string"), "path"}, key_parameter()},
+                         .body = new_return_schema,
+                         .response = payment_schema,
+                         .optional_body = true,
+                         .id = "returnPayment"},
       .events = {.method = "GET",
                  .path = "/v1/events",
                  .summary = "Events, oldest first: one page, or a stream with Accept: text/event-stream",

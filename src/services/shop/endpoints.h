@@ -7,7 +7,7 @@ namespace zef::shop {
 
 struct ShopEndpoints {
   rest::Endpoint pay, payment, refund, accounts, receipt;
-  rest::Endpoint add_invoice, invoices, invoice, qr_code, cancel, accept, assign, unmatched;
+  rest::Endpoint add_invoice, invoices, invoice, qr_code, cancel, accept, assign, unmatched, return_payment;
   rest::Endpoint events, deliveries, replay;
 };
 [[nodiscard]] ShopEndpoints shop_endpoints();

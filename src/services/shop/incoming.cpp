@@ -62,7 +62,21 @@ Result<void> Incoming::follow_served_accounts() {
   return {};
 }
 
+// A new state file lacks the earlier payments, so their refunds must not count against later ones. For an account that
+// cannot be read now, read() raises the watermark once its refunds are indexed.
+Task<Result<void>> Incoming::exclude_earlier_refunds() {
+  ShopFile::Positions positions;
+  const auto read_position = [](client::QuorumDriver& quorum, Uid account, ShopFile::Positions& all) -> Task<> {
+    if (const auto found = co_await quorum.query_account(account)) all[account.text()] = found->next.value();
+  };
+  auto next = accounts_.all().begin();
+  const ItemFlow flow = [&](std::size_t) { return read_position(*session_.quorum, next++->first, positions); };
+  co_await in_parallel(session_.loop, accounts_.all().size(), verifications_at_once, flow);
+  co_return file_.raise_refund_watermarks(positions);
+}
+
 Task<Result<void>> Incoming::find_starting_point() {
+  ZEF_CO_TRY(co_await exclude_earlier_refunds());
   while (true) {
     auto found = co_await arrivals_->next();
     if (found) std::ranges::move(*found, std::back_inserter(unsaved_));
@@ -90,6 +104,7 @@ Task<> Incoming::read() {
   const WallTime started_wall = session_.loop.wall_now();
   if (const auto followed = follow_served_accounts(); !followed)
     digest_.warning("cannot follow the wallet's new accounts; retrying", {{"why", followed.error().message}});
+  const auto positions = file_.refund_positions();
   auto found = co_await arrivals_->next();
   if (found) {
     // In the ledger's order, so that the same payment settles an invoice before and after a restore.
@@ -101,6 +116,8 @@ Task<> Incoming::read() {
     digest_.warning("incoming payments will be reported later", {{"why", found.error().message}});
   }
   const auto stored = co_await verify_and_store(started_wall);
+  if (stored && complete_ && positions && *positions != watermarks_ && file_.raise_refund_watermarks(*positions))
+    watermarks_ = *positions;
   incomplete_reads_ = complete_ ? 0 : incomplete_reads_ + 1;
   storage_works_ = stored.has_value();
   if (!stored)

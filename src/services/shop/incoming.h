@@ -54,6 +54,7 @@ class Incoming {
   void check_early(const protocol::Uid& account, const client::CreditId& credit);
   [[nodiscard]] bool has_held(const protocol::Uid& account);
   Result<void> follow_served_accounts();
+  Task<Result<void>> exclude_earlier_refunds();
   Task<Result<void>> find_starting_point();
   Task<> read();
   Task<Result<void>> verify_and_store(WallTime started);
@@ -73,6 +74,7 @@ class Incoming {
   std::unique_ptr<client::Arrivals> arrivals_;
   std::size_t followed_ = 0;  // accounts
   std::string saved_state_;
+  ShopFile::Positions watermarks_;        // as last saved
   std::vector<client::Arrival> unsaved_;  // as on a full disk
   bool complete_ = false;                 // the last read missed no payment, and left none unverified
   bool caught_up_ = false;

@@ -30,6 +30,13 @@ std::string link_value(std::string_view text) {
 
 Json time_or_null(std::int64_t seconds) { return seconds == 0 ? Json(nullptr) : Json(seconds); }
 
+std::string memo_about(std::string_view prefix, std::string_view subject) {
+  constexpr std::size_t digest_digits = 32;
+  const bool fits = prefix.size() + subject.size() <= memo_bytes_max;
+  return std::string(prefix) +
+         (fits ? std::string(subject) : crypto::sha256(as_bytes(subject)).hex().substr(0, digest_digits));
+}
+
 }  // namespace
 
 std::string_view name_of(InvoiceStatus status) { return invoice_status_names.at(static_cast<std::size_t>(status)); }
@@ -41,7 +48,7 @@ std::optional<InvoiceStatus> parse_invoice_status(std::string_view name) {
 }
 
 // Refunded money is due again, or a refund followed by a small payment would settle the invoice.
-Balance Invoice::due() const { return status == InvoiceStatus::open ? Balance{amount.value()} - paid + refunded : 0; }
+Balance Invoice::due() const { return status == InvoiceStatus::open ? amount.value() - net() : 0; }
 
 bool Invoice::receive(protocol::Amount payment, std::int64_t now) {
   paid += payment.value();
@@ -61,6 +68,7 @@ std::string payment_link(const Invoice& invoice, const Checkout& checkout) {
   if (invoice.expires_at != 0) link += fmt::format("&expires={}", invoice.expires_at);
   if (!checkout.label.empty()) link += "&label=" + link_value(checkout.label);
   if (!invoice.description.empty()) link += "&description=" + link_value(invoice.description);
+  if (!invoice.return_url.empty()) link += "&return=" + link_value(invoice.return_url);
   return link;
 }
 
@@ -73,7 +81,7 @@ Json json_of(const Invoice& invoice, const Checkout& checkout) {
           {"settled", invoice.settled()},
           {"status", name_of(invoice.status)},
           {"due", to_decimal(invoice.due())},
-          {"overpaid", to_decimal(std::max<Balance>(invoice.paid - invoice.amount.value(), 0))},
+          {"overpaid", to_decimal(std::max<Balance>(invoice.net() - invoice.amount.value(), 0))},
           {"refunded", to_decimal(invoice.refunded)},
           {"paid_late", invoice.paid_late},
           {"description", invoice.description},
@@ -88,11 +96,11 @@ Json summary_of(const Invoice& invoice, bool settled_now) {
           {"settled_now", settled_now},       {"status", name_of(invoice.status)}};
 }
 
-std::string refund_memo(std::string_view reference) {
-  constexpr std::size_t digest_digits = 32;
-  const bool fits = refund_memo_prefix.size() + reference.size() <= memo_bytes_max;
-  return std::string(refund_memo_prefix) +
-         (fits ? std::string(reference) : crypto::sha256(as_bytes(reference)).hex().substr(0, digest_digits));
+std::string refund_memo(std::string_view reference) { return memo_about(refund_memo_prefix, reference); }
+std::string return_memo(std::string_view payment_id) { return memo_about(return_memo_prefix, payment_id); }
+
+bool is_refund_memo(std::string_view memo) {
+  return memo.starts_with(refund_memo_prefix) || memo.starts_with(return_memo_prefix);
 }
 
 std::string fold_memo(std::string_view memo) {

@@ -18,7 +18,9 @@ namespace zef::shop {
 
 inline constexpr std::size_t memo_bytes_max = decltype(protocol::Payment::memo)::max_size_allowed;
 inline constexpr std::size_t description_bytes_max = 200;
+inline constexpr std::size_t return_url_bytes_max = 500;
 inline constexpr std::string_view refund_memo_prefix = "Refund: ";
+inline constexpr std::string_view return_memo_prefix = "Return: ";
 
 enum class InvoiceStatus { open, settled, expired, cancelled };
 [[nodiscard]] std::string_view name_of(InvoiceStatus status);
@@ -29,15 +31,17 @@ struct Invoice {
   protocol::Uid account;
   protocol::Amount amount;
   std::string description{};
+  std::string return_url{};     // of the shop, for the checkout page
   std::int64_t created_at = 0;  // Unix seconds; 0: unknown
   std::int64_t expires_at = 0;  // Unix seconds; 0: never
   InvoiceStatus status = InvoiceStatus::open;
   protocol::Balance paid = 0;
-  protocol::Balance refunded = 0;
+  protocol::Balance refunded = 0;  // of the payments in `paid`
   bool paid_late = false;
   std::uint64_t number = 0;  // in order of creation
 
   [[nodiscard]] bool settled() const { return status == InvoiceStatus::settled; }
+  [[nodiscard]] protocol::Balance net() const { return paid - refunded; }
   [[nodiscard]] protocol::Balance due() const;
   // Counts a payment, and returns whether that settled the invoice. `now` is in Unix seconds.
   bool receive(protocol::Amount payment, std::int64_t now = 0);
@@ -58,6 +62,9 @@ struct Checkout {
 
 // The memo of the invoice's refunds, which ties them to the invoice on the ledger.
 [[nodiscard]] std::string refund_memo(std::string_view reference);
+// The same for the return of an unmatched payment.
+[[nodiscard]] std::string return_memo(std::string_view payment_id);
+[[nodiscard]] bool is_refund_memo(std::string_view memo);  // of either kind
 // Without white space and invisible characters, and with ASCII letters in lower case: equal for a reference and the memos
 // that customers make of it by accident.
 [[nodiscard]] std::string fold_memo(std::string_view memo);

@@ -63,9 +63,15 @@ std::unexpected<Problem> key_unchecked(const client::Failure& failure) {
 // Whether the request refunds the order's invoice; with `exactly`, also as the order specifies.
 bool is_refund_for(const RefundOrder& order, const protocol::Request& request, bool exactly) {
   const auto payment = single_payment(request);
-  if (!payment || as_text(payment->memo) != refund_memo(order.invoice)) return false;
+  if (!payment || as_text(payment->memo) != order.memo()) return false;
   return !exactly ||
          ((!order.amount || order.amount == payment->amount) && (!order.to || order.to == recipient_of(*payment)));
+}
+
+PaymentOrder refund_payment(const RefundOrder& order, const Uid& from, const Uid& to, protocol::Amount amount) {
+  PaymentOrder refund{.key = order.key, .from = from, .payment = {protocol::Account{to}, amount, {}}};
+  for (const char c : order.memo()) refund.payment.memo.push_back(static_cast<std::uint8_t>(c));
+  return refund;
 }
 
 }  // namespace
@@ -277,7 +283,7 @@ Task<Payer::Paid> Payer::pay_new(const PaymentOrder& order, const std::string& r
 Task<Payer::Paid> Payer::transfer(const std::string& key, Uid from, protocol::Payment payment, std::string reference,
                                   wallet::Wallet::HistoryCheck check) {
   in_flight_.at(key).reference = reference;
-  const bool is_refund = as_text(payment.memo).starts_with(refund_memo_prefix);
+  const bool is_refund = is_refund_memo(as_text(payment.memo));
   client::Outcome<void> done;
   if (batches_ && !is_refund)
     done = co_await payouts_.try_emplace(from, *session_.wallet, from).first->second.pay({payment, reference});
@@ -299,16 +305,24 @@ Task<Payer::Paid> Payer::transfer(const std::string& key, Uid from, protocol::Pa
 
 // ---- refunds
 
-void Payer::refund(const rest::Request& request, const Token& token, rest::Reply reply) {
-  const auto order = refund_in(request, session_.network.id);
+Result<Uid> Payer::account_of(const RefundOrder& order) {
+  if (order.is_return) {
+    ZEF_TRY_ASSIGN(const auto& payment, file_.payment(order.subject));
+    return Uid::parse(payment.account).value_or(Uid());
+  }
+  ZEF_TRY_ASSIGN(const auto& invoice, file_.invoice(order.subject));
+  return invoice.account;
+}
+
+void Payer::refund(const rest::Request& request, const Token& token, rest::Reply reply, bool is_return) {
+  const auto order = refund_in(request, session_.network.id, is_return);
   if (!order) return reply.send(std::unexpected(order.error()));
-  const auto invoice = file_.invoice(order->invoice);
-  if (!invoice && invoice.error().kind != ErrorKind::not_found) return reply.send(problem_of(invoice.error()));
-  const auto account = invoice ? std::optional(invoice->account) : std::nullopt;
-  if (const auto admitted = admit(order->key, account, token); !admitted)
+  const auto account = account_of(*order);
+  if (!account && account.error().kind != ErrorKind::not_found) return reply.send(problem_of(account.error()));
+  if (const auto admitted = admit(order->key, account ? std::optional(*account) : std::nullopt, token); !admitted)
     return reply.send(std::unexpected(admitted.error()));
-  auto work = invoice ? refund_once(*order, invoice->account, token)
-                      : repeat_refund(*order, token, problem_of(invoice.error()).error());
+  auto work = account ? refund_once(*order, *account, token)
+                      : repeat_refund(*order, token, problem_of(account.error()).error());
   scope_.spawn(respond(order->key, std::move(work), std::move(reply)));
 }
 
@@ -333,13 +347,16 @@ Task<Payer::Paid> Payer::refund_once(RefundOrder order, Uid account, const Token
   ZEF_CO_TRY(or_problem(co_await refunds_.update(account)));
   ZEF_CO_TRY_ASSIGN(const auto& view, or_problem(session_.wallet->account(account)));
   if (view.pending && is_refund_for(order, *view.pending, false))
-    co_return problem(503, "UnderWay", "another refund of this invoice is in progress: retry shortly", 2);
+    co_return problem(503, "UnderWay", "another refund of this invoice or payment is in progress: retry shortly", 2);
   ZEF_CO_TRY_ASSIGN(const auto& payment, plan_refund(order));
   order.amount = payment.payment.amount;
   ZEF_CO_TRY(co_await check_recipient(*session_.quorum, recipient_of(payment.payment), payment.new_account));
+  if (order.is_return) ZEF_CO_TRY(or_problem(file_.set_returning(order.subject, true)));
   std::optional<Problem> obstacle;
   Paid paid =
       co_await pay_new(payment, earlier.reference, token, [&] { return recheck_refund(order, account, obstacle); });
+  if (const auto saved = session_.wallet->find_reference(earlier.reference); order.is_return && saved && !*saved)
+    static_cast<void>(file_.set_returning(order.subject, false));
   co_return obstacle ? std::unexpected(std::move(*obstacle)) : std::move(paid);
 }
 
@@ -353,9 +370,17 @@ Task<client::Outcome<void>> Payer::recheck_refund(const RefundOrder& order, Uid 
   co_return client::failed(client::FailureKind::invalid, "the invoice's refunds have changed");
 }
 
+std::expected<PaymentOrder, Problem> Payer::plan_return(const RefundOrder& order) {
+  ZEF_TRY_ASSIGN(const auto& payment, or_problem(file_.payment(order.subject)));
+  ZEF_TRY(or_problem(file_.check_returnable(payment)));
+  ZEF_TRY_ASSIGN(const auto& account, or_problem(account_of(order)));
+  return refund_payment(order, account, order.to.value_or(Uid::parse(payment.sender).value_or(Uid())), payment.amount);
+}
+
 std::expected<PaymentOrder, Problem> Payer::plan_refund(const RefundOrder& order) {
-  ZEF_TRY_ASSIGN(const auto& invoice, or_problem(file_.invoice(order.invoice)));
-  const protocol::Balance left = invoice.paid - invoice.refunded;
+  if (order.is_return) return plan_return(order);
+  ZEF_TRY_ASSIGN(const auto& invoice, or_problem(file_.invoice(order.subject)));
+  const protocol::Balance left = invoice.net();
   const protocol::Amount amount = order.amount.value_or(
       protocol::Amount(static_cast<std::uint64_t>(std::clamp<protocol::Balance>(left, 1, protocol::Amount::max))));
   if (amount.value() > left)
@@ -368,11 +393,7 @@ std::expected<PaymentOrder, Problem> Payer::plan_refund(const RefundOrder& order
   if (!to)
     return problem(422, "SeveralPayers",
                    fmt::format("several accounts paid invoice '{}': name the recipient in 'to'", invoice.reference));
-  PaymentOrder payment{.key = order.key, .from = invoice.account};
-  payment.payment.recipient = protocol::Account{*to};
-  payment.payment.amount = amount;
-  for (const char c : refund_memo(invoice.reference)) payment.payment.memo.push_back(static_cast<std::uint8_t>(c));
-  return payment;
+  return refund_payment(order, invoice.account, *to, amount);
 }
 
 }  // namespace zef::shop

@@ -37,7 +37,8 @@ class Payer {
   [[nodiscard]] Result<void> start();
 
   void pay(const rest::Request& request, const Token& token, rest::Reply reply);
-  void refund(const rest::Request& request, const Token& token, rest::Reply reply);
+  // `is_return`: the request names an unmatched payment, and not an invoice.
+  void refund(const rest::Request& request, const Token& token, rest::Reply reply, bool is_return);
   // Status 404 only if the ledger has no payment with the key, and none is in flight.
   void find(const rest::Request& request, const Token& token, rest::Reply reply);
 
@@ -68,6 +69,8 @@ class Payer {
   // For an invoice that the state file lacks, as after a restore.
   Task<Paid> repeat_refund(RefundOrder order, const Token& token, Problem otherwise);
   std::expected<PaymentOrder, Problem> plan_refund(const RefundOrder& order);
+  std::expected<PaymentOrder, Problem> plan_return(const RefundOrder& order);
+  Result<protocol::Uid> account_of(const RefundOrder& order);
   // The recipient has been checked.
   Task<Paid> pay_new(const PaymentOrder& order, const std::string& reference, const Token& token,
                      wallet::Wallet::HistoryCheck check = {});

@@ -16,7 +16,7 @@ void collect_refunds(const protocol::Request& request, std::vector<Refund>& refu
   for (std::size_t i = 0; transfer != nullptr && i < transfer->payments.size(); ++i) {
     const protocol::Payment& payment = transfer->payments[i];
     const auto* recipient = std::get_if<protocol::Account>(&payment.recipient);
-    if (recipient != nullptr && as_text(payment.memo).starts_with(refund_memo_prefix))
+    if (recipient != nullptr && is_refund_memo(as_text(payment.memo)))
       refunds.push_back({request.sequence_number.value(), i, std::string(as_text(payment.memo)), recipient->uid.text(),
                          payment.amount});
   }

@@ -1,5 +1,5 @@
 // Finds refunds in the operations of the wallet's accounts, and adds them to the state file. A refund is a payment whose
-// memo is refund_memo(), so the totals follow from the ledger whatever backup was restored.
+// memo is refund_memo() or return_memo(), so the totals follow from the ledger whatever backup was restored.
 //
 // Thread rule: the loop's thread.
 #pragma once

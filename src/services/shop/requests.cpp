@@ -137,10 +137,11 @@ std::expected<PaymentOrder, Problem> order_in(const net::HttpRequest& request, c
   return order;
 }
 
-std::expected<RefundOrder, Problem> refund_in(const rest::Request& request, const protocol::NetworkId& network) {
+std::expected<RefundOrder, Problem> refund_in(const rest::Request& request, const protocol::NetworkId& network,
+                                              bool is_return) {
   ZEF_TRY_ASSIGN(auto& key, key_in(request));
-  ZEF_TRY_ASSIGN(const auto& json, object_of(request, {"amount", "to"}));
-  RefundOrder order{.key = std::move(key), .invoice = request.argument};
+  ZEF_TRY_ASSIGN(const auto& json, is_return ? object_of(request, {"to"}) : object_of(request, {"amount", "to"}));
+  RefundOrder order{.key = std::move(key), .subject = request.argument, .is_return = is_return};
   if (json.contains("amount")) {
     ZEF_TRY_ASSIGN(order.amount, amount_in(json));
   }
@@ -153,7 +154,7 @@ std::expected<RefundOrder, Problem> refund_in(const rest::Request& request, cons
 std::expected<NewInvoice, Problem> invoice_in(const net::HttpRequest& request, const protocol::NetworkId& network,
                                               WallTime now) {
   ZEF_TRY_ASSIGN(const auto& json, object_of(request, {"reference", "account", "amount", "description", "expires_in",
-                                                       "expires_at", "count_earlier"}));
+                                                       "expires_at", "count_earlier", "return_url"}));
   Invoice invoice;
   ZEF_TRY_ASSIGN(invoice.reference, text_in(json, "reference"));
   if (invoice.reference.empty() || invoice.reference.size() > memo_bytes_max)
@@ -166,6 +167,12 @@ std::expected<NewInvoice, Problem> invoice_in(const net::HttpRequest& request, c
     ZEF_TRY_ASSIGN(invoice.description, text_in(json, "description"));
     if (invoice.description.size() > description_bytes_max)
       return bad_request(fmt::format("'description' has more than {} bytes: shorten it", description_bytes_max));
+  }
+  if (json.contains("return_url")) {
+    ZEF_TRY_ASSIGN(invoice.return_url, text_in(json, "return_url"));
+    const std::string& url = invoice.return_url;
+    if ((!url.starts_with("https://") && !url.starts_with("http://")) || url.size() > return_url_bytes_max)
+      return bad_request(fmt::format("'return_url' must be an HTTP URL of at most {} bytes", return_url_bytes_max));
   }
   const auto earlier = json.find("count_earlier");
   if (earlier != json.end() && !earlier->is_boolean()) return bad_request("'count_earlier' must be true or false");

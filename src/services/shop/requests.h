@@ -31,12 +31,14 @@ struct PaymentOrder {
 
 struct RefundOrder {
   std::string key;
-  std::string invoice;
+  std::string subject;  // an invoice's reference, or the id of the payment to return
+  bool is_return = false;
   std::optional<protocol::Amount> amount;  // nothing: all that is not refunded yet
   std::optional<protocol::Uid> to;         // nothing: the payer
+  [[nodiscard]] std::string memo() const { return is_return ? return_memo(subject) : refund_memo(subject); }
 };
 [[nodiscard]] std::expected<RefundOrder, Problem> refund_in(const rest::Request& request,
-                                                            const protocol::NetworkId& network);
+                                                            const protocol::NetworkId& network, bool is_return = false);
 
 struct NewInvoice {
   Invoice invoice;

@@ -29,7 +29,8 @@ class Shop final : public Service {
     const ShopEndpoints endpoints = shop_endpoints();
     add(endpoints.pay, std::bind_front(&Payer::pay, &payer_));
     add(endpoints.payment, std::bind_front(&Payer::find, &payer_));
-    add(endpoints.refund, std::bind_front(&Shop::refund, this));
+    add(endpoints.refund, std::bind_front(&Shop::refund, this, false));
+    add(endpoints.return_payment, std::bind_front(&Shop::refund, this, true));
     add(endpoints.accounts,
         [this](const rest::Request&, const Token&, Reply reply) { scope_.spawn(list_accounts(std::move(reply))); });
     add_deferred_change(endpoints.receipt, [this](const rest::Request& request, Reply reply) {
@@ -113,8 +114,8 @@ class Shop final : public Service {
     });
   }
 
-  void refund(const rest::Request& request, const Token& token, Reply reply) {
-    if (incoming_.caught_up()) return payer_.refund(request, token, std::move(reply));
+  void refund(bool is_return, const rest::Request& request, const Token& token, Reply reply) {
+    if (incoming_.caught_up()) return payer_.refund(request, token, std::move(reply), is_return);
     reply.send(problem(503, "NoAnswer", "the shop has not read its incoming payments yet: retry with the same key", 2));
   }
 

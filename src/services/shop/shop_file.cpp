@@ -54,6 +54,12 @@ CREATE TABLE IF NOT EXISTS held(number INTEGER PRIMARY KEY, subject TEXT NOT NUL
 CREATE INDEX IF NOT EXISTS held_by_account ON held(account, withheld);
 CREATE TABLE IF NOT EXISTS token_names(name TEXT PRIMARY KEY) WITHOUT ROWID;
 )";
+// `returned` is 1 while a return may be signed, and 2 once the ledger has it.
+constexpr const char* added_columns = R"(
+ALTER TABLE invoices ADD COLUMN return_url TEXT NOT NULL DEFAULT '';
+ALTER TABLE payments ADD COLUMN returned INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE payments ADD COLUMN refunds_from INTEGER NOT NULL DEFAULT 0;
+)";
 
 // Events keep their ids, and the webhook-id under which a receiver may know them.
 constexpr const char* rows_of_format_1 = R"(
@@ -90,8 +96,16 @@ Result<std::unique_ptr<ShopFile>> ShopFile::open(const std::filesystem::path& pa
   std::unique_ptr<ShopFile> file(new ShopFile(std::move(database), network));
   if (version < format_version)
     ZEF_TRY(file->in_transaction([&] { return is_new ? file->create_tables() : file->migrate_format_1(); }));
-  ZEF_TRY(file->in_transaction([&] { return file->database_->run(added_tables); }));
+  ZEF_TRY(file->in_transaction([&] { return file->add_optional_parts(); }));
   return file;
+}
+
+Result<void> ShopFile::add_optional_parts() {
+  ZEF_TRY(database_->run(added_tables));
+  ZEF_TRY_ASSIGN(
+      const auto& added,
+      database_->first("SELECT 1 FROM pragma_table_info('invoices') WHERE name = 'return_url'", first_number));
+  return added ? Result<void>() : database_->run(added_columns);
 }
 
 Result<void> ShopFile::create_tables() {
@@ -136,13 +150,14 @@ Result<ShopCounts> ShopFile::counts() {
     return ShopCounts{number_at(row, 0), number_at(row, 1), number_at(row, 2),
                       number_at(row, 3), number_at(row, 4), number_at(row, 5)};
   };
-  ZEF_TRY_ASSIGN(const auto& found, database_->first("SELECT (SELECT count(*) FROM invoices WHERE status = 'open'),"
-                                                     " (SELECT count(*) FROM payments WHERE invoice = ''),"
-                                                     " (SELECT count(*) FROM events WHERE delivery = 0),"
-                                                     " (SELECT count(*) FROM events WHERE delivery = 2),"
-                                                     " (SELECT count(*) FROM events WHERE delivery = 3),"
-                                                     " (SELECT count(*) FROM held)",
-                                                     read));
+  ZEF_TRY_ASSIGN(const auto& found,
+                 database_->first("SELECT (SELECT count(*) FROM invoices WHERE status = 'open'),"
+                                  " (SELECT count(*) FROM payments WHERE invoice = '' AND returned < 2),"
+                                  " (SELECT count(*) FROM events WHERE delivery = 0),"
+                                  " (SELECT count(*) FROM events WHERE delivery = 2),"
+                                  " (SELECT count(*) FROM events WHERE delivery = 3),"
+                                  " (SELECT count(*) FROM held)",
+                                  read));
   return found.value_or(ShopCounts{});
 }
 

@@ -4,7 +4,8 @@
 //   shop_file_invoices.cpp  invoices and incoming payments
 //   shop_file_held.cpp      incoming transfers that do not count yet
 //   shop_file_events.cpp    events and their webhook deliveries
-//   shop_file_spending.cpp  daily spending totals, and the index of refunds
+//   shop_file_spending.cpp  daily spending totals
+//   shop_file_refunds.cpp   the index of refunds, and the payments that they pay back
 //
 // An older copy may replace the file at any time while the shop is stopped, so nothing here is the only record of money:
 // incoming payments and refunds are read from the ledger again, and an event's key follows from what the event reports.
@@ -45,8 +46,10 @@ struct IncomingPayment {
   std::string sequence_number;
   protocol::Amount amount;
   std::string memo;
-  std::int64_t received_at = 0;  // Unix seconds, when the shop learned of it
-  std::string invoice;           // its reference; empty: unmatched
+  std::int64_t received_at = 0;    // Unix seconds, when the shop learned of it
+  std::string invoice;             // its reference; empty: unmatched
+  bool returned = false;           // or being returned
+  std::uint64_t refunds_from = 0;  // the account's operations below this number preceded the payment
 };
 
 // Whether the transfers to an account count.
@@ -85,6 +88,7 @@ struct Refund {
   std::string recipient;
   protocol::Amount amount;
 };
+[[nodiscard]] protocol::Balance total_of(const std::vector<Refund>& refunds);
 
 struct ShopCounts {
   std::uint64_t open_invoices = 0;
@@ -118,6 +122,7 @@ class ShopFile {
   [[nodiscard]] Result<void> add(const std::vector<client::Arrival>& arrivals, const std::string& state, WallTime now,
                                  const Clearances& clearances = {});
   [[nodiscard]] Result<std::vector<HeldAccount>> held_accounts();
+  [[nodiscard]] Result<IncomingPayment> payment(const std::string& id);
   // Those that `count_earlier` would assign to the invoice, oldest first.
   [[nodiscard]] Result<std::vector<IncomingPayment>> earlier_payments(const Invoice& invoice);
   [[nodiscard]] Result<std::vector<IncomingPayment>> unmatched(Paging page);
@@ -176,7 +181,17 @@ class ShopFile {
   [[nodiscard]] Result<std::uint64_t> refunds_read_until(const protocol::Uid& account);
   [[nodiscard]] Result<void> add_refunds(const protocol::Uid& account, const std::vector<Refund>& refunds,
                                          std::uint64_t read_until);
+  // Newest first, and only as far as they pay back the invoice's payments.
   [[nodiscard]] Result<std::vector<Refund>> refunds_of(const Invoice& invoice);
+  // A sequence number for each account, by its ID.
+  using Positions = std::map<std::string, std::uint64_t>;
+  [[nodiscard]] Result<Positions> refund_positions();  // each refunds_read_until()
+  // Declares that all payments that are added from now on followed the operations below these numbers.
+  [[nodiscard]] Result<void> raise_refund_watermarks(const Positions& positions);
+  // refused: the payment belongs to an invoice, or has been paid back.
+  [[nodiscard]] Result<void> check_returnable(const IncomingPayment& payment);
+  // Keeps an unmatched payment from invoices while its return may be signed.
+  [[nodiscard]] Result<void> set_returning(const std::string& payment_id, bool returning);
 
  private:
   ShopFile(std::unique_ptr<wallet::Database> database, const protocol::NetworkId& network)
@@ -184,12 +199,18 @@ class ShopFile {
   Result<void> in_transaction(const std::function<Result<void>()>& change);
   Result<void> create_tables();
   Result<void> migrate_format_1();
+  Result<void> add_optional_parts();
   // Loads the invoice, applies the change and saves the invoice, in one transaction.
   Result<Invoice> change_invoice(const std::string& reference, const std::function<Result<void>(Invoice&)>& change);
 
   // Inside a transaction:
   Result<Invoice> invoice_of(const wallet::Statement& row);
   Result<void> save(const Invoice& invoice);
+  // Counts a payment whose row names the invoice, and returns whether that settled it.
+  Result<bool> receive(Invoice& invoice, protocol::Amount payment, WallTime now);
+  Result<std::vector<Refund>> refunds_with(const std::string& account, const std::string& memo);  // oldest first
+  Result<std::uint64_t> refund_watermark(const std::string& account);
+  Result<void> mark_returned(const std::string& account, const std::string& memo);
   Result<void> add_transfer(const client::Arrival& arrival, WallTime now);
   Result<void> hold(const client::Arrival& arrival);
   Result<void> release_held(const protocol::Uid& account, WallTime now);

@@ -13,15 +13,16 @@ namespace {
 
 constexpr std::uint64_t expiries_at_once = 1000;
 constexpr std::string_view select_invoices =
-    "SELECT reference, account, amount, description, created_at, expires_at, status, paid, paid_late, number"
-    " FROM invoices";
+    "SELECT reference, account, amount, description, created_at, expires_at, status, paid, paid_late, number,"
+    " return_url FROM invoices";
 constexpr std::string_view select_payments =
-    "SELECT number, id, account, sender, sequence_number, amount, memo, received_at, invoice FROM payments";
+    "SELECT number, id, account, sender, sequence_number, amount, memo, received_at, invoice, returned, refunds_from"
+    " FROM payments";
 
 Result<IncomingPayment> payment_of(const Statement& row) {
   ZEF_TRY_ASSIGN(const protocol::Amount amount, amount_at(row, 5));
-  return IncomingPayment{number_at(row, 0), row.text(1),    row.text(2), row.text(3), row.text(4), amount,
-                         row.text(6),       row.integer(7), row.text(8)};
+  return IncomingPayment{number_at(row, 0), row.text(1),    row.text(2), row.text(3),         row.text(4),       amount,
+                         row.text(6),       row.integer(7), row.text(8), row.integer(9) != 0, number_at(row, 10)};
 }
 
 // An entry of an event's `payments`.
@@ -47,6 +48,7 @@ Result<void> ShopFile::add_transfer(const client::Arrival& arrival, WallTime now
                            .sender = arrival.credit.sender.text(),
                            .sequence_number = std::to_string(arrival.credit.sequence_number.value())};
   const std::string subject = subject_of(arrival);
+  ZEF_TRY_ASSIGN(incoming.refunds_from, refund_watermark(incoming.account));
   Json entries = Json::array();
   for (const protocol::Payment& payment : arrival.payments) {
     incoming.id = fmt::format("{}:{}", subject, entries.size());
@@ -55,17 +57,19 @@ Result<void> ShopFile::add_transfer(const client::Arrival& arrival, WallTime now
     entries.push_back(event_entry(incoming));
     auto found = invoice(incoming.memo);
     if (!found && found.error().kind != ErrorKind::not_found) return std::unexpected(found.error());
-    const bool matches = found && found->account == arrival.account;
-    if (matches) {
-      const bool settled_now = found->receive(payment.amount, unix_seconds(now));
-      entries.back()["invoice"] = summary_of(*found, settled_now);
-      ZEF_TRY(save(*found));
-    }
+    ZEF_TRY_ASSIGN(const auto& returns, refunds_with(incoming.account, return_memo(incoming.id)));  // before a restore
+    const bool matches = found && found->account == arrival.account && returns.empty();
     ZEF_TRY(database_->run(
-        "INSERT INTO payments(id, account, sender, sequence_number, amount, memo, received_at, invoice)"
-        " VALUES(?,?,?,?,?,?,?,?)",
+        "INSERT INTO payments(id, account, sender, sequence_number, amount, memo, received_at, invoice, refunds_from)"
+        " VALUES(?,?,?,?,?,?,?,?,?)",
         incoming.id, incoming.account, incoming.sender, incoming.sequence_number,
-        std::to_string(payment.amount.value()), incoming.memo, unix_seconds(now), matches ? incoming.memo : ""));
+        std::to_string(payment.amount.value()), incoming.memo, unix_seconds(now), matches ? incoming.memo : "",
+        incoming.refunds_from));
+    if (!returns.empty()) ZEF_TRY(mark_returned(incoming.account, returns.front().memo));
+    if (!matches) continue;
+    ZEF_TRY_ASSIGN(const bool settled_now, receive(*found, payment.amount, now));
+    entries.back()["invoice"] = summary_of(*found, settled_now);
+    ZEF_TRY(save(*found));
   }
   return add_event(payment_received, subject,
                    {{"account", incoming.account},
@@ -76,18 +80,32 @@ Result<void> ShopFile::add_transfer(const client::Arrival& arrival, WallTime now
                    now);
 }
 
+Result<bool> ShopFile::receive(Invoice& invoice, protocol::Amount payment, WallTime now) {
+  ZEF_TRY_ASSIGN(const auto& refunds, refunds_of(invoice));
+  invoice.refunded = total_of(refunds);
+  return invoice.receive(payment, unix_seconds(now));
+}
+
+Result<IncomingPayment> ShopFile::payment(const std::string& id) {
+  ZEF_TRY_ASSIGN(auto& found, database_->first(fmt::format("{} WHERE id = ?", select_payments), payment_of, id));
+  if (found) return std::move(*found);
+  return fail(ErrorKind::not_found,
+              fmt::format("there is no incoming payment '{}': /v1/unmatched-payments lists the ids", id));
+}
+
 Result<std::vector<IncomingPayment>> ShopFile::unmatched(Paging page) { return payments_of(Invoice{}, page); }
 
 Result<std::vector<IncomingPayment>> ShopFile::payments_of(const Invoice& invoice, Paging page) {
   return database_->all(
-      fmt::format("{} WHERE invoice = ? AND number < ? ORDER BY number DESC LIMIT ?", select_payments), payment_of,
-      invoice.reference, page.below, page.limit);
+      fmt::format("{} WHERE invoice = ? AND returned < 2 AND number < ? ORDER BY number DESC LIMIT ?", select_payments),
+      payment_of, invoice.reference, page.below, page.limit);
 }
 
 Result<std::vector<IncomingPayment>> ShopFile::earlier_payments(const Invoice& invoice) {
   return database_->all(
-      fmt::format("{} WHERE memo = ? AND invoice = '' AND account = ? ORDER BY number", select_payments), payment_of,
-      invoice.reference, invoice.account.text());
+      fmt::format("{} WHERE memo = ? AND invoice = '' AND returned = 0 AND account = ? ORDER BY number",
+                  select_payments),
+      payment_of, invoice.reference, invoice.account.text());
 }
 
 Result<std::vector<std::string>> ShopFile::payers_of(const Invoice& invoice) {
@@ -108,6 +126,7 @@ Result<Invoice> ShopFile::invoice_of(const Statement& row) {
   Invoice found{.reference = row.text(0),
                 .account = *account,
                 .description = row.text(3),
+                .return_url = row.text(10),
                 .created_at = row.integer(4),
                 .expires_at = row.integer(5),
                 .status = *status,
@@ -116,7 +135,7 @@ Result<Invoice> ShopFile::invoice_of(const Statement& row) {
   ZEF_TRY_ASSIGN(found.amount, amount_at(row, 2));
   ZEF_TRY_ASSIGN(found.paid, sum_at(row, 7));
   ZEF_TRY_ASSIGN(const auto& refunds, refunds_of(found));
-  for (const Refund& refund : refunds) found.refunded += refund.amount.value();
+  found.refunded = total_of(refunds);
   return found;
 }
 
@@ -142,10 +161,10 @@ Result<Invoice> ShopFile::add_invoice(const Invoice& wanted, bool count_earlier,
   Invoice stored;
   ZEF_TRY(in_transaction([&]() -> Result<void> {
     ZEF_TRY(database_->run(
-        "INSERT INTO invoices(reference, folded, account, amount, paid, status, description, created_at, expires_at)"
-        " VALUES(?,?,?,?,'0','open',?,?,?) ON CONFLICT DO NOTHING",
+        "INSERT INTO invoices(reference, folded, account, amount, paid, status, description, created_at, expires_at,"
+        " return_url) VALUES(?,?,?,?,'0','open',?,?,?,?) ON CONFLICT DO NOTHING",
         wanted.reference, fold_memo(wanted.reference), wanted.account.text(), std::to_string(wanted.amount.value()),
-        wanted.description, unix_seconds(now), wanted.expires_at));
+        wanted.description, unix_seconds(now), wanted.expires_at, wanted.return_url));
     ZEF_TRY_ASSIGN(stored, invoice(wanted.reference));
     if (stored.account != wanted.account || stored.amount != wanted.amount)
       return fail(ErrorKind::refused, "another invoice has this reference: give each invoice its own");
@@ -177,27 +196,25 @@ Result<Invoice> ShopFile::cancel(const std::string& reference) {
 }
 
 Result<void> ShopFile::assign_to(Invoice& invoice, const IncomingPayment& payment, WallTime now) {
-  const bool settled_now = invoice.receive(payment.amount, unix_seconds(now));
   ZEF_TRY(database_->run("UPDATE payments SET invoice = ? WHERE number = ?", invoice.reference, payment.number));
+  ZEF_TRY_ASSIGN(const bool settled_now, receive(invoice, payment.amount, now));
   return add_event("payment.assigned", fmt::format("{} {}", payment.id, invoice.reference),
                    event_data(payment, invoice, settled_now), now);
 }
 
 Result<Invoice> ShopFile::assign(const std::string& reference, const std::string& payment_id, WallTime now) {
   return change_invoice(reference, [&](Invoice& it) -> Result<void> {
-    ZEF_TRY_ASSIGN(const auto& payment,
-                   database_->first(fmt::format("{} WHERE id = ?", select_payments), payment_of, payment_id));
-    if (!payment)
-      return fail(ErrorKind::not_found,
-                  fmt::format("there is no incoming payment '{}': /v1/unmatched-payments lists the ids", payment_id));
-    if (payment->invoice == reference) return {};
-    if (!payment->invoice.empty())
+    ZEF_TRY_ASSIGN(const auto& found, payment(payment_id));
+    if (found.returned)
+      return fail(ErrorKind::refused, fmt::format("payment {} is returned, or is being returned", payment_id));
+    if (found.invoice == reference) return {};
+    if (!found.invoice.empty())
       return fail(ErrorKind::refused,
-                  fmt::format("payment {} already belongs to invoice '{}'", payment_id, payment->invoice));
-    if (payment->account != it.account.text())
+                  fmt::format("payment {} already belongs to invoice '{}'", payment_id, found.invoice));
+    if (found.account != it.account.text())
       return fail(ErrorKind::refused, fmt::format("payment {} went to account {}, but the invoice is for account {}",
-                                                  payment_id, payment->account, it.account.text()));
-    return assign_to(it, *payment, now);
+                                                  payment_id, found.account, it.account.text()));
+    return assign_to(it, found, now);
   });
 }
 
@@ -205,7 +222,7 @@ Result<Invoice> ShopFile::accept(const std::string& reference, WallTime now) {
   return change_invoice(reference, [&](Invoice& it) -> Result<void> {
     if (it.settled()) return {};
     ZEF_TRY_ASSIGN(const auto& newest, payments_of(it, {.limit = 1}));
-    if (newest.empty() || it.refunded >= it.paid)
+    if (newest.empty() || it.net() <= 0)
       return fail(ErrorKind::refused,
                   fmt::format("invoice '{}' is unpaid or fully refunded, so it has no payment to accept", reference));
     it.status = InvoiceStatus::settled;

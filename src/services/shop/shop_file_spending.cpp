@@ -1,4 +1,4 @@
-// The part of ShopFile that concerns outgoing money: the tokens' daily totals, and the index of refunds.
+// The part of ShopFile that keeps the tokens' daily totals.
 #include "shop/shop_file.h"
 #include "shop/shop_rows.h"
 
@@ -47,33 +47,6 @@ Result<void> ShopFile::add_spender(const std::string& token) {
 
 Result<std::vector<std::string>> ShopFile::spenders() {
   return database_->all("SELECT DISTINCT token FROM spent UNION SELECT name FROM token_names", first_text);
-}
-
-Result<std::uint64_t> ShopFile::refunds_read_until(const protocol::Uid& account) {
-  ZEF_TRY_ASSIGN(const auto& text, setting("refunds " + account.text()));
-  return static_cast<std::uint64_t>(codec::parse_decimal(text).value_or(0));
-}
-
-Result<void> ShopFile::add_refunds(const protocol::Uid& account, const std::vector<Refund>& refunds,
-                                   std::uint64_t read_until) {
-  return in_transaction([&]() -> Result<void> {
-    for (const Refund& refund : refunds)
-      ZEF_TRY(database_->run("INSERT OR IGNORE INTO refunds VALUES(?,?,?,?,?,?)", account.text(), refund.memo,
-                             refund.sequence_number, refund.index, refund.recipient,
-                             std::to_string(refund.amount.value())));
-    return set("refunds " + account.text(), std::to_string(read_until));
-  });
-}
-
-Result<std::vector<Refund>> ShopFile::refunds_of(const Invoice& invoice) {
-  const auto read = [](const Statement& row) -> Result<Refund> {
-    ZEF_TRY_ASSIGN(const protocol::Amount amount, amount_at(row, 4));
-    return Refund{number_at(row, 0), number_at(row, 1), row.text(2), row.text(3), amount};
-  };
-  return database_->all(
-      "SELECT sequence_number, position, memo, recipient, amount FROM refunds WHERE account = ? AND memo = ?"
-      " ORDER BY sequence_number DESC, position",
-      read, invoice.account.text(), refund_memo(invoice.reference));
 }
 
 }  // namespace zef::shop

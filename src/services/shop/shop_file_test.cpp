@@ -231,5 +231,38 @@ TEST_F(ShopFileTest, another_file_is_refused) {
   EXPECT_EQ(ShopFile::open(folder_ / "w.shop", {}).error().kind, ErrorKind::invalid_input);
 }
 
+TEST_F(ShopFileTest, a_refund_counts_only_against_payments_that_may_have_preceded_it) {
+  add({payment(till_, 1, 0, 100, "r")});  // its invoice is lost
+  ASSERT_TRUE(file_->add_refunds(till_, {{0, 0, refund_memo("r"), "1", Amount(100)}}, 1));
+  ASSERT_TRUE(file_->raise_refund_watermarks(file_->refund_positions().value()));
+  const IncomingPayment refunded = file_->unmatched({}).value().at(0);
+  EXPECT_THAT(file_->check_returnable(refunded).error().message, HasSubstr("may be refunded"));
+  add_invoice("r");
+  const auto shown = [&](const char* key) { return json_of(file_->invoice("r").value(), {}).at(key); };
+  EXPECT_EQ(shown("due"), "100");
+
+  add({payment(till_, 1, 1, 130, "r")});
+  EXPECT_EQ(shown("status"), "settled");
+  EXPECT_EQ(shown("overpaid"), "30");
+  ASSERT_TRUE(file_->add_refunds(till_, {{1, 0, refund_memo("r"), "1", Amount(30)}}, 2));
+  EXPECT_EQ(shown("overpaid"), "0");
+  EXPECT_TRUE(file_->assign("r", refunded.id, now_).value().net() == 100);
+}
+
+TEST_F(ShopFileTest, a_returned_payment_settles_nothing_even_if_it_is_read_after_its_return) {
+  add({payment(till_, 1, 0, 100, "r")});
+  const std::string first = till_.text() + ":1:0:0", second = till_.text() + ":1:1:0";
+  add_invoice("r");
+  ASSERT_TRUE(file_->set_returning(first, true));
+  EXPECT_THAT(file_->assign("r", first, now_).error().message, HasSubstr("returned"));
+  EXPECT_EQ(file_->unmatched({}).value().size(), 1U) << "listed until the ledger has the return";
+  ASSERT_TRUE(file_->add_refunds(
+      till_, {{0, 0, return_memo(first), "1", Amount(100)}, {1, 0, return_memo(second), "1", Amount(100)}}, 2));
+  add({payment(till_, 1, 1, 100, "r")});
+  EXPECT_TRUE(file_->add_invoice(file_->invoice("r").value(), true, now_).value().paid == 0);
+  EXPECT_EQ(file_->counts().value().unmatched_payments, 0U);
+  EXPECT_FALSE(file_->check_returnable(file_->payment(second).value()));
+}
+
 }  // namespace
 }  // namespace zef::shop

@@ -1,0 +1,131 @@
+// The part of ShopFile that indexes refunds, and decides which payments they pay back.
+//
+// The ledger has every refund, but the file lacks payments from before its creation, and a restore unmatches others. A
+// refund therefore counts only up to the invoice's payments that may have preceded it. Each account has a watermark: the
+// operations below it were known before the last complete read, so they preceded every payment that is found later.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "shop/shop_file.h"
+#include "shop/shop_rows.h"
+
+namespace zef::shop {
+
+using wallet::Statement;
+
+Result<std::uint64_t> ShopFile::refunds_read_until(const protocol::Uid& account) {
+  ZEF_TRY_ASSIGN(const auto& text, setting("refunds " + account.text()));
+  return static_cast<std::uint64_t>(codec::parse_decimal(text).value_or(0));
+}
+
+Result<void> ShopFile::add_refunds(const protocol::Uid& account, const std::vector<Refund>& refunds,
+                                   std::uint64_t read_until) {
+  return in_transaction([&]() -> Result<void> {
+    for (const Refund& refund : refunds)
+      ZEF_TRY(database_->run("INSERT OR IGNORE INTO refunds VALUES(?,?,?,?,?,?)", account.text(), refund.memo,
+                             refund.sequence_number, refund.index, refund.recipient,
+                             std::to_string(refund.amount.value())));
+    for (const Refund& refund : refunds)
+      if (refund.memo.starts_with(return_memo_prefix)) ZEF_TRY(mark_returned(account.text(), refund.memo));
+    return set("refunds " + account.text(), std::to_string(read_until));
+  });
+}
+
+Result<ShopFile::Positions> ShopFile::refund_positions() {
+  const auto read = [](const Statement& row) -> Result<std::pair<std::string, std::uint64_t>> {
+    return std::pair(row.text(0), number_at(row, 1));
+  };
+  ZEF_TRY_ASSIGN(
+      const auto& rows,
+      database_->all("SELECT substr(name, 9), CAST(value AS INTEGER) FROM settings WHERE name GLOB 'refunds *'", read));
+  return Positions(rows.begin(), rows.end());
+}
+
+Result<std::uint64_t> ShopFile::refund_watermark(const std::string& account) {
+  ZEF_TRY_ASSIGN(const auto& text, setting("watermark " + account));
+  return static_cast<std::uint64_t>(codec::parse_decimal(text).value_or(0));
+}
+
+Result<void> ShopFile::raise_refund_watermarks(const Positions& positions) {
+  return in_transaction([&]() -> Result<void> {
+    for (const auto& [account, number] : positions) {
+      ZEF_TRY_ASSIGN(const std::uint64_t before, refund_watermark(account));
+      if (number > before) ZEF_TRY(set("watermark " + account, std::to_string(number)));
+    }
+    return {};
+  });
+}
+
+Result<std::vector<Refund>> ShopFile::refunds_with(const std::string& account, const std::string& memo) {
+  const auto read = [](const Statement& row) -> Result<Refund> {
+    ZEF_TRY_ASSIGN(const protocol::Amount amount, amount_at(row, 4));
+    return Refund{number_at(row, 0), number_at(row, 1), row.text(2), row.text(3), amount};
+  };
+  return database_->all(
+      "SELECT sequence_number, position, memo, recipient, amount FROM refunds WHERE account = ? AND memo = ?"
+      " ORDER BY sequence_number, position",
+      read, account, memo);
+}
+
+Result<std::vector<Refund>> ShopFile::refunds_of(const Invoice& invoice) {
+  ZEF_TRY_ASSIGN(auto& refunds, refunds_with(invoice.account.text(), refund_memo(invoice.reference)));
+  if (refunds.empty()) return std::move(refunds);
+  ZEF_TRY_ASSIGN(auto& payments, payments_of(invoice, {.limit = Paging::start}));
+  protocol::Balance refundable = 0;
+  for (Refund& refund : refunds) {
+    for (; !payments.empty() && payments.back().refunds_from <= refund.sequence_number; payments.pop_back())
+      refundable += payments.back().amount.value();
+    if (refundable < refund.amount.value()) refund.amount = protocol::Amount(static_cast<std::uint64_t>(refundable));
+    refundable -= refund.amount.value();
+  }
+  std::erase_if(refunds, [](const Refund& it) { return it.amount.value() == 0; });
+  std::ranges::reverse(refunds);
+  return std::move(refunds);
+}
+
+// ---- returns of unmatched payments
+
+// The memo has a hash in place of a long id.
+Result<void> ShopFile::mark_returned(const std::string& account, const std::string& memo) {
+  ZEF_TRY_ASSIGN(
+      const auto& ids,
+      database_->all("SELECT id FROM payments WHERE invoice = '' AND account = ? AND (id = ? OR length(id) > ?)",
+                     first_text, account, memo.substr(return_memo_prefix.size()),
+                     memo_bytes_max - return_memo_prefix.size()));
+  for (const std::string& id : ids)
+    if (return_memo(id) == memo) ZEF_TRY(database_->run("UPDATE payments SET returned = 2 WHERE id = ?", id));
+  return {};
+}
+
+Result<void> ShopFile::set_returning(const std::string& payment_id, bool returning) {
+  return database_->run("UPDATE payments SET returned = ? WHERE id = ? AND invoice = '' AND returned < 2", returning,
+                        payment_id);
+}
+
+Result<void> ShopFile::check_returnable(const IncomingPayment& payment) {
+  if (!payment.invoice.empty())
+    return fail(ErrorKind::refused, fmt::format("payment {} belongs to invoice '{}': refund the invoice instead",
+                                                payment.id, payment.invoice));
+  ZEF_TRY_ASSIGN(const auto& returns, refunds_with(payment.account, return_memo(payment.id)));
+  if (!returns.empty()) return fail(ErrorKind::refused, fmt::format("payment {} is returned already", payment.id));
+  // A restore may have lost the invoice under which the payment was refunded.
+  ZEF_TRY_ASSIGN(const auto& refunds, refunds_with(payment.account, refund_memo(payment.memo)));
+  const auto named = invoice(payment.memo);
+  const bool has_invoice = named && named->account.text() == payment.account;
+  if (refunds.empty() || refunds.back().sequence_number < payment.refunds_from ||
+      (has_invoice && named->refunded == total_of(refunds)))
+    return {};
+  return fail(ErrorKind::refused,
+              fmt::format("payment {} may be refunded already: create the invoice of its memo with count_earlier, and "
+                          "refund what is left",
+                          payment.id));
+}
+
+protocol::Balance total_of(const std::vector<Refund>& refunds) {
+  protocol::Balance total = 0;
+  for (const Refund& refund : refunds) total += refund.amount.value();
+  return total;
+}
+
+}  // namespace zef::shop
