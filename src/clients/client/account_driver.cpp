@@ -111,6 +111,13 @@ Task<Outcome<Completed>> AccountDriver::run(Operation operation) {
   }
 }
 
+Task<Outcome<Completed>> AccountDriver::skip(SequenceNumber number) {
+  const Turn turn = co_await take_turn();
+  ZEF_CO_TRY(co_await prepare(is_member() ? Abandoned::complete : Abandoned::leave));
+  if (chain_.next != number) co_return too_late_to_skip(uid(), number);
+  co_return co_await run_prepared(Skip{});
+}
+
 Task<Outcome<Completed>> AccountDriver::transfer(std::vector<Payment> payments) {
   constexpr std::size_t payments_max = decltype(Transfer::payments)::max_size_allowed;
   if (payments.empty() || payments.size() > payments_max)
@@ -224,8 +231,7 @@ Task<Outcome<void>> AccountDriver::finish_pending() {
   if (!pending_) co_return Outcome<void>{};
   ZEF_CO_TRY(co_await certify_pending());
   if (!pending_ || pending_lock()) co_return Outcome<void>{};
-  ZEF_CO_TRY(co_await execute_pending());
-  co_return Outcome<void>{};
+  co_return co_await execute_earlier();
 }
 
 Task<Outcome<void>> AccountDriver::finish_others() {
@@ -240,6 +246,17 @@ Task<Outcome<AccountSummary>> AccountDriver::refresh() {
 }
 
 // ---- steps
+
+void AccountDriver::note_finished(const Request& request) const {
+  if (on_finished_) on_finished_(request);
+}
+
+// A certified request is final, so it is reported even if its execution fails.
+Task<Outcome<void>> AccountDriver::execute_earlier() {
+  note_finished(pending_->request);
+  ZEF_CO_TRY(co_await execute_pending());
+  co_return Outcome<void>{};
+}
 
 Task<Outcome<void>> AccountDriver::prepare(Abandoned abandoned) {
   // A sweep (E9) or another copy of the key may have ended a lock.
@@ -256,7 +273,7 @@ Task<Outcome<void>> AccountDriver::prepare(Abandoned abandoned) {
                        fmt::format("an earlier operation of account {} {}: {}", chain_.account.text(),
                                    pending_ ? "is not finished" : "did not happen", certified.error().message),
                        certified.error().refusal);
-    ZEF_CO_TRY(co_await execute_pending());
+    ZEF_CO_TRY(co_await execute_earlier());
   }
   if (shared_) ZEF_CO_TRY(co_await read_before_signing(abandoned));
   if (!chain_.synced) {

@@ -101,6 +101,10 @@ class AccountDriver {
   void offer_read(std::optional<AccountSummary> found);
   // Called when the certificate of a caller's operation is saved, before it is executed.
   void on_certified(std::function<void(const Completed&)> callback) { on_certified_ = std::move(callback); }
+  // Called when the driver has completed a request that was signed earlier or elsewhere.
+  void on_finished(std::function<void(const Request&)> callback) { on_finished_ = std::move(callback); }
+  // New orders get signatures that differ from those of every other client (first_signer.h).
+  void sign_uniquely() { signs_uniquely_ = true; }
   // The caller has been told of the pending operation's certificate, so an equal operation is a new one.
   void mark_reported() { reported_ = proof_.has_value(); }
 
@@ -128,6 +132,8 @@ class AccountDriver {
   // shared account: if this very operation was signed before and is not finished, that is finished, and nothing is
   // signed again; and if another request gets its number, this one gets the next.
   [[nodiscard]] Task<Outcome<Completed>> run(Operation operation);
+  // Uses this sequence number for a Skip, which cancels the other orders for it. out_of_date: one of them was faster.
+  [[nodiscard]] Task<Outcome<Completed>> skip(SequenceNumber number);
   [[nodiscard]] Task<Outcome<Completed>> transfer(std::vector<Payment> payments);
   // Opens an account owned by `owner`; its UID stands in the result's request.
   [[nodiscard]] Task<Outcome<Completed>> open(PublicKey owner, Amount funding);
@@ -196,6 +202,9 @@ class AccountDriver {
   Task<Outcome<void>> read_before_signing(Abandoned abandoned);
   Task<Outcome<void>> look_around(Abandoned abandoned);
   void note_other_signer();
+  void note_finished(const Request& request) const;
+  Task<Outcome<void>> execute_earlier();  // the pending request
+  Task<Outcome<void>> execute_other(Request request, Certificate certificate);
   Task<std::vector<RequestOrder>> held_orders(AccountSummary found);
   Task<Outcome<void>> complete_abandoned(AccountSummary found);
   // The account comes into the newest epoch, once.
@@ -264,12 +273,14 @@ class AccountDriver {
   std::optional<OfferedRead> offered_;
   std::set<ValidatorIndex> unproven_voters_;  // they last reported a vote without showing its order, and get no time
   std::function<void(const Completed&)> on_certified_;
+  std::function<void(const Request&)> on_finished_;
   bool reported_ = false;     // of pending_
   bool skips_claim_ = false;  // the first attempt for pending_
   bool sole_signer_ = false;
   bool has_other_signer_ = false;
   bool shared_ = false;
   bool tagged_ = false;
+  bool signs_uniquely_ = false;
   Epoch moved_into_ = first_epoch;  // by leave_old_votes()
   bool busy_ = false;
   std::deque<std::weak_ptr<Event>> waiting_;

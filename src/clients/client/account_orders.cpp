@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "client/account_driver.h"
+#include "client/first_signer.h"
 #include "client/groups.h"
 #include "client/quorum_impl.h"
 #include "crypto/batch_signer.h"
@@ -117,7 +118,11 @@ Task<Outcome<void>> AccountDriver::sign_and_save(Operation operation, std::optio
   Request request = make_request(std::move(operation));
   ZEF_CO_TRY(co_await check_against_rules(request, start));
   if (is_member()) co_return co_await make_pending(approve_alone(std::move(request), std::move(start)));
-  BatchSignature signature = co_await quorum_.sign(*key_, request);
+  BatchSignature signature;
+  if (signs_uniquely_)
+    signature = unique_signature(quorum_.network().id, *key_, request, quorum_.rng());
+  else
+    signature = co_await quorum_.sign(*key_, request);
   ZEF_CO_TRY(co_await make_pending({std::move(request), key_->public_key(), std::move(signature), std::move(start)}));
   skips_claim_ = sole_signer_ && !has_other_signer_;
   co_return Outcome<void>{};

@@ -10,6 +10,7 @@
 #include "base/mutant.h"
 #include "client/account_driver.h"
 #include "client/closed_recipients.h"
+#include "client/first_signer.h"
 #include "client/groups.h"
 #include "client/instance_driver.h"
 #include "client/verdict.h"
@@ -89,13 +90,6 @@ Outcome<void> without_certificate(const RequestOrder& order, Failure why) {
   return std::unexpected(why.kind == FailureKind::insufficient_funds ? as_undecided(std::move(why)) : std::move(why));
 }
 
-Task<Outcome<void>> execute_other(QuorumDriver& quorum, Request request, Certificate certificate) {
-  ZEF_CO_TRY(co_await quorum.execute(std::move(certificate)));
-  log::info("client", "finished an operation that another copy of this wallet started: account={} number={}",
-            request.account.text(), request.sequence_number.value());
-  co_return Outcome<void>{};
-}
-
 // Whether time or the end of a rival request may remove the obstacle.
 bool may_pass(const Failure& why) {
   return why.kind == FailureKind::unavailable || why.kind == FailureKind::other_pending ||
@@ -104,6 +98,24 @@ bool may_pass(const Failure& why) {
 }
 
 }  // namespace
+
+std::optional<std::string> why_frozen(const Committee& committee, const AccountSummary& found, bool is_shared) {
+  const Votes votes(committee, found);
+  if (!votes.are_lost()) return std::nullopt;
+  return fmt::format(
+      "account {} is stuck: {} several requests for its operation {}, and validators have voted for each, so that none "
+      "can get a quorum; {}",
+      found.account.text(), who_signed(is_shared), found.next.value(), what_frees(votes));
+}
+
+Task<Outcome<void>> AccountDriver::execute_other(Request request, Certificate certificate) {
+  note_finished(request);
+  if (std::holds_alternative<Lock>(certificate.value.kind)) co_return Outcome<void>{};
+  ZEF_CO_TRY(co_await quorum_.execute(std::move(certificate)));
+  log::info("client", "finished an operation that another copy of this wallet started: account={} number={}",
+            request.account.text(), request.sequence_number.value());
+  co_return Outcome<void>{};
+}
 
 void AccountDriver::note_other_signer() {
   if (!std::exchange(has_other_signer_, true) && sole_signer_)
@@ -218,8 +230,7 @@ Task<Outcome<void>> AccountDriver::complete_abandoned(AccountSummary found) {
       auto certificate = co_await quorum_.claim_and_submit(order, mode);
       if (!certificate && certificate.error().kind == FailureKind::out_of_date) co_return Outcome<void>{};
       if (!certificate) continue;
-      if (std::holds_alternative<Lock>(certificate->value.kind)) co_return Outcome<void>{};
-      co_return co_await execute_other(quorum_, order.request, std::move(*certificate));
+      co_return co_await execute_other(order.request, std::move(*certificate));
     }
   if (!is_votable) co_return Outcome<void>{};
   co_return failed(
@@ -251,13 +262,11 @@ Task<Outcome<bool>> AccountDriver::leave_split_votes(AccountSummary found, Backo
     ZEF_CO_TRY(co_await leave_old_votes());
     co_return true;
   }
-  if (!votes.are_lost()) co_return false;
+  const auto frozen = why_frozen(quorum_.network().committee, found, is_member());
+  if (!frozen) co_return false;
   if (quorum_.executor().now() >= give_up) {
     moved_into_ = first_epoch;  // the next attempt shows the standings again (E12)
-    co_return failed(FailureKind::other_pending,
-                     fmt::format("account {} is stuck: {} several requests for its operation "
-                                 "{}, and validators have voted for each, so that none can get a quorum; {}",
-                                 uid().text(), who_signed(is_member()), found.next.value(), what_frees(votes)));
+    co_return failed(FailureKind::other_pending, *frozen);
   }
   co_await sleep_for(quorum_.executor(), delays.take());
   co_return true;
@@ -301,6 +310,8 @@ Task<Outcome<void>> AccountDriver::finish_other(AccountSummary found) {
   const auto other = co_await order_elsewhere(std::move(found));
   if (!other) co_return Outcome<void>{};
   const Request& request = other->request;
+  if (signs_uniquely_ && std::holds_alternative<ChangeOwner>(request.operation))
+    co_await yield_to_signer(quorum_, request);
   if (request.epoch < quorum_.network().epoch) {  // E12: it may be a bound that all standings together lift
     (void)co_await quorum_.bring_into_newest(uid());
     const auto now = co_await quorum_.query_account(uid());
@@ -309,7 +320,7 @@ Task<Outcome<void>> AccountDriver::finish_other(AccountSummary found) {
   if (std::holds_alternative<LockInto>(request.operation)) co_return co_await finish_other_lock(*other);
   auto certificate = co_await quorum_.claim_and_submit(*other, ClaimMode::insist);
   if (!certificate) co_return without_certificate(*other, std::move(certificate.error()));
-  co_return co_await execute_other(quorum_, request, std::move(*certificate));
+  co_return co_await execute_other(request, std::move(*certificate));
 }
 
 // A lock that can no longer take part in a confirmation becomes a Skip: by a late certificate once the account has left the

@@ -114,6 +114,14 @@ bool has_votes(const AccountSummary& found) {
       found.answers, [&](const auto& answer) { return answer.second.next == found.next && answer.second.pending; });
 }
 
+std::unexpected<Failure> too_late_to_skip(const Uid& account, SequenceNumber number) {
+  return failed(
+      FailureKind::out_of_date,
+      fmt::format(
+          "nothing was cancelled: another order had been sent for operation {} of account {}, and is now executed",
+          number.value(), account.text()));
+}
+
 Outcome<Request> next_request(const Network& network, const ChainState& chain, Operation operation) {
   auto* open = std::get_if<OpenAccount>(&operation);
   auto* start = std::get_if<StartInstance>(&operation);

@@ -43,6 +43,11 @@ struct GroupSupport {
 
 // Whether any validator reports a vote where the account stands.
 [[nodiscard]] bool has_votes(const AccountSummary& found);
+// An explanation if those votes are split so that no request can get a quorum.
+[[nodiscard]] std::optional<std::string> why_frozen(const Committee& committee, const AccountSummary& found,
+                                                    bool is_shared);
+// The failure of a Skip whose sequence number another order has used.
+[[nodiscard]] std::unexpected<Failure> too_late_to_skip(const Uid& account, SequenceNumber number);
 // The request for this operation where the chain stands, in the network's epoch. It fills in the UID that the operation
 // creates, and the account's own number in an instance that it starts.
 [[nodiscard]] Outcome<Request> next_request(const Network& network, const ChainState& chain, Operation operation);

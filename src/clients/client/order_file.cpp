@@ -6,15 +6,17 @@
 #include <array>
 
 #include "codec/json_parser.h"
+#include "crypto/batch_signer.h"
 #include "files/files.h"
 #include "protocol/request_rules.h"
+#include "protocol/signing.h"
 
 namespace zef::client {
 namespace {
 
 constexpr std::string_view order_format = "zef-order-1";
-constexpr std::array<std::string_view, 7> order_keys{"format",    "network", "request",  "group",
-                                                     "approvals", "start",   "new_group"};
+constexpr std::array<std::string_view, 8> order_keys{"format",    "network", "request",   "group",
+                                                     "approvals", "start",   "new_group", "owner"};
 
 std::unexpected<Error> bad_order(std::string_view why) {
   return fail(ErrorKind::invalid_input,
@@ -55,6 +57,23 @@ Result<std::vector<MemberApproval>> approvals_member(const codec::Json& object) 
   return approvals;
 }
 
+Result<void> read_signers(const codec::Json& object, DraftOrder& order, const NetworkId& network) {
+  if (!object.contains("owner")) {
+    ZEF_TRY_ASSIGN(order.group, group_member(object, "group"));
+    ZEF_TRY_ASSIGN(const auto& approvals, approvals_member(object));
+    if (const auto valid = check_approvals(network, order.group, order.request, approvals); !valid)
+      return bad_order(valid.error());
+    order.add(approvals);
+    return {};
+  }
+  if (object.contains("group") || object.contains("start")) return bad_order("'owner' excludes 'group' and 'start'");
+  ZEF_TRY_ASSIGN(const auto& owner, hex_member<PublicKey>(object, "owner"));
+  order.group = sole_owner(owner);
+  ZEF_TRY_ASSIGN(order.approvals, approvals_member(object));
+  if (!order.approvals.empty() && !signed_order(order, network)) return bad_order("the owner's signature is invalid");
+  return {};
+}
+
 Result<void> read_attachments(const codec::Json& object, DraftOrder& order) {
   if (std::holds_alternative<LockInto>(order.request.operation)) {
     ZEF_TRY_ASSIGN(auto& start, hex_member<Proof>(object, "start"));
@@ -89,6 +108,28 @@ bool DraftOrder::merge(const DraftOrder& other) {
   return true;
 }
 
+Group sole_owner(const PublicKey& key) { return {.threshold = 1, .keys = {key}, .salt = 0}; }
+
+MemberApproval approval_of(const DraftOrder& order, const crypto::SigningKey& key, const NetworkId& network) {
+  if (order.is_shared()) return approve(network, order.group, order.request, key).value();
+  const std::array<Hash, 1> leaves{signing_leaf(network, order.request)};
+  return {0, crypto::sign_batch(key, leaves, batch_root_prefix(network)).front().signature};
+}
+
+Outcome<RequestOrder> signed_order(const DraftOrder& order, const NetworkId& network) {
+  if (order.is_shared()) {
+    auto complete = group_order(network, order.request, order.group, order.approvals, order.start);
+    if (!complete) return failed(FailureKind::invalid, complete.error());
+    return std::move(*complete);
+  }
+  if (order.approvals.size() == 1 && order.is_approved_by(0)) {
+    RequestOrder single{order.request, order.owner(), {.signature = order.approvals.front().signature}, {}};
+    crypto::RootCache roots(1);
+    if (is_authorised(network, roots, single)) return single;
+  }
+  return failed(FailureKind::invalid, "the order lacks the owner's signature");
+}
+
 const PublicKey* new_owner_of(const Operation& operation) {
   if (const auto* open = std::get_if<OpenAccount>(&operation)) return &open->new_owner;
   const auto* change = std::get_if<ChangeOwner>(&operation);
@@ -112,12 +153,8 @@ Result<DraftOrder> parse_order_file(std::string_view text, const NetworkId& netw
                             named.hex(), network.hex()));
   ZEF_TRY_ASSIGN(auto& request, hex_member<Request>(*json, "request"));
   if (const auto shape = check_shape(request); !shape) return bad_order(describe(shape.error()));
-  ZEF_TRY_ASSIGN(auto& group, group_member(*json, "group"));
-  DraftOrder order{std::move(request), std::move(group)};
-  ZEF_TRY_ASSIGN(const auto& approvals, approvals_member(*json));
-  if (const auto valid = check_approvals(network, order.group, order.request, approvals); !valid)
-    return bad_order(valid.error());
-  order.add(approvals);
+  DraftOrder order{std::move(request), {}};
+  ZEF_TRY(read_signers(*json, order, network));
   ZEF_TRY(read_attachments(*json, order));
   return order;
 }
@@ -129,7 +166,8 @@ std::string order_file_text(const DraftOrder& order, const NetworkId& network) {
   codec::Json json = {{"format", order_format},
                       {"network", network.hex()},
                       {"request", to_hex(codec::encode(order.request))},
-                      {"group", to_hex(codec::encode(order.group))},
+                      {order.is_shared() ? "group" : "owner",
+                       order.is_shared() ? to_hex(codec::encode(order.group)) : order.owner().hex()},
                       {"approvals", std::move(approvals)}};
   if (order.start) json["start"] = to_hex(codec::encode(*order.start));
   if (order.new_group) json["new_group"] = to_hex(codec::encode(*order.new_group));

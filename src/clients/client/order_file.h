@@ -5,6 +5,9 @@
 //    "start": HEX(BCS(Proof)),        only for LockInto
 //    "new_group": HEX(BCS(Group))}    only if the operation gives an account to a group
 //
+// For an ordinary account whose key is offline, "owner": HEX(PublicKey) replaces "group", and the approval of member 0 is
+// the owner's signature of the request.
+//
 // It has no descriptive text, so nothing in it can mislead. The parser checks that the file is consistent; whether its
 // group owns the account, and whether the request is next, only validators can tell. Any thread.
 #pragma once
@@ -20,12 +23,14 @@ inline constexpr std::size_t order_file_bytes_max = 64 * 1024;
 
 struct DraftOrder {
   Request request;
-  Group group;
+  Group group;                              // of an ordinary account: sole_owner()
   std::vector<MemberApproval> approvals{};  // valid, by increasing members
   std::optional<Proof> start{};             // not verified
   std::optional<Group> new_group{};         // its group key is the request's new owner
   friend bool operator==(const DraftOrder&, const DraftOrder&) = default;
 
+  [[nodiscard]] bool is_shared() const { return group.keys.size() > 1; }
+  [[nodiscard]] PublicKey owner() const { return is_shared() ? group_key(group) : group.keys.front(); }
   [[nodiscard]] bool is_complete() const { return approvals.size() >= group.threshold; }
   [[nodiscard]] bool is_approved_by(std::uint8_t member) const;
   // Adds those of members that have not approved yet.
@@ -33,6 +38,14 @@ struct DraftOrder {
   // Adds what a copy of this order has. False, and nothing changes, if `other` is another order.
   [[nodiscard]] bool merge(const DraftOrder& other);
 };
+
+// Stands for the owner of an ordinary account in a DraftOrder. It is no valid group on the ledger.
+[[nodiscard]] Group sole_owner(const PublicKey& key);
+// The approval of a key in the order's group. The caller must save the request before releasing it (S6).
+[[nodiscard]] MemberApproval approval_of(const DraftOrder& order, const crypto::SigningKey& key,
+                                         const NetworkId& network);
+// The order to submit. invalid: approvals are missing or wrong.
+[[nodiscard]] Outcome<RequestOrder> signed_order(const DraftOrder& order, const NetworkId& network);
 
 // The key that an OpenAccount or ChangeOwner gives an account to; otherwise nullptr.
 [[nodiscard]] const PublicKey* new_owner_of(const Operation& operation);

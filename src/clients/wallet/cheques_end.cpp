@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 
 #include "base/backoff.h"
+#include "client/first_signer.h"
 #include "client/groups.h"
 #include "protocol/effects.h"
 #include "protocol/signing.h"
@@ -23,12 +24,17 @@ class OneOrder final : public AccountStorage {
  public:
   OneOrder(ChequeFile& file, SequenceNumber number) : file_(file), number_(number) {}
 
+  // Runs between the certificate and the execution of an order that was saved here.
+  std::function<Task<Result<void>>(RequestOrder)> on_certified;
+
   Task<Result<void>> save_order(RequestOrder order) override {
     // A driver that loses a sequence number tries the next one.
     if (order.request.sequence_number != number_) co_return fail(ErrorKind::refused, "the cheque has ended");
+    saved_ = order;
     co_return file_.add_order(order);
   }
   Task<Result<void>> save_certified(Proof /*proof*/, SequenceNumber /*at*/, ChainState /*after*/) override {
+    if (saved_ && on_certified) co_return co_await on_certified(*saved_);
     co_return Result<void>{};
   }
   Task<Result<void>> save_executed(Uid /*account*/, SequenceNumber /*at*/) override { co_return Result<void>{}; }
@@ -37,6 +43,7 @@ class OneOrder final : public AccountStorage {
  private:
   ChequeFile& file_;
   SequenceNumber number_;
+  std::optional<RequestOrder> saved_;
 };
 
 // The driver would blame a copy of this wallet, but any holder of the link can sign.
@@ -137,6 +144,9 @@ class Cheques::Ending {
     if (key != nullptr) own = crypto::SigningKey::from_seed(key->seed());
     AccountDriver driver(quorum(), unsynced_chain(cheque_, summary_), std::move(own), &storage);
     driver.share();
+    driver.sign_uniquely();
+    if (intent == Intent::claim)
+      storage.on_certified = [this, key](RequestOrder order) { return yield_to_copy(std::move(order), key); };
     if (!has_votes(summary_)) driver.offer_read(summary_);
     auto done = co_await submit(&driver, intent);
     if (!done && done.error().kind == FailureKind::other_pending) {
@@ -145,6 +155,12 @@ class Cheques::Ending {
       done.error().message = why_blocked(cheque_, other);
     }
     co_return done;
+  }
+
+  // A copy of the wallet claims for the same key, and only one of the two may report the money as new.
+  Task<Result<void>> yield_to_copy(RequestOrder order, const crypto::SigningKey* key) {
+    if (co_await is_first_signer(quorum(), std::move(order), *key)) co_return Result<void>{};
+    co_return file_.advance(cheque_, ChequeOrder::Stage::acknowledged);
   }
 
   Task<Outcome<void>> submit(AccountDriver* driver, Intent intent) {

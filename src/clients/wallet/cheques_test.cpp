@@ -105,6 +105,19 @@ TEST_F(ChequeTest, gives_an_empty_wallet_exactly_the_amount_once) {
   EXPECT_TRUE(net.run(bob->transfer(link.cheque, to(a, 100))));
 }
 
+TEST_F(ChequeTest, is_new_to_exactly_one_of_two_copies_that_claim_it_together) {
+  for (int round = 0; round < 24; ++round) {
+    if (round == 12) net[1].set_fault(Fault::silent);
+    const ChequeLink link = write(alice, a, 500);
+    Person twin(bob, bob.file().string() + std::to_string(round));
+    TaskScope scope;
+    const Running one(scope, claiming(bob, copy_of(link)));
+    const Running other(scope, claiming(twin, copy_of(link), std::chrono::milliseconds(round % 12)));
+    await_both(one, other);
+    EXPECT_NE(one.result().value().is_new, other.result().value().is_new) << "round " << round;
+  }
+}
+
 TEST_F(ChequeTest, a_cancellation_refunds_all_but_its_fee) {
   const ChequeLink link = write(alice, a);
   const Balance together = balance(a) + balance(link.cheque);

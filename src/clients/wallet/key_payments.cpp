@@ -45,7 +45,7 @@ Balance least_credit(const Network& network) { return std::max<Balance>(1, netwo
 bool KeyPayments::needs_transfer(const KeyPayment& payment) const {
   const auto view = wallet_.account(payment.from);
   // An order file shows members that they mean one payment. Otherwise only a tag keeps equal payments apart.
-  const bool tagged = view && view->group ? !view->needs_approvals() : wallet_.is_copy();
+  const bool tagged = view && view->group ? !view->needs_approvals() : wallet_.is_copy() && (!view || !view->watched);
   return !payment.memo.empty() || !payment.reference.empty() || tagged;
 }
 

@@ -1,5 +1,6 @@
 // SharedAccounts::review(): what a member verifies before approving an order. The file supplies only the request and two
 // groups, each of which is compared with a key that validators or the request name. Everything else comes from a quorum.
+// review_offline() has no quorum, and lists what it could not verify.
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -10,6 +11,7 @@
 #include "protocol/effects.h"
 #include "protocol/instance_rules.h"
 #include "protocol/signing.h"
+#include "protocol/verification.h"
 #include "wallet/openings.h"
 #include "wallet/shared_accounts.h"
 #include "wallet/spending.h"
@@ -40,10 +42,104 @@ Outcome<void> refuse_shared_swap(WalletFile& file, const Request& request) {
   return {};
 }
 
+constexpr const char* foreign_delegate =
+    "the key that may confirm or abort the settlement for the account is no member's key";
+
+std::unexpected<Failure> no_key_for(const DraftOrder& order) {
+  return failed(FailureKind::not_owner,
+                fmt::format("no key of this wallet {}owns account {}",
+                            order.is_shared() ? "is a member of the group that " : "", order.request.account.text()));
+}
+
+std::string single_key_warning(const DraftOrder& order) {
+  const bool gives = std::holds_alternative<ChangeOwner>(order.request.operation);
+  if (!order.is_shared())
+    return gives ? "that key takes over the account and all its money"
+                 : "that key owns the new account and its funding";
+  return gives ? "a single key takes over the account and all its money; the group loses it"
+               : "a single key, not the group, owns the new account and its funding";
+}
+
+Amount fee_of_lock(const Network& network, const StartInstance& terms, const Request& lock) {
+  Balance fee = cost_of_lock(network, terms, lock, place_of_lock(terms, lock).value());
+  for (const Leg& leg : std::get<AtomicPayments>(terms.functionality).legs)
+    fee -= leg.from == lock.account ? leg.amount.value() : 0;
+  return Amount(static_cast<std::uint64_t>(fee));
+}
+
+// An online machine could claim that a payment has failed, and present it again under the next number.
+Outcome<void> check_own_history(WalletFile& file, const Request& request, std::vector<std::string>& warnings) {
+  const std::uint64_t number = request.sequence_number.value();
+  ZEF_TRY_ASSIGN(const auto& known, or_storage(file.request(request.account, request.sequence_number)));
+  if (known && known->request != request)
+    return failed(FailureKind::out_of_date,
+                  fmt::format("this wallet has sent or seen another request as operation {} of account {}", number,
+                              request.account.text()));
+  if (number == 0) return {};
+  ZEF_TRY_ASSIGN(const auto& before, or_storage(file.approved(request.account, SequenceNumber(number - 1))));
+  if (std::ranges::any_of(
+          before, [&](const Request& it) { return without_tag(it.operation) == without_tag(request.operation); }))
+    warnings.push_back(
+        fmt::format("this wallet has signed the same as operation {}; both can be executed", number - 1));
+  return {};
+}
+
+bool is_certified(const Network& network, const Proof& proof) {
+  RootCaches caches = make_caches(network.committee, 1, 1, 0);
+  VerificationBatch batch(network, caches);
+  const std::size_t index = batch.add(proof);
+  batch.run();
+  return batch.take_proof(index).has_value();
+}
+
+// The terms come from the file's certificate, which must be of the lock's own epoch.
+Outcome<void> review_lock_offline(const Network& network, const DraftOrder& order, OrderReview& review) {
+  const Request& request = order.request;
+  const auto* lock = std::get_if<LockInto>(&request.operation);
+  if (lock == nullptr) return {};
+  const Request* start = order.start ? find_start(*order.start, lock->instance) : nullptr;
+  if (start == nullptr || start->epoch != request.epoch || request.epoch != network.newest().epoch ||
+      !is_certified(network, *order.start) || !place_of_lock(started_by(*start), request))
+    return failed(FailureKind::invalid,
+                  "the settlement's terms cannot be verified; copy network.json.epochs from an online wallet, and pass "
+                  "--network");
+  const auto* terms = std::get_if<AtomicPayments>(&started_by(*start).functionality);
+  if (terms == nullptr) return no_swaps(request.account);
+  review.instance = InstanceReport{.instance = lock->instance,
+                                   .creator = start->account,
+                                   .swap = false,
+                                   .legs = {terms->legs.begin(), terms->legs.end()}};
+  review.fee = fee_of_lock(network, started_by(*start), request);
+  if (!member_index(order.group, lock->delegate)) review.warnings.emplace_back(foreign_delegate);
+  return {};
+}
+
+std::vector<std::string> unverified_offline(const DraftOrder& order, bool knows_fee) {
+  const Operation& operation = order.request.operation;
+  std::vector<std::string> all{"the account's owner and balance",
+                               "that this operation is next, and that no other order exists for it"};
+  if (!knows_fee) all.push_back(fmt::format("the fee, because epoch {} is unknown here", order.request.epoch.value()));
+  if (std::holds_alternative<Transfer>(operation) || order.start)
+    all.emplace_back("that the recipients are open; a payment to a closed account is destroyed");
+  if (order.start) all.emplace_back("that the validators who certified the settlement are still in the committee");
+  if (order.new_group) all.emplace_back("that the new group is recorded on the ledger");
+  return all;
+}
+
 }  // namespace
 
 Task<Outcome<std::vector<std::string>>> SharedAccounts::proposal_warnings(Uid account) {
   std::vector<std::string> warnings;
+  if (const auto view = wallet_.account(account); view && view->watched) {
+    ZEF_CO_TRY_ASSIGN(const auto& found, co_await impl_.quorum->query_account(account));
+    ZEF_CO_TRY_ASSIGN(const auto& drafts, or_storage(impl_.file->approved(account, found.next)));
+    if (!drafts.empty())
+      warnings.push_back(
+          fmt::format("this wallet has already written an order for operation {}, and only one can be executed; submit "
+                      "each order before writing the next",
+                      found.next.value()));
+    co_return warnings;
+  }
   if (!impl_.file->is_copy()) co_return warnings;
   // The proposal gets the number after whatever is unfinished.
   ZEF_CO_TRY(co_await finish_pending_of(impl_, account));
@@ -63,11 +159,11 @@ Task<Outcome<OrderReview>> SharedAccounts::review(DraftOrder order) {
     ZEF_CO_TRY_ASSIGN(review.executed, co_await find_executed(quorum, request));
     co_return review;
   }
-  const ChainState chain{request.account, group_key(order.group), found.next,
-                         found.head,      found.proven_balance,   found.closed};
+  const ChainState chain{request.account, order.owner(), found.next, found.head, found.proven_balance, found.closed};
   ZEF_CO_TRY(check_continues(quorum.network(), chain, request));
   if (found.owner != chain.owner)
-    co_return failed(FailureKind::not_owner, fmt::format("the group in the order does not own account {}", account));
+    co_return failed(FailureKind::not_owner, fmt::format("the {} in the order does not own account {}",
+                                                         order.is_shared() ? "group" : "key", account));
   if (found.pending && *found.pending != hash_of(impl_.network.id, request))
     co_return failed(FailureKind::other_pending,
                      fmt::format("validators have voted for another request as operation {} of account {}; 'zef wallet "
@@ -76,38 +172,52 @@ Task<Outcome<OrderReview>> SharedAccounts::review(DraftOrder order) {
   review.balance = found.proven_balance;
   review.fee = fee_with_tag(fee_of(quorum.network(), request), request.operation);
   ZEF_CO_TRY(review_record(order, review));
-  ZEF_CO_TRY(refuse_shared_swap(*impl_.file, request));
+  const auto view = wallet_.account(request.account);
+  if (review.members.empty() && !order.is_complete() && (!view || !view->watched)) co_return no_key_for(order);
+  if (!view && !review.members.empty())
+    review.warnings.push_back(fmt::format("account {} is new to this wallet; approving adds it", account));
+  if (order.is_shared()) ZEF_CO_TRY(refuse_shared_swap(*impl_.file, request));
   ZEF_CO_TRY(co_await review_lock(order, review));
   ZEF_CO_TRY(co_await review_epoch(request, review));
   ZEF_CO_TRY_ASSIGN(const auto& start, co_await start_for(request.operation));
   if (const auto ruled = check_rules(quorum.network(), chain, request, start); !ruled)
     co_return failed(kind_of(ruled.error()), "validators would refuse the order: " + describe(ruled.error()));
-  if (const auto* lock = std::get_if<LockInto>(&request.operation)) {
-    const StartInstance& terms = started_by(*find_start(*start, lock->instance));
-    Balance fee = cost_of_lock(quorum.network(), terms, request, place_of_lock(terms, request).value());
-    for (const Leg& leg : review.instance->legs) fee -= leg.from == request.account ? leg.amount.value() : 0;
-    review.fee = Amount(static_cast<std::uint64_t>(fee));
-  }
-  if (std::holds_alternative<CloseAccount>(request.operation) && review.balance > review.fee.value())
+  if (const auto* lock = std::get_if<LockInto>(&request.operation))
+    review.fee = fee_of_lock(quorum.network(), started_by(*find_start(*start, lock->instance)), request);
+  if (std::holds_alternative<CloseAccount>(request.operation) && review.balance > review.fee.value()) {
     review.warnings.emplace_back("the account still holds money, which closing destroys");
+    review.loss = review.warnings.back();
+  }
   ZEF_CO_TRY(co_await review_new_owner(order, review));
-  ZEF_CO_TRY(co_await review_recipients(request.operation, review));
+  ZEF_CO_TRY(co_await review_recipients(request, review));
   co_return review;
+}
+
+Outcome<OrderReview> SharedAccounts::review_offline(const DraftOrder& order) {
+  const Request& request = order.request;
+  OrderReview review;
+  ZEF_TRY(review_record(order, review));
+  if (review.members.empty()) return no_key_for(order);
+  ZEF_TRY(check_own_history(*impl_.file, request, review.warnings));
+  if (order.is_shared()) ZEF_TRY(refuse_shared_swap(*impl_.file, request));
+  review.knows_fee = impl_.network.find(request.epoch) != nullptr;
+  review.fee = fee_with_tag(fee_of(impl_.network, request), request.operation);
+  review.new_group = order.new_group;
+  ZEF_TRY(review_lock_offline(impl_.network, order, review));
+  if (new_owner_of(request.operation) != nullptr && !order.new_group)
+    review.warnings.push_back(single_key_warning(order));
+  review.unverified = unverified_offline(order, review.knows_fee);
+  return review;
 }
 
 // What the wallet's own file has on the group, the account and this number.
 Outcome<void> SharedAccounts::review_record(const DraftOrder& order, OrderReview& review) {
   const Request& request = order.request;
-  const std::string account = request.account.text();
   for (std::size_t member = 0; member < order.group.keys.size(); ++member) {
     ZEF_TRY_ASSIGN(const bool mine, or_storage(impl_.recognise(order.group.keys[member])));
     if (mine) review.members.push_back(static_cast<std::uint8_t>(member));
   }
-  if (review.members.empty())
-    return failed(FailureKind::not_owner,
-                  fmt::format("no key of this wallet is a member of the group that owns account {}", account));
-  ZEF_TRY_ASSIGN(const auto& stored, or_storage(impl_.file->account(request.account)));
-  if (!stored) review.warnings.push_back(fmt::format("account {} is new to this wallet; approving adds it", account));
+  if (review.members.empty()) return {};
   ZEF_TRY_ASSIGN(const auto& approved, or_storage(impl_.file->approved(request.account, request.sequence_number)));
   if (!may_approve(request, approved, false)) review.rival = *rival_of(request, approved);
   return warn_if_copy(*impl_.file, request.account, request.sequence_number, review.warnings);
@@ -145,7 +255,7 @@ Task<Outcome<void>> SharedAccounts::review_new_owner(const DraftOrder& order, Or
   const PublicKey* owner = new_owner_of(request.operation);
   if (owner == nullptr) co_return Outcome<void>{};
   ZEF_CO_TRY_ASSIGN(const auto& known, or_storage(impl_.file->group(*owner)));
-  const bool is_group = order.new_group || known || *owner == group_key(order.group);
+  const bool is_group = order.new_group || known || (order.is_shared() && *owner == order.owner());
   ZEF_CO_TRY_ASSIGN(review.new_group,
                     co_await find_description(*impl_.quorum, request.account, request.sequence_number, *owner,
                                               is_group ? std::numeric_limits<std::size_t>::max() : recent_pages));
@@ -156,9 +266,7 @@ Task<Outcome<void>> SharedAccounts::review_new_owner(const DraftOrder& order, Or
                                  "account {}, so it could not be restored; write the order with 'zef wallet share' or "
                                  "'zef wallet open --member'",
                                  request.account.text()));
-  review.warnings.emplace_back(std::holds_alternative<ChangeOwner>(request.operation)
-                                   ? "a single key takes over the account and all its money; the group loses it"
-                                   : "a single key, not the group, owns the new account and its funding");
+  review.warnings.push_back(single_key_warning(order));
   co_return Outcome<void>{};
 }
 
@@ -171,23 +279,32 @@ Task<Outcome<void>> SharedAccounts::review_lock(const DraftOrder& order, OrderRe
   const auto party = std::ranges::find(report.parties, account, &InstanceParty::account);
   review.locked = party != report.parties.end() && party->locked;
   if (!review.locked) ZEF_CO_TRY(impl_.check_ready(report, account));
-  if (!member_index(order.group, lock->delegate))
-    review.warnings.emplace_back("the key that may confirm or abort the settlement for the account is no member's key");
+  if (!member_index(order.group, lock->delegate)) review.warnings.emplace_back(foreign_delegate);
   review.instance = std::move(report);
   co_return Outcome<void>{};
 }
 
-// The proposer may have meant to pay an account that is not open, so this only warns.
-Task<Outcome<void>> SharedAccounts::review_recipients(const Operation& operation, OrderReview& review) {
+// The proposer may have meant to pay an account that is not open, so that only warns.
+Task<Outcome<void>> SharedAccounts::review_recipients(const Request& request, OrderReview& review) {
   std::vector<Uid> recipients;
-  if (const auto* transfer = std::get_if<Transfer>(&operation))
+  if (const auto* transfer = std::get_if<Transfer>(&request.operation))
     for (const Payment& payment : transfer->payments)
       if (const auto* account = std::get_if<Account>(&payment.recipient)) recipients.push_back(account->uid);
-  if (review.instance)
-    for (const Leg& leg : review.instance->legs) recipients.push_back(leg.recipient);
-  auto checked = co_await check_recipients(wallet_, *impl_.quorum, std::move(recipients), false);
-  if (checked || checked.error().kind == FailureKind::unavailable) co_return checked;
-  review.warnings.push_back(std::move(checked.error().message));
+  std::span<const Leg> legs;
+  if (review.instance) legs = review.instance->legs;
+  if (const auto* start = std::get_if<StartInstance>(&request.operation))
+    if (const auto* payments = std::get_if<AtomicPayments>(&start->functionality)) legs = payments->legs;
+  for (const Leg& leg : legs)
+    if (leg.from == request.account) recipients.push_back(leg.recipient);
+  // The second pass finds a closed recipient behind one that is not open.
+  for (const bool allow_unopened : {false, true}) {
+    auto checked = co_await check_recipients(wallet_, *impl_.quorum, recipients, allow_unopened);
+    if (checked || checked.error().kind == FailureKind::unavailable) co_return checked;
+    review.warnings.push_back(checked.error().message);
+    if (checked.error().kind != FailureKind::closed) continue;
+    review.loss = checked.error().message;
+    break;
+  }
   co_return Outcome<void>{};
 }
 

@@ -111,7 +111,7 @@ TEST_F(RoundTrips, of_a_cheque) {
   Cheques writer(alice.wallet()), claimer(bob.wallet());
   auto written = timed(writer.write(a, Amount(5000)));
   EXPECT_EQ(counted, 5);
-  EXPECT_EQ(trips(claimer.claim(std::move(written->link))), 9);
+  EXPECT_EQ(trips(claimer.claim(std::move(written->link))), 10);
 }
 
 TEST_F(RoundTrips, of_a_swap) {

@@ -5,34 +5,10 @@
 #include <algorithm>
 
 #include "client/groups.h"
-#include "client/tags.h"
-#include "client/verdict.h"
+#include "wallet/drafting.h"
 #include "wallet/wallet_impl.h"
 
 namespace zef::wallet {
-namespace {
-
-// The step's request where the chain stands, if the rules allow it. The chain then moves past it.
-Outcome<Request> advance(const Network& network, ChainState& chain, const Step& step) {
-  ZEF_TRY_ASSIGN(auto& request, next_request(network, chain, step.operation));
-  if (const auto ruled = check_rules(network, chain, request, std::nullopt); !ruled)
-    return failed(kind_of(ruled.error()), describe(ruled.error()), ruled.error());
-  chain = chain_after(network, chain, request);
-  return std::move(request);
-}
-
-// A repeated command gets the request that it got before, although a new one would have another tag or epoch.
-Outcome<Request> as_approved_before(WalletFile& file, Request request, bool any_tag) {
-  ZEF_TRY_ASSIGN(auto& approved, or_storage(file.approved(request.account, request.sequence_number)));
-  for (Request& earlier : approved)
-    if (earlier.previous == request.previous &&
-        (any_tag ? without_tag(earlier.operation) == without_tag(request.operation)
-                 : earlier.operation == request.operation))
-      return std::move(earlier);
-  return request;
-}
-
-}  // namespace
 
 Task<Outcome<AccountView>> SharedAccounts::refresh(Uid account) {
   ZEF_CO_TRY(co_await impl_.follow_owner(account));
@@ -70,7 +46,7 @@ Task<Outcome<std::vector<Step>>> SharedAccounts::plan(Uid account, Group group, 
   const PublicKey owner = group_key(group);
   const bool stays = std::holds_alternative<ChangeOwner>(giving) && found.owner == owner;
   if (found.closed) co_return failed(FailureKind::closed, fmt::format("account {} is closed", account.text()));
-  if (!view.held() && !stays)
+  if (!view.held() && !view.watched && !stays)
     co_return failed(FailureKind::not_owner,
                      fmt::format("account {} belongs to a key that is not in this wallet", account.text()));
   if (!view.group && !stays) ZEF_CO_TRY(co_await check_group_support(quorum, account));
@@ -94,13 +70,24 @@ Task<Outcome<std::vector<Step>>> SharedAccounts::plan_instance(Uid from, std::ve
 }
 
 Task<Outcome<std::vector<Step>>> SharedAccounts::plan_lock(Uid instance, Uid account) {
+  if (const auto view = wallet_.account(account); view && view->watched)
+    co_return failed(FailureKind::invalid,
+                     "a lock needs a key that is online, so a watch-only wallet cannot propose it");
   ZEF_CO_TRY_ASSIGN(const auto& delegate, co_await impl_.delegate_for(instance, account));
   co_return std::vector<Step>(1, Step{LockInto{instance, delegate}});
+}
+
+Task<Outcome<Step>> SharedAccounts::plan_skip(Uid account) {
+  ZEF_CO_TRY_ASSIGN(const auto& view, or_storage(wallet_.account(account)));
+  if (view.pending && !view.locked_into) co_return Step{.operation = Skip{}, .number = view.pending->sequence_number};
+  ZEF_CO_TRY_ASSIGN(const auto& found, co_await impl_.quorum->query_account(account));
+  co_return Step{.operation = Skip{}, .number = std::max(found.next, view.chain.next)};
 }
 
 Task<Outcome<Completed>> SharedAccounts::run(Uid account, Step step) {
   const Turnstile::Pass turn = co_await impl_.turn_to_pay(account);
   ZEF_CO_TRY_ASSIGN(const auto& driver, impl_.signer_of(account));
+  if (step.number) co_return co_await driver->skip(*step.number);
   driver->tag_transfers(false);  // equal descriptions by two copies are better one
   const auto* open = std::get_if<OpenAccount>(&step.operation);
   auto completed =
@@ -126,31 +113,36 @@ Task<Outcome<std::optional<Proof>>> SharedAccounts::start_for(Operation operatio
   co_return std::move(start);
 }
 
-// A reference becomes the transfer's tag, under the invariant of wallet_transfer.cpp.
 Task<Outcome<Request>> SharedAccounts::draft(Uid account, Operation operation, std::optional<Proof> start,
                                              ProposalOptions options) {
-  const std::string& reference = options.reference;
-  const Payment tag = reference_tag(impl_.network.id, account, reference);
-  if (!reference.empty())
-    std::get<Transfer>(operation).payments.push_back(options.everything ? tag_of_everything(tag) : tag);
+  add_reference(operation, impl_.network.id, account, options);
   ZEF_CO_TRY_ASSIGN(const auto& driver, impl_.signer_of(account));
   ZEF_CO_TRY_ASSIGN(auto& request, co_await driver->draft(std::move(operation), std::move(start)));
-  if (reference.empty()) co_return std::move(request);
+  ZEF_CO_TRY(co_await check_reference(request, options.reference));
+  co_return std::move(request);
+}
+
+Task<Outcome<void>> SharedAccounts::check_reference(Request request, std::string reference) {
+  if (reference.empty()) co_return Outcome<void>{};
+  const Uid& account = request.account;
   SyncReport ignored;
   ZEF_CO_TRY(co_await impl_.sync_history(account, request.sequence_number, ignored));
-  ZEF_CO_TRY_ASSIGN(const bool allowed, or_storage(may_sign(*impl_.file, request, tag)));
-  if (!allowed)
-    co_return failed(FailureKind::out_of_date,
-                     fmt::format("account {} has already made the payment '{}'", account.text(), reference));
-  co_return std::move(request);
+  ZEF_CO_TRY_ASSIGN(const bool allowed,
+                    or_storage(may_sign(*impl_.file, request, reference_tag(impl_.network.id, account, reference))));
+  if (allowed) co_return Outcome<void>{};
+  co_return failed(FailureKind::out_of_date,
+                   fmt::format("account {} has already made the payment '{}'", account.text(), reference));
 }
 
 Task<Outcome<std::vector<DraftOrder>>> SharedAccounts::propose(Uid account, std::vector<Step> steps,
                                                                ProposalOptions options) {
   ZEF_CHECK(!steps.empty());
-  ZEF_CO_TRY(co_await impl_.follow_owner(account));
+  ZEF_CO_TRY_ASSIGN(const auto& view, co_await refresh(account));
+  if (view.watched) co_return co_await propose_unsigned(account, std::move(steps), std::move(options));
   ZEF_CO_TRY_ASSIGN(const auto& start, co_await start_for(steps.front().operation));
   ZEF_CO_TRY_ASSIGN(auto& request, co_await draft(account, steps.front().operation, start, options));
+  if (const auto number = steps.front().number; number && number != request.sequence_number)
+    co_return too_late_to_skip(account, *number);
   ZEF_CO_TRY_ASSIGN(const auto& driver, impl_.signer_of(account));
   const Network& network = impl_.quorum->network();
   ChainState chain = driver->chain();
@@ -182,37 +174,40 @@ Task<Outcome<std::vector<DraftOrder>>> SharedAccounts::propose(Uid account, std:
 Task<Outcome<std::optional<Completed>>> SharedAccounts::approve(DraftOrder& order, bool instead) {
   const Uid account = order.request.account;
   for (const auto& group : {std::optional(order.group), order.new_group, described_by(order.request.operation)})
-    if (group) ZEF_CO_TRY(or_storage(impl_.recognise_group(*group)));
+    if (group && group->keys.size() > 1) ZEF_CO_TRY(or_storage(impl_.recognise_group(*group)));
   ZEF_CO_TRY_ASSIGN(const auto& stored, or_storage(impl_.file->account(account)));
   ZEF_CO_TRY(co_await (stored ? refresh(account) : wallet_.adopt(account)));
   ZEF_CO_TRY_ASSIGN(order.start, co_await start_for(order.request.operation));  // the file's is not verified
   ZEF_CO_TRY_ASSIGN(const auto& driver, impl_.signer_of(account));
   ZEF_CO_TRY_ASSIGN(auto& executed, co_await driver->examine(order.request, order.start));
   if (executed) co_return std::move(executed);
-
-  ZEF_CO_TRY_ASSIGN(const auto& member, membership(account, group_key(order.group)));
-  const auto has_approved = [&](const crypto::SigningKey& key) {
-    return order.is_approved_by(member_index(order.group, key.public_key()).value());
-  };
-  // A restored wallet learns from the file what its key has approved.
-  if (std::ranges::any_of(member.keys, has_approved)) ZEF_CO_TRY(or_storage(impl_.file->save_approval(order.request)));
-  if (order.is_complete() || std::ranges::all_of(member.keys, has_approved)) co_return std::nullopt;
-  ZEF_CO_TRY_ASSIGN(const auto& approvals, approve_once(impl_.network.id, member, order.request, *impl_.file, instead));
-  order.add(approvals);
+  ZEF_CO_TRY(sign(order, instead));
   co_return std::nullopt;
 }
 
 Task<Outcome<std::optional<Completed>>> SharedAccounts::submit(DraftOrder order) {
   const Uid account = order.request.account;
-  auto complete = group_order(impl_.network.id, order.request, order.group, order.approvals, order.start);
-  if (!complete) co_return failed(FailureKind::invalid, complete.error());
-  ZEF_CO_TRY_ASSIGN(const auto& driver, impl_.signer_of(account));
+  ZEF_CO_TRY_ASSIGN(const auto& keys, keys_for(order));
+  if (keys.empty()) {
+    ZEF_CO_TRY_ASSIGN(order.start, co_await start_for(order.request.operation));
+  }
+  ZEF_CO_TRY_ASSIGN(auto& complete, signed_order(order, impl_.network.id));
+  // Without a key, the wallet records nothing: the order file is enough to resume.
+  std::optional<AccountDriver> keyless;
+  if (keys.empty()) {
+    keyless.emplace(*impl_.quorum,
+                    ChainState{account, order.owner(), order.request.sequence_number, order.request.previous},
+                    std::nullopt);
+    keyless->share();
+    keyless->restore(complete, std::nullopt, std::nullopt);
+  }
+  ZEF_CO_TRY_ASSIGN(const auto& driver, keyless ? &*keyless : impl_.signer_of(account));
   if (const auto* lock = std::get_if<LockInto>(&order.request.operation)) {
-    ZEF_CO_TRY_ASSIGN(const auto& certificate, co_await driver->submit_lock(std::move(*complete)));
+    ZEF_CO_TRY_ASSIGN(const auto& certificate, co_await driver->submit_lock(std::move(complete)));
     ZEF_CO_TRY(co_await impl_.instances->show_locks(lock->instance, std::vector<Certificate>(1, certificate)));
     co_return std::nullopt;
   }
-  ZEF_CO_TRY_ASSIGN(auto& completed, co_await driver->submit(std::move(*complete)));
+  ZEF_CO_TRY_ASSIGN(auto& completed, co_await driver->submit(std::move(complete)));
   impl_.forget_idle(account);  // the new owner may be a key of this wallet
   co_return std::move(completed);
 }
@@ -220,7 +215,9 @@ Task<Outcome<std::optional<Completed>>> SharedAccounts::submit(DraftOrder order)
 Task<Outcome<bool>> SharedAccounts::is_dispensable(DraftOrder order) {
   const Request& request = order.request;
   ZEF_CO_TRY_ASSIGN(const auto& approved, or_storage(impl_.file->approved(request.account, request.sequence_number)));
-  if (std::ranges::find(approved, request) != approved.end()) co_return true;
+  const auto view = wallet_.account(request.account);
+  const bool is_signed_elsewhere = view && view->watched && !order.approvals.empty();
+  if (!is_signed_elsewhere && std::ranges::find(approved, request) != approved.end()) co_return true;
   ZEF_CO_TRY_ASSIGN(const auto& found, co_await impl_.quorum->query_account(request.account));
   co_return found.next > request.sequence_number;
 }

@@ -1,10 +1,10 @@
 // Shared accounts in a wallet: giving an account to a group, and proposing, reviewing, approving and submitting the
 // group's orders (docs/develop/shared-accounts.md). A wallet whose own keys reach the threshold needs no orders, and uses
-// the operations of Wallet.
+// the operations of Wallet. Accounts whose keys are offline use the same orders (docs/develop/cold-keys.md).
 //
 // Invariants: an approval is in the wallet's file before it is returned (S6). No request that gives an account to a group
 // can be executed before the group's description is in the history of the account that signs it.
-// Thread rule: as for the wallet, which must be connected. All but review() need it unlocked.
+// Thread rule: as for the wallet, which must be connected except to sign offline. Only reviews work while it is locked.
 #pragma once
 
 #include "client/order_file.h"
@@ -15,7 +15,8 @@ namespace zef::wallet {
 // One operation of a plan. The UID that it creates is filled in when its sequence number is known.
 struct Step {
   Operation operation;
-  std::optional<Group> new_group{};  // that the operation gives an account to
+  std::optional<Group> new_group{};        // that the operation gives an account to
+  std::optional<SequenceNumber> number{};  // of a Skip: the only one that it may use
 };
 
 struct ProposalOptions {
@@ -35,6 +36,9 @@ struct OrderReview {
   bool locked = false;                     // this lock is certified already
   std::optional<Request> rival;            // S6: approved here for the same number, unlike this request
   std::vector<std::string> warnings;
+  std::string loss;                     // the money that the order would destroy, which needs the user's consent
+  std::vector<std::string> unverified;  // empty unless the review is offline, and then `balance` is unknown
+  bool knows_fee = true;
 };
 
 // An operation that the wallet has signed or approved, and has not seen executed. A command compares it with its arguments
@@ -60,6 +64,9 @@ class SharedAccounts {
   // As Wallet::adopt(), for a group whose description is not on the ledger, such as the owner of a genesis account.
   [[nodiscard]] Task<Outcome<AccountView>> adopt(Uid account, Group group, std::string label);
 
+  // Adds an account whose keys are elsewhere. propose() writes unsigned orders for it.
+  [[nodiscard]] Task<Outcome<AccountView>> watch(Uid account, std::optional<Group> group, std::string label);
+
   // ---- plans; they sign nothing new
   // The group's description unless the account has recorded it recently, then the change of owner unless the group owns
   // the account already. An account that is not shared yet needs the support of every validator.
@@ -70,6 +77,8 @@ class SharedAccounts {
                                                                Functionality functionality);
   // The wallet's member key becomes the delegate. Swaps are refused.
   [[nodiscard]] Task<Outcome<std::vector<Step>>> plan_lock(Uid instance, Uid account);
+  // A Skip for the number of the order that is unfinished now, or else for the next one.
+  [[nodiscard]] Task<Outcome<Step>> plan_skip(Uid account);
 
   // Executes a step, other than a payment or one for an instance, on an account for which this wallet signs alone.
   [[nodiscard]] Task<Outcome<Completed>> run(Uid account, Step step);
@@ -93,7 +102,11 @@ class SharedAccounts {
   // After review(): adopts the account if necessary, and adds this wallet's approvals unless the order is complete. Returns
   // the order's execution if that has happened meanwhile. `order` outlives the task.
   [[nodiscard]] Task<Outcome<std::optional<Completed>>> approve(DraftOrder& order, bool instead);
-  // After approve(), for a complete order. A lock is certified and shown to its instance, and returns nothing.
+  // What can be checked without validators.
+  [[nodiscard]] Outcome<OrderReview> review_offline(const DraftOrder& order);
+  // After either review: adds this wallet's approvals unless the order is complete. Needs no validators.
+  [[nodiscard]] Outcome<void> sign(DraftOrder& order, bool instead);
+  // For a complete order; after approve() if the wallet has one of its keys. A lock is certified and shown to its instance, and returns nothing.
   [[nodiscard]] Task<Outcome<std::optional<Completed>>> submit(DraftOrder order);
   // Whether a file with this order may be overwritten: it is this wallet's own, or its number is used.
   [[nodiscard]] Task<Outcome<bool>> is_dispensable(DraftOrder order);
@@ -104,11 +117,17 @@ class SharedAccounts {
   Task<Outcome<std::optional<Proof>>> start_for(Operation operation);
   Outcome<Membership> membership(const Uid& account, const PublicKey& owner);
   Task<Outcome<std::optional<Completed>>> resume_approved(Request request);
+  // cold_orders.cpp
+  Outcome<std::vector<crypto::SigningKey>> keys_for(const DraftOrder& order);
+  Task<Outcome<Group>> watched_signers(AccountSummary found);
+  Task<Outcome<std::vector<DraftOrder>>> propose_unsigned(Uid account, std::vector<Step> steps,
+                                                          ProposalOptions options);
+  Task<Outcome<void>> check_reference(Request request, std::string reference);
   // order_review.cpp
   Task<Outcome<void>> review_epoch(const Request& request, OrderReview& review);
   Task<Outcome<void>> review_new_owner(const DraftOrder& order, OrderReview& review);
   Task<Outcome<void>> review_lock(const DraftOrder& order, OrderReview& review);
-  Task<Outcome<void>> review_recipients(const Operation& operation, OrderReview& review);
+  Task<Outcome<void>> review_recipients(const Request& request, OrderReview& review);
   Outcome<void> review_record(const DraftOrder& order, OrderReview& review);
 
   Wallet& wallet_;

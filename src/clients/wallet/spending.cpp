@@ -66,7 +66,7 @@ Task<Outcome<std::vector<Request>>> fetch_operations(QuorumDriver& quorum, Uid a
 // The fee depends on the size of the request, not on amounts or sequence numbers.
 Balance Spending::fee_for(Operation operation) const {
   const auto view = wallet_.account(account_);
-  if (wallet_.is_copy() || options_.referenced || (view && view->group))
+  if (wallet_.is_copy() || options_.referenced || (view && (view->group || view->watched)))
     static_cast<void>(add_tag(operation, quorum_.rng()));
   const Network& network = quorum_.network().newest();
   const Request request{network.epoch, account_, SequenceNumber(0), {}, std::move(operation)};
@@ -83,7 +83,7 @@ std::optional<Payment> Spending::largest(Payment payment, Balance available) con
 Task<Outcome<Balance>> Spending::settled_balance() {
   co_await quorum_.learn_epochs();  // their fees may differ
   if (const auto view = wallet_.account(account_); !options_.dry_run && view && view->pending && !view->locked_into) {
-    const auto finished = co_await wallet_.finish_pending();
+    const auto finished = co_await wallet_.finish_own(account_);
     const auto after = wallet_.account(account_);
     if (!finished && after && after->pending) co_return std::unexpected(finished.error());
   }

@@ -8,6 +8,7 @@
 #include "base/parallel.h"
 #include "client/groups.h"
 #include "client/tags.h"
+#include "net/flow.h"
 #include "protocol/effects.h"
 #include "wallet/recovery.h"
 #include "wallet/running_balance.h"
@@ -50,6 +51,10 @@ Result<AccountView> view_of(WalletFile& file, const StoredAccount& stored) {
                    .announced = stored.announced,
                    .by_phrase = stored.by_phrase};
   if (!stored.has_key) ZEF_TRY(add_group(file, view));
+  if (!stored.has_key && !view.group) {
+    ZEF_TRY_ASSIGN(const auto& watched, file.read_setting(setting::watched(view.uid)));
+    view.watched = watched.has_value();
+  }
   ZEF_TRY_ASSIGN(auto& unfinished, file.unfinished(stored.chain.account));
   if (!unfinished) return view;
   view.pending = std::move(unfinished->request);
@@ -75,12 +80,6 @@ Error not_here(const Uid& uid) {
   return {ErrorKind::not_found, fmt::format("account {} is not in this wallet", uid.text())};
 }
 
-struct Finishing {
-  std::vector<Uid> accounts;
-  std::size_t next = 0;
-  std::optional<Failure> first_failure;
-};
-
 Outcome<AccountDriver*> Wallet::Impl::driver_of(const Uid& uid) {
   if (!quorum) return failed(FailureKind::unavailable, not_connected);
   if (const auto found = drivers.find(uid); found != drivers.end()) return with_membership(*found->second);
@@ -92,6 +91,9 @@ Outcome<AccountDriver*> Wallet::Impl::driver_of(const Uid& uid) {
   ZEF_TRY_ASSIGN(auto& key, or_storage(find_key(stored->chain.owner)));
   auto driver = std::make_unique<AccountDriver>(*quorum, stored->chain, std::move(key), file.get());
   driver->share();
+  driver->on_finished([this](const Request& request) {
+    if (on_finished) on_finished(request);
+  });
   ZEF_TRY_ASSIGN(auto& unfinished, or_storage(file->unfinished(uid)));
   if (unfinished) {
     StoredRequest& pending = *unfinished;
@@ -456,13 +458,11 @@ Outcome<void> Wallet::Impl::take_accounts(const std::vector<Request>& requests, 
 
 // ---- what a crash left
 
-// Finishes the next account.
-Task<void> Wallet::Impl::finish_some(std::shared_ptr<Finishing> finishing) {
-  const auto driver = driver_of(finishing->accounts[finishing->next++]);
-  const Outcome<void> finished = driver ? co_await (*driver)->finish_pending() : std::unexpected(driver.error());
+Task<Outcome<void>> Wallet::finish_own(Uid account) {
+  ZEF_CO_TRY_ASSIGN(const auto& driver, impl_->driver_of(account));
+  auto finished = co_await driver->finish_pending();
   // "Never happened" is an end as well.
-  if (!finished && finished.error().kind != FailureKind::out_of_date && !finishing->first_failure)
-    finishing->first_failure = finished.error();
+  co_return !finished && finished.error().kind == FailureKind::out_of_date ? Outcome<void>{} : std::move(finished);
 }
 
 Task<Outcome<std::size_t>> Wallet::finish_pending() {
@@ -473,12 +473,11 @@ Task<Outcome<std::size_t>> Wallet::finish_pending() {
     const auto driver = impl_->driver_of(uid);
     return driver && (*driver)->locked_into() && (*driver)->lock();
   });
-  const std::size_t count = accounts.size();
-  const auto finishing = std::make_shared<Finishing>(Finishing{std::move(accounts)});
-  co_await in_parallel(impl_->executor, count, finish_concurrency,
-                       [&](std::size_t) { return impl_->finish_some(finishing); });
-  if (finishing->first_failure) co_return std::unexpected(*finishing->first_failure);
-  co_return count;
+  std::vector<std::optional<Outcome<void>>> finished(accounts.size());
+  co_await in_parallel(impl_->executor, accounts.size(), finish_concurrency,
+                       [&](std::size_t i) { return net::detail::keep_result(finish_own(accounts[i]), finished[i]); });
+  for (const auto& one : finished) ZEF_CO_TRY(*one);
+  co_return accounts.size();
 }
 
 }  // namespace zef::wallet

@@ -52,6 +52,7 @@ struct AccountView {
   std::optional<Group> group{};
   std::vector<std::uint8_t> members{};  // whose keys the wallet has
   std::optional<Request> approved{};    // by this wallet, as the next operation
+  bool watched = false;                 // its keys are elsewhere, and the wallet writes unsigned orders for it
 
   // Whether the account is open to this wallet, alone or as a member.
   [[nodiscard]] bool held() const { return owned || (group && !chain.closed); }
@@ -285,6 +286,8 @@ class Wallet {
   // on, call mark_reported(): after a crash, an equal transfer then counts as a new payment and not as a retry.
   void on_certified(std::function<void(const Completed&)> callback);
   [[nodiscard]] Result<void> mark_reported(const Request& request);
+  // `callback` receives each request that was signed earlier or elsewhere, when the wallet completes it.
+  void on_finished(std::function<void(const Request&)> callback);
   [[nodiscard]] Task<Outcome<Completed>> transfer(Uid from, std::vector<Payment> payments);
   // As transfer, and the same reference pays once: whoever is not sure that it happened asks for the same again. It is
   // finished if it was signed, and otherwise signed now; what was done before comes back with nobody in `acknowledged`.
@@ -363,6 +366,8 @@ class Wallet {
   // Everything pending on any account, but for those that are locked into an instance (drive()); how many there were.
   // The first failure is reported, the others are tried.
   [[nodiscard]] Task<Outcome<std::size_t>> finish_pending();
+  // The same for one account.
+  [[nodiscard]] Task<Outcome<void>> finish_own(Uid account);
   // Completes the operation that another copy of the key started, as happens before signing.
   [[nodiscard]] Task<Outcome<void>> finish_others(Uid account);
 

@@ -141,6 +141,7 @@ Result<void> WalletFile::write_now(Change change) {
 
 Task<Result<void>> WalletFile::save_order(RequestOrder order) {
   ZEF_CO_TRY(check_order(order.request));
+  ZEF_CO_TRY(refuse_second_signature(order));
   if (const Reference* reference = reference_for(order.request); reference != nullptr && reference->check)
     ZEF_CO_TRY(reference->check(order.request));
   co_return co_await write([this, order = std::move(order)] { return insert_order(order); });

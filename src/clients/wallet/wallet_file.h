@@ -130,6 +130,8 @@ inline std::string other_signer(const Uid& account) { return "other_signer " + a
 inline std::string reported(const Uid& account) { return "reported " + account.text(); }
 // The sequence number below which `transfer_tags` has every tag of the fetched batches.
 inline std::string tags_indexed(const Uid& account) { return "tags_indexed " + account.text(); }
+// Present for a watch-only account: its last known owner, a key or a group, as hexadecimal BCS.
+inline std::string watched(const Uid& account) { return "watched " + account.text(); }
 }  // namespace setting
 
 struct CopyMark {
@@ -277,6 +279,7 @@ class WalletFile final : public AccountStorage, public ApprovalStorage, public P
   [[nodiscard]] std::uint64_t now_ms() const;
   // Parts of save_order, save_certified and save_chain (wallet_file_instances.cpp).
   [[nodiscard]] const Reference* reference_for(const Request& request) const;
+  Result<void> refuse_second_signature(const RequestOrder& order);
   Result<void> insert_order(const RequestOrder& order);
   Result<void> insert_reference(const std::string& reference, const Request& request);
   Result<void> keep_start(const Request& start);

@@ -1,5 +1,7 @@
 // Shared accounts in the wallet's file: the groups of its keys, and the requests that it has approved (S6). A file lacks
 // both tables until it needs one of them.
+#include <fmt/core.h>
+
 #include "wallet/wallet_file.h"
 #include "wallet/wallet_rows.h"
 
@@ -75,6 +77,19 @@ Result<void> WalletFile::save_approval(const Request& request) {
     return database_->run("INSERT OR IGNORE INTO approvals VALUES (?,?,?)", uid, request.sequence_number.value(),
                           codec::encode(request));
   });
+}
+
+// S6 for a wallet that signs alone, and has signed an order file. Only a Skip may compete with that order.
+Result<void> WalletFile::refuse_second_signature(const RequestOrder& order) {
+  const Request& request = order.request;
+  ZEF_TRY_ASSIGN(const auto& before, approved(request.account, request.sequence_number));
+  if (may_approve(request, before, std::holds_alternative<Skip>(request.operation))) return {};
+  ZEF_TRY_ASSIGN(const auto& shared, group(order.owner));
+  if (shared && shared->members.size() < shared->group.threshold) return {};  // other members have approved this one
+  return fail(ErrorKind::refused,
+              fmt::format("this wallet has signed an order file for operation {0} of account {1}; submit it with 'zef "
+                          "wallet approve', or cancel it with 'zef wallet skip {1}'",
+                          request.sequence_number.value(), request.account.text()));
 }
 
 Task<Result<void>> WalletFile::drop_order(Request refused) {

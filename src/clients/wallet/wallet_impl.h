@@ -29,7 +29,6 @@ inline constexpr std::size_t recent_pages = 2;
 [[nodiscard]] Payment tag_of_everything(Payment tag);
 [[nodiscard]] Result<bool> may_sign(WalletFile& file, const Request& request, const Payment& tag);
 
-struct Finishing;
 struct Parties;
 
 // The keys of a phrase that a rekey has replaced. Other copies of the wallet, or a thief, may still derive further ones.
@@ -102,7 +101,6 @@ struct Wallet::Impl {
   // Adds the accounts that these certified requests opened for, or handed to, keys of this wallet.
   Outcome<void> take_accounts(const std::vector<Request>& requests, SyncReport& report);
   Task<Outcome<void>> sync_credits(Uid account, SyncReport& report);
-  Task<void> finish_some(std::shared_ptr<Finishing> finishing);
 
   // ---- wallet_groups.cpp
   // Whether a key of the wallet is a member; the group is then kept in the file.
@@ -173,6 +171,7 @@ struct Wallet::Impl {
   };
   std::map<Uid, CatchingUp> catching_up;
   std::function<void(const Completed&)> on_certified;
+  std::function<void(const Request&)> on_finished;
   bool sole_signer = false;
   TaskScope scope;  // last
 };

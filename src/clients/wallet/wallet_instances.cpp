@@ -4,7 +4,9 @@
 #include <algorithm>
 
 #include "base/parallel.h"
+#include "net/flow.h"
 #include "protocol/instance_rules.h"
+#include "wallet/recipients.h"
 #include "wallet/shared_accounts.h"
 #include "wallet/wallet_impl.h"
 
@@ -299,6 +301,14 @@ Task<Outcome<PublicKey>> Wallet::Impl::delegate_for(Uid instance, Uid account) {
   ZEF_CO_TRY_ASSIGN(const auto& shared, or_storage(group_of(*file, account)));
   if (shared && report.swap) co_return no_swaps(account);
   ZEF_CO_TRY(check_ready(report, account));
+  std::vector<Uid> recipients;  // they may have closed since the proposal
+  for (const Leg& leg : report.legs)
+    if (leg.from == account) recipients.push_back(leg.recipient);
+  std::vector<std::optional<Outcome<void>>> checked(recipients.size());
+  co_await in_parallel(executor, recipients.size(), recipients.size(), [&](std::size_t i) {
+    return net::detail::keep_result(check_recipient(*quorum, recipients[i], true), checked[i]);
+  });
+  for (const auto& one : checked) ZEF_CO_TRY(*one);
   if (shared) co_return shared->group.keys[shared->members.front()];
   ZEF_CO_TRY_ASSIGN(const auto& key, or_storage(new_key()));  // in the file before anybody hears of it
   co_return key.public_key();

@@ -20,6 +20,8 @@ void Wallet::act_as_sole_signer() { impl_->sole_signer = true; }
 
 void Wallet::on_certified(std::function<void(const Completed&)> callback) { impl_->on_certified = std::move(callback); }
 
+void Wallet::on_finished(std::function<void(const Request&)> callback) { impl_->on_finished = std::move(callback); }
+
 Result<void> Wallet::mark_reported(const Request& request) {
   ZEF_TRY_ASSIGN(const bool already, impl_->file->is_reported(request));
   if (already) return {};

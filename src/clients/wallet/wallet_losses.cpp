@@ -41,7 +41,7 @@ Result<std::vector<AccountView>> Wallet::lost_accounts() {
   ZEF_TRY_ASSIGN(auto& views, accounts());
   std::vector<AccountView> lost;
   for (AccountView& view : views) {
-    if (view.held()) continue;
+    if (view.held() || view.watched) continue;
     ZEF_TRY_ASSIGN(const bool is_lost, impl_->file->is_lost(view.uid));
     if (is_lost) lost.push_back(std::move(view));
   }

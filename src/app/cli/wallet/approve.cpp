@@ -1,5 +1,5 @@
-// `zef wallet approve`: verifies an order of a shared account, shows it, adds this wallet's approval, and submits the order
-// once it is complete. Safe to repeat at any point.
+// `zef wallet approve`: verifies an order file, shows it, adds this wallet's approval, and submits the order
+// once it is complete, unless it is offline. Safe to repeat at any point.
 #include <fmt/core.h>
 
 #include "cli/wallet/commands.h"
@@ -20,6 +20,7 @@ struct ApproveFlags : WalletFlags {
   bool instead = false;
   bool burn = false;
   bool dry_run = false;
+  bool offline = false;
 };
 
 Result<client::DraftOrder> read_copies(const std::vector<std::string>& files, const protocol::NetworkId& network) {
@@ -46,7 +47,8 @@ class Approving {
       : flags_(flags), session_(session), shared_(*session.wallet), order_(std::move(order)) {}
 
   Result<ExitCode> run() {
-    auto reviewed = session_.run("verifying the order", shared_.review(order_));
+    auto reviewed =
+        flags_.offline ? shared_.review_offline(order_) : session_.run("verifying the order", shared_.review(order_));
     if (!reviewed) return unsigned_because(reviewed.error());
     review_ = std::move(*reviewed);
     if (review_.executed) return print_executed(*review_.executed);
@@ -54,29 +56,57 @@ class Approving {
     const std::string text = review_text(session_.network.id, order_, review_, known_names(*session_.wallet));
     if (!flags_.json) print_out(text + "\n");
     if (flags_.json && !flags_.yes && !flags_.dry_run) print_err(text + "\n");
-    if (review_.instance)
+    if (review_.instance && !flags_.offline)
       if (const std::string what = objection(*review_.instance, protocol::Amount(0)); !what.empty())
         return flags_.reject("not_acceptable", what);
     if (flags_.dry_run)
       return flags_.print(json_with(result("waiting"), {{"dry_run", true}}), "dry run, nothing was signed\n");
     ZEF_TRY_ASSIGN(const auto& declined, ask());
     if (declined) return *declined;
+    if (!flags_.yes && !flags_.offline) {  // the question may have waited for hours
+      reviewed = session_.run("verifying the order", shared_.review(order_));
+      if (!reviewed) return unsigned_because(reviewed.error());
+      review_ = std::move(*reviewed);
+      if (review_.executed) return print_executed(*review_.executed);
+      if (const auto refused = refuse_loss()) return *refused;
+    }
+    return sign_and_submit();
+  }
 
-    const auto executed = session_.run("approving", shared_.approve(order_, flags_.instead));
-    if (!executed) return unsigned_because(executed.error());
-    if (*executed) return print_executed(**executed);
+ private:
+  Result<ExitCode> sign_and_submit() {
+    if (flags_.offline) {
+      if (const auto signed_now = shared_.sign(order_, flags_.instead); !signed_now)
+        return unsigned_because(signed_now.error());
+    } else if (!review_.members.empty()) {
+      const auto executed = session_.run("approving", shared_.approve(order_, flags_.instead));
+      if (!executed) return unsigned_because(executed.error());
+      if (*executed) return print_executed(**executed);
+    }
     const std::string& file = flags_.files.front();
     const auto written = client::write_order_file(file, order_, session_.network.id);
-    if (!order_.is_complete()) {
+    if (flags_.offline || !order_.is_complete()) {
       ZEF_TRY(written);
-      return flags_.print(result("waiting"), fmt::format("{}next, another member runs: zef wallet approve {}\n",
-                                                         waiting_text(order_), file));
+      const char* who = order_.is_complete() ? "an online wallet" : order_.is_shared() ? "another member" : "its owner";
+      return flags_.print(result("waiting"),
+                          fmt::format("{}next, {} runs: zef wallet approve {}\n", waiting_text(order_), who, file));
     }
     if (!written) print_err("the order file was not updated: {}\n", written.error().message);
     return submit();
   }
 
- private:
+  [[nodiscard]] std::optional<ExitCode> refuse_loss() const {
+    if (review_.loss.empty() || flags_.burn) return std::nullopt;
+    if (!std::holds_alternative<protocol::CloseAccount>(order_.request.operation))
+      return unsigned_because({client::FailureKind::closed,
+                               review_.loss + "; cancel the order with 'zef wallet skip', or pass --burn to agree"});
+    return unsigned_because(
+        {client::FailureKind::invalid,
+         fmt::format("closing account {0} destroys its balance of {1}; pass --burn to agree, or "
+                     "propose 'zef wallet close {0} --to ACCOUNT' in place of this order",
+                     order_.request.account.text(), grouped(review_.balance - review_.fee.value()))});
+  }
+
   // Nothing if the user agrees, or if copies are only merged.
   [[nodiscard]] Result<std::optional<ExitCode>> ask() const {
     const auto unsigned_keys = static_cast<std::size_t>(
@@ -85,16 +115,10 @@ class Approving {
     if (signs && review_.rival)
       if (auto allowed = client::may_approve(order_.request, std::span(&*review_.rival, 1), flags_.instead); !allowed)
         return unsigned_because(std::move(allowed.error()));
-    if (!signs && !order_.is_complete()) return std::nullopt;
-    if (const protocol::Balance burned = review_.balance - review_.fee.value();
-        burned > 0 && !flags_.burn && std::holds_alternative<protocol::CloseAccount>(order_.request.operation))
-      return unsigned_because(
-          {client::FailureKind::invalid,
-           fmt::format("closing account {} destroys its balance of {}; pass --burn to agree, or "
-                       "propose 'zef wallet close {} --to ACCOUNT' in place of this order",
-                       order_.request.account.text(), grouped(burned), order_.request.account.text())});
+    if (!signs && (flags_.offline || !order_.is_complete())) return std::nullopt;
+    if (const auto refused = refuse_loss()) return refused;
     if (flags_.yes) return std::nullopt;
-    const bool last = order_.approvals.size() + unsigned_keys >= order_.group.threshold;
+    const bool last = !flags_.offline && order_.approvals.size() + unsigned_keys >= order_.group.threshold;
     std::string question = !signs ? "Submit this order?"
                            : last ? "Approve and submit this order?"
                                   : "Approve this order? An approval cannot be withdrawn.";
@@ -152,8 +176,8 @@ class Approving {
 };
 
 Result<ExitCode> approve_order(const ApproveFlags& flags) {
-  ZEF_TRY_ASSIGN(const auto& session,
-                 WalletSession::open(flags, Reach::online, flags.dry_run ? Keys::locked : Keys::unlocked));
+  ZEF_TRY_ASSIGN(const auto& session, WalletSession::open(flags, flags.offline ? Reach::offline : Reach::online,
+                                                          flags.dry_run ? Keys::locked : Keys::unlocked));
   ZEF_TRY_ASSIGN(auto& order, read_copies(flags.files, session->network.id));
   return Approving(flags, *session, std::move(order)).run();
 }
@@ -163,14 +187,16 @@ Result<ExitCode> approve_order(const ApproveFlags& flags) {
 void add_wallet_approve(Program& program, CLI::App& wallet) {
   auto [flags, add] = wallet_commands<ApproveFlags>(program, wallet);
   CLI::App* app =
-      add("approve", "Verify and approve an order of a shared account. The last approval submits it. Safe to repeat",
-          approve_order);
+      add("approve", "Verify and approve an order file. The last approval submits it. Safe to repeat", approve_order);
   app->add_option("files", flags.files,
                   "Order file, which is updated, and any copies of it whose approvals are to be merged in")
       ->required();
   app->add_flag("--yes", flags.yes, "Approve the order without asking for confirmation");
   app->add_flag("--instead", flags.instead, instead_help);
-  app->add_flag("--burn", flags.burn, "Approve an order that closes the account even though it destroys a balance");
+  app->add_flag("--burn", flags.burn,
+                "Approve an order that destroys money, by closing an account with a balance or by paying a closed one");
+  app->add_flag("--offline", flags.offline,
+                "Sign without contacting validators. Any online wallet can then submit the order");
   app->add_flag("--dry-run", flags.dry_run, "Verify and show the order without signing it. Needs no passphrase");
 }
 

@@ -12,7 +12,8 @@ ExitCode print_dry_run(const WalletFlags& flags, WalletSession& session, const D
   std::string objection;
   if (run.total > run.balance) objection = " (insufficient funds)";
   if (run.fee_max && run.fee > run.fee_max->value()) objection = " (the fee exceeds --max-fee)";
-  if (const auto view = session.wallet->account(run.account); view && !view->held())
+  if (const auto view = session.wallet->account(run.account);
+      view && !view->held() && (!view->watched || view->chain.closed))
     objection = view->chain.closed ? " (the account is closed)" : " (the account belongs to another key)";
   const bool enough = objection.empty();
   const std::string text = fmt::format("account {} {}; fee {}, total {}; balance {}{}", run.account.text(), run.what,

@@ -53,7 +53,7 @@ std::string decision_text(const InstanceFlags& flags, const DriveReport& driven)
 
 // Still open, or not executed yet, when the time is over: how to go on.
 ExitCode out_of_time(const InstanceFlags& flags, const DriveReport& driven, const Uid* locked) {
-  if (flags.json) print_json(drive_json(driven, false));
+  if (flags.json) print_result(drive_json(driven, false));
   const std::string where = flags.as_given();
   const std::string_view group = group_of_kind(flags.swap);
   const std::string uid = driven.instance.text();

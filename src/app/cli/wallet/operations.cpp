@@ -88,7 +88,10 @@ Result<Signing> prepare(const OperationFlags& flags, const Repeats& repeats,
   if (max_fee) session->wallet->limit_fees(*max_fee);
   if (flags.sole_signer) session->wallet->act_as_sole_signer();
   ZEF_TRY_ASSIGN(const auto& uid, parse_account(flags.account));
-  ZEF_TRY_ASSIGN(const auto& view, session->wallet->account(uid));
+  auto stored = session->wallet->account(uid);
+  if (!stored && stored.error().kind == ErrorKind::not_found && !flags.order.out.empty())
+    stored.error().message += "; add it with 'zef wallet adopt', with --watch-only if its keys are offline";
+  ZEF_TRY_ASSIGN(const auto& view, std::move(stored));
   if (view.locked_into)
     print_err(
         "account {0} was last seen locked into {1}; check with 'zef wallet swap status {1}' or 'zef wallet "
@@ -135,7 +138,8 @@ ExitCode print_quote(const Signing& signing, const protocol::Transfer& transfer)
 Result<ExitCode> propose_key_payment(const Signing& signing, const wallet::KeyPayment& payment) {
   if (!payment.memo.empty() || !payment.reference.empty())
     return invalid_usage(
-        "account {0} is shared, so a payment to a key cannot have a memo or a reference; open the account with 'zef "
+        "account {0} pays by order file, so a payment to a key cannot have a memo or a reference; open the account "
+        "with 'zef "
         "wallet open {0} --owner KEY', then pay it",
         signing.uid.text());
   wallet::KeyPayments payments(*signing.session->wallet);
@@ -280,6 +284,9 @@ Result<ExitCode> open(const OperationFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& signing, prepare(flags, repeats));
   WalletSession& session = *signing.session;
   ZEF_TRY_ASSIGN(const auto& parent, session.wallet->account(signing.uid));
+  if (!group && !owner && parent.watched)
+    return invalid_usage("account {} is watch-only; name the new account's owner with --owner or --member",
+                         parent.uid.text());
   if (!group && !owner) group = parent.group;
   if (group) return open_for_group(signing, *group, funding);
   if (const auto& resumed = signing.resumed) {
@@ -304,6 +311,10 @@ Result<ExitCode> rotate(const OperationFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& signing, prepare(flags, repeats));
   wallet::Wallet& wallet = *signing.session->wallet;
   if (const auto view = wallet.account(signing.uid); view && view->group) return rotate_member(signing, *view);
+  if (signing.by_order)
+    return invalid_usage(
+        "account {} is watch-only; create the new key offline, and use 'zef wallet give' or 'zef wallet share'",
+        signing.uid.text());
   const auto rotated =
       signing.resumed ? *signing.resumed : signing.session->run("rotating the key", wallet.rotate(signing.uid));
   tell_unsaved_keys(wallet);
@@ -365,10 +376,10 @@ Result<ExitCode> close(const OperationFlags& flags) {
 
   ZEF_TRY_ASSIGN(const auto& view, session.wallet->account(uid));
   warn_of_open_cheques(session, uid);
-  if (flags.burn && (flags.dry_run || view.held())) return close_and_burn(signing);
+  if (flags.burn && (flags.dry_run || view.held() || view.watched)) return close_and_burn(signing);
 
   codec::Json more = codec::Json::object();
-  if (view.held() && !view.locked_into) {
+  if ((view.held() || view.watched) && !view.locked_into) {
     const auto rest = session.run("querying the balance", signing.spending().before_closing(heir));
     if (!rest) return report_unsigned(rest.error(), flags.json);
     if (rest->payment && signing.by_order)
@@ -397,9 +408,11 @@ Result<ExitCode> close(const OperationFlags& flags) {
 Result<ExitCode> skip_number(const OperationFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& signing, prepare(flags, repeats_exactly(protocol::Skip{})));
   if (signing.resumed) return signing.finish(*signing.resumed);
-  if (signing.by_order) return signing.propose({{protocol::Skip{}}});
   wallet::SharedAccounts shared(*signing.session->wallet);
-  return signing.finish(signing.session->run("skipping", shared.run(signing.uid, {protocol::Skip{}})));
+  const auto step = signing.session->run("querying the account", shared.plan_skip(signing.uid));
+  if (!step) return report_unsigned(step.error(), flags.json);
+  if (signing.by_order) return signing.propose({*step});
+  return signing.finish(signing.session->run("skipping", shared.run(signing.uid, *step)));
 }
 
 }  // namespace

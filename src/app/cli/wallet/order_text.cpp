@@ -58,6 +58,7 @@ class OperationText {
     return text;
   }
   std::string operator()(const protocol::CloseAccount& /*close*/) const {
+    if (!review_.unverified.empty()) return "  closes the account permanently, and destroys whatever it holds then\n";
     return fmt::format("  closes the account permanently, and destroys its remaining balance of {}\n",
                        grouped(review_.balance - review_.fee.value()));
   }
@@ -123,12 +124,17 @@ codec::Json group_json(const protocol::Group& group) {
 std::string review_text(const protocol::NetworkId& network, const client::DraftOrder& order,
                         const wallet::OrderReview& review, const std::vector<wallet::Contact>& contacts) {
   const OperationText words(network, order.group, review, contacts);
-  std::string text = fmt::format("Verified with the validators: operation {} of {}, which holds {},\n\n",
-                                 grouped(order.request.sequence_number.value()), words.account(order.request.account),
-                                 grouped(review.balance));
+  const std::string operation = fmt::format("operation {} of {}", grouped(order.request.sequence_number.value()),
+                                            words.account(order.request.account));
+  std::string text = review.unverified.empty() ? fmt::format("Verified with the validators: {}, which holds {},\n\n",
+                                                             operation, grouped(review.balance))
+                                               : fmt::format("Decoded offline: {}\n\n", operation);
   text += std::visit(words, client::without_tag(order.request.operation));
-  text += fmt::format("  pays a fee of {}\n\n{}", grouped(review.fee.value()),
-                      group_text(order.group, review.members, &order));
+  text += review.knows_fee ? fmt::format("  pays a fee of {}\n\n", grouped(review.fee.value())) : "  pays a fee\n\n";
+  text += order.is_shared()
+              ? group_text(order.group, review.members, &order)
+              : fmt::format("key {} {}\n", order.owner().hex(), order.is_complete() ? "has signed" : "must sign");
+  for (const std::string& fact : review.unverified) text += fmt::format("not verified: {}\n", fact);
   for (const std::string& warning : review.warnings) text += fmt::format("warning: {}\n", warning);
   if (review.rival)
     text += fmt::format("warning: this wallet has approved another order for this operation, which {}\n",
@@ -150,12 +156,16 @@ codec::Json order_json(const protocol::NetworkId& network, const client::DraftOr
                                      {"approvals", order.approvals.size()},
                                      {"threshold", order.group.threshold},
                                      {"approved_by", std::move(members)},
-                                     {"group", group_json(order.group)}});
+                                     {"group", order.is_shared() ? group_json(order.group) : codec::Json()}});
 }
 
 codec::Json review_json(const wallet::OrderReview& review) {
-  codec::Json json = {{"balance", codec::to_decimal(review.balance)}, {"warnings", review.warnings}};
-  put_amount(json, "fee", review.fee);
+  codec::Json json = {{"warnings", review.warnings}};
+  if (review.unverified.empty())
+    json["balance"] = codec::to_decimal(review.balance);
+  else
+    json["unverified"] = review.unverified;
+  if (review.knows_fee) put_amount(json, "fee", review.fee);
   if (review.new_group) json["new_group"] = group_json(*review.new_group);
   if (review.instance) json["settlement"] = report_json(*review.instance);
   if (review.rival) json["approved_before"] = request_json(*review.rival);
@@ -163,7 +173,8 @@ codec::Json review_json(const wallet::OrderReview& review) {
 }
 
 std::string waiting_text(const client::DraftOrder& order) {
-  if (order.is_complete()) return "not executed yet: the order has all its approvals, and any member can submit it\n";
+  if (order.is_complete()) return "not executed yet: the order has all its approvals, and any wallet can submit it\n";
+  if (!order.is_shared()) return "not executed yet: the order needs its owner's signature\n";
   return fmt::format("not executed yet: the order has {} of the {} approvals that it needs\n", order.approvals.size(),
                      order.group.threshold);
 }

@@ -64,8 +64,8 @@ Result<protocol::Group> group_from(std::vector<protocol::PublicKey> keys, std::s
 
 void OrderOptions::add_to(CLI::App& app) {
   CLI::Option* file = app.add_option("--out", out,
-                                     "For a shared account: approve the operation and write it to this order file, "
-                                     "which the other members pass to 'zef wallet approve'")
+                                     "For a shared or watch-only account: write the operation to this order file, "
+                                     "which the keys' holders pass to 'zef wallet approve'")
                           ->check(not_empty());
   app.add_flag("--instead", instead, instead_help)->needs(file);
 }
@@ -95,15 +95,19 @@ client::Failure naming_rival(client::Failure failure) {
 
 Result<bool> needs_order(WalletSession& session, const protocol::Uid& account, const OrderOptions& options) {
   ZEF_TRY_ASSIGN(const auto& stored, session.wallet->account(account));
-  if (!stored.group && options.out.empty()) return false;
+  if (!stored.group && !stored.watched && options.out.empty()) return false;
   wallet::SharedAccounts shared(*session.wallet);
   const auto view = session.run("querying the account", shared.refresh(account));
   if (!view) return std::unexpected(client::as_error(view.error()));
+  if (view->watched && options.out.empty())
+    return invalid_usage("account {} is watch-only; add --out FILE to write an order for its keys", account.text());
+  if (view->watched) return true;
   if (!view->held() && !view->chain.closed)
-    return std::unexpected(client::as_error(
-        {client::FailureKind::not_owner,
-         fmt::format("account {} now belongs to another key, or to a group without a key of this wallet",
-                     account.text())}));
+    return std::unexpected(
+        client::as_error({client::FailureKind::not_owner,
+                          fmt::format("account {} now belongs to another key, or to a group without a key of this "
+                                      "wallet; if its keys are offline, run 'zef wallet adopt --watch-only'",
+                                      account.text())}));
   if (view->needs_approvals() && options.out.empty())
     return invalid_usage(
         "account {} is shared, and each operation needs the approval of {} members; add --out FILE to write an order "
@@ -128,7 +132,8 @@ Result<ExitCode> write_orders(WalletSession& session, const WalletFlags& flags, 
   const auto warnings = session.run("checking the account", shared.proposal_warnings(account));
   if (!warnings) return report_unsigned(warnings.error(), flags.json);
   for (const std::string& warning : *warnings) print_err("warning: {}\n", warning);
-  if (!warnings->empty() && !flags.json && !options.instead && ::isatty(STDIN_FILENO) != 0) {
+  ZEF_TRY_ASSIGN(const auto& view, session.wallet->account(account));
+  if (!warnings->empty() && !view.watched && !flags.json && !options.instead && ::isatty(STDIN_FILENO) != 0) {
     ZEF_TRY_ASSIGN(const bool agreed, confirm("Approve this order? An approval cannot be withdrawn.", "approve it"));
     if (!agreed) return flags.reject("declined", "nothing was signed");
   }
@@ -150,8 +155,10 @@ Result<ExitCode> write_orders(WalletSession& session, const WalletFlags& flags, 
   if (orders->back().new_group) text += "\nthe new group: " + group_text(*orders->back().new_group) + "\n";
   text += waiting_text(orders->front());
   for (std::size_t i = 0; i < paths.size(); ++i)
-    text += fmt::format("{} zef wallet approve {}\n",
-                        i == 0 ? "next, other members run:" : "once that is executed:  ", paths[i].string());
+    text += view.watched
+                ? fmt::format("next, on the machine with the key: zef wallet approve --offline {}\n", paths[i].string())
+                : fmt::format("{} zef wallet approve {}\n",
+                              i == 0 ? "next, other members run:" : "once that is executed:  ", paths[i].string());
   codec::Json json = json_with({{"ok", true}, {"state", "waiting"}}, written.front());
   json["warnings"] = *warnings;
   json["files"] = std::move(files);

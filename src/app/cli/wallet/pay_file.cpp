@@ -51,7 +51,7 @@ ExitCode report_rows(const OperationFlags& flags, std::vector<wallet::RowProblem
   const std::string message =
       fmt::format("{} cannot be paid, so nothing new was signed; correct the file and repeat the command",
                   counted(problems.size(), "row"));
-  if (flags.json) print_json({{"ok", false}, {"error", "invalid"}, {"message", message}, {"problems", rows}});
+  if (flags.json) print_result({{"ok", false}, {"error", "invalid"}, {"message", message}, {"problems", rows}});
   print_err("zef: {}\n", message);
   return ExitCode::usage;
 }
@@ -62,12 +62,12 @@ ExitCode report_stopped(const OperationFlags& flags, client::Failure why, std::s
   why.message += fmt::format("; {} of {} rows are confirmed, and repeating the command pays only the others",
                              grouped(paid_earlier + paid), grouped(rows));
   if (flags.json)
-    print_json({{"ok", false},
-                {"error", client::to_string(why.kind)},
-                {"message", why.message},
-                {"rows", rows},
-                {"paid", paid},
-                {"paid_earlier", paid_earlier}});
+    print_result({{"ok", false},
+                  {"error", client::to_string(why.kind)},
+                  {"message", why.message},
+                  {"rows", rows},
+                  {"paid", paid},
+                  {"paid_earlier", paid_earlier}});
   const ExitCode status = report_unsigned(why, false);
   return status == ExitCode::usage ? ExitCode::failed : status;
 }

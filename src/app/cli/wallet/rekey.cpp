@@ -20,6 +20,13 @@ struct RekeyFlags : WalletFlags {
   bool remove = false;
 };
 
+constexpr const char* unknown_groups =
+    "the old phrase can still approve for any shared account that this wallet does not list, as after a restore, "
+    "because "
+    "validators cannot find accounts by member. For each, run 'zef wallet adopt ACCOUNT', then 'zef wallet rotate "
+    "ACCOUNT "
+    "--out FILE'";
+
 // Why the rekey is unfinished. A missing quorum counts only if it is the sole cause, because a retry then suffices.
 client::Failure rekey_failure(const wallet::RekeyReport& done) {
   client::Failure failure{client::FailureKind::unavailable, "", std::nullopt};
@@ -66,9 +73,9 @@ std::string rekey_text(const wallet::RekeyReport& done, const std::vector<protoc
     text += fmt::format("NOT moved: account {}: {}\n", one.account.text(), one.why.message);
   if (done.finished())
     text +=
-        "The old phrase opens no account of this wallet. Older backups and other copies cannot sign either: make a new "
+        "The accounts that this wallet knows are out of the old phrase's reach. Make a new "
         "backup, and replace the copies. Give out only new keys from 'zef wallet key'.\n";
-  return text;
+  return text + "warning: " + unknown_groups + "\n";
 }
 
 Result<ExitCode> rekey(const RekeyFlags& flags) {
@@ -93,6 +100,7 @@ Result<ExitCode> rekey(const RekeyFlags& flags) {
         {{"account", one.account.text()}, {"error", client::to_string(one.why.kind)}, {"message", one.why.message}});
   codec::Json json = json_with({{"ok", done->finished()},
                                 {"resumed", resumed},
+                                {"warnings", codec::Json::array({unknown_groups})},
                                 {"moved", codec::to_json(done->moved)},
                                 {"not_moved", std::move(unmoved)},
                                 {"aborted", codec::to_json(done->aborted)},
@@ -112,7 +120,7 @@ Result<ExitCode> rekey(const RekeyFlags& flags) {
 }
 
 Result<ExitCode> change_wallet_passphrase(const RekeyFlags& flags) {
-  ZEF_TRY_ASSIGN(const auto& files, flags.complete());
+  ZEF_TRY_ASSIGN(const auto& files, flags.complete(Reach::offline));
   ZEF_TRY_ASSIGN(const auto& session, WalletSession::open(flags, Reach::offline, Keys::none));
   ZEF_TRY_ASSIGN(const auto& old, files.read_passphrase());
   ZEF_TRY(session->unlock(old));

@@ -49,12 +49,12 @@ WalletFlags WalletFlags::with_folder() const {
   return all;
 }
 
-Result<WalletFlags> WalletFlags::complete() const {
+Result<WalletFlags> WalletFlags::complete(Reach reach) const {
   WalletFlags all = with_folder();
   if (all.wallet.empty())
     return invalid_usage(
         "no wallet specified; use --dir (or ZEF_DIR) for a local network, or --wallet, --genesis and --network");
-  if (all.genesis.empty() || all.network.empty())
+  if (all.genesis.empty() || (all.network.empty() && reach == Reach::online))
     return invalid_usage(
         "{} is missing; name the network with both --genesis and --network, or a local network with --dir (or ZEF_DIR) "
         "instead",
@@ -76,21 +76,43 @@ wallet::WalletUse wait_for_wallet(std::chrono::seconds most) {
 
 namespace {
 
+// The requests that this process has completed on the way.
+std::vector<protocol::Request>& finished_requests() {
+  static std::vector<protocol::Request> requests;
+  return requests;
+}
+
+void print_finished(const protocol::Request& request) {
+  if (std::ranges::count(finished_requests(), request) > 0) return;
+  finished_requests().push_back(request);
+  print_err("completed an earlier order: account {} {}; operation {}\n", request.account.text(),
+            in_words(request.operation), grouped(request.sequence_number.value()));
+}
+
 ExitCode print_failure(const client::Failure& failure, const std::string& words, bool json) {
-  if (json) print_json({{"ok", false}, {"error", client::to_string(failure.kind)}, {"message", failure.message}});
+  if (json) print_result({{"ok", false}, {"error", client::to_string(failure.kind)}, {"message", failure.message}});
   print_err("zef: {}\n", words);
   return exit_code_for(failure.kind);
 }
 
 }  // namespace
 
+void print_result(codec::Json result) {
+  for (const protocol::Request& request : finished_requests()) {
+    const codec::Json other = request_json(request);
+    const auto is_same = [&](const char* key) { return result.value(key, codec::Json()) == other.at(key); };
+    if (!is_same("account") || !is_same("sequence_number")) result["also_completed"].push_back(other);
+  }
+  print_json(result);
+}
+
 ExitCode WalletFlags::print(const codec::Json& object, std::string_view text) const {
-  json ? print_json(object) : print_out(text);
+  json ? print_result(object) : print_out(text);
   return ExitCode::ok;
 }
 
 ExitCode WalletFlags::reject(std::string_view error, std::string_view message) const {
-  if (json) print_json({{"ok", false}, {"error", error}, {"message", message}});
+  if (json) print_result({{"ok", false}, {"error", error}, {"message", message}});
   print_err("zef: {}\n", message);
   return ExitCode::failed;
 }
@@ -101,10 +123,10 @@ ExitCode report_unsigned(const client::Failure& failure, bool json) {
 }
 
 Result<std::unique_ptr<WalletSession>> WalletSession::open(const WalletFlags& given, Reach reach, Keys keys) {
-  ZEF_TRY_ASSIGN(const auto& flags, given.complete());
+  ZEF_TRY_ASSIGN(const auto& flags, given.complete(reach));
   ZEF_TRY_ASSIGN(auto& genesis, client::read_known_genesis(flags.genesis));
   std::unique_ptr<WalletSession> session(new WalletSession(std::move(genesis)));
-  ZEF_TRY(client::read_epochs_file(client::epochs_path(flags.network), session->network));
+  if (!flags.network.empty()) ZEF_TRY(client::read_epochs_file(client::epochs_path(flags.network), session->network));
   // Others may have it open: a payment waits for them, also for one that waits for somebody else.
   const wallet::WalletUse use = keys == Keys::locked ? wallet::WalletUse{.only_look = true} : wait_for_wallet();
   const wallet::SessionFiles files{.wallet = flags.wallet, .genesis = flags.genesis, .network = {}};
@@ -116,6 +138,7 @@ Result<std::unique_ptr<WalletSession>> WalletSession::open(const WalletFlags& gi
   if (reach == Reach::online) {
     ZEF_TRY(session->connect(flags.network));
     session->wallet->connect(*session->quorum);
+    session->wallet->on_finished(print_finished);
   }
   if (keys == Keys::unlocked) session->tell_when_stopped(flags.json);
   return session;
@@ -134,7 +157,7 @@ void WalletSession::tell_when_stopped(bool json) {
             ? "interrupted; no signed operation is unfinished"
             : "interrupted after signing; 'zef wallet sync' or the account's next operation will complete it: " +
                   signed_now;
-    if (json) print_json({{"ok", false}, {"error", "interrupted"}, {"message", message}});
+    if (json) print_result({{"ok", false}, {"error", "interrupted"}, {"message", message}});
     print_err("\nzef: {}\n", message);
     ::_exit(128 + signal);
   });

@@ -9,6 +9,8 @@
 
 namespace zef::cli {
 
+enum class Reach { offline, online };
+
 // Which wallet, and what opens it: --dir D stands for D/wallet.sqlite, D/genesis.json, D/network.json, D/passphrase.
 struct WalletFlags {
   std::filesystem::path dir;
@@ -23,7 +25,7 @@ struct WalletFlags {
   // Fills in what --dir stands for.
   [[nodiscard]] WalletFlags with_folder() const;
   // And says what is missing: invalid_input.
-  [[nodiscard]] Result<WalletFlags> complete() const;
+  [[nodiscard]] Result<WalletFlags> complete(Reach reach = Reach::online) const;
   // Does not prompt for a wallet whose passphrase was removed.
   [[nodiscard]] Result<crypto::Passphrase> read_passphrase() const;
 
@@ -33,13 +35,15 @@ struct WalletFlags {
   terminal::ExitCode reject(std::string_view error, std::string_view message) const;
 };
 
+// Prints a JSON result, with the other orders that the command has completed.
+void print_result(codec::Json result);
+
 // Tells of a failure once: on stderr in words, with --json on stdout too.
 terminal::ExitCode report(const client::Failure& failure, bool json);
 
 // Likewise of one before anything was signed, whose message says all that there is to do.
 terminal::ExitCode report_unsigned(const client::Failure& failure, bool json);
 
-enum class Reach { offline, online };
 // How the wallet is opened: to look, beside others that change it; to change what needs no key; to sign.
 enum class Keys { locked, none, unlocked };
 

@@ -16,6 +16,7 @@ namespace {
 struct SyncFlags : AccountFlags {
   std::string label;
   bool all = false;
+  bool watch_only = false;
   GroupOptions group;
 };
 
@@ -27,8 +28,9 @@ Result<ExitCode> adopt_account(const SyncFlags& flags) {
   ZEF_TRY_ASSIGN(auto& session, WalletSession::open(flags, Reach::online, Keys::unlocked));
   ZEF_TRY_ASSIGN(const auto& uid, parse_account(flags.account));
   wallet::SharedAccounts shared(*session->wallet);
-  const auto adopted = session->run("adopting the account", group ? shared.adopt(uid, *group, flags.label)
-                                                                  : session->wallet->adopt(uid, flags.label));
+  const auto adopted = session->run("adopting the account", flags.watch_only ? shared.watch(uid, group, flags.label)
+                                                            : group          ? shared.adopt(uid, *group, flags.label)
+                                                                    : session->wallet->adopt(uid, flags.label));
   if (!adopted) return report(adopted.error(), flags.json);
   if (adopted->group && !flags.json)
     print_out("The account is shared; compare these keys with their holders. {}",
@@ -56,6 +58,28 @@ std::vector<SyncOutcome> sync_all(WalletSession& session, std::vector<protocol::
     }
   }
   return reports;
+}
+
+struct Finished {
+  std::size_t count = 0;
+  std::map<protocol::Uid, client::Failure> failures;
+};
+
+// An order that cannot be completed concerns only its own account.
+Result<Finished> finish_orders(WalletSession& session) {
+  ZEF_TRY_ASSIGN(auto& views, session.wallet->accounts());
+  std::erase_if(views, [](const wallet::AccountView& view) { return !view.pending; });
+  const auto outcomes =
+      session.run_each<client::Outcome<void>>("unfinished operations completed", views.size(),
+                                              [&](std::size_t i) { return session.wallet->finish_own(views[i].uid); });
+  Finished finished;
+  for (std::size_t i = 0; i < views.size(); ++i) {
+    if (!*outcomes[i])
+      finished.failures.emplace(views[i].uid, outcomes[i]->error());
+    else if (!views[i].locked_into)
+      ++finished.count;
+  }
+  return finished;
 }
 
 // A failure here leaves the other accounts to be synchronised, so it is only a warning.
@@ -87,9 +111,8 @@ wallet::Discovery discover_accounts(WalletSession& session, bool all, std::vecto
 Result<ExitCode> sync(const SyncFlags& flags) {
   ZEF_TRY_ASSIGN(auto& session, WalletSession::open(flags, Reach::online, Keys::unlocked));
   ZEF_TRY_ASSIGN(auto& uids, parse_account_list(flags.accounts));
-  const auto finished = session->run("completing unfinished operations", session->wallet->finish_pending());
-  if (!finished) return report(finished.error(), flags.json);
-  if (*finished > 0) print_err("unfinished operations completed first: {}\n", *finished);
+  ZEF_TRY_ASSIGN(const auto& finished, finish_orders(*session));
+  if (finished.count > 0) print_err("unfinished operations completed first: {}\n", finished.count);
   apply_decisions(*session);
   finish_cheques(*session);
   codec::Json search = codec::Json::object();
@@ -105,7 +128,13 @@ Result<ExitCode> sync(const SyncFlags& flags) {
 
   codec::Json accounts = codec::Json::array();
   Table table({{"account"}, {"balance", true}, {"new credits", true}, {"new operations", true}, {"unverified", true}});
-  const std::vector<SyncOutcome> reports = sync_all(*session, uids);
+  std::vector<SyncOutcome> reports = sync_all(*session, uids);
+  for (const auto& [account, why] : finished.failures) {
+    if (const auto asked = std::ranges::find(uids, account); asked != uids.end())
+      reports[static_cast<std::size_t>(asked - uids.begin())] = std::unexpected(why);
+    else
+      print_err("warning: account {}: {}\n", account.text(), why.message);
+  }
   const client::Failure* failure = nullptr;
   for (std::size_t i = 0; i < uids.size(); ++i) {
     const SyncOutcome& one = reports[i];
@@ -122,7 +151,7 @@ Result<ExitCode> sync(const SyncFlags& flags) {
             *one)));
     table.add({uid, grouped(one->balance), grouped(one->received), grouped(one->executed), grouped(one->unverified)});
   }
-  codec::Json json = {{"ok", failure == nullptr}, {"finished", *finished}, {"accounts", std::move(accounts)}};
+  codec::Json json = {{"ok", failure == nullptr}, {"finished", finished.count}, {"accounts", std::move(accounts)}};
   if (failure != nullptr) json.update({{"error", client::to_string(failure->kind)}, {"message", failure->message}});
   flags.print(json_with(std::move(json), search), table.text());
   return failure != nullptr ? exit_code_for(failure->kind) : ExitCode::ok;
@@ -138,6 +167,8 @@ void add_wallet_sync(Program& program, CLI::App& wallet) {
                       adopt_account);
   app->add_option("account", flags.account, "ID of the account to add")->required();
   app->add_option("--label", flags.label, "Name for the account in this wallet");
+  app->add_flag("--watch-only", flags.watch_only,
+                "Add an account whose keys are offline. Its commands then write unsigned orders with --out");
   flags.group.add_to(*app);
 
   app = add("sync",

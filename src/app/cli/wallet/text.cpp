@@ -288,6 +288,7 @@ codec::Json account_json(const wallet::AccountView& account) {
                       {"locked_into", codec::to_json(account.locked_into)},
                       {"pending", account.pending ? request_json(*account.pending) : codec::Json(nullptr)}};
   if (account.group) json["group"] = group_json(*account.group);
+  if (account.watched) json["watch_only"] = true;
   if (account.approved) json["approved"] = request_json(*account.approved);
   return json;
 }
@@ -346,7 +347,7 @@ std::string status_text(const wallet::AccountView& account) {
   else if (account.group && !account.chain.closed)
     text = fmt::format("shared, {} of {}", account.group->threshold, account.group->keys.size());
   else if (!account.owned && !account.chain.closed)
-    text = "given away";
+    text = account.watched ? "watch-only" : "given away";
   if (account.locked_into)
     text += fmt::format(", locked into {}", account.locked_into->text());
   else if (account.pending)

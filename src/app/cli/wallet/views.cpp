@@ -4,6 +4,7 @@
 #include "cli/wallet/commands.h"
 #include "cli/wallet/history_csv.h"
 #include "cli/wallet/order_text.h"
+#include "client/groups.h"
 #include "files/files.h"
 #include "files/private_file.h"
 
@@ -45,6 +46,8 @@ struct Shown {
   protocol::Balance sum = 0;  // of this wallet's accounts, as far as it is known
   std::size_t foreign = 0;    // accounts with money that belong to others now
   std::size_t shared = 0;
+  std::size_t watched = 0;
+  std::string frozen;  // why each such account is
   std::string groups;  // the members of each shared account
   std::size_t unanswered = 0;
 };
@@ -95,11 +98,20 @@ Result<void> show_one(WalletSession& session, const AccountView& stored, const S
       status = fmt::format("has another {} since the last sync: run sync", stored.group ? "owner" : "key");
     else if (known->next > stored.chain.next)
       status += "; changed since the last sync: run sync";
+    if (const auto why = client::why_frozen(session.quorum->network().committee, *known, view.group.has_value())) {
+      json["frozen"] = *why;
+      status = "FROZEN";
+      shown.frozen += *why + "\n";
+    } else if (known->pending && !view.pending) {
+      status += "; blocked by another wallet's unfinished order or lock";
+    }
   }
   if (view.owned && view.announced)
     shown.sum += balance;
   else if (view.held() && view.announced)
     ++shown.shared;
+  else if (view.watched)
+    ++shown.watched;
   else if (view.announced && balance > 0)
     ++shown.foreign;
   if (view.group)
@@ -118,8 +130,9 @@ std::string sum_text(const Shown& shown, bool offline) {
   else
     text += fmt::format("total at least {}: no quorum responded for {} of them", grouped(shown.sum), shown.unanswered);
   if (shown.shared > 0) text += fmt::format("; not counted: {} shared", shown.shared);
+  if (shown.watched > 0) text += fmt::format("; not counted: {} watch-only", shown.watched);
   if (shown.foreign > 0) text += fmt::format("; not counted: {} with another owner", shown.foreign);
-  return text + "\n";
+  return text + "\n" + shown.frozen;
 }
 
 Result<ExitCode> show_accounts(const ViewFlags& flags) {

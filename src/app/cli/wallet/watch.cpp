@@ -28,7 +28,7 @@ Result<std::vector<protocol::Uid>> watched(const WatchFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& session, WalletSession::open(flags, Reach::offline, Keys::locked));
   ZEF_TRY_ASSIGN(const auto& views, session->wallet->accounts());
   for (const wallet::AccountView& view : views)
-    if (view.held()) uids.push_back(view.uid);
+    if (view.held() || view.watched) uids.push_back(view.uid);
   if (uids.empty()) return invalid_usage("the wallet has no open accounts; specify the accounts to watch");
   return uids;
 }

@@ -1,0 +1,118 @@
+// The part of SharedAccounts that separates keys from the network: a watch-only wallet writes an unsigned order, and a
+// wallet with the keys signs it without validators.
+//
+// Invariant: the signing wallet applies S6 to ordinary accounts too. A watch-only wallet records its drafts in the same
+// table, but only so that a repeated command writes the same request.
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "client/groups.h"
+#include "client/tags.h"
+#include "wallet/drafting.h"
+#include "wallet/openings.h"
+#include "wallet/recovery.h"
+#include "wallet/wallet_impl.h"
+
+namespace zef::wallet {
+namespace {
+
+Task<Outcome<AccountSummary>> read_open_account(QuorumDriver& quorum, Uid account) {
+  ZEF_CO_TRY_ASSIGN(auto& found, co_await quorum.query_account(account));
+  if (found.closed) co_return failed(FailureKind::closed, fmt::format("account {} is closed", account.text()));
+  if (!found.owner)
+    co_return failed(FailureKind::not_found, fmt::format("account {} has no owner yet", account.text()));
+  co_return std::move(found);
+}
+
+}  // namespace
+
+Task<Outcome<AccountView>> SharedAccounts::watch(Uid account, std::optional<Group> group, std::string label) {
+  ZEF_CO_TRY_ASSIGN(const auto& found, co_await read_open_account(*impl_.quorum, account));
+  if (group && group_key(*group) != found.owner)
+    co_return failed(FailureKind::not_owner,
+                     fmt::format("account {} does not belong to these members with this threshold", account.text()));
+  if (group) ZEF_CO_TRY(or_storage(impl_.file->put_setting(setting::watched(account), to_hex(codec::encode(*group)))));
+  ZEF_CO_TRY(co_await watched_signers(found));
+  ZEF_CO_TRY(or_storage(impl_.file->put_account(unsynced_chain(account, found), label)));
+  impl_.forget_idle(account);
+  co_return or_storage(wallet_.account(account));
+}
+
+// Only the whole history shows that an owner is no group, so the result is kept until the owner changes.
+Task<Outcome<Group>> SharedAccounts::watched_signers(AccountSummary found) {
+  const PublicKey owner = found.owner.value();
+  const std::string name = setting::watched(found.account);
+  ZEF_CO_TRY_ASSIGN(const auto& saved, or_storage(impl_.file->read_setting(name)));
+  if (saved == owner.hex()) co_return sole_owner(owner);
+  const auto known = codec::decode<Group>(from_hex(saved.value_or("")).value_or(Bytes()));
+  if (known && group_key(*known) == owner) co_return *known;
+  ZEF_CO_TRY_ASSIGN(const auto& group, co_await find_owning_group(*impl_.quorum, found.account, found.next, owner));
+  ZEF_CO_TRY(or_storage(impl_.file->put_setting(name, group ? to_hex(codec::encode(*group)) : owner.hex())));
+  co_return group.value_or(sole_owner(owner));
+}
+
+Task<Outcome<std::vector<DraftOrder>>> SharedAccounts::propose_unsigned(Uid account, std::vector<Step> steps,
+                                                                        ProposalOptions options) {
+  QuorumDriver& quorum = *impl_.quorum;
+  ZEF_CO_TRY_ASSIGN(const auto& found, co_await read_open_account(quorum, account));
+  if (found.pending)
+    co_return failed(FailureKind::other_pending,
+                     fmt::format("validators have voted for an order as operation {} of account {}; complete it with "
+                                 "'zef wallet approve' and its file",
+                                 found.next.value(), account.text()));
+  if (const auto number = steps.front().number; number && number != found.next)
+    co_return too_late_to_skip(account, *number);
+  ZEF_CO_TRY(co_await require_newest_epoch(quorum));
+  if (const auto parent = account.parent(); parent && found.next == SequenceNumber(0))  // E8: its epoch must be known
+    ZEF_CO_TRY(co_await quorum.fetch_proof(*parent, SequenceNumber(account.parts().back())));
+  ZEF_CO_TRY_ASSIGN(const auto& signers, co_await watched_signers(found));
+  Operation& first = steps.front().operation;
+  add_reference(first, impl_.network.id, account, options);
+  if (options.reference.empty() && !described_by(first)) ZEF_CO_TRY(add_tag(first, quorum.rng()));
+
+  ChainState chain = unsynced_chain(account, found);
+  std::vector<DraftOrder> orders;
+  for (Step& step : steps) {
+    ChainState after = chain;
+    ZEF_CO_TRY_ASSIGN(const auto& fresh, advance(quorum.network(), after, step));
+    ZEF_CO_TRY_ASSIGN(auto& request, as_approved_before(*impl_.file, fresh, options.reference.empty()));
+    if (const auto allowed = impl_.file->check_order(request); !allowed)
+      co_return std::unexpected(as_failure(allowed.error()));
+    chain = chain_after(quorum.network(), chain, request);
+    orders.push_back({std::move(request), signers, {}, std::nullopt, std::move(step.new_group)});
+  }
+  ZEF_CO_TRY(co_await check_reference(orders.front().request, options.reference));
+  for (const DraftOrder& order : orders) ZEF_CO_TRY(or_storage(impl_.file->save_approval(order.request)));
+  co_return orders;
+}
+
+Outcome<std::vector<crypto::SigningKey>> SharedAccounts::keys_for(const DraftOrder& order) {
+  if (!impl_.vault) return failed(FailureKind::invalid, still_locked);
+  std::vector<crypto::SigningKey> keys;
+  for (const PublicKey& member : order.group.keys) {
+    ZEF_TRY_ASSIGN(auto& key, or_storage(impl_.find_key(member)));
+    if (key) keys.push_back(std::move(*key));
+  }
+  return keys;
+}
+
+Outcome<void> SharedAccounts::sign(DraftOrder& order, bool instead) {
+  const Request& request = order.request;
+  ZEF_TRY_ASSIGN(const auto& keys, keys_for(order));
+  if (keys.empty())
+    return failed(FailureKind::not_owner, fmt::format("this wallet has no key for account {}", request.account.text()));
+  // A restored wallet learns from the file what its key has approved.
+  const bool has_approved = std::ranges::any_of(keys, [&](const crypto::SigningKey& key) {
+    return order.is_approved_by(member_index(order.group, key.public_key()).value());
+  });
+  if (order.is_complete() && !has_approved) return {};
+  ZEF_TRY_ASSIGN(const auto& approved, or_storage(impl_.file->approved(request.account, request.sequence_number)));
+  ZEF_TRY(may_approve(request, approved, instead || has_approved));
+  ZEF_TRY(or_storage(impl_.file->save_approval(request)));
+  if (order.is_complete()) return {};
+  for (const crypto::SigningKey& key : keys) order.add(std::array{approval_of(order, key, impl_.network.id)});
+  return {};
+}
+
+}  // namespace zef::wallet

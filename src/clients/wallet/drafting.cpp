@@ -1,0 +1,34 @@
+#include "wallet/drafting.h"
+
+#include "client/groups.h"
+#include "client/tags.h"
+#include "client/verdict.h"
+#include "wallet/wallet_impl.h"
+
+namespace zef::wallet {
+
+Outcome<Request> advance(const Network& network, ChainState& chain, const Step& step) {
+  ZEF_TRY_ASSIGN(auto& request, next_request(network, chain, step.operation));
+  if (const auto ruled = check_rules(network, chain, request, std::nullopt); !ruled)
+    return failed(kind_of(ruled.error()), describe(ruled.error()), ruled.error());
+  chain = chain_after(network, chain, request);
+  return std::move(request);
+}
+
+Outcome<Request> as_approved_before(WalletFile& file, Request request, bool any_tag) {
+  ZEF_TRY_ASSIGN(auto& approved, or_storage(file.approved(request.account, request.sequence_number)));
+  for (Request& earlier : approved)
+    if (earlier.previous == request.previous &&
+        (any_tag ? without_tag(earlier.operation) == without_tag(request.operation)
+                 : earlier.operation == request.operation))
+      return std::move(earlier);
+  return request;
+}
+
+void add_reference(Operation& operation, const NetworkId& network, const Uid& account, const ProposalOptions& options) {
+  if (options.reference.empty()) return;
+  const Payment tag = reference_tag(network, account, options.reference);
+  std::get<Transfer>(operation).payments.push_back(options.everything ? tag_of_everything(tag) : tag);
+}
+
+}  // namespace zef::wallet

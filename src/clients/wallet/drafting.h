@@ -1,0 +1,18 @@
+// Turns the steps of a plan into requests, for members and for watch-only wallets. Thread rule: as for the wallet.
+#pragma once
+
+#include "wallet/shared_accounts.h"
+#include "wallet/wallet_file.h"
+
+namespace zef::wallet {
+
+// The step's request at the end of the chain, if the rules allow it. The chain then moves past it.
+[[nodiscard]] Outcome<Request> advance(const Network& network, ChainState& chain, const Step& step);
+
+// A repeated command gets the request that it got before, although a new one would have another tag or epoch.
+[[nodiscard]] Outcome<Request> as_approved_before(WalletFile& file, Request request, bool any_tag);
+
+// A reference becomes the transfer's tag, under the invariant of wallet_transfer.cpp.
+void add_reference(Operation& operation, const NetworkId& network, const Uid& account, const ProposalOptions& options);
+
+}  // namespace zef::wallet

@@ -1,0 +1,91 @@
+"""Signing on a machine without a network: a watch-only wallet writes and submits, and `approve --offline` signs."""
+import shutil
+import unittest
+
+from shared_accounts import WithMembers, members, read, write
+from support import run
+
+
+class ColdKeys(WithMembers):
+    def offline(self, name, *words):
+        """Runs `approve` without the validators' addresses."""
+        return run("wallet", "approve", "--offline", *words, *self.people.files(name)[:4])
+
+    def sign(self, name, file=None):
+        outcome = self.offline(name, file or self.order, "--yes")
+        self.assertEqual(outcome.status, 0, outcome)
+        return outcome.out
+
+    def watch(self, account):
+        self.do("bank", "give", account, self.keys[0])
+        self.assertTrue(self.do("empty", "adopt", account, "--watch-only")["watch_only"])
+
+    def test_an_ordinary_account_pays_once(self):
+        self.watch(0)
+        self.refused(2, "add --out", "empty", "transfer", 0, 11, 700)
+        payment = ("transfer", 0, 11, 700, "--memo", "rent", "--reference", "May", "--out", self.order)
+        self.do("empty", *payment)
+        self.assertEqual(self.approve("empty")["state"], "waiting")
+        self.assertIn("no key of this wallet", self.offline("bob", self.order, "--yes").err)
+        self.assertRegex(self.sign("alice"), r"(?s)pays 700 to account 11-.*rent.*not verified: .*balance")
+        self.refused(4, "already exists", "empty", "skip", 0, "--out", self.order)
+        forged = read(self.order)
+        forged["request"] = forged["request"].replace(b"rent".hex(), b"tent".hex())
+        self.refused(2, "signature is invalid", "empty", "approve", write(self.second, forged), "--yes")
+        self.assertEqual(self.people.show("empty", 0)["next"], 1)
+
+        self.assertEqual(self.approve("carol")["state"], "done")  # any wallet can submit
+        self.assertTrue(self.approve("empty")["repeated"])
+        self.assertTrue(self.do("empty", *payment)["repeated"])
+        self.people.wait_for_balance("bank", 11, 10**6 + 700)
+        self.do("empty", "transfer", 0, 11, 700, "--memo", "rent", "--out", self.order)
+        self.assertIn("has signed the same as operation 1", self.offline("alice", self.order, "--dry-run").out)
+
+    def test_a_key_signs_one_order_for_a_number(self):
+        self.watch(1)
+        self.do("empty", "transfer", 1, 10, 5, "--out", self.order)
+        self.assertTrue(self.do("empty", "transfer", 1, 10, 6, "--out", self.second)["warnings"])
+        self.sign("alice")
+        self.assertIn("--instead", self.offline("alice", self.second, "--yes").err)
+        self.assertEqual(read(self.second)["approvals"], [])
+        self.do("alice", "adopt", 1)
+        self.refused(2, "has signed an order file", "alice", "transfer", 1, 10, 7)
+        self.do("alice", "skip", 1)
+        self.refused(1, "operation 1", "empty", "approve", self.order, "--yes")
+
+    def test_the_submitter_verifies_what_the_signer_could_not(self):
+        self.watch(2)
+        self.do("empty", "transfer", 2, 9, 5, "--out", self.order)
+        self.do("bank", "close", 9, "--burn")
+        self.sign("alice")
+        self.refused(1, "is closed", "empty", "approve", self.order, "--yes")
+
+    def test_an_account_passes_to_a_group_whose_members_all_sign_offline(self):
+        self.watch(3)
+        self.do("empty", "share", 3, *members(self.keys, 2), "--out", self.order)
+        for file in (self.order, self.second):
+            self.sign("alice", file)
+        for file in (self.order, self.second):
+            self.approve("empty", file)
+        self.do("empty", "transfer", 3, 8, "everything", "--out", self.order)
+        shutil.copy(self.order, self.second)
+        self.sign("bob")
+        self.sign("carol", self.second)
+        self.assertEqual(self.approve("empty", self.order, self.second)["state"], "done")
+        self.people.wait_for_balance("empty", 3, 0)
+
+    def test_an_offline_member_sees_the_terms_of_a_settlement(self):
+        self.share(4)
+        instance = self.do("bank", "settle", "propose", "--leg", "4:5:300", "--leg", "5:4:20", "--account", 6)[
+            "instance"
+        ]
+        self.do("alice", "settle", "accept", instance, "--account", 4, "--yes", "--out", self.order)
+        forged = read(self.order)
+        forged["start"] = forged["start"].replace((300).to_bytes(8, "little").hex(), (3).to_bytes(8, "little").hex())
+        self.assertIn("cannot be verified", self.offline("bob", write(self.second, forged), "--yes").err)
+        self.assertIn("pays 300 to account 5", self.sign("bob"))
+        self.assertEqual(self.approve("empty")["state"], "locked")
+
+
+if __name__ == "__main__":
+    unittest.main()
