@@ -278,8 +278,10 @@ export class Client {
   pay(payment: SigningOptions & PaymentOptions & { save: Save; wait: "certificate"; dryRun?: false }): Promise<Final>;
   /** Pays, and returns once a quorum has executed the payment. `newAccount` allows a recipient that is not open yet. */
   pay(payment: Authority & PaymentOptions): Promise<Done>;
-  /** Opens a child account for a public key. */
-  open(options: Authority & { from: Uid; owner: Hex; funding?: bigint | number }): Promise<Done & { account: Uid }>;
+  /** Opens a child account for a public key. With `tag`, the transfer in `payment` brings the funding. */
+  open(
+    options: Authority & { from: Uid; owner: Hex; funding?: bigint | number },
+  ): Promise<Done & { account: Uid; payment?: Done }>;
   /** Gives an account to another public key. Store that key first. */
   changeOwner(options: Authority & { account: Uid; owner: Hex }): Promise<Done>;
   /** Runs any operation. `operation` receives the request's sequence number. */
@@ -459,7 +461,7 @@ export class SharedAccounts {
   open(options: Authority & Members & { from: Uid; funding?: bigint | number }): Promise<Shared & { account: Uid }>;
   /** The group that owns an account, from the history of the account or its parent; null if there is none. */
   groupOf(account: Uid): Promise<Group | null>;
-  /** Throws InvalidOrder. Without `burn`, a closing that would destroy a balance has an objection. */
+  /** Throws InvalidOrder. Without `burn`, an order that would destroy money has an objection. */
   review(order: OrderFile, options?: { burn?: boolean }): Promise<Review>;
   /** Reviews an order and adds a member's approval. Throws NotPossible for an objection, and AlreadyApproved. */
   approve(approval: {
@@ -471,7 +473,7 @@ export class SharedAccounts {
     save: (order: string, account: Uid) => unknown;
     /** Approve although another request is approved for this sequence number. The account may then be frozen. */
     instead?: boolean;
-    /** Approve a closing although it destroys the account's balance. */
+    /** Approve an order that closes an account with a balance, or pays a closed one. */
     burn?: boolean;
     feeMax?: bigint | number;
   }): Promise<{ order: string; missing: number }>;
@@ -522,15 +524,15 @@ export class Cheques {
   /** The state of a cheque, without its key. */
   status(cheque: Uid): Promise<Cheque>;
   /**
-   * Gives the cheque's account to `owner`. Throws NotPossible if the cheque is used. Concurrent claims for one `owner`
-   * may all succeed, so count one payment per `cheque`. `amount` is the account's balance after the claim.
+   * Gives the cheque's account to `owner`. Throws NotPossible if the cheque is used. Of concurrent claims for one
+   * `owner`, one succeeds. `amount` is the account's balance after the claim.
    */
   claim(options: ChequeUse): Promise<Done & { cheque: Uid; account: Uid; amount: bigint }>;
   /** Pays the balance or leftover to the writer. If it is too small, or `refund` is false, `owner` gets the account. */
   cancel(options: ChequeUse & { refund?: boolean }): Promise<Done>;
 }
 
-/** Reads a cheque link or its fragment, offline. Throws RangeError if it is damaged or for another network. */
+/** Finds a cheque link in pasted text, offline. Throws RangeError if it is damaged or for another network. */
 export function readChequeLink(network: { id: Hex }, link: string): Promise<{ cheque: Uid; key: Key }>;
 
 /** A BCS type of the protocol. */

@@ -4,6 +4,7 @@
 // cancellation signs a later operation only to recover a leftover: money that the link still controls afterwards.
 
 import { readAddress } from "./address.js";
+import { randomHex, trimKey } from "./bytes.js";
 import { damagedLink, readChequeLink, seedsOfCheque, variantCount, writeChequeLink } from "./cheque_links.js";
 import { FeeTooHigh, NotPossible, Unavailable } from "./errors.js";
 import { sleep } from "./gateways.js";
@@ -95,8 +96,8 @@ export class Cheques {
 
   /**
    * Gives the cheque's account to a public key, whose secret the caller has stored. Throws NotPossible if the cheque is
-   * used, also by this key. Concurrent claims by several clients for one `owner` sign the same request, so all of them may
-   * succeed: count one payment per `cheque`. `amount` is the account's balance after the claim.
+   * used, also by this key. Of concurrent claims for one `owner`, one succeeds (first_signer.js).
+   * `amount` is the account's balance after the claim.
    * @param {Using & { link: string, owner: string }} options
    */
   async claim({ link, owner, ...using }) {
@@ -104,7 +105,8 @@ export class Cheques {
     const { cheque, state, amount, fee } = read.report;
     checkUnused(read.report);
     if (using.dryRun && state === "pending") throw blocked(cheque);
-    const done = await this.#use(read, 0n, () => giveAway(read.key, owner), using);
+    const plan = { isExclusive: true, secondLeaf: randomHex(32) };
+    const done = await this.#use(read, 0n, () => giveAway(read.key, owner), using, plan);
     const expected = amount + fee - done.fee;
     // The claim is final, so a failed read must not fail it.
     const after = done.proof && (await this.client.latest(cheque).catch(() => null));
@@ -141,9 +143,9 @@ export class Cheques {
   /**
    * Runs the operation of a cheque that has the number `at`.
    * @param {{ key: Key, opening: any, isOpen: boolean, report: Cheque }} read @param {bigint} at
-   * @param {() => any} operationOf @param {Using} using
+   * @param {() => any} operationOf @param {Using} using @param {import("./client.js").Plan} [plan]
    */
-  async #use({ key, opening, isOpen, report: { cheque } }, at, operationOf, using) {
+  async #use({ key, opening, isOpen, report: { cheque } }, at, operationOf, using, plan) {
     if (!isOpen) await this.#awaitOpening(cheque, opening.proof);
     const operation = (/** @type {bigint} */ number) => {
       if (number !== at) throw new NotPossible(`a holder of its link has just used cheque ${cheque}`);
@@ -151,7 +153,7 @@ export class Cheques {
     };
     try {
       const signing = { key, tag: false, retries: 0, soleSigner: false }; // every holder of the link has the key
-      return await this.client.run({ ...using, ...signing, account: cheque, operation });
+      return await this.client.run({ ...using, ...signing, account: cheque, operation }, plan);
     } catch (error) {
       // After a lost race, the winner is a better reason than a wrong owner or number.
       if (at === 0n && error instanceof NotPossible && !(error instanceof FeeTooHigh)) {
@@ -234,9 +236,9 @@ const split = (balance, fee) => (balance > fee ? { amount: balance - fee, fee } 
 
 /** @param {Key} key of the link @param {string} owner */
 function giveAway(key, owner) {
-  if (owner.toLowerCase() === key.publicKey)
+  if (trimKey(owner) === key.publicKey)
     throw new RangeError("the owner must be a key of your own, not the key of the cheque’s link");
-  return changeOwner(owner);
+  return changeOwner(trimKey(owner));
 }
 
 /** @param {string} cheque @param {Error} [cause] */

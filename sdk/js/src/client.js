@@ -4,17 +4,19 @@
 
 import { readAddress } from "./address.js";
 import { decode } from "./bcs.js";
-import { fromHex } from "./bytes.js";
+import { fromHex, trimKey } from "./bytes.js";
 import { bring, bringCredits, submitProof } from "./catch_up.js";
 import { tryClaim } from "./claim.js";
 import { claim, completeAbandoned, finishOther, signOrder, textOf, whyStuck } from "./copies.js";
 import { FeeTooHigh, LostRace, NotPossible, Refused, Unavailable } from "./errors.js";
+import { isFirstSigner } from "./first_signer.js";
 import { awaitFunds } from "./funds.js";
 import { sleep } from "./gateways.js";
 import { groupKey } from "./group.js";
 import { memoOf } from "./memos.js";
 import { moveAccount } from "./migration.js";
 import { epochOf } from "./network.js";
+import { openAccount, refuseUnfunded } from "./openings.js";
 import { checkOptions, signingOptions } from "./options.js";
 import { writeOrder } from "./order_file.js";
 import { handled } from "./overlap.js";
@@ -44,8 +46,10 @@ import { Voting } from "./votes.js";
  * @typedef {Signing & { account: string, operation: (number: bigint) => any, start?: any }} Run
  *
  * `check` reads other accounts during the read before signing, and throws to stop the operation. `isEarly`: return at the
- * certificate. `terms` identify a payment, for its `quote`.
- * @typedef {{ check?: () => Promise<unknown>, isEarly?: boolean, terms?: string, quote?: object }} Plan
+ * certificate. `terms` identify a payment, for its `quote`. `sequel`: the operation that will follow, which counts towards
+ * the fee and the cost. `secondLeaf` marks the signature. `isExclusive`: of equal requests, only one returns (first_signer.js).
+ * @typedef {{ check?: () => Promise<unknown>, isEarly?: boolean, terms?: string, quote?: object,
+ *             sequel?: (operation: any) => any, secondLeaf?: string, isExclusive?: boolean }} Plan
  * @typedef {import("./reader.js").Latest} Latest
  *
  * `cost`: amounts, fee and the unit of a tag. `proof`: a quorum certifies that it was executed. `lock`: the certificate
@@ -112,13 +116,7 @@ export class Client extends Reader {
    */
   async open(wish) {
     checkOptions(wish, [...signingOptions, "funding"]);
-    const { from, owner, funding = 0, ...signing } = wish;
-    const parent = await readAddress(this.network, from);
-    const operation = (/** @type {bigint} */ number) => ({
-      OpenAccount: { new_id: `${parent}/${number}`, new_owner: owner, funding: BigInt(funding) },
-    });
-    const done = await this.run({ account: from, operation, ...signing });
-    return { ...done, account: done.request.operation.OpenAccount.new_id };
+    return openAccount(this, wish);
   }
 
   /**
@@ -126,7 +124,7 @@ export class Client extends Reader {
    * @param {Signing & { account: string, owner: string }} wish
    */
   async changeOwner({ account, owner, ...signing }) {
-    return this.run({ account, operation: () => ({ ChangeOwner: { new_owner: owner } }), ...signing });
+    return this.run({ account, operation: () => ({ ChangeOwner: { new_owner: trimKey(owner) } }), ...signing });
   }
 
   /**
@@ -159,7 +157,7 @@ export class Client extends Reader {
       await reported?.executed.catch(() => this.#executeReported(reported.proof));
       for (let lost = 0; ; ++lost) {
         try {
-          return await this.#runOnce({ ...wish, account }, plan);
+          return await this.#runOnce({ ...wish, account }, plan, lost > 0);
         } catch (error) {
           if (!(error instanceof LostRace && lost < retries)) throw error;
         }
@@ -168,7 +166,7 @@ export class Client extends Reader {
   }
 
   /** Checks, signs and completes one order. @param {Run} wish @param {Plan} plan @returns {Promise<Done>} */
-  async #runOnce({ account, key, operation, start = null, save, dryRun = false, feeMax, proposeTo, ...more }, plan) {
+  async #runOnce({ account, key, operation, start = null, save, dryRun = false, feeMax, proposeTo, ...more }, plan, hasLost = false) {
     const { tag = this.tag || !!proposeTo } = more; // two members' equal payments must stay two
     const { soleSigner = this.soleSigner } = more;
     const { check = async () => {}, isEarly = false, terms } = plan;
@@ -202,6 +200,8 @@ export class Client extends Reader {
     }
     if (state !== read) await this.confirmEpoch();
     const wanted = await operationAt(state.next);
+    if (wanted.Skip && (hasLost || state.next > read.next))
+      throw new NotPossible(`nothing was cancelled: another order of account ${account} had been sent, and is now executed`);
     const request = {
       epoch: this.network.epoch,
       account,
@@ -214,10 +214,12 @@ export class Client extends Reader {
       whyNoLock(request, start?.request) ||
       (proposeTo && whyNotShared(request, start?.terms));
     if (never) throw new NotPossible(never);
-    const fee = feeOf(this.network, request);
+    const sequel = plan.sequel && { ...request, operation: plan.sequel(wanted) };
+    const fee = feeOf(this.network, request) + (sequel ? feeOf(this.network, sequel) : 0n);
     const charged = start ? feeOfLock(this.network, start.terms, request) : fee;
     if (feeMax !== undefined && charged > BigInt(feeMax)) throw new FeeTooHigh(charged, BigInt(feeMax));
-    const cost = start ? costOfLock(this.network, start.terms, request) : costOf(this.network, request);
+    const ownCost = start ? costOfLock(this.network, start.terms, request) : costOf(this.network, request);
+    const cost = ownCost + (sequel ? costOf(this.network, sequel) : 0n);
     await awaitFunds(this, state, cost);
     const checked = { request, fee, cost, proof: null, lock: null };
     if (proposeTo) {
@@ -227,10 +229,10 @@ export class Client extends Reader {
     keepQuote?.(checked, state);
     if (dryRun || !key) return checked;
     if (!save) throw new TypeError("the save option is required: an order must be stored before it is sent");
-    const order = textOf(await signOrder(this, key, request, start?.proof ?? null));
+    const order = textOf(await signOrder(this, key, request, start?.proof ?? null, plan.secondLeaf));
     await save(order);
     this.rivals.expect(account, state.next, await this.network.hashOf(request));
-    const how = { isEarly, soleSigner: soleSigner && !tag && !this.tag };
+    const how = { isEarly, isExclusive: plan.isExclusive, soleSigner: soleSigner && !tag && !this.tag };
     return { ...checked, ...(await this.#complete(decode(RequestOrder, fromHex(order)), key, how)) };
   }
 
@@ -332,14 +334,17 @@ export class Client extends Reader {
     const order = decode(RequestOrder, fromHex(text));
     this.#quotes.drop(order.request.account);
     await this.meet(order.request.epoch > this.network.epoch);
-    return this.#complete(order, key);
+    const finished = await this.#complete(order, key);
+    refuseUnfunded(order);
+    return finished;
   }
 
   /**
-   * @param {any} order @param {import("./keys.js").Key} [key] @param {{ isEarly?: boolean, soleSigner?: boolean }} [how]
+   * @param {any} order @param {import("./keys.js").Key} [key]
+   * @param {{ isEarly?: boolean, isExclusive?: boolean, soleSigner?: boolean }} [how]
    * @returns {Promise<{ request: any, proof: any, lock: any, executed?: Promise<void> }>}
    */
-  async #complete(order, key, { isEarly, soleSigner } = {}) {
+  async #complete(order, key, { isEarly, isExclusive, soleSigner } = {}) {
     const { request } = order;
     const certificate = await this.#certify(order, key, soleSigner).catch(async (error) => {
       if (error instanceof Refused && error.refusal.PreviousRequestPending)
@@ -351,8 +356,12 @@ export class Client extends Reader {
       throw isInvalid ? new NotPossible(error.message) : error;
     });
     if (certificate?.value.kind.Lock) return { request, proof: null, lock: certificate };
-    if (certificate === null) return this.#finishUsed(request);
     const proof = { account: request.account, earlier: [], certificate, lock: null };
+    if (isExclusive && key && !(certificate && (await isFirstSigner(this, order, key)))) {
+      await (certificate ? this.#execute(proof) : this.#finishUsed(request));
+      throw new NotPossible(`another client has completed the same operation of account ${request.account}`);
+    }
+    if (certificate === null) return this.#finishUsed(request);
     if (isEarly) return { request, proof, lock: null, executed: this.#executeReported(proof) };
     await this.#execute(proof);
     if (request.operation.LockInto)

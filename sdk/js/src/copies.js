@@ -8,12 +8,13 @@ import { isNextOrder } from "./bound.js";
 import { teach } from "./catch_up.js";
 import { tryClaim } from "./claim.js";
 import { NotPossible, Refused, Unavailable } from "./errors.js";
+import { yieldToSigner } from "./first_signer.js";
 import { disputeGrace, sleep } from "./gateways.js";
 import { askPending } from "./group.js";
 import { Instance } from "./instance.js";
 import { heldBy } from "./migration.js";
 import { costOf } from "./rules.js";
-import { RequestOrder } from "./types.js";
+import { Request, RequestOrder } from "./types.js";
 import { whyNever } from "./validity.js";
 import { Voting } from "./votes.js";
 
@@ -23,8 +24,8 @@ import { Voting } from "./votes.js";
 /** @typedef {import("./reader.js").Latest} Latest */
 
 /** @param {Client} client @param {Key} key @param {any} request @param {any} [proof] of the start, for a lock */
-export async function signOrder(client, key, request, proof = null) {
-  return { request, owner: key.publicKey, signature: await client.network.sign(key, request), proof };
+export async function signOrder(client, key, request, proof = null, secondLeaf = "") {
+  return { request, owner: key.publicKey, signature: await client.network.sign(key, request, "Request", Request, secondLeaf), proof };
 }
 
 /** An order as callers save it. @param {any} order */
@@ -52,6 +53,8 @@ export async function finishOther(client, state, key, group) {
     : await signAgain(await findPending(client, state, key));
   if (!order) return; // it is finished
   const { epoch, operation } = order.request;
+  const mayBeClaim = !group && operation.ChangeOwner && state.next === 0n && account.includes("/");
+  if (mayBeClaim) await yieldToSigner(client, order.request);
   if (epoch < client.network.epoch && !operation.LockInto) {
     await client.move(account); // the standings may show that it was never certified
     if ((await client.account(account))?.pending !== state.pending) return;

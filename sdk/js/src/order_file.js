@@ -98,6 +98,8 @@ function fieldsOf(network, file) {
         ? `its format is not "${format}", so it needs a newer release of this software`
         : `it is not an order file: its "format" is not "${format}"`,
     );
+  if ("owner" in json && !("group" in json))
+    throw new RangeError("it is for an account with a single offline key; use 'zef wallet approve'");
   const fields = objectWith(json, "it", ["format", "network", "request", "group", "approvals"], ["start", "new_group"]);
   const id = hexIn(fields.network, '"network"', 32);
   if (id !== network.id)

@@ -31,7 +31,7 @@ import { whyNever, whyNoLock, whyNotShared } from "./validity.js";
 
 /**
  * Throws InvalidOrder if the order contradicts the ledger.
- * @param {Client} client @param {Order} order @param {boolean} [burn] allows a closing that destroys a balance
+ * @param {Client} client @param {Order} order @param {boolean} [burn] allows an order that destroys money
  * @returns {Promise<{ review: Review, state: Latest }>}
  */
 export async function reviewOrder(client, order, burn = false) {
@@ -73,8 +73,8 @@ export async function reviewOrder(client, order, burn = false) {
     whyNever(network, request) ||
     whyNoLock(request, instance?.request) ||
     whyNotShared(request, instance?.terms) ||
-    (burn === true ? "" : whyBurns(network, request, state)) ||
-    (await whyHarmful(client, review, state, recipients));
+    (burn === true ? "" : whyBurns(network, request, state, recipients)) ||
+    (await whyHarmful(client, review, state));
   review.warnings = [...effectWarnings(review, recipients), ...timingWarnings(client, review, state)];
   return { review, state };
 }
@@ -116,7 +116,7 @@ function paymentsOf({ operation }) {
  * @param {Client} client @param {any} request @param {Review["settlement"]} settlement
  * @returns {Promise<{ closed: string[], unopened: string[] }>}
  */
-async function recipientsOf(client, request, settlement) {
+export async function recipientsOf(client, request, settlement) {
   const { payments } = paymentsOf(request);
   /** @type {{ from: string, recipient: string }[]} */
   const legs = settlement?.legs ?? request.operation.StartInstance?.functionality.AtomicPayments?.legs ?? [];
@@ -147,10 +147,12 @@ async function whyNotNow(client, { request, hash }, { account, next, pending }) 
 }
 
 /**
- * Why a request would destroy money, which may have arrived since it was proposed.
+ * Why a request would destroy money, by what has happened since it was proposed.
  * @param {import("./network.js").Network} network @param {any} request @param {Latest} state
+ * @param {{ closed: string[] }} recipients
  */
-export function whyBurns(network, request, { account, available }) {
+export function whyBurns(network, request, { account, available }, { closed }) {
+  if (closed.length > 0) return `account ${closed[0]} is closed; funds sent to it would be burned`;
   const rest = request.operation.CloseAccount ? available - feeOf(network, request) : 0n;
   return rest > 0n
     ? `closing account ${account} would destroy ${rest}; transfer the balance first, or accept the loss with the burn option`
@@ -159,10 +161,9 @@ export function whyBurns(network, request, { account, available }) {
 
 /**
  * Why the order would lose money, or cannot be paid for.
- * @param {Client} client @param {Review} review @param {Latest} state @param {{ closed: string[] }} recipients
+ * @param {Client} client @param {Review} review @param {Latest} state
  */
-async function whyHarmful(client, { cost, newOwner, settlement }, { account, available, next }, { closed }) {
-  if (closed.length > 0) return `account ${closed[0]} is closed; funds sent to it would be burned`;
+async function whyHarmful(client, { cost, newOwner, settlement }, { account, available, next }) {
   if (cost > available) return `insufficient funds: account ${account} has ${available} and needs ${cost}`;
   if (newOwner?.group && !(await findDescription(client, newOwner.key, { account, to: next })))
     return `the new group is not described in the history of account ${account}, so its members could lose the account`;

@@ -9,8 +9,9 @@ import { AlreadyApproved, FeeTooHigh, InvalidOrder, isTransient, NotPossible, Un
 import { groupKey, groupOrder, groupProbe, makeGroup, signApproval } from "./group.js";
 import { checkOptions, signingOptions } from "./options.js";
 import { isSameOrder, merged, missingOf, readOrder, writeOrder } from "./order_file.js";
-import { reviewOrder, whyBurns } from "./review.js";
+import { recipientsOf, reviewOrder, whyBurns } from "./review.js";
 import { creatorOf } from "./rules.js";
+import { Swaps } from "./swaps.js";
 
 /**
  * @typedef {import("./client.js").Client} Client
@@ -58,7 +59,9 @@ export class SharedAccounts {
     const uid = await readAddress(client.network, from);
     const group = await makeGroup({ members, threshold });
     const owner = await groupKey(group);
-    const done = await this.#give(uid, group, signing, (how) => client.open({ ...how, from: uid, owner, funding }));
+    const done = await this.#give(uid, group, signing, (how) =>
+      client.open({ ...how, from: uid, owner, funding, tag: false }),
+    );
     return { ...done, account: `${uid}/${done.request.sequence_number + (done.isDescription ? 1n : 0n)}` };
   }
 
@@ -113,7 +116,7 @@ export class SharedAccounts {
 
   /**
    * What an order does, as verified with the validators. Throws InvalidOrder.
-   * @param {OrderFile} order @param {{ burn?: boolean }} [options] `burn`: a closing may destroy a balance
+   * @param {OrderFile} order @param {{ burn?: boolean }} [options] `burn`: the order may destroy money
    */
   async review(order, { burn } = {}) {
     return (await reviewOrder(this.client, await readOrder(this.client.network, order), burn)).review;
@@ -191,11 +194,16 @@ export class SharedAccounts {
     if (missingOf(order) > 0)
       throw new InvalidOrder(`it has ${approvals.length} of the ${group.threshold} approvals that it needs`);
     if (key) requireMember(group, key, request.account);
-    if (request.operation.CloseAccount && burn !== true) {
-      const state = await client.latest(request.account);
+    if (burn !== true) {
+      const { LockInto } = request.operation;
+      const settlement = LockInto ? await new Swaps(client).inspect(LockInto.instance) : null;
+      const [state, recipients] = await Promise.all([
+        client.latest(request.account),
+        recipientsOf(client, request, settlement),
+      ]);
       // An order that has votes must be finished, whatever it costs.
       const isNew = state !== null && state.next === request.sequence_number && !state.blocked;
-      const why = isNew && whyBurns(client.network, request, state);
+      const why = isNew && whyBurns(client.network, request, state, recipients);
       if (why) throw new NotPossible(why);
     }
     return completeOrder(client, await groupOrder(order), key);

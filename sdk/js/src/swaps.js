@@ -186,13 +186,15 @@ export class Swaps {
       if (next !== number) throw new NotPossible(`account ${account} has advanced to operation ${next} and cannot join`);
       return { LockInto: { instance: instance.uid, delegate: delegate.publicKey } };
     };
+    const paid = new Set(report.legs.filter((it) => it.from === account).map((it) => it.recipient));
+    const check = () => mapConcurrently(paid, (it) => this.client.checkRecipient(it, true)); // one may have closed since
     const done = await this.client.run({
       account,
       operation,
       start: instance,
       ...signing,
       save: save && ((order) => save(order, delegate)),
-    });
+    }, { check });
     if (done.lock) await instance.tell("ShowLocks", { locks: [done.lock] });
     return done;
   }

@@ -3,6 +3,7 @@
 // would otherwise sign the same request, which both report as done and which pays once.
 
 import { randomHex } from "./bytes.js";
+import { feeOf } from "./rules.js";
 import { paymentsMax } from "./validity.js";
 
 const tagBytes = 8;
@@ -32,4 +33,10 @@ const isBatch = (payments) =>
 export function withoutTag(payments) {
   if (isBatch(payments)) return payments.filter((_, i) => i % 2 === 0);
   return payments.length > 1 && isTag(payments.at(-1)) ? payments.slice(0, -1) : payments;
+}
+
+/** The fee as people count it: with the units that tags burn. @param {import("./network.js").Network} network @param {any} request */
+export function feeWithTags(network, request) {
+  const payments = request.operation.Transfer?.payments ?? [];
+  return feeOf(network, request) + BigInt(payments.length - withoutTag(payments).length);
 }

@@ -23,7 +23,7 @@ const expected = {
   open: [4, 5],
   "pay from a new account": [4, 5],
   "write a cheque": [4, 5],
-  "claim a cheque": [6, 7],
+  "claim a cheque": [7, 8],
   findAccounts: [2, 2],
   "propose a swap": [4, 5],
   "inspect a swap": [3, 3],
@@ -31,7 +31,7 @@ const expected = {
   "decide a swap": [8, 8],
   "propose an order": [1, 1],
   approve: [1, 1],
-  "submit an order": [3, 4],
+  "submit an order": [4, 5],
 };
 
 /** Runs every operation with one client. */

@@ -1,0 +1,74 @@
+// Links, phrases, keys and order files as mail and chat deliver them. Both clients read them, or name the same cause.
+import assert from "node:assert/strict";
+import { writeFile } from "node:fs/promises";
+import { test } from "node:test";
+
+import { groupKey, makeGroup, readChequeLink, readOrder, readPhrase } from "../../../sdk/js/src/index.js";
+import { attempt, execute, key, net, network, seededKey, wallet } from "./network.mjs";
+
+const file = `${net.dir}/pasted`;
+const save = (text) => writeFile(file, text, { mode: 0o600 });
+
+test("a cheque link is found in the text", async () => {
+  const { link, cheque } = await wallet("cheque", "write", "2", "2500", "--url", "https://example.com/");
+  await wallet("cheque", "claim", link);
+  const clean = await readChequeLink(network, link);
+  for (const text of [
+    `Order #12: “${link}”.`,
+    `${link.replace("#", "?key=7&network=g#")}&utm_source=chat`,
+    `[${link.slice(0, 29)}…](${link})`,
+    `<a href="${link.replaceAll("&", "&amp;")}">${link}</a>`,
+    `\u200e${link.toUpperCase()}\u200b`,
+    `${link.replace(/.{7}/g, "$&\r\n> ")}\nDear Ada`,
+    link.replaceAll("=", "=3D").replace(/.{40}/g, "$&=\r\n"),
+    link.replace(/[#&=]/g, "\\$&"),
+    `https://filter.example/?url=${encodeURIComponent(`https://other.example/?u=${encodeURIComponent(link)}`)}&data=05`,
+    `https://filter.example/v2/url?u=${encodeURIComponent(link).replaceAll("%2F", "_").replaceAll("%", "-")}&d=Dw`,
+  ]) {
+    const read = await readChequeLink(network, text);
+    assert.deepEqual([read.cheque, read.key.publicKey], [cheque, clean.key.publicKey], text);
+    await save(text);
+    assert.match((await attempt(["cheque", "claim", "--file", file])).out, /already_claimed/, text);
+  }
+});
+
+test("a phrase is read by its numbering", async () => {
+  const words = net.phrase.split(" ");
+  const columns = words.slice(0, 6).map((word, i) => `${i + 1}. ${word}\t${i + 7}) ${words[i + 6]}`);
+  const texts = [columns.join("\n"), `\u200e“${words.map((word) => `• 1. ${word}`).join("\n")}”`];
+  for (const [i, text] of texts.entries()) {
+    assert.equal(await readPhrase(text), net.phrase);
+    await save(text);
+    const { accounts } = await wallet("restore", "--phrase-file", file, "--gap", 5, "--wallet", `${file}-${i}`);
+    assert.ok(accounts.some((it) => it.account === "0"));
+  }
+});
+
+test("a key is trimmed, or read from the saved output of `zef wallet key`", async () => {
+  const other = (await seededKey(1)).publicKey;
+  const keyOf = async (member) => groupKey(await makeGroup({ members: [member, other], threshold: 1 }));
+  const printed = async (member) =>
+    (await execute(process.env.ZEF, ["wallet", "group", "--member", member, other, "--threshold", 1])).out.trim();
+  const expected = await keyOf(key.publicKey);
+  for (const text of [`${key.publicKey}\r`, `\u00a0“${key.publicKey.toUpperCase()}”\u200b`])
+    assert.deepEqual([await keyOf(text), await printed(text)], [expected, expected]);
+  for (const saved of [Buffer.from(`\ufeff${key.publicKey}\r\n`, "utf16le"), `{"public_key":"${key.publicKey}"}\n`]) {
+    await save(saved);
+    assert.equal(await printed(file), expected);
+  }
+});
+
+test("damaged JSON is refused with the offending character", async () => {
+  for (const [text, cause] of [
+    ['{"format": "zef-\norder-1"}', /line break/],
+    ["> {}", /'>'.*text before/],
+    ["{}\nRegards", /'R'.*text after/],
+    ["{“format”: 1}", /typographic quote U\+201C/],
+    ["{\u00a0}", /no-break space U\+00A0/],
+    ["{}\u200b", /invisible character U\+200B/],
+  ]) {
+    await assert.rejects(readOrder(network, text), cause);
+    await save(text);
+    assert.match((await attempt(["approve", file, "--dry-run"])).err, cause);
+  }
+});
