@@ -39,7 +39,13 @@ export function table(titles, lines, label = titles.join(", ").replaceAll(">", "
   const kind = (/** @type {number} */ i) => ({ class: titles[i].startsWith(">") ? "number" : "" });
   const name = (/** @type {string} */ text) => text.replace(">", "") || make("span", { class: "sr-only" }, "Actions");
   const head = make("tr", {}, ...titles.map((text, i) => make("th", { scope: "col", ...kind(i) }, name(text))));
-  const rows = lines.map((line) => make("tr", {}, ...line.map((cell, i) => make("td", kind(i), cell))));
+  const rows = lines.map((line) =>
+    make(
+      "tr",
+      {},
+      ...line.map((cell, i) => make("td", { ...kind(i), "data-label": titles[i].replace(">", "") }, cell)),
+    ),
+  );
   const whole = make("table", {}, make("thead", {}, head), make("tbody", {}, ...rows));
   return make("div", { class: "scroll", tabindex: "0", role: "group", "aria-label": label }, whole);
 }
@@ -199,16 +205,13 @@ export function describe({ operation }) {
   const [kind] = Object.keys(operation);
   const it = operation[kind];
   if (kind === "Transfer") {
-    const payments = withoutTag(it.payments);
-    const parts = payments.flatMap((/** @type {any} */ payment, /** @type {number} */ i) => [
+    return withoutTag(it.payments).flatMap((/** @type {any} */ payment, /** @type {number} */ i) => [
       i > 0 ? ", " : "pays ",
       grouped(payment.amount),
       " to ",
       payment.recipient.Account ? link(payment.recipient.Account.uid) : "the burn address",
       ...(payment.memo ? [", ", quoted(payment.memo)] : []),
     ]);
-    const tags = it.payments.length - payments.length;
-    return tags > 0 ? [...parts, ` (and burns ${tags} as ${tags > 1 ? "tags" : "a tag"})`] : parts;
   }
   if (kind === "OpenAccount") return ["opens ", link(it.new_id), " with ", grouped(it.funding)];
   if (kind === "ChangeOwner") return ["changes the account’s owner"];

@@ -1,6 +1,7 @@
 // @ts-check
 // The wallet's entry points for the shell: its views and its background work.
 
+import { checkoutReminder, showCheckout } from "./checkout/view.js";
 import { make } from "./dom.js";
 import { showActivity } from "./wallet/activity_view.js";
 import { showApproval } from "./wallet/approval_view.js";
@@ -10,11 +11,13 @@ import { showCheques } from "./wallet/cheques_view.js";
 import { showClaim } from "./wallet/claim_view.js";
 import { showContacts } from "./wallet/contacts_view.js";
 import { showHome } from "./wallet/home_view.js";
+import { readLink } from "./wallet/links.js";
 import { showMove } from "./wallet/move_view.js";
 import { showReceive } from "./wallet/receive_view.js";
 import { showSend } from "./wallet/send_view.js";
 import { startSession } from "./wallet/session.js";
 import { showSettings } from "./wallet/settings_view.js";
+import { showShared } from "./wallet/shared_view.js";
 import { showSwaps } from "./wallet/swap_list_view.js";
 import { showSwap } from "./wallet/swap_view.js";
 import { showUnlock } from "./wallet/unlock_view.js";
@@ -38,7 +41,9 @@ const withWallet =
   };
 
 /** @param {Node[]} parts */
-const walletPage = (parts) => [make("div", { class: "wallet stack", "data-needs-keys": "" }, ...parts)];
+const walletPage = (parts) => [
+  make("div", { class: "wallet stack", "data-needs-keys": "" }, ...checkoutReminder(), ...parts),
+];
 
 const toPay =
   "To pay, you need a wallet on this site. If your wallet is on another site, open that site and append this link’s " +
@@ -47,7 +52,12 @@ const toPay =
 /** @type {Record<string, View>} by the first key of the fragment */
 export const walletViews = {
   wallet: withWallet(showHome),
-  pay: withWallet(showSend, toPay),
+  // A visitor without a wallet sees any request for a payment to an account as a checkout.
+  pay: async (app, params, stay) => {
+    const { isInvoice, to } = readLink(params);
+    const isCheckout = isInvoice || (!app.wallet && /^[0-9]/.test(to));
+    return (isCheckout ? showCheckout : withWallet(showSend, toPay))(app, params, stay);
+  },
   activity: withWallet(showActivity),
   contacts: withWallet(showContacts),
   settings: withWallet(showSettings),
@@ -55,6 +65,7 @@ export const walletViews = {
   backup: withWallet(showBackup),
   cheques: withWallet(showCheques),
   approve: withWallet(showApproval, "You need a wallet to be a member of a shared account."),
+  shared: withWallet(showShared, "You need a wallet to be a member of a shared account."),
   // A visitor without a wallet gets one by claiming.
   claim: async (app, params, stay) =>
     app.wallet ? withWallet(showClaim)(app, params, stay) : walletPage(await showClaim(app, params, stay)),

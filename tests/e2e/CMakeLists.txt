@@ -63,6 +63,10 @@ zef_script_test(e2e/page/Everyday page.py ARGUMENTS Everyday LABELS e2e TIMEOUT 
 zef_script_test(e2e/page/Occasional page.py ARGUMENTS Occasional LABELS e2e long TIMEOUT 600)
 zef_script_test(e2e/page/Accidents page.py ARGUMENTS Accidents LABELS e2e long TIMEOUT 600)
 zef_script_test(e2e/page/Accounts page.py ARGUMENTS Accounts LABELS e2e long TIMEOUT 600)
+zef_script_test(e2e/page/Storefront page.py ARGUMENTS Storefront LABELS e2e long TIMEOUT 600)
+zef_script_test(e2e/both_clients/Tables both_clients.py ARGUMENTS Tables LABELS e2e TIMEOUT 600)
+zef_script_test(e2e/both_clients/Random both_clients.py ARGUMENTS Random LABELS e2e long TIMEOUT 600)
+zef_script_test(e2e/cold_keys cold_keys.py LABELS e2e TIMEOUT 300)
 zef_script_test(e2e/web/Pages web.py ARGUMENTS Pages LABELS e2e TIMEOUT 600
   ENVIRONMENT "NGINX=${PROJECT_SOURCE_DIR}/tests/proxy/nginx/usr/sbin/nginx")
 zef_script_test(e2e/web/Faults web.py ARGUMENTS Faults LABELS e2e long TIMEOUT 600)

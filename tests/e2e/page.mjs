@@ -4,7 +4,7 @@ import { writeFile } from "node:fs/promises";
 
 import { addressOf, textOfMemo, withoutTag } from "../../sdk/js/src/index.js";
 import { appears, fill, inspect, press, scan, until } from "./browser.mjs";
-import { balanceOf, check, client, home, newUser, operationsOf, payFromOutside } from "./page_steps.mjs";
+import { balanceOf, check, client, home, newUser, operationsOf, payFromOutside, shownTotal } from "./page_steps.mjs";
 import { directory, intercept, reaches, restore, run, savedOrders, signAndSend, visit, wallet } from "./page_steps.mjs";
 
 async function paysAndReceives(newPage) {
@@ -47,7 +47,7 @@ async function paysAndReceives(newPage) {
     ["Memo", "€".repeat(22), "The memo has 66 bytes"],
   ]) {
     await fill(page, label, value);
-    await press(page, "Check");
+    await press(page, "Review");
     await appears(page, ".note.bad", response);
   }
   await fill(page, "Amount", "\u202f2\u202f000\u00a0");
@@ -73,8 +73,8 @@ async function paysAndReceives(newPage) {
   await appears(page, ".entries li:first-child", "+25,000");
   await inspect(page, "wallet");
   await visit(page, "activity");
-  const fee = (total - 1235n).toLocaleString("en");
-  await appears(page, ".entries li:nth-child(3)", `−1,234Fee ${fee} + 1 tag`);
+  const fee = (total - 1234n).toLocaleString("en");
+  await appears(page, ".entries li:nth-child(3)", `−1,234Fee ${fee}`);
   await inspect(page, "activity");
   assert.equal(await page.locator("main :is(b, i)").count(), 0);
 
@@ -98,34 +98,34 @@ async function checksOut(newPage) {
 
   // The link survives the setup of a wallet.
   await visit(page, invoice("order-7", now + 3600));
-  await fill(page, "Your recovery phrase", phrase);
-  await press(page, "Use it here");
-  await appears(page, ".claims", /not verified.*Corner Bakery.*<b>12 rolls/);
+  await appears(page, ".claims", /Corner Bakery42,000<b>12 rolls.*left.*not verified/);
+  await restore(page, phrase);
+  await page.getByRole("link", { name: "Back to the checkout" }).click();
   const before = await balanceOf("1");
-  await check(page);
+  await shownTotal(page);
   await inspect(page, "checkout");
-  await signAndSend(page);
+  await signAndSend(page, "Pay 42,000");
   await reaches("1", before + 42_000n);
   await inspect(page, "checkout-paid");
 
   await page.reload();
   await appears(page, ".note.bad", "You already paid 42,000");
-  await check(page);
+  await shownTotal(page);
   assert.deepEqual(await page.locator(".ask button").allInnerTexts(), ["Pay again"]);
 
   await payFromOutside("1", 42_000, "order-8");
   await reaches("1", before + 84_000n);
   await visit(page, invoice("order-8", now - 60));
   await appears(page, ".note.bad", "This invoice expired");
-  await appears(page, ".note.bad", "Another wallet already paid 42,000");
-  await check(page);
+  await appears(page, ".note.warn", "has already received 42,000");
+  await shownTotal(page);
   assert.deepEqual(await page.locator(".ask button").allInnerTexts(), ["Send anyway"]);
 
   // It expires between the review and the signature.
   await visit(page, invoice("order-9", now + 3600));
-  await check(page);
+  await shownTotal(page);
   await page.clock.setFixedTime((now + 3600) * 1000);
-  await press(page, "Sign and send");
+  await press(page, "Pay 42,000");
   await appears(page, ".ask", "The invoice has just expired. Nothing was sent.");
   assert.equal(await operationsOf(account), 1n);
 }
@@ -143,8 +143,8 @@ async function handsTheShopItsReceipt(newPage) {
   // The payment is final although no validator gets its certificate.
   let dropped = "SubmitProof";
   await intercept(page, (query, route) => (dropped in query ? route.abort() : route.continue()));
-  await check(page);
-  await press(page, "Sign and send");
+  await shownTotal(page);
+  await press(page, "Pay 900");
   await appears(page, ".note.good", "The payment is final");
   assert.equal(await operationsOf(account), 0n);
   await until(() => shop.evaluate("messages.length"));
@@ -162,8 +162,8 @@ async function handsTheShopItsReceipt(newPage) {
 
   dropped = "";
   await visit(page, "pay=2&amount=800&memo=another-shop&invoice=1");
-  await check(page);
-  await signAndSend(page);
+  await shownTotal(page);
+  await signAndSend(page, "Pay 800");
   assert.equal(await shop.evaluate("messages.length"), 1);
 }
 

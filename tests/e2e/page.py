@@ -1,9 +1,11 @@
 """The web wallet in Chromium: page.mjs has the everyday flows, page_occasional.mjs the rarer ones,
-page_accidents.mjs what can go wrong, and page_accounts.mjs addresses, cheques and shared accounts."""
+page_accidents.mjs what can go wrong, page_accounts.mjs addresses, cheques and shared accounts, and
+page_storefront.mjs the example shop."""
 
 import json
 import os
 import shutil
+import subprocess
 import unittest
 
 from monitored import free_port
@@ -55,6 +57,17 @@ class Accounts(WalletTest):
         net = self.network()
         self.use_wallet("sdk_cheques.mjs", net)
         self.use_wallet("page_accounts.mjs", net)
+
+
+class Storefront(WalletTest):
+    def test_customers_buy_with_and_without_a_wallet(self):
+        net = self.network("--live")
+        command = ["node", os.path.join(SOURCE, "examples", "storefront", "shop.mjs"), net.dir]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as shop:
+            try:
+                self.use_wallet("page_storefront.mjs", net, ZEF_SHOP=shop.stdout.readline().split()[-1])
+            finally:
+                shop.terminate()
 
 
 if __name__ == "__main__":

@@ -43,14 +43,13 @@ async function survivesOutages(newPage) {
 
   // The tab is closed after signing, before any validator has the order.
   await visit(page, "pay=1&amount=6&memo=order-1&invoice=1");
-  await check(page);
+  await shownTotal(page);
   let wasSent = false;
   end = await intercept(page, (query, route) => ((wasSent ||= !!query.SubmitOrder), dropOrders(query, route)));
-  await press(page, "Sign and send");
+  await press(page, "Pay 6");
   await until(() => wasSent);
   await page.reload();
   await appears(page, ".note.bad", "is still pending");
-  await check(page);
   await appears(page, ".ask", `still pending: account ${account} pays 6 to 1`);
   await appears(page, ".ask button", "Pay again");
   await end();
@@ -84,9 +83,9 @@ async function losesRaces(newPage) {
 
   // A payment of the same invoice wins: the wallet does not sign again.
   await visit(page, "pay=1&amount=13&memo=order-2&invoice=1");
-  await check(page);
+  await shownTotal(page);
   end = await loseRace(page, () => elsewhere(13, "order-2"));
-  await press(page, "Sign and send");
+  await press(page, "Pay 13");
   await appears(page, ".ask", "has just made this payment. Nothing was sent");
   await end();
   assert.equal(await operationsOf(account), 3n);
@@ -129,7 +128,7 @@ async function abortsWithThePhraseAlone(newPage) {
   await expand(page, "Propose a settlement");
   const legs = { from0: account, to0: "2", amount0: "100", from1: "2", to1: "3", amount1: "200" };
   for (const [name, value] of Object.entries(legs)) await page.fill(`input[name=${name}]`, value);
-  await press(page, "Check");
+  await press(page, "Review");
   await press(page, "Sign and propose");
   await press(page, `Accept and lock account ${account}`);
   await appears(page, "#state", "Waiting for account 2 to lock");
@@ -175,7 +174,7 @@ async function movesAwayFromAThief(newPage) {
   await appears(page, "button", "Try again");
   await page.getByRole("link", { name: `cheque ${cheque}` }).click();
   await expand(page, "Cancel this cheque");
-  await press(page, "Check");
+  await press(page, "Review");
   await press(page, "Sign and cancel");
   await appears(page, ".note", "It can no longer be claimed");
   await visit(page, "move");
@@ -224,7 +223,7 @@ async function asksAgainAtANewFee(newPage) {
   await intercept(page, (query, route) => ((hasLearnt ||= query.AskEpochs?.from === 2n), route.continue()));
   await until(() => hasLearnt);
   await press(page, "Sign and send");
-  await appears(page, ".ask", /The fee has changed to [\d,]+\. Nothing was sent/);
+  await appears(page, ".ask", /The fee has changed\. Nothing was sent/);
   assert.equal(await operationsOf(account), 0n);
   const after = await shownTotal(page);
   assert.ok(after > before);

@@ -104,7 +104,7 @@ async function paysPeopleWithoutAccounts(newPage) {
   await inspect(restored, "cheques");
   await follow(restored, `Cheque ${account}/2`);
   await expand(restored, "Cancel this cheque");
-  await press(restored, "Check");
+  await press(restored, "Review");
   const refund = BigInt(/gets back ([\d,]+)/.exec(await restored.innerText(".ask"))[1].replaceAll(",", ""));
   const before = await balanceOf(account);
   await press(restored, "Sign and cancel");
@@ -127,7 +127,7 @@ async function paysPeopleWithoutAccounts(newPage) {
     [`key:${publicKey.slice(1)}`, "64 hexadecimal digits must follow"],
   ]) {
     await fill(restored, "To account", to);
-    await press(restored, "Check");
+    await press(restored, "Review");
     await appears(restored, ".note.bad", cause);
   }
   await fill(restored, "To account", `key:${publicKey}`);
@@ -187,7 +187,7 @@ async function approves(newPage) {
 
   await open(Buffer.from(`\ufeff${order}`, "utf16le"));
   await appears(page, ".list", `To ${await addressOf(network, "1")}“<b>rent</b>”12,345`);
-  await appears(page, "dl", /Tag\s*1\s*Altogether/);
+  await appears(page, "dl", /Fee[\d,]+Total/);
   await appears(page, ".members li", `${members[1]}Approved`);
   await press(page, "Approve and submit");
   await appears(page, ".ask", /Nothing was signed.*pays 777 to 2/);
@@ -205,9 +205,24 @@ async function approves(newPage) {
   await appears(page, ".note.warn", `The single key ${members[2]} gets full control`);
   await inspect(page, "approve-owner");
 
-  // The browser approves first, and the CLI last.
-  await press(page, "Open another order");
-  await open((await client.pay({ from: "3", to: "1", amount: 55, proposeTo: group })).order);
+  // The overview leads to the account, with its members' names and the orders seen so far.
+  await visit(page, "wallet");
+  await follow(page, await addressOf(network, "3"));
+  await expand(page, "Name the members");
+  await fill(page, `Key ${members[1].slice(0, 12)}`, "<b>Ann</b>");
+  await press(page, "Save names");
+  await appears(page, ".members", `<b>Ann</b>${members[1]}`);
+  await appears(page, ".entries", /0 of 2.*Pays 12,345.*Executed.*Pays 777.*Void/);
+  await inspect(page, "shared-account");
+  await visit(page, "wallet");
+  await appears(page, ".entries", /2 of 3: .*<b>Ann/);
+  await inspect(page, "shared-overview");
+
+  // The browser proposes and approves first, and the CLI last.
+  await visit(page, "shared=3");
+  await fill(page, "To account", "1");
+  await fill(page, "Amount", "55");
+  await press(page, "Review");
   await press(page, "Approve");
   await appears(page, ".note.good", "needs 1 more approval");
   await inspect(page, "approved");

@@ -57,14 +57,14 @@ async function setsUp(newPage) {
   // An account that a friend opens appears by itself.
   const account = await openFor(key.publicKey, 500_000);
   await appears(page, "#total", "570,000");
-  await expand(page, "Add an account");
+  await expand(page, "Find an existing account");
   await fill(page, "Address or ID", "1");
   await press(page, "Add");
   await appears(page, "main", "is not owned by this wallet");
-  await expand(page, "Open another account");
+  await expand(page, "Create a new account");
   await page.getByLabel("Paid by").selectOption(account);
   await fill(page, "Initial balance", "5000");
-  await press(page, "Check");
+  await press(page, "Review");
   await press(page, "Sign and open");
   await appears(page, "table", `${account}/0`);
 
@@ -180,7 +180,7 @@ async function swaps(newPage) {
   await visit(alice, "swaps");
   await expand(alice, "Propose a swap");
   await fill(alice, "You receive account", second.account);
-  await press(alice, "Check");
+  await press(alice, "Review");
   await appears(alice, ".ask", `you give account ${first.account} and receive account ${second.account}`);
   await inspect(alice, "propose");
   await press(alice, "Sign and propose");

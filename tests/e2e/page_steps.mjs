@@ -49,7 +49,7 @@ const save = () => {};
 
 /** Opens an account for a public key, as a friend would. */
 export async function openFor(owner, funding) {
-  const { account } = await client.open({ from: "0", key: funder, owner, funding, save });
+  const { account } = await client.open({ from: "0", key: funder, owner, funding, tag: false, save });
   await until(async () => (await client.account(account))?.balance === BigInt(funding));
   return account;
 }
@@ -108,14 +108,14 @@ export async function copyPhrase(page) {
   return words.join(" ");
 }
 
-/** Presses Check, and returns the total that the review shows. */
+/** Presses Review, and returns the total that the review shows. */
 export async function check(page) {
-  await press(page, "Check");
+  await press(page, "Review");
   return shownTotal(page);
 }
 export async function shownTotal(page) {
-  await appears(page, ".ask", "Altogether");
-  return BigInt(/Altogether\s+([\d,]+)/.exec(await page.innerText(".ask"))[1].replaceAll(",", ""));
+  await appears(page, ".ask", "Total");
+  return BigInt(/Total\s+([\d,]+)/.exec(await page.innerText(".ask"))[1].replaceAll(",", ""));
 }
 
 /** How many orders the wallet has saved and not yet seen executed. */

@@ -165,6 +165,10 @@ async function operates(page) {
   assert.doesNotMatch(await mainText(page), /593,200/);
   await fill(page, "Value of a million units", "10");
   await appears(page, "main", "Fees cover the bill");
+  await appears(page, "h2", "Operator of validator-0");
+  assert.ok(
+    await page.evaluate("[...document.querySelectorAll('.scroll')].every((it) => it.scrollWidth <= it.clientWidth)"),
+  );
   await inspect(page, "operator-alarms");
 
   await page.route("**/v1/operator", (route) => route.abort());

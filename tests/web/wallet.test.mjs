@@ -1,5 +1,6 @@
 // Unit tests of the web wallet's pure modules.
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 
 import { isChequeLink } from "../../web/cheque_handover.js";
@@ -7,7 +8,7 @@ import { inBatches } from "../../web/wallet/batches.js";
 import { contactNamed, nameOf, withContact } from "../../web/wallet/contacts.js";
 import { idOf, merged, paymentsTo, repeatOf, withSeen } from "../../web/wallet/entries.js";
 import { IdleTimer } from "../../web/wallet/idle.js";
-import { checkMemo, isExpired, keyIn, readLink, writeLink } from "../../web/wallet/links.js";
+import { checkMemo, isExpired, keyIn, payCommand, readLink, timeLeft, writeLink } from "../../web/wallet/links.js";
 import { checkNewPassword, decrypt, encrypt } from "../../web/wallet/vault.js";
 
 const read = (fragment) => readLink(new URLSearchParams(fragment));
@@ -15,6 +16,30 @@ const read = (fragment) => readLink(new URLSearchParams(fragment));
 test("a link of the released form is no invoice", () => {
   const { to, amount, memo, isInvoice, expiresMs } = read("pay=3/0/17&amount=1000&memo=invoice%207");
   assert.deepEqual([to, amount, memo, isInvoice, expiresMs], ["3/0/17", "1000", "invoice 7", false, null]);
+});
+
+test("a checkout returns only to a web page whose host it can show", () => {
+  const returnUrl = (url) => read(`pay=1&return=${encodeURIComponent(url)}`).returnUrl;
+  assert.equal(returnUrl("https://shop.example/7?a=b").href, "https://shop.example/7?a=b");
+  for (const bad of ["javascript:alert(1)", "data:,x", "//shop.example", "https://shop.example@evil.example"])
+    assert.equal(returnUrl(bad), null);
+});
+
+test("a memo stays text in the checkout's command", () => {
+  const command = (memo) => payCommand({ address: "1-k7qm", amount: 5n, memo });
+  for (const memo of ["it's", "$(echo x) `echo y`", "'; echo z; '", '--json "*"'])
+    assert.equal(String(execFileSync("sh", ["-c", `zef() { printf %s "$6"; }; ${command(memo)}`])), `--memo=${memo}`);
+  assert.equal(command("a\x03b"), "");
+});
+
+test("the time left is shown as precisely as it matters", () => {
+  assert.deepEqual([0, 1, 845_000, 7_260_000, 3e8].map(timeLeft), [
+    "Expired",
+    "0:01 left",
+    "14:05 left",
+    "2 h 1 min left",
+    "3 days left",
+  ]);
 });
 
 test("any memo survives a link", () => {

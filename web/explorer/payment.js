@@ -3,7 +3,7 @@
 
 import { withoutTag } from "../../sdk/index.js";
 import { epochOf } from "../../sdk/network.js";
-import { feeOf } from "../../sdk/rules.js";
+import { feeWithTags } from "../../sdk/tags.js";
 import { avatar, badge, card, cardWith, copyButton, empty, hex, listRow, pageHead, verified } from "../components.js";
 import { describe, facts, grouped, link, make, text } from "../dom.js";
 import { icon } from "../icons.js";
@@ -22,7 +22,7 @@ export async function showPayment({ client, network }, account, number) {
   checked.id = "checked";
   const details = facts([
     ["Account", link(account, `Account ${account}`)],
-    ["Fee", `${grouped(feeOf(network, request))} units`],
+    ["Fee", `${grouped(feeWithTags(network, request))} units`],
     ["Epoch", grouped(request.epoch)],
     ["Hash", make("code", {}, await network.hashOf(request))],
   ]);

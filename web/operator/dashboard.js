@@ -23,8 +23,8 @@ const stateNames = { serves: "Serving", silent: "No response", drains: "Draining
 export class Dashboard {
   #alarms = make("div", { class: "stack" });
   #stats = make("div", { class: "stats" });
-  #workers = make("div", {});
-  #peers = make("div", {});
+  #workers = make("div", { class: "reflows" });
+  #peers = make("div", { class: "reflows" });
   #map = new ShardMap();
   #costs = new CostCard();
 

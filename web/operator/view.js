@@ -1,6 +1,7 @@
 // @ts-check
 // The operator page: signs in with a token, which the tab keeps until it is closed, and polls the validator's status.
 
+import { within } from "../../sdk/gateways.js";
 import { card, empty, pageHead } from "../components.js";
 import { cleanText, field, form, make, note, quietButton, siteUrl } from "../dom.js";
 import { Dashboard } from "./dashboard.js";
@@ -20,12 +21,22 @@ async function fetchReport(token) {
   return (response?.ok && (await response.json().catch(() => null))) || "unavailable";
 }
 
+/** Names the validator behind this gateway, which may have joined in a later epoch. @param {any} client */
+async function headingOf(client) {
+  const response = await fetch(siteUrl("v1/network"), { signal: AbortSignal.timeout(timeoutMs) }).catch(() => null);
+  const index = (await response?.json().catch(() => null))?.validator;
+  await within(pollMs, client.meet());
+  const name = client.network.validators[index]?.name;
+  return name ? `Operator of ${name}` : "Operator";
+}
+
 /** @type {import("../page.js").View} */
 export async function showOperator({ client, network }, _, stay) {
   const box = make("div", { class: "stack" });
   const dashboard = new Dashboard(network, stay.signal);
   const signOut = quietButton("Sign out", () => signIn(""));
-  const head = pageHead("Operator", "This gateway’s validator, live.", signOut);
+  const heading = await headingOf(client);
+  const head = pageHead(heading, "This gateway’s validator, live.", signOut);
   const stale = note("bad", "The status could not be refreshed. The data below may be stale.");
 
   const update = async () => {
@@ -59,7 +70,7 @@ export async function showOperator({ client, network }, _, stay) {
       await update();
       return [];
     });
-    const title = pageHead("Operator", "Load, workers, shards and costs of this gateway’s validator.");
+    const title = pageHead(heading, "Load, workers, shards and costs of this gateway’s validator.");
     box.replaceChildren(
       make("div", { class: "narrow" }, title, card("", ...(why ? [note("bad", why)] : []), credentials)),
     );

@@ -13,7 +13,7 @@ import { accountName, describeOrder, hint, live, shortTimeText, stack, tabbedHea
 /**
  * @typedef {import("./wallet.js").Wallet} Wallet
  * @typedef {import("./entries.js").Entry & { seenMs?: number }} Entry
- * @typedef {{ contacts: import("./contacts.js").Contact[], cheques: string[] }} Names `cheques`: those that the wallet wrote
+ * @typedef {{ contacts: import("./contacts.js").Contact[], cheques: string[], own: string[] }} Names `cheques`: those that the wallet wrote
  */
 
 const updateMs = 3000;
@@ -23,7 +23,8 @@ const repeatsSearched = 64;
 
 /** @type {Record<string, [import("../icons.js").IconName, string]>} operations that pay no account */
 const others = {
-  ChangeOwner: ["key", "Changed owner"],
+  Claim: ["receipt", "Cheque claimed"],
+  ChangeOwner: ["key", "Key changed"],
   CloseAccount: ["close", "Closed"],
   StartInstance: ["swap", "Proposed a swap or settlement"],
   Skip: ["swap", "Released from a swap or settlement"],
@@ -57,7 +58,12 @@ export async function showActivity({ wallet }, _, stay) {
 
 /** @param {HTMLElement} box @param {Wallet} wallet @param {Entry[]} entries @param {boolean} hasSeveralAccounts */
 export async function drawEntries(box, wallet, entries, hasSeveralAccounts) {
-  const names = { contacts: await wallet.contacts(), cheques: (await wallet.written.list()).map((it) => it.cheque) };
+  const own = [...new Set(entries.map((it) => it.account))];
+  const names = {
+    contacts: await wallet.contacts(),
+    cheques: (await wallet.written.list()).map((it) => it.cheque),
+    own,
+  };
   redraw(box, [entries, names, hasSeveralAccounts], () => [
     entries.length > 0
       ? make("ul", { class: "list entries" }, ...entries.map((it) => entryRow(it, names, hasSeveralAccounts)))
@@ -67,21 +73,19 @@ export async function drawEntries(box, wallet, entries, hasSeveralAccounts) {
 
 /** @param {Entry} entry @param {Names} names @param {boolean} namesAccount */
 function entryRow(entry, names, namesAccount) {
-  const { account, kind, payments, fee, tag, seenMs } = entry;
-  const isCredit = kind === "Credit";
+  const { account, kind, payments, fee, seenMs } = entry;
+  const isCredit = kind === "Credit" || kind === "Claim";
   const [iconName, words] = headline(entry, names);
   const memos = payments.filter((it) => it.memo).slice(0, 3);
   const details = [
     ...memos.map((it) => quoted(it.memo)),
     ...(namesAccount ? [`${isCredit ? "into" : "from"} account ${account}`] : []),
-    ...(seenMs ? [make("span", { class: "when", title: timeText(seenMs) }, `seen ${shortTimeText(seenMs)}`)] : []),
+    ...(seenMs ? [make("span", { class: "when", title: timeText(seenMs) }, shortTimeText(seenMs))] : []),
   ];
   const total = totalOf(payments);
   const amount =
     total > 0n ? make("strong", { class: isCredit ? "good" : "" }, isCredit ? "+" : "−", grouped(total)) : "";
-  const charged = isCredit
-    ? ""
-    : make("small", {}, `Fee ${grouped(fee)}`, tag ? make("span", {}, ` + ${tag} tag`) : "");
+  const charged = isCredit ? "" : make("small", {}, `Fee ${grouped(fee)}`);
   const row = listRow(
     icon(iconName),
     make("a", { href: `#${idOf(entry)}` }, ...words),
@@ -93,16 +97,18 @@ function entryRow(entry, names, namesAccount) {
 }
 
 /** @param {Entry} entry @param {Names} names @returns {[import("../icons.js").IconName, (Node | string)[]]} */
-function headline({ kind, sender, number, payments }, { contacts, cheques }) {
+function headline({ kind, sender, number, payments }, { contacts, cheques, own }) {
   if (kind === "Credit" && number === 0n && cheques.includes(sender))
     return ["receipt", [`Refund of cheque ${sender}`]];
   if (kind === "OpenAccount" && cheques.includes(payments[0].other ?? ""))
     return ["receipt", [`Wrote cheque ${payments[0].other}`]];
+  if (kind === "Credit" && own.includes(sender)) return ["swap", [`Moved from your account ${sender}`]];
   if (kind === "Credit") return ["receive", ["Received from ", accountName(contacts, sender)]];
   if (kind === "OpenAccount") return ["plus", [`Opened account ${payments[0].other}`]];
   if (kind !== "Transfer") return [others[kind][0], [others[kind][1]]];
   const [first, ...rest] = new Set(payments.map((it) => it.other));
   if (rest.length > 0) return ["send", [`Sent to ${rest.length + 1} recipients`]];
+  if (first !== null && own.includes(first)) return ["swap", [`Moved to your account ${first}`]];
   return ["send", first === null ? ["Burned"] : ["Sent to ", accountName(contacts, first)]];
 }
 

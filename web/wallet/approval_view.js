@@ -2,12 +2,12 @@
 // Shared accounts (`#approve`): the member key to hand out, and the review, approval and submission of an order file.
 
 import { AlreadyApproved, NotPossible, readOrder } from "../../sdk/index.js";
-import { card, copyButton, listRow } from "../components.js";
+import { card, copyButton } from "../components.js";
 import { ask, describe, field, form, link, make, more, note, quietButton, sentence, showAgain, text } from "../dom.js";
 import { counted } from "../format.js";
-import { icon } from "../icons.js";
 import { orderSummary } from "./order_summary.js";
-import { hint, narrow, stack, strong, taskHead } from "./parts.js";
+import { hint, live, narrow, stack, strong, taskHead } from "./parts.js";
+import { drawSharedAccounts } from "./shared_view.js";
 
 /**
  * @typedef {import("./wallet.js").Wallet} Wallet
@@ -16,22 +16,33 @@ import { hint, narrow, stack, strong, taskHead } from "./parts.js";
  */
 
 const bytesReadMax = 2 ** 20; // far above the limit of an order file, which the SDK reports
+const updateMs = 5000;
 const downloadMs = 60_000;
 
 /** @type {import("./parts.js").WalletView} */
-export async function showApproval({ wallet }) {
+export async function showApproval({ wallet }, params, stay) {
   const box = make("div", { class: "stack", tabindex: "-1" });
   /** @type {Open} */
   const open = async (order, notices = []) => {
     const review = await wallet.approvals.shared.review(order);
+    await wallet.groups.remember(review);
     const next = card("", ...notices, ...nextStep(wallet, review, open));
     next.id = "next-step";
-    const another = quietButton("Open another order", showAgain);
+    const another = quietButton("Open another order", () =>
+      location.hash === "#approve" ? showAgain() : (location.hash = "approve"),
+    );
     box.replaceChildren(narrow(taskHead("Review an order"), ...(await orderSummary(wallet, review)), next, another));
     box.focus({ preventScroll: true });
     return [];
   };
-  const cards = stack(openCard(open), ...(await savedCard(wallet, open)));
+  const listed = (await wallet.groups.known())[params.get("approve") ?? ""]?.orders?.[params.get("order") ?? ""];
+  if (listed) return open(listed).then(() => [box]);
+  const accounts = stack();
+  const cards = stack(
+    live(stay, updateMs, () => drawSharedAccounts(accounts, wallet)).status,
+    accounts,
+    openCard(open),
+  );
   box.append(taskHead("Shared accounts"), make("div", { class: "halves" }, cards, memberCard(wallet)));
   return [box];
 }
@@ -62,17 +73,6 @@ function openCard(open) {
     open(it.order),
   );
   return card("Approve an order", hint("Reviewing signs nothing."), fromFile, more("Paste an order instead", pasted));
-}
-
-/** The way back to an approval whose file was not passed on yet. @param {Wallet} wallet @param {Open} open */
-async function savedCard(wallet, open) {
-  const problem = stack();
-  const rows = Object.entries(await wallet.approvals.saved()).map(([account, order]) => {
-    const report = (/** @type {Error} */ error) => problem.replaceChildren(note("bad", sentence(error.message)));
-    const button = quietButton("Open", () => open(order).catch(report));
-    return listRow(icon("users"), link(account, `Account ${account}`), "Your last approval", button);
-  });
-  return rows.length > 0 ? [card("Approved in this browser", make("ul", { class: "list" }, ...rows), problem)] : [];
 }
 
 /** @param {Wallet} wallet @param {Review} review @param {Open} open @returns {Node[]} */
@@ -149,7 +149,7 @@ const reopen = (order, notices, open) =>
   open(order, notices).catch((error) => [
     ...notices,
     note("warn", `Your approval is saved, but the order’s state is unknown: ${error.message}.`),
-    ask([], "Check again", () => open(order)),
+    ask([], "Try again", () => open(order)),
   ]);
 
 /** @param {Review} review */

@@ -2,8 +2,7 @@
 // The wallet as a member of shared accounts. It approves one request for each sequence number (S6): an approval is on
 // disk before it leaves, and one tab approves at a time.
 
-import { groupKey, readOrder, SharedAccounts } from "../../sdk/index.js";
-import { inBatches } from "./batches.js";
+import { SharedAccounts } from "../../sdk/index.js";
 
 /** @typedef {Awaited<ReturnType<SharedAccounts["review"]>>} Review */
 
@@ -19,18 +18,13 @@ export class Approvals {
     return (await this.wallet.store.get("approvals")) ?? {};
   }
 
-  /** The accounts with a saved approval whose group still has a key of the previous phrase. */
+  /** The known shared accounts whose group still has a key of the previous phrase. */
   async underOldPhrase() {
-    const { client, keyring } = this.wallet;
-    const found = await inBatches(Object.entries(await this.saved()), async ([account, order]) => {
-      const owner = (await client.account(account))?.owner;
-      if (!owner) return [];
-      // Other members may have changed the group since the approval.
-      const { group } = await readOrder(client.network, order);
-      const current = (await groupKey(group)) === owner ? group : await this.shared.groupOf(account);
-      return current?.keys.some((it) => keyring.oldPublicKeys.includes(it)) ? [account] : [];
-    });
-    return found.flat();
+    const { groups, keyring } = this.wallet;
+    const exposed = (await groups.current()).filter(({ group }) =>
+      group.keys.some((it) => keyring.oldPublicKeys.includes(it)),
+    );
+    return exposed.map((it) => it.account);
   }
 
   /** The wallet's keys in the order's group. @param {Review} review */
@@ -43,14 +37,17 @@ export class Approvals {
    * number, unless `instead` is set.
    * @param {Review} review as the user saw it @param {string} publicKey @param {boolean} instead
    */
-  approve({ order, fee }, publicKey, instead) {
+  async approve(review, publicKey, instead) {
+    const { order, fee } = review;
     const { wallet } = this;
     const load = async (/** @type {string} */ account) => (await this.saved())[account];
     const save = (/** @type {string} */ approved, /** @type {string} */ account) =>
       wallet.store.change("approvals", (all) => ({ ...all, [account]: approved }));
-    return wallet.exclusively(() =>
+    const approved = await wallet.exclusively(() =>
       this.shared.approve({ order, key: wallet.keyring.get(publicKey), load, save, instead, feeMax: fee }),
     );
+    await wallet.groups.remember({ ...review, order: approved.order });
+    return approved;
   }
 
   /** Executes an order that has all its approvals. Idempotent. @param {Review} review @param {string} [order] a later form of it */

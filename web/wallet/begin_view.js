@@ -3,7 +3,7 @@
 
 import { newPhrase } from "../../sdk/index.js";
 import { card, pageHead } from "../components.js";
-import { cleanText, field, form, make, note, text } from "../dom.js";
+import { cleanText, field, form, make, more, note, text } from "../dom.js";
 import { icon } from "../icons.js";
 import { readSecret } from "./keyring.js";
 import { hint, narrow, newPasswordFields, newPasswordOf, phraseField, secretInput, stack } from "./parts.js";
@@ -31,12 +31,25 @@ export function showBeginning(app, why) {
   const existing = form([phraseField(phraseHelp), ...password()], "Use it here", (it) => create(it.secret, it, false));
   const welcome = card("New wallet", promises(), fresh);
   welcome.classList.add("banner");
-  box.append(make("div", { class: "cards" }, welcome, card("Existing wallet", existing)));
+  // A link must not lead to a request for the phrase.
+  box.append(
+    why
+      ? narrow(welcome, more("Use an existing wallet", existing))
+      : make("div", { class: "cards" }, welcome, card("Existing wallet", existing)),
+  );
   return [
     pageHead("Wallet", "Send, receive and swap, with keys that stay in this browser."),
     ...(why ? [note("", why)] : []),
     box,
   ];
+}
+
+/** A wallet whose phrase stays in the browser until the user has written it down. @param {import("../page.js").App} app */
+export async function createUnseenWallet(app) {
+  const secret = await readSecret(await newPhrase());
+  const wallet = await Wallet.create(app.client, secret, { password: "", isNew: true, keepsPhrase: true });
+  await startSession(app, wallet);
+  return wallet;
 }
 
 function promises() {

@@ -68,7 +68,7 @@ async function writeCard(wallet, stay) {
   if (accounts.length === 0)
     return card(heading, empty("wallet", "This wallet has no account yet", buttonLink("wallet", "Add one")));
   const amount = field("Amount", { name: "amount", placeholder: "0", inputmode: "numeric", required: "" });
-  const checked = form([payerChoice(wallet, accounts, stay).element, amount], "Check", async (values) => [
+  const checked = form([payerChoice(wallet, accounts, stay).element, amount], "Review", async (values) => [
     await confirmation(wallet, () => reviewWriting(wallet, chequebook, values.from, amountOf(values.amount))),
   ]);
   return card(heading, hint("A cheque is a link that pays anyone, even a person without an account."), checked);
@@ -100,7 +100,7 @@ async function reviewWriting(wallet, chequebook, from, amount) {
   const costs = facts([
     ["Fee", grouped(fee)],
     ["Fee of claiming, prepaid", grouped(cost - fee - amount)],
-    ["Altogether", strong(grouped(cost))],
+    ["Total", strong(grouped(cost))],
   ]);
   return {
     parts: [text(`Account ${from} writes a cheque for `, strong(grouped(amount)), "."), costs],
@@ -171,6 +171,6 @@ function cancelSection(wallet, url) {
   };
   return more(
     "Cancel this cheque",
-    form([], "Check", async () => [await confirmation(wallet, review)]),
+    form([], "Review", async () => [await confirmation(wallet, review)]),
   );
 }

@@ -2,16 +2,15 @@
 // A cheque that the user received (`#claim=UID`, see cheque_handover.js). A visitor without a wallet gets one with the
 // click that claims: its keys are stored before the claim is signed.
 
-import { addressOf, Cheques, FeeTooHigh, newPhrase } from "../../sdk/index.js";
+import { addressOf, Cheques, FeeTooHigh } from "../../sdk/index.js";
 import { accountLink, addressText } from "../addresses.js";
 import { keptLink } from "../cheque_handover.js";
 import { buttonLink, card, copyButton, empty, verified } from "../components.js";
 import { ask, facts, grouped, make, more, note, sentence, siteUrl, text, title } from "../dom.js";
 import { icon } from "../icons.js";
-import { readSecret } from "./keyring.js";
+import { createUnseenWallet } from "./begin_view.js";
 import { backupNotice, hint, live, narrow, stack, strong } from "./parts.js";
-import { startSession } from "./session.js";
-import { Failed, Pending, Wallet } from "./wallet.js";
+import { Failed, Pending } from "./wallet.js";
 import { isUnused } from "./written_cheques.js";
 
 /**
@@ -37,7 +36,7 @@ export async function showClaim(app, params, stay) {
     isClaiming = true;
     problem.replaceChildren();
     try {
-      await claimInto(app.wallet ?? (await newWallet(app)), link, report);
+      await claimInto(app.wallet ?? (await createUnseenWallet(app)), link, report);
       isClaimedNow = true;
     } catch (error) {
       if (error instanceof Failed) await app.wallet?.dismiss(error.order); // the user sees the outcome here
@@ -68,15 +67,7 @@ export async function showClaim(app, params, stay) {
   return [narrow(title("Cheque"), status, problem, box)];
 }
 
-/** A wallet whose phrase stays in the browser until the user has written it down. @param {App} app */
-async function newWallet(app) {
-  const secret = await readSecret(await newPhrase());
-  const wallet = await Wallet.create(app.client, secret, { password: "", isNew: true, keepsPhrase: true });
-  await startSession(app, wallet);
-  return wallet;
-}
-
-/** @param {Wallet} wallet @param {string} link @param {Cheque} report as the user saw it */
+/** @param {import("./wallet.js").Wallet} wallet @param {string} link @param {Cheque} report as the user saw it */
 async function claimInto(wallet, link, { fee }) {
   const owner = (await wallet.state()).accounts.length === 0 ? wallet.publicKey : await wallet.newPublicKey();
   await wallet.written.sign(link, (using) => wallet.written.cheques.claim({ link, owner, ...using }), fee);

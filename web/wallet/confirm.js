@@ -4,7 +4,7 @@
 
 import { sleep } from "../../sdk/gateways.js";
 import { FeeTooHigh } from "../../sdk/index.js";
-import { ask, grouped, note, sentence } from "../dom.js";
+import { ask, note, sentence } from "../dom.js";
 import { stack } from "./parts.js";
 import { Failed, Pending } from "./wallet.js";
 
@@ -23,7 +23,7 @@ const refreshesMax = 20;
 export class Outdated extends Error {}
 
 /** @param {Wallet} wallet @param {() => Promise<Review>} review checks the operation and describes it */
-export async function confirmation(wallet, review) {
+export async function confirmation(wallet, review, { scrolls = true } = {}) {
   const box = stack();
 
   /** @param {Review} shown @param {Node[]} notices */
@@ -38,7 +38,7 @@ export async function confirmation(wallet, review) {
     };
     void keepFresh(shown, () => box.isConnected && !isSigned);
     box.replaceChildren(ask([...notices, ...shown.parts], shown.label, action));
-    requestAnimationFrame(() => box.scrollIntoView({ block: "nearest" }));
+    if (scrolls) requestAnimationFrame(() => box.scrollIntoView({ block: "nearest" }));
   };
 
   /** @param {Error} error @param {Review} shown @returns {Promise<Node[]>} */
@@ -48,8 +48,7 @@ export async function confirmation(wallet, review) {
     const cause = error instanceof Failed ? error.cause : error;
     if (!(cause instanceof FeeTooHigh || cause instanceof Outdated))
       throw new Error(`${sentence(error.message)} Nothing was sent`);
-    const what =
-      cause instanceof FeeTooHigh ? `The fee has changed to ${grouped(cause.fee)}.` : sentence(cause.message);
+    const what = cause instanceof FeeTooHigh ? "The fee has changed." : sentence(cause.message);
     const notice = note("bad", `${what} Nothing was sent.`);
     try {
       show(await review(), [notice]);

@@ -3,11 +3,10 @@
 
 /**
  * An operation of one of the wallet's accounts, or a credit to one. `sender` and `number` identify the certified request.
- * `kind`: "Credit", or the protocol's name of the operation. `other` in a payment is the recipient (null: burned), or the
- * sender of a credit. `memo` is hexadecimal. `tag` is the unit burned to keep equal payments distinct.
+ * `kind`: "Credit", "Claim" of a cheque, or the protocol's name of the operation. `other` in a payment is the recipient (null: burned), or the
+ * sender of a credit. `memo` is hexadecimal. `fee` includes the unit that a tag burns.
  * @typedef {{ other: string | null, amount: bigint, memo: string }} Payment
- * @typedef {{ account: string, sender: string, number: bigint, kind: string, payments: Payment[], fee: bigint,
- *             tag: bigint }} Entry
+ * @typedef {{ account: string, sender: string, number: bigint, kind: string, payments: Payment[], fee: bigint }} Entry
  *
  * One account's operations or credits, newest first.
  * @typedef {{ name: string, entries: Entry[] }} List

@@ -3,7 +3,8 @@
 
 import { fromHex } from "../../sdk/bytes.js";
 import { credits, decode, operations, types, Unavailable, withoutTag } from "../../sdk/index.js";
-import { feeOf } from "../../sdk/rules.js";
+import { creatorOf } from "../../sdk/rules.js";
+import { feeWithTags } from "../../sdk/tags.js";
 import { inBatches } from "./batches.js";
 import { merged, paymentsTo, withSeen } from "./entries.js";
 
@@ -29,7 +30,7 @@ export const proofOf = ({ orders, certified }, account) =>
 export async function creditEntries(client, account, count) {
   return (await credits(client, account, count)).map(({ sender, number, payments }) => {
     const received = payments.map(({ amount, memo }) => ({ other: sender, amount, memo }));
-    return { account, sender, number, kind: "Credit", payments: received, fee: 0n, tag: 0n };
+    return { account, sender, number, kind: "Credit", payments: received, fee: 0n };
   });
 }
 
@@ -38,6 +39,8 @@ export class History {
   #operations = new Map();
   /** @type {Map<string, { version: string, entries: Entry[] }>} */
   #credits = new Map();
+  /** @type {Map<string, Entry>} operation 0, by account */
+  #firsts = new Map();
 
   /** @param {import("./wallet.js").Wallet} wallet */
   constructor(wallet) {
@@ -53,9 +56,8 @@ export class History {
     const payments = OpenAccount
       ? [{ other: OpenAccount.new_id, amount: OpenAccount.funding, memo: "" }]
       : transfers.map(({ recipient, amount, memo }) => ({ other: recipient.Account?.uid ?? null, amount, memo }));
-    const tag = Transfer ? BigInt(Transfer.payments.length - transfers.length) : 0n;
-    const fee = feeOf(this.client.network, request);
-    return { account, sender: account, number, kind: Object.keys(operation)[0], payments, fee, tag };
+    const fee = feeWithTags(this.client.network, request);
+    return { account, sender: account, number, kind: Object.keys(operation)[0], payments, fee };
   }
 
   /** The last operations before a number, newest first. @param {string} account @param {bigint} next @param {number} count */
@@ -72,6 +74,36 @@ export class History {
     return all.filter((it) => it.number >= first && it.number < next).reverse();
   }
 
+  /**
+   * On the ledger, a claimed cheque is a funded account whose first operation passed it from a foreign key to this wallet.
+   * @param {Entry[]} entries an account's operations, newest first
+   */
+  async #withClaim(entries) {
+    const first = entries.at(-1);
+    const creator = first?.kind === "ChangeOwner" && first.number === 0n && creatorOf(first.account);
+    if (!first || !creator) return entries;
+    const { account, fee } = first;
+    if (!this.#firsts.has(account)) {
+      const [opening, { proof }] = await Promise.all([
+        this.client.certified(creator.account, creator.number),
+        this.client.certified(account, 0n),
+      ]);
+      const { new_owner: owner, funding } = opening.request.operation.OpenAccount;
+      const wasOwn = this.wallet.keyring.has(owner) || (await this.wallet.state()).moved?.includes(account);
+      const isSwap = proof.earlier.length === 0 && proof.certificate.value.kind.Commit;
+      const payments = [{ other: creator.account, amount: funding - fee, memo: "" }];
+      this.#firsts.set(account, wasOwn || isSwap || funding <= fee ? first : { ...first, kind: "Claim", payments });
+    }
+    return entries.with(-1, this.#firsts.get(account) ?? first);
+  }
+
+  /** A claimed cheque's funding is listed as its claim. @param {Entry[]} credits */
+  #withoutChequeFunding(credits) {
+    return credits.filter(
+      (it) => `${it.sender}/${it.number}` !== it.account || this.#firsts.get(it.account)?.kind !== "Claim",
+    );
+  }
+
   /** The last credits, read again only when the account has changed. @param {Account} state @param {number} count */
   async creditsAt({ account, next, balance }, count) {
     const version = [next, balance, count].join();
@@ -85,8 +117,11 @@ export class History {
   /** Up to `count` operations and `count` credits of each account. @param {Account[]} accounts @param {number} count */
   async activity(accounts, count) {
     const pairs = await inBatches(accounts, async (state) => [
-      { name: `operations ${state.account}`, entries: await this.operations(state.account, state.next, count) },
-      { name: `credits ${state.account}`, entries: await this.creditsAt(state, count) },
+      {
+        name: `operations ${state.account}`,
+        entries: await this.#withClaim(await this.operations(state.account, state.next, count)),
+      },
+      { name: `credits ${state.account}`, entries: this.#withoutChequeFunding(await this.creditsAt(state, count)) },
     ]);
     const lists = pairs.flat();
     const { store } = this.wallet;

@@ -10,8 +10,10 @@ import { icon } from "../icons.js";
 import { drawEntries, drawOrders } from "./activity_view.js";
 import { confirmation } from "./confirm.js";
 import { faucetButton } from "./faucet.js";
+import { mergeOffer } from "./merge.js";
 import { hint, live, stack, tabbedHead } from "./parts.js";
 import { forgetSection } from "./settings_view.js";
+import { drawSharedAccounts } from "./shared_view.js";
 
 /**
  * @typedef {import("./wallet.js").Wallet} Wallet
@@ -25,7 +27,7 @@ const recentCount = 6;
 /** @type {import("./parts.js").WalletView} */
 export async function showHome({ wallet, faucet }, _, stay) {
   const total = stack(make("p", { class: "balance" }, "—"), make("small", {}, "Not verified yet"));
-  const [list, orders, another] = [stack(), stack(), stack()];
+  const [list, orders, another, merging, shared] = [stack(), stack(), stack(), stack(), stack()];
   const recent = stack(make("p", { class: "busy" }, "Loading…"));
   /** @type {Promise<import("./wallet.js").Account[]>} the latest reading, which the activity list follows */
   let owned = Promise.resolve([]);
@@ -44,6 +46,7 @@ export async function showHome({ wallet, faucet }, _, stay) {
     );
     const ids = own.map((it) => it.account);
     redraw(another, ids, () => (ids.length > 0 ? [openAnother(wallet, ids)] : []));
+    if (wallet.busy === 0) redraw(merging, own, () => mergeSection(wallet, own));
   });
   const search = live(stay, discoverMs, async () => {
     const before = (await wallet.state()).accounts.length;
@@ -52,6 +55,7 @@ export async function showHome({ wallet, faucet }, _, stay) {
     hasSearched = true;
     if (isNews) await balances.refresh();
   });
+  const sharing = live(stay, discoverMs, () => drawSharedAccounts(shared, wallet));
   const activity = live(stay, updateMs, async () => {
     await balances.ready;
     const accounts = await owned;
@@ -74,15 +78,15 @@ export async function showHome({ wallet, faucet }, _, stay) {
   );
   const accounts = card("Accounts", list, faucet ? faucetButton(faucet, wallet) : "");
   const latest = cardWith("Recent activity", link("activity", "View all"), recent);
-  const tools = stack(...passwordOffer(wallet), otherTasks(), another, addById(wallet), forgetSection(wallet));
+  const tools = stack(...passwordOffer(wallet), otherTasks(), merging, another, addById(wallet), forgetSection(wallet));
   return [
     ...tabbedHead(wallet, "wallet"),
-    make("div", { class: "stack first-only" }, balances.status, search.status, activity.status),
+    make("div", { class: "stack first-only" }, balances.status, search.status, activity.status, sharing.status),
     ...(wallet.keyring.isMoving
       ? [note("bad", "The old phrase may still control accounts. ", link("move", "Continue the move"))]
       : []),
     orders,
-    make("div", { class: "halves overview" }, stack(banner, accounts), latest, tools),
+    make("div", { class: "halves overview" }, stack(banner, accounts, shared), latest, tools),
   ];
 }
 
@@ -118,6 +122,13 @@ function accountList(wallet, accounts) {
   return [table(["Account", ">Balance", ""], rows, "Accounts")];
 }
 
+/** @param {Wallet} wallet @param {import("./wallet.js").Account[]} own */
+function mergeSection(wallet, own) {
+  const [richest] = own.toSorted((a, b) => Number(b.balance - a.balance));
+  const offer = richest && mergeOffer(wallet, own, richest.account, null, async () => "");
+  return offer ? [more("Merge into one account", offer)] : [];
+}
+
 function otherTasks() {
   const rows = [
     listRow(icon("receipt"), link("cheques", "Cheques"), "Pay a person who has no account, with a link."),
@@ -142,10 +153,10 @@ function openAnother(wallet, accounts) {
       "The new account needs funds to pay fees.",
     ),
   ];
-  const checked = form(fields, "Check", async ({ from, ...values }) => {
+  const checked = form(fields, "Review", async ({ from, ...values }) => {
     const funding = amountOf(values.funding);
     /** @param {string} owner @returns {import("./wallet.js").Operation} */
-    const open = (owner) => (signing) => wallet.client.open({ from, owner, funding, ...signing });
+    const open = (owner) => (signing) => wallet.client.open({ from, owner, funding, tag: false, ...signing });
     const review = async () => {
       const { fee } = await wallet.check(from, open(wallet.publicKey));
       return {
@@ -159,7 +170,7 @@ function openAnother(wallet, accounts) {
     };
     return [await confirmation(wallet, review)];
   });
-  return more("Open another account", checked);
+  return more("Create a new account", checked);
 }
 
 /** @param {Wallet} wallet */
@@ -168,13 +179,14 @@ function addById(wallet) {
     [field("Address or ID", { name: "account", placeholder: "3/0/17-k7qm", required: "" })],
     "Add",
     async ({ account }) => {
-      await wallet.add(await accountOf(wallet.client.network, account));
+      const uid = await accountOf(wallet.client.network, account);
+      await (wallet.keyring.has((await wallet.client.account(uid))?.owner) ? wallet.add(uid) : wallet.groups.add(uid));
       return "";
     },
   );
   return more(
-    "Add an account",
-    hint("An account holder can open an account for this public key. If it does not appear by itself, add its ID."),
+    "Find an existing account",
+    hint("For a shared account, or one of this public key that does not appear by itself."),
     make("code", { class: "key" }, wallet.publicKey),
     added,
   );

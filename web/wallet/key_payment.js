@@ -19,7 +19,8 @@ const opening = (wallet, draft, funding) => (signing) =>
 
 /** The balance less the fee. @param {Wallet} wallet @param {Draft} draft */
 export async function keyAmountMax(wallet, draft) {
-  const { fee } = await wallet.check(draft.from, opening(wallet, draft, 0n));
+  const least = BigInt(wallet.client.network.newest.fees.min_credit) || 1n;
+  const fee = (await wallet.check(draft.from, opening(wallet, draft, least))).cost - least;
   return ((await wallet.client.account(draft.from))?.balance ?? fee) - fee;
 }
 
@@ -43,8 +44,8 @@ export async function reviewKeyPayment(wallet, draft, onPaid) {
     text(`Account ${from} opens a new account with `, strong(grouped(amount)), " for this public key:"),
     make("code", {}, key),
     facts([
-      ["Fee", grouped(fee)],
-      ["Altogether", strong(grouped(cost))],
+      ["Fee", grouped(cost - amount)],
+      ["Total", strong(grouped(cost))],
     ]),
     existing
       ? note(
@@ -57,7 +58,9 @@ export async function reviewKeyPayment(wallet, draft, onPaid) {
   ];
   const done = (/** @type {any} */ request) => {
     onPaid();
-    return [later(addressOf(client.network, request.operation.OpenAccount.new_id).then((it) => [paid(amount, it)]))];
+    const { OpenAccount, Transfer } = request.operation; // the transfer, if it was pending
+    const account = OpenAccount?.new_id ?? Transfer.payments[0].recipient.Account.uid;
+    return [later(addressOf(client.network, account).then((it) => [paid(amount, it)]))];
   };
   return { amount, parts, label: "Sign and send", sign: () => wallet.sign(from, operation, { feeMax: fee }), done };
 }

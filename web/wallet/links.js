@@ -4,11 +4,12 @@
 // RECIPIENT is a checked address, a bare account ID, or "key:" and a public key.
 //
 //   #pay=RECIPIENT[&amount=UNITS][&memo=TEXT][&from=ACCOUNT][&invoice=ID][&expires=UNIX_SECONDS][&label=TEXT][&description=TEXT]
+//       [&return=URL]
 
 /**
  * `to`, `amount` and `memo` are the link's exact text; the payment form validates them.
  * @typedef {{ to: string, amount: string, memo: string, from: string, isInvoice: boolean, expiresMs: number | null,
- *             label: string, description: string }} PaymentLink
+ *             label: string, description: string, returnUrl: URL | null }} PaymentLink
  */
 
 const memoBytesMax = 64;
@@ -34,7 +35,33 @@ export function readLink(params) {
     expiresMs: expires === "" ? null : Number(expires) * 1000,
     label: displayable(value("label"), labelLengthMax),
     description: displayable(value("description"), descriptionLengthMax),
+    returnUrl: webUrl(value("return")),
   };
+}
+
+/** Null unless the text is the URL of a web page, without a user name that could pass for its host. @param {string} text */
+function webUrl(text) {
+  const url = URL.canParse(text) ? new URL(text) : null;
+  return url && /^https?:$/.test(url.protocol) && !url.username && !url.password ? url : null;
+}
+
+/**
+ * The command that makes a payment, for a POSIX shell; "" if the memo is not safe to paste into a terminal.
+ * @param {{ address: string, amount: bigint | null, memo: string }} payment
+ */
+export function payCommand({ address, amount, memo }) {
+  if (/[\p{C}\\]/u.test(memo)) return "";
+  const flag = memo === "" ? "" : ` --memo='${memo.replaceAll("'", `'"'"'`)}'`;
+  return `zef wallet transfer YOUR_ACCOUNT ${address} ${amount ?? "AMOUNT"}${flag}`;
+}
+
+/** "14:05 left", or coarser from an hour on. @param {number} ms */
+export function timeLeft(ms) {
+  const seconds = Math.ceil(ms / 1000);
+  const [minutes, hours, days] = [60, 3600, 86_400].map((it) => Math.floor(seconds / it));
+  if (seconds <= 0) return "Expired";
+  if (days >= 2) return `${days} days left`;
+  return hours > 0 ? `${hours} h ${minutes % 60} min left` : `${minutes}:${String(seconds % 60).padStart(2, "0")} left`;
 }
 
 /** The fragment of a link, without "#". @param {{ to: string, amount?: bigint | null, memo?: string, from?: string }} request */
@@ -50,7 +77,7 @@ export function writeLink({ to, amount = null, memo = "", from = "" }) {
 export function keyIn(recipient) {
   if (/^[0-9a-f]{64}$/i.test(recipient))
     throw new RangeError("to open an account for a public key, write “key:” before it");
-  const key = /^key: ?(.*)$/is.exec(recipient)?.[1];
+  const key = /^key:(.*)$/is.exec(recipient)?.[1].replace(/[\s\p{QMark}`]/gu, "");
   if (key !== undefined && !/^[0-9a-f]{64}$/i.test(key))
     throw new RangeError("64 hexadecimal digits must follow “key:”; copy the whole public key");
   return key?.toLowerCase() ?? "";

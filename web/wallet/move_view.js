@@ -62,7 +62,8 @@ async function progress(wallet, box, notices) {
   if (leftCount + swaps.length === 0 && !hasOrders) {
     await wallet.changeKeys((keyring) => keyring.endMove());
     const next =
-      "The old phrase owns no account that this wallet could find. Restore your other devices from the new one.";
+      "The old phrase owns no account that this wallet could find. Restore your other devices from the new one. " +
+      "It can still approve for shared accounts that are not listed in this browser: have its key replaced there.";
     return [
       ...warnings,
       card("", empty("check", "The move is complete", next), buttonLink("wallet", "Open the wallet")),
@@ -105,7 +106,7 @@ async function progress(wallet, box, notices) {
   const rows = steps.map((it) => [link(it.account), grouped(it.balance), it.fee === null ? "" : grouped(it.fee)]);
   const actions =
     fees.length > 0
-      ? [ask([facts([["Fees altogether", grouped(sum(fees))]])], "Sign and move", attempt)]
+      ? [ask([facts([["Total fees", grouped(sum(fees))]])], "Sign and move", attempt)]
       : [
           form([], "Try again", attempt),
           ...(leftCount > 0 && swaps.length === 0 && !hasOrders ? [giveUp(wallet)] : []),

@@ -23,11 +23,9 @@ export async function orderSummary(wallet, review) {
   const lines = [
     ["Shared account", await accountLink(wallet.client.network, account)],
     ["Operation number", grouped(request.sequence_number)],
-    ["Fee", grouped(fee)],
+    ["Fee", grouped(request.operation.Transfer ? cost - sum(review.payments.map((it) => it.amount)) : fee)],
   ];
-  const burned = request.operation.Transfer ? cost - fee - sum(review.payments.map((it) => it.amount)) : 0n;
-  if (burned > 0n) lines.push([review.describes ? "Burned for the record" : "Tag", grouped(burned)]);
-  lines.push(["Altogether", strong(grouped(cost))]);
+  lines.push(["Total", strong(grouped(cost))]);
   if (status === "open") lines.push(["Balance now", grouped(balance)]);
   const state = (/** @type {string} */ key) => (approvedBy.includes(key) ? badge("good", "Approved", "check") : "");
   const count = badge("accent", `${approvedBy.length} of ${group.threshold} approvals`);
@@ -40,7 +38,9 @@ export async function orderSummary(wallet, review) {
       ...warnings.map((it) => note("warn", sentence(it.text))),
     ),
     // Once the number is used, nothing shows that the file's group owned the account.
-    ...(status === "open" ? [cardWith("Members", count, keyList(wallet, group.keys, state))] : []),
+    ...(status === "open"
+      ? [cardWith("Members", count, keyList(wallet, group.keys, state, await wallet.groups.names()))]
+      : []),
   ];
 }
 
@@ -109,8 +109,9 @@ const groupParts = (wallet, { threshold, keys }) => [
 /**
  * Keys in full, because members compare them outside the wallet.
  * @param {Wallet} wallet @param {string[]} keys @param {(key: string) => Node | string} [stateOf]
+ * @param {Record<string, string>} [names] by key
  */
-function keyList(wallet, keys, stateOf = () => "") {
+export function keyList(wallet, keys, stateOf = () => "", names = {}) {
   const rows = keys.map((key) => {
     const marks = make(
       "span",
@@ -118,7 +119,11 @@ function keyList(wallet, keys, stateOf = () => "") {
       wallet.keyring.has(key) ? badge("accent", "Your key") : "",
       stateOf(key),
     );
-    return listRow(icon("key"), make("code", {}, key), marks);
+    return listRow(
+      icon("key"),
+      make("span", {}, names[key] ? strong(make("bdi", {}, names[key])) : "", make("code", {}, key)),
+      marks,
+    );
   });
   return make("ul", { class: "list members" }, ...rows);
 }

@@ -22,7 +22,7 @@ import { describeOrder, strong, timeText } from "./parts.js";
 /** @param {string} memo */
 export const memoBytes = (memo) => toHex(utf8(memo));
 
-/** The balance less the fee and the tag, which depend on the recipient and the memo. @param {Wallet} wallet @param {Draft} draft */
+/** The balance less the fee, which depends on the recipient and the memo. @param {Wallet} wallet @param {Draft} draft */
 export async function amountMax(wallet, { from, to, memo }) {
   const { client } = wallet;
   await client.meet(true);
@@ -44,7 +44,7 @@ export const earlierNotice = ({ id, amount, isPending }) =>
     : note("bad", `You already paid ${grouped(amount)} to this account with this memo. `, link(id, "View payment"));
 
 /** @param {number} expiresMs */
-export const expiryNotice = (expiresMs) =>
+const expiryNotice = (expiresMs) =>
   note(
     "bad",
     `This invoice expired on ${timeText(expiresMs)}. The recipient may not honour a payment. Ask for a new link.`,
@@ -91,25 +91,27 @@ export async function reviewPayment(wallet, draft, onPaid) {
   const pending = !proofOf(state, from) && state.orders[from];
   const name = nameOf(await wallet.contacts(), to);
   const address = await addressOf(client.network, to);
+  /** @type {[string, Node | string][]} */
+  const costs = [
+    ["Fee", grouped(cost - amount)],
+    ["Total", strong(grouped(cost))],
+  ];
+  // The checkout page shows the recipient and the amount itself.
+  const terms = origin?.isInvoice
+    ? [facts([["From", `account ${from}`], ...costs])]
+    : [
+        text(
+          `Account ${from} pays `,
+          strong(grouped(amount)),
+          " to account ",
+          strong(to),
+          ...(memo ? [", ", quoted(memo)] : []),
+          ".",
+        ),
+        facts([["Address", addressText(address)], ["Recipient", await recipientText(wallet, to, name)], ...costs]),
+      ];
   const parts = [
-    text(
-      `Account ${from} pays `,
-      strong(grouped(amount)),
-      " to account ",
-      strong(to),
-      ...(memo ? [", ", quoted(memo)] : []),
-      ".",
-    ),
-    facts([
-      ["Address", addressText(address)],
-      ["Recipient", await recipientText(wallet, to, name)],
-      ["Fee", grouped(fee)],
-      [
-        "Tag",
-        make("span", { title: "Burned to keep equal payments distinct" }, `${grouped(cost - fee - amount)}, burned`),
-      ],
-      ["Altogether", strong(grouped(cost))],
-    ]),
+    ...terms,
     ...earlier.map(earlierNotice),
     ...(wasExpired ? [expiryNotice(origin.expiresMs ?? 0)] : []),
     ...(pending ? [note("bad", "An earlier operation is still pending: ", ...describeOrder(pending), ".")] : []),
@@ -133,7 +135,8 @@ export async function reviewPayment(wallet, draft, onPaid) {
       ),
     ];
   };
-  const label = earlier.length > 0 ? "Pay again" : wasExpired || !isOpen ? "Send anyway" : "Sign and send";
+  const usual = origin?.isInvoice ? `Pay ${grouped(amount)}` : "Sign and send";
+  const label = earlier.length > 0 ? "Pay again" : wasExpired || !isOpen ? "Send anyway" : usual;
   const sign = async () => wallet.sign(from, operation, { feeMax: fee, guard, key: key() });
   return { amount, parts, label, sign, refresh: async () => (quote = await newQuote()), done };
 }

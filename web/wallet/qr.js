@@ -26,7 +26,7 @@ export const shareable = (url, label, isSecret = false) => [
 ];
 
 /** @param {string} text @param {string} label the accessible name */
-function qrPicture(text, label) {
+export function qrPicture(text, label) {
   const code = qrOf(text);
   const svg = (/** @type {string} */ name, /** @type {Record<string, string>} */ attributes) => {
     const element = document.createElementNS("http://www.w3.org/2000/svg", name);

@@ -3,6 +3,7 @@
 
 import { addressOf } from "../../sdk/index.js";
 import { accountOf, addressText } from "../addresses.js";
+import { checkoutReminder } from "../checkout/view.js";
 import { card, copyButton, redraw } from "../components.js";
 import { amountOf, choice, cleanText, field, grouped, link, make, note, quoted, sentence, siteUrl } from "../dom.js";
 import { watchAccount } from "../watch.js";
@@ -29,7 +30,15 @@ export async function showReceive(app, params, stay) {
   const own = (await wallet?.owned())?.map((it) => it.account) ?? [];
   const named = params.get("receive") || own[0];
   if (!named)
-    return [make("div", { class: "wallet narrow" }, taskHead("Receive"), firstAccountCard(wallet?.publicKey))];
+    return [
+      make(
+        "div",
+        { class: "wallet narrow" },
+        ...checkoutReminder(),
+        taskHead("Receive"),
+        firstAccountCard(wallet?.publicKey),
+      ),
+    ];
   const account = await accountOf(client.network, named);
   const address = await addressOf(client.network, account);
   const warnings = own.includes(account)
@@ -48,7 +57,16 @@ export async function showReceive(app, params, stay) {
     make("p", { class: "account-id" }, addressText(address), copyButton(address, "Copy address", true)),
   );
   const body = make("div", { class: "halves" }, card("", arrivals, id, code), card("Request details", request.element));
-  return [make("div", { class: "wallet stack" }, taskHead(`Receive into account ${account}`), ...warnings, body)];
+  return [
+    make(
+      "div",
+      { class: "wallet stack" },
+      ...checkoutReminder(),
+      taskHead(`Receive into account ${account}`),
+      ...warnings,
+      body,
+    ),
+  ];
 }
 
 /** A wallet without an account is paid at its public key. @param {string | undefined} publicKey */

@@ -1,7 +1,7 @@
 // @ts-check
-// The payment form, and the checkout page if the link is an invoice's. A link fills in the form and never signs.
+// The payment form. A link fills in the form and never signs.
 
-import { addressOf } from "../../sdk/index.js";
+import { addressOf, NotPossible } from "../../sdk/index.js";
 import { accountOf } from "../addresses.js";
 import { avatar, buttonLink, card, empty } from "../components.js";
 import {
@@ -16,14 +16,13 @@ import {
   quietButton,
   sentence,
 } from "../dom.js";
-import { invoiceCard } from "./checkout.js";
 import { confirmation } from "./confirm.js";
 import { contactNamed } from "./contacts.js";
 import { keyAmountMax, reviewKeyPayment } from "./key_payment.js";
 import { checkMemo, keyIn, readLink } from "./links.js";
+import { mergeOffer, paymentFee } from "./merge.js";
 import { narrow, payerChoice, stack, taskHead } from "./parts.js";
-import { amountMax, reviewPayment } from "./payment_review.js";
-import { receiptSender } from "./shop_window.js";
+import { amountMax, memoBytes, reviewPayment } from "./payment_review.js";
 
 /**
  * @typedef {import("./wallet.js").Wallet} Wallet
@@ -38,10 +37,10 @@ const shortcutsMax = 6;
 /** @type {import("./parts.js").WalletView} */
 export async function showSend({ wallet }, params, stay) {
   const link = readLink(params);
-  const head = taskHead(link.isInvoice ? "Checkout" : "Send");
+  const head = taskHead("Send");
   let accounts = await wallet.owned();
-  if (accounts.length === 0 || link.isInvoice) {
-    await wallet.discover(); // another device may have paid the invoice from an account that is not listed here
+  if (accounts.length === 0) {
+    await wallet.discover();
     accounts = await wallet.owned();
   }
   if (accounts.length === 0)
@@ -50,31 +49,7 @@ export async function showSend({ wallet }, params, stay) {
   const wanted = /^[0-9]+$/.test(link.amount) ? BigInt(link.amount) : 0n;
   const chosen = accounts.find((it) => it.account === from) ?? accounts.find((it) => it.balance > wanted);
   const payer = payerChoice(wallet, accounts, stay, chosen?.account);
-  const body = link.isInvoice
-    ? await checkout(wallet, link, payer, stay)
-    : [card("", await sendForm(wallet, link, payer))];
-  return [narrow(head, ...body)];
-}
-
-/** @param {Wallet} wallet @param {PaymentLink} link @param {ReturnType<typeof payerChoice>} payer @param {import("../page.js").Stay} stay */
-async function checkout(wallet, link, payer, stay) {
-  const to = await accountOf(wallet.client.network, link.to);
-  const terms = { to, amount: link.amount === "" ? null : amountOf(link.amount) };
-  const memo = checkMemo(link.memo);
-  const invoice = await invoiceCard(wallet, link, terms, stay);
-  const amount = terms.amount === null ? [field("Amount", { name: "amount", inputmode: "numeric", required: "" })] : [];
-  const sendReceipt = receiptSender(wallet.client.network);
-  const onPaid = (/** @type {Signed} */ paid) => {
-    sendReceipt(paid);
-    invoice.markPaid();
-    checked.querySelector("form").hidden = true;
-  };
-  const checked = form([payer.element, ...amount], "Check", async (values) => {
-    const draft = { from: values.from, to, amount: terms.amount ?? amountOf(values.amount), memo, link };
-    return [await confirmation(wallet, () => reviewPayment(wallet, draft, onPaid))];
-  });
-  invoice.element.append(checked);
-  return [invoice.element];
+  return [narrow(head, card("", await sendForm(wallet, link, payer)))];
 }
 
 /** @param {Wallet} wallet @param {PaymentLink} link @param {ReturnType<typeof payerChoice>} payer */
@@ -153,7 +128,7 @@ async function sendForm(wallet, link, payer) {
   });
   const amountRow = make("div", { class: "amount-field" }, fields.amount, max);
   const all = [payer.element, fields.to, ...(await shortcuts(network, contacts, to)), amountRow, problem, fields.memo];
-  return form(all, "Check", async () => {
+  return form(all, "Review", async () => {
     problem.replaceChildren();
     const draft = await draftOf(to.value, isMax ? "max" : amountOf(amount.value));
     const review = async () => {
@@ -166,7 +141,14 @@ async function sendForm(wallet, link, payer) {
       if (isMax) amount.value = grouped(reviewed.amount);
       return reviewed;
     };
-    return [await confirmation(wallet, review)];
+    const confirm = async () => [await confirmation(wallet, review)];
+    return confirm().catch(async (error) => {
+      if (!(error instanceof NotPossible) || draft.amount === "max" || keyIn(draft.to)) throw error;
+      const needed = draft.amount + paymentFee(wallet, draft.from, draft.to, memoBytes(draft.memo));
+      const others = (await wallet.owned()).filter((it) => it.account !== draft.to);
+      const offer = mergeOffer(wallet, others, draft.from, needed, () => payer.update().then(confirm));
+      return offer ? [note("warn", sentence(error.message)), offer] : Promise.reject(error);
+    });
   });
 }
 

@@ -57,7 +57,7 @@ function proposeSwap(wallet, own) {
     accountChoice("You give", "mine", own),
     field("You receive account", { name: "others", placeholder: "5", required: "" }, hint),
   ];
-  return form(fields, "Check", async ({ mine, others }) => {
+  return form(fields, "Review", async ({ mine, others }) => {
     const listed = (others.match(/[^\s,]+/g) ?? []).map((it) => accountOf(wallet.client.network, it));
     const accounts = [mine, ...(await Promise.all(listed))];
     const meaning = text(
@@ -86,7 +86,7 @@ function proposeSettlement(wallet, own) {
   add();
   const another = quietButton("Add a payment", add);
   const payer = accountChoice("Proposal fee paid by", "payer", own);
-  return form([payments, another, payer], "Check", async (values) => {
+  return form([payments, another, payer], "Review", async (values) => {
     const legs = [];
     for (let i = 0; i < count; ++i) {
       const [from, to, amount] = ["from", "to", "amount"].map((name) => cleanText(values[name + i]));

@@ -9,12 +9,17 @@ import { hint, narrow, newPasswordFields, newPasswordOf, passwordField, phraseFi
 import { forgetSection } from "./settings_view.js";
 
 /** @param {import("./wallet.js").Wallet} wallet */
-export async function showUnlock(wallet) {
+export function unlockForm(wallet) {
   const password = passwordField("Password");
-  const unlock = form([password], "Unlock", async (values) => {
+  setTimeout(() => password.querySelector("input").focus({ preventScroll: true }));
+  return form([password], "Unlock", async (values) => {
     await wallet.keyring.unlock(values.password);
     return "";
   });
+}
+
+/** @param {import("./wallet.js").Wallet} wallet */
+export async function showUnlock(wallet) {
   const fields = [
     phraseField("It must be the phrase of this wallet."),
     ...newPasswordFields("New password (optional)", false),
@@ -26,7 +31,6 @@ export async function showUnlock(wallet) {
   });
   const moving = "A move is in progress. Enter the new phrase. Accounts that have not moved yet stay with the old one.";
   const waiting = (await wallet.proposals.open()).length > 0;
-  setTimeout(() => password.querySelector("input").focus());
   return [
     narrow(
       card(
@@ -39,7 +43,7 @@ export async function showUnlock(wallet) {
           hint("Enter your password to continue."),
         ),
         waiting ? note("warn", "A swap or settlement is open. This wallet can confirm it only while unlocked.") : "",
-        unlock,
+        unlockForm(wallet),
       ),
       more(
         "Forgot your password?",

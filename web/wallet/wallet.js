@@ -7,6 +7,7 @@ import { addressOf, findAccounts, NotPossible, Refused } from "../../sdk/index.j
 import { Approvals } from "./approvals.js";
 import { inBatches } from "./batches.js";
 import { keyOf } from "./entries.js";
+import { Groups } from "./groups.js";
 import { History, proofOf, requestOf } from "./history.js";
 import { Keyring, storedForm } from "./keyring.js";
 import { Proposals } from "./proposals.js";
@@ -16,7 +17,8 @@ import { WrittenCheques } from "./written_cheques.js";
 /**
  * `used`: how many keys are assigned. `orders`: signed and not known to be executed, by account. `undone`: orders that
  * can never execute, until the user has seen that. `certified`: the proofs of orders that are final, by account.
- * @typedef {{ accounts: string[], used: number, orders: Record<string, string>, undone?: Undone[],
+ * `moved`: accounts whose first operation was a move to a new phrase, which looks like the claim of a cheque.
+ * @typedef {{ accounts: string[], used: number, orders: Record<string, string>, undone?: Undone[], moved?: string[],
  *             certified?: Record<string, { order: string, proof: any }>,
  *             swaps: Record<string, import("./proposals.js").Swap> }} State
  * @typedef {{ order: string, why: string }} Undone
@@ -70,6 +72,7 @@ export class Wallet {
     this.proposals = new Proposals(this);
     this.written = new WrittenCheques(this);
     this.approvals = new Approvals(this);
+    this.groups = new Groups(this);
     /** A message makes the other tabs read the keys again, which locks them if there is a password. */
     this.otherTabs = new BroadcastChannel(nameOf(client));
   }
@@ -346,6 +349,8 @@ export class Wallet {
       const done = await operation;
       const { OpenAccount, ChangeOwner, StartInstance } = done.request.operation;
       if (this.keyring.has(OpenAccount?.new_owner)) await this.#list([OpenAccount.new_id]);
+      if (ChangeOwner && done.request.sequence_number === 0n && this.keyring.isMoving)
+        await this.change((state) => state.accounts.includes(account) && (state.moved ??= []).push(account));
       if (this.keyring.has(ChangeOwner?.new_owner)) await this.#list([account]);
       if (StartInstance) await this.proposals.watch(StartInstance.new_id);
       await this.store.change("seen", (seen) => ({ ...seen, [keyOf(this.history.entryOf(done.request))]: Date.now() }));

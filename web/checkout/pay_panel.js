@@ -1,0 +1,129 @@
+// @ts-check
+// The part of the checkout that pays from this browser. It always offers the next step: to create, unlock or fund the
+// wallet, to merge its accounts, or to pay.
+
+import { sleep } from "../../sdk/gateways.js";
+import { sum } from "../../sdk/rules.js";
+import { buttonLink, card } from "../components.js";
+import { amountOf, ask, field, fingerprint, form, grouped, link, make, text } from "../dom.js";
+import { createUnseenWallet } from "../wallet/begin_view.js";
+import { confirmation } from "../wallet/confirm.js";
+import { faucetButton } from "../wallet/faucet.js";
+import { mergeOffer, paymentFee } from "../wallet/merge.js";
+import { backupNotice, hint, live, payerChoice, stack } from "../wallet/parts.js";
+import { earlierNotice, memoBytes, reviewPayment } from "../wallet/payment_review.js";
+import { unlockForm } from "../wallet/unlock_view.js";
+
+/**
+ * @typedef {import("../wallet/wallet.js").Wallet} Wallet
+ * @typedef {import("../wallet/wallet.js").Account} Account
+ * @typedef {import("./view.js").Invoice} Invoice
+ * @typedef {import("../page.js").Stay} Stay
+ * @typedef {(paid: import("../wallet/wallet.js").Signed, amount: bigint) => void} OnPaid
+ */
+
+const updateMs = 3000;
+const armMs = 600; // so that the second half of a double click in the shop cannot pay
+
+/**
+ * `isPaying`: the user has pressed the button that pays.
+ * @param {import("../page.js").App} app @param {Invoice} invoice @param {Stay} stay @param {OnPaid} onPaid
+ * @returns {{ element: HTMLElement, isPaying: () => boolean }}
+ */
+export function payPanel(app, invoice, stay, onPaid) {
+  const { wallet, faucet } = app;
+  const panel = (/** @type {HTMLElement} */ element) => ({ element, isPaying: () => isPaying });
+  let isPaying = false;
+  if (!wallet) return panel(newcomerCard(app));
+  if (wallet.keyring.isLocked) {
+    const reset = hint(link("wallet", "Forgot your password?"));
+    return panel(card("Unlock your wallet to pay", unlockForm(wallet), reset));
+  }
+
+  /** @param {string} from @param {bigint} amount */
+  const confirm = (from, amount) => {
+    const draft = { from, to: invoice.to, amount, memo: invoice.memo, link: invoice.link };
+    const review = async () => {
+      const reviewed = await reviewPayment(wallet, draft, (paid) => onPaid(paid, amount));
+      return { ...reviewed, sign: () => ((isPaying = true), reviewed.sign()) };
+    };
+    return confirmation(wallet, review, { scrolls: false });
+  };
+  const box = stack(make("p", { class: "busy" }, "Reading your balance…"));
+  const armed = sleep(armMs);
+  let [shown, isReady] = ["", false];
+  const { status } = live(stay, updateMs, async () => {
+    if (isReady || wallet.busy > 0) return;
+    await wallet.discover(); // another device may have paid the invoice from an account that is not listed here
+    const accounts = await wallet.owned();
+    const now = fingerprint(accounts.map((it) => [it.account, it.balance]));
+    if (now === shown) return;
+    const able = accounts.filter((it) => it.balance >= costFrom(wallet, invoice, it.account));
+    const parts = await (able.length > 0
+      ? payParts(wallet, invoice, able, stay, confirm)
+      : fundingParts(wallet, faucet, invoice, accounts));
+    await armed;
+    [shown, isReady] = [now, able.length > 0];
+    box.replaceChildren(...parts);
+  });
+  return panel(card("Pay with this browser’s wallet", status, box));
+}
+
+/** @param {Wallet} wallet @param {Invoice} invoice @param {string} from */
+const costFrom = (wallet, { to, amount, memo }, from) => (amount ?? 1n) + paymentFee(wallet, from, to, memoBytes(memo));
+
+/** @param {import("../page.js").App} app */
+function newcomerCard(app) {
+  const funds = app.faucet ? "free test money" : "a cheque or a payment";
+  return card(
+    "This browser has no wallet yet",
+    hint(`Creating one takes a click. You can then fund it with ${funds}.`),
+    ask([], "Create a wallet", () => createUnseenWallet(app).then(() => "")),
+  );
+}
+
+/**
+ * @param {Wallet} wallet @param {Invoice} invoice @param {Account[]} able @param {Stay} stay
+ * @param {(from: string, amount: bigint) => Promise<HTMLElement>} confirm
+ */
+async function payParts(wallet, { amount, link: { from } }, able, stay, confirm) {
+  const { account } = able.find((it) => it.account === from.split("-")[0]) ?? able[0];
+  const payer = payerChoice(wallet, able, stay, account).element;
+  if (amount === null) {
+    const input = field("Amount", { name: "amount", inputmode: "numeric", required: "" });
+    return [form([payer, input], "Review", async (values) => [await confirm(values.from, amountOf(values.amount))])];
+  }
+  // The choice becomes part of the link, so that no review outlives it.
+  payer.addEventListener("change", ({ target }) => {
+    const params = new URLSearchParams(location.hash.slice(1));
+    params.set("from", /** @type {HTMLSelectElement} */ (target).value);
+    location.replace(`#${params}`);
+  });
+  return [able.length > 1 ? payer : "", await confirm(account, amount)];
+}
+
+/** For a wallet in which no single account can pay. @param {Wallet} wallet @param {string} faucet @param {Invoice} invoice @param {Account[]} accounts */
+async function fundingParts(wallet, faucet, invoice, accounts) {
+  const earlier = invoice.memo ? await wallet.history.paymentsTo(invoice.to, memoBytes(invoice.memo)) : [];
+  const [richest] = accounts.toSorted((a, b) => Number(b.balance - a.balance));
+  const offer =
+    richest &&
+    mergeOffer(wallet, accounts, richest.account, costFrom(wallet, invoice, richest.account), async () => "");
+  if (offer) return [...earlier.map(earlierNotice), offer];
+  const total = sum(accounts.map((it) => it.balance));
+  const sources = [
+    buttonLink("cheques", "Claim a cheque", "receipt", true),
+    buttonLink("receive", "Receive", "receive", true),
+  ];
+  return [
+    ...earlier.map(earlierNotice),
+    text(
+      total > 0n
+        ? `Your balance of ${grouped(total)} does not cover the amount and the fees.`
+        : "Your wallet is empty. Add money to pay.",
+    ),
+    faucet && faucetButton(faucet, wallet),
+    make("div", { class: "cluster" }, ...sources),
+    ...backupNotice(wallet),
+  ];
+}

@@ -1,0 +1,145 @@
+// @ts-check
+// A shared account (`#shared=UID`): its balance, its orders, its members, and the form that proposes a payment.
+
+import { InvalidOrder } from "../../sdk/index.js";
+import { accountOf, addressText } from "../addresses.js";
+import { avatar, badge, card, cardWith, empty, listRow, redraw } from "../components.js";
+import { amountOf, cleanText, describe, field, form, grouped, link, make, more, sentence } from "../dom.js";
+import { icon } from "../icons.js";
+import { inBatches } from "./batches.js";
+import { contactNamed, nameLengthMax } from "./contacts.js";
+import { checkMemo } from "./links.js";
+import { keyList } from "./order_summary.js";
+import { hint, live, stack, strong, taskHead } from "./parts.js";
+
+/**
+ * @typedef {import("./wallet.js").Wallet} Wallet
+ * @typedef {Awaited<ReturnType<Wallet["groups"]["current"]>>[number]} Shared
+ * @typedef {import("./approvals.js").Review} Review
+ */
+
+const updateMs = 5000;
+
+/** @param {Review} review */
+const routeOf = ({ account, hash }) => `approve=${account}&order=${hash}`;
+
+/** Draws the list of the wallet's shared accounts, if it has any. @param {HTMLElement} box @param {Wallet} wallet */
+export async function drawSharedAccounts(box, wallet) {
+  const [accounts, names] = await Promise.all([wallet.groups.current(), wallet.groups.names()]);
+  const row = (/** @type {Shared} */ { account, address, balance, group: { threshold, keys } }) => {
+    const members = keys.map((it) => (wallet.keyring.has(it) ? "you" : names[it] || `${it.slice(0, 6)}…`));
+    const title = make("a", { href: `#shared=${account}` }, addressText(address));
+    return listRow(
+      avatar(account, "users"),
+      title,
+      `${threshold} of ${keys.length}: ${members.join(", ")}`,
+      strong(grouped(balance)),
+    );
+  };
+  redraw(box, [accounts, names], () =>
+    accounts.length === 0
+      ? []
+      : [
+          cardWith(
+            "Shared with you",
+            badge("", "Not in your total"),
+            make("ul", { class: "list entries" }, ...accounts.map(row)),
+          ),
+        ],
+  );
+}
+
+/** @type {import("./parts.js").WalletView} */
+export async function showShared({ wallet }, params, stay) {
+  const account = await accountOf(wallet.client.network, params.get("shared") ?? "");
+  const read = async () => {
+    const found = (await wallet.groups.current()).find((it) => it.account === account);
+    if (!found)
+      throw new RangeError(`account ${account} is not among this wallet’s shared accounts; add it in the overview`);
+    return found;
+  };
+  const shared = await read();
+  const [balance, orders] = [make("p", { class: "balance" }, grouped(shared.balance)), stack()];
+  /** @type {Map<string, Review>} the orders whose number is used */
+  const ended = new Map();
+  const { status, ready } = live(stay, updateMs, async () => {
+    const now = await read();
+    const reviews = await inBatches(Object.values(now.orders).reverse(), async (order) => {
+      const review = ended.get(order) ?? (await wallet.approvals.shared.review(order).catch(unlessInvalid));
+      if (review && review.status !== "open") ended.set(order, review);
+      return review ? [review] : [];
+    });
+    balance.textContent = grouped(now.balance);
+    redraw(orders, reviews, () => [orderList(reviews.flat())]);
+  });
+  await ready;
+  const rule = `, ${shared.group.threshold} of ${shared.group.keys.length} members must approve`;
+  const banner = card("Balance", balance, make("small", {}, addressText(shared.address), rule));
+  banner.classList.add("banner");
+  const left = stack(
+    banner,
+    cardWith("Orders", link("approve", "Open an order file"), orders),
+    await membersCard(wallet, shared),
+  );
+  return [taskHead("Shared account"), status, make("div", { class: "halves" }, left, proposalCard(wallet, shared))];
+}
+
+/** An order for a later number becomes invalid if the account takes another course. @param {Error} error */
+const unlessInvalid = (error) => (error instanceof InvalidOrder ? null : Promise.reject(error));
+
+/** @param {Review[]} reviews */
+function orderList(reviews) {
+  if (reviews.length === 0) return empty("receipt", "No orders yet", "Orders that you propose or open appear here.");
+  const rows = reviews.map((review) => {
+    const { request, status, approvedBy, group, objection, describes } = review;
+    const words = describes ? "records a group" : make("span", {}, ...describe(request)).textContent;
+    const open = objection ? badge("warn", "Blocked") : badge("accent", `${approvedBy.length} of ${group.threshold}`);
+    const state = { open, executed: badge("good", "Executed"), superseded: badge("", "Void") }[status];
+    return listRow(
+      icon("receipt"),
+      link(routeOf(review), sentence(words)),
+      `Operation ${request.sequence_number}`,
+      state,
+    );
+  });
+  return make("ul", { class: "list entries" }, ...rows);
+}
+
+/** @param {Wallet} wallet @param {Shared} shared */
+async function membersCard(wallet, { group: { keys } }) {
+  const names = await wallet.groups.names();
+  const fields = keys
+    .filter((it) => !wallet.keyring.has(it))
+    .map((it) => field(`Key ${it.slice(0, 12)}…`, { name: it, value: names[it] ?? "", maxlength: `${nameLengthMax}` }));
+  const naming = form(fields, "Save names", async (values) => {
+    await wallet.groups.rename(Object.fromEntries(Object.entries(values).map(([key, name]) => [key, cleanText(name)])));
+    return "";
+  });
+  const advice = hint("Compare each whole key with its holder first. Names stay in this browser.");
+  return card("Members", keyList(wallet, keys, undefined, names), more("Name the members", advice, naming));
+}
+
+/** @param {Wallet} wallet @param {Shared} shared */
+function proposalCard(wallet, { account, group }) {
+  const fields = [
+    field("To account", { name: "to", placeholder: "3/0/17-k7qm", required: "" }),
+    field("Amount", { name: "amount", inputmode: "numeric", required: "" }),
+    field("Memo", { name: "memo" }, "Optional and public. Up to 64 bytes."),
+  ];
+  const proposing = form(fields, "Review", async (values) => {
+    const { client } = wallet;
+    const to =
+      contactNamed(await wallet.contacts(), cleanText(values.to))?.account ??
+      (await accountOf(client.network, values.to));
+    const payment = { from: account, to, amount: amountOf(values.amount), memoText: checkMemo(cleanText(values.memo)) };
+    const { order = "" } = await client.pay({ ...payment, proposeTo: group });
+    const review = await wallet.approvals.shared.review(order);
+    await wallet.groups.remember(review);
+    return routeOf(review);
+  });
+  return card(
+    "Propose a payment",
+    hint("You review and approve it first, then send its file to another member."),
+    proposing,
+  );
+}
