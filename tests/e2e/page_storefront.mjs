@@ -90,7 +90,7 @@ async function mergesTwoCheques(newPage) {
   await isThanked(page);
   await visit(page, "activity");
   await appears(page, ".entries", /(Cheque claimed.*\+10,000.*){2}/);
-  assert.equal(await page.locator(".entries li").count(), 5);
+  assert.equal(await page.locator(".entries li").count(), 4);
   await inspect(page, "storefront-activity");
 }
 

@@ -10,7 +10,7 @@ import { createUnseenWallet } from "../wallet/begin_view.js";
 import { confirmation } from "../wallet/confirm.js";
 import { faucetButton } from "../wallet/faucet.js";
 import { mergeOffer, paymentFee } from "../wallet/merge.js";
-import { backupNotice, hint, live, payerChoice, stack } from "../wallet/parts.js";
+import { hint, live, payerChoice, stack } from "../wallet/parts.js";
 import { earlierNotice, memoBytes, reviewPayment } from "../wallet/payment_review.js";
 import { unlockForm } from "../wallet/unlock_view.js";
 
@@ -79,6 +79,7 @@ function newcomerCard(app) {
     "This browser has no wallet yet",
     hint(`Creating one takes a click. You can then fund it with ${funds}.`),
     ask([], "Create a wallet", () => createUnseenWallet(app).then(() => "")),
+    hint("If you know and trust this site, you can also ", link("wallet", "restore your wallet"), "."),
   );
 }
 
@@ -124,6 +125,5 @@ async function fundingParts(wallet, faucet, invoice, accounts) {
     ),
     faucet && faucetButton(faucet, wallet),
     make("div", { class: "cluster" }, ...sources),
-    ...backupNotice(wallet),
   ];
 }

@@ -58,6 +58,10 @@ export async function showActivity({ wallet }, _, stay) {
 
 /** @param {HTMLElement} box @param {Wallet} wallet @param {Entry[]} entries @param {boolean} hasSeveralAccounts */
 export async function drawEntries(box, wallet, entries, hasSeveralAccounts) {
+  // A transfer within the wallet is one row.
+  const isSingle = (/** @type {Entry} */ it) => it.kind === "Transfer" && it.payments.length === 1;
+  const sent = new Set(entries.filter(isSingle).map(idOf));
+  const rows = entries.filter((it) => it.kind !== "Credit" || !sent.has(idOf(it)));
   const own = [...new Set(entries.map((it) => it.account))];
   const names = {
     contacts: await wallet.contacts(),
@@ -66,7 +70,7 @@ export async function drawEntries(box, wallet, entries, hasSeveralAccounts) {
   };
   redraw(box, [entries, names, hasSeveralAccounts], () => [
     entries.length > 0
-      ? make("ul", { class: "list entries" }, ...entries.map((it) => entryRow(it, names, hasSeveralAccounts)))
+      ? make("ul", { class: "list entries" }, ...rows.map((it) => entryRow(it, names, hasSeveralAccounts)))
       : empty("activity", "No activity yet", "Payments that you send or receive appear here."),
   ]);
 }
@@ -83,8 +87,11 @@ function entryRow(entry, names, namesAccount) {
     ...(seenMs ? [make("span", { class: "when", title: timeText(seenMs) }, shortTimeText(seenMs))] : []),
   ];
   const total = totalOf(payments);
+  const isMove = kind === "Transfer" && payments.length === 1 && names.own.includes(payments[0].other ?? "");
   const amount =
-    total > 0n ? make("strong", { class: isCredit ? "good" : "" }, isCredit ? "+" : "−", grouped(total)) : "";
+    total > 0n
+      ? make("strong", { class: isCredit ? "good" : "" }, isCredit ? "+" : isMove ? "" : "−", grouped(total))
+      : "";
   const charged = isCredit ? "" : make("small", {}, `Fee ${grouped(fee)}`);
   const row = listRow(
     icon(iconName),
@@ -102,7 +109,6 @@ function headline({ kind, sender, number, payments }, { contacts, cheques, own }
     return ["receipt", [`Refund of cheque ${sender}`]];
   if (kind === "OpenAccount" && cheques.includes(payments[0].other ?? ""))
     return ["receipt", [`Wrote cheque ${payments[0].other}`]];
-  if (kind === "Credit" && own.includes(sender)) return ["swap", [`Moved from your account ${sender}`]];
   if (kind === "Credit") return ["receive", ["Received from ", accountName(contacts, sender)]];
   if (kind === "OpenAccount") return ["plus", [`Opened account ${payments[0].other}`]];
   if (kind !== "Transfer") return [others[kind][0], [others[kind][1]]];

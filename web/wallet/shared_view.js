@@ -76,12 +76,9 @@ export async function showShared({ wallet }, params, stay) {
   const rule = `, ${shared.group.threshold} of ${shared.group.keys.length} members must approve`;
   const banner = card("Balance", balance, make("small", {}, addressText(shared.address), rule));
   banner.classList.add("banner");
-  const left = stack(
-    banner,
-    cardWith("Orders", link("approve", "Open an order file"), orders),
-    await membersCard(wallet, shared),
-  );
-  return [taskHead("Shared account"), status, make("div", { class: "halves" }, left, proposalCard(wallet, shared))];
+  const left = stack(banner, cardWith("Orders", link("approve", "Open an order file"), orders));
+  const right = stack(proposalCard(wallet, shared), await membersCard(wallet, shared));
+  return [taskHead("Shared account"), status, make("div", { class: "halves" }, left, right)];
 }
 
 /** An order for a later number becomes invalid if the account takes another course. @param {Error} error */
