@@ -21,7 +21,7 @@ TEST_F(Handlers, every_endpoint_of_the_shop_needs_a_token) {
       ++protected_endpoints;
     }
   }
-  EXPECT_EQ(protected_endpoints, 16U);
+  EXPECT_EQ(protected_endpoints, 17U);
 }
 
 TEST_F(Handlers, the_shop_pays_once_for_a_key_and_within_the_tokens_limit) {

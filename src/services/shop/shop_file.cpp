@@ -59,6 +59,7 @@ constexpr const char* added_columns = R"(
 ALTER TABLE invoices ADD COLUMN return_url TEXT NOT NULL DEFAULT '';
 ALTER TABLE payments ADD COLUMN returned INTEGER NOT NULL DEFAULT 0;
 ALTER TABLE payments ADD COLUMN refunds_from INTEGER NOT NULL DEFAULT 0;
+CREATE INDEX returned_payments ON payments(invoice) WHERE returned = 2;
 )";
 
 // Events keep their ids, and the webhook-id under which a receiver may know them.
@@ -105,7 +106,7 @@ Result<void> ShopFile::add_optional_parts() {
   ZEF_TRY_ASSIGN(
       const auto& added,
       database_->first("SELECT 1 FROM pragma_table_info('invoices') WHERE name = 'return_url'", first_number));
-  return added ? Result<void>() : database_->run(added_columns);
+  return added ? unmatch_returned() : database_->run(added_columns);
 }
 
 Result<void> ShopFile::create_tables() {

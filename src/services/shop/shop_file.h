@@ -210,6 +210,10 @@ class ShopFile {
   Result<bool> receive(Invoice& invoice, protocol::Amount payment, WallTime now);
   Result<std::vector<Refund>> refunds_with(const std::string& account, const std::string& memo);  // oldest first
   Result<std::uint64_t> refund_watermark(const std::string& account);
+  Result<std::vector<Refund>> counted_refunds(const std::string& account, const std::string& memo);
+  // refused: the payment may have been refunded under another invoice than this one.
+  Result<void> check_not_refunded(const IncomingPayment& payment, const std::string& reference);
+  Result<void> unmatch_returned();
   Result<void> mark_returned(const std::string& account, const std::string& memo);
   Result<void> add_transfer(const client::Arrival& arrival, WallTime now);
   Result<void> hold(const client::Arrival& arrival);

@@ -214,6 +214,7 @@ Result<Invoice> ShopFile::assign(const std::string& reference, const std::string
     if (found.account != it.account.text())
       return fail(ErrorKind::refused, fmt::format("payment {} went to account {}, but the invoice is for account {}",
                                                   payment_id, found.account, it.account.text()));
+    ZEF_TRY(check_not_refunded(found, reference));
     return assign_to(it, found, now);
   });
 }

@@ -84,17 +84,70 @@ Result<std::vector<Refund>> ShopFile::refunds_of(const Invoice& invoice) {
   return std::move(refunds);
 }
 
+// The memo has a hash in place of a long reference.
+Result<std::vector<Refund>> ShopFile::counted_refunds(const std::string& account, const std::string& memo) {
+  ZEF_TRY_ASSIGN(
+      const auto& references,
+      database_->all(
+          "SELECT reference FROM invoices WHERE account = ? AND (reference = ? OR length(CAST(reference AS BLOB)) > ?)",
+          first_text, account, memo.substr(refund_memo_prefix.size()), memo_bytes_max - refund_memo_prefix.size()));
+  const auto reference = std::ranges::find(references, memo, refund_memo);
+  if (reference == references.end()) return std::vector<Refund>();
+  ZEF_TRY_ASSIGN(const auto& found, invoice(*reference));
+  return refunds_of(found);
+}
+
+// A restore may have lost the invoice or the assignment under which the payment was refunded. No invoice then counts that
+// refund in full.
+Result<void> ShopFile::check_not_refunded(const IncomingPayment& payment, const std::string& reference) {
+  ZEF_TRY_ASSIGN(const auto& memos, database_->all("SELECT DISTINCT memo FROM refunds WHERE account = ? AND "
+                                                   "sequence_number >= ? AND (recipient = ? OR memo = ?)",
+                                                   first_text, payment.account, payment.refunds_from, payment.sender,
+                                                   refund_memo(payment.memo)));
+  const auto later_total = [&](std::vector<Refund> refunds) {
+    std::erase_if(refunds, [&](const Refund& it) { return it.sequence_number < payment.refunds_from; });
+    return total_of(refunds);
+  };
+  std::string uncounted;
+  for (const std::string& memo : memos) {
+    if (!memo.starts_with(refund_memo_prefix)) continue;
+    ZEF_TRY_ASSIGN(const auto& made, refunds_with(payment.account, memo));
+    ZEF_TRY_ASSIGN(const auto& counted, counted_refunds(payment.account, memo));
+    if (later_total(made) == later_total(counted)) continue;
+    if (memo == refund_memo(reference)) return {};
+    uncounted = memo;
+  }
+  if (uncounted.empty()) return {};
+  return fail(ErrorKind::refused, fmt::format("payment {} may be refunded already, because no invoice accounts for "
+                                              "'{}': create that invoice, and assign its payments to it first",
+                                              payment.id, uncounted));
+}
+
 // ---- returns of unmatched payments
 
-// The memo has a hash in place of a long id.
 Result<void> ShopFile::mark_returned(const std::string& account, const std::string& memo) {
-  ZEF_TRY_ASSIGN(
-      const auto& ids,
-      database_->all("SELECT id FROM payments WHERE invoice = '' AND account = ? AND (id = ? OR length(id) > ?)",
-                     first_text, account, memo.substr(return_memo_prefix.size()),
-                     memo_bytes_max - return_memo_prefix.size()));
+  std::vector<std::string> ids{memo.substr(return_memo_prefix.size())};
+  if (!ids.front().contains(':')) {  // the hash of a long id
+    ZEF_TRY_ASSIGN(ids, database_->all("SELECT id FROM payments WHERE length(id) > ?", first_text,
+                                       memo_bytes_max - return_memo_prefix.size()));
+  }
   for (const std::string& id : ids)
-    if (return_memo(id) == memo) ZEF_TRY(database_->run("UPDATE payments SET returned = 2 WHERE id = ?", id));
+    if (return_memo(id) == memo)
+      ZEF_TRY(database_->run("UPDATE payments SET returned = 2 WHERE id = ? AND account = ?", id, account));
+  return unmatch_returned();
+}
+
+// A backup, or a release without returns, may have counted such a payment.
+Result<void> ShopFile::unmatch_returned() {
+  ZEF_TRY_ASSIGN(const auto& ids,
+                 database_->all("SELECT id FROM payments WHERE returned = 2 AND invoice != ''", first_text));
+  for (const std::string& id : ids) {
+    ZEF_TRY_ASSIGN(const auto& returned, payment(id));
+    ZEF_TRY_ASSIGN(auto& counting, invoice(returned.invoice));
+    counting.paid -= returned.amount.value();
+    ZEF_TRY(save(counting));
+    ZEF_TRY(database_->run("UPDATE payments SET invoice = '' WHERE id = ?", id));
+  }
   return {};
 }
 
@@ -109,17 +162,7 @@ Result<void> ShopFile::check_returnable(const IncomingPayment& payment) {
                                                 payment.id, payment.invoice));
   ZEF_TRY_ASSIGN(const auto& returns, refunds_with(payment.account, return_memo(payment.id)));
   if (!returns.empty()) return fail(ErrorKind::refused, fmt::format("payment {} is returned already", payment.id));
-  // A restore may have lost the invoice under which the payment was refunded.
-  ZEF_TRY_ASSIGN(const auto& refunds, refunds_with(payment.account, refund_memo(payment.memo)));
-  const auto named = invoice(payment.memo);
-  const bool has_invoice = named && named->account.text() == payment.account;
-  if (refunds.empty() || refunds.back().sequence_number < payment.refunds_from ||
-      (has_invoice && named->refunded == total_of(refunds)))
-    return {};
-  return fail(ErrorKind::refused,
-              fmt::format("payment {} may be refunded already: create the invoice of its memo with count_earlier, and "
-                          "refund what is left",
-                          payment.id));
+  return check_not_refunded(payment, "");
 }
 
 protocol::Balance total_of(const std::vector<Refund>& refunds) {

@@ -249,6 +249,25 @@ TEST_F(ShopFileTest, a_refund_counts_only_against_payments_that_may_have_precede
   EXPECT_TRUE(file_->assign("r", refunded.id, now_).value().net() == 100);
 }
 
+TEST_F(ShopFileTest, a_refunded_payment_whose_assignment_is_lost_is_not_used_again) {
+  add({payment(till_, 1, 0, 100, "typo"), payment(till_, 1, 1, 100, "other")});
+  const std::string refunded = till_.text() + ":1:0:0", reference(60, 'r');
+  ASSERT_TRUE(file_->add_refunds(till_, {{0, 0, refund_memo(reference), "1", Amount(100)}}, 1));
+  add_invoice("new");
+  add_invoice(reference);
+  EXPECT_FALSE(file_->check_returnable(file_->payment(refunded).value()));
+  EXPECT_FALSE(file_->assign("new", refunded, now_));
+  EXPECT_TRUE(file_->assign(reference, refunded, now_).value().net() == 0);
+  EXPECT_TRUE(file_->assign("new", till_.text() + ":1:1:0", now_).value().settled());
+}
+
+TEST_F(ShopFileTest, a_restored_invoice_loses_a_payment_that_was_returned) {
+  add_invoice("r");
+  add({payment(till_, 1, 0, 100, "r")});
+  ASSERT_TRUE(file_->add_refunds(till_, {{0, 0, return_memo(till_.text() + ":1:0:0"), "1", Amount(100)}}, 1));
+  EXPECT_TRUE(file_->invoice("r").value().net() == 0);
+}
+
 TEST_F(ShopFileTest, a_returned_payment_settles_nothing_even_if_it_is_read_after_its_return) {
   add({payment(till_, 1, 0, 100, "r")});
   const std::string first = till_.text() + ":1:0:0", second = till_.text() + ":1:1:0";
