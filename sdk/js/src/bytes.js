@@ -35,4 +35,4 @@ export const utf8 = (text) => new Uint8Array(new TextEncoder().encode(text));
 
 /** A pasted public key in lower case, without the spaces and quotes around it. Anything else is unchanged. @param {string} key */
 export const trimKey = (key) =>
-  /^[\s\p{Cf}\p{QMark}`]*([0-9a-f]{64})[\s\p{Cf}\p{QMark}`]*$/iu.exec(key)?.[1].toLowerCase() ?? key;
+  /^[\s\p{Cf}\p{QMark}`]*([0-9a-f]{64})[\s\p{Cf}\p{QMark}`.,]*$/iu.exec(key)?.[1].toLowerCase() ?? key;

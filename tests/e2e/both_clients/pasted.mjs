@@ -50,12 +50,16 @@ test("a key is trimmed, or read from the saved output of `zef wallet key`", asyn
   const printed = async (member) =>
     (await execute(process.env.ZEF, ["wallet", "group", "--member", member, other, "--threshold", 1])).out.trim();
   const expected = await keyOf(key.publicKey);
-  for (const text of [`${key.publicKey}\r`, `\u00a0“${key.publicKey.toUpperCase()}”\u200b`])
+  for (const text of [`${key.publicKey}\r`, `${key.publicKey}.`, `\u00a0“${key.publicKey.toUpperCase()}”\u200b`])
     assert.deepEqual([await keyOf(text), await printed(text)], [expected, expected]);
   for (const saved of [Buffer.from(`\ufeff${key.publicKey}\r\n`, "utf16le"), `{"public_key":"${key.publicKey}"}\n`]) {
     await save(saved);
     assert.equal(await printed(file), expected);
   }
+});
+
+test("a passphrase file is not taken for a key", async () => {
+  assert.match((await attempt(["give", "3", `${net.dir}/passphrase`])).err, /named like a secret/);
 });
 
 test("damaged JSON is refused with the offending character", async () => {

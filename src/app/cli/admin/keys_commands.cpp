@@ -2,6 +2,8 @@
 
 #include <fmt/ranges.h>
 
+#include <algorithm>
+#include <cctype>
 #include <set>
 
 #include "cli/commands.h"
@@ -104,7 +106,17 @@ std::optional<crypto::PublicKey> pasted_key(std::string_view text) {
   const auto json = codec::parse_json(text);
   if (json && json->size() == 1 && json->contains("public_key") && json->front().is_string())
     text = json->front().get_ref<const std::string&>();
+  text = codec::trim_pasted(text);
+  if (text.ends_with('.') || text.ends_with(',')) text.remove_suffix(1);
   return crypto::PublicKey::parse_hex(codec::trim_pasted(text));
+}
+
+// Passphrases and tokens are often 64 hexadecimal digits too, and half of those are valid keys.
+bool is_named_as_secret(const std::filesystem::path& file) {
+  std::string name = file.filename().string();
+  for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  constexpr std::array words{"pass", "token", "secret", "seed", "private"};
+  return !name.ends_with(".pub") && std::ranges::any_of(words, [&](const char* word) { return name.contains(word); });
 }
 
 }  // namespace
@@ -193,8 +205,11 @@ Result<crypto::PublicKey> public_key_from(const std::string& text) {
                            visible(text), content.error().message);
     key = pasted_key(codec::plain_text(as_text(*content)).value_or(""));
     if (!key) return attributed_to(text, crypto::sealed_public_key(*content));
+    if (is_named_as_secret(text))
+      return invalid_usage("{} is named like a secret; if it holds a public key, give it the extension .pub",
+                           visible(text));
   }
-  if (!crypto::is_usable(*key)) return fail(ErrorKind::invalid_input, key->hex() + " is not a usable Ed25519 key");
+  if (!crypto::is_usable(*key)) return fail(ErrorKind::invalid_input, visible(text) + " is not a usable Ed25519 key");
   return *key;
 }
 
