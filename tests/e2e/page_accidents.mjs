@@ -156,7 +156,7 @@ async function movesAwayFromAThief(newPage) {
   await unlock(page, password);
   await appears(page, ".note.bad", `Account ${empty} cannot move now`);
   await inspect(page, "move");
-  const fees = BigInt(/altogether\s+([\d,]+)/.exec(await page.innerText(".ask"))[1].replaceAll(",", ""));
+  const fees = BigInt(/Total fees\s+([\d,]+)/.exec(await page.innerText(".ask"))[1].replaceAll(",", ""));
   await press(page, "Sign and move");
   await appears(page, "button", "Try again");
   assert.equal((await balanceOf(account)) + (await balanceOf(unlisted)), 980_000n - fees);

@@ -358,7 +358,7 @@ class Safeguards(WithMembers):
         self.assertEqual(self.approve("bob", self.second)["state"], "done")
 
     def test_zef_dir_supplies_the_network_of_a_named_wallet(self):
-        wallet = ("wallet", "key", "--wallet", self.people.path("carol"))
+        wallet = ("wallet", "show", "--wallet", self.people.path("carol"))
         with mock.patch.dict(os.environ, ZEF_DIR=self.net.dir):
             done(*wallet)
             self.assertIn("--network is missing", run(*wallet, "--genesis", f"{self.net.dir}/genesis.json").err)

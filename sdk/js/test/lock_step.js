@@ -9,6 +9,8 @@ import { alice, Committee, refuse } from "./committee.js";
 class Validators extends Committee {
   /** By validator: the request of its last vote. */
   held = [];
+  /** By validator: the first order for that request. */
+  orders = [];
   locks = [];
 
   creation(uid) {
@@ -43,9 +45,12 @@ class Validators extends Committee {
       const pending = (await this.heldBy(validator, request.account)) ?? request;
       if ((await this.network.hashOf(pending)) !== (await this.network.hashOf(request)))
         return refuse({ PreviousRequestPending: { pending } });
+      if (pending === request) this.orders[validator] = order;
       this.held[validator] = request;
       return vote({ [request.operation.LockInto ? "Lock" : "Confirm"]: { request } });
     }
+    if (query.AskPending && (await this.heldBy(validator, query.AskPending.asking.account)) && this.orders[validator])
+      return { PendingOrder: { order: this.orders[validator] } };
     if (owners) {
       const accountsOf = (owner) => (owner === alice.publicKey ? [{ account: "0", magnitude: 20 }] : []);
       return {

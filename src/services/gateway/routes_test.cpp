@@ -183,7 +183,7 @@ TEST(GroupRoutes, take_a_group_order_and_return_it_to_a_member) {
   EXPECT_EQ(asked<SubmitOrder>(post("/v1/orders", json.dump())).order, order);
   Json without_approvals = json;
   without_approvals["approved"]["approvals"] = Json::array();
-  EXPECT_THAT(refused(post("/v1/orders", without_approvals.dump())).detail, HasSubstr("approved.approvals"));
+  EXPECT_THAT(refused(post("/v1/orders", without_approvals.dump())).detail, HasSubstr("'approvals' of 'approved'"));
 
   const AskPending query = board.ask(net.uid(0), SequenceNumber(0), 2);
   const Question question = question_of(post("/v1/pending", codec::to_json(query).dump()));
