@@ -55,7 +55,7 @@ export const walletViews = {
   // A visitor without a wallet sees any request for a payment to an account as a checkout.
   pay: async (app, params, stay) => {
     const { isInvoice, to } = readLink(params);
-    const isCheckout = isInvoice || (!app.wallet && /^[0-9]/.test(to));
+    const isCheckout = (isInvoice || !app.wallet) && /^[0-9]/.test(to);
     return (isCheckout ? showCheckout : withWallet(showSend, toPay))(app, params, stay);
   },
   activity: withWallet(showActivity),

@@ -96,9 +96,10 @@ async function buy({ title, price }) {
 
 /** A customer's return proves nothing: only the invoice shows whether it is paid. @param {string} reference */
 async function order(reference) {
-  const { status, description, link } = await api(`/v1/invoices/${reference}`);
+  const { status, description, link, paid_late } = await api(`/v1/invoices/${reference}`);
   const rest = `<p>${escaped(description)}, ${reference}</p><p><a href="/">Continue shopping</a></p>`;
   if (status === "settled") return page(`<h2>Thank you. Your order is paid.</h2>${rest}`);
+  if (paid_late) return page(`<h2>Your payment arrived too late. Ask us for a refund.</h2>${rest}`);
   if (!link) return page(`<h2>This order can no longer be paid</h2>${rest}`);
   const reload = "<script>setTimeout(() => location.reload(), 2000)</script>";
   return page(`<h2>Not paid yet</h2><p><a href="${escaped(link)}">Go to the checkout</a></p>${rest}${reload}`);
@@ -106,6 +107,7 @@ async function order(reference) {
 
 /** @param {{ method?: string, url?: string }} request @returns {Promise<Reply>} */
 async function route({ method, url = "" }) {
+  [url] = url.split("?");
   const product = products[Number(/^\/buy\/(\d+)$/.exec(url)?.[1])];
   const reference = /^\/orders\/(order-[0-9a-f]+)$/.exec(url)?.[1];
   if (method === "POST" && product) return buy(product);

@@ -71,6 +71,21 @@ async function paysFromATerminal(newPage) {
   await isThanked(page);
 }
 
+async function warnsOfPartsAndExpiry(newPage) {
+  const page = await newPage();
+  await restore(page, (await newUser(100_000)).phrase);
+  await visit(page, "pay=1&amount=600&memo=parts&invoice=1");
+  await appears(page, "button", "Pay 600");
+  for (const part of [200, 400]) await payFromOutside("1", part, "parts");
+  await appears(page, ".note.warn", "has already received 600 ");
+  await appears(page, "button", "Pay again");
+  await visit(page, "pay=1&amount=600&memo=late&expires=1");
+  await appears(page, "button", "Send anyway");
+  assert.equal(await page.locator("#command").count(), 0);
+  await payFromOutside("1", 600, "late");
+  await appears(page, ".note.warn", "has already received 600 ");
+}
+
 async function mergesTwoCheques(newPage) {
   const page = await newPage();
   for (const decoration of [".", "&utm_source=chat"]) {
@@ -95,6 +110,13 @@ async function mergesTwoCheques(newPage) {
 }
 
 await run(
-  [paysInTwoClicks, unlocksAtTheCheckout, startsWithoutAWallet, paysFromATerminal, mergesTwoCheques],
+  [
+    paysInTwoClicks,
+    unlocksAtTheCheckout,
+    startsWithoutAWallet,
+    paysFromATerminal,
+    warnsOfPartsAndExpiry,
+    mergesTwoCheques,
+  ],
   [shop, JSON.parse(process.env.ZEF_NETWORK).faucet],
 );

@@ -166,10 +166,11 @@ async function operates(page) {
   await fill(page, "Value of a million units", "10");
   await appears(page, "main", "Fees cover the bill");
   await appears(page, "h2", "Operator of validator-0");
-  assert.ok(
-    await page.evaluate("[...document.querySelectorAll('.scroll')].every((it) => it.scrollWidth <= it.clientWidth)"),
-  );
   await inspect(page, "operator-alarms");
+  const overflows = await page
+    .locator(".scroll")
+    .evaluateAll((all) => all.map((it) => it.scrollWidth - it.clientWidth));
+  assert.deepEqual(overflows, [0, 0]);
 
   await page.route("**/v1/operator", (route) => route.abort());
   await page.getByText("may be stale").waitFor();

@@ -26,14 +26,17 @@ const updateMs = 3000;
 const armMs = 600; // so that the second half of a double click in the shop cannot pay
 
 /**
- * `isPaying`: the user has pressed the button that pays.
+ * `isPaying`: the user has pressed the button that pays. `markReceived`: the recipient has the amount from elsewhere.
  * @param {import("../page.js").App} app @param {Invoice} invoice @param {Stay} stay @param {OnPaid} onPaid
- * @returns {{ element: HTMLElement, isPaying: () => boolean }}
+ * @returns {{ element: HTMLElement, isPaying: () => boolean, markReceived: () => void }}
  */
 export function payPanel(app, invoice, stay, onPaid) {
   const { wallet, faucet } = app;
-  const panel = (/** @type {HTMLElement} */ element) => ({ element, isPaying: () => isPaying });
-  let isPaying = false;
+  const panel = (/** @type {HTMLElement} */ element) => ({ element, isPaying: () => isPaying, markReceived });
+  let [shown, isReady, isPaying, isReceived] = ["", false, false, false];
+  const markReceived = () => {
+    if (!isReceived && !isPaying) [isReady, isReceived] = [false, true];
+  };
   if (!wallet) return panel(newcomerCard(app));
   if (wallet.keyring.isLocked) {
     const reset = hint(link("wallet", "Forgot your password?"));
@@ -45,25 +48,27 @@ export function payPanel(app, invoice, stay, onPaid) {
     const draft = { from, to: invoice.to, amount, memo: invoice.memo, link: invoice.link };
     const review = async () => {
       const reviewed = await reviewPayment(wallet, draft, (paid) => onPaid(paid, amount));
-      return { ...reviewed, sign: () => ((isPaying = true), reviewed.sign()) };
+      const label = isReceived && reviewed.label.startsWith("Pay ") ? "Pay again" : reviewed.label;
+      return { ...reviewed, label, sign: () => ((isPaying = true), reviewed.sign()) };
     };
     return confirmation(wallet, review, { scrolls: false });
   };
   const box = stack(make("p", { class: "busy" }, "Reading your balance…"));
   const armed = sleep(armMs);
-  let [shown, isReady] = ["", false];
   const { status } = live(stay, updateMs, async () => {
-    if (isReady || wallet.busy > 0) return;
+    if (isReady || isPaying || wallet.busy > 0) return;
     await wallet.discover(); // another device may have paid the invoice from an account that is not listed here
     const accounts = await wallet.owned();
-    const now = fingerprint(accounts.map((it) => [it.account, it.balance]));
+    const wasReceived = isReceived;
+    const now = fingerprint([wasReceived, accounts.map((it) => [it.account, it.balance])]);
     if (now === shown) return;
     const able = accounts.filter((it) => it.balance >= costFrom(wallet, invoice, it.account));
     const parts = await (able.length > 0
       ? payParts(wallet, invoice, able, stay, confirm)
       : fundingParts(wallet, faucet, invoice, accounts));
     await armed;
-    [shown, isReady] = [now, able.length > 0];
+    if (isPaying) return;
+    [shown, isReady] = [now, able.length > 0 && wasReceived === isReceived];
     box.replaceChildren(...parts);
   });
   return panel(card("Pay with this browser’s wallet", status, box));

@@ -11,13 +11,17 @@ import { hint, timeText } from "../wallet/parts.js";
 import { memoBytes } from "../wallet/payment_review.js";
 
 /**
- * `unpaid`: the parts that no longer apply after the payment.
+ * `unpaid`: the parts that no longer apply after the payment. `unpayable` resolves once the link has expired, or its
+ * recipient is known not to be open.
  * @param {import("../page.js").App} app @param {import("./view.js").Invoice} invoice @param {import("../page.js").Stay} stay
- * @returns {{ element: HTMLElement, unpaid: HTMLElement[] }}
+ * @returns {{ element: HTMLElement, unpaid: HTMLElement[], unpayable: Promise<void> }}
  */
 export function summary(app, { link, to, address, amount, memo }, stay) {
   const { label, description, expiresMs, returnUrl } = link;
-  const clock = expiresMs === null ? [] : [countdown(expiresMs, stay)];
+  let onUnpayable = () => {};
+  /** @type {Promise<void>} */
+  const unpayable = new Promise((resolve) => (onUnpayable = resolve));
+  const clock = expiresMs === null ? [] : [countdown(expiresMs, stay, onUnpayable)];
   const back = returnUrl
     ? [make("a", { href: returnUrl.href, class: "back" }, icon("back"), ` ${returnUrl.host}`)]
     : [];
@@ -30,7 +34,7 @@ export function summary(app, { link, to, address, amount, memo }, stay) {
     make("div", { class: "cluster" }, ...clock, badge("warn", "From the link, not verified", "alert")),
   );
   const state = make("span", {}, badge("", "Verifying…"));
-  void recipientState(app, to).then(
+  void recipientState(app, to, onUnpayable).then(
     (it) => state.replaceChildren(it),
     () => state.replaceChildren(badge("warn", "Could not be verified")),
   );
@@ -43,14 +47,16 @@ export function summary(app, { link, to, address, amount, memo }, stay) {
   return {
     element: make("section", { class: "stack" }, ...back, claims, facts(lines), caution),
     unpaid: [...clock, ...back],
+    unpayable,
   };
 }
 
-/** @param {number} expiresMs @param {import("../page.js").Stay} stay */
-function countdown(expiresMs, stay) {
+/** @param {number} expiresMs @param {import("../page.js").Stay} stay @param {() => void} onExpired */
+function countdown(expiresMs, stay, onExpired) {
   const clock = make("span", { role: "timer", title: timeText(expiresMs) });
   const tick = async () => {
     const leftMs = expiresMs - Date.now();
+    if (leftMs <= 0) onExpired();
     clock.replaceChildren(badge(leftMs > 0 ? "accent" : "bad", timeLeft(leftMs), "clock"));
   };
   void tick();
@@ -58,10 +64,13 @@ function countdown(expiresMs, stay) {
   return clock;
 }
 
-/** @param {import("../page.js").App} app @param {string} to */
-async function recipientState({ client, wallet }, to) {
+/** @param {import("../page.js").App} app @param {string} to @param {() => void} onNotOpen */
+async function recipientState({ client, wallet }, to, onNotOpen) {
   const state = await client.recipient(to);
-  if (!state?.owner || state.closed) return badge("bad", state?.closed ? "Closed: do not pay" : "Not open", "alert");
+  if (!state?.owner || state.closed) {
+    onNotOpen();
+    return badge("bad", state?.closed ? "Closed: do not pay" : "Not open", "alert");
+  }
   const name = nameOf((await wallet?.contacts()) ?? [], to);
   return verified(name ? `Your contact ${name}` : "Account exists");
 }

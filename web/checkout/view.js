@@ -9,7 +9,7 @@ import { accountOf } from "../addresses.js";
 import { buttonLink, card, copyButton, redraw } from "../components.js";
 import { amountOf, grouped, link as linkTo, make, note } from "../dom.js";
 import { icon } from "../icons.js";
-import { checkMemo, payCommand, readLink } from "../wallet/links.js";
+import { checkMemo, isExpired, payCommand, readLink } from "../wallet/links.js";
 import { backupNotice, hint, stack, strong } from "../wallet/parts.js";
 import { qrPicture } from "../wallet/qr.js";
 import { watchPayments } from "./arrivals.js";
@@ -39,6 +39,7 @@ export async function showCheckout(app, params, stay) {
   const link = readLink(params);
   const to = await accountOf(app.network, link.to);
   const amount = link.amount === "" ? null : amountOf(link.amount);
+  if (amount === 0n) throw new RangeError("the link asks for an amount of 0; ask the seller for a new link");
   const invoice = { link, to, address: await addressOf(app.network, to), amount, memo: checkMemo(link.memo) };
   const head = summary(app, invoice, stay);
   const sendReceipt = receiptSender(app.network);
@@ -64,10 +65,13 @@ export async function showCheckout(app, params, stay) {
     if (execution.status === "fulfilled" && !stay.over) location.assign(link.returnUrl);
   });
   const others = otherDevices(invoice);
+  void head.unpayable.then(() => others.remove());
 
   watchPayments(app.client, invoice, stay, ({ earlier, recent, isReachable }) => {
     if (isPaid) return;
-    if (recent.length > 0 && sum(recent.map((it) => it.amount)) >= (amount ?? 0n)) return showPaid(recent);
+    const whole = recent.filter((it) => amount !== null && it.amount >= amount);
+    if (whole.length > 0 && !isExpired(link, Date.now())) return showPaid(whole);
+    if (amount !== null && sum([...recent, ...earlier].map((it) => it.amount)) >= amount) panel.markReceived();
     redraw(notices, [earlier, recent, isReachable], () => [
       ...(isReachable ? [] : [note("warn", "Cannot reach the validators, so a payment may not show yet.")]),
       ...arrivalNotice(invoice, [...recent, ...earlier]),
@@ -77,7 +81,7 @@ export async function showCheckout(app, params, stay) {
   return [make("div", { class: "wallet checkout", "data-needs-keys": "" }, body)];
 }
 
-/** Only the shop knows whether these settle the invoice: they may be a part, or refunded. @param {Invoice} invoice @param {Arrival[]} payments */
+/** Only the shop knows whether these settle the invoice: they may be partial, late or refunded. @param {Invoice} invoice @param {Arrival[]} payments */
 function arrivalNotice({ link }, payments) {
   if (payments.length === 0) return [];
   const total = grouped(sum(payments.map((it) => it.amount)));

@@ -136,7 +136,9 @@ function proposalCard(wallet, { account, group }) {
   });
   return card(
     "Propose a payment",
-    hint("You review and approve it first, then send its file to another member."),
+    hint(
+      "You review and approve it first, then send its file to another member. Finish each order before the next: executing one voids the other open ones.",
+    ),
     proposing,
   );
 }
