@@ -1,9 +1,10 @@
 """Signing on a machine without a network: a watch-only wallet writes and submits, and `approve --offline` signs."""
 import shutil
 import unittest
+from pathlib import Path
 
 from shared_accounts import WithMembers, members, read, write
-from support import run
+from support import done, run
 
 
 class ColdKeys(WithMembers):
@@ -53,6 +54,17 @@ class ColdKeys(WithMembers):
         self.do("alice", "skip", 1)
         self.refused(1, "operation 1", "empty", "approve", self.order, "--yes")
 
+    def test_a_cold_wallet_is_restored_offline(self):
+        self.watch(7)
+        secret = Path(self.second)
+        secret.touch(0o600)
+        secret.write_text(self.do("alice", "phrase")["phrase"])
+        files = (*self.people.files("restored")[:4], "--passphrase-file", f"{self.net.dir}/passphrase")
+        done("wallet", "restore", "--empty", "--phrase-file", self.second, *files)
+        self.do("empty", "skip", 7, "--out", self.order)
+        done("wallet", "approve", "--offline", "--yes", self.order, *files)
+        self.assertEqual(self.approve("empty")["state"], "done")
+
     def test_the_submitter_verifies_what_the_signer_could_not(self):
         self.watch(2)
         self.do("empty", "transfer", 2, 9, 5, "--out", self.order)
@@ -67,6 +79,8 @@ class ColdKeys(WithMembers):
             self.sign("alice", file)
         for file in (self.order, self.second):
             self.approve("empty", file)
+        self.assertNotIn("watch_only", self.people.show("empty", 3))  # a new owner may be a thief
+        self.do("empty", "adopt", 3, "--watch-only")
         self.do("empty", "transfer", 3, 8, "everything", "--out", self.order)
         shutil.copy(self.order, self.second)
         self.sign("bob")

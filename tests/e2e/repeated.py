@@ -83,6 +83,12 @@ class Alone(Interrupting):
         self.repeat("bank", 4, "close", 4, "--to", 0, operations=2, after=1)
         self.repeat("bank", 5, "share", 5, *members(self.keys, 2), operations=2, after=1)
 
+    def test_skip_does_not_send_the_order_that_it_should_cancel(self):
+        self.do("bank", "backup", self.people.path("canceller"))
+        self.interrupt("bank", "transfer", 9, 0, 900, at=SUBMIT_ORDER)
+        self.refused(1, "nothing was cancelled or sent", "bank", "skip", 9)
+        self.assertEqual(self.do("canceller", "skip", 9)["sequence_number"], 0)
+
     def test_another_command_is_no_repetition(self):
         for first, second in (
             (("open", 6, "--funding", 11), ("open", 6, "--funding", 12)),

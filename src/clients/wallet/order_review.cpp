@@ -75,12 +75,15 @@ Outcome<void> check_own_history(WalletFile& file, const Request& request, std::v
     return failed(FailureKind::out_of_date,
                   fmt::format("this wallet has sent or seen another request as operation {} of account {}", number,
                               request.account.text()));
-  if (number == 0) return {};
-  ZEF_TRY_ASSIGN(const auto& before, or_storage(file.approved(request.account, SequenceNumber(number - 1))));
-  if (std::ranges::any_of(
-          before, [&](const Request& it) { return without_tag(it.operation) == without_tag(request.operation); }))
+  constexpr std::uint64_t numbers_compared = 100;
+  const auto is_equal = [&](const Request& it) { return without_tag(it.operation) == without_tag(request.operation); };
+  for (std::uint64_t age = 1; age <= std::min(number, numbers_compared); ++age) {
+    ZEF_TRY_ASSIGN(const auto& before, or_storage(file.approved(request.account, SequenceNumber(number - age))));
+    if (std::ranges::none_of(before, is_equal)) continue;
     warnings.push_back(
-        fmt::format("this wallet has signed the same as operation {}; both can be executed", number - 1));
+        fmt::format("this wallet has signed the same as operation {}; both can be executed", number - age));
+    break;
+  }
   return {};
 }
 
@@ -190,6 +193,7 @@ Task<Outcome<OrderReview>> SharedAccounts::review(DraftOrder order) {
   }
   ZEF_CO_TRY(co_await review_new_owner(order, review));
   ZEF_CO_TRY(co_await review_recipients(request, review));
+  if (found.pending) review.loss.clear();  // no other order can use this number
   co_return review;
 }
 
@@ -204,8 +208,11 @@ Outcome<OrderReview> SharedAccounts::review_offline(const DraftOrder& order) {
   review.fee = fee_with_tag(fee_of(impl_.network, request), request.operation);
   review.new_group = order.new_group;
   ZEF_TRY(review_lock_offline(impl_.network, order, review));
-  if (new_owner_of(request.operation) != nullptr && !order.new_group)
-    review.warnings.push_back(single_key_warning(order));
+  if (const PublicKey* owner = new_owner_of(request.operation); owner != nullptr && !order.new_group) {
+    ZEF_TRY_ASSIGN(const bool is_own, or_storage(impl_.recognise(*owner)));
+    review.warnings.push_back(single_key_warning(order) +
+                              (is_own ? "; this wallet has the key" : "; this wallet lacks the key"));
+  }
   review.unverified = unverified_offline(order, review.knows_fee);
   return review;
 }

@@ -79,9 +79,17 @@ Task<Outcome<std::vector<Step>>> SharedAccounts::plan_lock(Uid instance, Uid acc
 
 Task<Outcome<Step>> SharedAccounts::plan_skip(Uid account) {
   ZEF_CO_TRY_ASSIGN(const auto& view, or_storage(wallet_.account(account)));
-  if (view.pending && !view.locked_into) co_return Step{.operation = Skip{}, .number = view.pending->sequence_number};
   ZEF_CO_TRY_ASSIGN(const auto& found, co_await impl_.quorum->query_account(account));
-  co_return Step{.operation = Skip{}, .number = std::max(found.next, view.chain.next)};
+  if (!view.pending || view.locked_into)
+    co_return Step{.operation = Skip{}, .number = std::max(found.next, view.chain.next)};
+  const SequenceNumber number = view.pending->sequence_number;
+  if (found.next == number && !has_votes(found))
+    co_return failed(FailureKind::other_pending,
+                     fmt::format("nothing was cancelled or sent: this wallet has signed operation {} of account {}, "
+                                 "and never signs a second one. To cancel it, run 'zef wallet skip' in another wallet "
+                                 "of the account; 'zef wallet sync' here completes it",
+                                 number.value(), account.text()));
+  co_return Step{.operation = Skip{}, .number = number};
 }
 
 Task<Outcome<Completed>> SharedAccounts::run(Uid account, Step step) {

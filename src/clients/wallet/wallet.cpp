@@ -53,7 +53,8 @@ Result<AccountView> view_of(WalletFile& file, const StoredAccount& stored) {
   if (!stored.has_key) ZEF_TRY(add_group(file, view));
   if (!stored.has_key && !view.group) {
     ZEF_TRY_ASSIGN(const auto& watched, file.read_setting(setting::watched(view.uid)));
-    view.watched = watched.has_value();
+    const auto group = codec::decode<Group>(from_hex(watched.value_or("")).value_or(Bytes()));
+    view.watched = watched == stored.chain.owner.hex() || (group && group_key(*group) == stored.chain.owner);
   }
   ZEF_TRY_ASSIGN(auto& unfinished, file.unfinished(stored.chain.account));
   if (!unfinished) return view;

@@ -46,6 +46,12 @@ async function behindAnotherOrder(account) {
   return draft(account, paying(7n, "1"));
 }
 
+async function votedForClosedRecipient(account) {
+  const order = await draft(account, paying(7n, closed), { signers: 2 });
+  await abandon(client, order, [0, 1, 2]);
+  return order;
+}
+
 const giving = { ChangeOwner: { new_owner: await groupKey(stricter) } };
 // Name, order, objection (null: none), and whether the member agrees to burn.
 const table = [
@@ -55,6 +61,7 @@ const table = [
   ["the same, with consent", (it) => draft(it, paying(7n, closed)), null, true],
   ["the same, fully approved", (it) => draft(it, paying(7n, closed), { signers: 2 }), /is closed/],
   ["the same, behind one that is not open", (it) => draft(it, paying(7n, unopened, closed)), /is closed/],
+  ["the same, too late to cancel", votedForClosedRecipient, null],
   ["a settlement with a closed recipient", lockForClosedRecipient, /is closed/],
   ["closing with a balance", (it) => draft(it, { CloseAccount: {} }), /destroy/],
   ["closing, with consent", (it) => draft(it, { CloseAccount: {} }), null, true],

@@ -98,8 +98,10 @@ class Approving {
   [[nodiscard]] std::optional<ExitCode> refuse_loss() const {
     if (review_.loss.empty() || flags_.burn) return std::nullopt;
     if (!std::holds_alternative<protocol::CloseAccount>(order_.request.operation))
-      return unsigned_because({client::FailureKind::closed,
-                               review_.loss + "; cancel the order with 'zef wallet skip', or pass --burn to agree"});
+      return unsigned_because(
+          {client::FailureKind::closed,
+           review_.loss +
+               "; pass --burn to agree. 'zef wallet skip' cancels the order only if it was never submitted"});
     return unsigned_because(
         {client::FailureKind::invalid,
          fmt::format("closing account {0} destroys its balance of {1}; pass --burn to agree, or "

@@ -76,7 +76,7 @@ Result<ExitCode> write_cheque(const ChequeFlags& flags) {
   if (flags.dry_run) return quote_cheque(flags, *session, {.account = from, .what = {}, .fee_max = fee_max}, amount);
   if (fee_max) session->wallet->limit_fees(*fee_max);
   if (view.pending && !view.locked_into)
-    print_err("account {} has an unfinished operation ({}); completing it first\n", from.text(),
+    print_err("account {} has an unfinished operation ({}), which comes first\n", from.text(),
               in_words(view.pending->operation));
 
   wallet::Cheques cheques(*session->wallet);

@@ -101,7 +101,7 @@ Result<Signing> prepare(const OperationFlags& flags, const Repeats& repeats,
     print_err("account {} has an unfinished operation ({}), which this dry run may not count\n", uid.text(),
               in_words(view.pending->operation));
   else if (view.pending)
-    print_err("account {} has an unfinished operation ({}); completing it first\n", uid.text(),
+    print_err("account {} has an unfinished operation ({}), which comes first\n", uid.text(),
               in_words(view.pending->operation));
   Signing signing{flags, std::move(session), uid, max_fee};
   if (!flags.dry_run) signing.resumed = resume_repeated(*signing.session, uid, repeats);
@@ -139,8 +139,7 @@ Result<ExitCode> propose_key_payment(const Signing& signing, const wallet::KeyPa
   if (!payment.memo.empty() || !payment.reference.empty())
     return invalid_usage(
         "account {0} pays by order file, so a payment to a key cannot have a memo or a reference; open the account "
-        "with 'zef "
-        "wallet open {0} --owner KEY', then pay it",
+        "with 'zef wallet open {0} --owner KEY', then pay it",
         signing.uid.text());
   wallet::KeyPayments payments(*signing.session->wallet);
   const auto quote = signing.session->run("querying the balance", payments.quote(payment));

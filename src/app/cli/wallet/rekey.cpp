@@ -22,10 +22,8 @@ struct RekeyFlags : WalletFlags {
 
 constexpr const char* unknown_groups =
     "the old phrase can still approve for any shared account that this wallet does not list, as after a restore, "
-    "because "
-    "validators cannot find accounts by member. For each, run 'zef wallet adopt ACCOUNT', then 'zef wallet rotate "
-    "ACCOUNT "
-    "--out FILE'";
+    "because validators cannot find accounts by member. For each, run 'zef wallet adopt ACCOUNT', then 'zef wallet "
+    "rotate ACCOUNT --out FILE'";
 
 // Why the rekey is unfinished. A missing quorum counts only if it is the sole cause, because a retry then suffices.
 client::Failure rekey_failure(const wallet::RekeyReport& done) {

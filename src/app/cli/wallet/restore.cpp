@@ -102,13 +102,26 @@ void print_recovery(const RestoreFlags& flags, const WalletSession& session, con
   warn_of_undiscovered(discovery_of(flags, found));
 }
 
+// For a cold wallet, which finds its keys when it reads an order.
+Result<ExitCode> restore_offline(const RestoreFlags& flags, const WalletFlags& files) {
+  ZEF_TRY_ASSIGN(const auto& genesis, client::read_genesis(files.genesis));
+  const net::Loop clock;
+  ZEF_TRY_ASSIGN(const auto& passphrase, files.passphrase.read("New wallet passphrase: ", crypto::Confirm::yes));
+  ZEF_TRY_ASSIGN(const auto& phrase, read_phrase(flags));
+  ZEF_TRY(wallet::Wallet::create(files.wallet, protocol::network_id_of(genesis), passphrase, {}, clock.wall_now(), {},
+                                 phrase, /*copy=*/true));
+  return flags.print({{"ok", true}, {"wallet", files.wallet.string()}, {"accounts", codec::Json::array()}},
+                     fmt::format("restored the keys into {}, without searching for accounts\n", files.wallet.string()));
+}
+
 Result<ExitCode> restore(const RestoreFlags& flags) {
   wallet::RecoveryOptions options{.gap = flags.gap, .everywhere = flags.everywhere, .all = flags.all};
   ZEF_TRY_ASSIGN(options.accounts, parse_account_list(flags.accounts));
-  ZEF_TRY_ASSIGN(const auto& complete, flags.complete());
+  ZEF_TRY_ASSIGN(const auto& complete, flags.complete(flags.empty ? Reach::offline : Reach::online));
   if (std::error_code ignored; std::filesystem::exists(std::filesystem::symlink_status(complete.wallet, ignored)))
     return fail(ErrorKind::refused,
                 fmt::format("{} already exists; choose a new file name for the wallet", complete.wallet.string()));
+  if (complete.network.empty()) return restore_offline(flags, complete);
   ZEF_TRY_ASSIGN(auto& opened, WalletSession::open_network(flags));
   WalletSession& session = *opened;
   // First, as both may come from one descriptor, and the phrase is all that is left in it.
@@ -172,7 +185,8 @@ void add_wallet_restore(Program& program, CLI::App& wallet) {
   app->add_flag("--all", flags.all, all_accounts_help);
   add_ranged(*app, "--gap", flags.gap, 1, 1'000'000,
              "Stop the search after this many consecutive keys that own no account");
-  app->add_flag("--empty", flags.empty, "Create the wallet even if no account is found");
+  app->add_flag("--empty", flags.empty,
+                "Create the wallet even if no account is found. Without --network, restore only the keys, offline");
 }
 
 }  // namespace zef::cli

@@ -65,6 +65,7 @@ Result<AccountView> current_view(wallet::Wallet& wallet, AccountView view, const
   ZEF_TRY_ASSIGN(const bool has_key, wallet.has_key(view.chain.owner));
   view.owned = has_key && !view.chain.closed;
   if (view.group && protocol::group_key(*view.group) != view.chain.owner) view.group.reset();
+  view.watched &= view.chain.owner == view.public_key;
   return view;
 }
 
@@ -94,7 +95,7 @@ Result<void> show_one(WalletSession& session, const AccountView& stored, const S
     json["closed"] = known->closed;
     if (known->closed && !stored.chain.closed)
       status = "closed by another wallet: run sync";
-    else if (stored.held() && !view.held())
+    else if ((stored.held() && !view.held()) || stored.watched != view.watched)
       status = fmt::format("has another {} since the last sync: run sync", stored.group ? "owner" : "key");
     else if (known->next > stored.chain.next)
       status += "; changed since the last sync: run sync";
@@ -103,7 +104,7 @@ Result<void> show_one(WalletSession& session, const AccountView& stored, const S
       status = "FROZEN";
       shown.frozen += *why + "\n";
     } else if (known->pending && !view.pending) {
-      status += "; blocked by another wallet's unfinished order or lock";
+      status += "; blocked by another wallet's unfinished order or lock: run sync";
     }
   }
   if (view.owned && view.announced)
