@@ -97,6 +97,7 @@ class HostedDrill : public Testbed {
     ZEF_CO_TRY(co_await live_a_day());
     ZEF_CO_TRY_ASSIGN(const auto& after, co_await read_contents(loop, store_));
     check_garbage(before, after);
+    co_await count_round_trips();
 
     timeline_.note("comparing the history with what was acknowledged, and auditing the public buckets");
     DrillReport report{.found = co_await load_->check()};
@@ -241,12 +242,8 @@ class HostedDrill : public Testbed {
       with_publication += wake.publicly;
     }
     with_publication += day;
-    // A busy machine pulls parallel requests apart, which lengthens the chain; nothing shortens it.
     const auto [best, worst] = std::ranges::minmax(wakes, {}, [](const Wake& wake) { return wake.first.round_trips; });
-    must(result_, best.first.round_trips <= round_trips_max,
-         fmt::format("the first response took {} round trips, more than {}", best.first.round_trips, round_trips_max));
-    result_.figures.update({{"round_trips_to_first_response", best.first.round_trips},
-                            {"round_trips_of_slowest_start", worst.first.round_trips},
+    result_.figures.update({{"round_trips_of_slowest_start", worst.first.round_trips},
                             {"first_response_ms", in_ms(best.first.time)},
                             {"puts_per_day", day.puts},
                             {"gets_per_day", day.gets},
@@ -262,6 +259,19 @@ class HostedDrill : public Testbed {
            fmt::format("ten wakes per day cost ${:.3f} per month, not under ${}", dollars, dollars_max));
     }
     co_return Result<void>{};
+  }
+
+  // A busy machine pulls parallel requests apart, and they count as sequential if the gap exceeds the store's latency. So
+  // this start gets a store whose latency is far above scheduling delays, and the same for reads and writes.
+  Task<> count_round_trips() {
+    platform_->let_pass(2h);
+    store_.set_latency(200ms);
+    co_await load_->pay(rng.below(paying_accounts));
+    store_.set_latency(std::nullopt);
+    const std::size_t round_trips = platform_->first_response().value().round_trips;
+    must(result_, round_trips <= round_trips_max,
+         fmt::format("the first response took {} round trips, more than {}", round_trips, round_trips_max));
+    result_.figures["round_trips_to_first_response"] = round_trips;
   }
 
   // ---- what is left

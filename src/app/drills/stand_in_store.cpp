@@ -58,7 +58,7 @@ Task<> StandInStore::serve(rest::Request request, std::unique_ptr<net::HttpAnswe
   ++(puts ? used.puts : deletes ? used.deletes : lists ? used.lists : used.gets);
   used.bytes_written += request.body.size();
   const std::size_t link = chain_ + 1;
-  co_await sleep_for(loop_, std::chrono::milliseconds(puts ? 40 : 20));
+  co_await sleep_for(loop_, latency_.value_or(std::chrono::milliseconds(puts ? 40 : 20)));
   chain_ = std::max(chain_, link);
 
   net::Page response;

@@ -41,6 +41,8 @@ class StandInStore {
   // the sequential round trips.
   [[nodiscard]] std::size_t chain() const { return chain_; }
   void begin_chain() { chain_ = 0; }
+  // One latency for all requests, in place of the usual ones.
+  void set_latency(std::optional<Duration> latency) { latency_ = latency; }
 
  private:
   Task<> serve(rest::Request request, std::unique_ptr<net::HttpAnswer> answer);
@@ -54,6 +56,7 @@ class StandInStore {
   costs::Usage private_, public_;
   std::uint64_t requests_ = 0;
   std::size_t chain_ = 0;
+  std::optional<Duration> latency_;
   std::unique_ptr<net::HttpServer> server_;
   TaskScope scope_;  // last: its tasks use everything above
 };
