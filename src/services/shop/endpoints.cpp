@@ -155,7 +155,10 @@ Schema invoices_schema(codec::Schemas& schemas) {
 }
 
 Schema assignment_schema(codec::Schemas& /*schemas*/) {
-  return object_schema("Assignment", {{"payment", described(of_type("string"), "The id of an unmatched payment")}});
+  return object_schema("Assignment",
+                       {{"payment", described(of_type("string"), "The id of an unmatched payment")},
+                        {"unrelated_refund?",
+                         described(of_type("string"), "A memo that starts with 'Refund: ' but refunded no invoice")}});
 }
 
 Schema unmatched_schema(codec::Schemas& /*schemas*/) {

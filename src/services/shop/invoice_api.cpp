@@ -138,12 +138,13 @@ void InvoiceApi::accept(const rest::Request& request, rest::Reply reply) {
 }
 
 void InvoiceApi::assign(const rest::Request& request, rest::Reply reply) {
-  const auto payment = assignment_in(request);
-  if (!payment) return reply.send(std::unexpected(payment.error()));
+  const auto assignment = assignment_in(request);
+  if (!assignment) return reply.send(std::unexpected(assignment.error()));
   const auto invoice = file_.invoice(request.argument);
   if (!invoice) return reply.send(problem_of(invoice.error()));
-  Change change = [this, reference = request.argument, id = *payment] {
-    return file_.assign(reference, id, session_.loop.wall_now());
+  Change change = [this, reference = request.argument, wanted = *assignment]() -> Result<Invoice> {
+    if (!wanted.unrelated_refund.empty()) ZEF_TRY(file_.mark_unrelated(wanted.unrelated_refund));
+    return file_.assign(reference, wanted.payment, session_.loop.wall_now());
   };
   settle(invoice->account, std::move(change), std::move(reply));
 }

@@ -255,6 +255,8 @@ Task<Payer::Paid> Payer::pay_once(PaymentOrder order, const Token& token) {
   ZEF_CO_TRY_ASSIGN(const auto& earlier, co_await look_up(order.key, token, std::vector{order.from}, matches));
   if (earlier.payment) co_return co_await repeat(order.key, earlier, matches);
   ZEF_CO_TRY(co_await recipient.result());
+  if (const auto memo = as_text(order.payment.memo); memo.starts_with(refund_memo_prefix))
+    ZEF_CO_TRY(or_problem(file_.mark_unrelated(memo)));
   co_return co_await pay_new(order, earlier.reference, token);
 }
 

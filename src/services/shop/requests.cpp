@@ -179,9 +179,16 @@ std::expected<NewInvoice, Problem> invoice_in(const net::HttpRequest& request, c
   return NewInvoice{std::move(invoice), earlier != json.end() && earlier->get<bool>()};
 }
 
-std::expected<std::string, Problem> assignment_in(const net::HttpRequest& request) {
-  ZEF_TRY_ASSIGN(const auto& json, object_of(request, {"payment"}));
-  return text_in(json, "payment");
+std::expected<Assignment, Problem> assignment_in(const net::HttpRequest& request) {
+  ZEF_TRY_ASSIGN(const auto& json, object_of(request, {"payment", "unrelated_refund"}));
+  Assignment assignment;
+  ZEF_TRY_ASSIGN(assignment.payment, text_in(json, "payment"));
+  if (json.contains("unrelated_refund")) {
+    ZEF_TRY_ASSIGN(assignment.unrelated_refund, text_in(json, "unrelated_refund"));
+  }
+  if (assignment.unrelated_refund.size() > memo_bytes_max)
+    return bad_request("'unrelated_refund' is too long for a memo");
+  return assignment;
 }
 
 std::expected<Replay, Problem> replay_in(const net::HttpRequest& request) {

@@ -46,8 +46,11 @@ struct NewInvoice {
 };
 [[nodiscard]] std::expected<NewInvoice, Problem> invoice_in(const net::HttpRequest& request,
                                                             const protocol::NetworkId& network, WallTime now);
-// The id of the payment to assign.
-[[nodiscard]] std::expected<std::string, Problem> assignment_in(const net::HttpRequest& request);
+struct Assignment {
+  std::string payment;           // its id
+  std::string unrelated_refund;  // a memo, or empty
+};
+[[nodiscard]] std::expected<Assignment, Problem> assignment_in(const net::HttpRequest& request);
 
 struct Replay {
   std::optional<std::uint64_t> id;     // this event

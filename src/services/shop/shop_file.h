@@ -190,6 +190,8 @@ class ShopFile {
   [[nodiscard]] Result<void> raise_refund_watermarks(const Positions& positions);
   // refused: the payment belongs to an invoice, or has been paid back.
   [[nodiscard]] Result<void> check_returnable(const IncomingPayment& payment);
+  // Declares that payments with this refund memo pay back no manually assigned payment.
+  [[nodiscard]] Result<void> mark_unrelated(std::string_view memo);
   // Keeps an unmatched payment from invoices while its return may be signed.
   [[nodiscard]] Result<void> set_returning(const std::string& payment_id, bool returning);
 
@@ -211,6 +213,8 @@ class ShopFile {
   Result<std::vector<Refund>> refunds_with(const std::string& account, const std::string& memo);  // oldest first
   Result<std::uint64_t> refund_watermark(const std::string& account);
   Result<std::vector<Refund>> counted_refunds(const std::string& account, const std::string& memo);
+  Result<protocol::Balance> uncounted_since(const IncomingPayment& payment, const std::string& memo);
+  Result<std::vector<std::string>> unexplained_refunds(const IncomingPayment& payment);
   // refused: the payment may have been refunded under another invoice than this one.
   Result<void> check_not_refunded(const IncomingPayment& payment, const std::string& reference);
   Result<void> unmatch_returned();

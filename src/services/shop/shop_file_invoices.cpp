@@ -196,6 +196,7 @@ Result<Invoice> ShopFile::cancel(const std::string& reference) {
 }
 
 Result<void> ShopFile::assign_to(Invoice& invoice, const IncomingPayment& payment, WallTime now) {
+  ZEF_TRY(check_not_refunded(payment, invoice.reference));
   ZEF_TRY(database_->run("UPDATE payments SET invoice = ? WHERE number = ?", invoice.reference, payment.number));
   ZEF_TRY_ASSIGN(const bool settled_now, receive(invoice, payment.amount, now));
   return add_event("payment.assigned", fmt::format("{} {}", payment.id, invoice.reference),
@@ -214,7 +215,6 @@ Result<Invoice> ShopFile::assign(const std::string& reference, const std::string
     if (found.account != it.account.text())
       return fail(ErrorKind::refused, fmt::format("payment {} went to account {}, but the invoice is for account {}",
                                                   payment_id, found.account, it.account.text()));
-    ZEF_TRY(check_not_refunded(found, reference));
     return assign_to(it, found, now);
   });
 }

@@ -97,30 +97,52 @@ Result<std::vector<Refund>> ShopFile::counted_refunds(const std::string& account
   return refunds_of(found);
 }
 
-// A restore may have lost the invoice or the assignment under which the payment was refunded. No invoice then counts that
-// refund in full.
-Result<void> ShopFile::check_not_refunded(const IncomingPayment& payment, const std::string& reference) {
-  ZEF_TRY_ASSIGN(const auto& memos, database_->all("SELECT DISTINCT memo FROM refunds WHERE account = ? AND "
-                                                   "sequence_number >= ? AND (recipient = ? OR memo = ?)",
-                                                   first_text, payment.account, payment.refunds_from, payment.sender,
-                                                   refund_memo(payment.memo)));
-  const auto later_total = [&](std::vector<Refund> refunds) {
-    std::erase_if(refunds, [&](const Refund& it) { return it.sequence_number < payment.refunds_from; });
-    return total_of(refunds);
-  };
-  std::string uncounted;
+Result<protocol::Balance> ShopFile::uncounted_since(const IncomingPayment& payment, const std::string& memo) {
+  ZEF_TRY_ASSIGN(auto& made, refunds_with(payment.account, memo));
+  if (made.empty()) return 0;
+  ZEF_TRY_ASSIGN(auto& counted, counted_refunds(payment.account, memo));
+  for (auto* refunds : {&made, &counted})
+    std::erase_if(*refunds, [&](const Refund& it) { return it.sequence_number < payment.refunds_from; });
+  return total_of(made) - total_of(counted);
+}
+
+Result<void> ShopFile::mark_unrelated(std::string_view memo) { return set(fmt::format("unrelated {}", memo), "1"); }
+
+// Refunds to the payer that neither an invoice nor an unmatched payment with their reference accounts for.
+Result<std::vector<std::string>> ShopFile::unexplained_refunds(const IncomingPayment& payment) {
+  ZEF_TRY_ASSIGN(
+      const auto& memos,
+      database_->all("SELECT DISTINCT memo FROM refunds WHERE account = ? AND sequence_number >= ? AND recipient = ?"
+                     " AND 'unrelated ' || memo NOT IN (SELECT name FROM settings)",
+                     first_text, payment.account, payment.refunds_from, payment.sender));
+  std::vector<std::string> unexplained;
   for (const std::string& memo : memos) {
     if (!memo.starts_with(refund_memo_prefix)) continue;
-    ZEF_TRY_ASSIGN(const auto& made, refunds_with(payment.account, memo));
-    ZEF_TRY_ASSIGN(const auto& counted, counted_refunds(payment.account, memo));
-    if (later_total(made) == later_total(counted)) continue;
-    if (memo == refund_memo(reference)) return {};
-    uncounted = memo;
+    ZEF_TRY_ASSIGN(protocol::Balance left, uncounted_since(payment, memo));
+    if (left == 0) continue;
+    ZEF_TRY_ASSIGN(const auto& others, unmatched({.limit = Paging::start}));
+    for (const IncomingPayment& other : others)
+      if (other.account == payment.account && refund_memo(other.memo) == memo) left -= other.amount.value();
+    if (left > 0) unexplained.push_back(memo);
   }
-  if (uncounted.empty()) return {};
-  return fail(ErrorKind::refused, fmt::format("payment {} may be refunded already, because no invoice accounts for "
-                                              "'{}': create that invoice, and assign its payments to it first",
-                                              payment.id, uncounted));
+  return unexplained;
+}
+
+// A restore may have lost the invoice or the assignment under which the payment was refunded. The payment can then go only
+// to an invoice that would count that refund.
+Result<void> ShopFile::check_not_refunded(const IncomingPayment& payment, const std::string& reference) {
+  ZEF_TRY_ASSIGN(const protocol::Balance own, uncounted_since(payment, refund_memo(payment.memo)));
+  if (own > 0 && payment.memo == reference) return {};
+  if (own > 0)
+    return fail(ErrorKind::refused, fmt::format("payment {} may be refunded already: create the invoice of its memo "
+                                                "with count_earlier, and refund what is left",
+                                                payment.id));
+  ZEF_TRY_ASSIGN(const auto& memos, unexplained_refunds(payment));
+  if (memos.empty() || std::ranges::count(memos, refund_memo(reference)) > 0) return {};
+  return fail(ErrorKind::refused,
+              fmt::format("payment {} may be refunded already, as '{}': first assign the refunded payment to that "
+                          "invoice. If there was no invoice, pass that memo to assign as 'unrelated_refund'",
+                          payment.id, fmt::join(memos, "' or '")));
 }
 
 // ---- returns of unmatched payments

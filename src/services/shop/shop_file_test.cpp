@@ -257,8 +257,25 @@ TEST_F(ShopFileTest, a_refunded_payment_whose_assignment_is_lost_is_not_used_aga
   add_invoice(reference);
   EXPECT_FALSE(file_->check_returnable(file_->payment(refunded).value()));
   EXPECT_FALSE(file_->assign("new", refunded, now_));
+  add_invoice("typo");
+  EXPECT_FALSE(file_->add_invoice(file_->invoice("typo").value(), true, now_));
   EXPECT_TRUE(file_->assign(reference, refunded, now_).value().net() == 0);
   EXPECT_TRUE(file_->assign("new", till_.text() + ":1:1:0", now_).value().settled());
+}
+
+TEST_F(ShopFileTest, a_refund_that_is_accounted_for_blocks_only_its_own_payment) {
+  add({payment(till_, 1, 0, 100, "p"), payment(till_, 1, 1, 30, "q"), payment(till_, 1, 2, 100, "kept")});
+  ASSERT_TRUE(file_->add_refunds(till_,
+                                 {{0, 0, refund_memo("p"), "1", Amount(100)},
+                                  {1, 0, refund_memo("q"), "1", Amount(30)},
+                                  {2, 0, refund_memo("shipping"), "1", Amount(5)}},
+                                 3));
+  add_invoice("q");
+  EXPECT_FALSE(file_->assign("q", till_.text() + ":1:0:0", now_));
+  const IncomingPayment kept = file_->payment(till_.text() + ":1:2:0").value();
+  EXPECT_THAT(file_->check_returnable(kept).error().message, HasSubstr("as 'Refund: shipping':"));
+  ASSERT_TRUE(file_->mark_unrelated("Refund: shipping"));
+  EXPECT_TRUE(file_->check_returnable(kept));
 }
 
 TEST_F(ShopFileTest, a_restored_invoice_loses_a_payment_that_was_returned) {
