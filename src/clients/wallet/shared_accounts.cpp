@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "client/groups.h"
+#include "protocol/signing.h"
 #include "wallet/drafting.h"
 #include "wallet/wallet_impl.h"
 
@@ -83,7 +84,9 @@ Task<Outcome<Step>> SharedAccounts::plan_skip(Uid account) {
   if (!view.pending || view.locked_into)
     co_return Step{.operation = Skip{}, .number = std::max(found.next, view.chain.next)};
   const SequenceNumber number = view.pending->sequence_number;
-  if (found.next == number && !has_votes(found))
+  const Hash signed_here = hash_of(impl_.network.id, *view.pending);
+  const auto has_voted = [&](const auto& answer) { return answer.second.pending == signed_here; };
+  if (found.next == number && std::ranges::none_of(found.answers, has_voted))
     co_return failed(FailureKind::other_pending,
                      fmt::format("nothing was cancelled or sent: this wallet has signed operation {} of account {}, "
                                  "and never signs a second one. To cancel it, run 'zef wallet skip' in another wallet "
