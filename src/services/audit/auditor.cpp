@@ -54,7 +54,9 @@ Task<> Auditor::State::locate_all() {
 Knowledge Auditor::State::knowledge_of(const Claim& claim, const SourceState& source) {
   if (claim.kind == Claim::Kind::sent) return {};
   if (claim.kind == Claim::Kind::fees)
-    return {.fees = source.replay.fees.share_of(work.network, claim.account), .supply = work.supply};
+    return {.fees = source.replay.fees.share_of(work.network, claim.account),
+            .ledger_fees = work.header.ledger.fees.share_of(work.network, claim.account),
+            .supply = work.supply};
   if (!sender || sender->place.account != claim.sender) sender = work.accounts.load(place_of(claim.sender));
   if (claim.number >= sender->facts.size) return {.impossible = work.accounts.has_ended(*sender)};
   const View* view = sender->view_of(claim.source);

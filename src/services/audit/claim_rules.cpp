@@ -89,4 +89,9 @@ Ruling rule_on(const Claim& claim, const Knowledge& known) {
   return unanswered(claim, known);
 }
 
+bool is_corroborated(const Claim& claim, const Knowledge& known) {
+  if (claim.kind == Claim::Kind::fees) return claim.amount <= known.ledger_fees;
+  return claim.kind == Claim::Kind::sent || known.cause.has_value();
+}
+
 }  // namespace zef::audit

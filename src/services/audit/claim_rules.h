@@ -15,6 +15,7 @@ struct Knowledge {
   bool impossible = false;    // no such request can ever be certified
   // Fees that the source's requests have paid to the account; nothing: only that account is audited.
   std::optional<protocol::Balance> fees;
+  protocol::Balance ledger_fees = 0;  // the same for the requests of all sources
   protocol::Balance supply = 0;
   bool seen = false;     // the source declares that the answering shards were captured after the claim was public
   bool overdue = false;  // the claim's head has reached `overdue_age`
@@ -25,5 +26,8 @@ struct Ruling {
   std::optional<Problem> fault;
 };
 [[nodiscard]] Ruling rule_on(const Claim& claim, const Knowledge& known);
+
+// For a claim that waits: whether the certified requests of any source show that it invents nothing.
+[[nodiscard]] bool is_corroborated(const Claim& claim, const Knowledge& known);
 
 }  // namespace zef::audit

@@ -227,6 +227,7 @@ Task<std::optional<Fact>> Source::find_request(RequestFinder& finder, Uid accoun
 void Source::begin_review() {
   waiting_ = {};
   overdue_claims_ = {};
+  corroborated_ = true;
   unproven_ = UINT64_MAX;
   overdue_ = overdue_head(work_, state_->replay);
 }
@@ -251,6 +252,7 @@ bool Source::judge(const Claim& claim, Knowledge known) {
               claim.account.text(), std::string(fault->rule), std::move(fault->what)});
   }
   if (!waits) return false;
+  corroborated_ &= is_corroborated(claim, known);
   unproven_ = std::min(unproven_, claim.since);
   ++(claim.kind == Claim::Kind::sent   ? waiting_.under_way
      : claim.kind == Claim::Kind::fees ? waiting_.unproven_fees

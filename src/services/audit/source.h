@@ -44,6 +44,10 @@ class Source {
 
  private:
   [[nodiscard]] bool is_readable() const { return newest_.key && !error_ && !has_faults(); }
+  [[nodiscard]] bool is_retired() const {
+    return state_->chain.key && !work_.network.newest().committee.is_member(*state_->chain.key);
+  }
+  [[nodiscard]] bool is_stalled() const;
   [[nodiscard]] HeadChain chain() { return {work_.head_hashes, state_->chain, work_.network, &*certified_}; }
   void note(const Result<void>& outcome);
   [[nodiscard]] Fault head_fault(std::string rule, std::string what) const;
@@ -71,8 +75,9 @@ class Source {
   std::optional<std::string> unlinked_;  // a head of this key that missing heads separate from the newest
 
   // Of the last review:
-  Figures waiting_;        // the counts of claims and accounts
-  Faults overdue_claims_;  // a later run may find their answers
+  Figures waiting_;           // the counts of claims and accounts
+  Faults overdue_claims_;     // a later run may find their answers
+  bool corroborated_ = true;  // every waiting claim
   std::uint64_t withdrawn_ = 0;
   std::uint64_t unproven_ = 0;  // the first head with any of those
   std::uint64_t overdue_ = 0;   // the last head whose claims are

@@ -32,16 +32,21 @@ std::string name_of_key(const Network& network, ValidatorIndex seat, const Publi
 
 }  // namespace
 
+bool Source::is_stalled() const {
+  // A validator that lost its store under load can never answer its last claims.
+  if (is_retired() && corroborated_ && waiting_.overdrawn == 0) return false;
+  return proven_->next_read_at && *proven_->next_read_at + await_seconds_max <= unix_seconds(work_.executor);
+}
+
 std::vector<std::string> Source::gaps(const Figures& newest) const {
   if (has_unknown_key())
     return {"no key of a known epoch has signed these heads; if this is a newcomer, audit it after its adoption"};
   const bool is_young = proven_ && proven_->age <= clean_age_max;
-  const bool is_stalled =
-      is_young && proven_->next_read_at && *proven_->next_read_at + await_seconds_max <= unix_seconds(work_.executor);
+  const bool stalled = is_young && is_stalled();
   std::vector<std::string> all =
-      gaps_of(is_young && !is_stalled ? Figures{.evidence = newest.evidence, .oversized = newest.oversized} : newest);
+      gaps_of(is_young && !stalled ? Figures{.evidence = newest.evidence, .oversized = newest.oversized} : newest);
   if (!is_young) all.push_back(fmt::format("no head of the last {} rounds is proven", clean_age_max));
-  if (is_stalled)
+  if (stalled)
     all.push_back(fmt::format("the head after {} has been unproven for over an hour", proven_->record.number));
   if (unlinked_)
     all.push_back(fmt::format("heads are missing, so head {} cannot be linked to {}", newest.head, *unlinked_));
@@ -90,7 +95,7 @@ SourceReport Source::report() const {
   if (!work_.only) figures.superseded = work_.accounts.superseded(replay.id);
   report.key = state_->chain.key;
   report.name = name_of_key(work_.network, state_->chain.validator, *report.key);
-  report.retired = !work_.network.newest().committee.is_member(*report.key);
+  report.retired = is_retired();
   report.votes = shares_of(replay.votes, work_.network);
   return report;
 }

@@ -1,4 +1,5 @@
 // What "clean" requires, one case for each kind of lie or gap. tests/forgeries searches for others.
+#include "audit/claim_rules.h"
 #include "audit/testing/verdict_fixture.h"
 #include "wallet/database.h"
 
@@ -117,6 +118,37 @@ TEST_F(VerdictTest, a_liar_that_stops_publishing_is_clean_for_an_hour_only) {
   bucket_.publish();
   for (const int minutes : {0, 59}) EXPECT_EQ(verdict_after(minutes), Verdict::clean);
   EXPECT_EQ(verdict_after(1), Verdict::incomplete);
+}
+
+TEST_F(VerdictTest, a_retired_key_stays_clean_only_if_other_sources_corroborate_its_last_claims) {
+  Bucket other(net_, 1);
+  transfer(other, alice_, 5);
+  other.publish();
+  bucket_.publish();
+  LocalAudit watch(net_, {bucket_, other});
+  const auto verdict_an_hour_later = [&] {
+    EXPECT_TRUE(watch.advance());
+    watch.executor.advance(std::chrono::hours(1));
+    EXPECT_TRUE(watch.advance());
+    return watch.report.verdict();
+  };
+  bucket_.receive(net_.uid(2), net_.uid(0), 0, 5);
+  bucket_.execute(net_.uid(4), protocol::testing::Chain(net_, 4).proof(pay(net_.uid(5), 7)));
+  bucket_.publish();
+  EXPECT_EQ(verdict_an_hour_later(), Verdict::incomplete);
+  Bucket::put(*other.certified, ledger::epoch_key(Epoch(1)), codec::encode(net_.next_epoch({0})));
+  EXPECT_EQ(verdict_an_hour_later(), Verdict::clean);
+  EXPECT_EQ(watch.figures().proven_head, 1U);
+
+  bucket_.rows[1].fees = 5;
+  bucket_.rows[1].balance += 5;
+  bucket_.publish();
+  EXPECT_EQ(verdict_an_hour_later(), Verdict::incomplete);
+}
+
+TEST(ClaimRules, a_credit_without_a_certified_cause_is_not_corroborated) {
+  EXPECT_FALSE(is_corroborated({.kind = Claim::Kind::received}, {}));
+  EXPECT_TRUE(is_corroborated({.kind = Claim::Kind::received}, {.cause = Fact()}));
 }
 
 TEST_F(VerdictTest, another_source_can_contradict_a_claim_but_not_answer_it) {
