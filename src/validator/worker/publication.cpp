@@ -107,12 +107,13 @@ Task<Result<void>> Publication::publish(Occasion occasion) {
   ZEF_CO_TRY_ASSIGN(const auto& wanted, co_await open_stores());
   if (!wanted) parts_.books.set_public(std::nullopt);
   if (!wanted || !parts_.books.writes_books()) co_return Result<void>{};
+  const bool flushing = occasion == Occasion::flush;
   for (int i = 0; i < rounds_in_a_row_max; ++i) {
     Round round{.occasion = occasion};
     ZEF_CO_TRY(co_await publish_round(round));
     if (round.late) continue;  // the next round has a higher `seen`
-    const bool flushing = occasion == Occasion::flush || occasion == Occasion::cold_tables;
-    if (!flushing || !round.tables_deferred || flush_wanted_.is_set()) break;
+    const bool continues = flushing ? round.tables_deferred : round.tables_missing && occasion != Occasion::start;
+    if (!continues || flush_wanted_.is_set()) break;
     occasion = Occasion::cold_tables;
   }
   co_return Result<void>{};
@@ -240,6 +241,7 @@ Task<Result<void>> Publication::add_tables(Round& round, std::size_t group, cons
       if (current) continue;
       if (!may_build_cold_table(round)) {
         round.tables_deferred = true;
+        round.tables_missing |= !listed;
         round.tables_made.erase(group);
         continue;
       }

@@ -64,7 +64,7 @@ class Publication {
     start,  // only if predecessors left something unpublished; without cold tables
     period,
     flush,        // without cold tables, which could outlast the stop time
-    cold_tables,  // those that a flush has left out
+    cold_tables,  // those that the previous round has left out
   };
   struct Round {
     Occasion occasion;
@@ -76,7 +76,8 @@ class Publication {
     MonotonicTime began;
     std::uint64_t cold_rows_built = 0;
     bool tables_deferred = false;
-    bool late = false;  // a predecessor's shelf took the place of one of ours
+    bool tables_missing = false;  // a deferred shelf has no table at all, so no head can be proven yet
+    bool late = false;            // a predecessor's shelf took the place of one of ours
   };
   struct GroupTables {
     Epochs epochs;

@@ -303,6 +303,20 @@ TEST_F(PublicationAcrossLives, cold_tables_follow_the_books_and_are_completed_by
   EXPECT_TRUE(all_is_public());
 }
 
+TEST_F(PublicationAcrossLives, missing_cold_tables_are_all_built_in_one_period) {
+  let_accounts_cool();
+  options.publication.shelf_accounts_max = 32;
+  start(stuck);
+  all_pay();
+  executor.advance(15s);
+  rest();
+  start(fast);
+  executor.advance(options.publication.every - 1s);
+  EXPECT_FALSE(all_is_public());
+  executor.advance(1min);
+  EXPECT_TRUE(all_is_public());
+}
+
 TEST_F(PublicationAcrossLives, joined_shards_keep_their_tables) {
   books::Catalog catalog;
   for (std::uint16_t i = 0; i < 2; ++i)
