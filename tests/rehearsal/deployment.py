@@ -43,6 +43,7 @@ class Deployment:
     def stop(self):
         self.clients.stop()
         in_parallel(lambda it: it.done("doctor"), self.members)
+        self.observers.await_clean_audit()
         self.observers.stop()
         for member in self.members:
             member.stop()  # which publishes the last payments

@@ -2,16 +2,19 @@
 import json
 import time
 
-from machine import Service
+from machine import Service, wait_for
 from monitored import Prometheus, shipped
 from support import zef
+
+UNPROVEN_SECONDS = 1800  # after which ZefAuditUnproven fires
 
 
 class Observers:
     def __init__(self, machine):
         self.machine, self.history = machine, machine.history
         self.metrics = f"127.0.0.1:{machine.free_port()}"
-        self.auditor = Service(machine, "auditor", [], on_line=lambda it: self.history.add("audit", report=it))
+        self.auditor = Service(machine, "auditor", [], on_line=self.record_audit)
+        self.verdict = None  # of the running auditor
         self.sources = []
         self.prometheus = None
 
@@ -30,7 +33,16 @@ class Observers:
         self.sources += [it.public.web_url for it in organisations if it.public.web_url not in self.sources]
         flags = ["--genesis", "genesis.bcs", "--resume", "audit.state", "--metrics", self.metrics, "--json"]
         self.auditor.command = ["nice", zef, "audit", *self.sources, "--watch", *flags]
+        self.verdict = None
         self.auditor.launch()
+
+    def record_audit(self, report):
+        self.history.add("audit", report=report)
+        self.verdict = report["verdict"]
+
+    def await_clean_audit(self):
+        """A validator that has just joined needs a publication period for its first tables."""
+        wait_for(lambda: self.verdict == "clean", "the auditor's verdict is clean", UNPROVEN_SECONDS)
 
     def record_alerts(self):
         known = set()
@@ -53,7 +65,8 @@ class Observers:
         """Completes the continuous audit, and has a fresh one write ledger.sqlite."""
         given = (*self.sources, "--genesis", "genesis.bcs")
         export = self.machine.thread(self.machine.done, "audit", "export", "ledger.sqlite", *given)
-        report = self.machine.done("audit", *given, "--resume", "audit.state", "--json").json
-        self.history.add("audit", report=report)
+        audit = self.machine.run("audit", *given, "--resume", "audit.state", "--json")
         export.join()
-        assert report["quorum"], "the final audit does not cover a quorum"
+        self.record_audit(audit.json)
+        assert audit.status == 0, f"the final audit is not clean: {audit.out}"
+        assert audit.json["quorum"], "the final audit does not cover a quorum"
