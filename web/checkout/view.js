@@ -1,6 +1,9 @@
 // @ts-check
 // The checkout page. It shows the invoice at once, with or without a wallet, and then waits for a payment from this
 // browser or from any other device.
+//
+// Once its own payment is executed, the page returns to the shop. It only offers a button if another device paid, the
+// shop opened it in a new window, or the wallet's phrase is not saved yet.
 
 import { sleep } from "../../sdk/gateways.js";
 import { addressOf } from "../../sdk/index.js";
