@@ -1,4 +1,7 @@
 // The supported API of the zefchain package. test/types/conformance.ts checks it against the implementation.
+//
+// A misspelt option, such as `maxFee`, throws TypeError. So does a safeguard that the call does not have, such as
+// `feeMax` in `new Client`. Options that resemble no known one are ignored.
 
 /** Bytes in hexadecimal: keys, hashes, signatures and memos. */
 export type Hex = string;
@@ -177,13 +180,20 @@ export function addressOf(network: { id: Hex }, uid: Uid): Promise<string>;
 export function readAddress(network: { id: Hex }, text: string, otherNetworks?: { id: Hex }[]): Promise<Uid>;
 
 export interface ClientOptions {
-  /** Milliseconds to wait for one response. Default: 20,000. */
+  /**
+   * Milliseconds to wait for one response. Default: 20,000. It also limits the retries of a gateway that is busy or
+   * starting. Funds get 1.5 times as long to reach a quorum.
+   */
   timeout?: number;
   /** Attempts to reach a quorum. Default: 5. */
   tries?: number;
   /** Tag every transfer. Set it on all copies of a key but one. */
   tag?: boolean;
-  /** No key of this client signs elsewhere. Saves a round trip; if it is untrue, a race can freeze an account. */
+  /**
+   * No key of this client signs elsewhere. Saves a round trip; if it is untrue, a race can freeze an account. It is
+   * ignored with `tag`, for shared accounts, for claiming or cancelling a cheque, in `finish`, and for an account on
+   * which the client has seen a vote or request that it did not sign.
+   */
   soleSigner?: boolean;
   /** Gateways of replaced validators that still run, by index. */
   retired?: Record<number, string>;
@@ -207,7 +217,10 @@ export type Save = (order: SavedOrder) => unknown;
 export type Signing<Saver = Save> = SigningOptions &
   ({ save: Saver; dryRun?: boolean } | { save?: Saver; dryRun: true });
 
-/** For a shared account: the call runs the checks, signs nothing, and returns an order file for the members. */
+/**
+ * For a shared account: the call runs the checks, signs nothing, and returns an order file for the members. A proposed
+ * transfer is tagged.
+ */
 export interface Proposing {
   /** The group that owns the account. */
   proposeTo: Group;
@@ -242,7 +255,10 @@ export interface Final extends Done {
   proof: Proof;
   /** The text of a receipt file, for `zef wallet verify` or a shop. */
   receipt: string;
-  /** Resolves once a quorum has executed the payment. If it rejects, the payment is still final: `finish` its order. */
+  /**
+   * Resolves once a quorum has executed the payment. If it rejects, the payment is still final: `finish` its order. The
+   * account's next operation waits for it, and `close` interrupts it. Ignoring it causes no unhandled rejection.
+   */
   executed: Promise<void>;
 }
 
@@ -253,19 +269,25 @@ export type PaymentOptions = Memo & {
   newAccount?: boolean;
   /** What the call waits for. Default: "execution". */
   wait?: "certificate" | "execution";
-  /** The result of this payment's dry run. With `wait: "certificate"`, it replaces the read once, within 10 s. */
+  /**
+   * The result of this payment's dry run. With `wait: "certificate"`, it replaces the read once, within 10 s. The
+   * client reads anyway if the quote is for another payment, or if it has seen another request or epoch since.
+   */
   quote?: Done;
 };
 
 export class Client {
-  /** `gateways`: URLs in committee order, with "" for a validator that has none. */
+  /** `gateways`: URLs in committee order, with "" for a validator that has none. A URL may have a path. */
   constructor(network: Network, gateways: string[], options?: ClientOptions);
   readonly network: Network;
   gateways: string[];
 
   /** null for an unknown account. */
   account(account: Uid): Promise<Account | null>;
-  /** The open accounts of these keys, richest first; up to `limit` (256) per key. */
+  /**
+   * The open accounts of these keys, richest first; up to `limit` (256) per key. Throws Refused if the validators
+   * predate the search by key.
+   */
   accountsOf(publicKeys: Iterable<Hex>, options?: { limit?: number }): Promise<Uid[]>;
   /** Each validator's signed state, or null where it gave none. */
   states(account: Uid): Promise<(ProtocolValue | null)[]>;
@@ -278,19 +300,26 @@ export class Client {
   pay(payment: SigningOptions & PaymentOptions & { save: Save; wait: "certificate"; dryRun?: false }): Promise<Final>;
   /** Pays, and returns once a quorum has executed the payment. `newAccount` allows a recipient that is not open yet. */
   pay(payment: Authority & PaymentOptions): Promise<Done>;
-  /** Opens a child account for a public key. With `tag`, the transfer in `payment` brings the funding. */
+  /**
+   * Opens a child account for a public key. With `tag`, the transfer in `payment` brings the funding. `save` then
+   * receives two orders, and `fee` and `feeMax` cover both. `finish` of the first order throws NotPossible, because
+   * nothing is paid yet.
+   */
   open(
     options: Authority & { from: Uid; owner: Hex; funding?: bigint | number },
   ): Promise<Done & { account: Uid; payment?: Done }>;
   /** Gives an account to another public key. Store that key first. */
   changeOwner(options: Authority & { account: Uid; owner: Hex }): Promise<Done>;
-  /** Runs any operation. `operation` receives the request's sequence number. */
+  /**
+   * Runs any operation. `operation` receives the request's sequence number. A Skip throws NotPossible if the order that
+   * it was to cancel is executed.
+   */
   run(
     options: Authority & { account: Uid; operation: (number: bigint) => Operation | Promise<Operation> },
   ): Promise<Done>;
   /** Completes a saved order. Idempotent. */
   finish(order: SavedOrder, key?: Key): Promise<Finished>;
-  /** Verifies a proof from any source and has a quorum execute it. */
+  /** Verifies a proof from any source and has a quorum execute it. Throws NotPossible if it is invalid. */
   execute(proof: Proof): Promise<void>;
   /** Migrates an account to the newest known epoch. Operations do this when they need it. */
   move(account: Uid): Promise<void>;
@@ -359,7 +388,10 @@ export class Swaps {
       atLeast?: bigint;
     },
   ): Promise<Done>;
-  /** Confirms or aborts, then executes the decision. Idempotent. `time` is in milliseconds. */
+  /**
+   * Confirms or aborts, then executes the decision. Idempotent. `time` is in milliseconds. Throws Unavailable if there
+   * is no decision by then.
+   */
   decide(options: {
     instance: Uid;
     locks: { order?: SavedOrder; account?: Uid; delegate: Key }[];
@@ -455,11 +487,18 @@ export interface Shared extends Done {
 
 export class SharedAccounts {
   constructor(client: Client);
-  /** Gives an account to a group, once every validator supports groups and the group is described on the ledger. */
+  /**
+   * Gives an account to a group, once every validator supports groups and the group is described on the ledger. Throws
+   * NotPossible for a validator without support, and Unavailable for a silent one. `save` is called for each of the two
+   * requests, and `fee`, `cost` and `feeMax` cover both.
+   */
   share(options: Authority & Members & { account: Uid }): Promise<Shared>;
   /** Opens a child account for a group, in the same way. */
   open(options: Authority & Members & { from: Uid; funding?: bigint | number }): Promise<Shared & { account: Uid }>;
-  /** The group that owns an account, from the history of the account or its parent; null if there is none. */
+  /**
+   * The group that owns an account, from the history of the account or its parent; null if there is none. It may read
+   * both histories in full, so store the result. The group is current while `groupKey` equals the account's `owner`.
+   */
   groupOf(account: Uid): Promise<Group | null>;
   /** Throws InvalidOrder. Without `burn`, an order that would destroy money has an objection. */
   review(order: OrderFile, options?: { burn?: boolean }): Promise<Review>;
@@ -477,7 +516,11 @@ export class SharedAccounts {
     burn?: boolean;
     feeMax?: bigint | number;
   }): Promise<{ order: string; missing: number }>;
-  /** Submits an order with enough approvals. Idempotent. With a member's key, it finishes an order that came first. */
+  /**
+   * Submits an order with enough approvals. Idempotent. With a member's key, it finishes an order that came first.
+   * Without `burn`, it throws NotPossible for an order that would destroy money, unless validators have voted for it.
+   * On a frozen account, `submit` and `finish` throw Refused or Unavailable.
+   */
   submit(order: OrderFile, key?: Key, options?: { burn?: boolean }): Promise<Finished>;
   /** Completes the order that other members left unfinished, without new approvals; null if there is none. */
   finish(options: { account: Uid; key: Key; group?: Group }): Promise<Finished | null>;
