@@ -5,6 +5,7 @@ import os
 import re
 import subprocess
 import sys
+import tomllib
 
 source = os.environ["ZEF_SOURCE"]
 problems = []
@@ -87,32 +88,44 @@ def check_index(texts):
     problems.extend(f"{name}: no chain of links leads here from docs/README.md" for name in sorted(pages - reached))
 
 
+def tests_in_tables(text):
+    """Yields the tests that a page's tables name. A name that starts with a dot continues the row's preceding suite."""
+    for row in re.findall(r"^\|.*", text, re.M):
+        suite = ""
+        for word in re.findall(r"`([\w./*]+)`", row):
+            if match := re.fullmatch(r"(?:\w+/)?([A-Z]\w*)?\.(\w+|\*)", word):
+                suite = match.group(1) or suite
+                yield f"{suite}.{match.group(2)}"
+            elif re.fullmatch(r"[A-Z]\w*/\*|.*_fuzz", word):
+                yield word
+
+
+def tests_of_rules(text):
+    return [test for rule in tomllib.loads(text).values() for test in rule["tests"]]
+
+
 def check_tests(texts):
     code = "\n".join(text for name, text in texts.items() if name.endswith(("_test.cpp", ".h")) or "tests/" in name)
     tests = set(re.findall(r"\b(?:TYPED_)?TEST(?:_F|_P)?\(\s*(\w+)\s*,\s*(\w+)\s*\)", code))
     suites = {suite for suite, _ in tests}
     instances = set(re.findall(r"\bINSTANTIATE_(?:TYPED_)?TEST_SUITE_P\(\s*(\w+)\s*,", code))
     fuzzers = {os.path.basename(name).removesuffix(".cpp") for name in texts if name.endswith("_fuzz.cpp")}
+
+    def exists(test):
+        if match := re.fullmatch(r"(?:\w+/)?([A-Z]\w*)\.(\w+|\*)", test):
+            suite, name = match.groups()
+            return suite in suites if name == "*" else (suite, name) in tests
+        if test.endswith("/*"):
+            return test.removesuffix("/*") in instances | suites
+        return test in fuzzers or test in texts
+
     count = 0
-    for page, line in [(page, line) for page in ("docs/reference/protocol.md", "docs/concepts/security.md")
-                       for line in texts[page].splitlines()]:
-        suite = None
-        for word in re.findall(r"`([\w./*]+)`", line) if line.startswith("|") else []:
-            if match := re.fullmatch(r"(?:\w+/)?([A-Z]\w*)?\.(\w+|\*)", word):
-                suite = match.group(1) or suite
-                name = match.group(2)
-                known = suite in suites if name == "*" else (suite, name) in tests
-            elif match := re.fullmatch(r"([A-Z]\w*)/\*", word):
-                known = match.group(1) in instances | suites
-            elif word.endswith("_fuzz"):
-                known = word in fuzzers
-            else:
-                continue
-            count += 1
-            if not known:
-                problems.append(f"{page}: there is no test {word}" + (f" of {suite}" if word[0] == "." else ""))
+    for path, read in (("src/core/protocol/rule_tests.toml", tests_of_rules), ("docs/concepts/security.md", tests_in_tables)):
+        named = list(read(text_of(path)))
+        count += len(named)
+        problems.extend(f"{path}: there is no test {test}" for test in named if not exists(test))
     if count < 100:
-        problems.append(f"docs/reference/protocol.md: only {count} tests are named: have its tables another form now?")
+        problems.append(f"src/core/protocol/rule_tests.toml: only {count} tests are named")
     return count
 
 

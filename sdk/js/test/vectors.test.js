@@ -1,6 +1,5 @@
 // @ts-check
-// The library against the protocol's own page, which goes through a transfer byte by byte, and against the recovery
-// phrase's.
+// Checks the library against the test vectors of the protocol and of recovery phrases.
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
@@ -13,16 +12,21 @@ import { rootOf } from "../src/network.js";
 import { phraseOf } from "../src/phrase.js";
 import { words } from "../src/words.js";
 
-const page = await readFile(new URL("../../../docs/reference/protocol.md", import.meta.url), "utf8");
+const vectors = await readFile(new URL("../../../src/core/protocol/test_vectors.txt", import.meta.url), "utf8");
+
+/** The lines between "[name]" and the next empty line. @param {string} name */
+function textOf(name) {
+  const [, rest] = vectors.split(`\n[${name}]\n`);
+  assert.ok(rest, name);
+  return rest.split("\n\n")[0];
+}
 
 /**
- * A listing of the page, as bytes in hexadecimal: remarks go, <names> stand for other listings.
+ * A listing's bytes in hexadecimal, without comments and with each <name> expanded.
  * @param {string} name @returns {string}
  */
 function listing(name) {
-  const found = new RegExp("```text " + name + "\\n([^`]*)```").exec(page);
-  assert.ok(found, name);
-  return found[1]
+  return textOf(name)
     .split("\n")
     .map((line) => {
       const first = line.trim().split(/\s/)[0];
@@ -31,7 +35,7 @@ function listing(name) {
     })
     .join("");
 }
-const genesis = /```json genesis.json\n([^`]*)```/.exec(page)?.[1] ?? "";
+const genesis = textOf("genesis.json");
 const frame = (/** @type {string} */ name) => fromHex(listing(name)).slice(12);
 
 test("a genesis has the network's id", async () => {
@@ -40,7 +44,7 @@ test("a genesis has the network's id", async () => {
   assert.equal(network.quorum, 1n);
 });
 
-test("an order is the page's, byte by byte", async () => {
+test("an order matches the vectors, byte by byte", async () => {
   const network = await Network.fromGenesis(genesis);
   const alice = await Key.fromSeed(new Uint8Array(32).fill(2));
   const payment = { recipient: { Account: { uid: "1" } }, amount: 100, memo: toHex(utf8("rent")) };
@@ -72,7 +76,7 @@ test("votes and states are verified", async () => {
     assert.deepEqual(encode(types.Query, decode(types.Query, frame(name))), frame(name));
 });
 
-test("a group and its order are the page's, byte by byte", async () => {
+test("a group and its order match the vectors, byte by byte", async () => {
   const network = await Network.fromGenesis(genesis);
   const keys = await Promise.all([4, 5, 6].map((byte) => Key.fromSeed(new Uint8Array(32).fill(byte))));
   const group = await makeGroup({ members: keys.map((it) => it.publicKey), threshold: 2 });

@@ -1,5 +1,4 @@
-// docs/reference/protocol.md says what the program does: every type on the wire as the page writes it, and the transfer that the
-// page goes through byte by byte. Whoever changes either without the other finds out here.
+// Checks the wire types in docs/reference/protocol.md, and the listings in test_vectors.txt, against the program.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
@@ -17,44 +16,40 @@
 namespace zef::protocol {
 namespace {
 
-// ---- the page
+// ---- the page and its test vectors
 
-// It stands above the folder that tests run in.
-std::string read_page() {
+// `path` is relative to the repository's root, which is the working directory or one of its parents.
+std::string read_source(const std::string& path) {
   for (std::filesystem::path at = std::filesystem::current_path();; at = at.parent_path()) {
-    if (std::ifstream file(at / "docs" / "reference" / "protocol.md"); file)
+    if (std::ifstream file(at / path); file)
       return {std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
     if (at == at.root_path()) break;
   }
-  ADD_FAILURE() << "no docs/reference/protocol.md here or above: run this test inside of the repository";
+  ADD_FAILURE() << "no " << path << " here or above: run this test inside the repository";
   return {};
 }
 
-// The listings that have a name, "```text name".
-std::map<std::string, std::string> listings_of(const std::string& page) {
+// A listing starts with the line "[name]" and ends at an empty line.
+std::map<std::string, std::string> listings_of(const std::string& vectors) {
   std::map<std::string, std::string> listings;
-  std::string* open = nullptr;
-  std::istringstream lines(page);
+  std::istringstream lines(vectors);
   for (std::string line; std::getline(lines, line);) {
-    if (!line.starts_with("```")) {
-      if (open != nullptr) *open += line + "\n";
-      continue;
-    }
-    const std::size_t space = line.find(' ');
-    open = open == nullptr && space != std::string::npos ? &listings[line.substr(space + 1)] : nullptr;
+    if (!line.starts_with('[')) continue;
+    std::string& listing = listings[line.substr(1, line.size() - 2)];
+    while (std::getline(lines, line) && !line.empty()) listing += line + "\n";
   }
   return listings;
 }
 
 struct PageTest : ::testing::Test {
-  const std::string page = read_page();
-  const std::map<std::string, std::string> listings = listings_of(page);
+  const std::string page = read_source("docs/reference/protocol.md");
+  const std::map<std::string, std::string> listings = listings_of(read_source("src/core/protocol/test_vectors.txt"));
 
   // Each line is hexadecimal, or <name> for the bytes of another listing; two spaces begin a remark.
   [[nodiscard]] Bytes bytes_of(const std::string& name) const {
     Bytes bytes;
     const auto found = listings.find(name);
-    if (found == listings.end()) ADD_FAILURE() << "the page has no listing " << name;
+    if (found == listings.end()) ADD_FAILURE() << "test_vectors.txt has no listing " << name;
     std::istringstream lines(found == listings.end() ? "" : found->second);
     for (std::string line; std::getline(lines, line);) {
       const std::string what = line.substr(0, line.find(' '));
