@@ -5,6 +5,13 @@
 // so the adversary, who also delivers all messages, is the set of them; it shows anybody any of them, in any order, any
 // number of times or never. It also shows the operators' decisions whenever it likes, so who knows them is not part of the
 // state.
+//
+// A validator signs a standing after every change, and its Timeout votes from before leaving still count. An honest
+// owner signs one request per number, for any epoch that it can know. In `child`, the parent's owner signs one request
+// and the child's owner signs all. Narrowing (E12), if enabled, is optional for each validator, as with mixed releases.
+//
+// E7 also lets a later epoch's certificate move an account. That clause serves validators that were offline during the
+// move, and the model does not need it while the old validators respond.
 #pragma once
 
 #include <array>

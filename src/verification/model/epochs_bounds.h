@@ -4,6 +4,20 @@
 // With group orders, it also covers validators that cannot read them (rule S5).
 //
 // Unlike the model in epochs_accounts.h, a validator here stores the two requests that a pair lists.
+//
+// At most one request is ever certified, and never an unfunded one. Without outdated validators, the search also checks
+// these properties, the last three across one epoch change:
+// - No validator is bound to a single request that is invalid or newer than the standings.
+// - Every validator can execute a certified request, at the latest after seeing the honest members' current standings.
+//   The case of Rule::pair_of_three_requests is exempt.
+// - If honest members voted for at most one request, their standings remove all others from the bound.
+// - If nothing is certified, their standings and an empty fourth one free the account. This covers a 1 + 1 split.
+//
+// Leaked keys can choose among funded requests, so after a leak the search checks only that no unfunded one executes.
+//
+// An outdated validator refuses group orders and the standings that name one, and may be upgraded at any step. Unless a
+// group vote is open, a client must be able to move the account there by retrying without those standings. It first
+// catches up honest members whose group vote is for a used number, since the others may not be a quorum.
 #pragma once
 
 #include <optional>

@@ -3,6 +3,15 @@
 //
 // Epoch 0 has certified one true request, a payment or a closing. The owner signs any other request, and leaked keys sign any
 // certificate, standing or testimony.
+//
+// Two more epochs follow. The previous committee's retired keys may leak once every honest current member is swept, and
+// older keys at any time. Validators may forget a number as soon as they execute it. The search checks:
+// - No validator with an unleaked key executes a forgery, even before it has a seat.
+// - No up-to-date validator, and no quorum, acknowledges a forgery.
+// - The true certificate is still executed and acknowledged.
+//
+// Every validator knows the newest epoch. Clients are omitted. So is E11's exception for a quorum that kept its keys,
+// which leaked keys cannot use when weights are equal.
 #pragma once
 
 #include "model/epochs_committees.h"

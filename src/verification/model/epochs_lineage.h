@@ -3,6 +3,12 @@
 //
 // A state holds one account, and every request of it opens a child. Once all validators have executed a request, the search
 // may continue with that child. A child never affects its parent, so this covers lineages of any length.
+//
+// The search checks these properties. With one outdated validator, a limit of eight replaces the first two.
+// - A moving account and one line of its descendants get at most four late requests certified.
+// - At most one child opened in epoch 1 has a late window at enough validators for a certificate.
+// - An honest owner gets every honest vote. It signs for epoch 0 only if that epoch certified the previous request or
+//   the opening.
 #pragma once
 
 #include "model/epochs_committees.h"

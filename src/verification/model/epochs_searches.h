@@ -1,4 +1,30 @@
 // The searches of epochs that zef_model offers, each with its bounds: docs/internals/epochs-model.md.
+//
+// `--outdated` applies to bounds, leaked-bounds, lineage and history. An outdated validator lacks E12, E5's filter, the
+// funds check for late locks and the check of forgotten numbers. It gives every child a late window, and cannot read
+// group orders.
+//
+// Besides short_searches(), these pass in full. A million states take about 3 s and up to 200 MB on one AMD EPYC core.
+//   search and flags                                     committees
+//   accounts                                             012,345  012,234  012,123
+//   accounts --numbers 1 --requests 3                    012,345  012,012
+//   accounts --numbers 1 --requests 3 --narrowing on     012,123
+//   accounts --numbers 1                                 012,012,012  012,345,012  012,123,012
+//   locked                                               012,345  012,123  012,012
+//   locked --numbers 2                                   012,234  012,012
+//   child                                                012,345  012,012
+//   owner                                                012,123  012,012
+//   owner --numbers 1                                    012,345,678  012,234,456  012,123,234
+//   next-epoch --rounds 4
+//   bounds --signed valid,valid,valid                    012,345
+//   bounds --signed valid,valid,unfunded,invalid         012,123
+//   lineage                                              012,345
+//   lineage --numbers 3                                  012,123
+//   lineage --numbers 3 --outdated 0                     012,012
+//   history                                              012,123,234
+// These exceed 30 million states, and pass to a limited depth:
+//   accounts --numbers 1 --steps 14                      012,123,234
+//   child --steps 18                                     012,234
 #pragma once
 
 #include <optional>

@@ -5,6 +5,17 @@
 // adversary (who also delivers all messages, in any order, any number of times or never) is the set of certificates
 // that can be formed from the votes cast so far. A quorum is 3 votes; the Byzantine validator votes for everything, so
 // 2 honest votes make a certificate.
+//
+// Timeout votes bind nothing and are given immediately for past rounds (L5), so two honest validators in round r or
+// later certify its timeout. Otherwise a lost certificate could split the honest validators across two rounds. The last
+// round never times out, but the honest leader may go one round further.
+//
+// That leader moves all validators past the highest round, collects every honest lock, and proposes the highest one
+// with its certificate. It enters its round both by Timeout certificates alone and after showing the highest lock to
+// all. Its round is never round 0, so it has no competing proposals (L3). Earlier rounds produce no new certificates,
+// because all honest validators have left them.
+//
+// The Lock certificates that Confirm needs are assumed to exist. States are stored up to permutation of validators.
 #pragma once
 
 #include <array>

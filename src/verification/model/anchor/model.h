@@ -1,51 +1,59 @@
 // The anchor model (docs/internals/anchor-model.md): its rules, its bounds and its search. One thread.
+//
+// "No false alarm" also holds after a fault of `owners` or a watermark, and after the loss of a SEAL if no zombie
+// writes. Under any fault, no repair replaces an entry that follows the anchor with one that does not.
+//
+// The sender of an ambiguous write waits for its outcome. A move may instead abandon the response, and adopt the entry
+// from the map.
 #pragma once
 
 #include "model/epochs_search.h"
 
 namespace zef::model::anchor {
 
-// Each value but the first breaks one rule. The manual describes them.
+// Each value but the first breaks one rule. Those without exposing_bounds() (searches.h) violate neither property
+// within the bounds of `make model`. Of these, confirmed_count_ignored and seal_unchecked affect only unanchored votes.
 enum class Rule : std::uint8_t {
   as_written,
-  follows_unchecked,
-  later_epoch_suffices,
-  same_owner_suffices,
-  later_start_refused,
-  empty_range_dropped,
-  adoption_not_anchored,
-  move_not_anchored,
-  cancel_not_anchored,
-  epoch_served_twice,
-  zombie_reports_block,
-  seal_ignores_watermark,
-  watermark_left_open,
-  close_without_cas,
-  closed_watermark_ignored,
-  anchor_wait_ignored,
-  replay_skips_holes,
-  replay_skips_trimmed,
-  replay_needs_trimmed,
-  lost_seal_stays,
-  collect_by_stale_map,
-  map_before_owners,
-  head_after_map,
-  trim_beyond_watermark,
-  zombie_repairs,
-  confirmed_count_ignored,
-  seal_unchecked,
-  head_without_watermark,
-  cut_keeps_revision,
-  repair_keeps_revisions,
-  repair_ignores_watermark,
-  repair_without_cas,
-  repair_without_clock,
+  follows_unchecked,         // a new owner does not compare its entry with `owners`
+  later_epoch_suffices,      // any entry at or above the anchored epoch passes
+  same_owner_suffices,       // range ids are not compared
+  later_start_refused,       // a lineage that starts after the anchored epoch fails
+  empty_range_dropped,       // a lineage drops empty ranges
+  adoption_not_anchored,     // the new owner after a failover does not raise `owners`
+  move_not_anchored,         // a receiver does not raise `owners`
+  cancel_not_anchored,       // a cancelled move does not raise `owners`
+  epoch_served_twice,        // a worker adopts an epoch that it has served
+  zombie_reports_block,      // a worker reports a block without reading its head
+  seal_ignores_watermark,    // the SEAL may lie below the watermark
+  watermark_left_open,       // a sealer does not close the watermark
+  close_without_cas,         // a sealer overwrites a changed watermark
+  closed_watermark_ignored,  // a zombie raises its closed watermark
+  anchor_wait_ignored,       // a vote is released before it is anchored
+  replay_skips_holes,        // replay passes a missing slot
+  replay_skips_trimmed,      // replay always skips slots below `trim`
+  replay_needs_trimmed,      // replay never skips slots below `trim`
+  lost_seal_stays,           // a lost SEAL is not rewritten
+  collect_by_stale_map,      // the collector does not compare the map with `owners`
+  map_before_owners,         // the collector reads `owners` last
+  head_after_map,            // the collector determines the WAL's end last
+  trim_beyond_watermark,     // a worker trims unanchored slots
+  zombie_repairs,            // a repair checks neither head nor watermark
+  confirmed_count_ignored,   // a sealer ignores the segments beyond a hole
+  seal_unchecked,            // replay accepts a range without its SEAL
+  head_without_watermark,    // a lost head is replaced although no watermark exists
+  cut_keeps_revision,        // a checkpoint keeps the range's revision
+  repair_keeps_revisions,    // a repair keeps the ranges' revisions
+  repair_ignores_watermark,  // a repair checks only the head
+  repair_without_cas,        // a repair overwrites a changed group
+  repair_without_clock,      // a repair increments the group's revision instead of raising it to the clock
 };
 
 // What the store may lose, or revert to an earlier version. A rollback reverts everything but the anchor.
 enum class Fault : std::uint8_t { none, rollback, group, head, slot, seal, checkpoint, owners, watermark };
 
-// state.h has the maxima.
+// The words of `--anchor`: a fault, then NAME=N for a number and NAME for a switch. state.h has the maxima. The first
+// worker serves the shard initially. Each worker's next vote is checked too, beyond `slots`.
 struct Bounds {
   Fault fault = Fault::none;
   std::uint8_t faults = 1;  // the second may bring back what the first has replaced

@@ -1,4 +1,9 @@
 // The searches of the anchor model that `make model` and the tests run, and the text form of rules and bounds.
+//
+// These searches also pass, but are too long for `make model`:
+//   rollback,workers=3,changes=2,slots=2,moves
+//   group,faults=2,workers=3,victims=2,changes=2,checkpoints=1,collector,repair
+//   group,changes=2,slots=2,moves,checkpoints=1,collector,repair
 #pragma once
 
 #include <optional>
