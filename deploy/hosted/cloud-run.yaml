@@ -1,5 +1,7 @@
 # One validator as a Cloud Run service that scales to zero; see docs/operate/hosted.md.
 # It matches the schema of Google's API, but has not run on Cloud Run. Replace PROJECT, REGION, BUCKET and STORE_ID_HEX.
+# On another Knative installation, point secretKeyRef at Kubernetes Secrets, name that cluster's store and service account,
+# and add the annotation `autoscaling.knative.dev/scale-down-delay: 150s`, so that the validator can come to rest.
 apiVersion: serving.knative.dev/v1
 kind: Service
 metadata:

@@ -14,10 +14,12 @@ validator:
 store:
   url: ""  # Required: s3://, azure:// or gcs://.
   id: ""  # Printed by `zef validator init` and `zef store id`. Required, unless the job below creates the store.
+  # Copy the anchor's and the store's URL exactly from zef.toml. The store's credentials must allow writes to the anchor.
   anchor: ""  # URL of the external anchor, which detects a rolled-back store: a bucket that is never backed up.
   credentialsSecret: ""  # Secret with variables such as AWS_ACCESS_KEY_ID. Empty: use a workload identity.
 
 # A job that checks and initialises the store before any server is installed. Never use it for a key that has voted.
+# With store.anchor, it also enrols a store that no worker has used yet.
 init:
   enabled: false
   index: null  # Required: the validator's index in the committee, counting from 0.
@@ -43,6 +45,7 @@ settings:
     held-mib: 256
 
 worker:
+  # A pool needs the cluster's metrics server, and shares the certificate `pool`.
   mode: statefulset  # statefulset: zef's controller scales. pool: a HorizontalPodAutoscaler scales a Deployment.
   min: 2
   max: 16  # As a StatefulSet, each needs a certificate.
