@@ -4,7 +4,7 @@
 
 #include <CLI/CLI.hpp>
 
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "trials.h"
 
 namespace zef::forgeries {
@@ -27,7 +27,7 @@ void print_counts(std::string_view title, const auto& counts) {
 }
 
 int run(const Flags& flags) {
-  const zef::testing::TempFolder scratch;
+  const zef::testing::TempDirectory scratch;
   const std::filesystem::path directory = scratch.path() / "trial";
   Commands commands(flags.program);
   Tally tally;

@@ -1,7 +1,7 @@
 // Any text, through every reader of a JSON file that people or other programs write: a value or an error.
 #include <fstream>
 
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "client/epochs_file.h"
 #include "client/genesis_file.h"
 #include "client/network_file.h"
@@ -14,7 +14,7 @@
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace zef;
-  static const zef::testing::TempFolder folder;
+  static const zef::testing::TempDirectory folder;
   static const protocol::testing::TestNetwork net;
   const std::string_view text = as_text(ByteView(data, size));
   (void)client::parse_network_file(text, net.network());

@@ -5,7 +5,7 @@
 
 #include <fstream>
 
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "client/genesis_file.h"
 #include "codec/json.h"
 #include "crypto/sealed.h"
@@ -16,7 +16,7 @@ using namespace terminal;
 
 namespace {
 
-using zef::testing::TempFolder;
+using zef::testing::TempDirectory;
 
 struct Outcome {
   int status = -1;
@@ -55,7 +55,7 @@ class Commands : public ::testing::Test {
                 "--json"});
   }
 
-  TempFolder folder;
+  TempDirectory folder;
   std::string passphrase = folder / "passphrase";
   std::string genesis = folder / "genesis.json";
 };

@@ -7,14 +7,14 @@
 #include <csignal>
 #include <fstream>
 
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "localnet/child_process.h"
 
 namespace zef::localnet {
 namespace {
 
 namespace fs = std::filesystem;
-using zef::testing::TempFolder;
+using zef::testing::TempDirectory;
 
 LocalNetworkOptions small() {
   LocalNetworkOptions options;
@@ -36,7 +36,7 @@ unsigned mode_of(const fs::path& path) {
 }
 
 TEST(NetworkFolder, a_new_folder_holds_a_whole_network) {
-  const TempFolder temp;
+  const TempDirectory temp;
   const auto folder = open(temp.path() / "net", small());
   ASSERT_TRUE(folder) << folder.error().message;
   EXPECT_TRUE(folder->is_new);
@@ -54,7 +54,7 @@ TEST(NetworkFolder, a_new_folder_holds_a_whole_network) {
 }
 
 TEST(NetworkFolder, opening_it_again_finds_the_same_network) {
-  const TempFolder temp;
+  const TempDirectory temp;
   const auto id = open(temp.path(), small())->settings.network;
   {
     const auto again = open(temp.path());
@@ -66,7 +66,7 @@ TEST(NetworkFolder, opening_it_again_finds_the_same_network) {
 }
 
 TEST(NetworkFolder, a_newcomer_has_all_that_the_others_have_and_the_place_that_it_takes) {
-  const TempFolder temp;
+  const TempDirectory temp;
   {
     auto folder = open(temp.path(), small());
     ASSERT_TRUE(folder) << folder.error().message;
@@ -86,7 +86,7 @@ TEST(NetworkFolder, a_newcomer_has_all_that_the_others_have_and_the_place_that_i
 }
 
 TEST(NetworkFolder, options_that_contradict_it_are_named) {
-  const TempFolder temp;
+  const TempDirectory temp;
   ASSERT_TRUE(open(temp.path(), small()));
   LocalNetworkOptions options;
   options.validators = 7;
@@ -100,7 +100,7 @@ TEST(NetworkFolder, options_that_contradict_it_are_named) {
 }
 
 TEST(NetworkFolder, a_second_process_is_refused) {
-  const TempFolder temp;
+  const TempDirectory temp;
   const auto first = open(temp.path(), small());
   ASSERT_TRUE(first);
   const auto second = open(temp.path());
@@ -110,7 +110,7 @@ TEST(NetworkFolder, a_second_process_is_refused) {
 }
 
 TEST(NetworkFolder, a_folder_with_other_things_is_left_alone) {
-  const TempFolder temp;
+  const TempDirectory temp;
   std::ofstream(temp / "letter.txt") << "dear";
   const auto opened = open(temp.path());
   ASSERT_FALSE(opened);
@@ -119,7 +119,7 @@ TEST(NetworkFolder, a_folder_with_other_things_is_left_alone) {
 }
 
 TEST(NetworkFolder, an_interrupted_making_begins_again) {
-  const TempFolder temp;
+  const TempDirectory temp;
   const auto id = open(temp.path(), small())->settings.network;
   fs::remove(temp.path() / "net.json");  // as if it had been killed before its last step
   std::ofstream(temp / "making").close();
@@ -130,15 +130,15 @@ TEST(NetworkFolder, an_interrupted_making_begins_again) {
 }
 
 TEST(NetworkFolder, a_making_interrupted_at_its_first_step_begins_again) {
-  const TempFolder temp;
+  const TempDirectory temp;
   std::ofstream(temp / "lock").close();
   std::ofstream(temp / "making.new").close();
   EXPECT_TRUE(open(temp.path(), small()));
 }
 
 TEST(NetworkFolder, a_genesis_of_another_network_is_refused) {
-  const TempFolder one;
-  const TempFolder two;
+  const TempDirectory one;
+  const TempDirectory two;
   ASSERT_TRUE(open(one.path(), small()));
   ASSERT_TRUE(open(two.path(), small()));
   fs::copy_file(one.path() / "genesis.json", two.path() / "genesis.json", fs::copy_options::overwrite_existing);
@@ -148,7 +148,7 @@ TEST(NetworkFolder, a_genesis_of_another_network_is_refused) {
 }
 
 TEST(NetworkFolder, without_a_wallet_keys_come_from_the_seed) {
-  const TempFolder temp;
+  const TempDirectory temp;
   LocalNetworkOptions options = small();
   options.wallet = false;
   const auto folder = open(temp.path(), options);
@@ -162,7 +162,7 @@ TEST(NetworkFolder, without_a_wallet_keys_come_from_the_seed) {
 }
 
 TEST(NetworkFolder, numbers_and_stores_out_of_range_make_nothing) {
-  const TempFolder temp;
+  const TempDirectory temp;
   for (const auto& change : std::vector<std::function<void(LocalNetworkOptions&)>>{
            [](auto& o) { o.validators = 0; }, [](auto& o) { o.validators = 33; }, [](auto& o) { o.workers = 0; },
            [](auto& o) { o.workers = 64; }, [](auto& o) { o.balance = 1 + ~std::uint64_t{0} / 3; },
@@ -177,7 +177,7 @@ TEST(NetworkFolder, numbers_and_stores_out_of_range_make_nothing) {
 }
 
 TEST(NetworkFolder, each_validator_has_a_store_of_its_own) {
-  const TempFolder temp;
+  const TempDirectory temp;
   LocalNetworkOptions options = small();
   options.store = "file://" + (temp / "stores");
   const auto folder = open(temp.path() / "net", options);
@@ -189,7 +189,7 @@ TEST(NetworkFolder, each_validator_has_a_store_of_its_own) {
 
 // The program that runs this is the test itself.
 TEST(ChildProcess, what_it_prints_and_how_it_ends_is_seen) {
-  const TempFolder temp;
+  const TempDirectory temp;
   auto child = ChildProcess::spawn({"--gtest_list_tests"}, temp.path() / "log");
   ASSERT_TRUE(child) << child.error().message;
   std::optional<ChildProcess::Ended> ended;
@@ -208,7 +208,7 @@ TEST(ChildProcess, what_it_prints_and_how_it_ends_is_seen) {
 }
 
 TEST(ChildProcess, one_that_is_killed_says_so) {
-  const TempFolder temp;
+  const TempDirectory temp;
   // It never ends by itself: it repeats a test until its output is full, which nobody reads.
   auto child = ChildProcess::spawn({"--gtest_repeat=-1", "--gtest_filter=NetworkFolder.numbers*"}, temp.path() / "log");
   ASSERT_TRUE(child);

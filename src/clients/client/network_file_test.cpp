@@ -5,7 +5,7 @@
 
 #include <fstream>
 
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "codec/json.h"
 #include "protocol/testing/fixture.h"
 
@@ -31,7 +31,7 @@ class NetworkFileTest : public ::testing::Test {
 
   protocol::testing::TestNetwork net;
   NetworkFile file;
-  zef::testing::TempFolder folder;
+  zef::testing::TempDirectory folder;
 };
 
 TEST_F(NetworkFileTest, is_read_as_it_was_written) {

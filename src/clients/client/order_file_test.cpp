@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "codec/json.h"
 #include "protocol/testing/fixture.h"
 
@@ -73,7 +73,7 @@ TEST_F(OrderFile, is_refused_after_any_edit) {
 }
 
 TEST_F(OrderFile, keeps_approvals_that_were_added_meanwhile) {
-  const zef::testing::TempFolder folder;
+  const zef::testing::TempDirectory folder;
   DraftOrder first = approved_by(0);
   DraftOrder second = approved_by(1);
   ASSERT_TRUE(write_order_file(folder / "order.json", first, net.id()));

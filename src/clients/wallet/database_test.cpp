@@ -4,7 +4,7 @@
 
 #include <fstream>
 
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 
 namespace zef::wallet {
 namespace {
@@ -20,7 +20,7 @@ class Databases : public ::testing::Test {
     database_ = std::move(*opened);
     ASSERT_TRUE(database_->run("CREATE TABLE things (number INTEGER PRIMARY KEY, name TEXT, data BLOB) STRICT"));
   }
-  zef::testing::TempFolder folder_;
+  zef::testing::TempDirectory folder_;
   std::unique_ptr<Database> database_;
 };
 

@@ -19,7 +19,7 @@ class Discovering : public ::testing::Test {
     return swap;
   }
 
-  zef::testing::TempFolder folder;
+  zef::testing::TempDirectory folder;
   LocalNetwork net{{.fees = protocol::testing::test_fees}};
   const Uid a = Uid::genesis(4);
   const Uid c = Uid::genesis(6);

@@ -17,7 +17,7 @@ class Recipients : public ::testing::Test {
     return checked ? std::nullopt : std::optional(checked.error().kind);
   }
 
-  zef::testing::TempFolder folder;
+  zef::testing::TempDirectory folder;
   LocalNetwork net;
   const Uid own = Uid::genesis(0);
   const Uid child = *Uid::parse("0/0");

@@ -56,7 +56,7 @@ class Recovering : public ::testing::Test {
     return uids;
   }
 
-  zef::testing::TempFolder folder;
+  zef::testing::TempDirectory folder;
   LocalNetwork net;
   Genesis genesis = net.network.genesis();
   Person alice{net, folder / "alice", 0, 2};

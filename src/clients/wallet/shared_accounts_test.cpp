@@ -41,7 +41,7 @@ struct SharedWallets : ::testing::Test {
   }
   std::vector<Step> pay(std::uint64_t amount) { return {{protocol::testing::pay(Uid::genesis(7), amount)}}; }
 
-  zef::testing::TempFolder folder;
+  zef::testing::TempDirectory folder;
   LocalNetwork net{{.fees = {.base = 1}}};
   const Uid shared = Uid::genesis(0);
   Person alice{net, folder / "alice", 0, 1};

@@ -20,7 +20,7 @@ class SpendingRules : public ::testing::Test {
     ASSERT_TRUE(net.run(alice->transfer(own, to(other, all.value() - static_cast<std::uint64_t>(left)))));
   }
 
-  zef::testing::TempFolder folder;
+  zef::testing::TempDirectory folder;
   LocalNetwork net{{.fees = {.base = 5, .per_byte = 1}}};
   const Uid own = Uid::genesis(0);
   const Uid other = Uid::genesis(1);

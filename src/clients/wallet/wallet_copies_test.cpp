@@ -18,7 +18,7 @@ struct CopyMarks : ::testing::Test {
   }
   [[nodiscard]] Balance balance(const Uid& account) { return net.run(alice.quorum().query_account(account))->balance; }
 
-  zef::testing::TempFolder folder;
+  zef::testing::TempDirectory folder;
   LocalNetwork net{{.fees = {.base = 1, .per_byte = 1}}};
   const Uid a = Uid::genesis(0);
   const Uid b = Uid::genesis(1);
@@ -138,7 +138,7 @@ struct LostLocks : ::testing::TestWithParam<std::size_t> {
     EXPECT_EQ(net.run(others->query_account(Uid::genesis(2)))->balance, 1'000'005);
   }
 
-  zef::testing::TempFolder folder;
+  zef::testing::TempDirectory folder;
   LocalNetwork net;
   const Uid a = Uid::genesis(0);
   const crypto::SigningKey delegate = protocol::testing::test_key(9);

@@ -24,7 +24,7 @@ struct Receiving : ::testing::Test {
     EXPECT_TRUE(bob->history(b)->empty());
   }
 
-  zef::testing::TempFolder folder;
+  zef::testing::TempDirectory folder;
   LocalNetwork net;
   const Uid b = Uid::genesis(1);
   Person bob{net, folder / "bob", 1, 1};

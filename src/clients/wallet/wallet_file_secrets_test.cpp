@@ -29,7 +29,7 @@ class WalletSecrets : public ::testing::Test {
         .value();
   }
 
-  zef::testing::TempFolder folder;
+  zef::testing::TempDirectory folder;
   LocalNetwork net;
   const Uid a = Uid::genesis(0);
   const Uid b = Uid::genesis(1);

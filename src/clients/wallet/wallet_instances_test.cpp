@@ -60,7 +60,7 @@ class Swaps : public ::testing::Test {
     }
   }
 
-  zef::testing::TempFolder folder;
+  zef::testing::TempDirectory folder;
   LocalNetwork net;
   const Uid a = Uid::genesis(0);
   const Uid b = Uid::genesis(1);
@@ -390,7 +390,7 @@ TEST_F(Swaps, a_validator_that_was_away_takes_part_in_an_instance_that_it_does_n
 }
 
 TEST(SwapFees, are_paid_by_each_account_for_what_it_executes) {
-  zef::testing::TempFolder folder;
+  zef::testing::TempDirectory folder;
   LocalNetwork net({.validators = 4, .accounts = 8, .fees = protocol::testing::test_fees});
   Person alice(net, folder / "alice", 4, 1);
   Person bob(net, folder / "bob", 5, 1);
@@ -410,7 +410,7 @@ TEST(SwapFees, are_paid_by_each_account_for_what_it_executes) {
 }
 
 TEST(SwapFiles, of_the_first_format_are_taken_over) {
-  zef::testing::TempFolder folder;
+  zef::testing::TempDirectory folder;
   LocalNetwork net;
   Person alice(net, folder / "w", 0, 1);
   alice.crash();
@@ -492,7 +492,7 @@ class SwapCrashes : public ::testing::Test {
     std::size_t steps = 0;
     for (; !ended && !HasFailure(); steps += stride) {
       SCOPED_TRACE("crash after " + std::to_string(steps) + " steps");
-      zef::testing::TempFolder folder;
+      zef::testing::TempDirectory folder;
       LocalNetwork net;
       Person alice(net, folder / "alice", 0, 1);
       Person bob(net, folder / "bob", 1, 1);
@@ -513,7 +513,7 @@ TEST_F(SwapCrashes, at_every_step_of_a_proposal_leave_one_or_none) {
   bool ended = false;
   for (std::size_t steps = 0; !ended && !HasFailure(); steps += 2) {
     SCOPED_TRACE("crash after " + std::to_string(steps) + " steps");
-    zef::testing::TempFolder folder;
+    zef::testing::TempDirectory folder;
     LocalNetwork net;
     Person alice(net, folder / "alice", 0, 1);
     run_and_crash(net, alice, propose(alice.wallet(), ended), ended, steps);
@@ -537,7 +537,7 @@ TEST_F(SwapCrashes, writes_that_fail_stop_there_and_are_made_up_for_later) {
                                            "UPDATE ON accounts", "UPDATE ON requests", "INSERT ON accounts"};
   for (const std::string& write : writes) {
     SCOPED_TRACE(write);
-    zef::testing::TempFolder folder;
+    zef::testing::TempDirectory folder;
     LocalNetwork net;
     Person alice(net, folder / "alice", 0, 1);
     Person bob(net, folder / "bob", 1, 1);

@@ -51,7 +51,7 @@ class Phrases : public ::testing::Test {
     return std::move(*wallet);
   }
 
-  zef::testing::TempFolder folder;
+  zef::testing::TempDirectory folder;
   LocalNetwork net;
   const Uid a = Uid::genesis(0);
   const Uid b = Uid::genesis(1);

@@ -31,7 +31,7 @@ class Rekeying : public ::testing::Test {
     return swap;
   }
 
-  zef::testing::TempFolder directory;
+  zef::testing::TempDirectory directory;
   LocalNetwork net{{.fees = protocol::testing::test_fees}};
   const Uid a = Uid::genesis(4);
   const Uid b = Uid::genesis(5);

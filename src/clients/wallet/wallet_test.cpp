@@ -9,7 +9,7 @@
 
 #include <fstream>
 
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "client/testing/local_network.h"
 #include "protocol/effects.h"
 #include "wallet/database.h"
@@ -70,7 +70,7 @@ class Wallets : public ::testing::Test {
     }
   }
 
-  zef::testing::TempFolder folder;
+  zef::testing::TempDirectory folder;
   LocalNetwork net;
   std::unique_ptr<QuorumDriver> quorum = net.driver();
   const Uid a = Uid::genesis(0);
@@ -349,7 +349,7 @@ class Crashes : public ::testing::TestWithParam<Task<void> (*)(Wallet&)> {};
 // Every callback of the executor is a place to die at: what the wallet had committed is all that is left of it.
 TEST_P(Crashes, at_every_step_leave_a_wallet_that_finishes_and_signs_nothing_twice) {
   // Networks of one seed are the same network: one new wallet serves as the beginning of every run.
-  zef::testing::TempFolder origin;
+  zef::testing::TempDirectory origin;
   {
     LocalNetwork net({.validators = 4, .accounts = 4});
     std::vector<NewAccount> accounts;
@@ -360,7 +360,7 @@ TEST_P(Crashes, at_every_step_leave_a_wallet_that_finishes_and_signs_nothing_twi
   }
   bool ended = false;
   for (std::size_t steps = 0; !ended; ++steps) {
-    zef::testing::TempFolder folder;
+    zef::testing::TempDirectory folder;
     std::filesystem::copy_file(origin / "w", folder / "w");
     LocalNetwork net({.validators = 4, .accounts = 4});
     const auto reopen = [&](QuorumDriver& quorum) {

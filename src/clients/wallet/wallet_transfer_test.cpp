@@ -28,7 +28,7 @@ class References : public ::testing::Test {
   }
 
   static constexpr std::uint64_t tag = 1;  // the unit that a tag burns
-  zef::testing::TempFolder folder;
+  zef::testing::TempDirectory folder;
   LocalNetwork net;
   const Uid a = Uid::genesis(0);
   const Uid b = Uid::genesis(1);

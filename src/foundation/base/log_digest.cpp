@@ -30,7 +30,7 @@ void Digest::end_period(const std::string& name) {
     kinds_.erase(found);
     return;
   }
-  tell(name, kind);
+  report(name, kind);
   kind.lines = 1;  // that one
   kind.more = 0;
   kind.timer = executor_.after(period, [this, name] { end_period(name); });
@@ -39,12 +39,12 @@ void Digest::end_period(const std::string& name) {
 void Digest::finish() {
   for (const auto& [name, kind] : kinds_) {
     executor_.cancel(kind.timer);
-    if (kind.more > 0) tell(name, kind);
+    if (kind.more > 0) report(name, kind);
   }
   kinds_.clear();
 }
 
-void Digest::tell(const std::string& name, const Kind& kind) const {
+void Digest::report(const std::string& name, const Kind& kind) const {
   log::write(kind.level, room_, name, kind.last, kind.more);
 }
 

@@ -43,7 +43,7 @@ class Digest {
     TimerId timer = TimerId::none;
   };
   void end_period(const std::string& name);
-  void tell(const std::string& name, const Kind& kind) const;
+  void report(const std::string& name, const Kind& kind) const;
 
   Executor& executor_;
   const std::string room_;

@@ -12,7 +12,7 @@
 #include <functional>
 #include <string>
 
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "crypto/secret_text.h"
 #include "files/private_file.h"
 
@@ -92,7 +92,7 @@ TEST(PassphraseFromDescriptor, is_what_the_text_shows_whatever_mark_it_begins_wi
 }
 
 TEST(PassphraseFromFile, is_what_the_text_shows_whatever_mark_it_begins_with) {
-  const testing::TempFolder folder;
+  const testing::TempDirectory folder;
   int number = 0;
   const auto read = [&](const std::string& content) {
     const auto path = folder.path() / std::to_string(number++);
@@ -114,7 +114,7 @@ TEST(PassphraseFromFile, is_what_the_text_shows_whatever_mark_it_begins_with) {
 }
 
 TEST(PassphraseFromFile, opens_what_was_sealed_under_the_mark) {
-  const testing::TempFolder folder;
+  const testing::TempDirectory folder;
   const auto path = folder.path() / "marked";
   ASSERT_TRUE(files::write_private_file(path, as_bytes("\xef\xbb\xbfsecret\r\n")).has_value());
   const auto passphrase = passphrase_from_file(path);
@@ -132,7 +132,7 @@ TEST(PassphraseFromFile, opens_what_was_sealed_under_the_mark) {
 }
 
 TEST(PassphraseFromFile, opens_with_spaces_at_its_end_or_without) {
-  const testing::TempFolder folder;
+  const testing::TempDirectory folder;
   const auto path = folder.path() / "spaces";
   ASSERT_TRUE(files::write_private_file(path, as_bytes(" two words \t\r\n")).has_value());
   const auto passphrase = passphrase_from_file(path);
@@ -148,7 +148,7 @@ TEST(PassphraseFromFile, opens_with_spaces_at_its_end_or_without) {
 }
 
 TEST(PassphraseFromFile, says_that_accents_may_be_saved_in_another_way) {
-  const testing::TempFolder folder;
+  const testing::TempDirectory folder;
   const auto refused = [&](const std::string& content) {
     const auto path = folder.path() / std::to_string(content.size());
     EXPECT_TRUE(files::write_private_file(path, as_bytes(content)).has_value());
@@ -166,7 +166,7 @@ TEST(PassphraseFromFile, says_that_accents_may_be_saved_in_another_way) {
 }
 
 TEST(PassphraseFromFile, takes_the_line_and_nothing_wider_than_0600) {
-  const testing::TempFolder folder;
+  const testing::TempDirectory folder;
   const auto path = folder.path() / "passphrase";
   ASSERT_TRUE(files::write_private_file(path, as_bytes("secret\n")).has_value());
   EXPECT_EQ(text_of(passphrase_from_file(path)), "secret");
@@ -178,7 +178,7 @@ TEST(PassphraseFromFile, takes_the_line_and_nothing_wider_than_0600) {
 }
 
 TEST(PassphraseFromFile, refuses_several_lines_and_none) {
-  const testing::TempFolder folder;
+  const testing::TempDirectory folder;
   ASSERT_TRUE(files::write_private_file(folder.path() / "two", as_bytes("one\ntwo\n")).has_value());
   EXPECT_EQ(text_of(passphrase_from_file(folder.path() / "two")).error().kind, ErrorKind::invalid_input);
   ASSERT_TRUE(files::write_private_file(folder.path() / "empty", as_bytes("\n")).has_value());
@@ -348,7 +348,7 @@ TEST_F(Prompt, an_empty_line_ends_a_long_text) {
 }
 
 TEST(SecretText, comes_from_files_and_descriptors_without_a_mark) {
-  const testing::TempFolder folder;
+  const testing::TempDirectory folder;
   const auto path = folder.path() / "words";
   ASSERT_TRUE(files::write_private_file(path, as_bytes("\xef\xbb\xbfone\r\ntwo\n")).has_value());
   EXPECT_EQ(text_of(secret_text_from_file(path)), "one\r\ntwo\n");

@@ -2,14 +2,14 @@
 
 #include <gtest/gtest.h>
 
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "files/private_file.h"
 
 namespace zef::crypto {
 namespace {
 
 TEST(PrivateFileOfASecret, is_read_up_to_a_bound) {
-  const testing::TempFolder folder;
+  const testing::TempDirectory folder;
   const std::filesystem::path path = folder.path() / "secret";
   ASSERT_TRUE(files::write_private_file(path, as_bytes("12345")).has_value());
   const auto content = read_private_file(path, 5);

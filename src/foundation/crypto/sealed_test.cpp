@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 
 namespace zef::crypto {
 namespace {
@@ -143,7 +143,7 @@ TEST(Sealed, opens_a_file_of_the_first_version) {
 }
 
 TEST(SealedFile, comes_back_and_is_never_overwritten) {
-  const testing::TempFolder folder;
+  const testing::TempDirectory folder;
   const auto path = folder.path() / "key.json";
   const SigningKey key = SigningKey::generate();
   ASSERT_TRUE(write_sealed_file(path, key, secret("p"), seal_parameters_min).has_value());
@@ -154,7 +154,7 @@ TEST(SealedFile, comes_back_and_is_never_overwritten) {
 }
 
 TEST(SealedFile, refuses_mode_0644_and_names_the_file_in_errors) {
-  const testing::TempFolder folder;
+  const testing::TempDirectory folder;
   const auto path = folder.path() / "key.json";
   ASSERT_TRUE(write_sealed_file(path, SigningKey::generate(), secret("p"), seal_parameters_min).has_value());
   const auto wrong = read_sealed_file(path, secret("q"));

@@ -4,14 +4,14 @@
 
 #include <optional>
 
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 
 namespace zef::files {
 namespace {
 
 class FileLocks : public ::testing::Test {
  protected:
-  zef::testing::TempFolder folder_;
+  zef::testing::TempDirectory folder_;
   std::filesystem::path path_ = folder_.path() / "lock";
 };
 

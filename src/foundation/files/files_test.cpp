@@ -5,7 +5,7 @@
 
 #include <fstream>
 
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 
 namespace zef::files {
 namespace {
@@ -14,7 +14,7 @@ namespace fs = std::filesystem;
 
 class Files : public ::testing::Test {
  protected:
-  zef::testing::TempFolder folder_;
+  zef::testing::TempDirectory folder_;
   fs::path path_ = folder_.path() / "file";
 };
 

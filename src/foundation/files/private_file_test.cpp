@@ -7,7 +7,7 @@
 
 #include <iterator>
 
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 
 namespace zef::files {
 namespace {
@@ -16,7 +16,7 @@ namespace fs = std::filesystem;
 
 class PrivateFile : public ::testing::Test {
  protected:
-  zef::testing::TempFolder folder_;
+  zef::testing::TempDirectory folder_;
   fs::path path_ = folder_.path() / "secret";
 
   void set_mode(mode_t mode) const { ASSERT_EQ(::chmod(path_.c_str(), mode), 0); }

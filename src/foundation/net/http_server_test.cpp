@@ -11,7 +11,7 @@
 // After it, which says how Asio is compiled here.
 #include <boost/asio/write.hpp>
 
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "net/testing/loop_runner.h"
 
 namespace zef::net {
@@ -309,7 +309,7 @@ class HttpsLimitsTest : public HttpLimitsTest {
     });
   }
 
-  zef::testing::TempFolder folder_;
+  zef::testing::TempDirectory folder_;
   std::shared_ptr<TlsContext> client_;
   std::vector<std::unique_ptr<Client>> clients_;
 };

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "base/testing/manual_executor.h"
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "files/files.h"
 
 namespace zef::net {
@@ -27,7 +27,7 @@ class TlsKeysTest : public ::testing::Test {
     files_ = *made;
   }
 
-  zef::testing::TempFolder folder_;
+  zef::testing::TempDirectory folder_;
   zef::testing::ManualExecutor executor_;
   TlsFiles files_;
   std::shared_ptr<TlsKeys> keys_;

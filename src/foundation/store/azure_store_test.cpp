@@ -11,7 +11,7 @@
 #include <mutex>
 
 #include "base/testing/manual_executor.h"
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "files/private_file.h"
 #include "http/testing/fake_server.h"
 
@@ -113,7 +113,7 @@ TEST_F(Azure, a_workload_shows_a_token_for_its_identity) {
       return FakeReply{.status = 403, .headers = {{"x-ms-error-code", "AuthenticationFailed"}}};
     return FakeReply{.status = 201, .headers = {{"ETag", "\"0x1\""}}};
   });
-  const zef::testing::TempFolder folder;
+  const zef::testing::TempDirectory folder;
   std::ofstream(folder / "token") << "own\n";
   const std::map<std::string, std::string> variables{{"AZURE_FEDERATED_TOKEN_FILE", folder / "token"},
                                                      {"AZURE_CLIENT_ID", "client"},
@@ -154,7 +154,7 @@ TEST_F(Azure, a_container_app_shows_the_token_of_its_managed_identity) {
 }
 
 TEST_F(Azure, a_new_key_in_the_file_is_used_when_the_old_one_is_refused) {
-  const zef::testing::TempFolder folder;
+  const zef::testing::TempDirectory folder;
   const auto write_key = [&](std::string_view base64) {
     std::filesystem::remove(folder / "key");
     ASSERT_TRUE(files::write_private_file(folder / "key", as_bytes(base64)).has_value());
@@ -191,7 +191,7 @@ TEST(AzureUrl, needs_an_account_and_a_key) {
 }
 
 TEST(AzureUrl, reads_the_key_from_a_private_file) {
-  const zef::testing::TempFolder folder;
+  const zef::testing::TempDirectory folder;
   const std::string path = folder / "key";
   ASSERT_TRUE(files::write_private_file(path, as_bytes("a2V5\n")).has_value());
   const auto options = parse_azure_url("azure://box?account=acc&key_file=" + path, variables("", ""));

@@ -9,7 +9,7 @@
 #include <map>
 
 #include "base/testing/manual_executor.h"
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "http/testing/fake_server.h"
 
 namespace zef::store {
@@ -74,7 +74,7 @@ class Credentials : public ::testing::Test {
   zef::testing::ManualExecutor executor_;
   const WallTime began_ = executor_.wall_now();
   std::atomic<Duration::rep> ahead_ = 0;  // for the server's thread
-  zef::testing::TempFolder folder_;
+  zef::testing::TempDirectory folder_;
   std::map<std::string, std::string> variables_;
   std::string container_;
   std::unique_ptr<CredentialSource> source_;

@@ -11,7 +11,7 @@
 #include <cerrno>
 #include <cstdarg>
 
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "files/descriptor.h"
 
 namespace zef::store::testing {
@@ -88,7 +88,7 @@ ssize_t __wrap_write(int fd, const void* bytes, size_t size) {
 // NOLINTEND(readability-identifier-naming, bugprone-macro-parentheses)
 
 TEST(FileCalls, a_hook_shortens_and_fails_the_writes_of_a_library) {
-  const zef::testing::TempFolder directory;
+  const zef::testing::TempDirectory directory;
   const files::Descriptor file(::open((directory / "file").c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
   const FileCallHook hook([](const FileCall& call) { return call.offset == 0 ? short_write : ENOSPC; });
   EXPECT_FALSE(write_all(file, as_bytes("four")));

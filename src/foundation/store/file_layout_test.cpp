@@ -13,7 +13,7 @@
 #include <set>
 
 #include "base/testing/seeded_rng.h"
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "store/testing/folder_user.h"
 
 namespace zef::store {
@@ -23,7 +23,7 @@ namespace fs = std::filesystem;
 using testing::end_of;
 using testing::start_process;
 using zef::testing::SeededRng;
-using zef::testing::TempFolder;
+using zef::testing::TempDirectory;
 using User = testing::FolderUser;
 
 std::string slot(std::uint64_t number) { return fmt::format("workers/w/log/{:016x}", number); }
@@ -61,7 +61,7 @@ TEST(FileLayout, numbered_keys_have_groups) {
 }
 
 TEST(FileLayout, a_group_holds_4096_slots_and_goes_with_its_last) {
-  const TempFolder folder;
+  const TempDirectory folder;
   const std::string path = folder / "bucket";
   FileOptions options;
   options.fsync = false;
@@ -77,7 +77,7 @@ TEST(FileLayout, a_group_holds_4096_slots_and_goes_with_its_last) {
 }
 
 TEST(FileLayout, a_folder_of_an_earlier_version_goes_on_as_it_was) {
-  const TempFolder folder;
+  const TempDirectory folder;
   const std::string path = folder / "bucket";
   for (std::uint64_t i = 0; i < 5; ++i) write_flat(path, slot(i), fmt::format("old {}", i));
   User user(path);
@@ -95,7 +95,7 @@ TEST(FileLayout, a_folder_of_an_earlier_version_goes_on_as_it_was) {
 }
 
 TEST(FileLayout, an_earlier_version_cannot_open_a_folder_with_groups) {
-  const TempFolder folder;
+  const TempDirectory folder;
   const std::string path = folder / "bucket";
   const User user(path);
   // All that it does before its first write: it makes ~tmp, and opens it as a folder.
@@ -106,7 +106,7 @@ TEST(FileLayout, an_earlier_version_cannot_open_a_folder_with_groups) {
 }
 
 TEST(FileLayout, groups_that_an_earlier_version_does_not_see_are_told) {
-  const TempFolder folder;
+  const TempDirectory folder;
   const std::string path = folder / "bucket";
   ASSERT_TRUE(User(path).create(slot(0), "x").has_value());
   fs::remove(path + "/~tmp");
@@ -121,7 +121,7 @@ TEST(FileLayout, groups_that_an_earlier_version_does_not_see_are_told) {
 }
 
 TEST(FileLayout, a_converted_folder_keeps_its_objects_where_they_are) {
-  const TempFolder folder;
+  const TempDirectory folder;
   const std::string path = folder / "bucket";
   for (std::uint64_t i = 0; i < 5; ++i) write_flat(path, slot(i), fmt::format("old {}", i));
   convert(path);
@@ -144,7 +144,7 @@ TEST(FileLayout, a_converted_folder_keeps_its_objects_where_they_are) {
 }
 
 TEST(FileLayout, who_still_has_a_converted_folder_open_as_flat_writes_nothing) {
-  const TempFolder folder;
+  const TempDirectory folder;
   const std::string path = folder / "bucket";
   write_flat(path, slot(0), "old");
   User flat(path);
@@ -161,7 +161,7 @@ TEST(FileLayout, who_still_has_a_converted_folder_open_as_flat_writes_nothing) {
 // Random names of which many are numbers, or nearly; some lie flat. Every page is that of a sorted set.
 TEST(FileLayoutProperty, pages_are_those_of_a_sorted_set) {
   for (std::uint64_t seed = 0; seed < 20; ++seed) {
-    const TempFolder folder;
+    const TempDirectory folder;
     const std::string path = folder / "bucket";
     SeededRng rng(seed);
     std::set<std::string> keys;
@@ -209,7 +209,7 @@ TEST(FileLayoutProperty, pages_are_those_of_a_sorted_set) {
 // Who creates the key has the lock, and gives it back by deleting the object. Each round empties a group and makes it
 // again, and the first object lies flat: two holders at a time would mean two objects of one key.
 TEST(FileLayoutRaces, a_numbered_key_is_a_lock_among_processes) {
-  const TempFolder folder;
+  const TempDirectory folder;
   const std::string path = folder / "bucket";
   const std::string witness = folder / "held";
   constexpr int processes = 6;
@@ -243,7 +243,7 @@ TEST(FileLayoutRaces, a_numbered_key_is_a_lock_among_processes) {
 
 TEST(FileLayoutRaces, a_new_folder_gets_one_layout) {
   for (int round = 0; round < 30; ++round) {
-    const TempFolder folder;
+    const TempDirectory folder;
     const std::string path = folder / "bucket";
     fs::create_directories(path);
     const pid_t earlier = start_process([&] { return ::mkdir((path + "/~tmp").c_str(), 0700) == 0 ? 1 : 0; });

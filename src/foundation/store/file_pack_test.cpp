@@ -14,7 +14,7 @@
 #include <thread>
 
 #include "base/testing/seeded_rng.h"
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "crypto/sha256.h"
 #include "store/server_store.h"
 #include "store/testing/folder_user.h"
@@ -69,7 +69,7 @@ class FilePack : public ::testing::Test {
     set_pack_bytes(pack_bytes().replace(record_at(count), block, block, '\0'));
   }
 
-  zef::testing::TempFolder directory;
+  zef::testing::TempDirectory directory;
   const std::string path = directory / "bucket";
   const std::string pack = path + "/log/~00000000000000.pack";
 };

@@ -11,13 +11,13 @@
 
 #include "base/check.h"
 #include "base/testing/manual_executor.h"
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 
 namespace zef::store {
 namespace {
 
 struct Setup {
-  testing::TempFolder folder;
+  testing::TempDirectory folder;
   testing::ManualExecutor executor;
   std::unique_ptr<ObjectStore> store;
 
@@ -96,7 +96,7 @@ constexpr std::uint64_t slots_in_log = 1'000'000;
 std::string slot_key(std::uint64_t slot) { return fmt::format("workers/w/log/{:016x}", slot); }
 
 struct LargeLog {
-  testing::TempFolder folder;
+  testing::TempDirectory folder;
   testing::ManualExecutor executor;
   std::unique_ptr<ObjectStore> store;
   std::uint64_t begin = 0;

@@ -21,7 +21,7 @@
 
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "store/testing/folder_user.h"
 
 namespace zef::store {
@@ -32,7 +32,7 @@ using testing::in_process;
 using testing::ManualExecutor;
 using testing::start_process;
 using zef::testing::SeededRng;
-using zef::testing::TempFolder;
+using zef::testing::TempDirectory;
 using User = testing::FolderUser;
 
 std::size_t temp_files(const std::string& path) {
@@ -50,7 +50,7 @@ int owner_may_write(const std::string& path) {
 // ---- Races
 
 TEST(FileStoreRaces, one_of_32_threads_creates) {
-  const TempFolder folder;
+  const TempDirectory folder;
   for (int round = 0; round < 4; ++round) {
     std::vector<std::future<bool>> writers;
     for (int i = 0; i < 32; ++i)
@@ -76,7 +76,7 @@ TEST(FileStoreRaces, one_of_32_threads_creates) {
 }
 
 TEST(FileStoreRaces, one_of_8_processes_creates_each_key) {
-  const TempFolder folder;
+  const TempDirectory folder;
   constexpr int processes = 8;
   constexpr int keys = 100;
   std::vector<pid_t> children;
@@ -105,7 +105,7 @@ TEST(FileStoreRaces, one_of_8_processes_creates_each_key) {
 }
 
 TEST(FileStoreRaces, no_increment_of_4_processes_is_lost) {
-  const TempFolder folder;
+  const TempDirectory folder;
   constexpr int processes = 4;
   constexpr int increments = 60;
   {
@@ -137,7 +137,7 @@ TEST(FileStoreRaces, no_increment_of_4_processes_is_lost) {
 
 TEST(FileStoreRaces, a_deleted_object_is_not_brought_back) {
   // A replacement and a deletion race; whoever is told "Updated" came first, so in the end nothing is there.
-  const TempFolder folder;
+  const TempDirectory folder;
   FileOptions options;
   options.fsync = false;
   User one(folder / "bucket", options);
@@ -181,7 +181,7 @@ int write_for_ever(const std::string& path, std::uint64_t round, int acks) {
 }
 
 TEST(FileStoreCrash, acknowledged_objects_are_there_and_all_are_whole_after_kill_9) {
-  const TempFolder folder;
+  const TempDirectory folder;
   const std::string path = folder / "bucket";
   SeededRng rng(11);
   {
@@ -220,7 +220,7 @@ TEST(FileStoreCrash, acknowledged_objects_are_there_and_all_are_whole_after_kill
 }
 
 TEST(FileStoreCrash, unfinished_files_are_removed_when_old) {
-  const TempFolder folder;
+  const TempDirectory folder;
   const std::string path = folder / "bucket";
   {
     User user(path);
@@ -235,7 +235,7 @@ TEST(FileStoreCrash, unfinished_files_are_removed_when_old) {
 }
 
 TEST(FileStoreCrash, objects_become_read_only_once_their_names_are_durable) {
-  const TempFolder folder;
+  const TempDirectory folder;
   const std::string path = folder / "bucket";
   FileOptions hasty;
   hasty.fsync = false;
@@ -255,7 +255,7 @@ TEST(FileStoreCrash, objects_become_read_only_once_their_names_are_durable) {
 }
 
 TEST(FileStoreCrash, a_folder_that_was_removed_is_made_again) {
-  const TempFolder folder;
+  const TempDirectory folder;
   User user(folder / "bucket");
   ASSERT_TRUE(user.create("a/b/one", "1").has_value());
   std::filesystem::remove_all(folder / "bucket/a");
@@ -276,7 +276,7 @@ TEST(FileStoreErrors, says_what_to_do) {
 }
 
 TEST(FileStoreErrors, too_large_a_file_is_denied_and_leaves_nothing) {
-  const TempFolder folder;
+  const TempDirectory folder;
   EXPECT_EQ(in_process([&] {
               const rlimit limit{65536, 65536};
               if (::setrlimit(RLIMIT_FSIZE, &limit) != 0 || ::signal(SIGXFSZ, SIG_IGN) == SIG_ERR) return 1;
@@ -293,7 +293,7 @@ TEST(FileStoreErrors, too_large_a_file_is_denied_and_leaves_nothing) {
 // A disk of 256 KiB of its own where the machine lets us mount one; elsewhere a limit on file sizes fails the same
 // write() in the middle. Both must leave the store whole.
 TEST(FileStoreErrors, a_full_disk_is_denied_and_heals) {
-  const TempFolder folder;
+  const TempDirectory folder;
   EXPECT_EQ(in_process([&] {
               const bool mounted = (::unshare(CLONE_NEWNS) == 0 || ::unshare(CLONE_NEWUSER | CLONE_NEWNS) == 0) &&
                                    ::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0 &&
@@ -324,7 +324,7 @@ bool drop_rights() {
 }
 
 TEST(FileStoreErrors, a_folder_of_somebody_else_is_refused_at_opening) {
-  const TempFolder folder;
+  const TempDirectory folder;
   std::filesystem::create_directories(folder / "closed");
   ASSERT_EQ(::chmod(folder.path().c_str(), 0755), 0);
   ASSERT_EQ(::chmod((folder / "closed").c_str(), 0555), 0);
@@ -340,7 +340,7 @@ TEST(FileStoreErrors, a_folder_of_somebody_else_is_refused_at_opening) {
 }
 
 TEST(FileStoreErrors, a_folder_that_loses_its_rights_is_denied) {
-  const TempFolder folder;
+  const TempDirectory folder;
   ASSERT_EQ(::chmod(folder.path().c_str(), 0777), 0);
   EXPECT_EQ(in_process([&] {
               if (!drop_rights()) return 1;
@@ -358,7 +358,7 @@ TEST(FileStoreErrors, a_folder_that_loses_its_rights_is_denied) {
 }
 
 TEST(FileStoreErrors, rejects_paths_that_are_no_folder) {
-  const TempFolder folder;
+  const TempDirectory folder;
   ManualExecutor executor;
   EXPECT_EQ(make_file_store(executor, "relative/path").error().kind, ErrorKind::invalid_input);
   std::ofstream(folder / "file") << "x";
@@ -370,7 +370,7 @@ TEST(FileStoreErrors, rejects_paths_that_are_no_folder) {
 }
 
 TEST(FileStoreErrors, a_key_cannot_be_the_folder_of_another) {
-  const TempFolder folder;
+  const TempDirectory folder;
   User user(folder / "bucket");
   ASSERT_TRUE(user.create("a/b", "x").has_value());
   EXPECT_EQ(user.create("a", "x").error().kind, StoreErrorKind::invalid);
@@ -381,7 +381,7 @@ TEST(FileStoreErrors, a_key_cannot_be_the_folder_of_another) {
 }
 
 TEST(FileStoreErrors, a_lock_held_for_too_long_is_unavailable) {
-  const TempFolder folder;
+  const TempDirectory folder;
   FileOptions options;
   options.lock_wait_max = std::chrono::milliseconds(5);
   User user(folder / "bucket", options);
@@ -403,7 +403,7 @@ Task<void> keep_creating(ObjectStore& store, int& done, StoreErrorKind& last) {
 }
 
 TEST(FileStore, may_go_with_work_under_way) {
-  const TempFolder folder;
+  const TempDirectory folder;
   for (int round = 0; round < 20; ++round) {
     ManualExecutor executor;
     FileOptions options;
@@ -420,7 +420,7 @@ TEST(FileStore, may_go_with_work_under_way) {
 }
 
 TEST(FileStore, throttles_when_its_queue_is_full) {
-  const TempFolder folder;
+  const TempDirectory folder;
   FileOptions options;
   options.threads = 1;
   options.queue_max = 2;
@@ -434,7 +434,7 @@ TEST(FileStore, throttles_when_its_queue_is_full) {
 }
 
 TEST(FileStore, keeps_its_objects_when_opened_again) {
-  const TempFolder folder;
+  const TempDirectory folder;
   {
     ASSERT_TRUE(User(folder / "deep/er/bucket").create("a/b", "x").has_value());
   }
@@ -442,7 +442,7 @@ TEST(FileStore, keeps_its_objects_when_opened_again) {
 }
 
 TEST(FileStoreCreation, waits_for_the_first_write_of_any_process) {
-  const zef::testing::TempFolder folder;
+  const zef::testing::TempDirectory folder;
   zef::testing::ManualExecutor executor;
   FileOptions options;
   options.create_at_first_write = true;

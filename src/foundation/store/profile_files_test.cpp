@@ -4,7 +4,7 @@
 
 #include <fstream>
 
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 
 namespace zef::store {
 namespace {
@@ -29,7 +29,7 @@ TEST(ProfileFiles, remarks_and_spaces_do_not_count) {
 }
 
 TEST(ProfileFiles, the_credentials_file_goes_before_the_config_file) {
-  const zef::testing::TempFolder folder;
+  const zef::testing::TempDirectory folder;
   const ProfileFiles files{.credentials = folder / "credentials", .config = folder / "config"};
   EXPECT_FALSE(read_profile(files, "default").has_value());
   std::ofstream(files.config) << "[default]\nk=1\nl=2\n[profile  \"a b\"]\nk=3\n[a]\nk=4\n";

@@ -8,7 +8,7 @@
 
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "http/testing/fake_server.h"
 #include "store/file_layout.h"
 #include "store/testing/folder_user.h"
@@ -21,7 +21,7 @@ using http::testing::FakeRequest;
 using http::testing::FakeServer;
 using zef::testing::ManualExecutor;
 using zef::testing::SeededRng;
-using zef::testing::TempFolder;
+using zef::testing::TempDirectory;
 
 class PublicStoreTest : public ::testing::Test {
  protected:
@@ -39,7 +39,7 @@ class PublicStoreTest : public ::testing::Test {
 };
 
 TEST_F(PublicStoreTest, reads_a_folder_that_a_local_store_wrote_and_writes_nothing) {
-  const TempFolder folder;
+  const TempDirectory folder;
   testing::FolderUser writer(folder / "certified");
   const std::string head = "heads/0000000000000001";  // which a local store keeps in a folder of its own
   ASSERT_TRUE(writer.create(head, "first"));
@@ -118,7 +118,7 @@ TEST_F(PublicStoreTest, keeps_only_the_range_of_a_longer_response) {
 }
 
 TEST_F(PublicStoreTest, a_fifo_counts_as_missing) {
-  const TempFolder folder;
+  const TempDirectory folder;
   ASSERT_EQ(::mkdir((folder / "certified").c_str(), 0700), 0);
   ASSERT_EQ(::mkfifo((folder / "certified/head").c_str(), 0600), 0);
   EXPECT_EQ(get(*open(folder / ""), "head"), "-");

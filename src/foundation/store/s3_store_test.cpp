@@ -11,7 +11,7 @@
 
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "http/testing/fake_server.h"
 #include "store/conformance_probe.h"
 #include "store/s3_errors.h"
@@ -203,7 +203,7 @@ TEST_F(S3, etags_stand_without_quotes_where_the_store_wants_them_so) {
 TEST_F(S3, new_credentials_are_used_when_the_old_ones_are_refused) {
   std::mutex guards_good;
   std::string good = "OLD";
-  const zef::testing::TempFolder folder;
+  const zef::testing::TempDirectory folder;
   const auto set = [&](const char* in_file, const char* in_store) {
     std::ofstream(folder / "keys") << "[p]\naws_secret_access_key=S\naws_access_key_id=" << in_file << "\n";
     const std::lock_guard lock(guards_good);

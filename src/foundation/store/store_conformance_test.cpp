@@ -11,7 +11,7 @@
 
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "net/loop.h"
 #include "net/testing/loop_runner.h"
 #include "store/conformance_probe.h"
@@ -36,7 +36,7 @@ Task<void> keep(Task<T> task, std::optional<T>& out) {
 
 // What a store under test may stand on: virtual time, or a real loop for a store that answers from outside.
 struct Ground {
-  zef::testing::TempFolder folder;
+  zef::testing::TempDirectory folder;
   ManualExecutor manual;
   std::optional<net::Loop> loop;
   SeededRng rng{1};

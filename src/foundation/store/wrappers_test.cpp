@@ -7,7 +7,7 @@
 
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "store/errors.h"
 #include "store/faulty_store.h"
 #include "store/memory_store.h"
@@ -193,7 +193,7 @@ TEST(PrefixedStore, parts_do_not_see_each_other) {
 }
 
 TEST(OpenStore, opens_files_and_memory) {
-  const zef::testing::TempFolder folder;
+  const zef::testing::TempDirectory folder;
   ManualExecutor executor;
   const auto file = open_store(executor, "file://" + (folder / "bucket"));
   ASSERT_TRUE(file.has_value()) << file.error().message;

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "audit/testing/local_audit.h"
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "books/testing/public_validator.h"
 
 namespace zef::audit {
@@ -43,7 +43,7 @@ TEST_P(AuditorSeeds, an_honest_validator_raises_no_alarm_at_any_moment) {
   validator.live(200);
   validator.publish(0, true);
   LocalAudit following(net, validator.certified(), validator.states());
-  const zef::testing::TempFolder directory;
+  const zef::testing::TempDirectory directory;
   for (int round = 0; round < 6; ++round) {
     LocalAudit fresh(net, validator.certified(), validator.states());
     LocalAudit resumed(net, validator.certified(), validator.states(), {.state_file = directory / "state"});

@@ -1,6 +1,6 @@
 // Any bytes on a connection, through the HTTP server, the router and the gateway's handlers.
 #include "base/log.h"
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "gateway/gateway.h"
 #include "gateway/testing/fake_balancer.h"
 #include "rest/testing/raw_client.h"
@@ -12,7 +12,7 @@ struct FuzzedGateway {
     zef::log::set_level(zef::log::Level::error);
     ZEF_CHECK(gateway.start());
   }
-  zef::testing::TempFolder folder;
+  zef::testing::TempDirectory folder;
   zef::net::Loop loop;
   zef::gateway::testing::FakeBalancer balancer{loop};
   zef::gateway::Gateway gateway{loop,

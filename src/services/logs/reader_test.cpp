@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/testing/manual_executor.h"
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "logs/testing/spooled.h"
 #include "store/memory_store.h"
 #include "store/metered_store.h"
@@ -17,7 +17,7 @@ using namespace testing;
 const log::Process balancer{"balancer", "balancer"};
 
 struct ReaderTest : ::testing::Test {
-  zef::testing::TempFolder folder;
+  zef::testing::TempDirectory folder;
   zef::testing::ManualExecutor executor;
   std::shared_ptr<store::MemoryState> bucket = std::make_shared<store::MemoryState>();
   store::MeteredStore store{store::make_memory_store(executor, bucket), executor};

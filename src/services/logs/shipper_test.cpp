@@ -4,7 +4,7 @@
 
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "logs/reader.h"
 #include "logs/testing/spooled.h"
 #include "store/faulty_store.h"
@@ -18,7 +18,7 @@ using namespace testing;
 using zef::testing::IdleTime;
 
 struct ShipperTest : ::testing::Test {
-  zef::testing::TempFolder folder;
+  zef::testing::TempDirectory folder;
   zef::testing::ManualExecutor executor;
   zef::testing::SeededRng rng{1};
   std::shared_ptr<store::MemoryState> bucket = std::make_shared<store::MemoryState>();

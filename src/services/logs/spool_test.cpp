@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "files/files.h"
 #include "logs/testing/spooled.h"
 
@@ -56,7 +56,7 @@ TEST(Spool, no_chunk_covers_more_than_its_time_or_size) {
 }
 
 TEST(Spool, a_store_that_takes_nothing_costs_the_oldest_lines_and_a_line_says_so) {
-  const zef::testing::TempFolder folder;
+  const zef::testing::TempDirectory folder;
   const auto spool = open_spool({.folder = folder.path(), .chunk_bytes = 1000, .bytes_max = 5000});
   say(*spool, noon, "first");
   const auto under_way = spool->due({}, true);
@@ -84,7 +84,7 @@ TEST(Spool, a_store_that_takes_nothing_costs_the_oldest_lines_and_a_line_says_so
 }
 
 TEST(Spool, who_comes_next_finds_what_a_dead_process_left_once) {
-  const zef::testing::TempFolder folder;
+  const zef::testing::TempDirectory folder;
   auto dead = open_spool({.folder = folder.path()});
   say(*dead, noon, "my last words");
   say(*dead, noon + 1s, "no: these");
@@ -105,7 +105,7 @@ TEST(Spool, who_comes_next_finds_what_a_dead_process_left_once) {
 }
 
 TEST(Spool, half_a_line_and_files_of_others_are_left_out) {
-  const zef::testing::TempFolder folder;
+  const zef::testing::TempDirectory folder;
   const std::string name = folder / "worker.w0.0123456789abcdef.3.jsonl";
   ASSERT_TRUE(files::write_file(name, as_bytes(line_at(noon, "whole") + "\n{\"time\":\"20")));
   ASSERT_TRUE(files::write_file(folder / "w0.log", as_bytes("text\n")));
@@ -117,7 +117,7 @@ TEST(Spool, half_a_line_and_files_of_others_are_left_out) {
 }
 
 TEST(Spool, a_folder_that_cannot_be_written_costs_no_line_and_is_told) {
-  const zef::testing::TempFolder folder;
+  const zef::testing::TempDirectory folder;
   const auto spool = open_spool({.folder = folder.path() / "logs"});
   std::filesystem::remove(folder.path() / "logs");
   say(*spool, noon, "one");

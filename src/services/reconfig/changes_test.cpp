@@ -7,7 +7,7 @@
 #include <cmath>
 #include <fstream>
 
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "costs/fee_plan.h"
 #include "protocol/testing/fixture.h"
 #include "reconfig/readiness.h"
@@ -40,7 +40,7 @@ TEST(ScaledFees, change_a_payment_by_the_percentage_to_the_nearest_unit) {
 }
 
 struct Drafts : ::testing::Test {
-  zef::testing::TempFolder folder;
+  zef::testing::TempDirectory folder;
   protocol::testing::TestNetwork net;
   NewEpoch now = same_again(net.network(), {"a:1", "b:1", "c:1", "d:1"});
   NewEpoch next;

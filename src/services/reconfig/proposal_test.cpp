@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "protocol/testing/fixture.h"
 
 namespace zef::reconfig {
@@ -26,7 +26,7 @@ class Proposals : public ::testing::Test {
     return read_proposal(folder / "next.json", net.network());
   }
 
-  zef::testing::TempFolder folder;
+  zef::testing::TempDirectory folder;
   protocol::testing::TestNetwork net;
   const NewEpoch next = net.next_epoch({3}).what.next;
 };

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "files/files.h"
 #include "protocol/address.h"
 #include "shop/webhooks.h"
@@ -25,7 +25,7 @@ class RightsTest : public ::testing::Test {
     return R"({"name": ")" + name + R"(", "token": ")" + token +
            R"(", "invoices": true, "pay_from": ["0"], "a_day": 5})";
   }
-  zef::testing::TempFolder folder_;
+  zef::testing::TempDirectory folder_;
 };
 
 TEST_F(RightsTest, finds_who_asks) {

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "codec/json.h"
 #include "files/files.h"
 
@@ -51,7 +51,7 @@ class ShopFileTest : public ::testing::Test {
     return found;
   }
 
-  zef::testing::TempFolder folder_;
+  zef::testing::TempDirectory folder_;
   std::unique_ptr<ShopFile> file_;
   const Uid till_ = Uid::genesis(3);
   const WallTime now_{std::chrono::seconds(1'700'000'000)};

@@ -6,7 +6,7 @@
 #include <fstream>
 
 #include "base/testing/manual_executor.h"
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "controller/testing/fake_kubernetes.h"
 
 namespace zef::controller {
@@ -15,7 +15,7 @@ namespace {
 using testing::FakeKubernetes;
 using zef::testing::IdleTime;
 using zef::testing::ManualExecutor;
-using zef::testing::TempFolder;
+using zef::testing::TempDirectory;
 
 class KubernetesDriverTest : public ::testing::Test {
  protected:
@@ -40,7 +40,7 @@ class KubernetesDriverTest : public ::testing::Test {
   }
 
   ManualExecutor executor;
-  TempFolder folder;
+  TempDirectory folder;
   FakeKubernetes cluster{"validator-a", "zef-worker", 3};
   std::unique_ptr<KubernetesDriver> driver;
 };

@@ -5,7 +5,7 @@
 #include <fstream>
 
 #include "base/testing/manual_executor.h"
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 
 namespace zef::controller {
 namespace {
@@ -16,7 +16,7 @@ class ProcessDriverTest : public ::testing::Test {
   T run(Task<T> task) {
     return executor_.run_until(std::move(task));
   }
-  zef::testing::TempFolder folder_;
+  zef::testing::TempDirectory folder_;
   std::filesystem::path file_ = folder_.path() / "workers";
   zef::testing::ManualExecutor executor_;
 };

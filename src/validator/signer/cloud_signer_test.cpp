@@ -11,7 +11,7 @@
 #include <map>
 #include <nlohmann/json.hpp>
 
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "crypto/keys.h"
 #include "crypto/verify.h"
 #include "http/testing/fake_server.h"
@@ -202,7 +202,7 @@ struct GoogleKeyTest : CloudSignerTest {
 TEST_F(GoogleKeyTest, signs_in_the_service_with_a_token_of_the_machine) { expect_signs(open()); }
 
 TEST_F(GoogleKeyTest, signs_with_a_token_of_a_service_account) {
-  const zef::testing::TempFolder folder;
+  const zef::testing::TempDirectory folder;
   const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> rsa(EVP_RSA_gen(2048), EVP_PKEY_free);
   const std::unique_ptr<BIO, decltype(&BIO_free)> pem(BIO_new(BIO_s_mem()), BIO_free);
   ASSERT_EQ(PEM_write_bio_PrivateKey(pem.get(), rsa.get(), nullptr, nullptr, 0, nullptr, nullptr), 1);

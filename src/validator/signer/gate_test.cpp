@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "crypto/batch_signer.h"
 #include "crypto/verify.h"
 #include "ledger/pool.h"
@@ -32,7 +32,7 @@ struct GateTest : ::testing::Test {
   protocol::testing::TestNetwork net;
   net::Loop loop;
   net::SystemRng rng;
-  zef::testing::TempFolder folder;
+  zef::testing::TempDirectory folder;
   std::unique_ptr<store::ObjectStore> store = store::make_memory_store(loop);
   std::unique_ptr<net::Transport> transport = transport_of("signer");
   crypto::SigningKey approver = crypto::SigningKey::generate();

@@ -7,7 +7,7 @@
 #include <cstdlib>
 #include <fstream>
 
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "crypto/verify.h"
 #include "net/loop.h"
 #include "signer/pin_guard.h"
@@ -24,7 +24,7 @@ using ::testing::HasSubstr;
 constexpr const char* library = "/usr/lib/softhsm/libsofthsm2.so";
 
 struct HsmSignerTest : ::testing::Test {
-  zef::testing::TempFolder folder;
+  zef::testing::TempDirectory folder;
   net::Loop loop;
 
   HsmSignerTest() {
@@ -190,7 +190,7 @@ TEST_F(HsmSessionTest, sends_the_pin_to_the_one_token_that_matches_every_attribu
 }
 
 TEST(PinGuard, holds_a_refused_pin_back_until_its_file_changes) {
-  const zef::testing::TempFolder folder;
+  const zef::testing::TempDirectory folder;
   const PinGuard guard{folder.path() / "refused", folder.path() / "pin"};
   std::ofstream(guard.pin_file) << "9999";
   EXPECT_TRUE(guard.check());

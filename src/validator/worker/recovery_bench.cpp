@@ -6,7 +6,7 @@
 
 #include "base/log.h"
 #include "base/testing/seeded_rng.h"
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "net/asio_transport.h"
 #include "net/loop.h"
 #include "protocol/testing/fixture.h"
@@ -127,7 +127,7 @@ void begin(benchmark::State& state) {
   const TestNetwork net({.accounts = 1, .balance = 1'000'000'000});
   Genesis genesis = net.genesis();
   genesis.accounts.assign(accounts, genesis.accounts.front());
-  const zef::testing::TempFolder folder;
+  const zef::testing::TempDirectory folder;
   net::Loop loop;
   zef::testing::SeededRng rng(1);
   const auto store = store::make_file_store(loop, folder.path().string()).value();

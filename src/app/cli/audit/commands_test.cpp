@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "books/testing/public_validator.h"
 #include "cli/audit/report.h"
 #include "cli/program.h"
@@ -17,7 +17,7 @@ namespace {
 
 using books::testing::PublicValidator;
 using protocol::testing::TestNetwork;
-using zef::testing::TempFolder;
+using zef::testing::TempDirectory;
 
 void write_bytes(const std::filesystem::path& path, ByteView bytes) {
   std::filesystem::create_directories(path.parent_path());
@@ -52,7 +52,7 @@ class AuditCommand : public ::testing::Test {
   }
   codec::Json json() const { return codec::Json::parse(out_); }
 
-  TempFolder folder_;
+  TempDirectory folder_;
   std::string public_ = folder_ / "public";
   std::string genesis_ = folder_ / "genesis.bcs";
   TestNetwork net_{{.accounts = 12, .fees = protocol::testing::test_fees}};

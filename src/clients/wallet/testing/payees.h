@@ -32,7 +32,7 @@ class PayerAndNewcomer : public ::testing::Test {
   }
 
   static constexpr Duration tick = std::chrono::microseconds(400);
-  zef::testing::TempFolder folder;
+  zef::testing::TempDirectory folder;
   LocalNetwork net{{.balance = 1'000'000'000, .fees = protocol::testing::test_fees}};
   std::unique_ptr<QuorumDriver> observer = net.driver();
   const Uid a = Uid::genesis(4);

@@ -4,7 +4,7 @@
 #include <memory>
 #include <string>
 
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "client/testing/local_network.h"
 #include "wallet/wallet.h"
 

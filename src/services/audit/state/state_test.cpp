@@ -5,7 +5,7 @@
 
 #include "audit/state/lists.h"
 #include "audit/state/sorter.h"
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "files/files.h"
 
 namespace zef::audit {
@@ -47,7 +47,7 @@ TEST(StateFile, lists_return_any_entry_while_they_grow) {
 }
 
 TEST(StateFile, keeps_only_what_was_committed_and_reports_damage) {
-  const zef::testing::TempFolder directory;
+  const zef::testing::TempDirectory directory;
   const std::filesystem::path path = directory / "state";
   {
     StateFile file(path);

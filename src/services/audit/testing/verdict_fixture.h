@@ -8,7 +8,7 @@
 
 #include "audit/mirror.h"
 #include "audit/testing/local_audit.h"
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "books/book.h"
 #include "crypto/sha256.h"
 
@@ -121,7 +121,7 @@ class VerdictFixture : public ::testing::Test {
     bucket.receive(net_.uid(to), payer.account(), number, amount);
   }
 
-  zef::testing::TempFolder directory_;
+  zef::testing::TempDirectory directory_;
   protocol::testing::TestNetwork net_;
   protocol::testing::Chain alice_{net_, 0};
   Bucket bucket_{net_};

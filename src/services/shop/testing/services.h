@@ -1,7 +1,7 @@
 // A shop and a faucet over one wallet with accounts 0 and 1, on a network in memory. They listen at Unix sockets.
 #pragma once
 
-#include "base/testing/temp_folder.h"
+#include "base/testing/temp_directory.h"
 #include "client/testing/local_network.h"
 #include "rest/testing/recorded.h"
 #include "shop/faucet.h"
@@ -28,7 +28,7 @@ class Services {
   // Waits for the response.
   rest::testing::Recorded ask(rest::Router& router, net::HttpRequest request);
 
-  zef::testing::TempFolder folder;
+  zef::testing::TempDirectory folder;
   client::testing::LocalNetwork net{{.fees = protocol::testing::test_fees}};
   std::unique_ptr<wallet::Session> session;
   std::unique_ptr<ShopFile> file;

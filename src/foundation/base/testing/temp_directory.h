@@ -13,16 +13,16 @@
 
 namespace zef::testing {
 
-class TempFolder {
+class TempDirectory {
  public:
-  TempFolder() : owner_(::getpid()) {
+  TempDirectory() : owner_(::getpid()) {
     std::string name = (std::filesystem::temp_directory_path() / "zef-test-XXXXXX").string();
     ZEF_CHECK(::mkdtemp(name.data()) != nullptr);
     path_ = name;
   }
-  TempFolder(const TempFolder&) = delete;
-  TempFolder& operator=(const TempFolder&) = delete;
-  ~TempFolder() {
+  TempDirectory(const TempDirectory&) = delete;
+  TempDirectory& operator=(const TempDirectory&) = delete;
+  ~TempDirectory() {
     std::error_code ignored;
     if (::getpid() == owner_) std::filesystem::remove_all(path_, ignored);
   }
