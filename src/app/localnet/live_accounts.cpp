@@ -34,7 +34,7 @@ Result<std::vector<protocol::Uid>> read_account_list(const std::filesystem::path
 }  // namespace
 
 Result<std::unique_ptr<LiveAccounts>> LiveAccounts::open(net::Loop& loop, const NetworkFolder& directory) {
-  ZEF_TRY(files::make_folder(directory.live_path()));
+  ZEF_TRY(files::make_directory(directory.live_path()));
   const std::filesystem::path seed_path = directory.live_path() / "seed";
   if (std::error_code ignored; !std::filesystem::exists(seed_path, ignored)) {
     Bytes fresh(live_seed_bytes);

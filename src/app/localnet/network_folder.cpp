@@ -210,7 +210,7 @@ Result<NetworkFolder> NetworkFolder::open(const fs::path& dir, const LocalNetwor
                     absolute.string()));
   if (found == Found::nothing)  // before anything is made
     ZEF_TRY(settings_of(options));
-  ZEF_TRY(files::make_folder(absolute));
+  ZEF_TRY(files::make_directory(absolute));
   auto lock = files::FileLock::take(absolute / "lock");
   if (!lock && lock.error().kind == ErrorKind::refused)
     return fail(ErrorKind::refused,
@@ -312,7 +312,7 @@ Result<void> NetworkFolder::make(const LocalNetworkOptions& options, const Local
 Result<protocol::PublicKey> NetworkFolder::make_validator(std::size_t validator,
                                                           const crypto::SecretBytes& passphrase) {
   const fs::path folder = validator_path(validator);
-  for (const fs::path& made : {folder, folder / "logs"}) ZEF_TRY(files::make_folder(made));
+  for (const fs::path& made : {folder, folder / "logs"}) ZEF_TRY(files::make_directory(made));
   const auto key = crypto::SigningKey::generate();
   ZEF_TRY(crypto::write_sealed_file(key_path(validator), key, passphrase, seal_parameters));
   ZEF_TRY(net::make_internal_ca(folder / "tls"));

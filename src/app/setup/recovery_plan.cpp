@@ -117,8 +117,8 @@ Result<RecordedKey> create_key(const ValidatorDirectory& directory, const Peers&
   const auto old = reconfig::read_descriptor(directory.descriptor_path());
   if (old && old->reward_key != old->public_key) descriptor.reward_key = old->reward_key;
   ZEF_TRY(reconfig::check_labels(descriptor));
-  ZEF_TRY(files::make_folder(path));
-  ZEF_TRY(files::sync_folder_of(path));
+  ZEF_TRY(files::make_directory(path));
+  ZEF_TRY(files::sync_directory_of(path));
   ZEF_TRY(sign_descriptor(plan, descriptor));
   ZEF_TRY(check_never_seated(peers.network, descriptor.public_key));
   ZEF_TRY(files::write_file(path / "descriptor.json", as_bytes(reconfig::text_of(descriptor))));

@@ -59,7 +59,7 @@ Result<void> write_snapshot(Database& source, const std::filesystem::path& path,
     return fail(filled.error().kind, std::move(message));
   }
   if (!move_file(made, temporary, path)) return std::unexpected(machine_error(path));
-  return files::sync_folder_of(path);
+  return files::sync_directory_of(path);
 }
 
 }  // namespace

@@ -152,7 +152,7 @@ Result<void> WalletFile::create(const std::filesystem::path& path, const Network
   }
   if (::rename(fresh.c_str(), path.c_str()) != 0)
     return fail(ErrorKind::io, fmt::format("cannot create {}: {}", path.string(), std::strerror(errno)));
-  return files::sync_folder_of(path);
+  return files::sync_directory_of(path);
 }
 
 Result<std::unique_ptr<WalletFile>> WalletFile::open(const std::filesystem::path& path, Executor& executor,

@@ -11,8 +11,8 @@ namespace {
 
 class FileLocks : public ::testing::Test {
  protected:
-  zef::testing::TempDirectory folder_;
-  std::filesystem::path path_ = folder_.path() / "lock";
+  zef::testing::TempDirectory directory_;
+  std::filesystem::path path_ = directory_.path() / "lock";
 };
 
 TEST_F(FileLocks, are_held_once_and_free_when_their_holder_goes) {
@@ -39,10 +39,10 @@ TEST_F(FileLocks, say_who_signed_them) {
 }
 
 TEST_F(FileLocks, are_not_made_through_a_symbolic_link_or_in_a_missing_folder) {
-  std::filesystem::create_symlink(folder_.path() / "elsewhere", path_);
+  std::filesystem::create_symlink(directory_.path() / "elsewhere", path_);
   EXPECT_EQ(FileLock::take(path_).error().kind, ErrorKind::io);
-  EXPECT_FALSE(std::filesystem::exists(folder_.path() / "elsewhere"));
-  EXPECT_EQ(FileLock::take(folder_.path() / "nowhere" / "lock").error().kind, ErrorKind::not_found);
+  EXPECT_FALSE(std::filesystem::exists(directory_.path() / "elsewhere"));
+  EXPECT_EQ(FileLock::take(directory_.path() / "nowhere" / "lock").error().kind, ErrorKind::not_found);
 }
 
 }  // namespace

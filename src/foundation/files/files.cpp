@@ -49,17 +49,17 @@ Result<void> write_file(const std::filesystem::path& path, ByteView content, ::m
     if (::fsync(file.get()) != 0) return io_error("sync", fresh);
   }
   if (::rename(fresh.c_str(), path.c_str()) != 0) return io_error("replace", path);
-  return sync_folder_of(path);
+  return sync_directory_of(path);
 }
 
-Result<void> sync_folder_of(const std::filesystem::path& path) {
-  const std::filesystem::path folder = path.has_parent_path() ? path.parent_path() : std::filesystem::path(".");
-  const Descriptor opened(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!opened.valid() || ::fsync(opened.get()) != 0) return io_error("sync", folder);
+Result<void> sync_directory_of(const std::filesystem::path& path) {
+  const std::filesystem::path directory = path.has_parent_path() ? path.parent_path() : std::filesystem::path(".");
+  const Descriptor opened(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!opened.valid() || ::fsync(opened.get()) != 0) return io_error("sync", directory);
   return {};
 }
 
-Result<void> make_folder(const std::filesystem::path& path) {
+Result<void> make_directory(const std::filesystem::path& path) {
   std::error_code error;
   if (path.has_parent_path()) std::filesystem::create_directories(path.parent_path(), error);
   if (error)

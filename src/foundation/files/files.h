@@ -19,10 +19,14 @@ namespace zef::files {
 // Replaces the file.
 [[nodiscard]] Result<void> write_file(const std::filesystem::path& path, ByteView content, ::mode_t mode = 0644);
 // What was made, renamed or removed in the folder of this file is on disk when this returns.
-[[nodiscard]] Result<void> sync_folder_of(const std::filesystem::path& path);
+[[nodiscard]] Result<void> sync_directory_of(const std::filesystem::path& path);
 // Makes the folder (0700) and its parents.
-[[nodiscard]] Result<void> make_folder(const std::filesystem::path& path);
+[[nodiscard]] Result<void> make_directory(const std::filesystem::path& path);
 // The last line of a text file that is not empty, from an offset on; "" if there is none.
 [[nodiscard]] std::string last_line(const std::filesystem::path& path, std::uint64_t from);
+
+// Released names.
+[[nodiscard]] inline Result<void> make_folder(const std::filesystem::path& path) { return make_directory(path); }
+[[nodiscard]] inline Result<void> sync_folder_of(const std::filesystem::path& path) { return sync_directory_of(path); }
 
 }  // namespace zef::files

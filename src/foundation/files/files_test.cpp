@@ -14,8 +14,8 @@ namespace fs = std::filesystem;
 
 class Files : public ::testing::Test {
  protected:
-  zef::testing::TempDirectory folder_;
-  fs::path path_ = folder_.path() / "file";
+  zef::testing::TempDirectory directory_;
+  fs::path path_ = directory_.path() / "file";
 };
 
 TEST_F(Files, come_back_as_written_and_are_replaced_whole) {
@@ -43,22 +43,22 @@ TEST_F(Files, are_bounded) {
 }
 
 TEST_F(Files, are_neither_folders_nor_pipes_nor_missing) {
-  EXPECT_EQ(read_file(folder_.path(), 100).error().kind, ErrorKind::invalid_input);
+  EXPECT_EQ(read_file(directory_.path(), 100).error().kind, ErrorKind::invalid_input);
   ASSERT_EQ(::mkfifo(path_.c_str(), 0600), 0);
   EXPECT_EQ(read_file(path_, 100).error().kind, ErrorKind::invalid_input) << "and does not hang";
-  EXPECT_EQ(read_file(folder_.path() / "nowhere", 100).error().kind, ErrorKind::not_found);
-  EXPECT_EQ(write_file(folder_.path() / "nowhere" / "file", {}).error().kind, ErrorKind::not_found);
+  EXPECT_EQ(read_file(directory_.path() / "nowhere", 100).error().kind, ErrorKind::not_found);
+  EXPECT_EQ(write_file(directory_.path() / "nowhere" / "file", {}).error().kind, ErrorKind::not_found);
 }
 
 TEST_F(Files, folders_are_made_with_their_parents_for_their_owner) {
-  const fs::path folder = folder_.path() / "a" / "b";
-  ASSERT_TRUE(make_folder(folder));
-  EXPECT_TRUE(make_folder(folder)) << "one that is there is fine";
+  const fs::path directory = directory_.path() / "a" / "b";
+  ASSERT_TRUE(make_directory(directory));
+  EXPECT_TRUE(make_directory(directory)) << "one that is there is fine";
   struct stat status{};
-  ASSERT_EQ(::stat(folder.c_str(), &status), 0);
+  ASSERT_EQ(::stat(directory.c_str(), &status), 0);
   EXPECT_EQ(status.st_mode & 07777, 0700U);
   ASSERT_TRUE(write_file(path_, {}));
-  EXPECT_EQ(make_folder(path_).error().kind, ErrorKind::invalid_input);
+  EXPECT_EQ(make_directory(path_).error().kind, ErrorKind::invalid_input);
 }
 
 TEST_F(Files, last_line_is_the_last_that_is_not_empty_behind_an_offset) {
@@ -66,7 +66,7 @@ TEST_F(Files, last_line_is_the_last_that_is_not_empty_behind_an_offset) {
   EXPECT_EQ(last_line(path_, 0), "three");
   EXPECT_EQ(last_line(path_, 8), "three");
   EXPECT_EQ(last_line(path_, 100), "");
-  EXPECT_EQ(last_line(folder_.path() / "nowhere", 0), "");
+  EXPECT_EQ(last_line(directory_.path() / "nowhere", 0), "");
 }
 
 }  // namespace

@@ -54,8 +54,8 @@ Result<Descriptor> open_private_file(const std::filesystem::path& path) {
 // Written beside its place, synced, then linked there: link() never replaces, and a crash leaves either nothing or the
 // whole file (and perhaps a hidden temporary file).
 Result<void> write_private_file(const std::filesystem::path& path, ByteView content) {
-  const std::filesystem::path folder = path.has_parent_path() ? path.parent_path() : std::filesystem::path(".");
-  std::string temporary = (folder / ("." + path.filename().string() + ".XXXXXX")).string();
+  const std::filesystem::path directory = path.has_parent_path() ? path.parent_path() : std::filesystem::path(".");
+  std::string temporary = (directory / ("." + path.filename().string() + ".XXXXXX")).string();
   const Descriptor file(::mkostemp(temporary.data(), O_CLOEXEC));  // mode 0600
   if (!file.valid()) return private_file_error(path, "create", errno);
   const auto abandon = [&](const char* action) {
@@ -67,7 +67,7 @@ Result<void> write_private_file(const std::filesystem::path& path, ByteView cont
   if (!write_all(file, content) || ::fsync(file.get()) != 0) return abandon("write");
   if (::link(temporary.c_str(), path.c_str()) != 0) return abandon("create");
   if (::unlink(temporary.c_str()) != 0) return private_file_error(path, "remove the temporary file of", errno);
-  return sync_folder_of(path);
+  return sync_directory_of(path);
 }
 
 }  // namespace zef::files

@@ -16,8 +16,8 @@ namespace fs = std::filesystem;
 
 class PrivateFile : public ::testing::Test {
  protected:
-  zef::testing::TempDirectory folder_;
-  fs::path path_ = folder_.path() / "secret";
+  zef::testing::TempDirectory directory_;
+  fs::path path_ = directory_.path() / "secret";
 
   void set_mode(mode_t mode) const { ASSERT_EQ(::chmod(path_.c_str(), mode), 0); }
   [[nodiscard]] std::string content() const {
@@ -27,7 +27,7 @@ class PrivateFile : public ::testing::Test {
     return std::string(as_text(bytes));
   }
   [[nodiscard]] std::size_t files() const {
-    return static_cast<std::size_t>(std::distance(fs::directory_iterator(folder_.path()), {}));
+    return static_cast<std::size_t>(std::distance(fs::directory_iterator(directory_.path()), {}));
   }
 };
 
@@ -53,9 +53,9 @@ TEST_F(PrivateFile, never_overwrites) {
 }
 
 TEST_F(PrivateFile, does_not_write_through_a_symbolic_link) {
-  fs::create_symlink(folder_.path() / "elsewhere", path_);
+  fs::create_symlink(directory_.path() / "elsewhere", path_);
   EXPECT_EQ(write_private_file(path_, as_bytes("x")).error().kind, ErrorKind::refused);
-  EXPECT_FALSE(fs::exists(folder_.path() / "elsewhere"));
+  EXPECT_FALSE(fs::exists(directory_.path() / "elsewhere"));
 }
 
 TEST_F(PrivateFile, refuses_modes_wider_than_0600_and_says_what_to_do) {
@@ -73,18 +73,18 @@ TEST_F(PrivateFile, refuses_modes_wider_than_0600_and_says_what_to_do) {
 
 TEST_F(PrivateFile, refuses_links_folders_and_pipes) {
   ASSERT_TRUE(write_private_file(path_, as_bytes("content")).has_value());
-  const fs::path link = folder_.path() / "link";
+  const fs::path link = directory_.path() / "link";
   fs::create_symlink(path_, link);
   EXPECT_EQ(open_private_file(link).error().kind, ErrorKind::refused);
-  EXPECT_EQ(open_private_file(folder_.path()).error().kind, ErrorKind::refused);
-  const fs::path pipe = folder_.path() / "pipe";
+  EXPECT_EQ(open_private_file(directory_.path()).error().kind, ErrorKind::refused);
+  const fs::path pipe = directory_.path() / "pipe";
   ASSERT_EQ(::mkfifo(pipe.c_str(), 0600), 0);
   EXPECT_EQ(open_private_file(pipe).error().kind, ErrorKind::refused) << "and does not hang";
 }
 
 TEST_F(PrivateFile, says_what_is_missing) {
   EXPECT_EQ(open_private_file(path_).error().kind, ErrorKind::not_found);
-  EXPECT_EQ(write_private_file(folder_.path() / "nowhere" / "file", {}).error().kind, ErrorKind::not_found);
+  EXPECT_EQ(write_private_file(directory_.path() / "nowhere" / "file", {}).error().kind, ErrorKind::not_found);
 }
 
 }  // namespace

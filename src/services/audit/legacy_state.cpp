@@ -116,7 +116,7 @@ Result<void> migrate_legacy_state(Environment environment, const std::filesystem
   std::filesystem::remove(target, failure);
   Result<void> outcome = import_file(environment, bytes, target);
   if (outcome) std::filesystem::rename(target, path, failure);
-  if (outcome) outcome = failure ? fail(ErrorKind::io, failure.message()) : files::sync_folder_of(path);
+  if (outcome) outcome = failure ? fail(ErrorKind::io, failure.message()) : files::sync_directory_of(path);
   std::filesystem::remove(target, failure);
   if (!outcome) outcome.error().message.insert(0, path.string() + ": ");
   return outcome;

@@ -63,7 +63,7 @@ void note_time(WaitingChunk& chunk, WallTime time) {
 }  // namespace
 
 Result<std::unique_ptr<Spool>> Spool::open(const log::Process& who, std::string process, Options options) {
-  if (!options.folder.empty()) ZEF_TRY(files::make_folder(options.folder));
+  if (!options.folder.empty()) ZEF_TRY(files::make_directory(options.folder));
   return std::unique_ptr<Spool>(new Spool(who, std::move(process), std::move(options)));
 }
 

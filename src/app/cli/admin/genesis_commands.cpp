@@ -152,7 +152,7 @@ Result<void> write_keys(const CreateFlags& flags, const protocol::Genesis& genes
   if (all.key_files.empty() && all.wallet_keys.empty()) return {};
   ZEF_TRY_ASSIGN(const auto& passphrase,
                  flags.passphrase.read("New passphrase for the keys and the wallet: ", crypto::Confirm::yes));
-  if (!all.key_files.empty()) ZEF_TRY(files::make_folder(flags.keys_dir));
+  if (!all.key_files.empty()) ZEF_TRY(files::make_directory(flags.keys_dir));
   for (const auto& [path, key] : all.key_files) ZEF_TRY(crypto::write_sealed_file(path, key, passphrase));
   if (all.wallet_keys.empty()) return {};
 

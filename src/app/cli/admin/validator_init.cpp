@@ -221,7 +221,7 @@ void tell_next_steps(const ValidatorInitFlags& flags, const ValidatorDirectory& 
 
 Result<void> init_validator(const ValidatorInitFlags& flags) {
   if (!flags.signer.empty()) ZEF_TRY(attributed_to("--signer", net::parse_address(flags.signer)));
-  if (!is_present(flags.directory)) ZEF_TRY(files::make_folder(flags.directory));
+  if (!is_present(flags.directory)) ZEF_TRY(files::make_directory(flags.directory));
   ZEF_TRY_ASSIGN(const auto& directory, open_validator_directory(flags.directory));
   ZEF_TRY_ASSIGN(auto& descriptor, draft_descriptor(flags, directory));
   ZEF_TRY_ASSIGN(const auto& plan, plan_init(flags, directory));

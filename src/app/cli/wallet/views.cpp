@@ -220,7 +220,7 @@ Result<ExitCode> history(const ViewFlags& flags) {
 Result<void> export_keys(WalletSession& session, const ViewFlags& flags, const std::vector<AccountView>& views) {
   ZEF_TRY_ASSIGN(const auto& passphrase,
                  flags.keys_passphrase.read("New passphrase for the exported keys: ", crypto::Confirm::yes));
-  ZEF_TRY(files::make_folder(flags.keys_to));
+  ZEF_TRY(files::make_directory(flags.keys_to));
   Progress progress(session.loop, "keys encrypted");
   std::size_t done = 0;
   for (const AccountView& view : views) {
