@@ -6,15 +6,15 @@ namespace zef::codec {
 
 std::string detail::in_words(const JsonError& error) {
   const std::size_t colon = error.message.find(": ");
-  std::string place;
+  std::string location;
   for (std::string path = error.message.substr(0, colon); !path.empty();) {
     const std::size_t last = path.find_last_of(".[");
     const std::string step = path.substr(last + 1);
-    if (!place.empty()) place += " of ";
-    place += path[last] == '[' ? "entry " + std::to_string(std::stoull(step) + 1) : "'" + step + "'";
+    if (!location.empty()) location += " of ";
+    location += path[last] == '[' ? "entry " + std::to_string(std::stoull(step) + 1) : "'" + step + "'";
     path.resize(last);
   }
-  return place + error.message.substr(place.empty() ? colon + 2 : colon);
+  return location + error.message.substr(location.empty() ? colon + 2 : colon);
 }
 
 std::string to_decimal(__int128 value) {

@@ -13,7 +13,7 @@ Json Schemas::reference(std::string_view name, std::type_index type, std::initia
     Json schema = object(members);
     structs_[key] = std::move(schema);
   }
-  return {{"$ref", place_ + key}};
+  return {{"$ref", location_ + key}};
 }
 
 Json Schemas::object(std::initializer_list<Member> members) {

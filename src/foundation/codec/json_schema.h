@@ -16,7 +16,7 @@ namespace zef::codec {
 class Schemas {
  public:
   // `place`: where the structs will stand, as "#/components/schemas/".
-  explicit Schemas(std::string place) : place_(std::move(place)) {}
+  explicit Schemas(std::string location) : location_(std::move(location)) {}
 
   template <class T>
   [[nodiscard]] Json of();
@@ -47,7 +47,7 @@ class Schemas {
   [[nodiscard]] static Json nullable(Json value);
   [[nodiscard]] static Json pair(Json first, Json second);
 
-  std::string place_;
+  std::string location_;
   Json structs_ = Json::object();
   std::unordered_map<std::string, std::type_index> types_;  // a name means one type
 };
