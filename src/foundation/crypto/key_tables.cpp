@@ -17,7 +17,7 @@ constexpr std::size_t large_tables_max = 128;  // 22 MiB; more pinned keys get s
 // eight or those that wait came again so many times.
 constexpr std::uint8_t often = 8;
 constexpr std::size_t uses_that_pay = 24;
-constexpr std::size_t seen_for_each_place = 4;
+constexpr std::size_t seen_per_slot = 4;
 constexpr std::uint64_t idle_after = 4;  // times as many signatures as there are places
 
 // Which of so many sets, a power of two. Nobody can choose keys that share one: the hash has a secret.
@@ -30,19 +30,19 @@ struct KeyTables::Group {
   static constexpr std::size_t size_max = 64;
   std::array<SignedItem, size_max> items;
   std::array<ed25519::KnownKey, size_max> tables;  // without words if the key has no table
-  std::array<std::size_t, size_max> places;        // of the answers
+  std::array<std::size_t, size_max> indexes;       // of the answers
   std::size_t size = 0;
   const ed25519::TableMemory* memory;
 
   explicit Group(const ed25519::TableMemory* of_tables) : memory(of_tables) {}
-  void add(const SignedItem& item, const ed25519::KnownKey& table, std::size_t place) {
+  void add(const SignedItem& item, const ed25519::KnownKey& table, std::size_t index) {
     items[size] = item;
     tables[size] = table;
-    places[size] = place;
+    indexes[size] = index;
     ++size;
   }
   void move_to(Group& other) {
-    for (std::size_t i = 0; i < size; ++i) other.add(items[i], tables[i], places[i]);
+    for (std::size_t i = 0; i < size; ++i) other.add(items[i], tables[i], indexes[i]);
     size = 0;
   }
 };
@@ -54,9 +54,9 @@ KeyTables::KeyTables(std::span<const PublicKey> pinned, std::size_t others, Veri
   ed25519::make_key_tables(path, shape, pinned, pinned_tables_->tables());
   for (std::size_t i = 0; i < pinned.size(); ++i) pinned_.try_emplace(pinned[i], &pinned_tables_->tables()[i]);
   if (others == 0) return;
-  places_.resize(std::bit_ceil(std::max(others, ways)));
-  tables_ = std::make_unique<ed25519::TableMemory>(ed25519::small_key_shape, places_.size());
-  seen_.resize(places_.size() * seen_for_each_place);
+  slots_.resize(std::bit_ceil(std::max(others, ways)));
+  tables_ = std::make_unique<ed25519::TableMemory>(ed25519::small_key_shape, slots_.size());
+  seen_.resize(slots_.size() * seen_per_slot);
   next_seen_.resize(seen_.size() / ways);
 }
 
@@ -64,30 +64,30 @@ KeyTables::KeyTables(KeyTables&&) noexcept = default;
 KeyTables& KeyTables::operator=(KeyTables&&) noexcept = default;
 KeyTables::~KeyTables() = default;
 
-std::span<KeyTables::Place> KeyTables::set_of(const PublicKey& key) {
-  if (places_.empty()) return {};
-  return std::span(places_).subspan(ways * set_index(key, places_.size() / ways), ways);
+std::span<KeyTables::Slot> KeyTables::set_of(const PublicKey& key) {
+  if (slots_.empty()) return {};
+  return std::span(slots_).subspan(ways * set_index(key, slots_.size() / ways), ways);
 }
 
 bool KeyTables::contains(const PublicKey& key) const {
   return pinned_.contains(key) ||
-         std::ranges::any_of(places_, [&](const Place& place) { return place.last_use != 0 && place.key == key; });
+         std::ranges::any_of(slots_, [&](const Slot& slot) { return slot.last_use != 0 && slot.key == key; });
 }
 
 // The table of a key that is not pinned, if it has one.
 const ed25519::KnownKey* KeyTables::use(const PublicKey& key) {
   ++uses_;
-  for (Place& place : set_of(key)) {
-    if (place.last_use == 0 || place.key != key) continue;
-    place.last_use = uses_;
-    return &tables_->tables()[static_cast<std::size_t>(&place - places_.data())];
+  for (Slot& slot : set_of(key)) {
+    if (slot.last_use == 0 || slot.key != key) continue;
+    slot.last_use = uses_;
+    return &tables_->tables()[static_cast<std::size_t>(&slot - slots_.data())];
   }
   return nullptr;
 }
 
 void KeyTables::verify(std::span<const SignedItem> items, std::span<std::uint8_t> valid) {
   ZEF_CHECK(items.size() == valid.size());
-  if (pinned_.empty() && places_.empty()) return verify_many(items, valid, path_);
+  if (pinned_.empty() && slots_.empty()) return verify_many(items, valid, path_);
   Group pinned(pinned_tables_.get());
   Group busy(tables_.get());
   Group without(nullptr);
@@ -119,7 +119,7 @@ void KeyTables::flush(Group& group, std::span<std::uint8_t> valid) {
     verify_many(items, found, path_);
   }
   for (std::size_t i = 0; i < group.size; ++i) {
-    valid[group.places[i]] = found[i];
+    valid[group.indexes[i]] = found[i];
     if (group.tables[i].words == nullptr && found[i] == 1) count(items[i].key);
   }
   group.size = 0;
@@ -127,7 +127,7 @@ void KeyTables::flush(Group& group, std::span<std::uint8_t> valid) {
 
 // A valid signature by a key without a table.
 void KeyTables::count(const PublicKey& key) {
-  if (places_.empty()) return;
+  if (slots_.empty()) return;
   const auto waiting = std::span(waiting_).first(waiting_count_);
   if (std::ranges::find(waiting, key) != waiting.end()) {
     ++waiting_uses_;
@@ -154,12 +154,12 @@ void KeyTables::make_tables() {
   std::array<ed25519::KnownKey, count_max> made;
   std::size_t count = 0;
   for (const PublicKey& key : std::span(waiting_).first(waiting_count_)) {
-    Place& place = *std::ranges::min_element(set_of(key), {}, &Place::last_use);
+    Slot& slot = *std::ranges::min_element(set_of(key), {}, &Slot::last_use);
     // Not the place of one that is in use itself: more busy keys than places would push each other out before their
     // tables have paid. Nor a fifth one of this set that of the first.
-    if (place.last_use != 0 && place.last_use + idle_after * places_.size() > before) continue;
-    place = {.key = key, .last_use = ++uses_};
-    indices[count] = static_cast<std::size_t>(&place - places_.data());
+    if (slot.last_use != 0 && slot.last_use + idle_after * slots_.size() > before) continue;
+    slot = {.key = key, .last_use = ++uses_};
+    indices[count] = static_cast<std::size_t>(&slot - slots_.data());
     made[count] = tables_->tables()[indices[count]];
     waiting_[count++] = key;
   }

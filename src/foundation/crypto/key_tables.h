@@ -41,10 +41,10 @@ class KeyTables {
 
   [[nodiscard]] bool contains(const PublicKey& key) const;
   // Of keys that are not pinned.
-  [[nodiscard]] std::size_t capacity() const { return places_.size(); }
+  [[nodiscard]] std::size_t capacity() const { return slots_.size(); }
 
  private:
-  struct Place {  // of the table with the same index
+  struct Slot {  // of the table with the same index
     PublicKey key;
     std::uint64_t last_use = 0;  // 0: free
   };
@@ -54,7 +54,7 @@ class KeyTables {
   };
   struct Group;
 
-  [[nodiscard]] std::span<Place> set_of(const PublicKey& key);
+  [[nodiscard]] std::span<Slot> set_of(const PublicKey& key);
   const ed25519::KnownKey* use(const PublicKey& key);
   void flush(Group& group, std::span<std::uint8_t> valid);
   void count(const PublicKey& key);
@@ -64,7 +64,7 @@ class KeyTables {
   std::unique_ptr<ed25519::TableMemory> pinned_tables_;
   std::unordered_map<PublicKey, const ed25519::KnownKey*> pinned_;
   std::unique_ptr<ed25519::TableMemory> tables_;
-  std::vector<Place> places_;            // set i is places_[4i .. 4i+3]
+  std::vector<Slot> slots_;              // set i is places_[4i .. 4i+3]
   std::uint64_t uses_ = 0;               // signatures by keys that are not pinned
   std::vector<Seen> seen_;               // keys without a table, in sets of four
   std::vector<std::uint8_t> next_seen_;  // per set: the one that makes place next

@@ -50,23 +50,23 @@ TEST(SecretBytes, starts_with_zeros_and_moves) {
 }
 
 TEST(SecretBytes, is_zeroed_when_dropped) {
-  const std::uint8_t* place = nullptr;
+  const std::uint8_t* index = nullptr;
   {
     SecretBytes secret(64);
     std::fill_n(secret.data(), 64, 0x77);
-    place = secret.data();
+    index = secret.data();
   }
   // Small secrets share memory that stays, so the place may be looked at.
-  EXPECT_TRUE(all_zero(place, 64));
+  EXPECT_TRUE(all_zero(index, 64));
 }
 
 TEST(SecretBytes, is_zeroed_when_overwritten_by_a_move) {
   SecretBytes secret(64);
   std::fill_n(secret.data(), 64, 0x77);
-  const std::uint8_t* place = secret.data();
+  const std::uint8_t* index = secret.data();
   secret = SecretBytes(64);
-  EXPECT_TRUE(all_zero(place, 64));
-  EXPECT_NE(secret.data(), place);
+  EXPECT_TRUE(all_zero(index, 64));
+  EXPECT_NE(secret.data(), index);
 }
 
 // Sanitizers turn mlock() into nothing, for their own shadow memory's sake.

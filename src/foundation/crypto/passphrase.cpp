@@ -175,9 +175,9 @@ std::size_t count_words(ByteView text) {
 
 // Whether a line is there already: people do not type so fast.
 bool is_pasting(int terminal) {
-  constexpr int patience_ms = 100;
+  constexpr int timeout_ms = 100;
   pollfd waiting{terminal, POLLIN, 0};
-  return ::poll(&waiting, 1, patience_ms) > 0;
+  return ::poll(&waiting, 1, timeout_ms) > 0;
 }
 
 // Waits for a signal, or for as many lines as `words` words take: what is pasted together is one text, and an empty line

@@ -92,10 +92,10 @@ TEST(PassphraseFromDescriptor, is_what_the_text_shows_whatever_mark_it_begins_wi
 }
 
 TEST(PassphraseFromFile, is_what_the_text_shows_whatever_mark_it_begins_with) {
-  const testing::TempDirectory folder;
+  const testing::TempDirectory directory;
   int number = 0;
   const auto read = [&](const std::string& content) {
-    const auto path = folder.path() / std::to_string(number++);
+    const auto path = directory.path() / std::to_string(number++);
     EXPECT_TRUE(files::write_private_file(path, as_bytes(content)).has_value());
     return text_of(passphrase_from_file(path));
   };
@@ -114,8 +114,8 @@ TEST(PassphraseFromFile, is_what_the_text_shows_whatever_mark_it_begins_with) {
 }
 
 TEST(PassphraseFromFile, opens_what_was_sealed_under_the_mark) {
-  const testing::TempDirectory folder;
-  const auto path = folder.path() / "marked";
+  const testing::TempDirectory directory;
+  const auto path = directory.path() / "marked";
   ASSERT_TRUE(files::write_private_file(path, as_bytes("\xef\xbb\xbfsecret\r\n")).has_value());
   const auto passphrase = passphrase_from_file(path);
   ASSERT_TRUE(passphrase);
@@ -132,8 +132,8 @@ TEST(PassphraseFromFile, opens_what_was_sealed_under_the_mark) {
 }
 
 TEST(PassphraseFromFile, opens_with_spaces_at_its_end_or_without) {
-  const testing::TempDirectory folder;
-  const auto path = folder.path() / "spaces";
+  const testing::TempDirectory directory;
+  const auto path = directory.path() / "spaces";
   ASSERT_TRUE(files::write_private_file(path, as_bytes(" two words \t\r\n")).has_value());
   const auto passphrase = passphrase_from_file(path);
   ASSERT_TRUE(passphrase);
@@ -148,9 +148,9 @@ TEST(PassphraseFromFile, opens_with_spaces_at_its_end_or_without) {
 }
 
 TEST(PassphraseFromFile, says_that_accents_may_be_saved_in_another_way) {
-  const testing::TempDirectory folder;
+  const testing::TempDirectory directory;
   const auto refused = [&](const std::string& content) {
-    const auto path = folder.path() / std::to_string(content.size());
+    const auto path = directory.path() / std::to_string(content.size());
     EXPECT_TRUE(files::write_private_file(path, as_bytes(content)).has_value());
     const auto passphrase = passphrase_from_file(path);
     EXPECT_TRUE(passphrase);
@@ -166,23 +166,23 @@ TEST(PassphraseFromFile, says_that_accents_may_be_saved_in_another_way) {
 }
 
 TEST(PassphraseFromFile, takes_the_line_and_nothing_wider_than_0600) {
-  const testing::TempDirectory folder;
-  const auto path = folder.path() / "passphrase";
+  const testing::TempDirectory directory;
+  const auto path = directory.path() / "passphrase";
   ASSERT_TRUE(files::write_private_file(path, as_bytes("secret\n")).has_value());
   EXPECT_EQ(text_of(passphrase_from_file(path)), "secret");
   ASSERT_EQ(::chmod(path.c_str(), 0640), 0);
   const auto wide = text_of(passphrase_from_file(path));
   EXPECT_EQ(wide.error().kind, ErrorKind::refused);
   EXPECT_NE(wide.error().message.find("chmod 600"), std::string::npos);
-  EXPECT_EQ(text_of(passphrase_from_file(folder.path() / "none")).error().kind, ErrorKind::not_found);
+  EXPECT_EQ(text_of(passphrase_from_file(directory.path() / "none")).error().kind, ErrorKind::not_found);
 }
 
 TEST(PassphraseFromFile, refuses_several_lines_and_none) {
-  const testing::TempDirectory folder;
-  ASSERT_TRUE(files::write_private_file(folder.path() / "two", as_bytes("one\ntwo\n")).has_value());
-  EXPECT_EQ(text_of(passphrase_from_file(folder.path() / "two")).error().kind, ErrorKind::invalid_input);
-  ASSERT_TRUE(files::write_private_file(folder.path() / "empty", as_bytes("\n")).has_value());
-  EXPECT_EQ(text_of(passphrase_from_file(folder.path() / "empty")).error().kind, ErrorKind::invalid_input);
+  const testing::TempDirectory directory;
+  ASSERT_TRUE(files::write_private_file(directory.path() / "two", as_bytes("one\ntwo\n")).has_value());
+  EXPECT_EQ(text_of(passphrase_from_file(directory.path() / "two")).error().kind, ErrorKind::invalid_input);
+  ASSERT_TRUE(files::write_private_file(directory.path() / "empty", as_bytes("\n")).has_value());
+  EXPECT_EQ(text_of(passphrase_from_file(directory.path() / "empty")).error().kind, ErrorKind::invalid_input);
 }
 
 // A child process at a terminal of its own asks for a passphrase; the test sits at the keyboard.
@@ -348,8 +348,8 @@ TEST_F(Prompt, an_empty_line_ends_a_long_text) {
 }
 
 TEST(SecretText, comes_from_files_and_descriptors_without_a_mark) {
-  const testing::TempDirectory folder;
-  const auto path = folder.path() / "words";
+  const testing::TempDirectory directory;
+  const auto path = directory.path() / "words";
   ASSERT_TRUE(files::write_private_file(path, as_bytes("\xef\xbb\xbfone\r\ntwo\n")).has_value());
   EXPECT_EQ(text_of(secret_text_from_file(path)), "one\r\ntwo\n");
   ASSERT_EQ(::chmod(path.c_str(), 0644), 0);

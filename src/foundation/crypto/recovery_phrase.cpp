@@ -33,12 +33,12 @@ SecretBytes secret_of(ByteView bytes) {
 }
 
 // The places of a phrase's words in the list, two bytes each.
-class Places {
+class WordIndexes {
  public:
-  void add(std::uint16_t place) { set(count_++, place); }
-  void set(std::size_t word, std::uint16_t place) {
-    bytes_.data()[2 * word] = static_cast<std::uint8_t>(place >> 8U);
-    bytes_.data()[2 * word + 1] = static_cast<std::uint8_t>(place);
+  void add(std::uint16_t index) { set(count_++, index); }
+  void set(std::size_t word, std::uint16_t index) {
+    bytes_.data()[2 * word] = static_cast<std::uint8_t>(index >> 8U);
+    bytes_.data()[2 * word + 1] = static_cast<std::uint8_t>(index);
   }
   [[nodiscard]] std::uint16_t operator[](std::size_t word) const {
     const ByteView bytes = bytes_.view();
@@ -51,29 +51,29 @@ class Places {
   std::size_t count_ = 0;
 };
 
-Places places_of(ByteView entropy) {
+WordIndexes indexes_of(ByteView entropy) {
   SecretBytes bits(entropy.size() + 1);
   std::ranges::copy(entropy, bits.data());
   bits.data()[entropy.size()] = sha256(entropy).bytes[0];
-  Places places;
+  WordIndexes indexes;
   for (std::size_t word = 0; word < entropy.size() * 3 / 4; ++word) {
-    std::uint16_t place = 0;
+    std::uint16_t index = 0;
     for (std::size_t bit = word * word_bits; bit < (word + 1) * word_bits; ++bit)
-      place = static_cast<std::uint16_t>((place << 1U) | ((bits.view()[bit / 8] >> (7 - bit % 8)) & 1U));
-    places.add(place);
+      index = static_cast<std::uint16_t>((index << 1U) | ((bits.view()[bit / 8] >> (7 - bit % 8)) & 1U));
+    indexes.add(index);
   }
-  return places;
+  return indexes;
 }
 
 // Nothing if the checksum is another.
-std::optional<SecretBytes> entropy_of(const Places& places) {
-  SecretBytes bits(places.size() * word_bits / 8 + 1);
-  for (std::size_t bit = 0; bit < places.size() * word_bits; ++bit) {
-    const unsigned set = (places[bit / word_bits] >> (word_bits - 1 - bit % word_bits)) & 1U;
+std::optional<SecretBytes> entropy_of(const WordIndexes& indexes) {
+  SecretBytes bits(indexes.size() * word_bits / 8 + 1);
+  for (std::size_t bit = 0; bit < indexes.size() * word_bits; ++bit) {
+    const unsigned set = (indexes[bit / word_bits] >> (word_bits - 1 - bit % word_bits)) & 1U;
     bits.data()[bit / 8] |= static_cast<std::uint8_t>(set << (7 - bit % 8));
   }
-  SecretBytes entropy = secret_of(bits.view().first(places.size() / 3 * 4));
-  const std::size_t checked = places.size() / 3;  // bits
+  SecretBytes entropy = secret_of(bits.view().first(indexes.size() / 3 * 4));
+  const std::size_t checked = indexes.size() / 3;  // bits
   const std::uint8_t difference = bits.view()[entropy.size()] ^ sha256(entropy.view()).bytes[0];
   if (difference >> (8 - checked) != 0) return std::nullopt;
   return entropy;
@@ -137,22 +137,22 @@ Error unknown_word(std::size_t number, std::string_view word) {
 
 // All are words of the list. The likely mistake is a word one letter away from the right one; with 12 words, one in
 // sixteen of the others fits by chance.
-Error wrong_checksum(Places places) {
+Error wrong_checksum(WordIndexes indexes) {
   constexpr std::size_t named_max = 3;
   std::string message = "not a valid recovery phrase: a word is wrong, or the words are in the wrong order";
   std::size_t named = 0;
   const auto& words = recovery_words();
-  for (std::size_t i = 0; i < places.size(); ++i) {
-    const std::uint16_t given = places[i];
+  for (std::size_t i = 0; i < indexes.size(); ++i) {
+    const std::uint16_t given = indexes[i];
     for (std::uint16_t other = 0; other < words.size() && named < named_max; ++other) {
       if (other == given || letters_between(words[given], words[other]) != 1) continue;
-      places.set(i, other);
-      if (!entropy_of(places)) continue;
+      indexes.set(i, other);
+      if (!entropy_of(indexes)) continue;
       message += named++ == 0 ? "; perhaps " : ", or ";
       message += "word " + std::to_string(i + 1) + " is '" + std::string(words[other]) + "' and not '" +
                  std::string(words[given]) + "'";
     }
-    places.set(i, given);
+    indexes.set(i, given);
   }
   return {ErrorKind::invalid_input, std::move(message)};
 }
@@ -175,28 +175,28 @@ Result<RecoveryPhrase> RecoveryPhrase::parse(ByteView text) {
   if (text.size() > recovery_text_size_max)
     return fail(ErrorKind::invalid_input, "the input is too long for a recovery phrase");
   const SecretBytes letters = plain_words(text);
-  Places places;
+  WordIndexes indexes;
   std::size_t count = 0;
   for (const std::string_view word : ordered_words(as_text(letters.view()))) {
-    const auto place = find_recovery_word(word);
-    if (!place) return std::unexpected(unknown_word(count + 1, word));
-    if (count++ < words_max) places.add(*place);
+    const auto index = find_recovery_word(word);
+    if (!index) return std::unexpected(unknown_word(count + 1, word));
+    if (count++ < words_max) indexes.add(*index);
   }
   if (!is_words_count(count))
     return fail(ErrorKind::invalid_input,
                 "a recovery phrase has 12, 15, 18, 21 or 24 words, but this one has " + std::to_string(count));
-  auto entropy = entropy_of(places);
-  if (!entropy) return std::unexpected(wrong_checksum(std::move(places)));
+  auto entropy = entropy_of(indexes);
+  if (!entropy) return std::unexpected(wrong_checksum(std::move(indexes)));
   return RecoveryPhrase(std::move(*entropy));
 }
 
 SecretBytes RecoveryPhrase::text() const {
-  const Places places = places_of(entropy());
-  SecretBytes buffer(places.size() * (recovery_word_size_max + 1));
+  const WordIndexes indexes = indexes_of(entropy());
+  SecretBytes buffer(indexes.size() * (recovery_word_size_max + 1));
   std::size_t size = 0;
-  for (std::size_t i = 0; i < places.size(); ++i) {
+  for (std::size_t i = 0; i < indexes.size(); ++i) {
     if (i > 0) buffer.data()[size++] = ' ';
-    for (const char letter : recovery_words()[places[i]]) buffer.data()[size++] = static_cast<std::uint8_t>(letter);
+    for (const char letter : recovery_words()[indexes[i]]) buffer.data()[size++] = static_cast<std::uint8_t>(letter);
   }
   return secret_of(buffer.view().first(size));
 }

@@ -142,7 +142,7 @@ constexpr auto split() {
   return words;
 }
 
-constexpr std::size_t letters_that_tell = 4;
+constexpr std::size_t unique_prefix_length = 4;
 
 }  // namespace
 
@@ -155,7 +155,7 @@ std::optional<std::uint16_t> find_recovery_word(std::string_view word) {
   const auto& words = recovery_words();
   const auto found = std::ranges::lower_bound(words, word);  // itself, or the first that begins with it
   if (found == words.end()) return std::nullopt;
-  const bool begun = word.size() >= letters_that_tell && found->starts_with(word);
+  const bool begun = word.size() >= unique_prefix_length && found->starts_with(word);
   if (*found != word && !begun) return std::nullopt;
   return static_cast<std::uint16_t>(found - words.begin());
 }

@@ -143,8 +143,8 @@ TEST(Sealed, opens_a_file_of_the_first_version) {
 }
 
 TEST(SealedFile, comes_back_and_is_never_overwritten) {
-  const testing::TempDirectory folder;
-  const auto path = folder.path() / "key.json";
+  const testing::TempDirectory directory;
+  const auto path = directory.path() / "key.json";
   const SigningKey key = SigningKey::generate();
   ASSERT_TRUE(write_sealed_file(path, key, secret("p"), seal_parameters_min).has_value());
   EXPECT_EQ(read_sealed_file(path, secret("p"))->public_key(), key.public_key());
@@ -154,8 +154,8 @@ TEST(SealedFile, comes_back_and_is_never_overwritten) {
 }
 
 TEST(SealedFile, refuses_mode_0644_and_names_the_file_in_errors) {
-  const testing::TempDirectory folder;
-  const auto path = folder.path() / "key.json";
+  const testing::TempDirectory directory;
+  const auto path = directory.path() / "key.json";
   ASSERT_TRUE(write_sealed_file(path, SigningKey::generate(), secret("p"), seal_parameters_min).has_value());
   const auto wrong = read_sealed_file(path, secret("q"));
   EXPECT_EQ(kind_of(wrong), ErrorKind::refused);
@@ -164,7 +164,7 @@ TEST(SealedFile, refuses_mode_0644_and_names_the_file_in_errors) {
   const auto wide = read_sealed_file(path, secret("p"));
   EXPECT_EQ(kind_of(wide), ErrorKind::refused);
   EXPECT_NE(wide.error().message.find("chmod 600"), std::string::npos);
-  EXPECT_EQ(kind_of(read_sealed_file(folder.path() / "none", secret("p"))), ErrorKind::not_found);
+  EXPECT_EQ(kind_of(read_sealed_file(directory.path() / "none", secret("p"))), ErrorKind::not_found);
 }
 
 }  // namespace

@@ -13,17 +13,17 @@ namespace {
 constexpr std::size_t sample = 3;              // every third vector, where all would take longer than they are worth
 constexpr std::size_t large_table_sample = 7;  // 15 or more vectors: one group of every size
 
-struct Question {
+struct TestCase {
   SignedItem item;
   bool valid = false;
   std::string_view what;
   std::size_t number = 0;  // from 1 on, among those of the same kind
 };
 
-const std::vector<Question>& questions() {
+const std::vector<TestCase>& test_cases() {
   static std::vector<Bytes> messages;
-  static const std::vector<Question> made = [] {
-    std::vector<Question> all;
+  static const std::vector<TestCase> made = [] {
+    std::vector<TestCase> all;
     for (const auto& [what, vectors] : verify_vectors())
       for (std::size_t number = 0; const VerifyVector& vector : vectors) {
         messages.push_back(from_hex(vector.message).value());  // moves no other message's bytes
@@ -58,13 +58,13 @@ Verifier in_groups_with_tables(VerifyPath path, const ed25519::TableShape& shape
 }  // namespace
 
 Result<void> check_verifier(std::string_view name, const Verifier& verifier, std::size_t turns, std::size_t every) {
-  std::vector<Question> asked;
-  for (std::size_t i = 0; i < questions().size(); i += every) asked.push_back(questions()[i]);
+  std::vector<TestCase> asked;
+  for (std::size_t i = 0; i < test_cases().size(); i += every) asked.push_back(test_cases()[i]);
   std::vector<SignedItem> items(asked.size());
   std::vector<std::uint8_t> valid(asked.size());
   for (std::size_t turn = 0; turn < turns; ++turn) {
     if (turn > 0) std::ranges::rotate(asked, asked.begin() + 1);
-    std::ranges::transform(asked, items.begin(), &Question::item);
+    std::ranges::transform(asked, items.begin(), &TestCase::item);
     verifier(items, valid);
     for (std::size_t i = 0; i < asked.size(); ++i) {
       if (valid[i] == (asked[i].valid ? 1 : 0)) continue;
