@@ -39,7 +39,7 @@ struct HttpFlags {
 
   struct Place {
     net::Address address;
-    net::HttpDoor door;
+    net::ListenerOptions door;
     [[nodiscard]] std::string url(const net::Address& real) const;           // "https://127.0.0.1:8080"
     [[nodiscard]] std::string address_text(const net::Address& real) const;  // "127.0.0.1:8080", or the socket's path
     [[nodiscard]] bool in_clear_for_all() const;                             // who is on the way can read what is sent

@@ -85,7 +85,7 @@ void ConnectionCore::step_handshake() {
     flush();  // the alert that tells the peer why; best effort
     return fail(done.error());
   }
-  need_turn_end();
+  need_iteration_end();
   if (!*done) return;
   handshaking_ = false;
   loop_.cancel(timer_);
@@ -115,7 +115,7 @@ void ConnectionCore::resume_reading() {
 void ConnectionCore::continue_input() {
   if (closed_ || !started_ || paused_ || finishing_) return;
   take_input({});
-  if (!closed_) need_turn_end();
+  if (!closed_) need_iteration_end();
 }
 
 bool ConnectionCore::wants_to_read() const {
@@ -146,7 +146,7 @@ void ConnectionCore::on_readable(ErrorCode error) {
     if (parser_.pending_bytes() > 0) why.message += " in the middle of a frame";
     return fail(std::move(why));
   }
-  if (!closed_) need_turn_end();  // one read a turn: the next is armed at its end
+  if (!closed_) need_iteration_end();  // one read a turn: the next is armed at its end
 }
 
 // `chunk` lies in the loop's read buffer.
@@ -181,7 +181,7 @@ void ConnectionCore::decrypt_all() {
     parser_.feed(ByteView(plain).first(*got));
     deliver_frames();
   }
-  need_turn_end();  // TLS may have something to say itself
+  need_iteration_end();  // TLS may have something to say itself
 }
 
 void ConnectionCore::deliver_frames() {
@@ -218,17 +218,17 @@ void ConnectionCore::send(ByteView frame) {
   }
   append_frame(outgoing_, frame);
   undrained_ = true;
-  need_turn_end();
+  need_iteration_end();
 }
 
-void ConnectionCore::need_turn_end() {
-  if (turn_end_needed_ || closed_) return;
-  turn_end_needed_ = true;
+void ConnectionCore::need_iteration_end() {
+  if (iteration_end_needed_ || closed_) return;
+  iteration_end_needed_ = true;
   loop_.impl().turn_work.push_back(shared_from_this());
 }
 
 void ConnectionCore::turn_ended() {
-  turn_end_needed_ = false;
+  iteration_end_needed_ = false;
   if (closed_) return;
   flush();
   arm_read();
@@ -297,7 +297,7 @@ void ConnectionCore::finish(Error why) {
   finishing_ = true;
   why_ = std::move(why);
   timer_ = loop_.after(limits_.finish_time_max, [self = shared_from_this()] { self->fail(self->why_); });
-  need_turn_end();
+  need_iteration_end();
 }
 
 void ConnectionCore::fail(Error why) {

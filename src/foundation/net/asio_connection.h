@@ -40,7 +40,7 @@ class ConnectionCore final : public TurnWork, public std::enable_shared_from_thi
   void turn_ended() override;
 
  private:
-  void need_turn_end();
+  void need_iteration_end();
   [[nodiscard]] bool wants_to_read() const;
   void arm_read();
   void on_readable(ErrorCode error);
@@ -88,7 +88,7 @@ class ConnectionCore final : public TurnWork, public std::enable_shared_from_thi
   bool paused_ = false;
   bool read_armed_ = false;
   bool write_armed_ = false;
-  bool turn_end_needed_ = false;
+  bool iteration_end_needed_ = false;
   bool undrained_ = false;  // something was queued since the last on_drained
   bool finishing_ = false;
   bool tls_shut_ = false;

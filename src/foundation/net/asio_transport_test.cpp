@@ -25,7 +25,7 @@ namespace {
 
 using namespace std::chrono_literals;
 using ::testing::HasSubstr;
-using testing::TempFolder;
+using testing::TempDirectory;
 using testing::turn_until;
 using testing::turn_while_busy;
 
@@ -108,8 +108,8 @@ class TransportTest : public ::testing::TestWithParam<Kind> {
       transport = make_tcp_transport(loop);
       return;
     }
-    ASSERT_TRUE(make_internal_ca(folder.path()));
-    const auto files = make_node_certificate(folder.path(), "node-1");
+    ASSERT_TRUE(make_internal_ca(directory.path()));
+    const auto files = make_node_certificate(directory.path(), "node-1");
     ASSERT_TRUE(files) << files.error().message;
     auto made = make_tls_transport(loop, *files);
     ASSERT_TRUE(made) << made.error().message;
@@ -142,7 +142,7 @@ class TransportTest : public ::testing::TestWithParam<Kind> {
     return end;
   }
 
-  TempFolder folder;
+  TempDirectory directory;
   Loop loop;
   Limits server_limits;
   Limits client_limits;
@@ -618,8 +618,8 @@ class TlsTest : public ::testing::Test {
  protected:
   void SetUp() override {
     for (const char* authority : {"ours", "foreign"}) {
-      ASSERT_TRUE(make_internal_ca(folder.path() / authority));
-      const auto made = make_node_certificate(folder.path() / authority, "node-1");
+      ASSERT_TRUE(make_internal_ca(directory.path() / authority));
+      const auto made = make_node_certificate(directory.path() / authority, "node-1");
       ASSERT_TRUE(made);
       files[authority] = *made;
     }
@@ -653,7 +653,7 @@ class TlsTest : public ::testing::Test {
     return error ? *error : *end->closed;
   }
 
-  TempFolder folder;
+  TempDirectory directory;
   Loop loop;
   Limits limits;
   std::map<std::string, TlsFiles> files;
@@ -663,7 +663,7 @@ class TlsTest : public ::testing::Test {
 };
 
 TEST_F(TlsTest, good_peers_see_each_others_names) {
-  const auto other = make_node_certificate(folder.path() / "ours", "node-2");
+  const auto other = make_node_certificate(directory.path() / "ours", "node-2");
   ASSERT_TRUE(other);
   const auto client = transport(*other);
   std::unique_ptr<End> end;
@@ -743,10 +743,10 @@ TEST_F(TlsTest, keys_that_others_may_read_are_refused) {
 
 TEST_F(TlsTest, missing_and_mismatched_files_are_said_clearly) {
   TlsFiles missing = files["ours"];
-  missing.ca = folder.path() / "nothing.pem";
+  missing.ca = directory.path() / "nothing.pem";
   EXPECT_EQ(make_tls_transport(loop, missing).error().kind, ErrorKind::not_found);
   missing = files["ours"];
-  missing.key = folder.path() / "nothing.key";
+  missing.key = directory.path() / "nothing.key";
   EXPECT_EQ(make_tls_transport(loop, missing).error().kind, ErrorKind::not_found);
   TlsFiles mixed = files["ours"];
   mixed.key = files["foreign"].key;
@@ -782,7 +782,7 @@ class PublicTlsTest : public TlsTest {
  protected:
   void SetUp() override {
     TlsTest::SetUp();
-    const auto made = make_node_certificate(folder.path() / "ours", "localhost");
+    const auto made = make_node_certificate(directory.path() / "ours", "localhost");
     ASSERT_TRUE(made);
     trust("ours");
     auto transport = make_tcp_transport(loop, PublicTlsFiles{made->certificate, made->key});
@@ -799,7 +799,7 @@ class PublicTlsTest : public TlsTest {
   }
   void TearDown() override { ::unsetenv("SSL_CERT_FILE"); }  // NOLINT(concurrency-mt-unsafe): no other thread
   void trust(const std::string& authority) {
-    const std::filesystem::path certificate = folder.path() / authority / "ca.pem";
+    const std::filesystem::path certificate = directory.path() / authority / "ca.pem";
     ::setenv("SSL_CERT_FILE", certificate.c_str(), 1);  // NOLINT(concurrency-mt-unsafe): no other thread
   }
   Result<std::unique_ptr<Connection>> connect(const std::string& host) {

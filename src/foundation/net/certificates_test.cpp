@@ -14,7 +14,7 @@ namespace zef::net {
 namespace {
 
 namespace fs = std::filesystem;
-using testing::TempFolder;
+using testing::TempDirectory;
 
 std::string content(const fs::path& path) {
   std::ostringstream out;
@@ -23,8 +23,8 @@ std::string content(const fs::path& path) {
 }
 
 TEST(Certificates, keys_are_private_and_nothing_else_is_left) {
-  const TempFolder folder;
-  const fs::path dir = folder.path() / "deep" / "tls";
+  const TempDirectory directory;
+  const fs::path dir = directory.path() / "deep" / "tls";
   ASSERT_TRUE(make_internal_ca(dir));
   const auto files = make_node_certificate(dir, "worker-0.1");
   ASSERT_TRUE(files) << files.error().message;
@@ -36,57 +36,57 @@ TEST(Certificates, keys_are_private_and_nothing_else_is_left) {
 }
 
 TEST(Certificates, what_exists_is_kept) {
-  const TempFolder folder;
-  ASSERT_TRUE(make_internal_ca(folder.path()));
-  const auto first = make_node_certificate(folder.path(), "a");
+  const TempDirectory directory;
+  ASSERT_TRUE(make_internal_ca(directory.path()));
+  const auto first = make_node_certificate(directory.path(), "a");
   ASSERT_TRUE(first);
-  const std::string ca = content(folder.path() / "ca.pem");
+  const std::string ca = content(directory.path() / "ca.pem");
   const std::string key = content(first->key);
-  ASSERT_TRUE(make_internal_ca(folder.path()));
-  ASSERT_TRUE(make_node_certificate(folder.path(), "a"));
-  EXPECT_EQ(content(folder.path() / "ca.pem"), ca);
+  ASSERT_TRUE(make_internal_ca(directory.path()));
+  ASSERT_TRUE(make_node_certificate(directory.path(), "a"));
+  EXPECT_EQ(content(directory.path() / "ca.pem"), ca);
   EXPECT_EQ(content(first->key), key);
 }
 
 TEST(Certificates, a_certificate_without_its_key_is_made_again_a_key_without_its_certificate_is_an_error) {
-  const TempFolder folder;
-  ASSERT_TRUE(make_internal_ca(folder.path()));
-  const auto files = make_node_certificate(folder.path(), "a");
+  const TempDirectory directory;
+  ASSERT_TRUE(make_internal_ca(directory.path()));
+  const auto files = make_node_certificate(directory.path(), "a");
   ASSERT_TRUE(files);
   fs::remove(files->key);
-  ASSERT_TRUE(make_node_certificate(folder.path(), "a"));
+  ASSERT_TRUE(make_node_certificate(directory.path(), "a"));
   EXPECT_TRUE(fs::exists(files->key));
   fs::remove(files->certificate);
-  const auto half = make_node_certificate(folder.path(), "a");
+  const auto half = make_node_certificate(directory.path(), "a");
   ASSERT_FALSE(half);
   EXPECT_EQ(half.error().kind, ErrorKind::corrupt);
 }
 
 TEST(Certificates, names_that_could_leave_the_folder_are_refused) {
-  const TempFolder folder;
-  ASSERT_TRUE(make_internal_ca(folder.path()));
+  const TempDirectory directory;
+  ASSERT_TRUE(make_internal_ca(directory.path()));
   for (const std::string& name :
        std::vector<std::string>{"", "../a", "a/b", ".hidden", "a b", "ca", std::string(64, 'a'), "a,DNS:b"}) {
-    const auto made = make_node_certificate(folder.path(), name);
+    const auto made = make_node_certificate(directory.path(), name);
     ASSERT_FALSE(made) << name;
     EXPECT_EQ(made.error().kind, ErrorKind::invalid_input);
   }
 }
 
 TEST(Certificates, without_an_authority_there_is_no_certificate) {
-  const TempFolder folder;
-  const auto made = make_node_certificate(folder.path(), "a");
+  const TempDirectory directory;
+  const auto made = make_node_certificate(directory.path(), "a");
   ASSERT_FALSE(made);
   EXPECT_EQ(made.error().kind, ErrorKind::not_found);
-  std::ofstream(folder.path() / "ca.pem") << "not a certificate";
-  std::ofstream(folder.path() / "ca.key") << "not a key";
-  EXPECT_EQ(make_node_certificate(folder.path(), "a").error().kind, ErrorKind::corrupt);
+  std::ofstream(directory.path() / "ca.pem") << "not a certificate";
+  std::ofstream(directory.path() / "ca.key") << "not a key";
+  EXPECT_EQ(make_node_certificate(directory.path(), "a").error().kind, ErrorKind::corrupt);
 }
 
 TEST(Certificates, a_folder_that_cannot_be_made_is_an_io_error) {
-  const TempFolder folder;
-  std::ofstream(folder.path() / "file") << "x";
-  const auto made = make_internal_ca(folder.path() / "file" / "tls");
+  const TempDirectory directory;
+  std::ofstream(directory.path() / "file") << "x";
+  const auto made = make_internal_ca(directory.path() / "file" / "tls");
   ASSERT_FALSE(made);
   EXPECT_EQ(made.error().kind, ErrorKind::io);
 }

@@ -67,7 +67,7 @@ class HttpAnswer {
 };
 
 // How to get in, if not in clear by a port.
-struct HttpDoor {
+struct ListenerOptions {
   std::filesystem::path socket{};  // a Unix socket, in place of the address
   std::shared_ptr<TlsKeys> tls{};
 };
@@ -81,7 +81,7 @@ class HttpServer {
     std::uint64_t bodies_bytes_max = 64U << 20;  // of all connections together: buffers, requests and unsent responses
     std::size_t unsent_bytes_max = 256U << 10;   // of an answer that goes on
     Duration idle_max = std::chrono::seconds(30);  // for a request, and for an answer to be taken
-    HttpDoor door{};
+    ListenerOptions door{};
   };
   // `path` is as it was asked, without what follows a '?'. Only GET and HEAD are answered.
   using Pages = std::function<Page(std::string_view path)>;
@@ -110,5 +110,7 @@ class HttpServer {
   explicit HttpServer(std::shared_ptr<State> state);
   std::shared_ptr<State> state_;
 };
+
+using HttpDoor = ListenerOptions;  // the released name
 
 }  // namespace zef::net

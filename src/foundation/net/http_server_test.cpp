@@ -23,13 +23,13 @@ using testing::turn_until;
 // What a server answers to these bytes, until it closes the connection or has said `enough`.
 class Exchange {
  public:
-  Exchange(Loop& loop, const Address& address, std::string question, std::string enough = {})
-      : thread_([this, &loop, address, question = std::move(question), enough = std::move(enough)] {
+  Exchange(Loop& loop, const Address& address, std::string query, std::string enough = {})
+      : thread_([this, &loop, address, query = std::move(query), enough = std::move(enough)] {
           asio::io_context io;
           Tcp::socket socket(io);
           socket.connect({asio::ip::make_address(address.host), address.port});
           ErrorCode error;
-          asio::write(socket, asio::buffer(question), error);
+          asio::write(socket, asio::buffer(query), error);
           std::array<char, 4096> part{};
           while (!error && (enough.empty() || !answer_.ends_with(enough))) {
             const std::size_t size = socket.read_some(asio::buffer(part), error);
@@ -62,8 +62,8 @@ class HttpServerTest : public ::testing::Test {
     EXPECT_TRUE(made);
     if (made) server_ = std::move(*made);
   }
-  std::string ask(const std::string& question, const std::string& enough = {}) {
-    Exchange exchange(loop_, server_->address(), question, enough);
+  std::string ask(const std::string& query, const std::string& enough = {}) {
+    Exchange exchange(loop_, server_->address(), query, enough);
     EXPECT_TRUE(turn_until(loop_, [&] { return exchange.done(); }));
     return exchange.answer();
   }
@@ -261,8 +261,8 @@ class HttpLimitsTest : public ::testing::Test {
 class HttpsLimitsTest : public HttpLimitsTest {
  protected:
   void serve_tls(std::uint64_t bytes_max) {
-    ASSERT_TRUE(make_internal_ca(folder_.path()));
-    const TlsFiles files = make_node_certificate(folder_.path(), "node").value();
+    ASSERT_TRUE(make_internal_ca(directory_.path()));
+    const TlsFiles files = make_node_certificate(directory_.path(), "node").value();
     client_ = TlsContext::load(files).value();
     HttpServer::Options options{.bodies_bytes_max = bytes_max};
     options.door.tls = TlsKeys::open(loop_, PublicTlsFiles{files.certificate, files.key}).value();
@@ -309,7 +309,7 @@ class HttpsLimitsTest : public HttpLimitsTest {
     });
   }
 
-  zef::testing::TempDirectory folder_;
+  zef::testing::TempDirectory directory_;
   std::shared_ptr<TlsContext> client_;
   std::vector<std::unique_ptr<Client>> clients_;
 };

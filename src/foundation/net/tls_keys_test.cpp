@@ -15,19 +15,19 @@ using std::chrono::seconds;
 class TlsKeysTest : public ::testing::Test {
  protected:
   void SetUp() override {
-    ASSERT_TRUE(make_internal_ca(folder_.path()));
+    ASSERT_TRUE(make_internal_ca(directory_.path()));
     renew();
     auto opened = TlsKeys::open(executor_, files_);
     ASSERT_TRUE(opened) << opened.error().message;
     keys_ = std::move(*opened);
   }
   void renew() {
-    const auto made = make_node_certificate(folder_.path(), "w0", {.renew = true, .valid = std::chrono::days(30)});
+    const auto made = make_node_certificate(directory_.path(), "w0", {.renew = true, .valid = std::chrono::days(30)});
     ASSERT_TRUE(made) << made.error().message;
     files_ = *made;
   }
 
-  zef::testing::TempDirectory folder_;
+  zef::testing::TempDirectory directory_;
   zef::testing::ManualExecutor executor_;
   TlsFiles files_;
   std::shared_ptr<TlsKeys> keys_;

@@ -13,10 +13,10 @@ namespace {
 
 constexpr std::size_t frame_bytes = 400;
 
-std::unique_ptr<Transport> make_transport(Loop& loop, bool tls, const std::filesystem::path& folder) {
+std::unique_ptr<Transport> make_transport(Loop& loop, bool tls, const std::filesystem::path& directory) {
   if (!tls) return make_tcp_transport(loop);
-  ZEF_CHECK(make_internal_ca(folder));
-  const auto files = make_node_certificate(folder, "bench");
+  ZEF_CHECK(make_internal_ca(directory));
+  const auto files = make_node_certificate(directory, "bench");
   ZEF_CHECK(files);
   auto made = make_tls_transport(loop, *files);
   ZEF_CHECK(made);
@@ -25,9 +25,9 @@ std::unique_ptr<Transport> make_transport(Loop& loop, bool tls, const std::files
 
 // Sends `batch` frames in a turn, waits for all of them at the other end. Arguments: batch, tls.
 void frames(benchmark::State& state) {
-  const testing::TempFolder folder;
+  const testing::TempDirectory directory;
   Loop loop;
-  const auto transport = make_transport(loop, state.range(1) != 0, folder.path());
+  const auto transport = make_transport(loop, state.range(1) != 0, directory.path());
   std::unique_ptr<Connection> server, client;
   std::size_t received = 0;
   const auto listener = transport->listen({"127.0.0.1", 0}, {}, [&](std::unique_ptr<Connection> connection) {
@@ -56,9 +56,9 @@ BENCHMARK(frames)->ArgNames({"batch", "tls"})->ArgsProduct({{1, 8, 64, 512}, {0,
 
 // As many calls as `batch` at a time, each echoed. Arguments: batch, tls.
 void rpc_calls(benchmark::State& state) {
-  const testing::TempFolder folder;
+  const testing::TempDirectory directory;
   Loop loop;
-  const auto transport = make_transport(loop, state.range(1) != 0, folder.path());
+  const auto transport = make_transport(loop, state.range(1) != 0, directory.path());
   RpcServer* answering = nullptr;
   RpcServer::Handlers handlers;
   handlers.on_call = [&](ConnectionId connection, std::uint64_t id, ByteView body) {

@@ -20,7 +20,7 @@ namespace zef::gateway {
 
 struct Options {
   net::Address address;
-  net::HttpDoor door{};
+  net::ListenerOptions door{};
   std::vector<net::Address> balancers;  // of the validator; one that does not answer is left for another
   std::string version;                  // of the program
   PageOptions page;

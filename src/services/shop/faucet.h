@@ -10,7 +10,7 @@ namespace zef::shop {
 
 struct FaucetOptions {
   net::Address address;
-  net::HttpDoor door{};
+  net::ListenerOptions door{};
   std::string version{};         // of the program
   protocol::Uid account;         // that pays
   protocol::Amount gives;        // to each

@@ -32,16 +32,16 @@ inline void turn_while_busy(Loop& loop, Duration quiet = std::chrono::millisecon
 }
 
 // A folder of its own, removed with everything in it.
-class TempFolder {
+class TempDirectory {
  public:
-  TempFolder() {
+  TempDirectory() {
     std::string name = (std::filesystem::temp_directory_path() / "zef-net-XXXXXX").string();
     ZEF_CHECK(::mkdtemp(name.data()) != nullptr);
     path_ = name;
   }
-  TempFolder(const TempFolder&) = delete;
-  TempFolder& operator=(const TempFolder&) = delete;
-  ~TempFolder() {
+  TempDirectory(const TempDirectory&) = delete;
+  TempDirectory& operator=(const TempDirectory&) = delete;
+  ~TempDirectory() {
     std::error_code ignored;
     std::filesystem::remove_all(path_, ignored);
   }
