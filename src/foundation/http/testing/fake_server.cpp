@@ -75,9 +75,9 @@ void parse_head(std::string_view head, FakeRequest& out) {
 }  // namespace
 
 std::string FakeRequest::parameter(const std::string& name) const {
-  const auto question = target.find('?');
-  if (question == std::string::npos) return "";
-  std::string_view query = std::string_view(target).substr(question + 1);
+  const auto request = target.find('?');
+  if (request == std::string::npos) return "";
+  std::string_view query = std::string_view(target).substr(request + 1);
   while (!query.empty()) {
     const std::string_view item = query.substr(0, query.find('&'));
     if (percent_decoded(item.substr(0, item.find('='))) == name)
