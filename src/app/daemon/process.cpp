@@ -24,7 +24,7 @@ Result<void> Process::join_validator(const std::filesystem::path& tls, const std
 Result<void> Process::open_store(const StoreFlags& flags, const std::string& anchor) {
   ZEF_TRY_ASSIGN(auto& opened, store::ServerStore::open(loop, rng, flags.url, flags.threads));
   store = std::move(opened);
-  store->log_trouble();
+  store->log_outages();
   return attach_anchor(loop, rng, *store, anchor);
 }
 

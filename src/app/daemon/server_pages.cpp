@@ -70,7 +70,7 @@ std::vector<ledger::peer::Fault> ServerPages::faults() const {
 std::string ServerPages::why_unready() const {
   if (!state_.empty()) return fmt::format("{} {} {}\n", parts_.role, parts_.name, state_);
   std::vector<ledger::peer::Fault> found = faults();
-  if (std::string trouble = parts_.needs_store ? parts_.store.known_trouble() : "";
+  if (std::string trouble = parts_.needs_store ? parts_.store.known_outage() : "";
       !trouble.empty() && std::ranges::count(found, "store", &ledger::peer::Fault::cause) == 0)
     found.push_back({"store", std::move(trouble)});
   std::string lines = trouble_ ? trouble_() : "";
@@ -157,7 +157,7 @@ metrics::Figures ServerPages::figures() const {
   }
   metrics::Figures page({{"role", parts_.role}, {"name", parts_.name}});
   describe_process(page, state);
-  metrics::describe(page, parts_.store.metrics(), parts_.store.hedges(), !parts_.store.known_trouble().empty());
+  metrics::describe(page, parts_.store.metrics(), parts_.store.hedges(), !parts_.store.known_outage().empty());
   if (health_.known) describe_faults(page, health_.known());
   if (describe_) describe_(page);
   return page;

@@ -215,7 +215,7 @@ Task<> SingleValidator::keep_records() {
 
 void SingleValidator::watch_store() {
   if (std::exchange(watching_store_, true)) return;
-  parts_.process.store->log_trouble();
+  parts_.process.store->log_outages();
   parts_.process.pages->resting(false);
 }
 

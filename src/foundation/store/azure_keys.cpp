@@ -52,7 +52,7 @@ StoreResult<http::Request> managed_identity_request(const Environment& environme
 }
 
 // Entra ID states the seconds left; the managed identity service, which caches tokens, the Unix time of the end.
-std::chrono::seconds life_of(const nlohmann::json& token, WallTime now) {
+std::chrono::seconds lifetime_of(const nlohmann::json& token, WallTime now) {
   const auto seconds = [&token](const char* name) -> std::optional<std::int64_t> {
     if (token.contains(name) && token[name].is_number_integer()) return token[name].get<std::int64_t>();
     const std::string text = text_member(token, name);
@@ -90,8 +90,8 @@ bool has_workload_identity(const Environment& environment) {
   return has_federated_token(environment) || has_managed_identity(environment);
 }
 
-Task<StoreResult<Lent<AzureKeys>>> token_of_workload(http::Client& client, Clock& clock,
-                                                     const Environment& environment) {
+Task<StoreResult<TemporaryCredentials<AzureKeys>>> token_of_workload(http::Client& client, Clock& clock,
+                                                                     const Environment& environment) {
   const bool federated = has_federated_token(environment);
   ZEF_CO_TRY_ASSIGN(auto& request, federated ? exchange_request(environment) : managed_identity_request(environment));
   const std::string_view who = federated ? "Entra ID" : "the managed identity service (IDENTITY_ENDPOINT)";
@@ -112,7 +112,8 @@ Task<StoreResult<Lent<AzureKeys>>> token_of_workload(http::Client& client, Clock
                     identity.empty() ? "of this workload; set AZURE_CLIENT_ID if it is user-assigned" : identity,
                     answer->status, why.substr(0, why.find_first_of("\r\n"))));
   }
-  co_return Lent<AzureKeys>{{.key = {}, .sas_token = {}, .bearer = std::move(token)}, asked + life_of(json, asked)};
+  co_return TemporaryCredentials<AzureKeys>{{.key = {}, .sas_token = {}, .bearer = std::move(token)},
+                                            asked + lifetime_of(json, asked)};
 }
 
 }  // namespace zef::store

@@ -28,7 +28,7 @@ struct AzureKeys {
 // AZURE_FEDERATED_TOKEN_FILE, AZURE_CLIENT_ID and AZURE_TENANT_ID are set, or IDENTITY_ENDPOINT and IDENTITY_HEADER.
 [[nodiscard]] bool has_workload_identity(const Environment& environment);
 // Asks AZURE_AUTHORITY_HOST in the first case, else IDENTITY_ENDPOINT.
-[[nodiscard]] Task<StoreResult<Lent<AzureKeys>>> token_of_workload(http::Client& client, Clock& clock,
-                                                                   const Environment& environment);
+[[nodiscard]] Task<StoreResult<TemporaryCredentials<AzureKeys>>> token_of_workload(http::Client& client, Clock& clock,
+                                                                                   const Environment& environment);
 
 }  // namespace zef::store

@@ -40,7 +40,7 @@ class AzureStore final : public ObjectStore, public KeyHolder {
 
  private:
   Task<StoreResult<http::Response>> send(HttpCall call);
-  Task<StoreResult<Lent<AzureKeys>>> find_keys();
+  Task<StoreResult<TemporaryCredentials<AzureKeys>>> find_keys();
   [[nodiscard]] http::Request signed_request(const HttpCall& call, const AzureKeys& keys) const;
   Task<StoreResult<http::Response>> put(std::string key, Content bytes, http::Header condition);
   Task<StoreResult<std::optional<Object>>> head(std::string key);
@@ -78,15 +78,15 @@ Task<StoreResult<http::Response>> AzureStore::send(HttpCall call) {
       });
 }
 
-Task<StoreResult<Lent<AzureKeys>>> AzureStore::find_keys() {
+Task<StoreResult<TemporaryCredentials<AzureKeys>>> AzureStore::find_keys() {
   auto read = read_azure_keys(options_.key_file, options_.environment);
   if (!read) co_return store_fail(StoreErrorKind::denied, std::move(read.error().message));
-  if (*read != AzureKeys{} || !login_) co_return Lent<AzureKeys>{std::move(*read), std::nullopt};
+  if (*read != AzureKeys{} || !login_) co_return TemporaryCredentials<AzureKeys>{std::move(*read), std::nullopt};
   co_return co_await token_of_workload(*login_, executor_, options_.environment);
 }
 
 http::Request AzureStore::signed_request(const HttpCall& call, const AzureKeys& keys) const {
-  const ObjectPlace place = place_of(options_, call.key);
+  const ObjectLocation location = location_of(options_, call.key);
   std::vector<http::Header> headers = call.headers;
   const bool starts_from = std::ranges::count(call.query, "startFrom", &Query::value_type::first) > 0;
   headers.push_back({"x-ms-version", std::string(starts_from ? start_from_version : api_version)});
@@ -101,12 +101,12 @@ http::Request AzureStore::signed_request(const HttpCall& call, const AzureKeys& 
     const std::string text = azure_text_to_sign(options_.account,
                                                 {.method = http::name_of(call.method),
                                                  .body_size = call.body ? call.body->size() : 0,
-                                                 .path = place.path,
+                                                 .path = location.path,
                                                  .query = call.query},
                                                 headers);
     headers.push_back(azure_authorization(options_.account, keys.key, text));
   }
-  return call.request(place, query, std::move(headers));
+  return call.request(location, query, std::move(headers));
 }
 
 Task<StoreResult<http::Response>> AzureStore::put(std::string key, Content bytes, http::Header condition) {

@@ -36,9 +36,9 @@ struct AzureOptions {
 [[nodiscard]] Result<AzureOptions> parse_azure_url(std::string_view url,
                                                    const Environment& environment = process_environment());
 // The same without a key, and without asking for one.
-[[nodiscard]] Result<AzureOptions> parse_azure_place(std::string_view url);
+[[nodiscard]] Result<AzureOptions> parse_azure_location(std::string_view url);
 // "" is the key of the container itself.
-[[nodiscard]] ObjectPlace place_of(const AzureOptions& options, std::string_view key);
+[[nodiscard]] ObjectLocation location_of(const AzureOptions& options, std::string_view key);
 
 [[nodiscard]] Result<std::unique_ptr<ObjectStore>> make_azure_store(Executor& executor, AzureOptions options);
 

@@ -113,9 +113,9 @@ TEST_F(Azure, a_workload_shows_a_token_for_its_identity) {
       return FakeReply{.status = 403, .headers = {{"x-ms-error-code", "AuthenticationFailed"}}};
     return FakeReply{.status = 201, .headers = {{"ETag", "\"0x1\""}}};
   });
-  const zef::testing::TempDirectory folder;
-  std::ofstream(folder / "token") << "own\n";
-  const std::map<std::string, std::string> variables{{"AZURE_FEDERATED_TOKEN_FILE", folder / "token"},
+  const zef::testing::TempDirectory directory;
+  std::ofstream(directory / "token") << "own\n";
+  const std::map<std::string, std::string> variables{{"AZURE_FEDERATED_TOKEN_FILE", directory / "token"},
                                                      {"AZURE_CLIENT_ID", "client"},
                                                      {"AZURE_TENANT_ID", "tenant"},
                                                      {"AZURE_AUTHORITY_HOST", login.url() + "/"}};
@@ -154,10 +154,10 @@ TEST_F(Azure, a_container_app_shows_the_token_of_its_managed_identity) {
 }
 
 TEST_F(Azure, a_new_key_in_the_file_is_used_when_the_old_one_is_refused) {
-  const zef::testing::TempDirectory folder;
+  const zef::testing::TempDirectory directory;
   const auto write_key = [&](std::string_view base64) {
-    std::filesystem::remove(folder / "key");
-    ASSERT_TRUE(files::write_private_file(folder / "key", as_bytes(base64)).has_value());
+    std::filesystem::remove(directory / "key");
+    ASSERT_TRUE(files::write_private_file(directory / "key", as_bytes(base64)).has_value());
   };
   std::mutex guards_refused;
   std::string refused;  // a signature; those of one request with one key at one time are equal
@@ -168,7 +168,8 @@ TEST_F(Azure, a_new_key_in_the_file_is_used_when_the_old_one_is_refused) {
     return FakeReply{.status = 201, .headers = {{"ETag", "\"0x1\""}}};
   });
   write_key("b2xk\n");
-  const std::string url = fmt::format("azure://box?account=acc&endpoint={}&key_file={}", server.url(), folder / "key");
+  const std::string url =
+      fmt::format("azure://box?account=acc&endpoint={}&key_file={}", server.url(), directory / "key");
   store_ = std::move(*make_azure_store(executor_, *parse_azure_url(url, variables("", ""))));
   EXPECT_TRUE(create().has_value());
   {
@@ -191,8 +192,8 @@ TEST(AzureUrl, needs_an_account_and_a_key) {
 }
 
 TEST(AzureUrl, reads_the_key_from_a_private_file) {
-  const zef::testing::TempDirectory folder;
-  const std::string path = folder / "key";
+  const zef::testing::TempDirectory directory;
+  const std::string path = directory / "key";
   ASSERT_TRUE(files::write_private_file(path, as_bytes("a2V5\n")).has_value());
   const auto options = parse_azure_url("azure://box?account=acc&key_file=" + path, variables("", ""));
   ASSERT_TRUE(options.has_value()) << options.error().message;

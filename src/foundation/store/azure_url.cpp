@@ -14,7 +14,7 @@ constexpr std::array<std::string_view, 4> azure_settings{"account", "endpoint", 
 
 }  // namespace
 
-Result<AzureOptions> parse_azure_place(std::string_view url) {
+Result<AzureOptions> parse_azure_location(std::string_view url) {
   ZEF_TRY_ASSIGN(const auto& parsed, parse_store_url(url, azure_settings));
   AzureOptions out;
   out.container = parsed.bucket;
@@ -34,18 +34,18 @@ Result<AzureOptions> parse_azure_place(std::string_view url) {
   return out;
 }
 
-ObjectPlace place_of(const AzureOptions& options, std::string_view key) {
+ObjectLocation location_of(const AzureOptions& options, std::string_view key) {
   const std::size_t slash = options.endpoint.find('/', options.endpoint.find("://") + 3);
-  ObjectPlace place{.server = options.endpoint.substr(0, slash), .path = {}};
-  if (slash != std::string::npos) place.path = options.endpoint.substr(slash);
-  while (place.path.ends_with('/')) place.path.pop_back();
-  place.path += "/" + options.container;
-  if (!key.empty()) place.path += "/" + percent_encoded(fmt::format("{}{}", options.prefix, key), true);
-  return place;
+  ObjectLocation location{.server = options.endpoint.substr(0, slash), .path = {}};
+  if (slash != std::string::npos) location.path = options.endpoint.substr(slash);
+  while (location.path.ends_with('/')) location.path.pop_back();
+  location.path += "/" + options.container;
+  if (!key.empty()) location.path += "/" + percent_encoded(fmt::format("{}{}", options.prefix, key), true);
+  return location;
 }
 
 Result<AzureOptions> parse_azure_url(std::string_view url, const Environment& environment) {
-  auto out = parse_azure_place(url);
+  auto out = parse_azure_location(url);
   if (!out) return std::unexpected(std::move(out.error()));
   ZEF_TRY_ASSIGN(auto& keys, read_azure_keys(out->key_file, environment));
   if (keys == AzureKeys{} && !has_workload_identity(environment))

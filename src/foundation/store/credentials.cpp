@@ -91,14 +91,14 @@ Task<CredentialSource::Found> CredentialSource::from_google() {
   GoogleToken source(executor_, *client_, "https://www.googleapis.com/auth/devstorage.read_write",
                      options_.environment);
   ZEF_CO_TRY_ASSIGN(auto& token, co_await source.find());
-  co_return Lent<SigningCredentials>{{"", "", std::move(token.keys)}, token.expires};
+  co_return TemporaryCredentials<SigningCredentials>{{"", "", std::move(token.keys)}, token.expires};
 }
 
 Task<CredentialSource::Found> CredentialSource::find() {
   if (options_.google_identity) co_return co_await from_google();
   if (!options_.profile.empty()) co_return co_await from_profile(options_.profile);
   ZEF_CO_TRY_ASSIGN(const auto& in_environment, from_environment(options_));
-  if (in_environment) co_return Lent<SigningCredentials>{*in_environment, std::nullopt};
+  if (in_environment) co_return TemporaryCredentials<SigningCredentials>{*in_environment, std::nullopt};
 
   const auto variable = [this](const char* name) { return options_.environment(name); };
   if (const std::string file = variable("AWS_WEB_IDENTITY_TOKEN_FILE"); client_ && !file.empty()) {
@@ -160,7 +160,7 @@ Task<CredentialSource::Found> CredentialSource::from_profile(std::string profile
         fmt::format("{}: profile [{}] lacks aws_access_key_id or aws_secret_access_key (or role_arn and "
                     "web_identity_token_file)",
                     files.credentials, profile));
-  co_return Lent<SigningCredentials>{std::move(keys), std::nullopt};
+  co_return TemporaryCredentials<SigningCredentials>{std::move(keys), std::nullopt};
 }
 
 }  // namespace zef::store

@@ -45,7 +45,7 @@ class CredentialSource {
   [[nodiscard]] std::optional<WallTime> end() { return keys_.end(); }
 
  private:
-  using Found = StoreResult<Lent<SigningCredentials>>;
+  using Found = StoreResult<TemporaryCredentials<SigningCredentials>>;
 
   CredentialSource(Executor& executor, CredentialOptions options, std::unique_ptr<http::Client> client);
 

@@ -25,7 +25,7 @@ class Credentials : public ::testing::Test {
   // Whatever a test forgets to name is a closed port of this machine: no real service is ever asked.
   void make(std::string profile = "") {
     const std::string nobody = fmt::format("http://127.0.0.1:{}", http::testing::closed_port());
-    variables_["HOME"] = folder_.path().string();
+    variables_["HOME"] = directory_.path().string();
     variables_.emplace("AWS_EC2_METADATA_SERVICE_ENDPOINT", nobody);
     variables_.emplace("AWS_ENDPOINT_URL_STS", nobody);
     CredentialOptions options;
@@ -39,8 +39,8 @@ class Credentials : public ::testing::Test {
     source_ = std::move(*CredentialSource::make(executor_, std::move(options)));
   }
   void write_file(const std::string& text) {
-    variables_["AWS_SHARED_CREDENTIALS_FILE"] = folder_ / "keys";
-    std::ofstream(folder_ / "keys") << text;
+    variables_["AWS_SHARED_CREDENTIALS_FILE"] = directory_ / "keys";
+    std::ofstream(directory_ / "keys") << text;
   }
   bool replaced(const SigningCredentials& refused) { return executor_.run_until(source_->replaced(refused)); }
   StoreResult<SigningCredentials> get() { return executor_.run_until(source_->get()); }
@@ -74,7 +74,7 @@ class Credentials : public ::testing::Test {
   zef::testing::ManualExecutor executor_;
   const WallTime began_ = executor_.wall_now();
   std::atomic<Duration::rep> ahead_ = 0;  // for the server's thread
-  zef::testing::TempDirectory folder_;
+  zef::testing::TempDirectory directory_;
   std::map<std::string, std::string> variables_;
   std::string container_;
   std::unique_ptr<CredentialSource> source_;
@@ -212,7 +212,7 @@ TEST_F(Credentials, a_file_is_read_again_when_the_store_refuses_its_keys) {
   EXPECT_EQ(got(), "A/S/") << "what is not refused stays";
   EXPECT_TRUE(replaced(old));
   EXPECT_EQ(got(), "B/S/");
-  std::filesystem::remove(folder_ / "keys");
+  std::filesystem::remove(directory_ / "keys");
   EXPECT_FALSE(replaced(get().value()));
   EXPECT_EQ(got(), "B/S/") << "a file that is away for a moment takes nothing";
 }
@@ -234,10 +234,10 @@ TEST_F(Credentials, a_pod_shows_its_token_which_is_read_each_time) {
     if (request.header("authorization") != fmt::format("token-{}", given_.load())) return FakeReply{.status = 401};
     return json_keys();
   });
-  const auto write_token = [this](const char* text) { std::ofstream(folder_ / "token") << text << "\n"; };
+  const auto write_token = [this](const char* text) { std::ofstream(directory_ / "token") << text << "\n"; };
   write_token("token-0");
   variables_["AWS_CONTAINER_CREDENTIALS_FULL_URI"] = server.url() + "/v1/credentials";
-  variables_["AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"] = folder_ / "token";
+  variables_["AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"] = directory_ / "token";
   make();
   EXPECT_EQ(got(), "K1/S/T");
   write_token("token-1");
@@ -268,27 +268,27 @@ TEST_F(Credentials, a_web_identity_takes_its_role) {
                                      "</AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>",
                                      given_.fetch_add(1) + 1, expiry())};
   });
-  std::ofstream(folder_ / "token") << "to.ken";
+  std::ofstream(directory_ / "token") << "to.ken";
   variables_["AWS_ENDPOINT_URL_STS"] = server.url();
-  variables_["AWS_WEB_IDENTITY_TOKEN_FILE"] = folder_ / "token";
+  variables_["AWS_WEB_IDENTITY_TOKEN_FILE"] = directory_ / "token";
   make();
   EXPECT_TRUE(got().contains("AWS_ROLE_ARN")) << got();
   variables_["AWS_ROLE_ARN"] = "arn:aws:iam::1:role/zef";
   EXPECT_EQ(got(), "W1/S/T");
-  std::ofstream(folder_ / "token") << "other";
+  std::ofstream(directory_ / "token") << "other";
   EXPECT_FALSE(replaced(get().value())) << "the service refuses";
   EXPECT_EQ(got(), "W1/S/T");
   make();
   EXPECT_TRUE(got().contains("InvalidIdentityToken")) << got();
-  write_file("[p]\nrole_arn = arn:aws:iam::1:role/zef\nweb_identity_token_file = " + (folder_ / "token") + "\n");
-  std::ofstream(folder_ / "token") << "to.ken";
+  write_file("[p]\nrole_arn = arn:aws:iam::1:role/zef\nweb_identity_token_file = " + (directory_ / "token") + "\n");
+  std::ofstream(directory_ / "token") << "to.ken";
   make("p");
   EXPECT_EQ(got(), "W2/S/T") << "a profile may name one as well";
 }
 
 TEST_F(Credentials, a_passing_refusal_of_the_token_service_is_no_denial) {
-  std::ofstream(folder_ / "token") << "to.ken";
-  variables_["AWS_WEB_IDENTITY_TOKEN_FILE"] = folder_ / "token";
+  std::ofstream(directory_ / "token") << "to.ken";
+  variables_["AWS_WEB_IDENTITY_TOKEN_FILE"] = directory_ / "token";
   variables_["AWS_ROLE_ARN"] = "arn:aws:iam::1:role/zef";
   for (const std::string code : {"Throttling", "InvalidIdentityToken", "IDPCommunicationError", "AccessDenied"}) {
     FakeServer server([&](const FakeRequest&) {
@@ -308,12 +308,12 @@ TEST_F(Credentials, a_gcloud_login_is_exchanged_for_a_token) {
       return FakeReply{.status = 400};
     return FakeReply{.body = R"({"access_token": "T", "expires_in": 3599})"};
   });
-  std::ofstream(folder_ / "user") << R"({"type": "authorized_user", "client_id": "i", "client_secret": "s", )"
-                                  << R"("refresh_token": "1//r", "token_uri": ")" << server.url() << R"("})";
+  std::ofstream(directory_ / "user") << R"({"type": "authorized_user", "client_id": "i", "client_secret": "s", )"
+                                     << R"("refresh_token": "1//r", "token_uri": ")" << server.url() << R"("})";
   CredentialOptions options;
   options.google_identity = true;
   options.environment = [this](const std::string& name) {
-    return name == "GOOGLE_APPLICATION_CREDENTIALS" ? folder_ / "user" : "";
+    return name == "GOOGLE_APPLICATION_CREDENTIALS" ? directory_ / "user" : "";
   };
   source_ = CredentialSource::make(executor_, std::move(options)).value();
   EXPECT_EQ(got(), "//T");

@@ -39,13 +39,13 @@ struct Address {
 std::optional<Address> address_of(std::string_view url, std::string_view key) {
   if (provider_of(url) == nullptr) return std::nullopt;
   if (url.starts_with("azure://")) {
-    const auto options = parse_azure_place(url);
+    const auto options = parse_azure_location(url);
     if (!options) return std::nullopt;
-    return Address{place_of(*options, key).url(), options->ca_file};
+    return Address{location_of(*options, key).url(), options->ca_file};
   }
   const auto options = url.starts_with("s3://") ? parse_s3_url(url) : parse_gcs_url(url);
   if (!options) return std::nullopt;
-  return Address{place_of(*options, key).url(), options->ca_file};
+  return Address{location_of(*options, key).url(), options->ca_file};
 }
 
 }  // namespace

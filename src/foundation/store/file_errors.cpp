@@ -10,27 +10,28 @@
 namespace zef::store {
 
 StoreError error_of_errno(int error, std::string_view doing, std::string_view path) {
-  const auto told = [&](StoreErrorKind kind, std::string_view advice) {
+  const auto reported = [&](StoreErrorKind kind, std::string_view advice) {
     return StoreError{kind, fmt::format("cannot {} {}: {}{}{}", doing, path, std::strerror(error),
                                         advice.empty() ? "" : "; ", advice)};
   };
   switch (error) {
     case ENOSPC:
     case EDQUOT:
-      return told(StoreErrorKind::denied, "free space (or raise the quota) on the store's disk, then start again");
-    case EFBIG: return told(StoreErrorKind::denied, "raise the limit on file sizes (ulimit -f) or use another disk");
+      return reported(StoreErrorKind::denied, "free space (or raise the quota) on the store's disk, then start again");
+    case EFBIG:
+      return reported(StoreErrorKind::denied, "raise the limit on file sizes (ulimit -f) or use another disk");
     case EROFS:
-      return told(StoreErrorKind::denied, "the store's disk is read-only: mount it writable, then start again");
+      return reported(StoreErrorKind::denied, "the store's disk is read-only: mount it writable, then start again");
     case EACCES:
     case EPERM:
-      return told(StoreErrorKind::denied, "give this user read and write permission for the store's directory");
-    case EIO: return told(StoreErrorKind::denied, "the disk reports errors: check it before starting again");
+      return reported(StoreErrorKind::denied, "give this user read and write permission for the store's directory");
+    case EIO: return reported(StoreErrorKind::denied, "the disk reports errors: check it before starting again");
     case EISDIR:
     case ENOTDIR:
     case ENAMETOOLONG:
     case ELOOP:
-      return told(StoreErrorKind::invalid, "in a file store, a key cannot also be the directory of other keys");
-    default: return told(StoreErrorKind::unavailable, "");
+      return reported(StoreErrorKind::invalid, "in a file store, a key cannot also be the directory of other keys");
+    default: return reported(StoreErrorKind::unavailable, "");
   }
 }
 

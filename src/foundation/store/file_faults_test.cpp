@@ -30,7 +30,7 @@ class FileFaults : public ::testing::Test {
 
   void start(KeyState from) {
     state = from;
-    folder = scene.set_up(state);
+    directory = scene.set_up(state);
     disk.emplace(scene.path(), "log");
     visible = durable = {FileScene::value_in(state)};
   }
@@ -78,7 +78,7 @@ class FileFaults : public ::testing::Test {
     }
   }
 
-  void succeed(FileFolder& process, const KeyOperation& operation) {
+  void succeed(FileDirectory& process, const KeyOperation& operation) {
     StoreResult<std::string> response;
     with_fault(disk_faults[0], -1, [&] { response = FileScene::run(process, operation); });
     ASSERT_TRUE(response.has_value()) << response.error().message;
@@ -90,20 +90,20 @@ class FileFaults : public ::testing::Test {
                                     bool restart) {
     start(from);
     StoreResult<std::string> response;
-    const auto hit = with_fault(fault, n, [&] { response = FileScene::run(*folder, operation); });
+    const auto hit = with_fault(fault, n, [&] { response = FileScene::run(*directory, operation); });
     SCOPED_TRACE(fmt::format("{} in {}: {} at call {} ({}), restart: {}", operation.text(), name_of(from), fault.name,
                              n, hit ? hit->name : "none", restart));
     if (!hit || (fault.first == short_write && fault.later == 0)) EXPECT_TRUE(response.has_value());
     judge(operation, response);
     if (restart) {
       check_power_cuts();
-      folder = scene.open();
-      succeed(*folder, {KeyOperation::get});
+      directory = scene.open();
+      succeed(*directory, {KeyOperation::get});
       check_power_cuts();
     }
-    if (!response) succeed(*folder, operation);
+    if (!response) succeed(*directory, operation);
     check_power_cuts();
-    succeed(*folder, {KeyOperation::get});
+    succeed(*directory, {KeyOperation::get});
     return hit;
   }
 
@@ -124,7 +124,7 @@ class FileFaults : public ::testing::Test {
   FileScene scene;
   FileScene rebooted;
   KeyState state{};
-  std::unique_ptr<FileFolder> folder;
+  std::unique_ptr<FileDirectory> directory;
   std::optional<FileDisk> disk;
   Values visible;  // what a read may return
   Values durable;  // what a power cut may leave
@@ -139,17 +139,17 @@ TEST_F(FileFaults, list_never_takes_an_error_for_absence) { fail_every_call(KeyO
 
 TEST_F(FileFaults, every_object_of_a_batch_is_durable) {
   const Content bytes = content(to_bytes(std::string(5000, 'x')));
-  const std::vector<FileFolder::Append> batch{{FileScene::key, bytes}, {FileScene::successor, bytes}};
+  const std::vector<FileDirectory::Append> batch{{FileScene::key, bytes}, {FileScene::successor, bytes}};
   for (const DiskFault& fault : disk_faults)
     for (int n = 0; !HasFailure(); ++n) {
       SCOPED_TRACE(fmt::format("{} at call {}", fault.name, n));
       start(KeyState::next_in_pack);
       std::vector<StoreResult<PutIfAbsent>> outcomes;
-      if (!with_fault(fault, n, [&] { outcomes = folder->append(batch); })) break;
+      if (!with_fault(fault, n, [&] { outcomes = directory->append(batch); })) break;
       durable = {std::string(as_text(*bytes))};
       for (const std::size_t i : {1, 0}) {
         if (!outcomes[i])
-          with_fault(fault, -1, [&] { EXPECT_TRUE(folder->append({&batch[i], 1}).front().has_value()); });
+          with_fault(fault, -1, [&] { EXPECT_TRUE(directory->append({&batch[i], 1}).front().has_value()); });
         check_power_cuts(batch[i].key);
       }
     }
@@ -161,29 +161,29 @@ TEST_F(FileFaults, a_full_disk_allows_deletions_and_denies_only_reads_that_need_
     start(from);
     const FileCallHook no_new_blocks(
         [](const FileCall& call) { return call.name == "write" || call.name == "mkdirat" ? ENOSPC : 0; });
-    const auto value = FileScene::run(*folder, {KeyOperation::get});
+    const auto value = FileScene::run(*directory, {KeyOperation::get});
     if (from == KeyState::undecided || from == KeyState::pending)
       EXPECT_TRUE(!value && value.error().kind == StoreErrorKind::denied &&
                   value.error().message.contains("free space"));
     else
       EXPECT_EQ(value.value(), FileScene::value_in(from));
-    EXPECT_TRUE(folder->del(FileScene::key).has_value());
-    EXPECT_EQ(FileScene::read(*folder), "");
+    EXPECT_TRUE(directory->del(FileScene::key).has_value());
+    EXPECT_EQ(FileScene::read(*directory), "");
   }
 }
 
 // Linux reports a failed sync once for each descriptor, so a thread that shared one could miss it.
 TEST_F(FileFaults, concurrent_writers_sync_a_directory_through_descriptors_of_their_own) {
   start(KeyState::file);
-  ASSERT_TRUE(folder->put_if_absent("log/first", {}).has_value());
+  ASSERT_TRUE(directory->put_if_absent("log/first", {}).has_value());
   int rivals = 0;
   const FileCallHook outer([&](const FileCall& mine) {
     if (mine.kind != FileCall::Kind::sync) return 0;
     const FileCallHook inner([&](const FileCall& theirs) { return theirs.fd == mine.fd ? EIO : 0; });
-    EXPECT_TRUE(folder->put_if_absent(fmt::format("log/rival{}", ++rivals), {}).has_value());
+    EXPECT_TRUE(directory->put_if_absent(fmt::format("log/rival{}", ++rivals), {}).has_value());
     return 0;
   });
-  EXPECT_TRUE(folder->put_if_absent("log/second", {}).has_value());
+  EXPECT_TRUE(directory->put_if_absent("log/second", {}).has_value());
   EXPECT_EQ(rivals, 2);
 }
 
@@ -191,10 +191,10 @@ TEST_F(FileFaults, a_store_is_durable_after_an_error_in_its_first_opening) {
   for (int n = 0; !HasFailure(); ++n) {
     std::filesystem::remove_all(scene.path());
     std::filesystem::remove_all(rebooted.path());
-    disk.emplace(folder_of(scene.path()), name_in_folder(scene.path()));
-    if (!with_fault(disk_faults[0], n, [&] { (void)FileFolder::open(scene.path(), {}); })) break;
+    disk.emplace(directory_of(scene.path()), name_in_directory(scene.path()));
+    if (!with_fault(disk_faults[0], n, [&] { (void)FileDirectory::open(scene.path(), {}); })) break;
     with_fault(disk_faults[0], -1, [&] { FileScene::run(*scene.open(), {KeyOperation::append, "new"}).value(); });
-    disk->copy_after_power_cut(folder_of(rebooted.path()), {});
+    disk->copy_after_power_cut(directory_of(rebooted.path()), {});
     EXPECT_EQ(FileScene::read(*rebooted.open()), "new") << n;
   }
 }

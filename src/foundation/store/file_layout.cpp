@@ -38,32 +38,32 @@ std::expected<bool, int> claim_marker(const files::Descriptor& root, const char*
 
 bool is_numbered(std::string_view name) { return name.size() == digits_of_number && is_hex(name); }
 
-std::expected<FolderLayout, int> choose_layout(const files::Descriptor& root) {
-  for (const FolderLayout layout : {FolderLayout::flat, FolderLayout::grouped}) {
-    const auto is_file = claim_marker(root, temp_folder_of(layout));
+std::expected<DirectoryLayout, int> choose_layout(const files::Descriptor& root) {
+  for (const DirectoryLayout layout : {DirectoryLayout::flat, DirectoryLayout::grouped}) {
+    const auto is_file = claim_marker(root, temp_directory_of(layout));
     if (!is_file) return std::unexpected(is_file.error());
     if (!*is_file) return layout;
   }
-  return FolderLayout::packed;
+  return DirectoryLayout::packed;
 }
 
-const char* outdated_marker(const files::Descriptor& root, FolderLayout layout) {
-  if (layout == FolderLayout::packed) return nullptr;
-  const FolderLayout next = layout == FolderLayout::flat ? FolderLayout::grouped : FolderLayout::packed;
-  return ::faccessat(root.get(), temp_folder_of(next), F_OK, 0) == 0 ? temp_folder_of(layout) : nullptr;
+const char* outdated_marker(const files::Descriptor& root, DirectoryLayout layout) {
+  if (layout == DirectoryLayout::packed) return nullptr;
+  const DirectoryLayout next = layout == DirectoryLayout::flat ? DirectoryLayout::grouped : DirectoryLayout::packed;
+  return ::faccessat(root.get(), temp_directory_of(next), F_OK, 0) == 0 ? temp_directory_of(layout) : nullptr;
 }
 
-const char* temp_folder_of(FolderLayout layout) {
-  return layout == FolderLayout::flat ? layout_marker : layout == FolderLayout::grouped ? "~new" : "~work";
+const char* temp_directory_of(DirectoryLayout layout) {
+  return layout == DirectoryLayout::flat ? layout_marker : layout == DirectoryLayout::grouped ? "~new" : "~work";
 }
 
-std::optional<PackPlace> pack_place_of(FolderLayout layout, const std::string& key) {
-  const std::string name = name_in_folder(key);
-  if (layout != FolderLayout::packed || !is_numbered(name)) return std::nullopt;
-  PackPlace place{key.substr(0, key.size() - name.size()) + "~" + name.substr(0, digits_of_pack), 0};
-  place.path += pack_suffix;
-  std::from_chars(name.data() + digits_of_pack, name.data() + name.size(), place.index, 16);
-  return place;
+std::optional<PackLocation> pack_location_of(DirectoryLayout layout, const std::string& key) {
+  const std::string name = name_in_directory(key);
+  if (layout != DirectoryLayout::packed || !is_numbered(name)) return std::nullopt;
+  PackLocation location{key.substr(0, key.size() - name.size()) + "~" + name.substr(0, digits_of_pack), 0};
+  location.path += pack_suffix;
+  std::from_chars(name.data() + digits_of_pack, name.data() + name.size(), location.index, 16);
+  return location;
 }
 
 std::string key_in_pack(std::string_view path, std::uint32_t index) {
@@ -78,20 +78,20 @@ bool is_pack(std::string_view name) {
 
 std::string group_of_pack(std::string_view name) { return std::string(name.substr(0, 1 + digits_of_group)); }
 
-std::vector<std::string> places_of(FolderLayout layout, const std::string& key) {
-  const std::string name = name_in_folder(key);
-  if (layout == FolderLayout::flat || !is_numbered(name)) return {key};
+std::vector<std::string> locations_of(DirectoryLayout layout, const std::string& key) {
+  const std::string name = name_in_directory(key);
+  if (layout == DirectoryLayout::flat || !is_numbered(name)) return {key};
   std::string grouped = key;
   grouped.insert(key.size() - name.size(), "~" + name.substr(0, digits_of_group) + "/");
   return {std::move(grouped), key};
 }
 
-std::string folder_of(std::string_view path) {
+std::string directory_of(std::string_view path) {
   const std::size_t slash = path.rfind('/');
   return std::string(slash == std::string_view::npos ? std::string_view() : path.substr(0, slash));
 }
 
-std::string name_in_folder(std::string_view path) { return std::string(path.substr(path.rfind('/') + 1)); }
+std::string name_in_directory(std::string_view path) { return std::string(path.substr(path.rfind('/') + 1)); }
 
 bool is_group(std::string_view path) {
   const std::string_view name = path.substr(path.rfind('/') + 1);

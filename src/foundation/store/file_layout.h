@@ -18,7 +18,7 @@
 //     open as flat cannot write any more: all that it writes begins as a file in that folder, which is gone.
 // Hence nobody creates at a numbered key's path while somebody creates in groups. What was seen absent there stays
 // absent, so to look there first and then to create the name in the group creates each key once. A power cut could
-// bring back what was deleted there, so its absence is on disk before the name is created (FileFolder::open_for_names).
+// bring back what was deleted there, so its absence is on disk before the name is created (FileDirectory::open_for_names).
 //
 // The name ~new tells the other two layouts apart in the same way. In a grouped store it is the directory for files
 // being written. In a packed store it is a file, so versions that cannot read packs cannot open the store.
@@ -38,28 +38,28 @@ namespace zef::store {
 // Every folder that a store has been opened in has this entry.
 inline constexpr const char* layout_marker = "~tmp";
 // The directory of lock files and stages (file_stage.h).
-inline constexpr const char* lock_folder = "~lock";
+inline constexpr const char* lock_directory = "~lock";
 
-enum class FolderLayout : std::uint8_t { flat, grouped, packed };
+enum class DirectoryLayout : std::uint8_t { flat, grouped, packed };
 
 // The layout of the store in this folder, which it gets now if it has none. Else what errno said.
-[[nodiscard]] std::expected<FolderLayout, int> choose_layout(const files::Descriptor& root);
+[[nodiscard]] std::expected<DirectoryLayout, int> choose_layout(const files::Descriptor& root);
 
 // The marker (~tmp or ~new) that an earlier version has made as a directory in a store of a later layout, or nullptr.
-[[nodiscard]] const char* outdated_marker(const files::Descriptor& root, FolderLayout layout);
+[[nodiscard]] const char* outdated_marker(const files::Descriptor& root, DirectoryLayout layout);
 
 // The folder for files being written.
-[[nodiscard]] const char* temp_folder_of(FolderLayout layout);
+[[nodiscard]] const char* temp_directory_of(DirectoryLayout layout);
 
 // Paths below the root at which a key's object may be; a new one gets the first.
-[[nodiscard]] std::vector<std::string> places_of(FolderLayout layout, const std::string& key);
+[[nodiscard]] std::vector<std::string> locations_of(DirectoryLayout layout, const std::string& key);
 
-struct PackPlace {
+struct PackLocation {
   std::string path;  // of the pack, below the root
   std::uint32_t index;
 };
 // Where a pack would hold this key; nothing if none can.
-[[nodiscard]] std::optional<PackPlace> pack_place_of(FolderLayout layout, const std::string& key);
+[[nodiscard]] std::optional<PackLocation> pack_location_of(DirectoryLayout layout, const std::string& key);
 // The reverse: the key of an object of the pack at this path.
 [[nodiscard]] std::string key_in_pack(std::string_view path, std::uint32_t index);
 // Whether a name is that of a pack.
@@ -68,8 +68,8 @@ struct PackPlace {
 [[nodiscard]] std::string group_of_pack(std::string_view name);
 
 // The two parts of a path or key: "" and the whole if it has no slash.
-[[nodiscard]] std::string folder_of(std::string_view path);
-[[nodiscard]] std::string name_in_folder(std::string_view path);
+[[nodiscard]] std::string directory_of(std::string_view path);
+[[nodiscard]] std::string name_in_directory(std::string_view path);
 
 [[nodiscard]] bool is_numbered(std::string_view name);
 // Whether a name or the last part of a path is that of a group.

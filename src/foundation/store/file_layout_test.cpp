@@ -14,7 +14,7 @@
 
 #include "base/testing/seeded_rng.h"
 #include "base/testing/temp_directory.h"
-#include "store/testing/folder_user.h"
+#include "store/testing/directory_user.h"
 
 namespace zef::store {
 namespace {
@@ -24,7 +24,7 @@ using testing::end_of;
 using testing::start_process;
 using zef::testing::SeededRng;
 using zef::testing::TempDirectory;
-using User = testing::FolderUser;
+using User = testing::DirectoryUser;
 
 std::string slot(std::uint64_t number) { return fmt::format("workers/w/log/{:016x}", number); }
 
@@ -45,24 +45,24 @@ std::string text_of(User& user, const std::string& key) {
   return got ? std::string(as_text(got->bytes)) : "nothing";
 }
 
-std::size_t entries(const std::string& folder) {
-  return static_cast<std::size_t>(std::distance(fs::directory_iterator(folder), fs::directory_iterator()));
+std::size_t entries(const std::string& directory) {
+  return static_cast<std::size_t>(std::distance(fs::directory_iterator(directory), fs::directory_iterator()));
 }
 
 TEST(FileLayout, numbered_keys_have_groups) {
-  using Places = std::vector<std::string>;
-  EXPECT_EQ(places_of(FolderLayout::grouped, "log/00000000000f4240"),
-            (Places{"log/~00000000000f4/00000000000f4240", "log/00000000000f4240"}));
-  EXPECT_EQ(places_of(FolderLayout::grouped, "00000000000f4240"),
-            (Places{"~00000000000f4/00000000000f4240", "00000000000f4240"}));
-  EXPECT_EQ(places_of(FolderLayout::flat, "log/00000000000f4240"), Places{"log/00000000000f4240"});
+  using Locations = std::vector<std::string>;
+  EXPECT_EQ(locations_of(DirectoryLayout::grouped, "log/00000000000f4240"),
+            (Locations{"log/~00000000000f4/00000000000f4240", "log/00000000000f4240"}));
+  EXPECT_EQ(locations_of(DirectoryLayout::grouped, "00000000000f4240"),
+            (Locations{"~00000000000f4/00000000000f4240", "00000000000f4240"}));
+  EXPECT_EQ(locations_of(DirectoryLayout::flat, "log/00000000000f4240"), Locations{"log/00000000000f4240"});
   for (const char* key : {"log/00000000000F4240", "log/00000000000f424", "log/00000000000f42400", "head", "a/b"})
-    EXPECT_EQ(places_of(FolderLayout::grouped, key), Places{key});
+    EXPECT_EQ(locations_of(DirectoryLayout::grouped, key), Locations{key});
 }
 
 TEST(FileLayout, a_group_holds_4096_slots_and_goes_with_its_last) {
-  const TempDirectory folder;
-  const std::string path = folder / "bucket";
+  const TempDirectory directory;
+  const std::string path = directory / "bucket";
   FileOptions options;
   options.fsync = false;
   User user(path, options);
@@ -77,8 +77,8 @@ TEST(FileLayout, a_group_holds_4096_slots_and_goes_with_its_last) {
 }
 
 TEST(FileLayout, a_folder_of_an_earlier_version_goes_on_as_it_was) {
-  const TempDirectory folder;
-  const std::string path = folder / "bucket";
+  const TempDirectory directory;
+  const std::string path = directory / "bucket";
   for (std::uint64_t i = 0; i < 5; ++i) write_flat(path, slot(i), fmt::format("old {}", i));
   User user(path);
   EXPECT_TRUE(std::holds_alternative<Exists>(user.create(slot(4), "new").value()));
@@ -95,8 +95,8 @@ TEST(FileLayout, a_folder_of_an_earlier_version_goes_on_as_it_was) {
 }
 
 TEST(FileLayout, an_earlier_version_cannot_open_a_folder_with_groups) {
-  const TempDirectory folder;
-  const std::string path = folder / "bucket";
+  const TempDirectory directory;
+  const std::string path = directory / "bucket";
   const User user(path);
   // All that it does before its first write: it makes ~tmp, and opens it as a folder.
   EXPECT_EQ(::mkdir((path + "/~tmp").c_str(), 0700), -1);
@@ -106,8 +106,8 @@ TEST(FileLayout, an_earlier_version_cannot_open_a_folder_with_groups) {
 }
 
 TEST(FileLayout, groups_that_an_earlier_version_does_not_see_are_told) {
-  const TempDirectory folder;
-  const std::string path = folder / "bucket";
+  const TempDirectory directory;
+  const std::string path = directory / "bucket";
   ASSERT_TRUE(User(path).create(slot(0), "x").has_value());
   fs::remove(path + "/~tmp");
   fs::create_directory(path + "/~tmp");  // so does an earlier version, once somebody has removed the file
@@ -121,8 +121,8 @@ TEST(FileLayout, groups_that_an_earlier_version_does_not_see_are_told) {
 }
 
 TEST(FileLayout, a_converted_folder_keeps_its_objects_where_they_are) {
-  const TempDirectory folder;
-  const std::string path = folder / "bucket";
+  const TempDirectory directory;
+  const std::string path = directory / "bucket";
   for (std::uint64_t i = 0; i < 5; ++i) write_flat(path, slot(i), fmt::format("old {}", i));
   convert(path);
   User user(path);
@@ -144,8 +144,8 @@ TEST(FileLayout, a_converted_folder_keeps_its_objects_where_they_are) {
 }
 
 TEST(FileLayout, who_still_has_a_converted_folder_open_as_flat_writes_nothing) {
-  const TempDirectory folder;
-  const std::string path = folder / "bucket";
+  const TempDirectory directory;
+  const std::string path = directory / "bucket";
   write_flat(path, slot(0), "old");
   User flat(path);
   const Tag tag = flat.get(slot(0)).value()->tag;
@@ -161,18 +161,18 @@ TEST(FileLayout, who_still_has_a_converted_folder_open_as_flat_writes_nothing) {
 // Random names of which many are numbers, or nearly; some lie flat. Every page is that of a sorted set.
 TEST(FileLayoutProperty, pages_are_those_of_a_sorted_set) {
   for (std::uint64_t seed = 0; seed < 20; ++seed) {
-    const TempDirectory folder;
-    const std::string path = folder / "bucket";
+    const TempDirectory directory;
+    const std::string path = directory / "bucket";
     SeededRng rng(seed);
     std::set<std::string> keys;
     const auto draw = [&] {
-      static const std::vector<std::string> folders{"", "log/", "log/a/", "log-/"};
+      static const std::vector<std::string> directories{"", "log/", "log/a/", "log-/"};
       std::string name(13, '0');
-      for (const std::size_t place : {11, 12}) name[place] = "01f"[rng.below(3)];
+      for (const std::size_t index : {11, 12}) name[index] = "01f"[rng.below(3)];
       for (std::size_t i = 0; i < 3; ++i) name += "0f"[rng.below(2)];
       if (rng.below(4) == 0) name.resize(12 + rng.below(5));
       if (rng.below(4) == 0) name += "0-g"[rng.below(3)];
-      return folders[rng.below(folders.size())] + name;
+      return directories[rng.below(directories.size())] + name;
     };
     for (int i = 0; i < 40; ++i) {
       const std::string key = draw();
@@ -209,9 +209,9 @@ TEST(FileLayoutProperty, pages_are_those_of_a_sorted_set) {
 // Who creates the key has the lock, and gives it back by deleting the object. Each round empties a group and makes it
 // again, and the first object lies flat: two holders at a time would mean two objects of one key.
 TEST(FileLayoutRaces, a_numbered_key_is_a_lock_among_processes) {
-  const TempDirectory folder;
-  const std::string path = folder / "bucket";
-  const std::string witness = folder / "held";
+  const TempDirectory directory;
+  const std::string path = directory / "bucket";
+  const std::string witness = directory / "held";
   constexpr int processes = 6;
   constexpr int rounds = 150;
   write_flat(path, slot(7), "held by nobody");
@@ -243,8 +243,8 @@ TEST(FileLayoutRaces, a_numbered_key_is_a_lock_among_processes) {
 
 TEST(FileLayoutRaces, a_new_folder_gets_one_layout) {
   for (int round = 0; round < 30; ++round) {
-    const TempDirectory folder;
-    const std::string path = folder / "bucket";
+    const TempDirectory directory;
+    const std::string path = directory / "bucket";
     fs::create_directories(path);
     const pid_t earlier = start_process([&] { return ::mkdir((path + "/~tmp").c_str(), 0700) == 0 ? 1 : 0; });
     User user(path);

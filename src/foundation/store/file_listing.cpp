@@ -52,7 +52,7 @@ class Page {
       : store_(store), root_(store.root), prefix_(prefix), start_after_(start_after), limit_(limit) {}
 
   // Adds the keys below a folder, which come after all that the page has.
-  std::optional<StoreError> add_folder(const std::string& folder);
+  std::optional<StoreError> add_directory(const std::string& directory);
   std::vector<std::string> take() { return std::move(keys_); }
 
  private:
@@ -61,8 +61,8 @@ class Page {
     std::vector<std::string> groups;  // in order
     std::vector<std::string> packs;   // in order
   };
-  [[nodiscard]] StoreError failed(int error, const std::string& folder) const {
-    return error_of_errno(error, "list", store_.path + "/" + folder);
+  [[nodiscard]] StoreError failed(int error, const std::string& directory) const {
+    return error_of_errno(error, "list", store_.path + "/" + directory);
   }
   [[nodiscard]] bool takes(std::string_view key) const { return key.starts_with(prefix_) && key > start_after_; }
   // Whether keys that begin so may have the prefix.
@@ -75,7 +75,7 @@ class Page {
   }
   StoreResult<std::vector<std::string>> keys_in_packs(const std::string& beginning,
                                                       const std::vector<std::string>& packs, std::size_t limit) const;
-  StoreResult<Names> names_of(const std::string& folder, const std::string& beginning) const;
+  StoreResult<Names> names_of(const std::string& directory, const std::string& beginning) const;
   std::optional<StoreError> add_plain(const std::string& beginning, const std::vector<std::string>& names);
   StoreResult<std::vector<std::string>> keys_in_groups(const std::string& beginning,
                                                        const std::vector<std::string>& groups, std::size_t limit) const;
@@ -88,20 +88,20 @@ class Page {
   std::vector<std::string> keys_;
 };
 
-StoreResult<Page::Names> Page::names_of(const std::string& folder, const std::string& beginning) const {
-  const files::Descriptor fd = open_folder(root_, folder);
+StoreResult<Page::Names> Page::names_of(const std::string& directory, const std::string& beginning) const {
+  const files::Descriptor fd = open_directory(root_, directory);
   if (!fd.valid() && (errno == ENOENT || errno == ENOTDIR)) return Names{};
-  if (!fd.valid()) return std::unexpected(failed(errno, folder));
+  if (!fd.valid()) return std::unexpected(failed(errno, directory));
   FirstNames files(limit_ - keys_.size());
-  std::vector<std::string> folders;
+  std::vector<std::string> directories;
   Names names;
   std::string key = beginning;
-  const int error = read_folder(fd, [&](std::string_view name, EntryType type) {
-    if (type == EntryType::folder && is_group(name)) names.groups.emplace_back(name);
+  const int error = read_directory(fd, [&](std::string_view name, EntryType type) {
+    if (type == EntryType::directory && is_group(name)) names.groups.emplace_back(name);
     if (type == EntryType::file && is_pack(name)) names.packs.emplace_back(name);
     if (!is_object_name(name)) return true;
-    if (type == EntryType::folder) {
-      folders.push_back(std::string(name) + "/");
+    if (type == EntryType::directory) {
+      directories.push_back(std::string(name) + "/");
       return true;
     }
     key.resize(beginning.size());
@@ -109,14 +109,14 @@ StoreResult<Page::Names> Page::names_of(const std::string& folder, const std::st
     if (takes(key)) files.add(name);
     return true;
   });
-  if (error != 0) return std::unexpected(failed(error, folder));
-  std::ranges::sort(folders);
+  if (error != 0) return std::unexpected(failed(error, directory));
+  std::ranges::sort(directories);
   // Before a pack is read, its objects may move into a group that does not exist yet.
   for (const std::string& pack : names.packs) names.groups.push_back(group_of_pack(pack));
   std::ranges::sort(names.groups);
   names.groups.erase(std::unique(names.groups.begin(), names.groups.end()), names.groups.end());
   std::ranges::sort(names.packs);
-  std::ranges::merge(files.take(), folders, std::back_inserter(names.plain));
+  std::ranges::merge(files.take(), directories, std::back_inserter(names.plain));
   return names;
 }
 
@@ -130,7 +130,7 @@ std::optional<StoreError> Page::add_plain(const std::string& beginning, const st
     }
     if (!may_take(key)) continue;
     key.pop_back();
-    if (auto failure = add_folder(key)) return failure;
+    if (auto failure = add_directory(key)) return failure;
   }
   return std::nullopt;
 }
@@ -143,11 +143,11 @@ StoreResult<std::vector<std::string>> Page::keys_in_groups(const std::string& be
     if (keys.size() >= limit) break;
     if (!may_take(beginning + group.substr(1))) continue;
     const std::string path = beginning + group;
-    const files::Descriptor fd = open_folder(root_, path);
+    const files::Descriptor fd = open_directory(root_, path);
     if (!fd.valid() && errno == ENOENT) continue;  // it has no objects
     if (!fd.valid()) return std::unexpected(failed(errno, path));
     const std::size_t before = keys.size();
-    const int error = read_folder(fd, [&](std::string_view name, EntryType type) {
+    const int error = read_directory(fd, [&](std::string_view name, EntryType type) {
       if (type != EntryType::file || !belongs_to_group(group, name)) return true;
       std::string key = beginning + std::string(name);
       if (takes(key)) keys.push_back(std::move(key));
@@ -174,10 +174,10 @@ StoreResult<std::vector<std::string>> Page::keys_in_packs(const std::string& beg
   return keys;
 }
 
-std::optional<StoreError> Page::add_folder(const std::string& folder) {
-  const std::string beginning = folder.empty() ? "" : folder + "/";
+std::optional<StoreError> Page::add_directory(const std::string& directory) {
+  const std::string beginning = directory.empty() ? "" : directory + "/";
   const std::size_t before = keys_.size();
-  const auto names = names_of(folder, beginning);
+  const auto names = names_of(directory, beginning);
   if (!names) return names.error();
   if (auto failure = add_plain(beginning, names->plain)) return failure;
   if (names->groups.empty() && names->packs.empty()) return std::nullopt;
@@ -199,13 +199,13 @@ std::optional<StoreError> Page::add_folder(const std::string& folder) {
 
 }  // namespace
 
-files::Descriptor open_folder(const files::Descriptor& base, const std::string& folder) {
+files::Descriptor open_directory(const files::Descriptor& base, const std::string& directory) {
   return files::Descriptor(
-      ::openat(base.get(), folder.empty() ? "." : folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+      ::openat(base.get(), directory.empty() ? "." : directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
 }
 
-int read_folder(const files::Descriptor& folder, const std::function<bool(std::string_view, EntryType)>& found) {
-  files::Descriptor own = open_folder(folder, "");  // with a position of its own
+int read_directory(const files::Descriptor& directory, const std::function<bool(std::string_view, EntryType)>& found) {
+  files::Descriptor own = open_directory(directory, "");  // with a position of its own
   if (!own.valid()) return errno;
   DIR* dir = ::fdopendir(own.get());
   if (dir == nullptr) return errno;
@@ -223,14 +223,14 @@ int read_folder(const files::Descriptor& folder, const std::function<bool(std::s
     unsigned char type = entry->d_type;
     if (type == DT_UNKNOWN || type == DT_LNK) {
       struct stat info{};
-      if (::fstatat(folder.get(), entry->d_name, &info, 0) != 0) {
+      if (::fstatat(directory.get(), entry->d_name, &info, 0) != 0) {
         if (errno != EIO) continue;  // it went away, or is a broken link
         error = errno;
         break;
       }
       type = S_ISDIR(info.st_mode) ? DT_DIR : (S_ISREG(info.st_mode) ? DT_REG : DT_UNKNOWN);
     }
-    if (type == DT_DIR && !found(name, EntryType::folder)) break;
+    if (type == DT_DIR && !found(name, EntryType::directory)) break;
     if (type == DT_REG && !found(name, EntryType::file)) break;
   }
   ::closedir(dir);
@@ -241,7 +241,7 @@ StoreResult<std::vector<std::string>> list_keys(const ListedStore& store, const 
                                                 const std::string& start_after, std::size_t limit) {
   Page page(store, prefix, start_after, limit);
   if (limit > 0)
-    if (auto failure = page.add_folder(folder_of(prefix))) return std::unexpected(std::move(*failure));
+    if (auto failure = page.add_directory(directory_of(prefix))) return std::unexpected(std::move(*failure));
   return page.take();
 }
 

@@ -18,12 +18,12 @@
 namespace zef::store {
 
 // Opens a folder relative to `base`; "" is `base` itself.
-[[nodiscard]] files::Descriptor open_folder(const files::Descriptor& base, const std::string& folder);
+[[nodiscard]] files::Descriptor open_directory(const files::Descriptor& base, const std::string& directory);
 
-enum class EntryType { file, folder };
+enum class EntryType { file, directory };
 // Calls `found` with each file and folder in it, in any order, until it returns false. Returns 0, or what errno said.
-[[nodiscard]] int read_folder(const files::Descriptor& folder,
-                              const std::function<bool(std::string_view, EntryType)>& found);
+[[nodiscard]] int read_directory(const files::Descriptor& directory,
+                                 const std::function<bool(std::string_view, EntryType)>& found);
 
 struct ListedStore {
   const files::Descriptor& root;

@@ -1,6 +1,6 @@
 // A pack: one file that holds up to 256 objects with consecutive numbers, such as WAL slots. One process appends to it.
 // A batch of objects costs one write into allocated blocks and one fdatasync; a file for each object would cost a new
-// inode and two fsyncs. file_folder_packs.cpp decides between a pack's records and the files of other writers.
+// inode and two fsyncs. file_directory_packs.cpp decides between a pack's records and the files of other writers.
 //
 // Format, in blocks of 4,096 bytes, with little-endian numbers. A check is the first 16 bytes of the SHA-256 of the
 // fields before it. An index is the last byte of an object's number.

@@ -17,14 +17,14 @@
 #include "base/testing/temp_directory.h"
 #include "crypto/sha256.h"
 #include "store/server_store.h"
-#include "store/testing/folder_user.h"
+#include "store/testing/directory_user.h"
 
 namespace zef::store {
 namespace {
 
 class FilePack : public ::testing::Test {
  protected:
-  using Client = testing::FolderUser;
+  using Client = testing::DirectoryUser;
   static constexpr std::size_t block = 4096;
 
   static std::string key(std::uint64_t number) { return fmt::format("log/{:016x}", number); }
@@ -144,13 +144,13 @@ TEST_F(FilePack, a_server_appends_through_its_wrappers) {
 }
 
 TEST_F(FilePack, keys_that_do_not_continue_it_get_files) {
-  const auto folder = FileFolder::open(path, {}).value();
-  std::vector<FileFolder::Append> batch;
+  const auto directory = FileDirectory::open(path, {}).value();
+  std::vector<FileDirectory::Append> batch;
   for (const std::uint64_t number : {254, 255, 256, 257, 260, 258})
     batch.push_back({key(number), content(to_bytes(text(number)))});
   batch.push_back({"log/plain", content({})});
   batch.push_back({"../" + key(0), content({})});
-  const auto outcomes = folder->append(batch);
+  const auto outcomes = directory->append(batch);
   for (std::size_t i = 0; i < 7; ++i) EXPECT_TRUE(created(outcomes[i]));
   EXPECT_EQ(outcomes[7].error().kind, StoreErrorKind::invalid);
   EXPECT_EQ(files_of_log(), 5U);
@@ -200,17 +200,17 @@ TEST_F(FilePack, a_reader_decides_a_record_that_a_sealer_may_have_missed) {
 // As in a failover: the writer must never be told Created at or beyond the sealer's key, and all see the same bytes.
 TEST_F(FilePack, writer_sealer_and_reader_agree_in_every_race) {
   for (std::uint64_t round = 0; round < 150; ++round) {
-    const auto open = [&] { return FileFolder::open(fmt::format("{}/{}", path, round), without_sync()).value(); };
+    const auto open = [&] { return FileDirectory::open(fmt::format("{}/{}", path, round), without_sync()).value(); };
     const auto writer = open(), sealer = open(), reader = open();
-    const auto get = [](FileFolder& folder, std::uint64_t number) {
-      const auto got = folder.get(key(number), std::nullopt).value();
+    const auto get = [](FileDirectory& directory, std::uint64_t number) {
+      const auto got = directory.get(key(number), std::nullopt).value();
       return got ? std::string(as_text(got->bytes)) : "";
     };
     std::uint64_t confirmed = 0;
     std::vector<std::string> seen;
     std::thread writing([&] {
       for (; confirmed < 300; ++confirmed) {
-        const FileFolder::Append object{key(confirmed), content(to_bytes(text(confirmed)))};
+        const FileDirectory::Append object{key(confirmed), content(to_bytes(text(confirmed)))};
         if (!created(writer->append({&object, 1}).front()) && get(*writer, confirmed) != text(confirmed)) break;
       }
     });
@@ -263,13 +263,13 @@ TEST_F(FilePack, a_paused_or_killed_writer_is_sealed_after_all_that_it_acknowled
 
 // A batch of two objects, and its end marker, have five blocks. A power cut may leave any of them as it was before.
 TEST_F(FilePack, a_power_cut_leaves_acknowledged_objects_and_no_partial_one) {
-  const auto folder = FileFolder::open(path, {.fsync = false}).value();
+  const auto directory = FileDirectory::open(path, {.fsync = false}).value();
   const auto object = [](std::uint64_t number) {
-    return FileFolder::Append{key(number), content(to_bytes(text(number)))};
+    return FileDirectory::Append{key(number), content(to_bytes(text(number)))};
   };
-  ASSERT_TRUE(created(folder->append(std::vector{object(0)}).back()));
+  ASSERT_TRUE(created(directory->append(std::vector{object(0)}).back()));
   const std::string before = pack_bytes();
-  ASSERT_TRUE(created(folder->append(std::vector{object(1), object(2)}).back()));
+  ASSERT_TRUE(created(directory->append(std::vector{object(1), object(2)}).back()));
   const std::string after = pack_bytes();
   for (unsigned written = 0; written < 32; ++written) {
     if ((written & 16U) != 0 && written != 31) continue;  // the marker is written after the sync
@@ -367,7 +367,7 @@ TEST_F(FilePack, keeps_earlier_versions_out_and_reports_one_that_was_let_in) {
   EXPECT_EQ(::open((path + "/~new").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC), -1);  // their first step
   std::filesystem::remove(path + "/~new");
   std::filesystem::create_directory(path + "/~new");
-  EXPECT_EQ(FileFolder::open(path, {}).error().kind, ErrorKind::refused);
+  EXPECT_EQ(FileDirectory::open(path, {}).error().kind, ErrorKind::refused);
 }
 
 }  // namespace

@@ -72,7 +72,7 @@ StoreResult<std::monostate> finish_deletion(const files::Descriptor& stage, cons
 // Names are unique, so a process that resumes here cannot remove what was staged later.
 StoreResult<std::monostate> empty_stage(const files::Descriptor& stage, const std::string& path) {
   std::vector<std::string> names;
-  const int error = read_folder(stage, [&names](std::string_view name, EntryType) {
+  const int error = read_directory(stage, [&names](std::string_view name, EntryType) {
     names.emplace_back(name);
     return true;
   });
@@ -105,7 +105,7 @@ StoreResult<FileStage> FileStage::acquire(const files::Descriptor& locks, const 
   const std::string name = stage_name(hash);
   const std::string shown = fmt::format("{}/{}", path, name);
   for (int tries = 0; tries < 2 * file_tries_max; ++tries) {  // a revocation takes two
-    files::Descriptor directory = open_folder(locks, name);
+    files::Descriptor directory = open_directory(locks, name);
     const int error = directory.valid() ? flock_within(directory, LOCK_EX, waits.rival) : errno;
     // A command that ran as root may have made the directory.
     if (error == ENOENT || (error == EACCES && ::unlinkat(locks.get(), name.c_str(), AT_REMOVEDIR) == 0)) {

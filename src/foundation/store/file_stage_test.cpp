@@ -10,8 +10,8 @@
 #include <future>
 #include <thread>
 
+#include "store/testing/directory_user.h"
 #include "store/testing/file_scene.h"
-#include "store/testing/folder_user.h"
 
 namespace zef::store::testing {
 namespace {
@@ -19,14 +19,14 @@ namespace {
 class KeyHistory {
  public:
   // Retries like RetryingStore, but only once, and only after a race with a deletion.
-  void run(FileFolder& folder, const KeyOperation& operation) {
+  void run(FileDirectory& directory, const KeyOperation& operation) {
     const int start = ++clock_;
-    auto response = FileScene::run(folder, operation);
+    auto response = FileScene::run(directory, operation);
     if (!response && response.error().message.contains("deleted concurrently")) {
       // Like any ambiguous write, it may have taken effect before the deletion.
       if (response.error().kind == StoreErrorKind::ambiguous)
         events_.push_back({operation, std::nullopt, start, ++clock_});
-      response = FileScene::run(folder, operation);
+      response = FileScene::run(directory, operation);
     }
     events_.push_back({operation, response ? *response : response.error().message, start, ++clock_});
   }
@@ -76,18 +76,18 @@ class FileFreezes : public ::testing::Test {
   }
 
   // Runs `meanwhile` before the n-th of these calls. False if there are fewer.
-  bool run_frozen(FileFolder& folder, const KeyOperation& operation, Calls calls, int n,
+  bool run_frozen(FileDirectory& directory, const KeyOperation& operation, Calls calls, int n,
                   const std::function<void()>& meanwhile) {
     const FileCallHook hook([&](const FileCall& call) {
       if (calls(call) && n-- == 0) meanwhile();
       return 0;
     });
-    history.run(folder, operation);
+    history.run(directory, operation);
     return n < 0;
   }
 
-  void check(KeyState state, FileFolder& folder, const std::string& where) {
-    history.run(folder, {get});
+  void check(KeyState state, FileDirectory& directory, const std::string& where) {
+    history.run(directory, {get});
     EXPECT_TRUE(history.is_linearisable(FileScene::value_in(state)))
         << name_of(state) << ", " << where << history.text();
     history = {};
@@ -102,13 +102,13 @@ class FileFreezes : public ::testing::Test {
     for (const KeyState state : key_states)
       for (const auto& operations : rivals)
         for (int n = 0; !HasFailure(); ++n) {
-          const auto folder = scene.set_up(state);
-          const bool frozen = run_frozen(*folder, {verb, "new"}, any_call, n, [&] {
+          const auto directory = scene.set_up(state);
+          const bool frozen = run_frozen(*directory, {verb, "new"}, any_call, n, [&] {
             const auto rival = scene.open();
             for (const KeyOperation& operation : operations) history.run(*rival, operation);
             EXPECT_TRUE(rival->del(FileScene::neighbour).has_value());  // the pack may go with it
           });
-          check(state, *folder, fmt::format("call {}", n));
+          check(state, *directory, fmt::format("call {}", n));
           if (!frozen) break;
         }
   }
@@ -138,7 +138,7 @@ class FileFreezes : public ::testing::Test {
 
   void TearDown() override {
     RecordProperty("cases", cases);
-    EXPECT_EQ(scene.leftovers(lock_folder), 0U);
+    EXPECT_EQ(scene.leftovers(lock_directory), 0U);
   }
 
   const FileCallHook no_syncs;
@@ -174,32 +174,32 @@ TEST_F(FileFreezes, the_next_holder_removes_what_a_killed_process_staged) {
   for (const KeyState state : {KeyState::file, KeyState::record})
     for (const auto verb : {replace, del})
       for (int n = 0, killed = 1; killed == 1; ++n) {
-        const auto folder = scene.set_up(state);
+        const auto directory = scene.set_up(state);
         killed =
-            in_process([&] { return run_frozen(*folder, {verb, "new"}, publishes, n, [] { ::_exit(1); }) ? 2 : 0; });
-        ASSERT_TRUE(folder->del(FileScene::key).has_value());
-        ASSERT_EQ(FileScene::read(*folder), "");
-        ASSERT_EQ(scene.leftovers(lock_folder), 0U);
+            in_process([&] { return run_frozen(*directory, {verb, "new"}, publishes, n, [] { ::_exit(1); }) ? 2 : 0; });
+        ASSERT_TRUE(directory->del(FileScene::key).has_value());
+        ASSERT_EQ(FileScene::read(*directory), "");
+        ASSERT_EQ(scene.leftovers(lock_directory), 0U);
       }
 }
 
 TEST_F(FileFreezes, a_writer_that_is_always_revoked_gives_up_and_changes_nothing) {
   const FileScene on_disk(std::filesystem::temp_directory_path());  // revocation depends on the file system
-  const auto folder = on_disk.set_up(KeyState::file);
+  const auto directory = on_disk.set_up(KeyState::file);
   const files::Descriptor locks(::open((on_disk.path() + "/~lock").c_str(), O_RDONLY | O_CLOEXEC));
   const FileCallHook hook([&](const FileCall& call) {
     if (call.name == "renameat") EXPECT_TRUE(FileStage::acquire(locks, "", FileScene::key, {}).has_value());
     return 0;
   });
   for (const auto verb : {replace, del}) {
-    const auto response = FileScene::run(*folder, {verb, "new"});
+    const auto response = FileScene::run(*directory, {verb, "new"});
     EXPECT_TRUE(!response && response.error().kind == StoreErrorKind::unavailable);
   }
-  EXPECT_EQ(FileScene::read(*folder), "old");
+  EXPECT_EQ(FileScene::read(*directory), "old");
 }
 
 TEST_F(FileFreezes, a_stage_of_another_user_is_replaced) {
-  const auto folder = scene.set_up(KeyState::file);
+  const auto directory = scene.set_up(KeyState::file);
   bool foreign = false;  // from the lock file's flock until the stage is removed
   int removals = 0;
   const FileCallHook hook([&](const FileCall& call) {
@@ -207,11 +207,11 @@ TEST_F(FileFreezes, a_stage_of_another_user_is_replaced) {
     foreign = removals == 0 && (foreign || call.name == "flock");
     return foreign && call.name == "openat" ? EACCES : 0;
   });
-  EXPECT_TRUE(folder->del(FileScene::key).has_value());
+  EXPECT_TRUE(directory->del(FileScene::key).has_value());
 }
 
 TEST_F(FileFreezes, an_earlier_release_stays_locked_out) {
-  const auto folder = scene.set_up(KeyState::file);
+  const auto directory = scene.set_up(KeyState::file);
   const std::string lock =
       fmt::format("{}/~lock/{}", scene.path(), crypto::sha256(as_bytes(FileScene::key)).view()[0] % 64);
   int refused = 0;
@@ -220,7 +220,7 @@ TEST_F(FileFreezes, an_earlier_release_stays_locked_out) {
     refused += call.name == "renameat" && ::flock(file.get(), LOCK_EX | LOCK_NB) != 0;
     return 0;
   });
-  for (const auto verb : {replace, del}) EXPECT_EQ(FileScene::run(*folder, {verb, "new"}).value(), "yes");
+  for (const auto verb : {replace, del}) EXPECT_EQ(FileScene::run(*directory, {verb, "new"}).value(), "yes");
   EXPECT_EQ(refused, 3);
 }
 

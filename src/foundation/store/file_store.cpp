@@ -16,26 +16,26 @@ namespace zef::store {
 namespace {
 
 // A folder that is opened, and so created, only when a call needs it. Any thread.
-class LateFolder {
+class LateDirectory {
  public:
-  LateFolder(std::string path, const FolderOptions& options) : path_(std::move(path)), options_(options) {}
+  LateDirectory(std::string path, const DirectoryOptions& options) : path_(std::move(path)), options_(options) {}
 
   // Whether opening would create nothing but what a store in use lacks. A copy of a store may have no marker, so the
   // top entry of the key that is asked for counts too.
   [[nodiscard]] bool holds(std::string_view key) {
     const std::lock_guard lock(mutex_);
     const std::string_view top = key.substr(0, key.find('/'));
-    return folder_ || has_entry(layout_marker) || (!top.empty() && has_entry(top));
+    return directory_ || has_entry(layout_marker) || (!top.empty() && has_entry(top));
   }
 
-  [[nodiscard]] Result<FileFolder*> open() {
+  [[nodiscard]] Result<FileDirectory*> open() {
     const std::lock_guard lock(mutex_);
-    if (!folder_) {
-      ZEF_TRY_ASSIGN(auto& opened, FileFolder::open(path_, options_));
-      folder_ = std::move(opened);
-      may_pack_ = folder_->layout() == FolderLayout::packed;
+    if (!directory_) {
+      ZEF_TRY_ASSIGN(auto& opened, FileDirectory::open(path_, options_));
+      directory_ = std::move(opened);
+      may_pack_ = directory_->layout() == DirectoryLayout::packed;
     }
-    return folder_.get();
+    return directory_.get();
   }
 
   // False once the folder is open and has a layout without packs. Never blocks.
@@ -48,9 +48,9 @@ class LateFolder {
   }
 
   const std::string path_;
-  const FolderOptions options_;
+  const DirectoryOptions options_;
   std::mutex mutex_;
-  std::unique_ptr<FileFolder> folder_;
+  std::unique_ptr<FileDirectory> directory_;
   std::atomic<bool> may_pack_ = true;
 };
 
@@ -65,54 +65,56 @@ std::unexpected<StoreError> too_many_disk_calls() {
 
 class FileStore final : public ObjectStore {
  public:
-  FileStore(Executor& executor, std::unique_ptr<LateFolder> folder, const FileOptions& options)
+  FileStore(Executor& executor, std::unique_ptr<LateDirectory> directory, const FileOptions& options)
       : executor_(executor),
         queue_max_(options.queue_max),
-        folder_(std::move(folder)),
+        directory_(std::move(directory)),
         pool_(options.threads, options.queue_max) {}
   ~FileStore() override { *alive_ = false; }
 
   Task<StoreResult<PutIfAbsent>> put_if_absent(std::string key, Content bytes) override {
-    return in_folder<PutIfAbsent>(std::move(key), std::nullopt, [bytes = std::move(bytes)](auto& folder, auto& name) {
-      return folder.put_if_absent(name, *bytes);
-    });
+    return in_directory<PutIfAbsent>(
+        std::move(key), std::nullopt,
+        [bytes = std::move(bytes)](auto& directory, auto& name) { return directory.put_if_absent(name, *bytes); });
   }
   Task<StoreResult<PutIfAbsent>> append(std::string key, Content bytes) override {
-    if (!folder_->may_pack()) co_return co_await put_if_absent(std::move(key), std::move(bytes));
+    if (!directory_->may_pack()) co_return co_await put_if_absent(std::move(key), std::move(bytes));
     co_return co_await from_callback<StoreResult<PutIfAbsent>>(
         [&](auto done) { queue_append({std::move(key), std::move(bytes)}, std::move(done)); });
   }
   Task<StoreResult<PutIfMatch>> put_if_match(std::string key, Content bytes, Tag tag) override {
-    return in_folder<PutIfMatch>(std::move(key), Mismatch{},
-                                 [bytes = std::move(bytes), tag = std::move(tag)](auto& folder, auto& name) {
-                                   return folder.put_if_match(name, *bytes, tag);
-                                 });
+    return in_directory<PutIfMatch>(std::move(key), Mismatch{},
+                                    [bytes = std::move(bytes), tag = std::move(tag)](auto& directory, auto& name) {
+                                      return directory.put_if_match(name, *bytes, tag);
+                                    });
   }
   Task<StoreResult<std::optional<Object>>> get(std::string key, std::optional<Range> range) override {
-    return in_folder<std::optional<Object>>(std::move(key), std::make_optional(std::optional<Object>()),
-                                            [range](auto& folder, auto& name) { return folder.get(name, range); });
+    return in_directory<std::optional<Object>>(
+        std::move(key), std::make_optional(std::optional<Object>()),
+        [range](auto& directory, auto& name) { return directory.get(name, range); });
   }
   Task<StoreResult<std::monostate>> del(std::string key) override {
-    return in_folder<std::monostate>(std::move(key), std::monostate{},
-                                     [](auto& folder, auto& name) { return folder.del(name); });
+    return in_directory<std::monostate>(std::move(key), std::monostate{},
+                                        [](auto& directory, auto& name) { return directory.del(name); });
   }
   Task<StoreResult<std::vector<std::string>>> list(std::string prefix, std::string start_after,
                                                    std::size_t limit) override {
-    return in_folder<std::vector<std::string>>(std::move(prefix), std::vector<std::string>(),
-                                               [start_after = std::move(start_after), limit](auto& folder, auto& name) {
-                                                 return folder.list(name, start_after, limit);
-                                               });
+    return in_directory<std::vector<std::string>>(
+        std::move(prefix), std::vector<std::string>(),
+        [start_after = std::move(start_after), limit](auto& directory, auto& name) {
+          return directory.list(name, start_after, limit);
+        });
   }
 
  private:
   using Appended = std::move_only_function<void(StoreResult<PutIfAbsent>)>;
   struct Appends {
-    std::vector<FileFolder::Append> objects;
+    std::vector<FileDirectory::Append> objects;
     std::vector<Appended> callbacks;
   };
 
   // Appends have a thread of their own, which keeps them in order and never behind a checkpoint.
-  void queue_append(FileFolder::Append object, Appended done) {
+  void queue_append(FileDirectory::Append object, Appended done) {
     std::unique_lock lock(appends_mutex_);
     const std::size_t waiting = appends_.objects.size();
     if (waiting >= queue_max_) {
@@ -135,9 +137,10 @@ class FileStore final : public ObjectStore {
       const std::lock_guard lock(appends_mutex_);
       std::swap(batch, appends_);
     }
-    const auto folder = folder_->open();
-    auto outcomes = folder ? (*folder)->append(batch.objects)
-                           : std::vector<StoreResult<PutIfAbsent>>(batch.objects.size(), cannot_open(folder.error()));
+    const auto directory = directory_->open();
+    auto outcomes = directory
+                        ? (*directory)->append(batch.objects)
+                        : std::vector<StoreResult<PutIfAbsent>>(batch.objects.size(), cannot_open(directory.error()));
     executor_.post([callbacks = std::move(batch.callbacks), outcomes = std::move(outcomes), alive = alive_]() mutable {
       for (std::size_t i = 0; i < callbacks.size() && *alive; ++i) callbacks[i](std::move(outcomes[i]));
     });
@@ -145,13 +148,13 @@ class FileStore final : public ObjectStore {
 
   // `of_empty_store`: the outcome while the folder is no store; nothing if the call makes it one.
   template <class T, class Call>
-  Task<StoreResult<T>> in_folder(std::string key, std::optional<T> of_empty_store, Call call) {
-    return on_thread<T>([late = folder_.get(), key = std::move(key), of_empty_store = std::move(of_empty_store),
+  Task<StoreResult<T>> in_directory(std::string key, std::optional<T> of_empty_store, Call call) {
+    return on_thread<T>([late = directory_.get(), key = std::move(key), of_empty_store = std::move(of_empty_store),
                          call = std::move(call)]() -> StoreResult<T> {
       if (of_empty_store && !late->holds(key)) return *of_empty_store;
-      auto folder = late->open();
-      if (folder) return call(**folder, key);
-      return cannot_open(folder.error());
+      auto directory = late->open();
+      if (directory) return call(**directory, key);
+      return cannot_open(directory.error());
     });
   }
 
@@ -172,7 +175,7 @@ class FileStore final : public ObjectStore {
   Executor& executor_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // read and written on the executor's thread only
   const std::size_t queue_max_;
-  std::unique_ptr<LateFolder> folder_;
+  std::unique_ptr<LateDirectory> directory_;
   std::mutex appends_mutex_;
   Appends appends_;
   // Last: their threads end before the folder goes.
@@ -185,9 +188,9 @@ class FileStore final : public ObjectStore {
 Result<std::unique_ptr<ObjectStore>> make_file_store(Executor& executor, const std::string& path, FileOptions options) {
   if (options.threads == 0 || options.queue_max == 0)
     return fail(ErrorKind::invalid_input, "a file store needs at least one thread and a queue");
-  auto folder = std::make_unique<LateFolder>(path, options);
-  if (!options.create_at_first_write || folder->holds("")) ZEF_TRY(folder->open());
-  return std::make_unique<FileStore>(executor, std::move(folder), options);
+  auto directory = std::make_unique<LateDirectory>(path, options);
+  if (!options.create_at_first_write || directory->holds("")) ZEF_TRY(directory->open());
+  return std::make_unique<FileStore>(executor, std::move(directory), options);
 }
 
 }  // namespace zef::store

@@ -1,4 +1,4 @@
-// The file provider: an object store in a local folder, the embedded default. See file_folder.h for the layout, for why
+// The file provider: an object store in a local folder, the embedded default. See file_directory.h for the layout, for why
 // several processes may share a folder, and for what survives what.
 //
 // Thread rule: the store and its tasks belong to one executor; disk calls run on `threads` threads of its own, and
@@ -13,12 +13,12 @@
 
 #include "base/executor.h"
 #include "base/result.h"
-#include "store/file_folder.h"
+#include "store/file_directory.h"
 #include "store/object_store.h"
 
 namespace zef::store {
 
-struct FileOptions : FolderOptions {
+struct FileOptions : DirectoryOptions {
   std::size_t threads = 4;
   std::size_t queue_max = 4096;  // waiting calls; more are `throttled`
   // A directory that is not a store yet, or does not exist, is left as it is until the first write. Until then the

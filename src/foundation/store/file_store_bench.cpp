@@ -17,14 +17,14 @@ namespace zef::store {
 namespace {
 
 struct Setup {
-  testing::TempDirectory folder;
+  testing::TempDirectory directory;
   testing::ManualExecutor executor;
   std::unique_ptr<ObjectStore> store;
 
   explicit Setup(bool fsync) {
     FileOptions options;
     options.fsync = fsync;
-    store = std::move(*make_file_store(executor, folder / "bucket", options));
+    store = std::move(*make_file_store(executor, directory / "bucket", options));
   }
 };
 
@@ -96,17 +96,17 @@ constexpr std::uint64_t slots_in_log = 1'000'000;
 std::string slot_key(std::uint64_t slot) { return fmt::format("workers/w/log/{:016x}", slot); }
 
 struct LargeLog {
-  testing::TempDirectory folder;
+  testing::TempDirectory directory;
   testing::ManualExecutor executor;
   std::unique_ptr<ObjectStore> store;
   std::uint64_t begin = 0;
   std::uint64_t end = slots_in_log;
 
   explicit LargeLog(bool grouped) {
-    if (!grouped) std::filesystem::create_directories(folder / "bucket/~tmp");
+    if (!grouped) std::filesystem::create_directories(directory / "bucket/~tmp");
     FileOptions hasty;
     hasty.fsync = false;
-    store = std::move(*make_file_store(executor, folder / "bucket", hasty));
+    store = std::move(*make_file_store(executor, directory / "bucket", hasty));
     const Content nothing = content({});  // its place in the folder is what costs
     constexpr int at_once = 1000;
     for (std::uint64_t slot = 0; slot < slots_in_log; slot += at_once) {
@@ -115,7 +115,7 @@ struct LargeLog {
       for (std::uint64_t i = 0; i < at_once; ++i) scope.spawn(create(*store, slot_key(slot + i), nothing, done));
       executor.run_while_not([&] { return done == at_once; });
     }
-    store = std::move(*make_file_store(executor, folder / "bucket", {}));
+    store = std::move(*make_file_store(executor, directory / "bucket", {}));
   }
   // Made when the first benchmark asks for it, and removed at the end of the process.
   static LargeLog& of(const benchmark::State& state) {

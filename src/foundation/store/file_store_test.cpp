@@ -22,7 +22,7 @@
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
 #include "base/testing/temp_directory.h"
-#include "store/testing/folder_user.h"
+#include "store/testing/directory_user.h"
 
 namespace zef::store {
 namespace {
@@ -33,7 +33,7 @@ using testing::ManualExecutor;
 using testing::start_process;
 using zef::testing::SeededRng;
 using zef::testing::TempDirectory;
-using User = testing::FolderUser;
+using User = testing::DirectoryUser;
 
 std::size_t temp_files(const std::string& path) {
   std::size_t count = 0;
@@ -50,15 +50,15 @@ int owner_may_write(const std::string& path) {
 // ---- Races
 
 TEST(FileStoreRaces, one_of_32_threads_creates) {
-  const TempDirectory folder;
+  const TempDirectory directory;
   for (int round = 0; round < 4; ++round) {
     std::vector<std::future<bool>> writers;
     for (int i = 0; i < 32; ++i)
-      writers.push_back(std::async(std::launch::async, [&folder, round, i] {
+      writers.push_back(std::async(std::launch::async, [&directory, round, i] {
         FileOptions options;
         options.threads = 1;
         options.fsync = i % 2 == 0;
-        User user(folder / "bucket", options);
+        User user(directory / "bucket", options);
         return std::holds_alternative<Created>(
             user.create(fmt::format("race/{}/x", round), fmt::format("{}", i)).value());
       }));
@@ -70,13 +70,13 @@ TEST(FileStoreRaces, one_of_32_threads_creates) {
         last = i;
       }
     EXPECT_EQ(winners, 1);
-    User user(folder / "bucket");
+    User user(directory / "bucket");
     EXPECT_EQ(user.get(fmt::format("race/{}/x", round)).value()->bytes, to_bytes(fmt::format("{}", last)));
   }
 }
 
 TEST(FileStoreRaces, one_of_8_processes_creates_each_key) {
-  const TempDirectory folder;
+  const TempDirectory directory;
   constexpr int processes = 8;
   constexpr int keys = 100;
   std::vector<pid_t> children;
@@ -84,7 +84,7 @@ TEST(FileStoreRaces, one_of_8_processes_creates_each_key) {
     children.push_back(start_process([&] {
       FileOptions options;
       options.fsync = false;
-      User user(folder / "bucket", options);
+      User user(directory / "bucket", options);
       int won = 0;
       for (int k = 0; k < keys; ++k) {
         const auto outcome = user.create(fmt::format("slots/{}", k), fmt::format("{}", p));
@@ -101,15 +101,15 @@ TEST(FileStoreRaces, one_of_8_processes_creates_each_key) {
     won += code;
   }
   EXPECT_EQ(won, keys);
-  EXPECT_EQ(temp_files(folder / "bucket"), 0U);
+  EXPECT_EQ(temp_files(directory / "bucket"), 0U);
 }
 
 TEST(FileStoreRaces, no_increment_of_4_processes_is_lost) {
-  const TempDirectory folder;
+  const TempDirectory directory;
   constexpr int processes = 4;
   constexpr int increments = 60;
   {
-    User user(folder / "bucket");
+    User user(directory / "bucket");
     ASSERT_TRUE(user.create("map/counter", "0 nobody").has_value());
   }
   std::vector<pid_t> children;
@@ -117,7 +117,7 @@ TEST(FileStoreRaces, no_increment_of_4_processes_is_lost) {
     children.push_back(start_process([&] {
       FileOptions options;
       options.fsync = p % 2 == 0;
-      User user(folder / "bucket", options);
+      User user(directory / "bucket", options);
       for (int done = 0; done < increments;) {
         const auto now = user.get("map/counter");
         if (!now || !*now) return 1;
@@ -131,17 +131,17 @@ TEST(FileStoreRaces, no_increment_of_4_processes_is_lost) {
       return 0;
     }));
   for (const pid_t child : children) EXPECT_EQ(end_of(child), 0);
-  User user(folder / "bucket");
+  User user(directory / "bucket");
   EXPECT_EQ(std::stoi(std::string(as_text(user.get("map/counter").value()->bytes))), processes * increments);
 }
 
 TEST(FileStoreRaces, a_deleted_object_is_not_brought_back) {
   // A replacement and a deletion race; whoever is told "Updated" came first, so in the end nothing is there.
-  const TempDirectory folder;
+  const TempDirectory directory;
   FileOptions options;
   options.fsync = false;
-  User one(folder / "bucket", options);
-  User two(folder / "bucket", options);
+  User one(directory / "bucket", options);
+  User two(directory / "bucket", options);
   for (int round = 0; round < 200; ++round) {
     const Tag tag = std::get<Created>(one.create("key", fmt::format("a{}", round)).value()).tag;
     auto deletion =
@@ -181,8 +181,8 @@ int write_for_ever(const std::string& path, std::uint64_t round, int acks) {
 }
 
 TEST(FileStoreCrash, acknowledged_objects_are_there_and_all_are_whole_after_kill_9) {
-  const TempDirectory folder;
-  const std::string path = folder / "bucket";
+  const TempDirectory directory;
+  const std::string path = directory / "bucket";
   SeededRng rng(11);
   {
     User user(path);
@@ -220,8 +220,8 @@ TEST(FileStoreCrash, acknowledged_objects_are_there_and_all_are_whole_after_kill
 }
 
 TEST(FileStoreCrash, unfinished_files_are_removed_when_old) {
-  const TempDirectory folder;
-  const std::string path = folder / "bucket";
+  const TempDirectory directory;
+  const std::string path = directory / "bucket";
   {
     User user(path);
   }
@@ -235,8 +235,8 @@ TEST(FileStoreCrash, unfinished_files_are_removed_when_old) {
 }
 
 TEST(FileStoreCrash, objects_become_read_only_once_their_names_are_durable) {
-  const TempDirectory folder;
-  const std::string path = folder / "bucket";
+  const TempDirectory directory;
+  const std::string path = directory / "bucket";
   FileOptions hasty;
   hasty.fsync = false;
   User careless(path, hasty);
@@ -255,10 +255,10 @@ TEST(FileStoreCrash, objects_become_read_only_once_their_names_are_durable) {
 }
 
 TEST(FileStoreCrash, a_folder_that_was_removed_is_made_again) {
-  const TempDirectory folder;
-  User user(folder / "bucket");
+  const TempDirectory directory;
+  User user(directory / "bucket");
   ASSERT_TRUE(user.create("a/b/one", "1").has_value());
-  std::filesystem::remove_all(folder / "bucket/a");
+  std::filesystem::remove_all(directory / "bucket/a");
   EXPECT_TRUE(user.create("a/b/two", "2").has_value());
   EXPECT_EQ(user.list(""), std::vector<std::string>{"a/b/two"});
 }
@@ -276,15 +276,15 @@ TEST(FileStoreErrors, says_what_to_do) {
 }
 
 TEST(FileStoreErrors, too_large_a_file_is_denied_and_leaves_nothing) {
-  const TempDirectory folder;
+  const TempDirectory directory;
   EXPECT_EQ(in_process([&] {
               const rlimit limit{65536, 65536};
               if (::setrlimit(RLIMIT_FSIZE, &limit) != 0 || ::signal(SIGXFSZ, SIG_IGN) == SIG_ERR) return 1;
-              User user(folder / "bucket");
+              User user(directory / "bucket");
               const auto outcome = user.create("big", std::string(1'000'000, 'x'));
               if (outcome || outcome.error().kind != StoreErrorKind::denied) return 2;
               if (outcome.error().message.find("raise the limit on file sizes") == std::string::npos) return 3;
-              if (user.get("big").value() || temp_files(folder / "bucket") != 0) return 4;
+              if (user.get("big").value() || temp_files(directory / "bucket") != 0) return 4;
               return user.create("small", "x") ? 0 : 5;
             }),
             0);
@@ -293,16 +293,16 @@ TEST(FileStoreErrors, too_large_a_file_is_denied_and_leaves_nothing) {
 // A disk of 256 KiB of its own where the machine lets us mount one; elsewhere a limit on file sizes fails the same
 // write() in the middle. Both must leave the store whole.
 TEST(FileStoreErrors, a_full_disk_is_denied_and_heals) {
-  const TempDirectory folder;
+  const TempDirectory directory;
   EXPECT_EQ(in_process([&] {
               const bool mounted = (::unshare(CLONE_NEWNS) == 0 || ::unshare(CLONE_NEWUSER | CLONE_NEWNS) == 0) &&
                                    ::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0 &&
-                                   ::mount("tmpfs", folder.path().c_str(), "tmpfs", 0, "size=256k") == 0;
+                                   ::mount("tmpfs", directory.path().c_str(), "tmpfs", 0, "size=256k") == 0;
               const rlimit limit{200'000, 200'000};
               if (!mounted && (::setrlimit(RLIMIT_FSIZE, &limit) != 0 || ::signal(SIGXFSZ, SIG_IGN) == SIG_ERR))
                 return 1;
               std::fprintf(stderr, "a full disk by %s\n", mounted ? "a small tmpfs" : "a limit on file sizes");
-              User user(folder / "bucket");
+              User user(directory / "bucket");
               const auto first = user.create("a", std::string(150'000, 'a'));
               if (!first || !std::holds_alternative<Created>(*first)) return 2;
               const auto full = user.create("b", std::string(210'000, 'b'));
@@ -311,7 +311,7 @@ TEST(FileStoreErrors, a_full_disk_is_denied_and_heals) {
               if (head || head.error().kind != StoreErrorKind::denied) return 4;
               if (user.get("b").value()) return 5;
               if (user.get("a").value()->bytes != to_bytes(std::string(150'000, 'a'))) return 6;
-              if (temp_files(folder / "bucket") != 0) return 7;
+              if (temp_files(directory / "bucket") != 0) return 7;
               if (!user.executor.run_until(user.store->del("a"))) return 8;
               return user.create("b", std::string(150'000, 'b')) ? 0 : 9;
             }),
@@ -324,14 +324,14 @@ bool drop_rights() {
 }
 
 TEST(FileStoreErrors, a_folder_of_somebody_else_is_refused_at_opening) {
-  const TempDirectory folder;
-  std::filesystem::create_directories(folder / "closed");
-  ASSERT_EQ(::chmod(folder.path().c_str(), 0755), 0);
-  ASSERT_EQ(::chmod((folder / "closed").c_str(), 0555), 0);
+  const TempDirectory directory;
+  std::filesystem::create_directories(directory / "closed");
+  ASSERT_EQ(::chmod(directory.path().c_str(), 0755), 0);
+  ASSERT_EQ(::chmod((directory / "closed").c_str(), 0555), 0);
   EXPECT_EQ(in_process([&] {
               if (!drop_rights()) return 1;
               ManualExecutor executor;
-              const auto store = make_file_store(executor, folder / "closed/bucket");
+              const auto store = make_file_store(executor, directory / "closed/bucket");
               if (store || store.error().kind != ErrorKind::io) return 2;
               const std::string& said = store.error().message;
               return said.find("give this user read and write permission") == std::string::npos ? 3 : 0;
@@ -340,38 +340,38 @@ TEST(FileStoreErrors, a_folder_of_somebody_else_is_refused_at_opening) {
 }
 
 TEST(FileStoreErrors, a_folder_that_loses_its_rights_is_denied) {
-  const TempDirectory folder;
-  ASSERT_EQ(::chmod(folder.path().c_str(), 0777), 0);
+  const TempDirectory directory;
+  ASSERT_EQ(::chmod(directory.path().c_str(), 0777), 0);
   EXPECT_EQ(in_process([&] {
               if (!drop_rights()) return 1;
-              User user(folder / "bucket");
+              User user(directory / "bucket");
               if (!user.create("a/x", "x")) return 2;
-              if (::chmod((folder / "bucket/a").c_str(), 0500) != 0) return 3;
+              if (::chmod((directory / "bucket/a").c_str(), 0500) != 0) return 3;
               const auto outcome = user.create("a/y", "y");
               if (outcome || outcome.error().kind != StoreErrorKind::denied) return 4;
               const auto deleted = user.executor.run_until(user.store->del("a/x"));
               if (deleted || deleted.error().kind != StoreErrorKind::denied) return 5;
-              if (::chmod((folder / "bucket/a").c_str(), 0700) != 0) return 6;
+              if (::chmod((directory / "bucket/a").c_str(), 0700) != 0) return 6;
               return user.create("a/y", "y") ? 0 : 7;
             }),
             0);
 }
 
 TEST(FileStoreErrors, rejects_paths_that_are_no_folder) {
-  const TempDirectory folder;
+  const TempDirectory directory;
   ManualExecutor executor;
   EXPECT_EQ(make_file_store(executor, "relative/path").error().kind, ErrorKind::invalid_input);
-  std::ofstream(folder / "file") << "x";
-  EXPECT_FALSE(make_file_store(executor, folder / "file").has_value());
-  EXPECT_FALSE(make_file_store(executor, folder / "file/below").has_value());
+  std::ofstream(directory / "file") << "x";
+  EXPECT_FALSE(make_file_store(executor, directory / "file").has_value());
+  EXPECT_FALSE(make_file_store(executor, directory / "file/below").has_value());
   FileOptions none;
   none.threads = 0;
-  EXPECT_EQ(make_file_store(executor, folder / "bucket", none).error().kind, ErrorKind::invalid_input);
+  EXPECT_EQ(make_file_store(executor, directory / "bucket", none).error().kind, ErrorKind::invalid_input);
 }
 
 TEST(FileStoreErrors, a_key_cannot_be_the_folder_of_another) {
-  const TempDirectory folder;
-  User user(folder / "bucket");
+  const TempDirectory directory;
+  User user(directory / "bucket");
   ASSERT_TRUE(user.create("a/b", "x").has_value());
   EXPECT_EQ(user.create("a", "x").error().kind, StoreErrorKind::invalid);
   EXPECT_EQ(user.create("a/b/c", "x").error().kind, StoreErrorKind::invalid);
@@ -381,14 +381,15 @@ TEST(FileStoreErrors, a_key_cannot_be_the_folder_of_another) {
 }
 
 TEST(FileStoreErrors, a_lock_held_for_too_long_is_unavailable) {
-  const TempDirectory folder;
+  const TempDirectory directory;
   FileOptions options;
   options.lock_wait_max = std::chrono::milliseconds(5);
-  User user(folder / "bucket", options);
+  User user(directory / "bucket", options);
   const Tag tag = std::get<Created>(user.create("key", "x").value()).tag;
   std::vector<files::Descriptor> held;
   for (int i = 0; i < 64; ++i) {
-    held.emplace_back(::open((folder / fmt::format("bucket/~lock/{}", i)).c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+    held.emplace_back(
+        ::open((directory / fmt::format("bucket/~lock/{}", i)).c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
     ASSERT_EQ(::flock(held.back().get(), LOCK_EX), 0);
   }
   EXPECT_EQ(user.replace("key", "y", tag).error().kind, StoreErrorKind::unavailable);
@@ -403,12 +404,12 @@ Task<void> keep_creating(ObjectStore& store, int& done, StoreErrorKind& last) {
 }
 
 TEST(FileStore, may_go_with_work_under_way) {
-  const TempDirectory folder;
+  const TempDirectory directory;
   for (int round = 0; round < 20; ++round) {
     ManualExecutor executor;
     FileOptions options;
     options.threads = 2;
-    auto store = std::move(*make_file_store(executor, folder / "bucket", options));
+    auto store = std::move(*make_file_store(executor, directory / "bucket", options));
     int done = 0;
     StoreErrorKind last{};
     TaskScope scope;
@@ -420,11 +421,11 @@ TEST(FileStore, may_go_with_work_under_way) {
 }
 
 TEST(FileStore, throttles_when_its_queue_is_full) {
-  const TempDirectory folder;
+  const TempDirectory directory;
   FileOptions options;
   options.threads = 1;
   options.queue_max = 2;
-  User user(folder / "bucket", options);
+  User user(directory / "bucket", options);
   int done = 0;
   StoreErrorKind last = StoreErrorKind::denied;
   TaskScope scope;
@@ -434,34 +435,34 @@ TEST(FileStore, throttles_when_its_queue_is_full) {
 }
 
 TEST(FileStore, keeps_its_objects_when_opened_again) {
-  const TempDirectory folder;
+  const TempDirectory directory;
   {
-    ASSERT_TRUE(User(folder / "deep/er/bucket").create("a/b", "x").has_value());
+    ASSERT_TRUE(User(directory / "deep/er/bucket").create("a/b", "x").has_value());
   }
-  EXPECT_EQ(User(folder / "deep/er/bucket").get("a/b").value()->bytes, to_bytes("x"));
+  EXPECT_EQ(User(directory / "deep/er/bucket").get("a/b").value()->bytes, to_bytes("x"));
 }
 
 TEST(FileStoreCreation, waits_for_the_first_write_of_any_process) {
-  const zef::testing::TempDirectory folder;
+  const zef::testing::TempDirectory directory;
   zef::testing::ManualExecutor executor;
   FileOptions options;
   options.create_at_first_write = true;
-  for (const std::string& path : {folder / "mis/typed", folder.path().string()}) {
+  for (const std::string& path : {directory / "mis/typed", directory.path().string()}) {
     const auto store = make_file_store(executor, path, options).value();
     EXPECT_FALSE(executor.run_until(store->get("network")).value().has_value());
     EXPECT_TRUE(executor.run_until(store->list("", "", 10)).value().empty());
     EXPECT_TRUE(executor.run_until(store->del("a/b")).has_value());
     EXPECT_TRUE(
         std::holds_alternative<Mismatch>(executor.run_until(store->put_if_match("a", content({}), {})).value()));
-    EXPECT_TRUE(std::filesystem::is_empty(folder.path()));
+    EXPECT_TRUE(std::filesystem::is_empty(directory.path()));
   }
-  const auto reader = make_file_store(executor, folder / "bucket", options).value();
-  const auto writer = make_file_store(executor, folder / "bucket", options).value();
+  const auto reader = make_file_store(executor, directory / "bucket", options).value();
+  const auto writer = make_file_store(executor, directory / "bucket", options).value();
   EXPECT_TRUE(executor.run_until(writer->put_if_absent("a/b", content({}))).has_value());
   EXPECT_EQ(executor.run_until(reader->list("", "", 10)).value(), std::vector<std::string>{"a/b"});
 
-  std::filesystem::remove(folder / "bucket/~tmp");  // as in a copy of the objects alone
-  const auto of_copy = make_file_store(executor, folder / "bucket", options).value();
+  std::filesystem::remove(directory / "bucket/~tmp");  // as in a copy of the objects alone
+  const auto of_copy = make_file_store(executor, directory / "bucket", options).value();
   EXPECT_TRUE(executor.run_until(of_copy->get("a/b")).value().has_value());
 }
 

@@ -16,7 +16,7 @@ namespace zef::store {
 namespace {
 
 constexpr std::size_t account_bytes_max = 64U << 10;
-constexpr std::chrono::seconds token_life(3600);
+constexpr std::chrono::seconds token_lifetime(3600);
 
 // RFC 4648, section 5, without padding.
 std::string base64url(ByteView bytes) {
@@ -105,7 +105,7 @@ Task<GoogleToken::Found> GoogleToken::of_account(std::string file) {
                              {"scope", scope_},
                              {"aud", address},
                              {"iat", now.count()},
-                             {"exp", (now + token_life).count()}};
+                             {"exp", (now + token_lifetime).count()}};
   const std::string text = base64url(as_bytes(header.dump())) + "." + base64url(as_bytes(claim.dump()));
   const auto signature = sign_rsa(text_member(account, "private_key"), text);
   if (!signature) co_return bad("has no valid RSA private key");
@@ -130,7 +130,7 @@ Task<GoogleToken::Found> GoogleToken::ask(http::Request request, std::string who
   const std::int64_t seconds = answer.contains("expires_in") && answer["expires_in"].is_number_integer()
                                    ? answer["expires_in"].get<std::int64_t>()
                                    : 0;
-  co_return Lent<std::string>{std::move(token), executor_.wall_now() + std::chrono::seconds(seconds)};
+  co_return TemporaryCredentials<std::string>{std::move(token), executor_.wall_now() + std::chrono::seconds(seconds)};
 }
 
 }  // namespace zef::store

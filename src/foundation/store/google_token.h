@@ -21,7 +21,7 @@ class GoogleToken {
   [[nodiscard]] Task<bool> replaced(std::string refused) { return tokens_.replaced(std::move(refused)); }
 
   // A new token, for a caller that renews it by itself.
-  using Found = StoreResult<Lent<std::string>>;
+  using Found = StoreResult<TemporaryCredentials<std::string>>;
   [[nodiscard]] Task<Found> find();
 
  private:

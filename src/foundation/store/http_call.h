@@ -41,10 +41,10 @@ struct HttpCall {
   }
   // `head` (books::newest_head_key) is the only public object that changes. Google caches it for an hour by default.
   [[nodiscard]] bool writes_public_head() const { return method == http::Method::put && key == "head"; }
-  [[nodiscard]] http::Request request(const ObjectPlace& place, std::string_view encoded_query,
+  [[nodiscard]] http::Request request(const ObjectLocation& location, std::string_view encoded_query,
                                       std::vector<http::Header> signed_headers) const {
     return {method,
-            fmt::format("{}{}{}", place.url(), encoded_query.empty() ? "" : "?", encoded_query),
+            fmt::format("{}{}{}", location.url(), encoded_query.empty() ? "" : "?", encoded_query),
             std::move(signed_headers),
             body,
             std::nullopt,

@@ -95,14 +95,14 @@ class ObjectStore {
   virtual Task<StoreResult<std::vector<std::string>>> list(std::string prefix, std::string start_after,
                                                            std::size_t limit) = 0;
   // What the store itself can say about how it is set up, before it is used: `denied` and `invalid` say what is wrong.
-  virtual Task<StoreResult<std::monostate>> check_settings() { return nothing_to_say(); }
+  virtual Task<StoreResult<std::monostate>> check_settings() { return no_op(); }
 
  protected:
   // put_if_absent or append, for wrappers that treat both alike.
   using Create = Task<StoreResult<PutIfAbsent>> (ObjectStore::*)(std::string, Content);
 
  private:
-  static Task<StoreResult<std::monostate>> nothing_to_say() { co_return std::monostate{}; }
+  static Task<StoreResult<std::monostate>> no_op() { co_return std::monostate{}; }
 };
 
 }  // namespace zef::store

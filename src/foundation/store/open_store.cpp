@@ -34,7 +34,7 @@ Result<void> check_store_url(std::string_view url) {
   if (url == "memory:") return {};
   if (const auto directory = directory_of_store(url)) return check_file_path(url, *directory);
   if (url.starts_with(azure_scheme)) {
-    ZEF_TRY(parse_azure_place(url));
+    ZEF_TRY(parse_azure_location(url));
     return {};
   }
   if (is_remote_store(url)) {
@@ -48,8 +48,8 @@ Result<void> check_store_url(std::string_view url) {
 }
 
 std::string part_of_store(std::string_view url, std::string_view part) {
-  const std::string_view place = directory_of_store(url) ? url : url.substr(0, url.find('?'));
-  return fmt::format("{}{}{}{}", place, place.ends_with('/') ? "" : "/", part, url.substr(place.size()));
+  const std::string_view location = directory_of_store(url) ? url : url.substr(0, url.find('?'));
+  return fmt::format("{}{}{}{}", location, location.ends_with('/') ? "" : "/", part, url.substr(location.size()));
 }
 
 bool is_remote_store(std::string_view url) {

@@ -29,8 +29,8 @@ TEST(ProfileFiles, remarks_and_spaces_do_not_count) {
 }
 
 TEST(ProfileFiles, the_credentials_file_goes_before_the_config_file) {
-  const zef::testing::TempDirectory folder;
-  const ProfileFiles files{.credentials = folder / "credentials", .config = folder / "config"};
+  const zef::testing::TempDirectory directory;
+  const ProfileFiles files{.credentials = directory / "credentials", .config = directory / "config"};
   EXPECT_FALSE(read_profile(files, "default").has_value());
   std::ofstream(files.config) << "[default]\nk=1\nl=2\n[profile  \"a b\"]\nk=3\n[a]\nk=4\n";
   EXPECT_EQ(read_profile(files, "default"), (ProfileSettings{{"k", "1"}, {"l", "2"}}));

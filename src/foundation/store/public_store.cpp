@@ -45,8 +45,8 @@ class ReadOnlyStore : public ObjectStore {
 };
 
 // Its own path first, as buckets have it.
-std::vector<std::string> places(const std::string& key) {
-  auto all = places_of(FolderLayout::grouped, key);
+std::vector<std::string> locations(const std::string& key) {
+  auto all = locations_of(DirectoryLayout::grouped, key);
   std::ranges::reverse(all);
   return all;
 }
@@ -55,13 +55,13 @@ using Read = StoreResult<std::optional<Object>>;
 
 // ---- folders
 
-class ReadFolder final : public ReadOnlyStore {
+class ReadDirectory final : public ReadOnlyStore {
  public:
-  explicit ReadFolder(std::filesystem::path root) : root_(std::move(root)) {}
+  explicit ReadDirectory(std::filesystem::path root) : root_(std::move(root)) {}
 
   Task<Read> get(std::string key, std::optional<Range> range) override {
-    for (const std::string& place : places(key)) {
-      auto object = read(root_ / place, range);
+    for (const std::string& location : locations(key)) {
+      auto object = read(root_ / location, range);
       if (!object || *object) co_return object;
     }
     co_return std::nullopt;
@@ -117,13 +117,13 @@ class WebStore final : public ReadOnlyStore {
   WebStore(std::unique_ptr<http::Client> client, std::string url) : client_(std::move(client)), url_(std::move(url)) {}
 
   Task<Read> get(std::string key, std::optional<Range> range) override {
-    std::vector<std::string> all = places(key);
+    std::vector<std::string> all = locations(key);
     if (grouped_) std::ranges::reverse(all);
     Read absent = std::nullopt;  // the first denial, if there is any
-    for (const std::string& place : all) {
-      auto object = co_await get_place(place, range);
+    for (const std::string& location : all) {
+      auto object = co_await get_position(location, range);
       if (object && *object) {
-        if (all.size() > 1) grouped_ = place != key;
+        if (all.size() > 1) grouped_ = location != key;
         co_return object;
       }
       if (!object && object.error().kind != StoreErrorKind::denied) co_return object;
@@ -133,8 +133,8 @@ class WebStore final : public ReadOnlyStore {
   }
 
  private:
-  Task<Read> get_place(std::string place, std::optional<Range> range) {
-    http::Request request{.url = url_ + place, .headers = {}, .body = {}, .total_timeout = {}};
+  Task<Read> get_position(std::string location, std::optional<Range> range) {
+    http::Request request{.url = url_ + location, .headers = {}, .body = {}, .total_timeout = {}};
     if (range) request.window = {range->from, range->length};
     if (range && !is_beyond_servers(*range)) request.headers.push_back({"Range", range_header(*range)});
     auto answer = co_await client_->send(std::move(request));
@@ -144,12 +144,13 @@ class WebStore final : public ReadOnlyStore {
       // The middle of a file may hold any text, such as a memo.
       const bool from_start = status == 200 || !range || range->from == 0;
       if (from_start && starts_as_html(answer->beginning))
-        co_return store_fail(StoreErrorKind::denied, url_ + place + ": the server sent a web page instead of the file");
+        co_return store_fail(StoreErrorKind::denied,
+                             url_ + location + ": the server sent a web page instead of the file");
       co_return Object{.bytes = std::move(answer->body), .tag = {}};
     }
     if (status == 404 || status == 410) co_return std::nullopt;
     if (status == 416) co_return Object{};  // the range begins beyond its end
-    std::string message = fmt::format("{}{}: the server returned {}", url_, place, shown(refusal_of(*answer)));
+    std::string message = fmt::format("{}{}: the server returned {}", url_, location, shown(refusal_of(*answer)));
     if (status == 429) co_return store_fail(StoreErrorKind::throttled, std::move(message));
     if (status >= 500 || status == 408 || status == 425)
       co_return store_fail(StoreErrorKind::unavailable, std::move(message));
@@ -176,21 +177,21 @@ Result<std::unique_ptr<ObjectStore>> open_plain(Executor& executor, std::string_
     return fail(
         ErrorKind::invalid_input,
         fmt::format("\"{}\": not a readable location; use a directory, https://, s3://, azure:// or gcs://", url));
-  const std::filesystem::path folder = std::filesystem::path(url) / part;
+  const std::filesystem::path directory = std::filesystem::path(url) / part;
   std::error_code error;
-  if (!std::filesystem::is_directory(folder, error))
-    return fail(ErrorKind::not_found, fmt::format("{}: there is no such directory", folder.string()));
-  return std::make_unique<ReadFolder>(folder);
+  if (!std::filesystem::is_directory(directory, error))
+    return fail(ErrorKind::not_found, fmt::format("{}: there is no such directory", directory.string()));
+  return std::make_unique<ReadDirectory>(directory);
 }
 
 }  // namespace
 
 Result<std::unique_ptr<ObjectStore>> open_public_store(Executor& executor, Rng& rng, std::string_view url,
-                                                       std::string_view part, Duration patience) {
+                                                       std::string_view part, Duration timeout) {
   auto opened = open_plain(executor, url, part);
   if (!opened) return opened;
   RetryOptions options;
-  options.get.deadline = patience;
+  options.get.deadline = timeout;
   return std::make_unique<RetryingStore>(std::move(*opened), executor, rng, options);
 }
 

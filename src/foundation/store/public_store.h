@@ -23,6 +23,6 @@ namespace zef::store {
 // A ranged GET keeps only its range in memory, whatever the server sends.
 [[nodiscard]] Result<std::unique_ptr<ObjectStore>> open_public_store(Executor& executor, Rng& rng, std::string_view url,
                                                                      std::string_view part,
-                                                                     Duration patience = std::chrono::minutes(1));
+                                                                     Duration timeout = std::chrono::minutes(1));
 
 }  // namespace zef::store

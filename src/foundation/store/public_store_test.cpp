@@ -11,7 +11,7 @@
 #include "base/testing/temp_directory.h"
 #include "http/testing/fake_server.h"
 #include "store/file_layout.h"
-#include "store/testing/folder_user.h"
+#include "store/testing/directory_user.h"
 
 namespace zef::store {
 namespace {
@@ -39,12 +39,12 @@ class PublicStoreTest : public ::testing::Test {
 };
 
 TEST_F(PublicStoreTest, reads_a_folder_that_a_local_store_wrote_and_writes_nothing) {
-  const TempDirectory folder;
-  testing::FolderUser writer(folder / "certified");
+  const TempDirectory directory;
+  testing::DirectoryUser writer(directory / "certified");
   const std::string head = "heads/0000000000000001";  // which a local store keeps in a folder of its own
   ASSERT_TRUE(writer.create(head, "first"));
   ASSERT_TRUE(writer.create("books/b", "0123456789"));
-  for (const std::string& url : {folder / "", "file://" + (folder / "")}) {
+  for (const std::string& url : {directory / "", "file://" + (directory / "")}) {
     const auto store = open(url);
     EXPECT_EQ(get(*store, head), "first");
     EXPECT_EQ(get(*store, "heads/0000000000000002"), "-");
@@ -53,7 +53,7 @@ TEST_F(PublicStoreTest, reads_a_folder_that_a_local_store_wrote_and_writes_nothi
     const auto put = executor_.run_until(store->put_if_absent("x", content(Bytes())));
     EXPECT_EQ(put.error().kind, StoreErrorKind::denied);
   }
-  EXPECT_EQ(open_public_store(executor_, rng_, folder / "nothing", "certified").error().kind, ErrorKind::not_found);
+  EXPECT_EQ(open_public_store(executor_, rng_, directory / "nothing", "certified").error().kind, ErrorKind::not_found);
 }
 
 TEST_F(PublicStoreTest, reads_from_a_web_server_that_is_busy_now_and_then) {
@@ -90,7 +90,7 @@ TEST_F(PublicStoreTest, finds_both_layouts_whatever_the_host_returns_for_missing
   const std::string grouped = "heads/0000000000000001", flat = "heads/0000000000000002";
   for (const int status : {403, 302, 200, 206}) {
     FakeServer server([&](const FakeRequest& request) -> FakeReply {
-      if (request.path().ends_with(places_of(FolderLayout::grouped, grouped).front())) return {.body = "one"};
+      if (request.path().ends_with(locations_of(DirectoryLayout::grouped, grouped).front())) return {.body = "one"};
       if (request.path().ends_with(flat)) return {.body = "two"};
       return {.status = status, .body = "\n<!DOCTYPE html><title>Not found</title>"};
     });
@@ -118,10 +118,10 @@ TEST_F(PublicStoreTest, keeps_only_the_range_of_a_longer_response) {
 }
 
 TEST_F(PublicStoreTest, a_fifo_counts_as_missing) {
-  const TempDirectory folder;
-  ASSERT_EQ(::mkdir((folder / "certified").c_str(), 0700), 0);
-  ASSERT_EQ(::mkfifo((folder / "certified/head").c_str(), 0600), 0);
-  EXPECT_EQ(get(*open(folder / ""), "head"), "-");
+  const TempDirectory directory;
+  ASSERT_EQ(::mkdir((directory / "certified").c_str(), 0700), 0);
+  ASSERT_EQ(::mkfifo((directory / "certified/head").c_str(), 0600), 0);
+  EXPECT_EQ(get(*open(directory / ""), "head"), "-");
 }
 
 TEST_F(PublicStoreTest, retries_only_within_its_patience) {

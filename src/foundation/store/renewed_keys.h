@@ -21,7 +21,7 @@ inline constexpr Duration renew_before = std::chrono::minutes(5);
 inline constexpr Duration ask_again_after = std::chrono::minutes(1);  // for what expires soon, or has expired
 
 template <class Keys>
-struct Lent {
+struct TemporaryCredentials {
   Keys keys;
   std::optional<WallTime> expires;
 };
@@ -36,37 +36,37 @@ class KeyHolder {
 template <class Keys>
 class RenewedKeys {
  public:
-  using Fetch = std::function<Task<StoreResult<Lent<Keys>>>()>;
+  using Fetch = std::function<Task<StoreResult<TemporaryCredentials<Keys>>>()>;
 
   RenewedKeys(Executor& executor, Fetch fetch) : executor_(executor), fetch_(std::move(fetch)), fetched_(executor) {}
 
   // The error of the fetch, if there never were any keys.
   [[nodiscard]] Task<StoreResult<Keys>> get() {
-    if (!lent_ || is_due()) begin_fetch();
-    if (!lent_ || (fetching_ && !failed_ && expires_within(Duration::zero()))) co_await fetched_.wait();
-    if (lent_) co_return lent_->keys;
-    co_return std::unexpected(*trouble_);
+    if (!credentials_ || is_due()) begin_fetch();
+    if (!credentials_ || (fetching_ && !failed_ && expires_within(Duration::zero()))) co_await fetched_.wait();
+    if (credentials_) co_return credentials_->keys;
+    co_return std::unexpected(*error_);
   }
 
   // The store refused these. Whether there are others now: then the request is worth another try.
   [[nodiscard]] Task<bool> replaced(Keys refused) {
-    if (!lent_ || lent_->keys != refused) co_return true;
+    if (!credentials_ || credentials_->keys != refused) co_return true;
     begin_fetch();
     co_await fetched_.wait();
-    co_return lent_->keys != refused;
+    co_return credentials_->keys != refused;
   }
 
   // Nothing: they do not expire, or there are none yet. It starts a renewal that is due, so that the keys of a monitored
   // process without requests come near their end only if they cannot be renewed.
   [[nodiscard]] std::optional<WallTime> end() {
-    if (lent_ && is_due()) begin_fetch();
-    return lent_ ? lent_->expires : std::nullopt;
+    if (credentials_ && is_due()) begin_fetch();
+    return credentials_ ? credentials_->expires : std::nullopt;
   }
 
  private:
   [[nodiscard]] bool is_due() const { return expires_within(renew_before) && executor_.now() >= ask_again_; }
   [[nodiscard]] bool expires_within(Duration time) const {
-    return lent_->expires && executor_.wall_now() + time >= *lent_->expires;
+    return credentials_->expires && executor_.wall_now() + time >= *credentials_->expires;
   }
   void begin_fetch() {
     if (std::exchange(fetching_, true)) return;
@@ -77,9 +77,9 @@ class RenewedKeys {
     auto found = co_await fetch_();
     failed_ = !found;
     if (found)
-      lent_ = std::move(*found);
+      credentials_ = std::move(*found);
     else
-      trouble_ = std::move(found.error());
+      error_ = std::move(found.error());
     ask_again_ = executor_.now() + ask_again_after;
     fetching_ = false;
     fetched_.set();
@@ -87,8 +87,8 @@ class RenewedKeys {
 
   Executor& executor_;
   const Fetch fetch_;
-  std::optional<Lent<Keys>> lent_;
-  std::optional<StoreError> trouble_;  // of the last fetch that failed
+  std::optional<TemporaryCredentials<Keys>> credentials_;
+  std::optional<StoreError> error_;  // of the last fetch that failed
   MonotonicTime ask_again_{};
   bool fetching_ = false;
   bool failed_ = false;  // the last fetch

@@ -7,7 +7,7 @@
 namespace zef::store {
 namespace {
 
-Task<StoreResult<Lent<int>>> lend_until(WallTime end) { co_return Lent<int>{1, end}; }
+Task<StoreResult<TemporaryCredentials<int>>> lend_until(WallTime end) { co_return TemporaryCredentials<int>{1, end}; }
 
 TEST(RenewedKeys, stay_far_from_their_end_while_only_monitored) {
   using std::chrono::minutes;

@@ -119,8 +119,8 @@ Task<StoreResult<PutIfAbsent>> RetryingStore::create(Create call, std::string ke
   bool maybe_applied = false;
   for (;;) {
     auto outcome = co_await ((*inner_).*call)(key, bytes);
-    StoreError trouble{StoreErrorKind::ambiguous,
-                       "the object existed and is now missing: it was written and deleted, or is not written yet"};
+    StoreError error{StoreErrorKind::ambiguous,
+                     "the object existed and is now missing: it was written and deleted, or is not written yet"};
     if (outcome) {
       succeeded();
       if (!maybe_applied || std::holds_alternative<Created>(*outcome)) co_return outcome;
@@ -131,11 +131,11 @@ Task<StoreResult<PutIfAbsent>> RetryingStore::create(Create call, std::string ke
         co_return Exists{};
       }
     } else {
-      trouble = std::move(outcome.error());
-      if (!worth_another_try(trouble)) co_return give_up(maybe_applied, std::move(trouble));
-      if (!nothing_happened(trouble)) maybe_applied = true;
+      error = std::move(outcome.error());
+      if (!worth_another_try(error)) co_return give_up(maybe_applied, std::move(error));
+      if (!nothing_happened(error)) maybe_applied = true;
     }
-    if (!co_await pause(options_.put, attempts)) co_return give_up(maybe_applied, std::move(trouble));
+    if (!co_await pause(options_.put, attempts)) co_return give_up(maybe_applied, std::move(error));
   }
 }
 
@@ -144,14 +144,14 @@ Task<StoreResult<PutIfMatch>> RetryingStore::put_if_match(std::string key, Conte
   bool maybe_applied = false;
   for (;;) {
     auto outcome = co_await inner_->put_if_match(key, bytes, tag);
-    StoreError trouble{StoreErrorKind::ambiguous, "the old version is still there after an ambiguous response"};
+    StoreError error{StoreErrorKind::ambiguous, "the old version is still there after an ambiguous response"};
     if (outcome) {
       succeeded();
       if (!maybe_applied || std::holds_alternative<Updated>(*outcome)) co_return outcome;
     } else {
-      trouble = std::move(outcome.error());
-      if (!worth_another_try(trouble)) co_return give_up(maybe_applied, std::move(trouble));
-      if (!nothing_happened(trouble)) maybe_applied = true;
+      error = std::move(outcome.error());
+      if (!worth_another_try(error)) co_return give_up(maybe_applied, std::move(error));
+      if (!nothing_happened(error)) maybe_applied = true;
     }
     if (maybe_applied) {
       auto found = co_await get_within(key, std::nullopt, options_.put, attempts);
@@ -159,7 +159,7 @@ Task<StoreResult<PutIfMatch>> RetryingStore::put_if_match(std::string key, Conte
       if (*found && (*found)->bytes == *bytes) co_return Updated{std::move((*found)->tag)};
       if (!*found || (*found)->tag != tag) co_return Mismatch{};
     }
-    if (!co_await pause(options_.put, attempts)) co_return give_up(maybe_applied, std::move(trouble));
+    if (!co_await pause(options_.put, attempts)) co_return give_up(maybe_applied, std::move(error));
   }
 }
 

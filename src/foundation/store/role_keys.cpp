@@ -34,14 +34,14 @@ Task<StoreResult<std::string>> ask(http::Client& client, http::Request request, 
 }
 
 // What both services that speak JSON answer.
-LentKeys keys_in_json(const std::string& text, std::string_view who) {
+TemporaryKeys keys_in_json(const std::string& text, std::string_view who) {
   const auto json = nlohmann::json::parse(text, nullptr, false);
   const auto value = [&json](const char* name) { return text_member(json, name); };
-  Lent<SigningCredentials> lent{{value("AccessKeyId"), value("SecretAccessKey"), value("Token")},
-                                parse_time(value("Expiration"))};
-  if (lent.keys.access_key.empty() || lent.keys.secret_key.empty())
+  TemporaryCredentials<SigningCredentials> issued{{value("AccessKeyId"), value("SecretAccessKey"), value("Token")},
+                                                  parse_time(value("Expiration"))};
+  if (issued.keys.access_key.empty() || issued.keys.secret_key.empty())
     return store_fail(StoreErrorKind::unavailable, fmt::format("{} returned no credentials", who));
-  return lent;
+  return issued;
 }
 
 // Keys go over plain http only from this machine, or from the addresses that Amazon's agents have.
@@ -49,9 +49,9 @@ bool is_trusted_without_tls(std::string_view url) {
   if (url.starts_with("https://")) return true;
   constexpr std::string_view scheme = "http://";
   if (!url.starts_with(scheme)) return false;
-  const std::string_view place = url.substr(scheme.size(), url.find_first_of("/?#", scheme.size()) - scheme.size());
+  const std::string_view location = url.substr(scheme.size(), url.find_first_of("/?#", scheme.size()) - scheme.size());
   const std::string_view host =
-      place.starts_with('[') ? place.substr(0, place.find(']') + 1) : place.substr(0, place.find(':'));
+      location.starts_with('[') ? location.substr(0, location.find(']') + 1) : location.substr(0, location.find(':'));
   constexpr std::array<std::string_view, 6> agents{"169.254.170.2", "169.254.170.23", "[fd00:ec2::23]",
                                                    "[::1]",         "localhost",      "127.0.0.1"};
   return std::ranges::find(agents, host) != agents.end();
@@ -76,7 +76,7 @@ bool container_lends_keys(const Environment& environment) {
          !environment("AWS_CONTAINER_CREDENTIALS_FULL_URI").empty();
 }
 
-Task<LentKeys> keys_of_container(http::Client& client, const CredentialOptions& options) {
+Task<TemporaryKeys> keys_of_container(http::Client& client, const CredentialOptions& options) {
   const std::string relative = options.environment("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
   const std::string url = relative.empty() ? options.environment("AWS_CONTAINER_CREDENTIALS_FULL_URI")
                                            : options.container_endpoint + relative;
@@ -97,7 +97,7 @@ Task<LentKeys> keys_of_container(http::Client& client, const CredentialOptions& 
 
 // ---- of a machine
 
-Task<LentKeys> keys_of_machine(http::Client& client, const CredentialOptions& options) {
+Task<TemporaryKeys> keys_of_machine(http::Client& client, const CredentialOptions& options) {
   constexpr std::string_view roles = "/latest/meta-data/iam/security-credentials/";
   const std::string who =
       fmt::format("neither the environment ({}ACCESS_KEY_ID) nor a file has any, and the machine's metadata service",
@@ -139,22 +139,22 @@ std::string token_service(const CredentialOptions& options) {
   return fmt::format("https://sts.{}.amazonaws.com{}", options.region, options.region.starts_with("cn-") ? ".cn" : "");
 }
 
-LentKeys keys_in_xml(const Bytes& body) {
+TemporaryKeys keys_in_xml(const Bytes& body) {
   pugi::xml_document document;
   document.load_buffer(body.data(), body.size());
   const pugi::xml_node keys =
       document.child("AssumeRoleWithWebIdentityResponse").child("AssumeRoleWithWebIdentityResult").child("Credentials");
-  Lent<SigningCredentials> lent{
+  TemporaryCredentials<SigningCredentials> issued{
       {keys.child_value("AccessKeyId"), keys.child_value("SecretAccessKey"), keys.child_value("SessionToken")},
       parse_time(keys.child_value("Expiration"))};
-  if (lent.keys.access_key.empty() || lent.keys.secret_key.empty())
+  if (issued.keys.access_key.empty() || issued.keys.secret_key.empty())
     return store_fail(StoreErrorKind::unavailable, "the token service (STS) returned no credentials");
-  return lent;
+  return issued;
 }
 
 }  // namespace
 
-Task<LentKeys> keys_of_web_identity(http::Client& client, const CredentialOptions& options, WebIdentity identity) {
+Task<TemporaryKeys> keys_of_web_identity(http::Client& client, const CredentialOptions& options, WebIdentity identity) {
   ZEF_CO_TRY_ASSIGN(const auto& token, read_token(identity.token_file, "AWS_WEB_IDENTITY_TOKEN_FILE"));
   const Query form{{"Action", "AssumeRoleWithWebIdentity"},
                    {"Version", "2011-06-15"},

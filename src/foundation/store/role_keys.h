@@ -17,20 +17,20 @@ namespace zef::store {
 // The one line of a file with a token, which is named by that variable.
 [[nodiscard]] StoreResult<std::string> read_token(const std::string& path, std::string_view variable);
 
-using LentKeys = StoreResult<Lent<SigningCredentials>>;
+using TemporaryKeys = StoreResult<TemporaryCredentials<SigningCredentials>>;
 
 // AWS_CONTAINER_CREDENTIALS_FULL_URI or _RELATIVE_URI is set.
 [[nodiscard]] bool container_lends_keys(const Environment& environment);
-[[nodiscard]] Task<LentKeys> keys_of_container(http::Client& client, const CredentialOptions& options);
+[[nodiscard]] Task<TemporaryKeys> keys_of_container(http::Client& client, const CredentialOptions& options);
 
-[[nodiscard]] Task<LentKeys> keys_of_machine(http::Client& client, const CredentialOptions& options);
+[[nodiscard]] Task<TemporaryKeys> keys_of_machine(http::Client& client, const CredentialOptions& options);
 
 struct WebIdentity {
   std::string role;        // its ARN
   std::string token_file;  // read each time: it is replaced
   std::string session;     // a name for the logs of the account; "" for one of ours
 };
-[[nodiscard]] Task<LentKeys> keys_of_web_identity(http::Client& client, const CredentialOptions& options,
-                                                  WebIdentity identity);
+[[nodiscard]] Task<TemporaryKeys> keys_of_web_identity(http::Client& client, const CredentialOptions& options,
+                                                       WebIdentity identity);
 
 }  // namespace zef::store

@@ -19,7 +19,7 @@ bool is_full(const Refusal& refusal) {
 }
 
 // What the operator has to do; "" for codes that need no more words than the store's own.
-std::string advice(const Refusal& refusal, const S3Place& place) {
+std::string advice(const Refusal& refusal, const S3Location& location) {
   const std::string_view code = refusal.code;
   if (code == "RequestTimeTooSkewed")
     return "the clock of this machine or of the store is wrong, and requests are signed with the time: synchronise it "
@@ -28,14 +28,16 @@ std::string advice(const Refusal& refusal, const S3Place& place) {
   if (is_one_of(code, {"InvalidAccessKeyId", "InvalidSecurity"})) return "the store does not know this access key";
   if (has_expired(refusal)) return "the credentials have expired: renew them";
   if (code == "NoSuchBucket")
-    return fmt::format("there is no bucket \"{}\" at {}: create it, or correct the URL", place.bucket, place.endpoint);
+    return fmt::format("there is no bucket \"{}\" at {}: create it, or correct the URL", location.bucket,
+                       location.endpoint);
   if (is_one_of(code, {"PermanentRedirect", "AuthorizationHeaderMalformed", "IllegalLocationConstraintException"}))
-    return fmt::format("the bucket \"{}\" is not in region {}: set region=... in the URL", place.bucket, place.region);
+    return fmt::format("the bucket \"{}\" is not in region {}: set region=... in the URL", location.bucket,
+                       location.region);
   if (code == "AccessDenied" || refusal.status == 403)
     return fmt::format(
         "these credentials lack a permission in bucket \"{}\": grant s3:GetObject, s3:PutObject, s3:DeleteObject and "
         "s3:ListBucket",
-        place.bucket);
+        location.bucket);
   if (code == "NotImplemented" || refusal.status == 501)
     return "this store does not support conditional writes, or a setting in the URL (try checksum=off)";
   return "";
@@ -49,7 +51,7 @@ bool refuses_credentials(const Refusal& refusal) {
          (refusal.code.empty() && refusal.status == 403);  // to HEAD no reason is told
 }
 
-StoreError s3_error(const Refusal& refusal, bool writes, const S3Place& place) {
+StoreError s3_error(const Refusal& refusal, bool writes, const S3Location& location) {
   const std::string text = shown(refusal);
   const std::string_view code = refusal.code;
   if (is_one_of(code, {"SlowDown", "ServiceUnavailable", "Busy", "RequestLimitExceeded", "ThrottlingException"}) ||
@@ -68,7 +70,7 @@ StoreError s3_error(const Refusal& refusal, bool writes, const S3Place& place) {
             fmt::format("the store is full, or over the quota of the bucket or its owner: free some space ({})", text)};
   if (refusal.status >= 500 && refusal.status != 501)
     return {writes ? StoreErrorKind::ambiguous : StoreErrorKind::unavailable, text};
-  const std::string what_to_do = advice(refusal, place);
+  const std::string what_to_do = advice(refusal, location);
   return {StoreErrorKind::denied, what_to_do.empty() ? text : fmt::format("{} ({})", what_to_do, text)};
 }
 

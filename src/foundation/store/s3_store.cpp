@@ -37,7 +37,7 @@ class S3Store final : public ObjectStore, public KeyHolder {
   S3Store(S3Options options, Executor& executor, std::unique_ptr<http::Client> client,
           std::unique_ptr<CredentialSource> credentials)
       : options_(std::move(options)),
-        place_{options_.bucket, options_.endpoint, options_.region},
+        location_{options_.bucket, options_.endpoint, options_.region},
         executor_(executor),
         client_(std::move(client)),
         credentials_(std::move(credentials)) {}
@@ -65,7 +65,7 @@ class S3Store final : public ObjectStore, public KeyHolder {
   }
 
   const S3Options options_;
-  const S3Place place_;
+  const S3Location location_;
   Executor& executor_;
   std::unique_ptr<http::Client> client_;
   std::unique_ptr<CredentialSource> credentials_;
@@ -89,21 +89,21 @@ http::Request S3Store::signed_request(const HttpCall& call, const SigningCredent
   if (options_.requester_pays) headers.push_back({"x-amz-request-payer", "requester"});
   if (puts) headers.push_back({"Content-Type", "application/octet-stream"});
   if (call.writes_public_head()) headers.push_back({"Cache-Control", "no-store"});
-  const ObjectPlace place = place_of(options_, call.key);
-  const std::string host = place.host();
+  const ObjectLocation location = location_of(options_, call.key);
+  const std::string host = location.host();
   const std::string query = canonical_query(call.query);
   if (options_.credentials.google_identity) {
     headers.push_back({"Authorization", "Bearer " + keys.session_token});
-    return call.request(place, query, std::move(headers));
+    return call.request(location, query, std::move(headers));
   }
   sign_v4(google() ? google_signature : aws_signature, options_.region, keys, executor_.wall_now(),
           {.method = http::name_of(call.method),
            .host = host,
-           .path = place.path,
+           .path = location.path,
            .query = call.query,
            .body_sha256_hex = hash.hex()},
           headers);
-  return call.request(place, query, std::move(headers));
+  return call.request(location, query, std::move(headers));
 }
 
 StoreError S3Store::error_of(const http::Response& response, bool writes) const {
@@ -115,7 +115,7 @@ StoreError S3Store::error_of(const http::Response& response, bool writes) const 
                     options_.bucket, shown(refusal))};
   if (refusal.code.empty() && response.status == 301) refusal.code = "PermanentRedirect";
   if (refusal.code.empty() && response.status == 307) refusal.code = "TemporaryRedirect";
-  return s3_error(refusal, writes, place_);
+  return s3_error(refusal, writes, location_);
 }
 
 Task<StoreResult<PutIfAbsent>> S3Store::put_if_absent(std::string key, Content bytes) {

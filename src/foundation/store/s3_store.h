@@ -46,7 +46,7 @@ struct S3Options {
                                               const Environment& environment = process_environment());
 
 // "" is the key of the bucket itself.
-[[nodiscard]] ObjectPlace place_of(const S3Options& options, std::string_view key);
+[[nodiscard]] ObjectLocation location_of(const S3Options& options, std::string_view key);
 
 [[nodiscard]] Result<std::unique_ptr<ObjectStore>> make_s3_store(Executor& executor, S3Options options);
 

@@ -203,9 +203,9 @@ TEST_F(S3, etags_stand_without_quotes_where_the_store_wants_them_so) {
 TEST_F(S3, new_credentials_are_used_when_the_old_ones_are_refused) {
   std::mutex guards_good;
   std::string good = "OLD";
-  const zef::testing::TempDirectory folder;
+  const zef::testing::TempDirectory directory;
   const auto set = [&](const char* in_file, const char* in_store) {
-    std::ofstream(folder / "keys") << "[p]\naws_secret_access_key=S\naws_access_key_id=" << in_file << "\n";
+    std::ofstream(directory / "keys") << "[p]\naws_secret_access_key=S\naws_access_key_id=" << in_file << "\n";
     const std::lock_guard lock(guards_good);
     good = in_store;
   };
@@ -216,7 +216,7 @@ TEST_F(S3, new_credentials_are_used_when_the_old_ones_are_refused) {
     return FakeReply{.headers = {{"ETag", "\"x\""}}, .body = request.body};
   });
   const Environment files_only = [&](const std::string& name) {
-    return name == "AWS_SHARED_CREDENTIALS_FILE" ? folder / "keys" : std::string();
+    return name == "AWS_SHARED_CREDENTIALS_FILE" ? directory / "keys" : std::string();
   };
   store_ = std::move(*make_s3_store(
       executor_, *parse_s3_url(fmt::format("s3://bucket?profile=p&endpoint={}", server_->url()), files_only)));
@@ -353,9 +353,9 @@ TEST(S3Url, knows_its_settings_and_refuses_others) {
 }
 
 TEST(S3Errors, say_what_to_do) {
-  const S3Place place{"bucket", "https://host", "us-east-1"};
+  const S3Location location{"bucket", "https://host", "us-east-1"};
   const auto message = [&](int status, const char* code) {
-    return s3_error({.status = status, .code = code, .message = "x"}, true, place).message;
+    return s3_error({.status = status, .code = code, .message = "x"}, true, location).message;
   };
   EXPECT_TRUE(message(403, "RequestTimeTooSkewed").contains("clock"));
   EXPECT_TRUE(message(403, "SignatureDoesNotMatch").contains("secret key is wrong"));

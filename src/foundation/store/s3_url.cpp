@@ -102,7 +102,7 @@ Result<S3Options> parse_gcs_url(std::string_view url, const Environment& environ
   return out;
 }
 
-ObjectPlace place_of(const S3Options& options, std::string_view key) {
+ObjectLocation location_of(const S3Options& options, std::string_view key) {
   const std::string in_bucket = key.empty() ? "" : percent_encoded(fmt::format("{}{}", options.prefix, key), true);
   if (!options.virtual_host) return {options.endpoint, fmt::format("/{}/{}", options.bucket, in_bucket)};
   const std::size_t host = options.endpoint.find("://") + 3;

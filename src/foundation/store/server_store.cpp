@@ -55,13 +55,13 @@ std::string ServerStore::missing_directory() const {
   return fmt::format("there is no store in {}: check --store", *directory);
 }
 
-Task<std::string> ServerStore::trouble() {
+Task<std::string> ServerStore::outage() {
   if (std::string missing = missing_directory(); !missing.empty()) co_return missing;  // the check would create it
   co_return co_await watched_->check();
 }
 
-void ServerStore::log_trouble() {
-  watched_->on_trouble([](bool over, const std::string& line) {
+void ServerStore::log_outages() {
+  watched_->on_outage([](bool over, const std::string& line) {
     log::write(over ? log::Level::info : log::Level::error, "store", line);
   });
   watched_->look_now_and_then();

@@ -46,12 +46,12 @@ class ServerStore {
   [[nodiscard]] std::string missing_directory() const;
 
   // Servers tell in their logs when the store is away, and when it is back.
-  void log_trouble();
-  // Ends the requests of that watch, until the next log_trouble().
+  void log_outages();
+  // Ends the requests of that watch, until the next log_outages().
   void stop_watching() { watched_->stop_watching(); }
   // What is wrong with the store at this moment, "" if nothing; see watched_store.h.
-  [[nodiscard]] Task<std::string> trouble();
-  [[nodiscard]] std::string known_trouble() const { return watched_->trouble(); }  // without asking it
+  [[nodiscard]] Task<std::string> outage();
+  [[nodiscard]] std::string known_outage() const { return watched_->outage(); }  // without asking it
   // For commands, whose user may have mistyped the address: tries for some seconds. What the store says of itself when
   // it is there is no error. Errors: unavailable, io, with what to do.
   [[nodiscard]] Task<Result<void>> reach();

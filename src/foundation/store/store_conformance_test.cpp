@@ -36,7 +36,7 @@ Task<void> keep(Task<T> task, std::optional<T>& out) {
 
 // What a store under test may stand on: virtual time, or a real loop for a store that answers from outside.
 struct Ground {
-  zef::testing::TempDirectory folder;
+  zef::testing::TempDirectory directory;
   ManualExecutor manual;
   std::optional<net::Loop> loop;
   SeededRng rng{1};
@@ -60,7 +60,7 @@ struct Ground {
   std::unique_ptr<ObjectStore> file(bool fsync = true) {
     FileOptions options;
     options.fsync = fsync;
-    auto store = make_file_store(executor(), folder / "bucket", options);
+    auto store = make_file_store(executor(), directory / "bucket", options);
     EXPECT_TRUE(store.has_value());
     return std::move(*store);
   }
@@ -68,7 +68,7 @@ struct Ground {
 
 // The folder of an earlier version: it made ~tmp as a folder.
 std::unique_ptr<ObjectStore> flat_file(Ground& ground) {
-  std::filesystem::create_directories(ground.folder / "bucket/~tmp");
+  std::filesystem::create_directories(ground.directory / "bucket/~tmp");
   return ground.file();
 }
 

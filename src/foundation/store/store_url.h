@@ -28,7 +28,7 @@ struct StoreUrl {
                                   bool otherwise);
 
 // Where a server has an object.
-struct ObjectPlace {
+struct ObjectLocation {
   std::string server;  // "https://host:port"
   std::string path;    // from '/' on, percent-encoded
 

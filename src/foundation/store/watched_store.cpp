@@ -65,19 +65,19 @@ void WatchedStore::succeeded(Side& side) {
   side.failures = 0;
   side.last.reset();
   if (side.open == 0) side.allowance = {};
-  if (!told_since_ || in_trouble(reads_) || in_trouble(writes_)) return;
-  if (tell_)
-    tell_(true, fmt::format("the store is available again after {} s", seconds(executor_.now() - *told_since_)));
-  told_since_.reset();
+  if (!reported_since_ || is_failing(reads_) || is_failing(writes_)) return;
+  if (notify_)
+    notify_(true, fmt::format("the store is available again after {} s", seconds(executor_.now() - *reported_since_)));
+  reported_since_.reset();
 }
 
-bool WatchedStore::in_trouble(const Side& side) const {
-  return side.since && executor_.now() - *side.since >= patience + side.allowance;
+bool WatchedStore::is_failing(const Side& side) const {
+  return side.since && executor_.now() - *side.since >= timeout + side.allowance;
 }
 
-std::string WatchedStore::trouble() const {
-  const bool reads = in_trouble(reads_);
-  if (!reads && !in_trouble(writes_)) return "";
+std::string WatchedStore::outage() const {
+  const bool reads = is_failing(reads_);
+  if (!reads && !is_failing(writes_)) return "";
   const Side& side = reads ? reads_ : writes_;
   const std::string_view what = !reads                                                   ? "has accepted no writes"
                                 : side.last && side.last->kind == StoreErrorKind::denied ? "has refused requests"
@@ -88,22 +88,22 @@ std::string WatchedStore::trouble() const {
 }
 
 Task<> WatchedStore::watch() {
-  std::optional<MonotonicTime> told;
+  std::optional<MonotonicTime> reported;
   while (reads_.since || writes_.since) {
     // Requests that succeed move `since` on, or take it away: mostly there is nothing to do here.
-    if (!in_trouble(reads_) && !in_trouble(writes_)) {
-      co_await sleep_for(executor_, patience / 2);
+    if (!is_failing(reads_) && !is_failing(writes_)) {
+      co_await sleep_for(executor_, timeout / 2);
       continue;
     }
     for (Side* const side : {&reads_, &writes_})
-      if (in_trouble(*side) && side->open == 0) co_await ask(*side);
-    const std::string line = trouble();
+      if (is_failing(*side) && side->open == 0) co_await ask(*side);
+    const std::string line = outage();
     if (line.empty()) continue;
-    if (!told_since_) told.reset();
-    if (!told || executor_.now() - *told >= tell_every) {
-      told = executor_.now();
-      if (!told_since_) told_since_ = in_trouble(reads_) ? reads_.since : writes_.since;
-      if (tell_) tell_(false, line);
+    if (!reported_since_) reported.reset();
+    if (!reported || executor_.now() - *reported >= report_every) {
+      reported = executor_.now();
+      if (!reported_since_) reported_since_ = is_failing(reads_) ? reads_.since : writes_.since;
+      if (notify_) notify_(false, line);
     }
     co_await sleep_for(executor_, test_every);
   }
@@ -113,7 +113,7 @@ Task<> WatchedStore::watch() {
 void WatchedStore::stop_watching() {
   scope_.clear();
   watching_ = false;
-  told_since_.reset();
+  reported_since_.reset();
   for (Side* const side : {&reads_, &writes_}) *side = Side{.open = side->open};
 }
 
@@ -143,18 +143,18 @@ Task<> WatchedStore::test(Side& side, std::shared_ptr<Event> done) {
 Task<> WatchedStore::ask(Side& side) {
   const auto done = std::make_shared<Event>(executor_);
   scope_.spawn(test(side, done));
-  co_await done->wait_for(patience);
+  co_await done->wait_for(timeout);
 }
 
 Task<std::string> WatchedStore::check() {
-  if (std::string known = trouble(); !known.empty()) co_return known;  // the watch asks every few seconds
+  if (std::string known = outage(); !known.empty()) co_return known;  // the watch asks every few seconds
   constexpr Duration fresh = std::chrono::seconds(1);
   if (!writes_.since && writes_.succeeded && executor_.now() - *writes_.succeeded < fresh) co_return "";
   const std::uint64_t failures = writes_.failures;
   const MonotonicTime asked = executor_.now();
   co_await ask(writes_);
   if (writes_.succeeded && *writes_.succeeded >= asked) co_return "";
-  if (std::string found = trouble(); !found.empty()) co_return found;
+  if (std::string found = outage(); !found.empty()) co_return found;
   co_return fmt::format("the store accepts no writes: {}", writes_.failures > failures && writes_.last
                                                                ? writes_.last->message
                                                                : "a write gets no response");

@@ -21,9 +21,9 @@ namespace zef::store {
 
 class WatchedStore final : public ObjectStore {
  public:
-  static constexpr Duration patience = std::chrono::seconds(3);
+  static constexpr Duration timeout = std::chrono::seconds(3);
   static constexpr Duration test_every = std::chrono::seconds(5);
-  static constexpr Duration tell_every = std::chrono::minutes(1);  // while it lasts
+  static constexpr Duration report_every = std::chrono::minutes(1);  // while it lasts
   static constexpr Duration look_every = std::chrono::seconds(10);
 
   WatchedStore(StoreRef inner, Executor& executor, Rng& rng);
@@ -38,7 +38,7 @@ class WatchedStore final : public ObjectStore {
   Task<StoreResult<std::monostate>> check_settings() override;
 
   // Told a line for people when trouble begins, now and then while it lasts, and (`over`) when it ends.
-  void on_trouble(std::function<void(bool over, const std::string& line)> tell) { tell_ = std::move(tell); }
+  void on_outage(std::function<void(bool over, const std::string& line)> notify) { notify_ = std::move(notify); }
   // From now on the store is read at least so often, for processes that would not notice for minutes: 0.1 $ a month.
   void look_now_and_then() { scope_.spawn(look_again_and_again()); }
   // For a process that comes to rest: forgets what is known, and asks nothing until the store is used again.
@@ -47,7 +47,7 @@ class WatchedStore final : public ObjectStore {
   // hardly longer than `patience`.
   Task<std::string> check();
   // The same by what is known, without asking.
-  [[nodiscard]] std::string trouble() const;
+  [[nodiscard]] std::string outage() const;
 
  private:
   struct Side {
@@ -64,7 +64,7 @@ class WatchedStore final : public ObjectStore {
   template <class T>
   Task<StoreResult<T>> note(Side& side, std::size_t bytes, Task<StoreResult<T>> call);
   void succeeded(Side& side);
-  [[nodiscard]] bool in_trouble(const Side& side) const;
+  [[nodiscard]] bool is_failing(const Side& side) const;
   Task<> watch();
   Task<> look_again_and_again();
   Task<> test(Side& side, std::shared_ptr<Event> done);
@@ -73,12 +73,12 @@ class WatchedStore final : public ObjectStore {
   StoreRef inner_;
   Executor& executor_;
   const std::string test_key_;
-  std::function<void(bool, const std::string&)> tell_;
+  std::function<void(bool, const std::string&)> notify_;
   Side reads_;
   Side writes_;
   bool watching_ = false;
-  std::optional<MonotonicTime> told_since_;  // the beginning of the trouble that was told
-  TaskScope scope_;                          // last: its tasks use everything above
+  std::optional<MonotonicTime> reported_since_;  // the beginning of the trouble that was told
+  TaskScope scope_;                              // last: its tasks use everything above
 };
 
 }  // namespace zef::store

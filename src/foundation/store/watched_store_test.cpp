@@ -44,7 +44,7 @@ class Ailing final : public testing::ForwardingStore {
 class Watched : public ::testing::Test {
  protected:
   void SetUp() override {
-    watched_.on_trouble([this](bool over, const std::string& line) { told_.push_back((over ? "over: " : "") + line); });
+    watched_.on_outage([this](bool over, const std::string& line) { told_.push_back((over ? "over: " : "") + line); });
   }
   void write() { scope_.spawn(write_one()); }
   Task<> write_one(std::size_t size = 0) {

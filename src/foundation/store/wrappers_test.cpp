@@ -193,12 +193,12 @@ TEST(PrefixedStore, parts_do_not_see_each_other) {
 }
 
 TEST(OpenStore, opens_files_and_memory) {
-  const zef::testing::TempDirectory folder;
+  const zef::testing::TempDirectory directory;
   ManualExecutor executor;
-  const auto file = open_store(executor, "file://" + (folder / "bucket"));
+  const auto file = open_store(executor, "file://" + (directory / "bucket"));
   ASSERT_TRUE(file.has_value()) << file.error().message;
   ASSERT_TRUE(executor.run_until((*file)->put_if_absent("a", text("x"))).has_value());
-  EXPECT_TRUE(std::filesystem::exists(folder / "bucket/a"));
+  EXPECT_TRUE(std::filesystem::exists(directory / "bucket/a"));
   OpenOptions options;
   options.memory = std::make_shared<MemoryState>();
   const auto memory = open_store(executor, "memory:", options);

@@ -42,7 +42,7 @@ struct Validator::WorkerProcess {
   worker::WorkerOptions with_watch(worker::WorkerOptions options) {
     if (watched == nullptr) return options;
     options.store_trouble = [this] { return watched->check(); };
-    options.known_store_trouble = [this] { return watched->trouble(); };
+    options.known_store_trouble = [this] { return watched->outage(); };
     return options;
   }
 

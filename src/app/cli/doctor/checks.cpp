@@ -170,7 +170,7 @@ bool Doctor::check_store_reads() {
 void Doctor::check_store_writes() {
   report_.begin(Check::store, "writing to the store");
   // First without retries, which would hide the store's reason behind a timeout.
-  if (std::string trouble = net::run_flow(loop(), access_->store->trouble()); !trouble.empty())
+  if (std::string trouble = net::run_flow(loop(), access_->store->outage()); !trouble.empty())
     return (void)report_.add(health::failure(Cause::store_refuses_writes, std::move(trouble)));
   const auto probed =
       run_within(loop(), step_time_max, store::probe(access_->store->store(), loop(), access_->rng, "probe"));
@@ -188,7 +188,7 @@ bool Doctor::check_anchor() {
     return report_.add(health::diagnose_store_error(usable.error(), Cause::store_unreachable));
   if (!usable) return report_.add(health::failure(Cause::anchor_unusable, usable.error().message));
   if (server.companion() != nullptr) {
-    if (const std::string trouble = net::run_flow(loop(), server.companion()->trouble()); !trouble.empty())
+    if (const std::string trouble = net::run_flow(loop(), server.companion()->outage()); !trouble.empty())
       return report_.add(health::failure(Cause::anchor_unusable, "the anchor: " + trouble));
     return report_.add(health::passed(Check::votes,
                                       "the external anchor detects a restored backup; the last 5 s before a crash are "
@@ -312,7 +312,7 @@ health::Finding Doctor::check_bucket(const std::string& url, bool has_head) {
   store::ServerStore& bucket = **opened;
   if (!bucket.missing_directory().empty())
     return health::skipped(Check::publication, url + " is created by the first publication");
-  if (const std::string trouble = net::run_flow(loop(), bucket.trouble()); !trouble.empty()) return failed(trouble);
+  if (const std::string trouble = net::run_flow(loop(), bucket.outage()); !trouble.empty()) return failed(trouble);
   if (has_head) {
     const std::string key(books::newest_head_key);
     const auto head = net::run_flow(loop(), bucket.without_retries().get(key));

@@ -334,8 +334,8 @@ worker::WorkerOptions WorkerTuning::options_for(Process& process, const StoreFla
   out.tables.merge.copies = static_cast<std::uint8_t>(table_copies.value_or(store::is_remote_store(store.url) ? 1 : 2));
   out.clocks = stage_clocks();
   out.usage = [&opened = *process.store] { return usage_of(opened); };
-  out.store_trouble = [&opened = *process.store] { return opened.trouble(); };
-  out.known_store_trouble = [&opened = *process.store] { return opened.known_trouble(); };
+  out.store_trouble = [&opened = *process.store] { return opened.outage(); };
+  out.known_store_trouble = [&opened = *process.store] { return opened.known_outage(); };
   out.publication.open =
       [&process, threads = store.threads](const std::string& url) -> Result<std::shared_ptr<store::ObjectStore>> {
     ZEF_TRY_ASSIGN(auto& opened, store::ServerStore::open(process.loop, process.rng, url, threads));

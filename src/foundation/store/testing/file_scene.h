@@ -14,7 +14,7 @@
 #include "base/check.h"
 #include "crypto/sha256.h"
 #include "store/errors.h"
-#include "store/file_folder.h"
+#include "store/file_directory.h"
 #include "store/testing/file_calls.h"
 
 namespace zef::store::testing {
@@ -67,21 +67,21 @@ class FileScene {
 
   [[nodiscard]] const std::string& path() const { return path_; }
   // Like a process of its own, since a flock belongs to a descriptor. It never waits for a rival.
-  [[nodiscard]] std::unique_ptr<FileFolder> open(bool fsync = true) const {
-    return FileFolder::open(path_, {.fsync = fsync, .lock_wait_max = {}, .rival_wait = {}}).value();
+  [[nodiscard]] std::unique_ptr<FileDirectory> open(bool fsync = true) const {
+    return FileDirectory::open(path_, {.fsync = fsync, .lock_wait_max = {}, .rival_wait = {}}).value();
   }
   void clear() const { std::filesystem::remove_all(path_ + "/log"); }
   static std::string value_in(KeyState state) { return state < KeyState::file ? "" : "old"; }
   static bool has_neighbour(KeyState state) { return state == KeyState::next_in_pack || state >= KeyState::record; }
 
   // Returns a process that has the store open. For `next_in_pack` it is the pack's writer.
-  [[nodiscard]] std::unique_ptr<FileFolder> set_up(KeyState state) const {
+  [[nodiscard]] std::unique_ptr<FileDirectory> set_up(KeyState state) const {
     const FileCallHook no_syncs;
     clear();
     auto writer = open();
     if (has_neighbour(state)) run(*writer, {KeyOperation::append, "kept"}, neighbour).value();
     if (value_in(state).empty()) return writer;
-    const std::string file = path_ + "/" + places_of(FolderLayout::packed, key).front();
+    const std::string file = path_ + "/" + locations_of(DirectoryLayout::packed, key).front();
     run(*writer, {has_neighbour(state) ? KeyOperation::append : KeyOperation::create,
                   state == KeyState::hides_record ? "loser" : "old"})
         .value();
@@ -90,42 +90,43 @@ class FileScene {
     if (state == KeyState::pending) std::filesystem::permissions(file, std::filesystem::perms{01600});
     if (state >= KeyState::undecided) {
       constexpr std::streamoff end_marker = 16'384;
-      std::fstream(path_ + "/" + pack_place_of(FolderLayout::packed, key)->path).seekp(end_marker)
+      std::fstream(path_ + "/" + pack_location_of(DirectoryLayout::packed, key)->path).seekp(end_marker)
           << std::string(80, '\0');
     }
     if (state == KeyState::hides_record) {
-      std::filesystem::create_directory(folder_of(file));
+      std::filesystem::create_directory(directory_of(file));
       std::ofstream(file) << "old";
     }
     return open();
   }
 
   // The response, in the terms of KeyOperation::apply().
-  static StoreResult<std::string> run(FileFolder& folder, const KeyOperation& operation, const std::string& on = key) {
+  static StoreResult<std::string> run(FileDirectory& directory, const KeyOperation& operation,
+                                      const std::string& on = key) {
     const ByteView bytes = as_bytes(operation.value);
     const auto written = [](const auto& outcome) -> StoreResult<std::string> {
       if (!outcome) return std::unexpected(outcome.error());
       return outcome->index() == 0 ? "yes" : "no";
     };
     switch (operation.verb) {
-      case KeyOperation::create: return written(folder.put_if_absent(on, bytes));
+      case KeyOperation::create: return written(directory.put_if_absent(on, bytes));
       case KeyOperation::append:
-        return written(folder.append(std::vector{FileFolder::Append{on, content(to_bytes(bytes))}}).front());
+        return written(directory.append(std::vector{FileDirectory::Append{on, content(to_bytes(bytes))}}).front());
       case KeyOperation::replace:
-        return written(folder.put_if_match(on, bytes, {crypto::sha256(as_bytes("old")).hex()}));
-      case KeyOperation::del: ZEF_TRY(folder.del(on)); return "yes";
+        return written(directory.put_if_match(on, bytes, {crypto::sha256(as_bytes("old")).hex()}));
+      case KeyOperation::del: ZEF_TRY(directory.del(on)); return "yes";
       case KeyOperation::get: {
-        ZEF_TRY_ASSIGN(const auto& object, folder.get(on, std::nullopt));
+        ZEF_TRY_ASSIGN(const auto& object, directory.get(on, std::nullopt));
         return object ? std::string(as_text(object->bytes)) : "";
       }
       case KeyOperation::list: break;
     }
-    ZEF_TRY_ASSIGN(const auto& keys, folder.list(on, "", 2));
+    ZEF_TRY_ASSIGN(const auto& keys, directory.list(on, "", 2));
     return keys.empty() ? "no" : "yes";
   }
   // The value, or the error's message.
-  static std::string read(FileFolder& folder, const std::string& on = key) {
-    const auto value = run(folder, {KeyOperation::get}, on);
+  static std::string read(FileDirectory& directory, const std::string& on = key) {
+    const auto value = run(directory, {KeyOperation::get}, on);
     return value ? *value : value.error().message;
   }
 
@@ -133,7 +134,7 @@ class FileScene {
   [[nodiscard]] std::size_t leftovers(const std::string& below) const {
     std::size_t count = 0;
     for (const auto& entry : std::filesystem::recursive_directory_iterator(path_ + "/" + below))
-      count += entry.is_regular_file() && entry.path().parent_path().filename() != lock_folder;
+      count += entry.is_regular_file() && entry.path().parent_path().filename() != lock_directory;
     return count;
   }
 

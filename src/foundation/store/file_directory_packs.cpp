@@ -29,7 +29,7 @@
 #include "base/mutant.h"
 #include "crypto/sha256.h"
 #include "store/errors.h"
-#include "store/file_folder.h"
+#include "store/file_directory.h"
 #include "store/file_stage.h"
 #include "store/file_waiting.h"
 #include "store/keys.h"
@@ -43,7 +43,7 @@ constexpr std::chrono::milliseconds commit_pause_max(64);
 // Whether the group certainly has no directory.
 bool has_no_group(const files::Descriptor& root, const std::string& key) {
   struct stat info{};
-  const std::string group = folder_of(places_of(FolderLayout::packed, key).front());
+  const std::string group = directory_of(locations_of(DirectoryLayout::packed, key).front());
   return ::fstatat(root.get(), group.c_str(), &info, 0) != 0 && errno == ENOENT;
 }
 
@@ -59,7 +59,7 @@ bool is_at_path(const files::Descriptor& file, const files::Descriptor& root, co
 
 // ---- the pack's writer
 
-std::vector<StoreResult<PutIfAbsent>> FileFolder::append(std::span<const Append> objects) {
+std::vector<StoreResult<PutIfAbsent>> FileDirectory::append(std::span<const Append> objects) {
   std::vector<StoreResult<PutIfAbsent>> outcomes;
   while (!objects.empty()) {
     const std::span<const Append> run = objects.first(count_for_one_pack(objects));
@@ -77,8 +77,8 @@ std::vector<StoreResult<PutIfAbsent>> FileFolder::append(std::span<const Append>
   return outcomes;
 }
 
-std::size_t FileFolder::count_for_one_pack(std::span<const Append> objects) const {
-  const auto first = pack_place_of(layout_, objects.front().key);
+std::size_t FileDirectory::count_for_one_pack(std::span<const Append> objects) const {
+  const auto first = pack_location_of(layout_, objects.front().key);
   if (!first) return 0;
   std::uint32_t count = 0;
   for (const auto& [key, bytes] :
@@ -91,64 +91,64 @@ std::size_t FileFolder::count_for_one_pack(std::span<const Append> objects) cons
   return count;
 }
 
-std::optional<std::vector<crypto::Hash>> FileFolder::append_to_pack(std::span<const Append> run) {
+std::optional<std::vector<crypto::Hash>> FileDirectory::append_to_pack(std::span<const Append> run) {
   const std::string& key = run.front().key;
-  const PackPlace place = *pack_place_of(layout_, key);
-  auto found = pack_writers_.find(place.path);
+  const PackLocation location = *pack_location_of(layout_, key);
+  auto found = pack_writers_.find(location.path);
   if (found == pack_writers_.end()) {
-    auto started = has_no_group(root_, key) ? start_pack(place) : std::nullopt;
+    auto started = has_no_group(root_, key) ? start_pack(location) : std::nullopt;
     if (!started) return std::nullopt;
     if (pack_writers_.size() >= pack_writers_max) pack_writers_.clear();  // their groups continue as files
-    found = pack_writers_.emplace(place.path, std::move(*started)).first;
+    found = pack_writers_.emplace(location.path, std::move(*started)).first;
   }
   PackWriter& writer = found->second;
   std::vector<Content> contents;
   for (const Append& object : run) contents.push_back(object.bytes);
-  auto hashes = writer.next() == place.index ? writer.write(contents) : std::nullopt;
+  auto hashes = writer.next() == location.index ? writer.write(contents) : std::nullopt;
   // is_at_path: nothing may be acknowledged into a pack that was removed, alone or with the store.
   const bool committed = hashes && (!options_.fsync || ::fdatasync(writer.file().get()) == 0) &&
-                         has_no_group(root_, key) && is_at_path(writer.file(), root_, place.path) && writer.commit();
+                         has_no_group(root_, key) && is_at_path(writer.file(), root_, location.path) && writer.commit();
   if (!committed || writer.full()) pack_writers_.erase(found);
   if (!committed) return std::nullopt;
   return hashes;
 }
 
-std::optional<PackWriter> FileFolder::start_pack(const PackPlace& place) {
+std::optional<PackWriter> FileDirectory::start_pack(const PackLocation& location) {
   PackNonce nonce;
   ZEF_CHECK(::getrandom(nonce.bytes.data(), PackNonce::size, 0) == static_cast<ssize_t>(PackNonce::size));
-  const auto temp = write_temp(PackWriter::empty_pack(nonce, place.index));
+  const auto temp = write_temp(PackWriter::empty_pack(nonce, location.index));
   if (!temp) return std::nullopt;
   // The lock only tells other processes that records may follow. It ends with the descriptor.
   files::Descriptor file(::fcntl(temp->file.get(), F_DUPFD_CLOEXEC, 0));
   if (!file.valid() || ::flock(file.get(), LOCK_EX | LOCK_NB) != 0) return std::nullopt;
-  const auto directory = link_temp(*temp, place.path);
-  if (!directory || !*directory || !sync(**directory, folder_of(place.path))) return std::nullopt;
-  return PackWriter(std::move(file), nonce, place.index);
+  const auto directory = link_temp(*temp, location.path);
+  if (!directory || !*directory || !sync(**directory, directory_of(location.path))) return std::nullopt;
+  return PackWriter(std::move(file), nonce, location.index);
 }
 
 // ---- everybody else
 
-StoreResult<std::optional<PackReader>> FileFolder::open_pack(const std::string& path, int access) {
+StoreResult<std::optional<PackReader>> FileDirectory::open_pack(const std::string& path, int access) {
   files::Descriptor file(::openat(root_.get(), path.c_str(), access | O_CLOEXEC | O_NONBLOCK));
   if (!file.valid() && (errno == ENOENT || errno == ENOTDIR)) return std::nullopt;
   if (!file.valid()) return std::unexpected(failed(errno, "open", path));
   return PackReader::open(std::move(file), fmt::format("{}/{}", path_, path), pack_offsets_);
 }
 
-StoreResult<bool> FileFolder::is_packed(const std::string& key) {
-  const auto place = pack_place_of(layout_, key);
-  if (!place) return false;
-  ZEF_TRY_ASSIGN(auto& pack, open_pack(place->path, O_RDONLY));
-  return pack ? pack->holds(place->index) : false;
+StoreResult<bool> FileDirectory::is_packed(const std::string& key) {
+  const auto location = pack_location_of(layout_, key);
+  if (!location) return false;
+  ZEF_TRY_ASSIGN(auto& pack, open_pack(location->path, O_RDONLY));
+  return pack ? pack->holds(location->index) : false;
 }
 
-StoreResult<std::optional<Object>> FileFolder::get_packed(const std::string& key) {
-  const auto place = pack_place_of(layout_, key);
-  if (!place) return std::nullopt;
+StoreResult<std::optional<Object>> FileDirectory::get_packed(const std::string& key) {
+  const auto location = pack_location_of(layout_, key);
+  if (!location) return std::nullopt;
   for (std::chrono::milliseconds pause(1);; pause *= 2) {
-    ZEF_TRY_ASSIGN(auto& pack, open_pack(place->path, O_RDONLY));
+    ZEF_TRY_ASSIGN(auto& pack, open_pack(location->path, O_RDONLY));
     if (!pack) return get_file(key, std::nullopt);  // a copy may have replaced the pack since the caller looked
-    ZEF_TRY_ASSIGN(auto& object, pack->read(place->index));
+    ZEF_TRY_ASSIGN(auto& object, pack->read(location->index));
     if (!object) return get_file(key, std::nullopt);  // or only the record
     if (object->committed || (mutant("file_record_synced_twice") && ::fdatasync(pack->file().get()) == 0))
       return Object{std::move(object->bytes), tag_of(object->hash)};
@@ -162,35 +162,35 @@ StoreResult<std::optional<Object>> FileFolder::get_packed(const std::string& key
   }
 }
 
-StoreResult<bool> FileFolder::try_unpack(const std::string& key, ByteView bytes, int tries) {
-  const PackPlace record = *pack_place_of(layout_, key);
-  const std::string place = places_of(layout_, key).front();
+StoreResult<bool> FileDirectory::try_unpack(const std::string& key, ByteView bytes, int tries) {
+  const PackLocation record = *pack_location_of(layout_, key);
+  const std::string location = locations_of(layout_, key).front();
   ZEF_TRY_ASSIGN(const auto& temp, write_temp(bytes, pending_bit()));
-  ZEF_TRY_ASSIGN(const auto& folder, open_for_names(folder_of(place)));
+  ZEF_TRY_ASSIGN(const auto& directory, open_for_names(directory_of(location)));
   {
     ZEF_TRY_ASSIGN(auto& stage, acquire_stage(key, tries));
     ZEF_TRY_ASSIGN(auto& pack, open_pack(record.path, O_RDONLY));
     if (!pack) return true;
     ZEF_TRY_ASSIGN(const auto& object, pack->read(record.index));
     if (!object || object->hash != crypto::sha256(bytes)) return true;
-    if (!stage.move_in(temps_, temp.name) || !stage.link_out(folder, name_in_folder(place)))
-      return errno == EEXIST ? true : retry_if_gone(errno, "create", place);
+    if (!stage.move_in(temps_, temp.name) || !stage.link_out(directory, name_in_directory(location)))
+      return errno == EEXIST ? true : retry_if_gone(errno, "create", location);
   }
-  ZEF_TRY(settle(temp.file, folder, place));
+  ZEF_TRY(settle(temp.file, directory, location));
   return true;
 }
 
-StoreResult<std::monostate> FileFolder::unpack(const std::string& key, ByteView bytes) {
+StoreResult<std::monostate> FileDirectory::unpack(const std::string& key, ByteView bytes) {
   for (int tries = 0; tries < file_tries_max; ++tries) {
     const auto done = try_unpack(key, bytes, tries);
     if (!done) return std::unexpected(as_disk_failure(done.error()));
     if (*done) return std::monostate{};
-    forget_open_folders();  // the group may have gone
+    forget_open_directories();  // the group may have gone
   }
   return std::unexpected(contended(path_ + "/" + key));
 }
 
-StoreResult<std::monostate> FileFolder::unpack_to_replace(const std::string& key, const Tag& tag) {
+StoreResult<std::monostate> FileDirectory::unpack_to_replace(const std::string& key, const Tag& tag) {
   ZEF_TRY_ASSIGN(const bool packed, is_packed(key));
   if (!packed) return std::monostate{};
   ZEF_TRY_ASSIGN(const bool has_file, is_taken(key));
@@ -199,7 +199,7 @@ StoreResult<std::monostate> FileFolder::unpack_to_replace(const std::string& key
   return object && object->tag == tag ? unpack(key, object->bytes) : std::monostate{};
 }
 
-StoreResult<std::vector<std::uint32_t>> FileFolder::list_pack(const std::string& path) {
+StoreResult<std::vector<std::uint32_t>> FileDirectory::list_pack(const std::string& path) {
   ZEF_TRY_ASSIGN(auto& pack, open_pack(path, O_RDONLY));
   if (!pack) return {};
   ZEF_TRY_ASSIGN(auto& indexes, pack->indexes());
@@ -209,7 +209,7 @@ StoreResult<std::vector<std::uint32_t>> FileFolder::list_pack(const std::string&
 
 // The first check needs no lock, so of several concurrent deletions the last one sees the marks of all. Under the lock
 // no record can be added, and no other process removes the pack.
-void FileFolder::remove_if_unused(PackReader& pack, const std::string& path) {
+void FileDirectory::remove_if_unused(PackReader& pack, const std::string& path) {
   const auto has_durable_file = [&](std::uint32_t index) {
     const auto found = find_settled(key_in_pack(path, index));
     return found && *found;

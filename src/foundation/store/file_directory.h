@@ -1,6 +1,6 @@
 // A local folder as an object store, in blocking calls; FileStore gives them to its threads.
 //
-// An object is a plain file, so that any tool can read it, unless append() put it into a pack (file_folder_packs.cpp).
+// An object is a plain file, so that any tool can read it, unless append() put it into a pack (file_directory_packs.cpp).
 // Where it lies is told in file_layout.h. A key cannot also be the folder of another key. Names that no key can have
 // are ours: ~tmp, ~new or ~work for files being written, ~lock for locks, groups and packs.
 //
@@ -13,7 +13,7 @@
 //     disk, not by its path: if that folder was removed this fails, and begins again;
 //   - a tag is the SHA-256 of the contents. Values that are compared and set carry a nonce, so a tag never comes back.
 // Durability. A call that reports an object first makes sure that the object is on disk ("settled",
-// file_folder_syncs.cpp); only list() does not. A deletion is not synced: a power cut may undo it. A kill -9 leaves at
+// file_directory_syncs.cpp); only list() does not. A deletion is not synced: a power cut may undo it. A kill -9 leaves at
 // worst an unfinished file, which open() removes when it is old, a staged file, which the stage's next holder removes,
 // an empty group, and an unsettled object, which the next reader settles.
 //
@@ -47,7 +47,7 @@ namespace zef::store {
 
 class FileStage;
 
-struct FolderOptions {
+struct DirectoryOptions {
   bool fsync = true;                                       // false: tests and throw-away networks
   std::chrono::seconds temp_age_max{3600};                 // older unfinished files are removed by open()
   std::chrono::milliseconds lock_wait_max{10'000};         // then `unavailable`: an earlier release holds the lock file
@@ -55,10 +55,10 @@ struct FolderOptions {
   std::uint64_t object_size_max = store::object_size_max;  // a larger file in the folder is `corrupt`
 };
 
-class FileFolder {
+class FileDirectory {
  public:
   // Creates the folder and its parents if they do not exist. `path` must be absolute.
-  static Result<std::unique_ptr<FileFolder>> open(const std::string& path, FolderOptions options);
+  static Result<std::unique_ptr<FileDirectory>> open(const std::string& path, DirectoryOptions options);
 
   StoreResult<PutIfAbsent> put_if_absent(const std::string& key, ByteView bytes);
   StoreResult<PutIfMatch> put_if_match(const std::string& key, ByteView bytes, const Tag& tag);
@@ -73,34 +73,34 @@ class FileFolder {
   };
   // ObjectStore::append for each object, in order. Consecutive keys share one write and one sync.
   std::vector<StoreResult<PutIfAbsent>> append(std::span<const Append> objects);
-  [[nodiscard]] FolderLayout layout() const { return layout_; }
+  [[nodiscard]] DirectoryLayout layout() const { return layout_; }
 
  private:
   // A complete file without a name of its own yet, removed when its owner goes (the object keeps its other name).
   struct Temp {
-    const FileFolder* folder;
+    const FileDirectory* directory;
     std::string name;
     files::Descriptor file;
 
-    Temp(const FileFolder* f, std::string n, files::Descriptor fd)
-        : folder(f), name(std::move(n)), file(std::move(fd)) {}
+    Temp(const FileDirectory* f, std::string n, files::Descriptor fd)
+        : directory(f), name(std::move(n)), file(std::move(fd)) {}
     Temp(Temp&&) noexcept = default;
     Temp& operator=(Temp&&) = delete;
     ~Temp();
   };
   struct Found {
     files::Descriptor file;
-    std::string place;  // one of places_of()
+    std::string location;  // one of places_of()
     struct stat info;
   };
-  struct OpenFolder {
+  struct OpenDirectory {
     files::Descriptor fd;
     bool flat_beside = false;  // a group, and objects lay flat in the folder around it
   };
   // Shared with the cache of open folders, which other threads may empty.
-  using SharedFolder = std::shared_ptr<const OpenFolder>;
+  using SharedDirectory = std::shared_ptr<const OpenDirectory>;
 
-  FileFolder(std::string path, FolderOptions options) : path_(std::move(path)), options_(options) {}
+  FileDirectory(std::string path, DirectoryOptions options) : path_(std::move(path)), options_(options) {}
 
   Result<void> prepare();
   void remove_old_temps();
@@ -108,7 +108,7 @@ class FileFolder {
   StoreResult<Temp> write_temp(ByteView bytes, unsigned extra_mode = 0);
   // Gives the file its name in the folder that is returned; nothing if the name is taken, or if a pack holds the
   // key `unless_packed`.
-  StoreResult<std::optional<files::Descriptor>> link_temp(const Temp& temp, const std::string& place,
+  StoreResult<std::optional<files::Descriptor>> link_temp(const Temp& temp, const std::string& location,
                                                           const std::string& unless_packed = "");
   // Whether a file or directory has this key.
   StoreResult<bool> is_taken(const std::string& key) const;
@@ -125,39 +125,39 @@ class FileFolder {
 
   // Below, `tries` counts the earlier tries of the call, and false means that a rival interfered: try again.
 
-  // ---- file_folder_syncs.cpp
+  // ---- file_directory_syncs.cpp
   // For the mode of a new object or directory.
   [[nodiscard]] unsigned pending_bit() const;
-  StoreResult<std::monostate> sync(const files::Descriptor& folder, std::string_view name) const;
+  StoreResult<std::monostate> sync(const files::Descriptor& directory, std::string_view name) const;
   // Makes the file's new name in `folder` durable. A failure is `ambiguous`, because the name is there.
-  StoreResult<std::monostate> settle(const files::Descriptor& file, const files::Descriptor& folder,
-                                     const std::string& place) const;
+  StoreResult<std::monostate> settle(const files::Descriptor& file, const files::Descriptor& directory,
+                                     const std::string& location) const;
   StoreResult<bool> settle_found(const std::string& key, const Found& found, int tries);
   StoreResult<std::optional<Found>> find_settled(const std::string& key);
   // Opens the last part of `path`, which is created if necessary and has a durable name.
   StoreResult<files::Descriptor> make_directory(const files::Descriptor& parent, const std::string& path);
-  StoreResult<SharedFolder> open_shared(const std::string& folder);
+  StoreResult<SharedDirectory> open_shared(const std::string& dir);
   // A folder that exists, and will after a power cut. Names are put into it by this descriptor only.
-  StoreResult<files::Descriptor> open_for_names(const std::string& folder);
-  void forget_open_folders();
+  StoreResult<files::Descriptor> open_for_names(const std::string& directory);
+  void forget_open_directories();
 
-  // ---- file_folder_changes.cpp
+  // ---- file_directory_changes.cpp
   StoreResult<FileStage> acquire_stage(const std::string& key, int tries) const;
   // False for ENOENT: a rival removed the stage, a file or a directory. Otherwise the error.
   StoreResult<bool> retry_if_gone(int error, std::string_view doing, std::string_view name) const;
   // Durably replaces this very file.
   StoreResult<bool> replace(const std::string& key, const Found& old, ByteView bytes, int tries);
-  StoreResult<std::optional<std::string>> place_of_file(const std::string& key) const;
-  StoreResult<bool> delete_file(FileStage& stage, const std::string& place);
+  StoreResult<std::optional<std::string>> location_of_file(const std::string& key) const;
+  StoreResult<bool> delete_file(FileStage& stage, const std::string& location);
   // `mark_synced`: the pack in which an earlier try has durably marked the key's record.
   StoreResult<bool> try_delete(const std::string& key, int tries, std::optional<PackNonce>& mark_synced);
 
-  // ---- file_folder_packs.cpp
+  // ---- file_directory_packs.cpp
   // How many of the first objects have consecutive keys of one pack, and no file.
   [[nodiscard]] std::size_t count_for_one_pack(std::span<const Append> objects) const;
   // The hashes of the objects once they are committed. Nothing: they need files, and may have undecided records.
   std::optional<std::vector<crypto::Hash>> append_to_pack(std::span<const Append> run);
-  std::optional<PackWriter> start_pack(const PackPlace& place);
+  std::optional<PackWriter> start_pack(const PackLocation& location);
   StoreResult<std::optional<PackReader>> open_pack(const std::string& path, int access);
   StoreResult<bool> is_packed(const std::string& key);
   // For a key that had no file. The result is durable and decided.
@@ -171,16 +171,16 @@ class FileFolder {
   void remove_if_unused(PackReader& pack, const std::string& path);
 
   const std::string path_;
-  const FolderOptions options_;
-  FolderLayout layout_ = FolderLayout::flat;
+  const DirectoryOptions options_;
+  DirectoryLayout layout_ = DirectoryLayout::flat;
   files::Descriptor root_;
   files::Descriptor temps_;
   files::Descriptor locks_;
   PackOffsets pack_offsets_;
   std::map<std::string, PackWriter> pack_writers_;  // by path; of append()
 
-  std::mutex mutex_;                                            // guards the two below
-  std::unordered_map<std::string, SharedFolder> open_folders_;  // of open_shared()
+  std::mutex mutex_;                                                   // guards the two below
+  std::unordered_map<std::string, SharedDirectory> open_directories_;  // of open_shared()
 };
 
 }  // namespace zef::store

@@ -1,4 +1,4 @@
-#include "store/file_folder.h"
+#include "store/file_directory.h"
 
 #include <fcntl.h>
 #include <fmt/core.h>
@@ -20,25 +20,25 @@
 namespace zef::store {
 namespace {}  // namespace
 
-FileFolder::Temp::~Temp() {
-  if (file.valid() && !name.empty()) ::unlinkat(folder->temps_.get(), name.c_str(), 0);
+FileDirectory::Temp::~Temp() {
+  if (file.valid() && !name.empty()) ::unlinkat(directory->temps_.get(), name.c_str(), 0);
 }
 
-Tag FileFolder::tag_of(const crypto::Hash& hash) { return {to_hex(hash.view())}; }
-Tag FileFolder::tag_of(ByteView bytes) { return tag_of(crypto::sha256(bytes)); }
+Tag FileDirectory::tag_of(const crypto::Hash& hash) { return {to_hex(hash.view())}; }
+Tag FileDirectory::tag_of(ByteView bytes) { return tag_of(crypto::sha256(bytes)); }
 
-Result<std::unique_ptr<FileFolder>> FileFolder::open(const std::string& path, FolderOptions options) {
+Result<std::unique_ptr<FileDirectory>> FileDirectory::open(const std::string& path, DirectoryOptions options) {
   if (!path.starts_with('/'))
     return fail(ErrorKind::invalid_input, fmt::format("file store \"{}\": give an absolute path", path));
   std::string plain = std::filesystem::path(path).lexically_normal().string();  // no doubled or trailing slashes
   if (plain.size() > 1 && plain.ends_with('/')) plain.pop_back();
-  std::unique_ptr<FileFolder> folder(new FileFolder(std::move(plain), options));
-  ZEF_TRY(folder->prepare());
-  return folder;
+  std::unique_ptr<FileDirectory> directory(new FileDirectory(std::move(plain), options));
+  ZEF_TRY(directory->prepare());
+  return directory;
 }
 
-Result<void> FileFolder::prepare() {
-  const auto trouble = [this](std::string_view doing, std::string_view name) {
+Result<void> FileDirectory::prepare() {
+  const auto problem = [this](std::string_view doing, std::string_view name) {
     return std::unexpected(
         to_error(error_of_errno(errno, doing, name.empty() ? path_ : fmt::format("{}/{}", path_, name))));
   };
@@ -53,7 +53,7 @@ Result<void> FileFolder::prepare() {
       const std::filesystem::path above = std::filesystem::path(part).parent_path();
       const files::Descriptor parent(::open(above.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
       if (made && (!parent.valid() || ::fsync(parent.get()) != 0)) {
-        auto error = trouble("create", "");
+        auto error = problem("create", "");
         (void)::unlinkat(AT_FDCWD, part.c_str(), AT_REMOVEDIR);  // F1: the next start must make the name again
         return error;
       }
@@ -64,12 +64,12 @@ Result<void> FileFolder::prepare() {
   root_ = files::Descriptor(::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!root_.valid()) {
     if (errno == ENOENT && not_made != 0) errno = not_made;
-    return trouble("open", "");
+    return problem("open", "");
   }
   const auto layout = choose_layout(root_);
   if (!layout) {
     errno = layout.error();
-    return trouble("create", "~tmp");
+    return problem("create", "~tmp");
   }
   layout_ = *layout;
   if (const char* marker = outdated_marker(root_, layout_))
@@ -78,16 +78,16 @@ Result<void> FileFolder::prepare() {
         fmt::format("{0}/{1} is a directory, although this store keeps objects in {2}: an earlier version, which "
                     "does not see them, has opened the store. Stop every process of that version, remove "
                     "{0}/{1}, then start again",
-                    path_, marker, layout_ == FolderLayout::flat ? "groups" : "packs"));
+                    path_, marker, layout_ == DirectoryLayout::flat ? "groups" : "packs"));
   // The choice is on disk before anything that depends on it.
-  if (options_.fsync && ::fsync(root_.get()) != 0) return trouble("sync", "");
-  const char* temp_folder = temp_folder_of(layout_);
-  for (const char* own : {temp_folder, lock_folder})
-    if (::mkdirat(root_.get(), own, 0700) != 0 && errno != EEXIST) return trouble("create", own);
-  temps_ = open_folder(root_, temp_folder);
-  if (!temps_.valid()) return trouble("open", temp_folder);
-  locks_ = open_folder(root_, lock_folder);
-  if (!locks_.valid()) return trouble("open", lock_folder);
+  if (options_.fsync && ::fsync(root_.get()) != 0) return problem("sync", "");
+  const char* temp_directory = temp_directory_of(layout_);
+  for (const char* own : {temp_directory, lock_directory})
+    if (::mkdirat(root_.get(), own, 0700) != 0 && errno != EEXIST) return problem("create", own);
+  temps_ = open_directory(root_, temp_directory);
+  if (!temps_.valid()) return problem("open", temp_directory);
+  locks_ = open_directory(root_, lock_directory);
+  if (!locks_.valid()) return problem("open", lock_directory);
   FileStage::create_all(locks_);
   remove_old_temps();
   // A folder that cannot be written is told now, not at the first vote.
@@ -95,13 +95,13 @@ Result<void> FileFolder::prepare() {
   return {};
 }
 
-void FileFolder::remove_old_temps() {
+void FileDirectory::remove_old_temps() {
   std::vector<std::string> names;
   const auto note = [&names](std::string_view name, EntryType) {
     names.emplace_back(name);
     return true;
   };
-  if (read_folder(temps_, note) != 0) return;
+  if (read_directory(temps_, note) != 0) return;
   timespec now{};
   ::clock_gettime(CLOCK_REALTIME, &now);
   for (const std::string& name : names) {
@@ -110,19 +110,19 @@ void FileFolder::remove_old_temps() {
     // If the clock jumped and the file is in use after all, its writer's link() finds it gone and starts again.
     if (now.tv_sec - info.st_mtim.tv_sec <= options_.temp_age_max.count()) continue;
     if (::unlinkat(temps_.get(), name.c_str(), 0) == 0)
-      log::debug("store", "removed the unfinished file {}/{}/{}", path_, temp_folder_of(layout_), name);
+      log::debug("store", "removed the unfinished file {}/{}/{}", path_, temp_directory_of(layout_), name);
   }
 }
 
-StoreError FileFolder::failed(int error, std::string_view doing, std::string_view name) const {
+StoreError FileDirectory::failed(int error, std::string_view doing, std::string_view name) const {
   return error_of_errno(error, doing, fmt::format("{}/{}", path_, name));
 }
 
-StoreResult<FileFolder::Temp> FileFolder::write_temp(ByteView bytes, unsigned extra_mode) {
+StoreResult<FileDirectory::Temp> FileDirectory::write_temp(ByteView bytes, unsigned extra_mode) {
   std::string name = unique_file_name();
   files::Descriptor file(
       ::openat(temps_.get(), name.c_str(), O_RDWR | O_NOATIME | O_CREAT | O_EXCL | O_CLOEXEC, 0600 | extra_mode));
-  const std::string shown = fmt::format("{}/{}", temp_folder_of(layout_), name);
+  const std::string shown = fmt::format("{}/{}", temp_directory_of(layout_), name);
   if (!file.valid()) return std::unexpected(failed(errno, "create", shown));
   Temp temp(this, std::move(name), std::move(file));
   if (!write_all(temp.file, bytes)) return std::unexpected(failed(errno, "write", shown));
@@ -130,19 +130,19 @@ StoreResult<FileFolder::Temp> FileFolder::write_temp(ByteView bytes, unsigned ex
   return temp;
 }
 
-StoreResult<std::optional<FileFolder::Found>> FileFolder::find(const std::string& key) {
-  for (std::string& place : places_of(layout_, key)) {
-    files::Descriptor file(::openat(root_.get(), place.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+StoreResult<std::optional<FileDirectory::Found>> FileDirectory::find(const std::string& key) {
+  for (std::string& location : locations_of(layout_, key)) {
+    files::Descriptor file(::openat(root_.get(), location.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
     if (!file.valid() && (errno == ENOENT || errno == ENOTDIR)) continue;
-    if (!file.valid()) return std::unexpected(failed(errno, "open", place));
+    if (!file.valid()) return std::unexpected(failed(errno, "open", location));
     struct stat info{};
-    if (::fstat(file.get(), &info) != 0) return std::unexpected(failed(errno, "open", place));
-    if (S_ISREG(info.st_mode)) return Found{std::move(file), std::move(place), info};
+    if (::fstat(file.get(), &info) != 0) return std::unexpected(failed(errno, "open", location));
+    if (S_ISREG(info.st_mode)) return Found{std::move(file), std::move(location), info};
   }
   return std::nullopt;
 }
 
-StoreResult<std::uint64_t> FileFolder::size_of(const files::Descriptor& file, const std::string& key) {
+StoreResult<std::uint64_t> FileDirectory::size_of(const files::Descriptor& file, const std::string& key) {
   struct stat info{};
   if (::fstat(file.get(), &info) != 0) return std::unexpected(failed(errno, "read", key));
   const auto size = static_cast<std::uint64_t>(info.st_size);
@@ -152,7 +152,7 @@ StoreResult<std::uint64_t> FileFolder::size_of(const files::Descriptor& file, co
   return size;
 }
 
-StoreResult<Bytes> FileFolder::read_range(const files::Descriptor& file, const std::string& key, Range range) {
+StoreResult<Bytes> FileDirectory::read_range(const files::Descriptor& file, const std::string& key, Range range) {
   Bytes bytes(range.length);
   const std::string path = fmt::format("{}/{}", path_, key);
   ZEF_TRY_ASSIGN(const std::size_t got, read_at(file, path, range.from, bytes));
@@ -161,16 +161,16 @@ StoreResult<Bytes> FileFolder::read_range(const files::Descriptor& file, const s
   return bytes;
 }
 
-StoreResult<bool> FileFolder::is_taken(const std::string& key) const {
-  for (const std::string& place : places_of(layout_, key)) {
+StoreResult<bool> FileDirectory::is_taken(const std::string& key) const {
+  for (const std::string& location : locations_of(layout_, key)) {
     struct stat info{};
-    if (::fstatat(root_.get(), place.c_str(), &info, 0) == 0) return true;
-    if (errno != ENOENT && errno != ENOTDIR) return std::unexpected(failed(errno, "look for", place));
+    if (::fstatat(root_.get(), location.c_str(), &info, 0) == 0) return true;
+    if (errno != ENOENT && errno != ENOTDIR) return std::unexpected(failed(errno, "look for", location));
   }
   return false;
 }
 
-StoreResult<PutIfAbsent> FileFolder::settle_taken(const std::string& key) {
+StoreResult<PutIfAbsent> FileDirectory::settle_taken(const std::string& key) {
   ZEF_TRY_ASSIGN(const auto& found, find_settled(key));
   if (found) return Exists{};
   ZEF_TRY_ASSIGN(const auto& packed, get_packed(key));
@@ -181,28 +181,29 @@ StoreResult<PutIfAbsent> FileFolder::settle_taken(const std::string& key) {
   return store_fail(StoreErrorKind::unavailable, fmt::format("{}/{} was deleted concurrently", path_, key));
 }
 
-StoreResult<std::optional<files::Descriptor>> FileFolder::link_temp(const Temp& temp, const std::string& place,
-                                                                    const std::string& unless_packed) {
-  const std::string name = name_in_folder(place);
+StoreResult<std::optional<files::Descriptor>> FileDirectory::link_temp(const Temp& temp, const std::string& location,
+                                                                       const std::string& unless_packed) {
+  const std::string name = name_in_directory(location);
   for (int tries = 1;; ++tries) {
-    auto folder = open_for_names(folder_of(place));
-    if (folder) {
+    auto directory = open_for_names(directory_of(location));
+    if (directory) {
       ZEF_TRY_ASSIGN(const bool packed, is_packed(unless_packed));  // P3: only now that the directory is open
       if (packed) return std::nullopt;
-      if (::linkat(temps_.get(), temp.name.c_str(), folder->get(), name.c_str(), 0) == 0) return std::move(*folder);
+      if (::linkat(temps_.get(), temp.name.c_str(), directory->get(), name.c_str(), 0) == 0)
+        return std::move(*directory);
       if (errno == EEXIST) return std::nullopt;
       if (errno == EPERM || errno == EOPNOTSUPP) return std::unexpected(no_hard_links(path_));
-      if (errno != ENOENT) return std::unexpected(failed(errno, "create", place));
+      if (errno != ENOENT) return std::unexpected(failed(errno, "create", location));
       // Somebody removed the folder (or our unfinished file): it is made again.
-      folder = std::unexpected(failed(ENOENT, "create", place));
-      forget_open_folders();
+      directory = std::unexpected(failed(ENOENT, "create", location));
+      forget_open_directories();
     }
-    if (folder.error().kind != StoreErrorKind::unavailable || tries == file_tries_max)
-      return std::unexpected(std::move(folder.error()));
+    if (directory.error().kind != StoreErrorKind::unavailable || tries == file_tries_max)
+      return std::unexpected(std::move(directory.error()));
   }
 }
 
-StoreResult<PutIfAbsent> FileFolder::put_if_absent(const std::string& key, ByteView bytes) {
+StoreResult<PutIfAbsent> FileDirectory::put_if_absent(const std::string& key, ByteView bytes) {
   if (auto bad = check_key(key)) return std::unexpected(std::move(*bad));
   if (auto large = check_size(bytes.size(), options_.object_size_max)) return std::unexpected(std::move(*large));
   // Saves writing the bytes for nothing. Of a numbered key it is also the proof that no object lies flat, and none ever
@@ -212,19 +213,19 @@ StoreResult<PutIfAbsent> FileFolder::put_if_absent(const std::string& key, ByteV
   if (taken || packed) return settle_taken(key);
 
   ZEF_TRY_ASSIGN(auto& temp, write_temp(bytes, pending_bit()));
-  const std::string place = places_of(layout_, key).front();
-  ZEF_TRY_ASSIGN(const auto& folder, link_temp(temp, place, key));
-  if (!folder) return settle_taken(key);
-  ZEF_TRY(settle(temp.file, *folder, place));
+  const std::string location = locations_of(layout_, key).front();
+  ZEF_TRY_ASSIGN(const auto& directory, link_temp(temp, location, key));
+  if (!directory) return settle_taken(key);
+  ZEF_TRY(settle(temp.file, *directory, location));
   return Created{tag_of(bytes)};
 }
 
-StoreResult<Bytes> FileFolder::read_whole(const files::Descriptor& file, const std::string& key) {
+StoreResult<Bytes> FileDirectory::read_whole(const files::Descriptor& file, const std::string& key) {
   ZEF_TRY_ASSIGN(const auto& size, size_of(file, key));
   return read_range(file, key, {0, size});
 }
 
-StoreResult<std::optional<Object>> FileFolder::get(const std::string& key, std::optional<Range> range) {
+StoreResult<std::optional<Object>> FileDirectory::get(const std::string& key, std::optional<Range> range) {
   if (auto bad = check_key(key)) return std::unexpected(std::move(*bad));
   ZEF_TRY_ASSIGN(auto& of_file, get_file(key, range));
   if (of_file) return std::move(of_file);
@@ -236,7 +237,7 @@ StoreResult<std::optional<Object>> FileFolder::get(const std::string& key, std::
   return std::move(packed);
 }
 
-StoreResult<std::optional<Object>> FileFolder::get_file(const std::string& key, std::optional<Range> range) {
+StoreResult<std::optional<Object>> FileDirectory::get_file(const std::string& key, std::optional<Range> range) {
   ZEF_TRY_ASSIGN(const auto& found, find_settled(key));
   if (!found) return std::nullopt;
   const files::Descriptor& file = found->file;
@@ -251,8 +252,8 @@ StoreResult<std::optional<Object>> FileFolder::get_file(const std::string& key, 
   return Object{std::move(bytes), {}};  // the tag would cost a hash of the whole file
 }
 
-StoreResult<std::vector<std::string>> FileFolder::list(const std::string& prefix, const std::string& start_after,
-                                                       std::size_t limit) {
+StoreResult<std::vector<std::string>> FileDirectory::list(const std::string& prefix, const std::string& start_after,
+                                                          std::size_t limit) {
   if (auto bad = check_key_prefix(prefix)) return std::unexpected(std::move(*bad));
   return list_keys({root_, path_, [this](const std::string& pack) { return list_pack(pack); }}, prefix, start_after,
                    limit);

@@ -19,14 +19,14 @@
 
 #include "base/mutant.h"
 #include "store/errors.h"
-#include "store/file_folder.h"
+#include "store/file_directory.h"
 #include "store/file_listing.h"
 #include "store/file_waiting.h"
 
 namespace zef::store {
 namespace {
 
-constexpr std::size_t open_folders_max = 64;
+constexpr std::size_t open_directories_max = 64;
 
 bool is_pending(const struct stat& info) { return (info.st_mode & S_ISVTX) != 0 && !mutant("file_name_synced_twice"); }
 
@@ -37,25 +37,26 @@ bool wait_for_writer(const files::Descriptor& file, struct stat& info, std::chro
 
 }  // namespace
 
-unsigned FileFolder::pending_bit() const { return options_.fsync ? S_ISVTX : 0; }
+unsigned FileDirectory::pending_bit() const { return options_.fsync ? S_ISVTX : 0; }
 
-StoreResult<std::monostate> FileFolder::sync(const files::Descriptor& folder, std::string_view name) const {
+StoreResult<std::monostate> FileDirectory::sync(const files::Descriptor& directory, std::string_view name) const {
   if (!options_.fsync) return std::monostate{};
-  if (!folder.valid() || ::fsync(folder.get()) != 0) return std::unexpected(failed(errno, "sync the directory", name));
+  if (!directory.valid() || ::fsync(directory.get()) != 0)
+    return std::unexpected(failed(errno, "sync the directory", name));
   return std::monostate{};
 }
 
 // ---- files
 
-StoreResult<std::monostate> FileFolder::settle(const files::Descriptor& file, const files::Descriptor& folder,
-                                               const std::string& place) const {
-  if (auto synced = sync(folder, folder_of(place)); !synced)
+StoreResult<std::monostate> FileDirectory::settle(const files::Descriptor& file, const files::Descriptor& directory,
+                                                  const std::string& location) const {
+  if (auto synced = sync(directory, directory_of(location)); !synced)
     return store_fail(StoreErrorKind::ambiguous, std::move(synced.error().message));
   if (options_.fsync) (void)::fchmod(file.get(), 0400);  // may fail for another owner, or on a read-only disk
   return std::monostate{};
 }
 
-StoreResult<bool> FileFolder::settle_found(const std::string& key, const Found& found, int tries) {
+StoreResult<bool> FileDirectory::settle_found(const std::string& key, const Found& found, int tries) {
   struct stat info = found.info;
   if (!options_.fsync || (info.st_mode & S_IWUSR) == 0) return true;
   if (is_pending(info)) {
@@ -65,17 +66,17 @@ StoreResult<bool> FileFolder::settle_found(const std::string& key, const Found& 
     ZEF_TRY_ASSIGN(const auto& bytes, read_whole(found.file, key));
     return replace(key, found, bytes, tries);
   }
-  const files::Descriptor folder = open_folder(root_, folder_of(found.place));
-  if (!folder.valid() && errno == ENOENT) return false;  // deleted meanwhile, and its group with it
-  if (!folder.valid()) return std::unexpected(failed(errno, "open the directory", folder_of(found.place)));
-  const auto settled = ::fsync(found.file.get()) == 0 ? settle(found.file, folder, found.place)
-                                                      : std::unexpected(failed(errno, "sync", found.place));
+  const files::Descriptor directory = open_directory(root_, directory_of(found.location));
+  if (!directory.valid() && errno == ENOENT) return false;  // deleted meanwhile, and its group with it
+  if (!directory.valid()) return std::unexpected(failed(errno, "open the directory", directory_of(found.location)));
+  const auto settled = ::fsync(found.file.get()) == 0 ? settle(found.file, directory, found.location)
+                                                      : std::unexpected(failed(errno, "sync", found.location));
   if (settled) return true;
   (void)::fchmod(found.file.get(), 0600 | pending_bit());
   return std::unexpected(settled.error());
 }
 
-StoreResult<std::optional<FileFolder::Found>> FileFolder::find_settled(const std::string& key) {
+StoreResult<std::optional<FileDirectory::Found>> FileDirectory::find_settled(const std::string& key) {
   for (int tries = 0; tries < file_tries_max; ++tries) {
     ZEF_TRY_ASSIGN(auto& found, find(key));
     if (!found) return std::nullopt;
@@ -88,12 +89,12 @@ StoreResult<std::optional<FileFolder::Found>> FileFolder::find_settled(const std
 
 // ---- directories
 
-StoreResult<files::Descriptor> FileFolder::make_directory(const files::Descriptor& parent, const std::string& path) {
-  const std::string name = name_in_folder(path);
+StoreResult<files::Descriptor> FileDirectory::make_directory(const files::Descriptor& parent, const std::string& path) {
+  const std::string name = name_in_directory(path);
   for (int tries = 0; tries < file_tries_max; ++tries) {
     const bool made = ::mkdirat(parent.get(), name.c_str(), 0700 | pending_bit()) == 0;
     if (!made && errno != EEXIST) return std::unexpected(failed(errno, "create the directory", path));
-    files::Descriptor directory = open_folder(parent, name);
+    files::Descriptor directory = open_directory(parent, name);
     if (!directory.valid() && errno == ENOENT) continue;
     struct stat info{};
     if (!directory.valid() || ::fstat(directory.get(), &info) != 0)
@@ -106,56 +107,56 @@ StoreResult<files::Descriptor> FileFolder::make_directory(const files::Descripto
     }
     if (!made && is_pending(info) && info.st_nlink == 0) continue;  // another process is replacing it
     // After it was opened, so that it is this very directory whose name is on disk.
-    ZEF_TRY(sync(parent, folder_of(path)));
+    ZEF_TRY(sync(parent, directory_of(path)));
     if (is_pending(info)) (void)::fchmod(directory.get(), info.st_mode & ALLPERMS & ~pending_bit());
     return directory;
   }
   return std::unexpected(contended(path_ + "/" + path));
 }
 
-StoreResult<FileFolder::SharedFolder> FileFolder::open_shared(const std::string& folder) {
+StoreResult<FileDirectory::SharedDirectory> FileDirectory::open_shared(const std::string& dir) {
   {
     const std::lock_guard lock(mutex_);
-    if (const auto known = open_folders_.find(folder); known != open_folders_.end()) return known->second;
+    if (const auto known = open_directories_.find(dir); known != open_directories_.end()) return known->second;
   }
-  auto opened = std::make_shared<OpenFolder>(open_folder(root_, ""));
+  auto opened = std::make_shared<OpenDirectory>(open_directory(root_, ""));
   if (!opened->fd.valid()) return std::unexpected(failed(errno, "open the directory", ""));
   files::Descriptor parent;
-  for (std::size_t slash = 0; !folder.empty() && slash != std::string::npos;) {
-    slash = folder.find('/', slash + 1);
+  for (std::size_t slash = 0; !dir.empty() && slash != std::string::npos;) {
+    slash = dir.find('/', slash + 1);
     parent = std::move(opened->fd);
-    ZEF_TRY_ASSIGN(auto& directory, make_directory(parent, folder.substr(0, slash)));
+    ZEF_TRY_ASSIGN(auto& directory, make_directory(parent, dir.substr(0, slash)));
     opened->fd = std::move(directory);
   }
-  if (is_group(folder)) {
+  if (is_group(dir)) {
     const auto look = [&](std::string_view name, EntryType type) {
       opened->flat_beside = type == EntryType::file && is_numbered(name);
       return !opened->flat_beside;
     };
-    if (const int error = read_folder(parent, look); error != 0)
-      return std::unexpected(failed(error, "read the directory", folder_of(folder)));
-    ZEF_TRY(sync(parent, folder_of(folder)));  // the last flat object may have gone since the sync above
+    if (const int error = read_directory(parent, look); error != 0)
+      return std::unexpected(failed(error, "read the directory", directory_of(dir)));
+    ZEF_TRY(sync(parent, directory_of(dir)));  // the last flat object may have gone since the sync above
   }
   const std::lock_guard lock(mutex_);
-  if (open_folders_.size() >= open_folders_max) open_folders_.clear();
-  open_folders_.insert_or_assign(folder, opened);
+  if (open_directories_.size() >= open_directories_max) open_directories_.clear();
+  open_directories_.insert_or_assign(dir, opened);
   return opened;
 }
 
-StoreResult<files::Descriptor> FileFolder::open_for_names(const std::string& folder) {
-  ZEF_TRY_ASSIGN(const auto& shared, open_shared(folder));
+StoreResult<files::Descriptor> FileDirectory::open_for_names(const std::string& directory) {
+  ZEF_TRY_ASSIGN(const auto& shared, open_shared(directory));
   // The caller's key may have had a flat object until a moment ago.
-  if (shared->flat_beside) ZEF_TRY(sync(open_folder(root_, folder_of(folder)), folder_of(folder)));
-  files::Descriptor own = open_folder(shared->fd, "");
+  if (shared->flat_beside) ZEF_TRY(sync(open_directory(root_, directory_of(directory)), directory_of(directory)));
+  files::Descriptor own = open_directory(shared->fd, "");
   if (own.valid()) return own;
   const int error = errno;
-  forget_open_folders();
-  return std::unexpected(failed(error, "open the directory", folder));
+  forget_open_directories();
+  return std::unexpected(failed(error, "open the directory", directory));
 }
 
-void FileFolder::forget_open_folders() {
+void FileDirectory::forget_open_directories() {
   const std::lock_guard lock(mutex_);
-  open_folders_.clear();
+  open_directories_.clear();
 }
 
 }  // namespace zef::store

@@ -23,11 +23,11 @@ namespace zef::store::testing {
 using zef::testing::ManualExecutor;
 
 // One user of a folder: an executor and a store of its own.
-struct FolderUser {
+struct DirectoryUser {
   ManualExecutor executor;
   std::unique_ptr<ObjectStore> store;
 
-  explicit FolderUser(const std::string& path, FileOptions options = {}) {
+  explicit DirectoryUser(const std::string& path, FileOptions options = {}) {
     auto opened = make_file_store(executor, path, options);
     if (!opened) std::fprintf(stderr, "%s\n", opened.error().message.c_str());
     ZEF_CHECK(opened.has_value());

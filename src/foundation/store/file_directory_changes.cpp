@@ -9,7 +9,7 @@
 
 #include "base/mutant.h"
 #include "store/errors.h"
-#include "store/file_folder.h"
+#include "store/file_directory.h"
 #include "store/file_listing.h"
 #include "store/file_stage.h"
 #include "store/file_waiting.h"
@@ -17,36 +17,36 @@
 
 namespace zef::store {
 
-StoreResult<FileStage> FileFolder::acquire_stage(const std::string& key, int tries) const {
-  return FileStage::acquire(locks_, path_ + "/" + lock_folder, key,
+StoreResult<FileStage> FileDirectory::acquire_stage(const std::string& key, int tries) const {
+  return FileStage::acquire(locks_, path_ + "/" + lock_directory, key,
                             {wait_at_try(options_.rival_wait, tries), options_.lock_wait_max});
 }
 
-StoreResult<bool> FileFolder::retry_if_gone(int error, std::string_view doing, std::string_view name) const {
+StoreResult<bool> FileDirectory::retry_if_gone(int error, std::string_view doing, std::string_view name) const {
   if (error == ENOENT) return false;
   return std::unexpected(failed(error, doing, name));
 }
 
-StoreResult<bool> FileFolder::replace(const std::string& key, const Found& old, ByteView bytes, int tries) {
+StoreResult<bool> FileDirectory::replace(const std::string& key, const Found& old, ByteView bytes, int tries) {
   ZEF_TRY_ASSIGN(auto& temp, write_temp(bytes, pending_bit()));
-  const files::Descriptor folder = open_folder(root_, folder_of(old.place));
-  if (!folder.valid()) return retry_if_gone(errno, "replace", old.place);
-  const std::string name = name_in_folder(old.place);
+  const files::Descriptor directory = open_directory(root_, directory_of(old.location));
+  if (!directory.valid()) return retry_if_gone(errno, "replace", old.location);
+  const std::string name = name_in_directory(old.location);
   {
     ZEF_TRY_ASSIGN(auto& stage, acquire_stage(key, tries));
     struct stat now{};
-    if (::fstatat(folder.get(), name.c_str(), &now, 0) != 0) return retry_if_gone(errno, "replace", old.place);
+    if (::fstatat(directory.get(), name.c_str(), &now, 0) != 0) return retry_if_gone(errno, "replace", old.location);
     // The old file is open, so no other file can have its inode.
     if (now.st_ino != old.info.st_ino || now.st_dev != old.info.st_dev) return false;
-    if (!stage.move_in(temps_, temp.name) || !stage.move_out(folder, name))
-      return retry_if_gone(errno, "replace", old.place);
+    if (!stage.move_in(temps_, temp.name) || !stage.move_out(directory, name))
+      return retry_if_gone(errno, "replace", old.location);
     temp.name.clear();
   }
-  ZEF_TRY(settle(temp.file, folder, old.place));
+  ZEF_TRY(settle(temp.file, directory, old.location));
   return true;
 }
 
-StoreResult<PutIfMatch> FileFolder::put_if_match(const std::string& key, ByteView bytes, const Tag& tag) {
+StoreResult<PutIfMatch> FileDirectory::put_if_match(const std::string& key, ByteView bytes, const Tag& tag) {
   if (auto bad = check_key(key)) return std::unexpected(std::move(*bad));
   if (auto large = check_size(bytes.size(), options_.object_size_max)) return std::unexpected(std::move(*large));
   ZEF_TRY(unpack_to_replace(key, tag));
@@ -61,61 +61,61 @@ StoreResult<PutIfMatch> FileFolder::put_if_match(const std::string& key, ByteVie
   return std::unexpected(contended(path_ + "/" + key));
 }
 
-StoreResult<std::optional<std::string>> FileFolder::place_of_file(const std::string& key) const {
-  for (std::string& place : places_of(layout_, key)) {
+StoreResult<std::optional<std::string>> FileDirectory::location_of_file(const std::string& key) const {
+  for (std::string& location : locations_of(layout_, key)) {
     struct stat info{};
-    const bool exists = ::fstatat(root_.get(), place.c_str(), &info, AT_SYMLINK_NOFOLLOW) == 0;
-    if (exists && !S_ISDIR(info.st_mode)) return std::move(place);
-    if (!exists && errno != ENOENT && errno != ENOTDIR) return std::unexpected(failed(errno, "look for", place));
+    const bool exists = ::fstatat(root_.get(), location.c_str(), &info, AT_SYMLINK_NOFOLLOW) == 0;
+    if (exists && !S_ISDIR(info.st_mode)) return std::move(location);
+    if (!exists && errno != ENOENT && errno != ENOTDIR) return std::unexpected(failed(errno, "look for", location));
   }
   return std::nullopt;
 }
 
-StoreResult<bool> FileFolder::delete_file(FileStage& stage, const std::string& place) {
-  const bool gone =
-      mutant("file_deletion_unfenced") ? ::unlinkat(root_.get(), place.c_str(), 0) == 0 : stage.move_in(root_, place);
-  if (!gone) return retry_if_gone(errno, "delete", place);
-  const std::string folder = folder_of(place);
-  if (is_group(folder)) (void)::unlinkat(root_.get(), folder.c_str(), AT_REMOVEDIR);  // only if it is empty
+StoreResult<bool> FileDirectory::delete_file(FileStage& stage, const std::string& location) {
+  const bool gone = mutant("file_deletion_unfenced") ? ::unlinkat(root_.get(), location.c_str(), 0) == 0
+                                                     : stage.move_in(root_, location);
+  if (!gone) return retry_if_gone(errno, "delete", location);
+  const std::string directory = directory_of(location);
+  if (is_group(directory)) (void)::unlinkat(root_.get(), directory.c_str(), AT_REMOVEDIR);  // only if it is empty
   return true;
 }
 
-StoreResult<bool> FileFolder::try_delete(const std::string& key, int tries, std::optional<PackNonce>& mark_synced) {
-  const auto place = pack_place_of(layout_, key);
+StoreResult<bool> FileDirectory::try_delete(const std::string& key, int tries, std::optional<PackNonce>& mark_synced) {
+  const auto location = pack_location_of(layout_, key);
   std::optional<PackReader> pack;
   bool has_file = false;
   {
     ZEF_TRY_ASSIGN(auto& stage, acquire_stage(key, tries));
     // The pack first: an object can move from a pack into a file, but not back.
-    if (place) {
-      ZEF_TRY_ASSIGN(auto& opened, open_pack(place->path, O_RDWR));
+    if (location) {
+      ZEF_TRY_ASSIGN(auto& opened, open_pack(location->path, O_RDWR));
       pack = std::move(opened);
     }
-    ZEF_TRY_ASSIGN(const bool held, pack ? pack->holds(place->index) : false);
-    ZEF_TRY_ASSIGN(const auto& file, place_of_file(key));
+    ZEF_TRY_ASSIGN(const bool held, pack ? pack->holds(location->index) : false);
+    ZEF_TRY_ASSIGN(const auto& file, location_of_file(key));
     has_file = file.has_value();
     if (has_file) {
-      const bool hides_record = held || (pack && pack->is_deleted(place->index) && mark_synced != pack->nonce());
+      const bool hides_record = held || (pack && pack->is_deleted(location->index) && mark_synced != pack->nonce());
       if (!hides_record) return delete_file(stage, *file);
     } else {
       if (!held) return true;
-      if (!stage.announce_deletion(root_, place->path, place->index))
-        return retry_if_gone(errno, "delete from", place->path);
+      if (!stage.announce_deletion(root_, location->path, location->index))
+        return retry_if_gone(errno, "delete from", location->path);
     }
-    ZEF_TRY(pack->mark_deleted(place->index));
+    ZEF_TRY(pack->mark_deleted(location->index));
   }
   if (has_file) {
     // A record that lost to a file must not come back in its place after a power cut, so the file goes in the next try.
     // F1: the mark was written even if it was set, because its first sync may have failed.
     if (options_.fsync && ::fdatasync(pack->file().get()) != 0)
-      return std::unexpected(failed(errno, "sync", place->path));
+      return std::unexpected(failed(errno, "sync", location->path));
     mark_synced = pack->nonce();
   }
-  remove_if_unused(*pack, place->path);
+  remove_if_unused(*pack, location->path);
   return !has_file;
 }
 
-StoreResult<std::monostate> FileFolder::del(const std::string& key) {
+StoreResult<std::monostate> FileDirectory::del(const std::string& key) {
   if (auto bad = check_key(key)) return std::unexpected(std::move(*bad));
   std::optional<PackNonce> mark_synced;
   for (int tries = 0; tries < file_tries_max; ++tries) {
