@@ -11,7 +11,7 @@ std::unexpected<Failure> epoch_unconfirmed() {
   return failed(FailureKind::unavailable, "too few validators responded about the current epoch: try again");
 }
 
-Ruled<VerifiedProof> verify(const Network& network, Proof proof) {
+RuleResult<VerifiedProof> verify(const Network& network, Proof proof) {
   RootCaches caches = make_caches(network.committee, 1, 1, 0);
   VerificationBatch batch(network, caches);
   const std::size_t place = batch.add(std::move(proof));

@@ -67,7 +67,7 @@ void QuorumDriver::Impl::check_answers() {
     for (SignedAnswer& answer : in_check(*gathering)) {
       const std::optional<Hash>& root = reached[next++];
       if (!root) continue;
-      answer.root = roots.place_of(caches.validators, {.key = validators[answer.validator.value()]->info().public_key,
+      answer.root = roots.index_of(caches.validators, {.key = validators[answer.validator.value()]->info().public_key,
                                                        .root = *root,
                                                        .signature = answer.signature.signature});
       if (*answer.root != RootChecks::known) places.push_back(*answer.root);

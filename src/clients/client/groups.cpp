@@ -162,8 +162,8 @@ Outcome<void> check_continues(const Network& network, const ChainState& chain, c
   return {};
 }
 
-Ruled<> check_rules(const Network& network, const ChainState& chain, const Request& request,
-                    const std::optional<Proof>& start) {
+RuleResult<> check_rules(const Network& network, const ChainState& chain, const Request& request,
+                         const std::optional<Proof>& start) {
   const AccountFacts facts{chain.owner, chain.balance, chain.next, chain.head};
   ZEF_TRY(check_operation(network, facts, request));
   const auto* lock = std::get_if<LockInto>(&request.operation);

@@ -54,8 +54,8 @@ struct GroupSupport {
 // R1 and R4: whether the request continues the chain, in an epoch that is known. Its number must not be used yet.
 [[nodiscard]] Outcome<void> check_continues(const Network& network, const ChainState& chain, const Request& request);
 // R6 and L2. `start`: for LockInto, the verified proof of the instance's start.
-[[nodiscard]] Ruled<> check_rules(const Network& network, const ChainState& chain, const Request& request,
-                                  const std::optional<Proof>& start);
+[[nodiscard]] RuleResult<> check_rules(const Network& network, const ChainState& chain, const Request& request,
+                                       const std::optional<Proof>& start);
 // For a request whose number is used: its execution, with nobody in `acknowledged`. out_of_date: another request has the
 // number.
 [[nodiscard]] Task<Outcome<Completed>> find_executed(QuorumDriver& quorum, Request request);

@@ -186,7 +186,7 @@ void InstanceDriver::Impl::absorb_locks(InstanceView& view, const std::vector<Ce
   const Epoch epoch = find_start(view.start, view.instance)->epoch;  // E9: no other committee has a say
   for (const Certificate& certificate : locks) {
     const auto* lock = std::get_if<Lock>(&certificate.value.kind);
-    const auto place = lock ? place_of_lock(view.terms, lock->request) : std::nullopt;
+    const auto place = lock ? index_of_lock(view.terms, lock->request) : std::nullopt;
     if (place && !view.locks[*place] && lock->request.epoch == epoch &&
         verify_certificate(network, caches, certificate))
       view.locks[*place] = certificate;

@@ -61,7 +61,7 @@ std::string single_key_warning(const DraftOrder& order) {
 }
 
 Amount fee_of_lock(const Network& network, const StartInstance& terms, const Request& lock) {
-  Balance fee = cost_of_lock(network, terms, lock, place_of_lock(terms, lock).value());
+  Balance fee = cost_of_lock(network, terms, lock, index_of_lock(terms, lock).value());
   for (const Leg& leg : std::get<AtomicPayments>(terms.functionality).legs)
     fee -= leg.from == lock.account ? leg.amount.value() : 0;
   return Amount(static_cast<std::uint64_t>(fee));
@@ -102,7 +102,7 @@ Outcome<void> review_lock_offline(const Network& network, const DraftOrder& orde
   if (lock == nullptr) return {};
   const Request* start = order.start ? find_start(*order.start, lock->instance) : nullptr;
   if (start == nullptr || start->epoch != request.epoch || request.epoch != network.newest().epoch ||
-      !is_certified(network, *order.start) || !place_of_lock(started_by(*start), request))
+      !is_certified(network, *order.start) || !index_of_lock(started_by(*start), request))
     return failed(FailureKind::invalid,
                   "the settlement's terms cannot be verified; copy network.json.epochs from an online wallet, and pass "
                   "--network");

@@ -68,7 +68,7 @@ Task<Outcome<InstanceView>> Wallet::Impl::decide(StoredInstance stored, Wish wis
                                                                            certificates, wish, time)));
   }
   for (const Certificate& certificate : certificates)
-    if (const auto place = place_of_lock(view.terms, std::get<Lock>(certificate.value.kind).request))
+    if (const auto place = index_of_lock(view.terms, std::get<Lock>(certificate.value.kind).request))
       view.locks[*place] = certificate;
   if (!stored.decided) ZEF_CO_TRY(or_storage(co_await file->save_decided(stored.instance, *view.decided)));
   co_return std::move(view);

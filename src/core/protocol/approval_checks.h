@@ -13,7 +13,7 @@ namespace zef::protocol {
 struct ApprovalCheck {
   const RequestOrder* order = nullptr;  // with `approved`
   Hash request;                         // its request's hash
-  Ruled<> result{};                     // InvalidOwner, InvalidSignature
+  RuleResult<> result{};                // InvalidOwner, InvalidSignature
 };
 
 // Sets the result of each check. `cache` is that of clients' roots.

@@ -19,17 +19,17 @@ Amount saturated(u128 sum) {
 
 // Where the credit to a recipient stands in the list. A table only when there are many: most transfers have one
 // payment, and comparing a few identifiers is cheaper than hashing them.
-class CreditPlaces {
+class CreditIndexes {
  public:
-  explicit CreditPlaces(std::size_t payments) : use_table_(payments > list_max) {}
+  explicit CreditIndexes(std::size_t payments) : use_table_(payments > list_max) {}
 
   // The place of this recipient; a new one if it was not seen before.
-  std::size_t place_of(const Uid& recipient) {
+  std::size_t index_of(const Uid& recipient) {
     if (use_table_) return table_.try_emplace(recipient, table_.size()).first->second;
-    std::size_t place = 0;
-    while (place < listed_ && *list_[place] != recipient) ++place;
-    if (place == listed_) list_[listed_++] = &recipient;
-    return place;
+    std::size_t index = 0;
+    while (index < listed_ && *list_[index] != recipient) ++index;
+    if (index == listed_) list_[listed_++] = &recipient;
+    return index;
   }
   [[nodiscard]] std::size_t count() const { return use_table_ ? table_.size() : listed_; }
 
@@ -43,16 +43,16 @@ class CreditPlaces {
 
 std::vector<Effect> credits_of(const Request& request, const Transfer& transfer) {
   std::vector<Effect> effects;
-  CreditPlaces places(transfer.payments.size());
+  CreditIndexes positions(transfer.payments.size());
   for (const Payment& payment : transfer.payments) {
     const auto* to = std::get_if<Account>(&payment.recipient);
     if (!to) continue;  // Burn is a local effect
-    const std::size_t place = places.place_of(to->uid);
-    if (place == effects.size()) {
+    const std::size_t index = positions.index_of(to->uid);
+    if (index == effects.size()) {
       effects.emplace_back(Credit{request.account, request.sequence_number, to->uid, payment.amount});
     } else {
       // No honest quorum certifies a sum beyond 64 bits (R6); were one certified all the same, it saturates.
-      auto& credit = std::get<Credit>(effects[place]);
+      auto& credit = std::get<Credit>(effects[index]);
       if (!mutant("drop_second_payment"))
         credit.amount = saturated(u128(credit.amount.value()) + payment.amount.value());
     }
@@ -62,10 +62,10 @@ std::vector<Effect> credits_of(const Request& request, const Transfer& transfer)
 
 std::size_t count_credits(const Transfer& transfer) {
   if (transfer.payments.size() == 1) return std::holds_alternative<Account>(transfer.payments[0].recipient) ? 1 : 0;
-  CreditPlaces places(transfer.payments.size());
+  CreditIndexes positions(transfer.payments.size());
   for (const Payment& payment : transfer.payments)
-    if (const auto* to = std::get_if<Account>(&payment.recipient)) places.place_of(to->uid);
-  return places.count();
+    if (const auto* to = std::get_if<Account>(&payment.recipient)) positions.index_of(to->uid);
+  return positions.count();
 }
 
 }  // namespace

@@ -61,8 +61,8 @@ Candidate& candidate_for(std::vector<Candidate>& candidates, const RequestOrder&
 
 }  // namespace
 
-Ruled<VerifiedStandings> VerifiedStandings::check(const Network& network, RootCaches& caches, const Uid& account,
-                                                  const std::vector<SignedStanding>& standings) {
+RuleResult<VerifiedStandings> VerifiedStandings::check(const Network& network, RootCaches& caches, const Uid& account,
+                                                       const std::vector<SignedStanding>& standings) {
   VerifiedStandings result;
   result.account_ = account;
   if (standings.empty()) return invalid("the list of standings is empty");

@@ -37,8 +37,9 @@ struct SignedStanding {
 class VerifiedStandings {
  public:
   // InvalidCertificate; WrongEpoch: the epoch is not known here.
-  [[nodiscard]] static Ruled<VerifiedStandings> check(const Network& network, RootCaches& caches, const Uid& account,
-                                                      const std::vector<SignedStanding>& standings);
+  [[nodiscard]] static RuleResult<VerifiedStandings> check(const Network& network, RootCaches& caches,
+                                                           const Uid& account,
+                                                           const std::vector<SignedStanding>& standings);
   [[nodiscard]] const Uid& account() const { return account_; }
   [[nodiscard]] Epoch left() const { return epoch_; }
   [[nodiscard]] SequenceNumber highest() const;  // `next` of those that have executed most

@@ -16,7 +16,7 @@ constexpr std::size_t address_bytes_max = 300;
 std::unexpected<std::string> bad_epoch(std::string why) { return std::unexpected(std::move(why)); }
 
 template <class Ballots>
-Ruled<> check_votes(const Network& network, const Ballots& value) {
+RuleResult<> check_votes(const Network& network, const Ballots& value) {
   const Hash leaf = signing_leaf(network.id, value.what);
   crypto::RootCache roots(1);
   unsigned __int128 weight = 0;
@@ -60,10 +60,10 @@ std::expected<void, std::string> check_next(const Network& newest, const NewEpoc
       return bad_epoch(fmt::format("validator '{}' needs a client address of 1 to {} bytes", seat.validator.name,
                                    address_bytes_max));
     // Stores, books and answers name a validator by its place.
-    const auto place = newest.committee.index_of(seat.validator.public_key);
-    if (place && place->value() != validators.size())
+    const auto seat_index = newest.committee.index_of(seat.validator.public_key);
+    if (seat_index && seat_index->value() != validators.size())
       return bad_epoch(fmt::format("validator '{}' keeps its key, so it must keep its index {}", seat.validator.name,
-                                   place->value()));
+                                   seat_index->value()));
     const Uid& reward = seat.validator.reward_account;  // which exists at every validator
     if (reward.depth() != 1 || reward.parts()[0] >= newest.genesis_accounts)
       return bad_epoch(fmt::format("the reward account {} of validator '{}' is not a genesis account (0 to {})",
@@ -88,10 +88,10 @@ NewEpoch same_again(const Network& newest, const std::vector<std::string>& addre
   return next;
 }
 
-Ruled<> check_signed(const Network& network, const Approval& approval) { return check_votes(network, approval); }
-Ruled<> check_signed(const Network& network, const Adoption& adoption) { return check_votes(network, adoption); }
+RuleResult<> check_signed(const Network& network, const Approval& approval) { return check_votes(network, approval); }
+RuleResult<> check_signed(const Network& network, const Adoption& adoption) { return check_votes(network, adoption); }
 
-Ruled<bool> learn(const Network& network, const Adoption& decision) {
+RuleResult<bool> learn(const Network& network, const Adoption& decision) {
   Epochs& epochs = *network.epochs;
   const NewEpoch& next = decision.what.next;
   if (next.number.value() > 0 && next.number.value() <= epochs.decisions_.size()) {

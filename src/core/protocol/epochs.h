@@ -77,7 +77,7 @@ class Epochs {
   [[nodiscard]] const std::vector<Adoption>& decisions() const { return decisions_; }
 
  private:
-  friend Ruled<bool> learn(const Network& network, const Adoption& decision);
+  friend RuleResult<bool> learn(const Network& network, const Adoption& decision);
   std::vector<std::unique_ptr<const Network>> all_;  // from epoch 0 on, once there is another one
   std::vector<Adoption> decisions_;
 };
@@ -90,12 +90,12 @@ class Epochs {
 [[nodiscard]] NewEpoch same_again(const Network& newest, const std::vector<std::string>& addresses = {});
 
 // Whether a quorum of the committee has signed it.
-[[nodiscard]] Ruled<> check_signed(const Network& network, const Approval& approval);
-[[nodiscard]] Ruled<> check_signed(const Network& network, const Adoption& adoption);
+[[nodiscard]] RuleResult<> check_signed(const Network& network, const Approval& approval);
+[[nodiscard]] RuleResult<> check_signed(const Network& network, const Adoption& adoption);
 
 // Everybody who holds a network that was made of the same one knows the epoch from then on. False: it was known.
 // InvalidCertificate: it does not follow, or no quorum decided it.
-[[nodiscard]] Ruled<bool> learn(const Network& network, const Adoption& decision);
+[[nodiscard]] RuleResult<bool> learn(const Network& network, const Adoption& decision);
 
 }  // namespace zef::protocol
 

@@ -128,7 +128,7 @@ struct Entering : ::testing::Test {
     return net.order(alice.peek(pay(net.uid(1), amount)), alice.key());
   }
   // Of validators 0, 1, ...: what they voted for.
-  [[nodiscard]] Ruled<VerifiedStandings> standings(const std::vector<std::vector<RequestOrder>>& pending) {
+  [[nodiscard]] RuleResult<VerifiedStandings> standings(const std::vector<std::vector<RequestOrder>>& pending) {
     std::vector<SignedStanding> all;
     for (std::size_t i = 0; i < pending.size(); ++i) {
       Standing standing{.account = alice.account(), .epoch = Epoch(0), .next = alice.sequence_number(), .pending = {}};
@@ -187,9 +187,9 @@ TEST(EpochCertificates, count_by_the_committee_of_their_epoch) {
   RootCaches caches = test_caches();
   const auto valid = [&](const Proof& proof) {
     VerificationBatch batch(net.network(), caches);
-    const auto place = batch.add(proof);
+    const auto index = batch.add(proof);
     batch.run();
-    return batch.take_proof(place).has_value();
+    return batch.take_proof(index).has_value();
   };
   EXPECT_TRUE(valid(before));
   EXPECT_TRUE(valid(net.proof(fresh)));

@@ -135,7 +135,7 @@ std::expected<RequestOrder, std::string> group_order(const NetworkId& network, R
   return RequestOrder{std::move(request), owner, zero_signature(), std::move(start), std::move(approved)};
 }
 
-Ruled<> check_approvals_form(const PublicKey& owner, const Approvals& approved) {
+RuleResult<> check_approvals_form(const PublicKey& owner, const Approvals& approved) {
   const auto& [group, approvals] = approved;
   if (group_key(group) != owner && !mutant("group_key_unchecked")) return refuse(InvalidOwner{});
   if (!check_group_form(group)) return refuse(InvalidOwner{});

@@ -44,7 +44,7 @@ namespace zef::protocol {
 
 // S2 and S1 without curve arithmetic: InvalidOwner unless the group is well formed and `owner` is its key;
 // InvalidSignature unless exactly `threshold` members are listed, in increasing order.
-[[nodiscard]] Ruled<> check_approvals_form(const PublicKey& owner, const Approvals& approved);
+[[nodiscard]] RuleResult<> check_approvals_form(const PublicKey& owner, const Approvals& approved);
 
 // An unsigned group order that no validator votes for or stores. A validator without shared accounts refuses it with
 // Malformed or NotSupportedYet (S5). Any other returns InvalidOwner, InactiveAccount, AccountClosed or WrongEpoch.

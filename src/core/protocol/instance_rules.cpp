@@ -15,7 +15,7 @@ namespace {
 
 std::unexpected<Refusal> bad(std::string why) { return refuse(InvalidOperation{std::move(why)}); }
 
-Ruled<> check_legs(const Network& network, const StartInstance& instance, const AtomicPayments& payments) {
+RuleResult<> check_legs(const Network& network, const StartInstance& instance, const AtomicPayments& payments) {
   std::vector<std::optional<Amount>> sums(instance.accounts.size(), Amount(0));
   for (const Leg& leg : payments.legs) {
     const auto from = std::ranges::find(instance.accounts, leg.from, &Participant::account);
@@ -54,7 +54,7 @@ Balance cost_of(const Network& network, const Request& request) {
 
 }  // namespace
 
-Ruled<> check_start(const Network& network, const Request& request) {
+RuleResult<> check_start(const Network& network, const Request& request) {
   const StartInstance& instance = started_by(request);
   ZEF_TRY(check_child(request, instance.new_id));
   std::set<Uid> distinct;
@@ -69,7 +69,7 @@ Ruled<> check_start(const Network& network, const Request& request) {
   return {};
 }
 
-std::optional<std::size_t> place_of_lock(const StartInstance& instance, const Request& lock) {
+std::optional<std::size_t> index_of_lock(const StartInstance& instance, const Request& lock) {
   const auto* into = std::get_if<LockInto>(&lock.operation);
   if (into == nullptr || into->instance != instance.new_id) return std::nullopt;
   for (std::size_t i = 0; i < instance.accounts.size(); ++i) {
@@ -79,10 +79,10 @@ std::optional<std::size_t> place_of_lock(const StartInstance& instance, const Re
   return std::nullopt;
 }
 
-Balance cost_of_lock(const Network& network, const StartInstance& instance, const Request& lock, std::size_t place) {
+Balance cost_of_lock(const Network& network, const StartInstance& instance, const Request& lock, std::size_t index) {
   // The key of the next account's delegate does not matter: all keys are equally long.
   const Request confirmed =
-      derived(lock, operation_on_confirm(instance, instance.accounts[place].account, PublicKey{}));
+      derived(lock, operation_on_confirm(instance, instance.accounts[index].account, PublicKey{}));
   return std::max(cost_of(network, confirmed), cost_of(network, aborted_request(lock)));
 }
 

@@ -12,15 +12,15 @@ namespace zef::protocol {
 }
 
 // L1, on the request alone (its operation is StartInstance).
-[[nodiscard]] Ruled<> check_start(const Network& network, const Request& request);
+[[nodiscard]] RuleResult<> check_start(const Network& network, const Request& request);
 
 // The place of a lock's account in the instance; nothing unless the lock names this instance, and the instance exactly
 // the lock's account and sequence number.
-[[nodiscard]] std::optional<std::size_t> place_of_lock(const StartInstance& instance, const Request& lock);
+[[nodiscard]] std::optional<std::size_t> index_of_lock(const StartInstance& instance, const Request& lock);
 
 // L2: what the dearer outcome costs the account at `place`: amounts and fee of its derived request.
 [[nodiscard]] Balance cost_of_lock(const Network& network, const StartInstance& instance, const Request& lock,
-                                   std::size_t place);
+                                   std::size_t index);
 
 // L2: the requests that are executed in place of the locks. Confirmed: one for each account, in the instance's order,
 // from the locks of all accounts in that order. Aborted: for each account by itself, from its lock alone.
@@ -34,5 +34,9 @@ namespace zef::protocol {
 // The request that starts `instance`, among those that a proof would vouch for; nullptr if it is not there. Verifies
 // nothing.
 [[nodiscard]] const Request* find_start(const Proof& proof, const Uid& instance);
+
+[[nodiscard]] inline auto place_of_lock(const StartInstance& instance, const Request& lock) {  // the released name
+  return index_of_lock(instance, lock);
+}
 
 }  // namespace zef::protocol

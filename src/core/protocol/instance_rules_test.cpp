@@ -23,7 +23,7 @@ struct InstanceRules : ::testing::Test {
       .owner = alice.key().public_key(), .balance = 1'000'000, .next = at(0), .head = Hash{net.id().bytes}};
 
   // What alice's request to start this gets.
-  [[nodiscard]] Ruled<> starts(const Operation& operation) const {
+  [[nodiscard]] RuleResult<> starts(const Operation& operation) const {
     return check_operation(net.network(), rich, alice.peek(operation));
   }
   [[nodiscard]] Operation swap_of(std::vector<Participant> accounts) const {
@@ -33,14 +33,14 @@ struct InstanceRules : ::testing::Test {
     return start_instance(Uid({0, 0}), {{net.uid(0), at(1)}, {net.uid(1), at(0)}}, payments(legs));
   }
   // What alice's lock at number 1 gets, of an account with that balance.
-  [[nodiscard]] Ruled<> locks(const Request& lock, Balance balance, const Request* start) const {
+  [[nodiscard]] RuleResult<> locks(const Request& lock, Balance balance, const Request* start) const {
     AccountFacts account = rich;
     account.balance = balance;
     return check_lock(net.network(), account, lock, start);
   }
 };
 
-void expect_invalid(const Ruled<>& result, const std::string& why) {
+void expect_invalid(const RuleResult<>& result, const std::string& why) {
   ASSERT_FALSE(result.has_value()) << "expected: " << why;
   ASSERT_TRUE(std::holds_alternative<InvalidOperation>(result.error())) << describe(result.error());
   EXPECT_NE(std::get<InvalidOperation>(result.error()).why.find(why), std::string::npos) << describe(result.error());
@@ -101,21 +101,21 @@ TEST_F(InstanceRules, starting_costs_a_fee_for_each_account) {
 
 TEST_F(InstanceRules, a_lock_fits_exactly_its_account_and_number) {
   const Agreement swap(net, alice, {&alice, &bob});
-  EXPECT_EQ(place_of_lock(swap.terms(), swap.lock_request(0)), 0U);
-  EXPECT_EQ(place_of_lock(swap.terms(), swap.lock_request(1)), 1U);
+  EXPECT_EQ(index_of_lock(swap.terms(), swap.lock_request(0)), 0U);
+  EXPECT_EQ(index_of_lock(swap.terms(), swap.lock_request(1)), 1U);
 
   Request wrong = swap.lock_request(1);
   wrong.sequence_number = at(1);
-  EXPECT_EQ(place_of_lock(swap.terms(), wrong), std::nullopt);
+  EXPECT_EQ(index_of_lock(swap.terms(), wrong), std::nullopt);
   expect_invalid(locks(wrong, 1'000'000, &swap.start()), "does not list account 1 at sequence number 1");
   wrong = swap.lock_request(1);
   wrong.account = carol.account();
-  EXPECT_EQ(place_of_lock(swap.terms(), wrong), std::nullopt);
+  EXPECT_EQ(index_of_lock(swap.terms(), wrong), std::nullopt);
   wrong = swap.lock_request(1);
   std::get<LockInto>(wrong.operation).instance = Uid({0, 1});
-  EXPECT_EQ(place_of_lock(swap.terms(), wrong), std::nullopt);
+  EXPECT_EQ(index_of_lock(swap.terms(), wrong), std::nullopt);
   wrong.operation = skip();
-  EXPECT_EQ(place_of_lock(swap.terms(), wrong), std::nullopt);
+  EXPECT_EQ(index_of_lock(swap.terms(), wrong), std::nullopt);
 }
 
 TEST_F(InstanceRules, reject_a_lock_without_the_proof_of_its_instance) {
@@ -148,19 +148,19 @@ TEST_F(InstanceRules, a_lock_must_cover_the_dearer_outcome_and_is_free_itself) {
             Refusal(InsufficientFunds{nothing_to_pay - 1, nothing_to_pay}));
   EXPECT_TRUE(locks(sale.lock_request(2), nothing_to_pay, &sale.start()).has_value());
   // Exactly what the outcomes cost.
-  for (std::size_t place = 0; place < 3; ++place) {
-    const Request confirmed = sale.derived(place, Confirmed{});
+  for (std::size_t index = 0; index < 3; ++index) {
+    const Request confirmed = sale.derived(index, Confirmed{});
     const Balance cost = Balance{amount_spent(confirmed)->value()} + fee_of(net.network(), confirmed).value();
-    EXPECT_EQ(cost_of_lock(net.network(), sale.terms(), sale.lock_request(place), place), cost);
+    EXPECT_EQ(cost_of_lock(net.network(), sale.terms(), sale.lock_request(index), index), cost);
   }
 }
 
 TEST_F(InstanceRules, a_confirmed_swap_gives_each_account_to_the_delegate_of_the_next) {
   const Agreement swap(net, alice, {&carol, &alice, &bob});
-  for (std::size_t place = 0; place < 3; ++place) {
-    const Request derived = swap.derived(place, Confirmed{});
-    const Request& lock = swap.lock_request(place);
-    EXPECT_EQ(derived.operation, Operation(ChangeOwner{swap.delegate((place + 1) % 3).public_key()}));
+  for (std::size_t index = 0; index < 3; ++index) {
+    const Request derived = swap.derived(index, Confirmed{});
+    const Request& lock = swap.lock_request(index);
+    EXPECT_EQ(derived.operation, Operation(ChangeOwner{swap.delegate((index + 1) % 3).public_key()}));
     EXPECT_EQ(derived.epoch, lock.epoch);
     EXPECT_EQ(derived.account, lock.account);
     EXPECT_EQ(derived.sequence_number, lock.sequence_number);

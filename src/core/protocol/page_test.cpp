@@ -268,11 +268,11 @@ TEST_F(PageTest, goes_through_a_transfer_as_the_program_makes_it) {
 
   RootCaches caches = testing::test_caches();
   VerificationBatch batch(network, caches);
-  const std::size_t order_place = batch.add(order);
-  const std::size_t proof_place = batch.add(proof);
+  const std::size_t order_index = batch.add(order);
+  const std::size_t proof_index = batch.add(proof);
   batch.run();
-  EXPECT_TRUE(batch.take_order(order_place).has_value());
-  EXPECT_TRUE(batch.take_proof(proof_place).has_value());
+  EXPECT_TRUE(batch.take_order(order_index).has_value());
+  EXPECT_TRUE(batch.take_proof(proof_index).has_value());
 }
 
 TEST_F(PageTest, goes_through_a_group_order_as_the_program_makes_it) {

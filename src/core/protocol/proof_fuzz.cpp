@@ -30,9 +30,9 @@ void check(const Base& base, const Proof& proof) {
   const auto form = requests_of(base.net.network(), proof);
   RootCaches caches = testing::test_caches(4);
   VerificationBatch batch(base.net.network(), caches);
-  const std::size_t place = batch.add(proof);
+  const std::size_t index = batch.add(proof);
   batch.run();
-  const auto verified = batch.take_proof(place);
+  const auto verified = batch.take_proof(index);
   if (!verified) return;
   ZEF_CHECK(form.has_value() && form->size() == verified->requests().size());
   for (std::size_t i = 0; i < form->size(); ++i) {

@@ -14,7 +14,7 @@ namespace zef::protocol {
 namespace {
 
 // One request of a proof, apart from its place in the chain.
-Ruled<> check_certified(const Proof& proof, const Request& request, Epoch certified) {
+RuleResult<> check_certified(const Proof& proof, const Request& request, Epoch certified) {
   if (request.account != proof.account) return invalid("a request belongs to a different account");
   if (request.epoch > certified) return invalid("a request has a later epoch than its certificate");
   if (request.sequence_number > sequence_number_last) return invalid("a sequence number exceeds the maximum");
@@ -27,14 +27,14 @@ Ruled<> check_certified(const Proof& proof, const Request& request, Epoch certif
 
 }  // namespace
 
-Ruled<> ProofReader::add_certified(const Confirm& confirm) {
+RuleResult<> ProofReader::add_certified(const Confirm& confirm) {
   if (proof->lock) return invalid("a Lock certificate is allowed only with an aborted instance");
   add(confirm.request);
   return {};
 }
 
-Ruled<> ProofReader::add_certified(const Lock& lock) {
-  if (mutant("execute_a_lock")) return add(lock.request), Ruled<>{};
+RuleResult<> ProofReader::add_certified(const Lock& lock) {
+  if (mutant("execute_a_lock")) return add(lock.request), RuleResult<>{};
   if (proof->lock) return invalid("a Lock certificate is allowed only with an aborted instance");
   if (proof->earlier.empty()) return invalid("a Lock certificate proves only earlier requests, and the proof has none");
   if (!std::holds_alternative<LockInto>(lock.request.operation))
@@ -44,7 +44,7 @@ Ruled<> ProofReader::add_certified(const Lock& lock) {
   return {};
 }
 
-Ruled<> ProofReader::add_certified(const Late& late) {
+RuleResult<> ProofReader::add_certified(const Late& late) {
   if (proof->lock) return invalid("a Lock certificate is allowed only with an aborted instance");
   if (late.request.epoch >= late.epoch) return invalid("a late request must be from an earlier epoch");
   if (std::holds_alternative<LockInto>(late.request.operation)) {
@@ -56,7 +56,7 @@ Ruled<> ProofReader::add_certified(const Late& late) {
   return {};
 }
 
-Ruled<> ProofReader::add_certified(const Commit& commit) {
+RuleResult<> ProofReader::add_certified(const Commit& commit) {
   ZEF_TRY(check_agreement(commit));
   if (std::holds_alternative<Aborted>(commit.proposal.decision)) return add_aborted(commit);
   if (proof->lock) return invalid("a Lock certificate is allowed only with an aborted instance");
@@ -66,7 +66,7 @@ Ruled<> ProofReader::add_certified(const Commit& commit) {
   return {};
 }
 
-Ruled<> ProofReader::add_aborted(const Commit& commit) {
+RuleResult<> ProofReader::add_aborted(const Commit& commit) {
   const auto* lock = proof->lock ? std::get_if<Lock>(&proof->lock->value.kind) : nullptr;
   if (lock == nullptr) return invalid("an aborted instance needs the account's Lock certificate");
   const auto* into = std::get_if<LockInto>(&lock->request.operation);
@@ -78,7 +78,7 @@ Ruled<> ProofReader::add_aborted(const Commit& commit) {
   return {};
 }
 
-Ruled<> ProofReader::check_form() {
+RuleResult<> ProofReader::check_form() {
   if (!proof->earlier.in_bounds() || !proof->certificate.votes.in_bounds())
     return invalid("too many requests or votes");
   result.items_.reserve(proof->earlier.size() + 1);
@@ -98,7 +98,7 @@ Ruled<> ProofReader::check_form() {
   return {};
 }
 
-Ruled<> ProofReader::link(std::span<const Hash> hashes) {
+RuleResult<> ProofReader::link(std::span<const Hash> hashes) {
   auto& items = result.items_;
   ZEF_CHECK(hashes.size() == items.size());
   for (std::size_t i = 0; i < items.size(); ++i) {
@@ -128,13 +128,13 @@ const Request* vouched_request(const Proof& proof, SequenceNumber at) {
   return found != proof.earlier.end() && is_it(*found) ? &*found : nullptr;
 }
 
-Ruled<ProvenRequests> form_of(const Proof& proof) {
+RuleResult<ProvenRequests> form_of(const Proof& proof) {
   ProofReader reader{&proof};
   ZEF_TRY(reader.check_form());
   return std::move(reader.result);
 }
 
-Ruled<ProvenRequests> requests_of(const Network& network, const Proof& proof) {
+RuleResult<ProvenRequests> requests_of(const Network& network, const Proof& proof) {
   ProofReader reader{&proof};
   ZEF_TRY(reader.check_form());
   std::vector<Hash> hashes;

@@ -15,7 +15,7 @@ namespace zef::protocol {
 
 // What only the epoch and the kind of an agreement's value show.
 template <class Agreement>
-Ruled<> check_agreement(const Agreement& value) {
+RuleResult<> check_agreement(const Agreement& value) {
   if (value.epoch != value.proposal.epoch) return invalid("an agreement of another epoch than its proposal");
   if (std::ranges::any_of(value.requests, [&](const Request& request) { return request.epoch != value.epoch; }))
     return invalid("an agreement about locks of another epoch");
@@ -30,22 +30,22 @@ struct ProofReader {
   const Request* follows = nullptr;  // the request of a Lock certificate: linked to, not executed
 
   // Finds all its requests, ascending.
-  [[nodiscard]] Ruled<> check_form();
+  [[nodiscard]] RuleResult<> check_form();
   // Takes the hashes of these requests, and checks that each names the one before it.
-  [[nodiscard]] Ruled<> link(std::span<const Hash> hashes);
+  [[nodiscard]] RuleResult<> link(std::span<const Hash> hashes);
 
  private:
   void add(const Request& request) { result.items_.push_back({.request = &request, .hash = {}}); }
   // Which requests the certificate itself vouches for.
-  Ruled<> add_certified(const Confirm& confirm);
-  Ruled<> add_certified(const Lock& lock);
-  Ruled<> add_certified(const Late& late);
-  Ruled<> add_certified(const Commit& commit);
+  RuleResult<> add_certified(const Confirm& confirm);
+  RuleResult<> add_certified(const Lock& lock);
+  RuleResult<> add_certified(const Late& late);
+  RuleResult<> add_certified(const Commit& commit);
   template <class Other>
-  Ruled<> add_certified(const Other&) {
+  RuleResult<> add_certified(const Other&) {
     return invalid("this kind of certificate executes no request");
   }
-  Ruled<> add_aborted(const Commit& commit);
+  RuleResult<> add_aborted(const Commit& commit);
 };
 
 }  // namespace zef::protocol

@@ -16,9 +16,9 @@ using namespace zef::protocol;
 void verify(const testing::TestNetwork& net, const InstanceMessage& message) {
   RootCaches caches = testing::test_caches(4);
   VerificationBatch batch(net.network(), caches);
-  const std::size_t place = batch.add(message);
+  const std::size_t index = batch.add(message);
   batch.run();
-  const auto verified = batch.take_instance_message(place);
+  const auto verified = batch.take_instance_message(index);
   if (verified && verified->start() != nullptr)
     ZEF_CHECK(started_by(*verified->start()).new_id == instance_of(message));
 }

@@ -138,7 +138,9 @@ using Refusal =
 
 // For rules: nothing, or why not.
 template <class T = void>
-using Ruled = std::expected<T, Refusal>;
+using RuleResult = std::expected<T, Refusal>;
+template <class T = void>
+using Ruled = RuleResult<T>;  // the released name
 template <class R>
 [[nodiscard]] std::unexpected<Refusal> refuse(R&& refusal) {
   return std::unexpected<Refusal>(std::forward<R>(refusal));

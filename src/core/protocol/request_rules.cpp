@@ -10,7 +10,7 @@ namespace zef::protocol {
 namespace {
 
 // Shape of what decoders keep already: a request may also come from our own process.
-Ruled<> check_bounds(const Request& request) {
+RuleResult<> check_bounds(const Request& request) {
   if (const auto* transfer = std::get_if<Transfer>(&request.operation)) {
     if (!transfer->payments.in_bounds()) return refuse(Malformed{"a transfer must have 1 to 256 payments"});
     for (const Payment& payment : transfer->payments)
@@ -25,7 +25,7 @@ Ruled<> check_bounds(const Request& request) {
 }
 
 // R6: amount + fee <= balance, in 128 bits.
-Ruled<> check_funds(const Network& network, const AccountFacts& account, const Request& request) {
+RuleResult<> check_funds(const Network& network, const AccountFacts& account, const Request& request) {
   Balance needed = fee_of(network, request).value();
   if (const auto* transfer = std::get_if<Transfer>(&request.operation)) {
     for (const Payment& payment : transfer->payments) needed += payment.amount.value();
@@ -36,14 +36,14 @@ Ruled<> check_funds(const Network& network, const AccountFacts& account, const R
   return {};
 }
 
-Ruled<> check_payment(const Network& network, const Payment& payment) {
+RuleResult<> check_payment(const Network& network, const Payment& payment) {
   if (const auto* to = std::get_if<Account>(&payment.recipient)) return check_credit(network, to->uid, payment.amount);
   // Burning is not held to the least amount: it leaves nothing behind.
   if (payment.amount == Amount(0)) return refuse(InvalidOperation{"a payment must not be zero"});
   return {};
 }
 
-Ruled<> check_new_key(const PublicKey& key) {
+RuleResult<> check_new_key(const PublicKey& key) {
   if (!crypto::is_usable(key)) return refuse(InvalidOperation{"the new key is not a usable Ed25519 key"});
   return {};
 }
@@ -56,7 +56,7 @@ bool is_child(const Request& request, const Uid& new_id) {
          std::equal(parent.begin(), parent.end(), child.begin());
 }
 
-Ruled<> check_open(const Network& network, const Request& request, const OpenAccount& open) {
+RuleResult<> check_open(const Network& network, const Request& request, const OpenAccount& open) {
   if (open.funding != Amount(0) && open.funding < network.fees.min_credit)
     return refuse(InvalidOperation{fmt::format("the funding of {} is below the minimum of {}", open.funding.value(),
                                                network.fees.min_credit.value())});
@@ -66,7 +66,7 @@ Ruled<> check_open(const Network& network, const Request& request, const OpenAcc
 
 }  // namespace
 
-Ruled<> check_shape(const Request& request) {
+RuleResult<> check_shape(const Request& request) {
   if (encoded_size(request) > request_bytes_max)
     return refuse(Malformed{fmt::format("a request must have at most {} bytes", request_bytes_max)});
   if (request.sequence_number > sequence_number_last)
@@ -74,20 +74,20 @@ Ruled<> check_shape(const Request& request) {
   return check_bounds(request);
 }
 
-Ruled<> check_owner(const AccountFacts& account, const RequestOrder& order) {
+RuleResult<> check_owner(const AccountFacts& account, const RequestOrder& order) {
   if (!account.owner) return refuse(InactiveAccount{.account = order.request.account});  // R2
   if (*account.owner != order.owner && !mutant("skip_owner_check")) return refuse(InvalidOwner{});
   return {};
 }
 
-Ruled<> check_position(const AccountFacts& account, const Request& request) {
+RuleResult<> check_position(const AccountFacts& account, const Request& request) {
   if (request.sequence_number != account.next) return refuse(UnexpectedSequenceNumber{.expected = account.next});
   if (request.previous != account.head && !mutant("ignore_previous"))
     return refuse(UnexpectedPrevious{.head = account.head});
   return {};
 }
 
-Ruled<> check_operation(const Network& known, const AccountFacts& account, const Request& request) {
+RuleResult<> check_operation(const Network& known, const AccountFacts& account, const Request& request) {
   const Network& network = known.in(request.epoch);  // whose fees and limits it has
   if (const auto* lock = std::get_if<LockInto>(&request.operation)) return check_new_key(lock->delegate);
   if (auto ok = check_funds(network, account, request); !ok && !mutant("skip_funds_check")) return ok;
@@ -100,26 +100,27 @@ Ruled<> check_operation(const Network& known, const AccountFacts& account, const
   return {};
 }
 
-Ruled<> check_apart_from_funds(const Network& known, const Request& request) {
+RuleResult<> check_apart_from_funds(const Network& known, const Request& request) {
   constexpr Balance covers_any_request = Balance{1} << 96;
   return check_operation(known, {.balance = covers_any_request}, request);
 }
 
-Ruled<> check_lock(const Network& network, const AccountFacts& account, const Request& request, const Request* start) {
+RuleResult<> check_lock(const Network& network, const AccountFacts& account, const Request& request,
+                        const Request* start) {
   if (start == nullptr)
     return refuse(InvalidOperation{"a lock needs the proof of the request that started the instance"});
   if (start->epoch != request.epoch)  // E9
     return refuse(InvalidOperation{"the instance was started in a different epoch: propose it again"});
-  const auto place = place_of_lock(started_by(*start), request);
-  if (!place)
+  const auto index = index_of_lock(started_by(*start), request);
+  if (!index)
     return refuse(InvalidOperation{fmt::format("the instance does not list account {} at sequence number {}",
                                                request.account.text(), request.sequence_number.value())});
-  const Balance needed = cost_of_lock(network, started_by(*start), request, *place);
+  const Balance needed = cost_of_lock(network, started_by(*start), request, *index);
   if (needed > account.balance) return refuse(InsufficientFunds{.balance = account.balance, .needed = needed});
   return {};
 }
 
-Ruled<> check_credit(const Network& network, const Uid& recipient, Amount amount) {
+RuleResult<> check_credit(const Network& network, const Uid& recipient, Amount amount) {
   if (mutant("zero_payments")) return {};
   if (amount == Amount(0)) return refuse(InvalidOperation{"a payment must not be zero"});
   if (amount < network.fees.min_credit)
@@ -130,7 +131,7 @@ Ruled<> check_credit(const Network& network, const Uid& recipient, Amount amount
   return {};
 }
 
-Ruled<> check_child(const Request& request, const Uid& new_id) {
+RuleResult<> check_child(const Request& request, const Uid& new_id) {
   if (request.account.depth() == Uid::depth_max)
     return refuse(InvalidOperation{fmt::format("an account of depth {} cannot have children", Uid::depth_max)});
   if (!is_child(request, new_id) && !mutant("uid_unchecked"))

@@ -16,17 +16,17 @@ struct AccountFacts {
   Hash head;
 };
 
-[[nodiscard]] Ruled<> check_shape(const Request& request);                                  // R1, but for its epoch
-[[nodiscard]] Ruled<> check_owner(const AccountFacts& account, const RequestOrder& order);  // R3, the key only
-[[nodiscard]] Ruled<> check_position(const AccountFacts& account, const Request& request);  // R4
+[[nodiscard]] RuleResult<> check_shape(const Request& request);  // R1, but for its epoch
+[[nodiscard]] RuleResult<> check_owner(const AccountFacts& account, const RequestOrder& order);  // R3, the key only
+[[nodiscard]] RuleResult<> check_position(const AccountFacts& account, const Request& request);  // R4
 // R6. Of LockInto only what the request itself shows: check_lock does the rest.
-[[nodiscard]] Ruled<> check_operation(const Network& known, const AccountFacts& account, const Request& request);
+[[nodiscard]] RuleResult<> check_operation(const Network& known, const AccountFacts& account, const Request& request);
 // R6 apart from funds: no validator ever votes for a request that fails this, whatever its account holds.
-[[nodiscard]] Ruled<> check_apart_from_funds(const Network& known, const Request& request);
+[[nodiscard]] RuleResult<> check_apart_from_funds(const Network& known, const Request& request);
 // L2: `start` (nullptr: none was shown) starts the instance, names exactly this account and number, and the balance
 // covers the dearer outcome. Nothing else is looked at.
-[[nodiscard]] Ruled<> check_lock(const Network& network, const AccountFacts& account, const Request& request,
-                                 const Request* start);
+[[nodiscard]] RuleResult<> check_lock(const Network& network, const AccountFacts& account, const Request& request,
+                                      const Request* start);
 
 // Whether a sweep or a restored wallet completes this request although few validators have voted for it. Any other
 // operation may name a key that was lost with the wallet.
@@ -35,7 +35,7 @@ struct AccountFacts {
 }
 
 // Parts of R6 that rules L share: an amount that may be credited, a UID that the request creates.
-[[nodiscard]] Ruled<> check_credit(const Network& network, const Uid& recipient, Amount amount);
-[[nodiscard]] Ruled<> check_child(const Request& request, const Uid& new_id);
+[[nodiscard]] RuleResult<> check_credit(const Network& network, const Uid& recipient, Amount amount);
+[[nodiscard]] RuleResult<> check_child(const Request& request, const Uid& new_id);
 
 }  // namespace zef::protocol

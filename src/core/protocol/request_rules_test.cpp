@@ -18,7 +18,7 @@ struct Rules : ::testing::Test {
                        .next = SequenceNumber(0),
                        .head = Hash{net.id().bytes}};
 
-  [[nodiscard]] Ruled<> operation(const Operation& operation) const {
+  [[nodiscard]] RuleResult<> operation(const Operation& operation) const {
     return check_operation(net.network(), account, chain.peek(operation));
   }
   void expect_invalid(const Operation& made, const std::string& why) const {
@@ -30,7 +30,7 @@ struct Rules : ::testing::Test {
 };
 
 template <class R>
-void expect_refusal(const Ruled<>& result, const R& refusal) {
+void expect_refusal(const RuleResult<>& result, const R& refusal) {
   ASSERT_FALSE(result.has_value());
   EXPECT_EQ(result.error(), Refusal(refusal)) << describe(result.error());
 }

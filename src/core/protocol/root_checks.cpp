@@ -39,7 +39,7 @@ std::uint32_t& RootChecks::slot_of(const SignedRoot& signed_root) {
   return table_[at];
 }
 
-std::size_t RootChecks::place_of(crypto::RootCache& cache, const SignedRoot& signed_root) {
+std::size_t RootChecks::index_of(crypto::RootCache& cache, const SignedRoot& signed_root) {
   if (cache.contains(signed_root.key, signed_root.root, signed_root.signature)) return known;
   if (checks_.size() * 2 >= table_.size()) make_table(table_.size() * 2);
   std::uint32_t& slot = slot_of(signed_root);
@@ -50,10 +50,10 @@ std::size_t RootChecks::place_of(crypto::RootCache& cache, const SignedRoot& sig
   return slot - 1;
 }
 
-void RootChecks::run(std::span<const std::size_t> places) {
+void RootChecks::run(std::span<const std::size_t> indexes) {
   wanted_.clear();
-  for (const std::size_t place : places)
-    if (place != known && !std::exchange(checks_[place].done, true)) wanted_.push_back(&checks_[place]);
+  for (const std::size_t index : indexes)
+    if (index != known && !std::exchange(checks_[index].done, true)) wanted_.push_back(&checks_[index]);
   if (wanted_.empty()) return;
 
   const std::size_t message_size = prefix_.size() + Hash::size;

@@ -20,10 +20,13 @@ class RootChecks {
 
   static constexpr std::size_t known = ~std::size_t{0};  // the place of a root that the cache knows
   // One of the two caches of RootCaches: it is asked, and told of the root if it is valid.
-  [[nodiscard]] std::size_t place_of(crypto::RootCache& cache, const SignedRoot& signed_root);
+  [[nodiscard]] std::size_t index_of(crypto::RootCache& cache, const SignedRoot& signed_root);
+  [[nodiscard]] std::size_t place_of(crypto::RootCache& cache, const SignedRoot& root) {  // the released name
+    return index_of(cache, root);
+  }
   // Verifies those at these places that were not yet, in one call.
-  void run(std::span<const std::size_t> places);
-  [[nodiscard]] bool valid(std::size_t place) const { return place == known || checks_[place].valid; }
+  void run(std::span<const std::size_t> indexes);
+  [[nodiscard]] bool valid(std::size_t index) const { return index == known || checks_[index].valid; }
   [[nodiscard]] std::size_t verified() const { return verified_; }  // since clear()
   void clear();
 

@@ -13,10 +13,10 @@ bool is_testified(const Network& network, RootCaches& caches, Epoch from, const 
   const Hash leaf = signing_leaf(network.id, testimony);
   unsigned __int128 weight = 0;
   std::optional<ValidatorIndex> before;
-  for (const auto& [place, signature] : testimonies.signatures) {
-    const ValidatorInfo* member = theirs->committee.find(place);
-    if (member == nullptr || (before && place <= *before)) return false;
-    before = place;
+  for (const auto& [seat, signature] : testimonies.signatures) {
+    const ValidatorInfo* member = theirs->committee.find(seat);
+    if (member == nullptr || (before && seat <= *before)) return false;
+    before = seat;
     if (verify_leaf(network.id, caches.validators, member->public_key, leaf, signature)) weight += member->weight;
     if (weight > theirs->committee.faulty_max()) return true;
   }
@@ -39,9 +39,9 @@ bool speaks_for_itself(const Network& network, Epoch from, const Certificate& ce
   const Committee& now = network.in(from).committee;
   if (now.faulty_max() > then.faulty_max()) return false;  // more of those that stayed may lie than it could bear
   unsigned __int128 stayed = 0;
-  for (const auto& [place, signature] : certificate.votes) {
-    const ValidatorInfo* was = then.find(place);
-    const ValidatorInfo* is = now.find(place);
+  for (const auto& [seat, signature] : certificate.votes) {
+    const ValidatorInfo* was = then.find(seat);
+    const ValidatorInfo* is = now.find(seat);
     if (was != nullptr && is != nullptr && was->public_key == is->public_key && was->weight <= is->weight)
       stayed += was->weight;
   }

@@ -18,11 +18,11 @@ struct Testimonials : ::testing::Test {
   const PublicKey newcomer = test_key(77).public_key();
   RootCaches caches = test_caches();
 
-  [[nodiscard]] Testimonies by(std::uint64_t epoch, const std::vector<std::uint16_t>& places,
+  [[nodiscard]] Testimonies by(std::uint64_t epoch, const std::vector<std::uint16_t>& indexes,
                                const Testimony& what) const {
     Testimonies made{.epoch = Epoch(epoch), .signatures = {}};
-    for (const std::uint16_t place : places)
-      made.signatures.emplace_back(ValidatorIndex(place), net.sign(what, net.validator_key(place, Epoch(epoch))));
+    for (const std::uint16_t index : indexes)
+      made.signatures.emplace_back(ValidatorIndex(index), net.sign(what, net.validator_key(index, Epoch(epoch))));
     return made;
   }
   [[nodiscard]] bool is_believed(const PublicKey& validator, const std::optional<Testimonies>& testimonies = {}) {

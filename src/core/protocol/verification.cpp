@@ -17,14 +17,14 @@
 #include "protocol/instance_rules.h"
 #include "protocol/proof_reader.h"
 #include "protocol/root_checks.h"
-#include "protocol/turn_hashes.h"
+#include "protocol/tick_hashes.h"
 #include "protocol/votes.h"
 
 namespace zef::protocol {
 namespace {
 
 // C1: distinct known signers and a quorum of weight.
-Ruled<> check_quorum(const Network& network, const Certificate& certificate) {
+RuleResult<> check_quorum(const Network& network, const Certificate& certificate) {
   const Network* of = network.find(epoch_of(certificate.value));
   if (of == nullptr) return refuse(WrongEpoch{network.newest().epoch});
   const Committee& committee = of->committee;
@@ -46,7 +46,7 @@ Ruled<> check_quorum(const Network& network, const Certificate& certificate) {
 }
 
 // The request of a verified proof that starts the instance.
-Ruled<std::optional<Request>> shown_start(const codec::Rare<Proof>& proof, const Uid& instance) {
+RuleResult<std::optional<Request>> shown_start(const codec::Rare<Proof>& proof, const Uid& instance) {
   if (!proof) return std::optional<Request>();
   const Request* start = find_start(*proof, instance);
   if (start == nullptr)
@@ -65,11 +65,11 @@ struct Range {
 struct Pending {
   const PublicKey* client = nullptr;  // who signed the message itself; nullptr: nobody
   const BatchSignature* signature = nullptr;
-  TurnHashes::Place client_leaf = 0;
+  TickHashes::Index client_leaf = 0;
   std::optional<std::size_t> client_root;  // place in the root checks; nothing: the batch signature has a wrong form
 
   ProofReader proof;  // proof.proof is nullptr: there is none
-  TurnHashes::Place proof_hashes = 0;
+  TickHashes::Index proof_hashes = 0;
   Range certificates;
   Range votes;
   std::unique_ptr<Refusal> problem;  // of all but the client's signature
@@ -80,8 +80,8 @@ struct Pending {
 struct QueuedOrder : Pending {
   RequestOrder order;
   bool proof_too = false;
-  TurnHashes::Place hash = 0;
-  TurnHashes::Place vote_leaf = 0;
+  TickHashes::Index hash = 0;
+  TickHashes::Index vote_leaf = 0;
 };
 struct PendingProof : Pending {
   std::shared_ptr<const Proof> held;
@@ -106,7 +106,7 @@ crypto::KeyTables make_key_tables(const Committee& committee, std::size_t busy_k
 struct VerificationBatch::State {
   struct WantedCertificate {
     const Certificate* certificate;
-    TurnHashes::Place leaf;
+    TickHashes::Index leaf;
   };
   struct Vote {
     std::size_t root;  // place in the root checks
@@ -136,7 +136,7 @@ struct VerificationBatch::State {
   }
 
   static void signed_by(Pending& pending, const PublicKey& key, const BatchSignature& signature,
-                        TurnHashes::Place leaf) {
+                        TickHashes::Index leaf) {
     pending.client = &key;
     pending.signature = &signature;
     pending.client_leaf = leaf;
@@ -151,8 +151,8 @@ struct VerificationBatch::State {
     pending.proof_hashes = 0;
     for (std::size_t i = 0; i < pending.proof.result.size(); ++i) {
       hashes.set(*pending.proof.result[i].request);
-      const TurnHashes::Place place = hashes.add_request_hash();
-      if (i == 0) pending.proof_hashes = place;
+      const TickHashes::Index index = hashes.add_request_hash();
+      if (i == 0) pending.proof_hashes = index;
     }
     // The last one is the request of a Confirm value.
     const Certificate& certificate = proof.certificate;
@@ -165,12 +165,12 @@ struct VerificationBatch::State {
   }
   // Before anything is hashed.
   bool signed_by_quorum(Pending& pending, const Certificate& certificate) {
-    Ruled<> ok = invalid("too many votes");
+    RuleResult<> ok = invalid("too many votes");
     if (certificate.votes.in_bounds()) ok = check_quorum(network, certificate);
     if (!ok) pending.fail(std::move(ok.error()));
     return ok.has_value();
   }
-  void add(Pending& pending, const Certificate& certificate, TurnHashes::Place leaf) {
+  void add(Pending& pending, const Certificate& certificate, TickHashes::Index leaf) {
     if (pending.certificates.count++ == 0) pending.certificates.first = certificates.size();
     certificates.push_back({&certificate, leaf});
   }
@@ -204,7 +204,7 @@ struct VerificationBatch::State {
   }
   void want_agreement(Pending& pending, const Certificate& certificate) {
     const auto& kind = certificate.value.kind;
-    Ruled<> form = invalid("not a PreCommit, Commit or Timeout certificate");
+    RuleResult<> form = invalid("not a PreCommit, Commit or Timeout certificate");
     if (const auto* precommit = std::get_if<PreCommit>(&kind)) form = check_agreement(*precommit);
     if (const auto* commit = std::get_if<Commit>(&kind)) form = check_agreement(*commit);
     if (std::holds_alternative<Timeout>(kind)) form = {};
@@ -241,7 +241,7 @@ struct VerificationBatch::State {
   void take_roots(Pending& pending, std::size_t& next) {
     if (pending.client != nullptr) {
       if (const auto& root = reached[next++])
-        pending.client_root = roots.place_of(
+        pending.client_root = roots.index_of(
             caches.clients, {.key = *pending.client, .root = *root, .signature = pending.signature->signature});
     }
     if (pending.problem) return;
@@ -258,7 +258,7 @@ struct VerificationBatch::State {
     for (const WantedCertificate& wanted : pending.certificates.of(certificates)) {
       const Committee& committee = network.find(epoch_of(wanted.certificate->value))->committee;
       for (const auto& [index, signature] : wanted.certificate->votes)
-        votes.push_back({roots.place_of(caches.validators, {.key = committee.find(index)->public_key,
+        votes.push_back({roots.index_of(caches.validators, {.key = committee.find(index)->public_key,
                                                             .root = *reached[next++],
                                                             .signature = signature.signature}),
                          index});
@@ -275,7 +275,7 @@ struct VerificationBatch::State {
   void collect(const Pending& pending, std::size_t step) {
     if (pending.client != nullptr) {
       if (step == 0) {
-        if (pending.client_root) places.push_back(*pending.client_root);
+        if (pending.client_root) indexes.push_back(*pending.client_root);
         return;
       }
       if (!signature_valid(pending)) return;
@@ -284,9 +284,9 @@ struct VerificationBatch::State {
     const Vote* vote = first_unknown(pending);
     if (vote == nullptr) return;
     if (step == 0) {
-      places.push_back(vote->root);
+      indexes.push_back(vote->root);
     } else if (roots.valid(vote->root)) {
-      for (const Vote& each : pending.votes.of(votes)) places.push_back(each.root);
+      for (const Vote& each : pending.votes.of(votes)) indexes.push_back(each.root);
     }
   }
   const Vote* first_unknown(const Pending& pending) const {
@@ -299,7 +299,7 @@ struct VerificationBatch::State {
     return pending.client_root.has_value() && roots.valid(*pending.client_root);
   }
   // The outcome of all checks of one message.
-  Ruled<> verdict(const Pending& pending) const {
+  RuleResult<> verdict(const Pending& pending) const {
     if (pending.client != nullptr && !signature_valid(pending) && !mutant("skip_order_signature"))
       return refuse(InvalidSignature{});
     if (pending.problem) return refuse(*pending.problem);
@@ -326,23 +326,23 @@ struct VerificationBatch::State {
     std::size_t next = 0;
     for_all([&](Pending& pending) { take_roots(pending, next); });
     for (std::size_t step = 0; step < steps; ++step) {
-      places.clear();
+      indexes.clear();
       for_all([&](const Pending& pending) { collect(pending, step); });
-      roots.run(places);
+      roots.run(indexes);
     }
   }
 
   template <class P>
-  static P& take(std::vector<P>& list, std::size_t place) {
-    ZEF_CHECK(place < list.size());
-    ZEF_CHECK(list[place].takers > 0);
-    --list[place].takers;
-    return list[place];
+  static P& take(std::vector<P>& list, std::size_t index) {
+    ZEF_CHECK(index < list.size());
+    ZEF_CHECK(list[index].takers > 0);
+    --list[index].takers;
+    return list[index];
   }
 
   const Network& network;
   RootCaches& caches;
-  TurnHashes hashes;
+  TickHashes hashes;
   RootChecks roots;
   std::vector<QueuedOrder> orders;
   std::vector<QueuedOrder*> group_orders;  // of `orders`, during run()
@@ -353,7 +353,7 @@ struct VerificationBatch::State {
   std::vector<crypto::Climb> climbs;
   std::vector<std::optional<Hash>> reached;  // by climb
   std::vector<Vote> votes;
-  std::vector<std::size_t> places;  // of one step
+  std::vector<std::size_t> indexes;  // of one step
   bool ran = false;
 };
 
@@ -415,9 +415,9 @@ void VerificationBatch::clear() {
   state_->ran = false;
 }
 
-Ruled<VerifiedOrder> VerificationBatch::take_order(std::size_t place) {
+RuleResult<VerifiedOrder> VerificationBatch::take_order(std::size_t index) {
   ZEF_CHECK(state_->ran);
-  QueuedOrder& pending = State::take(state_->orders, place);
+  QueuedOrder& pending = State::take(state_->orders, index);
   ZEF_TRY(state_->verdict(pending));
   std::optional<Request> start;
   if (const auto* lock = std::get_if<LockInto>(&pending.order.request.operation); lock && pending.proof_too) {
@@ -428,17 +428,17 @@ Ruled<VerifiedOrder> VerificationBatch::take_order(std::size_t place) {
                        std::move(start));
 }
 
-Ruled<VerifiedProof> VerificationBatch::take_proof(std::size_t place) {
+RuleResult<VerifiedProof> VerificationBatch::take_proof(std::size_t index) {
   ZEF_CHECK(state_->ran);
-  PendingProof& pending = State::take(state_->proofs, place);
+  PendingProof& pending = State::take(state_->proofs, index);
   ZEF_TRY(state_->verdict(pending));
   if (pending.takers > 0) return VerifiedProof(pending.held, pending.proof.result);
   return VerifiedProof(std::move(pending.held), std::move(pending.proof.result));
 }
 
-Ruled<VerifiedInstanceMessage> VerificationBatch::take_instance_message(std::size_t place) {
+RuleResult<VerifiedInstanceMessage> VerificationBatch::take_instance_message(std::size_t index) {
   ZEF_CHECK(state_->ran);
-  PendingMessage& pending = State::take(state_->messages, place);
+  PendingMessage& pending = State::take(state_->messages, index);
   ZEF_TRY(state_->verdict(pending));
   ZEF_TRY_ASSIGN(auto& start, shown_start(start_of(pending.message), instance_of(pending.message)));
   return VerifiedInstanceMessage(std::move(pending.message), std::move(start));

@@ -81,10 +81,10 @@ class VerifiedProof {
 
 // The requests that a proof would vouch for and the form it must have; no signature is checked. Fails with
 // InvalidCertificate (empty, not consecutive, not linked, across a multiple of 256, wrong account, wrong kind).
-[[nodiscard]] Ruled<ProvenRequests> requests_of(const Network& network, const Proof& proof);
+[[nodiscard]] RuleResult<ProvenRequests> requests_of(const Network& network, const Proof& proof);
 
 // The same without hashes and links: which requests it would vouch for.
-[[nodiscard]] Ruled<ProvenRequests> form_of(const Proof& proof);
+[[nodiscard]] RuleResult<ProvenRequests> form_of(const Proof& proof);
 
 // The request with this number among those that cause effects and that a proof vouches for, without checking its form;
 // nullptr: there is none. The Skip of an aborted lock causes none.
@@ -148,9 +148,9 @@ class VerificationBatch {
 
   // After run(), once for each time that it was added. Errors: InvalidSignature; InvalidCertificate{why};
   // InvalidOwner for a group that is invalid or does not hash to the order's owner.
-  [[nodiscard]] Ruled<VerifiedOrder> take_order(std::size_t place);
-  [[nodiscard]] Ruled<VerifiedProof> take_proof(std::size_t place);
-  [[nodiscard]] Ruled<VerifiedInstanceMessage> take_instance_message(std::size_t place);
+  [[nodiscard]] RuleResult<VerifiedOrder> take_order(std::size_t index);
+  [[nodiscard]] RuleResult<VerifiedProof> take_proof(std::size_t index);
+  [[nodiscard]] RuleResult<VerifiedInstanceMessage> take_instance_message(std::size_t index);
 
  private:
   struct State;

@@ -21,23 +21,23 @@ struct VerifiedInstances : ::testing::Test {
   Agreement swap{net, carol, {&alice, &bob}};
   Agreement other{net, carol, {&alice, &bob}, AtomicSwap{}, 8000};
 
-  Ruled<VerifiedProof> verify(const Proof& proof) {
+  RuleResult<VerifiedProof> verify(const Proof& proof) {
     VerificationBatch batch(net.network(), caches);
-    const std::size_t place = batch.add(proof);
+    const std::size_t index = batch.add(proof);
     batch.run();
-    return batch.take_proof(place);
+    return batch.take_proof(index);
   }
-  Ruled<VerifiedOrder> verify(const RequestOrder& order, bool proof_too = true) {
+  RuleResult<VerifiedOrder> verify(const RequestOrder& order, bool proof_too = true) {
     VerificationBatch batch(net.network(), caches);
-    const std::size_t place = batch.add(order, proof_too);
+    const std::size_t index = batch.add(order, proof_too);
     batch.run();
-    return batch.take_order(place);
+    return batch.take_order(index);
   }
-  Ruled<VerifiedInstanceMessage> verify(const InstanceMessage& message) {
+  RuleResult<VerifiedInstanceMessage> verify(const InstanceMessage& message) {
     VerificationBatch batch(net.network(), caches);
-    const std::size_t place = batch.add(message);
+    const std::size_t index = batch.add(message);
     batch.run();
-    return batch.take_instance_message(place);
+    return batch.take_instance_message(index);
   }
   // Whether a certificate's vote was found valid, and so is known from now on.
   [[nodiscard]] bool known(const Certificate& certificate, std::size_t vote) const {
@@ -56,7 +56,7 @@ struct VerifiedInstances : ::testing::Test {
     ASSERT_FALSE(result.has_value()) << "expected: " << describe(why);
     EXPECT_EQ(result.error(), why) << describe(result.error());
   }
-  void expect_requests(const Ruled<VerifiedProof>& proof, const std::vector<Request>& expected) {
+  void expect_requests(const RuleResult<VerifiedProof>& proof, const std::vector<Request>& expected) {
     ASSERT_TRUE(proof.has_value()) << describe(proof.error());
     ASSERT_EQ(proof->requests().size(), expected.size());
     for (std::size_t i = 0; i < expected.size(); ++i) {

@@ -10,22 +10,22 @@ namespace {
 
 using namespace testing;
 
-Ruled<VerifiedOrder> verify_order(const TestNetwork& net, RootCaches& caches, RequestOrder order) {
+RuleResult<VerifiedOrder> verify_order(const TestNetwork& net, RootCaches& caches, RequestOrder order) {
   VerificationBatch batch(net.network(), caches);
-  const std::size_t place = batch.add(std::move(order));
+  const std::size_t index = batch.add(std::move(order));
   batch.run();
-  return batch.take_order(place);
+  return batch.take_order(index);
 }
 
-Ruled<VerifiedProof> verify_proof(const TestNetwork& net, RootCaches& caches, Proof proof) {
+RuleResult<VerifiedProof> verify_proof(const TestNetwork& net, RootCaches& caches, Proof proof) {
   VerificationBatch batch(net.network(), caches);
-  const std::size_t place = batch.add(std::move(proof));
+  const std::size_t index = batch.add(std::move(proof));
   batch.run();
-  return batch.take_proof(place);
+  return batch.take_proof(index);
 }
 
 template <class T>
-void expect_unverified(const Ruled<T>& result, const std::string& why) {
+void expect_unverified(const RuleResult<T>& result, const std::string& why) {
   ASSERT_FALSE(result.has_value()) << "expected: " << why;
   EXPECT_EQ(result.error(), Refusal(InvalidCertificate{why})) << describe(result.error());
 }

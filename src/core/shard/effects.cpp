@@ -57,8 +57,8 @@ std::optional<std::string> effect_problem(const Network& network, ShardId destin
   return std::nullopt;
 }
 
-Ruled<VerifiedEffects> VerifiedEffects::derive(const Network& network, const EffectBatch& batch,
-                                               const std::vector<VerifiedProof>& proofs) {
+RuleResult<VerifiedEffects> VerifiedEffects::derive(const Network& network, const EffectBatch& batch,
+                                                    const std::vector<VerifiedProof>& proofs) {
   const auto invalid = [](std::string why) { return refuse(InvalidCertificate{std::move(why)}); };
   if (batch.first > UINT64_MAX - batch.effects.size()) return invalid("the effect indexes overflow");
   for (const VerifiedProof& proof : proofs) {

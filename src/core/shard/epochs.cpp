@@ -9,7 +9,7 @@
 namespace zef::shard {
 
 // E5, E6. A vote that was made before is given again whatever this says.
-Ruled<> Shard::State::check_epoch(const AccountRecord& account, const Request& request) const {
+RuleResult<> Shard::State::check_epoch(const AccountRecord& account, const Request& request) const {
   const Epoch here(account.epoch);
   const bool is_late =
       request.epoch < here && account.entrance && request.sequence_number.value() <= account.entrance->at.value() + 1;
@@ -93,7 +93,7 @@ bool AccountRecord::is_bound_in(Epoch asked) const {
 }
 
 // S4. Of a pair, the first order, whose hash AccountState shows.
-Ruled<RequestOrder> Shard::pending_order(const AskPending& query, crypto::RootCache& cache) const {
+RuleResult<RequestOrder> Shard::pending_order(const AskPending& query, crypto::RootCache& cache) const {
   const AccountRecord* account = state_->find(query.asking.account);
   if (account == nullptr || account->next != query.asking.sequence_number) return refuse(NotFound{});
   auto named = account->named();

@@ -28,7 +28,7 @@ struct ShardGroups : ::testing::Test, FourValidators {
   [[nodiscard]] bool gets_vote(std::size_t at, const RequestOrder& order) {
     return std::holds_alternative<VoteToSign>(submit(at, order).answer);
   }
-  [[nodiscard]] Ruled<RequestOrder> pending(const Shard& shard, std::size_t member = 2) {
+  [[nodiscard]] RuleResult<RequestOrder> pending(const Shard& shard, std::size_t member = 2) {
     return shard.pending_order(board.ask(alice.account(), alice.sequence_number(), member), caches.clients);
   }
   [[nodiscard]] SignedStanding naming(std::size_t at, const RequestOrder& order) const {

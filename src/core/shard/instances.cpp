@@ -59,7 +59,7 @@ class Turn {
   [[nodiscard]] Epoch epoch() const { return instance_.start.epoch; }
   // E9: an instance takes locks of its own epoch only.
   [[nodiscard]] bool belongs(const Request& lock) const {
-    return lock.epoch == epoch() && place_of_lock(instance_.terms(), lock).has_value();
+    return lock.epoch == epoch() && index_of_lock(instance_.terms(), lock).has_value();
   }
   [[nodiscard]] bool may_end(const PublicKey& key) const { return std::ranges::count(members_, key) > 0; }
   [[nodiscard]] std::optional<std::string> proposer_problem(const SubmitProposal& message, bool certified) const;
@@ -92,7 +92,7 @@ class Turn {
 };
 
 void Turn::show(const Certificate& lock) {
-  const std::size_t place = *place_of_lock(instance_.terms(), lock_request(lock));
+  const std::size_t place = *index_of_lock(instance_.terms(), lock_request(lock));
   if (instance_.shown[place]) return;
   const auto same = [&](const Certificate& known) { return lock_request(known).account == lock_request(lock).account; };
   if (std::ranges::any_of(change_.shown, same)) return;
@@ -103,7 +103,7 @@ void Turn::show(const Certificate& lock) {
 const Request* Turn::lock_at(std::size_t place) const {
   if (instance_.shown[place]) return &lock_request(*instance_.shown[place]);
   for (const Certificate& lock : change_.shown)
-    if (place_of_lock(instance_.terms(), lock_request(lock)) == place) return &lock_request(lock);
+    if (index_of_lock(instance_.terms(), lock_request(lock)) == place) return &lock_request(lock);
   return nullptr;
 }
 
@@ -400,7 +400,7 @@ void Shard::State::apply_instance_change(const InstanceChanged& change) {
   instance.voted = change.voted;
   if (change.lock) instance.lock = change.lock;
   for (const Certificate& lock : change.shown)
-    instance.shown[*place_of_lock(instance.terms(), lock_request(lock))] = lock;
+    instance.shown[*index_of_lock(instance.terms(), lock_request(lock))] = lock;
   if (change.decided) instance.decided = change.decided;
 }
 

@@ -19,7 +19,7 @@ std::variant<VoteToSign, Vote> repeated_vote(const AccountRecord& account) {
 
 }  // namespace
 
-Ruled<AccountRecord*> Shard::State::check_order(const RequestOrder& order) {
+RuleResult<AccountRecord*> Shard::State::check_order(const RequestOrder& order) {
   const Request& request = order.request;
   if (order.approved && !supports_groups()) return refuse(groups_not_supported());  // S5
   if (auto ok = check_shape(request); !ok) return refuse(std::move(ok.error()));    // R1

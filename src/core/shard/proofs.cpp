@@ -18,7 +18,7 @@ namespace {
 // I2: a UID is created at most once, by the request that it spells out. A function of the request alone; what else
 // execution needs (amounts that fit, operations that are supported) every VerifiedProof has. Balance and fees do not
 // matter (C3).
-Ruled<> check_new_uid(const Request& request) {
+RuleResult<> check_new_uid(const Request& request) {
   const auto* open = std::get_if<OpenAccount>(&request.operation);
   const auto* start = std::get_if<StartInstance>(&request.operation);
   if ((open == nullptr && start == nullptr) || mutant("uid_unchecked")) return {};

@@ -208,7 +208,7 @@ struct Shard::Replay {
       return corrupt_log("instance is decided without a matching Commit certificate");
     for (const Certificate& shown : record.shown) {
       const auto* lock = std::get_if<Lock>(&shown.value.kind);
-      if (lock == nullptr || !place_of_lock(instance->terms(), lock->request))
+      if (lock == nullptr || !index_of_lock(instance->terms(), lock->request))
         return corrupt_log("a Lock certificate does not belong to this instance");
     }
     state.apply_instance_change(record);

@@ -60,8 +60,8 @@ class VerifiedEffects {
   // Fails with InvalidCertificate if an effect names a proof, sequence number or ordinal that does not exist, a sender
   // or target of another shard than the batch says, or a fee total of no reward account. `proofs` are the verified
   // proofs of batch.proofs, in order.
-  static Ruled<VerifiedEffects> derive(const Network& network, const EffectBatch& batch,
-                                       const std::vector<VerifiedProof>& proofs);
+  static RuleResult<VerifiedEffects> derive(const Network& network, const EffectBatch& batch,
+                                            const std::vector<VerifiedProof>& proofs);
   // What the outbox of a shard holds for another shard of the same worker below the index `end`, at most `limit`. Its
   // proofs were verified before they were executed. Of what waits, something always comes; all of it, unless `caused`
   // has derived `derived_at_once_max` effects. Nothing is dropped from an outbox as long as `caused` is used.
@@ -133,7 +133,7 @@ class Shard {
   [[nodiscard]] Outcome enter(const VerifiedStandings& standings);
   // S4: the order that the account's vote or bound is for, with the start of its instance if that was kept.
   // NotFound: there is none at that number, or the query is not signed by the owner or a member.
-  [[nodiscard]] Ruled<RequestOrder> pending_order(const AskPending& query, crypto::RootCache& cache) const;
+  [[nodiscard]] RuleResult<RequestOrder> pending_order(const AskPending& query, crypto::RootCache& cache) const;
   // S5: false below store format 4, where group orders and standings that name one get NotSupportedYet.
   [[nodiscard]] bool supports_groups() const;
   [[nodiscard]] Epoch votes_in(const Uid& account) const;  // in which it gives votes; 0: never heard of

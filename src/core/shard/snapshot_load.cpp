@@ -68,7 +68,7 @@ std::optional<InstanceRecord> instance_from(const InstanceSnapshot& snapshot) {
   std::size_t next_place = 0;
   for (const Certificate& shown : state.locks) {
     const auto* lock = std::get_if<Lock>(&shown.value.kind);
-    const auto place = lock ? place_of_lock(result.terms(), lock->request) : std::nullopt;
+    const auto place = lock ? index_of_lock(result.terms(), lock->request) : std::nullopt;
     if (!place || *place < next_place) return std::nullopt;
     result.shown[*place] = shown;
     next_place = *place + 1;

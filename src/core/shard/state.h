@@ -124,9 +124,9 @@ struct Shard::State {
 
   // Rules R1 to R5, R3 for the key only. On success the account, whose pending request, if there is one, is this very
   // request.
-  [[nodiscard]] Ruled<AccountRecord*> check_order(const RequestOrder& order);
-  [[nodiscard]] Ruled<> check_epoch(const AccountRecord& account, const Request& request) const;  // E5, E6
-  [[nodiscard]] Outcome narrow(AccountRecord& account, const VerifiedStandings& standings);       // E12
+  [[nodiscard]] RuleResult<AccountRecord*> check_order(const RequestOrder& order);
+  [[nodiscard]] RuleResult<> check_epoch(const AccountRecord& account, const Request& request) const;  // E5, E6
+  [[nodiscard]] Outcome narrow(AccountRecord& account, const VerifiedStandings& standings);            // E12
   // E7: certificates of earlier epochs than this one are judged as old ones.
   [[nodiscard]] Epoch trusted_from(const AccountRecord& account) const;
   // C1, C2, C5, E7; `certified`: whose committee did.

@@ -27,7 +27,7 @@ View& Reading::view_in(AccountRecord& record) const {
   return record.views.emplace_back(View{.source = source.replay.id});
 }
 
-Ruled<VerifiedProof> take_proof_of(const Uid& account, VerificationBatch& batch, std::size_t place) {
+RuleResult<VerifiedProof> take_proof_of(const Uid& account, VerificationBatch& batch, std::size_t place) {
   auto verified = batch.take_proof(place);
   if (!verified || verified->proof().account == account) return verified;
   return std::unexpected(InvalidCertificate{"the certificate belongs to account " + verified->proof().account.text()});

@@ -36,9 +36,9 @@ struct Scan {
 };
 
 // The one place where a certificate from a book becomes trusted. After batch.run().
-[[nodiscard]] protocol::Ruled<protocol::VerifiedProof> take_proof_of(const protocol::Uid& account,
-                                                                     protocol::VerificationBatch& batch,
-                                                                     std::size_t place);
+[[nodiscard]] protocol::RuleResult<protocol::VerifiedProof> take_proof_of(const protocol::Uid& account,
+                                                                          protocol::VerificationBatch& batch,
+                                                                          std::size_t place);
 
 [[nodiscard]] std::string why_invalid(const protocol::Refusal& refusal);  // without advice for wallets
 

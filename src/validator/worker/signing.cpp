@@ -117,7 +117,7 @@ void Signing::sign_next() {
   leaves_.run();
   std::vector<Hash> leaves;
   leaves.reserve(count);
-  TurnHashes::Place next = 0;
+  TickHashes::Index next = 0;
   bool has_vote = false;
   for (const Part& part : parts) {
     for (const Item& item : part.items) {

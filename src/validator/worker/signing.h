@@ -22,7 +22,7 @@
 #include "crypto/signer.h"
 #include "ledger/worker_log.h"
 #include "protocol/messages.h"
-#include "protocol/turn_hashes.h"
+#include "protocol/tick_hashes.h"
 #include "worker/release.h"
 #include "worker/shard_table.h"
 #include "worker/stages.h"
@@ -86,7 +86,7 @@ class Signing {
 
   Parts parts_;
   Bytes prefix_;                                     // of what a batch signature signs
-  protocol::TurnHashes leaves_;                      // of what is signed next
+  protocol::TickHashes leaves_;                      // of what is signed next
   std::vector<Item> turn_;                           // of the turn that runs
   std::vector<Item> room_;                           // an empty vector that keeps its memory
   std::vector<Part> gathered_;                       // of turns that have ended

@@ -13,10 +13,10 @@ Agreement::Agreement(const TestNetwork& net, Chain& starter, std::vector<Chain*>
   }
   const Uid uid = starter.account().child(starter.sequence_number());
   start_ = starter.next(start_instance(uid, std::move(accounts), std::move(functionality)));
-  for (std::size_t place = 0; place < participants_.size(); ++place) {
-    delegates_.push_back(test_key(delegates + place));
-    owners_.push_back(&participants_[place]->key());
-    locks_.push_back(participants_[place]->peek(lock_into(uid, delegate(place).public_key())));
+  for (std::size_t index = 0; index < participants_.size(); ++index) {
+    delegates_.push_back(test_key(delegates + index));
+    owners_.push_back(&participants_[index]->key());
+    locks_.push_back(participants_[index]->peek(lock_into(uid, delegate(index).public_key())));
   }
 }
 
@@ -24,38 +24,38 @@ Proof Agreement::start_proof() const {
   return {.account = start_.account, .earlier = {}, .certificate = certify_(Value{Confirm{start_}}), .lock = {}};
 }
 
-RequestOrder Agreement::lock_order(std::size_t place) const {
-  RequestOrder order = net_->order(lock_request(place), *owners_.at(place));
+RequestOrder Agreement::lock_order(std::size_t index) const {
+  RequestOrder order = net_->order(lock_request(index), *owners_.at(index));
   order.proof = start_proof();
   return order;
 }
 
-Certificate Agreement::lock(std::size_t place) const { return certify_(Value{Lock{lock_request(place)}}); }
+Certificate Agreement::lock(std::size_t index) const { return certify_(Value{Lock{lock_request(index)}}); }
 
 std::vector<Certificate> Agreement::all_locks() const {
   std::vector<Certificate> locks;
-  for (std::size_t place = 0; place < size(); ++place) locks.push_back(lock(place));
+  for (std::size_t index = 0; index < size(); ++index) locks.push_back(lock(index));
   return locks;
 }
 
-Request Agreement::derived(std::size_t place, const Decision& decision) const {
-  if (std::holds_alternative<Aborted>(decision)) return aborted_request(lock_request(place));
-  return std::get<Commit>(commit(Round(0), decision).kind).requests.at(place);
+Request Agreement::derived(std::size_t index, const Decision& decision) const {
+  if (std::holds_alternative<Aborted>(decision)) return aborted_request(lock_request(index));
+  return std::get<Commit>(commit(Round(0), decision).kind).requests.at(index);
 }
 
-Proof Agreement::proof(std::size_t place, const Decision& decision, std::span<const Request> earlier,
+Proof Agreement::proof(std::size_t index, const Decision& decision, std::span<const Request> earlier,
                        Round round) const {
-  Proof proof{.account = lock_request(place).account,
+  Proof proof{.account = lock_request(index).account,
               .earlier = {},
               .certificate = certify_(commit(round, decision)),
               .lock = {}};
   proof.earlier.assign(earlier.begin(), earlier.end());
-  if (std::holds_alternative<Aborted>(decision)) proof.lock = lock(place);
+  if (std::holds_alternative<Aborted>(decision)) proof.lock = lock(index);
   return proof;
 }
 
-Proof Agreement::proof_by_lock(std::size_t place, std::span<const Request> earlier) const {
-  Proof proof{.account = lock_request(place).account, .earlier = {}, .certificate = lock(place), .lock = {}};
+Proof Agreement::proof_by_lock(std::size_t index, std::span<const Request> earlier) const {
+  Proof proof{.account = lock_request(index).account, .earlier = {}, .certificate = lock(index), .lock = {}};
   proof.earlier.assign(earlier.begin(), earlier.end());
   return proof;
 }
@@ -63,9 +63,9 @@ Proof Agreement::proof_by_lock(std::size_t place, std::span<const Request> earli
 void Agreement::execute(const Decision& decision) {
   const bool swapped =
       std::holds_alternative<Confirmed>(decision) && std::holds_alternative<AtomicSwap>(terms().functionality);
-  for (std::size_t place = 0; place < size(); ++place) {
-    participants_[place]->advance(derived(place, decision));
-    if (swapped) participants_[place]->set_key(delegate((place + 1) % size()));
+  for (std::size_t index = 0; index < size(); ++index) {
+    participants_[index]->advance(derived(index, decision));
+    if (swapped) participants_[index]->set_key(delegate((index + 1) % size()));
   }
 }
 
@@ -80,7 +80,7 @@ Value agreement(const Agreement& instance, Round round, const Decision& decision
   Kind kind{.epoch = first_epoch, .proposal = instance.proposal(round, decision), .requests = {}};
   if (std::holds_alternative<Confirmed>(decision)) {
     std::vector<const Request*> locks;
-    for (std::size_t place = 0; place < instance.size(); ++place) locks.push_back(&instance.lock_request(place));
+    for (std::size_t index = 0; index < instance.size(); ++index) locks.push_back(&instance.lock_request(index));
     for (Request& request : confirmed_requests(instance.terms(), locks)) kind.requests.push_back(std::move(request));
   }
   return Value{std::move(kind)};
@@ -96,17 +96,17 @@ Value Agreement::commit(Round round, const Decision& decision) const {
 }
 Value Agreement::timeout(Round round) const { return Value{Timeout{first_epoch, uid(), round}}; }
 
-SubmitProposal Agreement::propose(Round round, const Decision& decision, std::size_t place,
+SubmitProposal Agreement::propose(Round round, const Decision& decision, std::size_t index,
                                   std::optional<Certificate> carried) const {
   const Proposal proposed = proposal(round, decision);
   SubmitProposal message{.proposal = proposed,
-                         .delegate = delegate(place).public_key(),
-                         .signature = net_->sign(proposed, delegate(place)),
+                         .delegate = delegate(index).public_key(),
+                         .signature = net_->sign(proposed, delegate(index)),
                          .locks = {},
                          .carried = std::move(carried),
                          .start = {}};
   if (std::holds_alternative<Aborted>(decision)) {
-    message.locks.push_back(lock(place));
+    message.locks.push_back(lock(index));
   } else {
     for (Certificate& certificate : all_locks()) message.locks.push_back(std::move(certificate));
   }
@@ -117,18 +117,18 @@ SubmitInstanceCertificate Agreement::show(const Value& value) const {
   return {.instance = uid(), .certificate = certify_(value), .start = {}};
 }
 
-AskTimeout Agreement::ask_timeout(Round round, std::size_t place) const {
+AskTimeout Agreement::ask_timeout(Round round, std::size_t index) const {
   return {.instance = uid(),
           .round = round,
-          .delegate = delegate(place).public_key(),
-          .signature = net_->sign(AskedTimeout{first_epoch, uid(), round}, delegate(place)),
-          .lock = lock(place),
+          .delegate = delegate(index).public_key(),
+          .signature = net_->sign(AskedTimeout{first_epoch, uid(), round}, delegate(index)),
+          .lock = lock(index),
           .start = {}};
 }
 
-ShowLocks Agreement::show_locks(const std::vector<std::size_t>& places) const {
+ShowLocks Agreement::show_locks(const std::vector<std::size_t>& indexes) const {
   ShowLocks message{.instance = uid(), .locks = {}, .start = {}};
-  for (const std::size_t place : places) message.locks.push_back(lock(place));
+  for (const std::size_t index : indexes) message.locks.push_back(lock(index));
   return message;
 }
 
@@ -154,9 +154,9 @@ AtomicPayments payments(const std::vector<Leg>& legs) {
 VerifiedInstanceMessage verified(const TestNetwork& net, InstanceMessage message) {
   RootCaches caches = test_caches();
   VerificationBatch batch(net.network(), caches);
-  const std::size_t place = batch.add(std::move(message));
+  const std::size_t index = batch.add(std::move(message));
   batch.run();
-  auto result = batch.take_instance_message(place);
+  auto result = batch.take_instance_message(index);
   ZEF_CHECK(result.has_value());
   return std::move(*result);
 }

@@ -31,20 +31,20 @@ class Agreement {
   [[nodiscard]] const StartInstance& terms() const { return started_by(start_); }
   [[nodiscard]] Proof start_proof() const;
   [[nodiscard]] std::size_t size() const { return locks_.size(); }
-  [[nodiscard]] const crypto::SigningKey& delegate(std::size_t place) const { return delegates_.at(place); }
+  [[nodiscard]] const crypto::SigningKey& delegate(std::size_t index) const { return delegates_.at(index); }
 
-  [[nodiscard]] const Request& lock_request(std::size_t place) const { return locks_.at(place); }
-  [[nodiscard]] RequestOrder lock_order(std::size_t place) const;  // by the account's owner, with the start's proof
-  [[nodiscard]] Certificate lock(std::size_t place) const;
+  [[nodiscard]] const Request& lock_request(std::size_t index) const { return locks_.at(index); }
+  [[nodiscard]] RequestOrder lock_order(std::size_t index) const;  // by the account's owner, with the start's proof
+  [[nodiscard]] Certificate lock(std::size_t index) const;
   [[nodiscard]] std::vector<Certificate> all_locks() const;
 
   // What is executed in place of the lock.
-  [[nodiscard]] Request derived(std::size_t place, const Decision& decision) const;
+  [[nodiscard]] Request derived(std::size_t index, const Decision& decision) const;
   // Executes it: with the Commit certificate and, if aborted, the account's Lock. `earlier` are the requests before it.
-  [[nodiscard]] Proof proof(std::size_t place, const Decision& decision, std::span<const Request> earlier = {},
+  [[nodiscard]] Proof proof(std::size_t index, const Decision& decision, std::span<const Request> earlier = {},
                             Round round = Round(0)) const;
   // Vouches for `earlier`, by the Lock certificate that follows them.
-  [[nodiscard]] Proof proof_by_lock(std::size_t place, std::span<const Request> earlier) const;
+  [[nodiscard]] Proof proof_by_lock(std::size_t index, std::span<const Request> earlier) const;
   // The participants' chains move on, with a new key where a swap gives one.
   void execute(const Decision& decision);
 
@@ -57,11 +57,11 @@ class Agreement {
 
   // Messages, signed by the delegate of a place; without the proof of the start. A proposal shows all locks to confirm,
   // and the delegate's own to abort.
-  [[nodiscard]] SubmitProposal propose(Round round, const Decision& decision, std::size_t place,
+  [[nodiscard]] SubmitProposal propose(Round round, const Decision& decision, std::size_t index,
                                        std::optional<Certificate> carried = {}) const;
   [[nodiscard]] SubmitInstanceCertificate show(const Value& value) const;
-  [[nodiscard]] AskTimeout ask_timeout(Round round, std::size_t place) const;
-  [[nodiscard]] ShowLocks show_locks(const std::vector<std::size_t>& places) const;
+  [[nodiscard]] AskTimeout ask_timeout(Round round, std::size_t index) const;
+  [[nodiscard]] ShowLocks show_locks(const std::vector<std::size_t>& indexes) const;
   [[nodiscard]] InstanceMessage with_start(InstanceMessage message) const;
 
  private:

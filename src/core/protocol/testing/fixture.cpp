@@ -67,10 +67,10 @@ Adoption TestNetwork::next_epoch(const std::vector<std::size_t>& replaced, const
     addresses.push_back("127.0.0.1:" + std::to_string(7000 + i));
   NewEpoch next = same_again(newest, addresses);
   for (std::size_t i = 0; i < next.seats.size(); ++i) next.seats[i].address = addresses[i];
-  for (const std::size_t place : replaced) {
+  for (const std::size_t index : replaced) {
     const crypto::SigningKey& key = validator_keys_.emplace_back(test_key(validator_keys_.size() + 1'000'000));
     later_keys_.emplace(key.public_key(), &key);
-    next.seats[place].validator.public_key = key.public_key();
+    next.seats[index].validator.public_key = key.public_key();
   }
   if (fees) next.fees = *fees;
   Adoption decision{.what = {.round = Round(0), .next = std::move(next)}, .votes = {}};
@@ -156,9 +156,9 @@ std::vector<Proof> TestNetwork::proofs(std::span<const Request> requests, std::s
 VerifiedOrder TestNetwork::verified(RequestOrder order) const {
   RootCaches caches = test_caches(4);
   VerificationBatch batch(network_, caches);
-  const std::size_t place = batch.add(std::move(order));
+  const std::size_t index = batch.add(std::move(order));
   batch.run();
-  auto result = batch.take_order(place);
+  auto result = batch.take_order(index);
   ZEF_CHECK(result.has_value());
   return std::move(*result);
 }
@@ -166,9 +166,9 @@ VerifiedOrder TestNetwork::verified(RequestOrder order) const {
 VerifiedProof TestNetwork::verified(Proof proof) const {
   RootCaches caches = test_caches(4);
   VerificationBatch batch(network_, caches);
-  const std::size_t place = batch.add(std::move(proof));
+  const std::size_t index = batch.add(std::move(proof));
   batch.run();
-  auto result = batch.take_proof(place);
+  auto result = batch.take_proof(index);
   ZEF_CHECK(result.has_value());
   return std::move(*result);
 }

@@ -195,13 +195,13 @@ EffectBatch LocalValidator::batch(ShardId source, ShardId destination, std::uint
   return batch;
 }
 
-Ruled<VerifiedEffects> LocalValidator::derive(const EffectBatch& batch) {
+RuleResult<VerifiedEffects> LocalValidator::derive(const EffectBatch& batch) {
   std::vector<VerifiedProof> proofs;
   for (const Proof& proof : batch.proofs) proofs.push_back(certifier_.verified(proof));
   return VerifiedEffects::derive(net_->network(), batch, proofs);
 }
 
-Ruled<Outcome> LocalValidator::receive(const EffectBatch& batch) {
+RuleResult<Outcome> LocalValidator::receive(const EffectBatch& batch) {
   auto effects = derive(batch);
   if (!effects) return std::unexpected(effects.error());
   return took(batch.destination, shard(batch.destination).receive(*effects));

@@ -67,7 +67,7 @@ class LocalValidator {
 
   // At most `limit` effects that wait for that destination, from that index on. They stay until acknowledged.
   [[nodiscard]] EffectBatch batch(ShardId source, ShardId destination, std::uint64_t from, std::size_t limit);
-  Ruled<Outcome> receive(const EffectBatch& batch);
+  RuleResult<Outcome> receive(const EffectBatch& batch);
   Outcome acknowledge(ShardId source, ShardId destination, std::uint64_t up_to);
   // The next effects, delivered; their acknowledgement may get lost. A shard of the same worker would take the same
   // ones without a message.
@@ -99,7 +99,7 @@ class LocalValidator {
     std::vector<Bytes> chain;
     std::size_t log_from = 0;
   };
-  Ruled<VerifiedEffects> derive(const EffectBatch& batch);
+  RuleResult<VerifiedEffects> derive(const EffectBatch& batch);
   Outcome took(ShardId shard, Outcome outcome);
   void check_owner_index() const;
   void replay_all(const LocalValidator& other);

@@ -1,4 +1,4 @@
-#include "protocol/turn_hashes.h"
+#include "protocol/tick_hashes.h"
 
 #include "base/reuse.h"
 
@@ -13,7 +13,7 @@ Bytes leaf_prefix(const NetworkId& network, std::string_view domain) {
 
 }  // namespace
 
-TurnHashes::TurnHashes(const NetworkId& network)
+TickHashes::TickHashes(const NetworkId& network)
     : network_(network),
       request_prefix_(signing_prefix(network, signing_domain<Request>)),
       request_leaf_prefix_(leaf_prefix(network, signing_domain<Request>)),
@@ -23,25 +23,25 @@ TurnHashes::TurnHashes(const NetworkId& network)
   lock_leaf_prefix_.push_back(1);
 }
 
-void TurnHashes::set(const Request& request) {
+void TickHashes::set(const Request& request) {
   body_begin_ = bodies_.size();
   codec::encode_into(bodies_, request);
   locks_ = std::holds_alternative<LockInto>(request.operation);
 }
 
-TurnHashes::Place TurnHashes::add(ByteView prefix) {
+TickHashes::Index TickHashes::add(ByteView prefix) {
   wanted_.push_back({prefix, body_begin_, bodies_.size() - body_begin_});
   return wanted_.size() - 1;
 }
 
-void TurnHashes::run() {
+void TickHashes::run() {
   for (const Wanted& wanted : wanted_)
     inputs_.push_back({wanted.prefix, ByteView(bodies_).subspan(wanted.begin, wanted.size)});
   hashes_.resize(inputs_.size());
   crypto::sha256_many(inputs_, hashes_);
 }
 
-void TurnHashes::clear() {
+void TickHashes::clear() {
   empty_for_reuse(bodies_);
   empty_for_reuse(wanted_);
   empty_for_reuse(inputs_);
