@@ -44,13 +44,13 @@ struct Pending {
 };
 
 // How the account came into its epoch (docs/reference/epoch-rules.md); until the request after the next one is executed.
-struct Entrance {
+struct EpochEntry {
   SequenceNumber at;                // `next` at that moment
   std::vector<RequestOrder> bound;  // E5: 2 at most
   // E3: what this validator's standing named when the account left the epoch before. Nothing: the account was not in that
   // epoch here, or entered before RulesRevised.
   std::optional<std::vector<RequestOrder>> named = {};
-  static constexpr auto fields = codec::fields<&Entrance::at, &Entrance::bound, &Entrance::named>;
+  static constexpr auto fields = codec::fields<&EpochEntry::at, &EpochEntry::bound, &EpochEntry::named>;
 };
 
 // The links of the owner index (shard/account_table.h): three pointers.
@@ -76,7 +76,7 @@ struct AccountRecord : OwnerLinks {
   Hash head;
   ReceivedSet received;
   std::unique_ptr<Pending> pending;
-  std::unique_ptr<Entrance> entrance;
+  std::unique_ptr<EpochEntry> epoch_entry;
   std::vector<Fingerprint> executed;  // of the newest requests; the last one is that before `next`
 
   // Nothing: forgotten.
@@ -92,11 +92,11 @@ struct AccountRecord : OwnerLinks {
   }
   [[nodiscard]] bool is_bound_in(Epoch asked) const;  // see Shard::bound_in
   [[nodiscard]] AccountFacts facts() const { return {owner, balance, next, head}; }
-  [[nodiscard]] OpeningPlace place() const { return {Epoch(epoch), left}; }
+  [[nodiscard]] OpeningPosition position() const { return {Epoch(epoch), left}; }
   // E5, at this moment.
   [[nodiscard]] std::span<const RequestOrder> bound() const {
-    return entrance && entrance->at == next ? std::span<const RequestOrder>(entrance->bound)
-                                            : std::span<const RequestOrder>();
+    return epoch_entry && epoch_entry->at == next ? std::span<const RequestOrder>(epoch_entry->bound)
+                                                  : std::span<const RequestOrder>();
   }
   // E3: what a standing names now. Nothing: a vote without its owner's signature, which no standing can name or omit.
   [[nodiscard]] std::optional<std::vector<RequestOrder>> named() const;

@@ -87,7 +87,7 @@ void Shard::State::apply_listings(const ListingsReceived& record) {
     changes.owner_entries.push_back(
         &*owner_entries.insert_or_assign(owner_key(it.owner, it.account), it.present).first);
   uses_tables = true;
-  advance_mark(record.source, record.first + record.listings.size());
+  advance_watermark(record.source, record.first + record.listings.size());
 }
 
 std::vector<Row> Shard::owner_rows(std::string_view prefix, const std::string& from, std::size_t present_max) const {

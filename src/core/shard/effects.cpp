@@ -83,7 +83,7 @@ RuleResult<VerifiedEffects> VerifiedEffects::derive(const Network& network, cons
     if (const auto* total = std::get_if<FeeTotal>(&sent)) {
       result.effects_.emplace_back(*total);
     } else {
-      const auto [certified, place] = *shard::certified(sent);
+      const auto [certified, position] = *shard::certified(sent);
       if (certified.proof >= proofs.size()) return invalid("an effect refers to a missing proof");
       const auto* item = find_item(proofs[certified.proof], certified.sequence_number);
       if (item == nullptr) return invalid("an effect refers to a request that its proof does not cover");
@@ -92,7 +92,7 @@ RuleResult<VerifiedEffects> VerifiedEffects::derive(const Network& network, cons
         derived_from = item;
       }
       if (certified.ordinal >= derived.size()) return invalid("an effect is not among those that its request causes");
-      result.effects_.push_back(in_place(derived[certified.ordinal], place));
+      result.effects_.push_back(with_position(derived[certified.ordinal], position));
     }
     if (auto problem = effect_problem(network, batch.destination, result.effects_.back()))
       return invalid(std::move(*problem));
@@ -124,7 +124,7 @@ VerifiedEffects VerifiedEffects::of_neighbour(const Shard& source, ShardId desti
     ZEF_CHECK(request != nullptr);
     const Effect* effect = caused.at(*request, certified.ordinal);
     ZEF_CHECK(effect != nullptr);
-    result.effects_.push_back(in_place(*effect, waiting.place));
+    result.effects_.push_back(with_position(*effect, waiting.position));
     if (caused.derived() >= derived_at_once_max) break;
   }
   return result;
@@ -132,7 +132,7 @@ VerifiedEffects VerifiedEffects::of_neighbour(const Shard& source, ShardId desti
 
 Outcome Shard::receive(const VerifiedEffects& effects) {
   ZEF_CHECK(effects.destination() == state_->id);
-  const std::uint64_t expected = mutant("forget_inbox_mark") ? effects.first() : mark(effects.source());
+  const std::uint64_t expected = mutant("forget_inbox_mark") ? effects.first() : watermark(effects.source());
   // A gap: what is missing comes first, and this again after it. All below the mark: its acknowledgement was lost.
   if (effects.first() > expected || effects.end() <= expected) return {};
   Outcome outcome;
@@ -175,13 +175,13 @@ Outcome Shard::queue_fee_totals() {
 
 void Shard::State::apply_effects(ShardId source, std::uint64_t first, std::span<const Effect> effects) {
   for (const Effect& effect : effects) apply_effect(source, effect);
-  advance_mark(source, first + effects.size());
+  advance_watermark(source, first + effects.size());
 }
 
-void Shard::State::advance_mark(ShardId source, std::uint64_t to) {
-  marks.set(source, to);
+void Shard::State::advance_watermark(ShardId source, std::uint64_t to) {
+  watermarks.set(source, to);
   changes.any = true;
-  changes.marks.insert(source);
+  changes.watermarks.insert(source);
 }
 
 // Never fails and never waits, whatever the account is: that is what lets effects commute (I3).
@@ -212,12 +212,12 @@ void Shard::State::apply_effect(ShardId source, const Effect& effect) {
         account.epoch = static_cast<std::uint32_t>(in->epoch.value());
         account.left = in->left;
         if (std::holds_alternative<OpenIn>(effect))
-          account.entrance = std::make_unique<Entrance>(Entrance{account.next, {}});
+          account.epoch_entry = std::make_unique<EpochEntry>(EpochEntry{account.next, {}});
       }
       if (mutant("child_newest")) {
         account.epoch = static_cast<std::uint32_t>(network->newest().epoch.value());
         account.left = false;
-        account.entrance = std::make_unique<Entrance>(Entrance{account.next, {}});
+        account.epoch_entry = std::make_unique<EpochEntry>(EpochEntry{account.next, {}});
       }
     }
   }

@@ -93,11 +93,11 @@ TEST_F(ShardEffects, batch_after_a_gap_is_ignored_until_what_is_missing_came) {
   ASSERT_TRUE(early.has_value());
   EXPECT_TRUE(early->records.empty());
   EXPECT_EQ(validator.digests(), before);
-  EXPECT_EQ(validator.shard(to).mark(from), 0);
+  EXPECT_EQ(validator.shard(to).watermark(from), 0);
   ASSERT_TRUE(validator.receive(validator.batch(from, to, 0, 1)).has_value());
   ASSERT_TRUE(validator.receive(validator.batch(from, to, 1, 2)).has_value());
   EXPECT_EQ(credited(), 30);
-  EXPECT_EQ(validator.shard(to).mark(from), 3);
+  EXPECT_EQ(validator.shard(to).watermark(from), 3);
 }
 
 TEST_F(ShardEffects, acknowledged_effects_leave_the_outbox_and_a_late_acknowledgement_does_nothing) {
@@ -125,7 +125,7 @@ TEST_F(ShardEffects, a_long_backlog_is_sent_once_each_and_not_again_with_every_t
   pay_bob(50);
   std::size_t sent = 0;
   for (int round = 0; round < 10; ++round) {
-    sent += validator.batch(from, to, validator.shard(to).mark(from), 7).effects.size();
+    sent += validator.batch(from, to, validator.shard(to).watermark(from), 7).effects.size();
     if (validator.totals().effects_waiting > 0) validator.deliver(from, to, 7);
   }
   EXPECT_EQ(sent, 50);

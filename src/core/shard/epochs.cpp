@@ -11,8 +11,8 @@ namespace zef::shard {
 // E5, E6. A vote that was made before is given again whatever this says.
 RuleResult<> Shard::State::check_epoch(const AccountRecord& account, const Request& request) const {
   const Epoch here(account.epoch);
-  const bool is_late =
-      request.epoch < here && account.entrance && request.sequence_number.value() <= account.entrance->at.value() + 1;
+  const bool is_late = request.epoch < here && account.epoch_entry &&
+                       request.sequence_number.value() <= account.epoch_entry->at.value() + 1;
   if ((account.left && !mutant("leaving_binds_not")) ||
       (request.epoch != here && (!is_late || mutant("old_requests_refused"))))
     return refuse(WrongEpoch{Epoch(account.epoch + (account.left ? 1U : 0U))});
@@ -40,8 +40,9 @@ RequestOrder with_kept_start(RequestOrder order, const Pending& pending) {
 
 // E3: the standing that a member gave for the epoch before the account's, until that sequence number is executed.
 const std::vector<RequestOrder>* kept_standing(const AccountRecord& account) {
-  const Entrance* entrance = account.entrance.get();
-  return entrance != nullptr && entrance->named && entrance->at == account.next ? &*entrance->named : nullptr;
+  const EpochEntry* epoch_entry = account.epoch_entry.get();
+  return epoch_entry != nullptr && epoch_entry->named && epoch_entry->at == account.next ? &*epoch_entry->named
+                                                                                         : nullptr;
 }
 
 // E3. Any client may ask for a standing, so a past one never discloses the vote of a later epoch.
@@ -158,7 +159,7 @@ Outcome Shard::enter(const VerifiedStandings& standings) {
   state_->revise_rules(outcome);
   Entered record{.account = uid, .epoch = next, .bound = {}};
   record.bound.assign(bound.begin(), bound.end());
-  state_->apply_entrance(*account, next, std::move(bound));
+  state_->apply_epoch_entry(*account, next, std::move(bound));
   outcome.records.emplace_back(std::move(record));
   outcome.answer = state_->account_state(*account);
   return outcome;
@@ -186,7 +187,7 @@ Outcome Shard::State::narrow(AccountRecord& account, const VerifiedStandings& st
 
 void Shard::State::apply_narrowing(const Narrowed& record, AccountRecord& account) {
   touch(account);
-  account.entrance->bound.assign(record.bound.begin(), record.bound.end());
+  account.epoch_entry->bound.assign(record.bound.begin(), record.bound.end());
 }
 
 void Shard::State::apply_leaving(AccountRecord& account) {
@@ -195,13 +196,13 @@ void Shard::State::apply_leaving(AccountRecord& account) {
 }
 
 // The vote of the old epoch is no longer pending; the standing that names it is kept (E3).
-void Shard::State::apply_entrance(AccountRecord& account, Epoch epoch, std::vector<RequestOrder> bound) {
+void Shard::State::apply_epoch_entry(AccountRecord& account, Epoch epoch, std::vector<RequestOrder> bound) {
   touch(account);
   auto named = revised && account.epoch + 1 == epoch.value() ? account.named() : std::nullopt;
   account.epoch = static_cast<std::uint32_t>(epoch.value());
   account.left = false;
   account.pending.reset();
-  account.entrance = std::make_unique<Entrance>(Entrance{account.next, std::move(bound), std::move(named)});
+  account.epoch_entry = std::make_unique<EpochEntry>(EpochEntry{account.next, std::move(bound), std::move(named)});
 }
 
 Epoch Shard::votes_in(const Uid& uid) const {

@@ -24,9 +24,9 @@ const Commit& commit_of(const Certificate& certificate) { return std::get<Commit
 const Request& lock_request(const Certificate& certificate) { return std::get<Lock>(certificate.value.kind).request; }
 
 // One message being handled: reads the instance, collects the change.
-class Turn {
+class InstanceStep {
  public:
-  Turn(const InstanceRecord& instance, const Network& network, MonotonicTime now)
+  InstanceStep(const InstanceRecord& instance, const Network& network, MonotonicTime now)
       : instance_(instance), members_(ending_members(network, instance.start.epoch)), now_(now) {
     change_.instance = instance.terms().new_id;
     change_.round = instance.round;
@@ -65,8 +65,8 @@ class Turn {
   [[nodiscard]] std::optional<std::string> proposer_problem(const SubmitProposal& message, bool certified) const;
   void show(const Certificate& lock);
   // The lock request at a place, from what was shown now or before.
-  [[nodiscard]] const Request* lock_at(std::size_t place) const;
-  [[nodiscard]] std::optional<std::size_t> place_of_delegate(const PublicKey& delegate) const;
+  [[nodiscard]] const Request* lock_at(std::size_t index) const;
+  [[nodiscard]] std::optional<std::size_t> index_of_delegate(const PublicKey& delegate) const;
   [[nodiscard]] const Certificate* lock() const {
     if (change_.lock) return &*change_.lock;
     return instance_.lock ? &*instance_.lock : nullptr;
@@ -91,31 +91,31 @@ class Turn {
   bool valid_ = false;
 };
 
-void Turn::show(const Certificate& lock) {
-  const std::size_t place = *index_of_lock(instance_.terms(), lock_request(lock));
-  if (instance_.shown[place]) return;
+void InstanceStep::show(const Certificate& lock) {
+  const std::size_t index = *index_of_lock(instance_.terms(), lock_request(lock));
+  if (instance_.shown[index]) return;
   const auto same = [&](const Certificate& known) { return lock_request(known).account == lock_request(lock).account; };
   if (std::ranges::any_of(change_.shown, same)) return;
   change_.shown.push_back(lock);
   changed_ = true;
 }
 
-const Request* Turn::lock_at(std::size_t place) const {
-  if (instance_.shown[place]) return &lock_request(*instance_.shown[place]);
+const Request* InstanceStep::lock_at(std::size_t index) const {
+  if (instance_.shown[index]) return &lock_request(*instance_.shown[index]);
   for (const Certificate& lock : change_.shown)
-    if (index_of_lock(instance_.terms(), lock_request(lock)) == place) return &lock_request(lock);
+    if (index_of_lock(instance_.terms(), lock_request(lock)) == index) return &lock_request(lock);
   return nullptr;
 }
 
-std::optional<std::size_t> Turn::place_of_delegate(const PublicKey& delegate) const {
-  for (std::size_t place = 0; place < instance_.terms().accounts.size(); ++place) {
-    const Request* lock = lock_at(place);
-    if (lock != nullptr && std::get<LockInto>(lock->operation).delegate == delegate) return place;
+std::optional<std::size_t> InstanceStep::index_of_delegate(const PublicKey& delegate) const {
+  for (std::size_t index = 0; index < instance_.terms().accounts.size(); ++index) {
+    const Request* lock = lock_at(index);
+    if (lock != nullptr && std::get<LockInto>(lock->operation).delegate == delegate) return index;
   }
   return std::nullopt;
 }
 
-Turn::Answer Turn::on(const ShowLocks& message) {
+InstanceStep::Answer InstanceStep::on(const ShowLocks& message) {
   if (!all_belong(message.locks)) return malformed("a Lock certificate does not belong to this instance");
   valid_ = true;
   for (const Certificate& lock : message.locks) show(lock);
@@ -123,10 +123,10 @@ Turn::Answer Turn::on(const ShowLocks& message) {
 }
 
 // L3, E9. `certified`: the proposal carries a PreCommit certificate for its decision.
-std::optional<std::string> Turn::proposer_problem(const SubmitProposal& message, bool certified) const {
+std::optional<std::string> InstanceStep::proposer_problem(const SubmitProposal& message, bool certified) const {
   const StartInstance& terms = instance_.terms();
   const Proposal& proposal = message.proposal;
-  const bool is_delegate = place_of_delegate(message.delegate).has_value();
+  const bool is_delegate = index_of_delegate(message.delegate).has_value();
   if (!is_delegate && !may_end(message.delegate)) return "the proposer is not the delegate of any submitted lock";
 
   const Proposers proposers = proposers_of(proposal.round, terms.accounts.size(), members_);
@@ -150,7 +150,7 @@ std::optional<std::string> Turn::proposer_problem(const SubmitProposal& message,
 }
 
 // L4 (a), (b).
-Turn::Answer Turn::on(const SubmitProposal& message) {
+InstanceStep::Answer InstanceStep::on(const SubmitProposal& message) {
   const StartInstance& terms = instance_.terms();
   const Proposal& proposal = message.proposal;
   if (proposal.epoch != epoch()) return Refusal(WrongEpoch{epoch()});
@@ -169,9 +169,9 @@ Turn::Answer Turn::on(const SubmitProposal& message) {
   PreCommit value{epoch(), proposal, {}};
   if (std::holds_alternative<Confirmed>(proposal.decision)) {
     std::vector<const Request*> locks;
-    for (std::size_t place = 0; place < terms.accounts.size(); ++place) {
-      const Request* lock = lock_at(place);
-      if (lock == nullptr) return refused("account " + terms.accounts[place].account.text() + " is not locked");
+    for (std::size_t index = 0; index < terms.accounts.size(); ++index) {
+      const Request* lock = lock_at(index);
+      if (lock == nullptr) return refused("account " + terms.accounts[index].account.text() + " is not locked");
       locks.push_back(lock);
     }
     for (Request& request : confirmed_requests(terms, locks)) value.requests.push_back(std::move(request));
@@ -198,7 +198,7 @@ Turn::Answer Turn::on(const SubmitProposal& message) {
   return VoteToSign{Value{std::move(value)}};
 }
 
-Turn::Answer Turn::on(const EndInstance& message) {
+InstanceStep::Answer InstanceStep::on(const EndInstance& message) {
   if (!may_end(message.member))
     return refused("only committee members can end an instance, and only after the next epoch is known");
   if (!std::holds_alternative<Aborted>(message.proposal.decision))
@@ -211,7 +211,7 @@ Turn::Answer Turn::on(const EndInstance& message) {
                            .start = {}});
 }
 
-Turn::Answer Turn::on(const SubmitInstanceCertificate& message) {
+InstanceStep::Answer InstanceStep::on(const SubmitInstanceCertificate& message) {
   const auto& kind = message.certificate.value.kind;
   const Uid& uid = instance_.terms().new_id;
   if (epoch_of(message.certificate.value) != epoch())  // E9
@@ -226,7 +226,7 @@ Turn::Answer Turn::on(const SubmitInstanceCertificate& message) {
 }
 
 // L4 (c), (d).
-Turn::Answer Turn::on_precommit(const Certificate& certificate) {
+InstanceStep::Answer InstanceStep::on_precommit(const Certificate& certificate) {
   valid_ = true;
   const PreCommit& value = precommit_of(certificate);
   const Round round = value.proposal.round;
@@ -248,7 +248,7 @@ Turn::Answer Turn::on_precommit(const Certificate& certificate) {
 }
 
 // L6.
-Turn::Answer Turn::on_commit(const Certificate& certificate) {
+InstanceStep::Answer InstanceStep::on_commit(const Certificate& certificate) {
   valid_ = true;
   change_.decided = certificate;
   changed_ = true;
@@ -256,13 +256,13 @@ Turn::Answer Turn::on_commit(const Certificate& certificate) {
 }
 
 // L5.
-Turn::Answer Turn::on_timeout(const Timeout& timeout) {
+InstanceStep::Answer InstanceStep::on_timeout(const Timeout& timeout) {
   valid_ = true;
   if (timeout.round >= change_.round && timeout.round.value() < UINT32_MAX) enter(Round(timeout.round.value() + 1));
   return InstanceState{};
 }
 
-Turn::Answer Turn::on(const AskTimeout& message) {
+InstanceStep::Answer InstanceStep::on(const AskTimeout& message) {
   if (!belongs(lock_request(message.lock))) return malformed("a Lock certificate does not belong to this instance");
   if (std::get<LockInto>(lock_request(message.lock).operation).delegate != message.delegate &&
       !may_end(message.delegate))
@@ -275,9 +275,9 @@ Turn::Answer Turn::on(const AskTimeout& message) {
   // again.
   if (message.round < change_.round) return VoteToSign{Value{Timeout{epoch(), change_.instance, message.round}}};
   const Duration passed = instance_.entered ? now_ - *instance_.entered : Duration::zero();
-  const Duration patience = round_duration(change_.round);
-  if (passed < patience && !mutant("timeout_without_its_time")) {
-    const auto left = std::chrono::ceil<std::chrono::milliseconds>(patience - passed);
+  const Duration timeout = round_duration(change_.round);
+  if (passed < timeout && !mutant("timeout_without_its_time")) {
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(timeout - passed);
     return refused("the round has not timed out yet", static_cast<std::uint32_t>(left.count()));
   }
   return VoteToSign{Value{Timeout{epoch(), change_.instance, change_.round}}};
@@ -340,7 +340,7 @@ Outcome Shard::handle(const VerifiedInstanceMessage& message, MonotonicTime now)
 
   std::optional<InstanceRecord> fresh;  // becomes known only if the message belongs to it
   if (known == nullptr) fresh.emplace(*message.start());
-  Turn turn(known != nullptr ? *known : *fresh, *state_->network, now);
+  InstanceStep turn(known != nullptr ? *known : *fresh, *state_->network, now);
   outcome.answer = std::visit([&](const auto& it) { return turn.on(it); }, message.message());
   if (fresh && turn.valid()) {
     state_->apply_start(fresh->start);

@@ -150,13 +150,13 @@ TEST_F(ShardInstance, that_was_not_created_is_refused_with_a_state_that_decodes)
 // ---- proposals (L3)
 
 TEST_F(ShardInstance, takes_a_proposal_of_any_delegate_in_round_0) {
-  for (const std::size_t place : {std::size_t{0}, std::size_t{1}}) {
+  for (const std::size_t index : {std::size_t{0}, std::size_t{1}}) {
     LocalValidator fresh(net);
     EXPECT_TRUE(
-        votes_for(fresh.tell(swap.with_start(swap.propose(r0, confirmed, place))), swap.precommit(r0, confirmed)));
+        votes_for(fresh.tell(swap.with_start(swap.propose(r0, confirmed, index))), swap.precommit(r0, confirmed)));
     LocalValidator another(net);
     EXPECT_TRUE(
-        votes_for(another.tell(swap.with_start(swap.propose(r0, aborted, place))), swap.precommit(r0, aborted)));
+        votes_for(another.tell(swap.with_start(swap.propose(r0, aborted, index))), swap.precommit(r0, aborted)));
   }
 }
 
@@ -236,8 +236,8 @@ TEST_F(ShardInstance, votes_once_in_a_round_and_the_same_again) {  // (b)
   EXPECT_TRUE(votes_for(first, swap.precommit(r0, confirmed)));
   EXPECT_EQ(first.records.size(), 1);
   EXPECT_EQ(state().voted, Decision(confirmed));
-  for (const std::size_t place : {std::size_t{0}, std::size_t{1}}) {  // whoever proposes it
-    const Outcome again = tell(swap.propose(r0, confirmed, place));
+  for (const std::size_t index : {std::size_t{0}, std::size_t{1}}) {  // whoever proposes it
+    const Outcome again = tell(swap.propose(r0, confirmed, index));
     EXPECT_TRUE(votes_for(again, swap.precommit(r0, confirmed)));
     EXPECT_TRUE(again.records.empty());
   }
@@ -348,12 +348,12 @@ TEST_F(ShardInstance, a_later_precommit_certificate_replaces_the_lock) {  // (c)
 
 TEST_F(ShardInstance, a_round_may_end_after_a_time_that_doubles_up_to_a_minute) {
   start();
-  const std::vector<std::int64_t> patience{1, 2, 4, 8, 16, 32, 60, 60, 60};
-  for (std::uint32_t number = 0; number < patience.size(); ++number) {
+  const std::vector<std::int64_t> timeout{1, 2, 4, 8, 16, 32, 60, 60, 60};
+  for (std::uint32_t number = 0; number < timeout.size(); ++number) {
     const Round round(number);
     if (number == 0) ASSERT_TRUE(std::holds_alternative<InstanceState>(tell(swap.show_locks({0, 1})).answer));
     if (number > 0) enter(round);
-    const seconds wait(patience[number]);
+    const seconds wait(timeout[number]);
     validator.pass(wait - milliseconds(1));
     const Outcome early = tell(swap.ask_timeout(round, 0));
     ASSERT_TRUE(instance_refused(early, "has not timed out yet")) << number;
@@ -541,9 +541,9 @@ TEST_F(ShardInstance, confirmed_payments_move_the_money_of_all_legs_at_an_ordina
   Agreement sale(net, carol, {&dave, &erin},
                  payments({{dave.account(), erin.account(), Amount(70)}, {erin.account(), dave.account(), Amount(30)}}),
                  7000, certify);
-  for (std::size_t place = 0; place < 2; ++place) {
-    const Request derived = sale.derived(place, confirmed);
-    ASSERT_TRUE(executed(validator.execute(sale.proof(place, confirmed))));
+  for (std::size_t index = 0; index < 2; ++index) {
+    const Request derived = sale.derived(index, confirmed);
+    ASSERT_TRUE(executed(validator.execute(sale.proof(index, confirmed))));
     const Balance spent = Balance{amount_spent(derived)->value()} + fee_of(net.network(), derived).value();
     EXPECT_EQ(validator.account(derived.account)->balance, 1'000'000 - spent);
   }
@@ -720,9 +720,9 @@ TEST_F(ShardLock, really_signed_messages_pass) {
   EXPECT_TRUE(votes_for(tell_real(real.propose(r0, confirmed, 1)), real.precommit(r0, confirmed)));
   EXPECT_TRUE(votes_for(tell_real(real.show(real.precommit(r0, confirmed))), real.commit(r0, confirmed)));
   EXPECT_TRUE(std::holds_alternative<InstanceState>(tell_real(real.show(real.commit(r0, confirmed))).answer));
-  for (std::size_t place = 0; place < 2; ++place)
+  for (std::size_t index = 0; index < 2; ++index)
     EXPECT_TRUE(executed(
-        validator.shard_with(real.lock_request(place).account).execute(net.verified(real.proof(place, confirmed)))));
+        validator.shard_with(real.lock_request(index).account).execute(net.verified(real.proof(index, confirmed)))));
 }
 
 }  // namespace

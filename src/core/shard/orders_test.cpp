@@ -81,9 +81,9 @@ TEST_F(ShardOrder, shows_the_pending_request_only_to_who_signed_another_one) {
   EXPECT_FALSE(shard.look_up(forged).has_value());
   auto caches = test_caches();
   VerificationBatch batch(net.network(), caches);
-  const std::size_t place = batch.add(forged, shard.affordable(forged));
+  const std::size_t index = batch.add(forged, shard.affordable(forged));
   batch.run();
-  EXPECT_EQ(batch.take_order(place).error(), Refusal(InvalidSignature{}));
+  EXPECT_EQ(batch.take_order(index).error(), Refusal(InvalidSignature{}));
   // Who knows the request itself gets its vote again.
   forged.request = first;
   EXPECT_TRUE(shard.look_up(forged).has_value());

@@ -32,12 +32,12 @@ Outbox& Outboxes::open(ShardId destination) {
 }
 
 void Outboxes::close_if_empty(ShardId destination) {
-  const std::uint64_t place = numbers_[destination];
-  const OutboxView view = boxes_[place].box.view();
+  const std::uint64_t index = numbers_[destination];
+  const OutboxView view = boxes_[index].box.view();
   if (view.waiting() > 0) return;
-  numbers_.set(boxes_.back().destination, place);
+  numbers_.set(boxes_.back().destination, index);
   numbers_.set(destination, view.first());
-  std::swap(boxes_[place], boxes_.back());
+  std::swap(boxes_[index], boxes_.back());
   boxes_.pop_back();
   busy_.erase(destination);
   constexpr std::size_t kept_capacity = 16;
@@ -63,9 +63,9 @@ void Outboxes::restore_idle(ShardId destination, std::uint64_t next) {
 }
 
 void Outboxes::restore(ShardId destination, Outbox box) {
-  Outbox& place = open(destination);
-  waiting_ = waiting_ - place.view().waiting() + box.view().waiting();
-  place = std::move(box);
+  Outbox& position = open(destination);
+  waiting_ = waiting_ - position.view().waiting() + box.view().waiting();
+  position = std::move(box);
   close_if_empty(destination);
 }
 

@@ -17,7 +17,7 @@ namespace zef::shard {
 struct WaitingEffect {
   QueuedEffect effect;                 // CertifiedEffect::proof is 0: the sender of a batch fills it in
   std::shared_ptr<const Proof> proof;  // nullptr unless the effect is certified
-  OpeningPlace place = {};             // of what opens an account
+  OpeningPosition position = {};       // of what opens an account
 };
 
 // What one queue holds, until it is next changed.

@@ -129,9 +129,9 @@ Outcome Shard::execute(const VerifiedProof& proof, const Reliance& reliance) {
   // E11 takes the place of E7 while the account stands in an epoch that is not relied on: a testimony is about the request, and
   // old keys may have certified a true one as of a later epoch than those that follow it.
   const AccountRecord* known = reliance.from > first_epoch ? state_->find(uid) : nullptr;
-  const bool in_the_past = known != nullptr && !known->closed && known->epoch < reliance.from.value();
+  const bool in_history = known != nullptr && !known->closed && known->epoch < reliance.from.value();
   const Epoch certified = epoch_of(proof.proof().certificate.value);
-  Verdict verdict = state_->judge(uid, items, in_the_past ? reliance.from : certified);
+  Verdict verdict = state_->judge(uid, items, in_history ? reliance.from : certified);
   if (auto* refusal = std::get_if<Refusal>(&verdict)) return {.answer = std::move(*refusal)};
   // Also for a request that the bound allows: the same keys may have forged the standings behind that bound.
   if (!reliance.believed && !std::holds_alternative<AlreadyDone>(verdict) && !mutant("believes_retired_keys"))
@@ -139,7 +139,7 @@ Outcome Shard::execute(const VerifiedProof& proof, const Reliance& reliance) {
 
   // E7: retired keys can forge both a bound and its certificate, so that request needs R6. A true one passed it at a quorum.
   if (const auto* old = std::get_if<Executable>(&verdict);
-      old != nullptr && !in_the_past && certified < state_->trusted_from(*old->account) &&
+      old != nullptr && !in_history && certified < state_->trusted_from(*old->account) &&
       !speaks_for_itself(*state_->network, state_->network->newest().epoch, proof.proof().certificate) &&
       !mutant("old_certificates"))
     if (auto ok = check_operation(*state_->network, old->account->facts(), *items.back().request); !ok)
@@ -172,7 +172,7 @@ namespace {
 
 // E8, of a request that only a later certificate vouches for: nobody here knows in which epoch it was certified. What it opens
 // begins as early as it can have begun, or this validator could not take what was certified there then.
-OpeningPlace earliest_place(const OpeningPlace& before, const Request& request) {
+OpeningPosition earliest_position(const OpeningPosition& before, const Request& request) {
   if (request.epoch > before.epoch) return {request.epoch, false};
   return before;
 }
@@ -181,12 +181,12 @@ OpeningPlace earliest_place(const OpeningPlace& before, const Request& request) 
 
 // E8. Only a request that the bound allows can have been certified in an earlier epoch, unnoticed by the child's owner. No
 // other child gets a late window, or each could open the next one at the prices of any earlier epoch.
-OpeningPlace Shard::State::place_of_child(const AccountRecord& parent, const Request& request) const {
-  OpeningPlace place = parent.place();
-  if (!revised || parent.epoch == 0 || mutant("children_get_old_prices")) return place;
+OpeningPosition Shard::State::position_of_child(const AccountRecord& parent, const Request& request) const {
+  OpeningPosition position = parent.position();
+  if (!revised || parent.epoch == 0 || mutant("children_get_old_prices")) return position;
   const auto bound = parent.bound();
-  place.window = bound.size() == 2 || (bound.size() == 1 && bound[0].request == request);
-  return place;
+  position.window = bound.size() == 2 || (bound.size() == 1 && bound[0].request == request);
+  return position;
 }
 
 void Shard::State::apply_execution(AccountRecord& account, const std::shared_ptr<const Proof>& proof,
@@ -196,26 +196,26 @@ void Shard::State::apply_execution(AccountRecord& account, const std::shared_ptr
   const Epoch certified = epoch_of(value);
   const bool moves = std::holds_alternative<Confirm>(value.kind) || std::holds_alternative<Late>(value.kind);
   const bool moved = moves && certified.value() > account.epoch;
-  const OpeningPlace before = account.place();
+  const OpeningPosition before = account.position();
   if (moved) {  // E7
     account.epoch = static_cast<std::uint32_t>(certified.value());
     account.left = false;
   }
   for (const VerifiedProof::Item& item : items) {
     // A proof that moves the account does not tell when its requests were first certified: those children get a window.
-    const OpeningPlace place = !moved                   ? place_of_child(account, *item.request)
-                               : &item == &items.back() ? account.place()
-                                                        : earliest_place(before, *item.request);
-    apply_request(account, proof, item, place);
+    const OpeningPosition position = !moved                   ? position_of_child(account, *item.request)
+                                     : &item == &items.back() ? account.position()
+                                                              : earliest_position(before, *item.request);
+    apply_request(account, proof, item, position);
   }
-  if (moved && !account.closed) account.entrance = std::make_unique<Entrance>(Entrance{account.next, {}});
-  if (account.entrance && account.next.value() > account.entrance->at.value() + 1) account.entrance.reset();
+  if (moved && !account.closed) account.epoch_entry = std::make_unique<EpochEntry>(EpochEntry{account.next, {}});
+  if (account.epoch_entry && account.next.value() > account.epoch_entry->at.value() + 1) account.epoch_entry.reset();
   if (!mutant("pending_not_cleared")) account.pending.reset();
 }
 
 // C3: the local effect, whatever the balance, and the remote effects into the outboxes.
 void Shard::State::apply_request(AccountRecord& account, const std::shared_ptr<const Proof>& proof,
-                                 const VerifiedProof::Item& item, const OpeningPlace& place) {
+                                 const VerifiedProof::Item& item, const OpeningPosition& position) {
   const Request& request = *item.request;
   const Balance fee = fee_of(*network, request).value();
   const Balance burned = amount_burned(request);
@@ -226,7 +226,7 @@ void Shard::State::apply_request(AccountRecord& account, const std::shared_ptr<c
     outboxes.push(shard_of(target_of(effect)),
                   {.effect = CertifiedEffect{.sequence_number = request.sequence_number, .ordinal = ordinal++},
                    .proof = proof,
-                   .place = std::holds_alternative<Open>(effect) ? place : OpeningPlace{}});
+                   .position = std::holds_alternative<Open>(effect) ? position : OpeningPosition{}});
   }
 
   const Balance cost = caused + burned + fee;

@@ -46,7 +46,7 @@ struct History {
   struct Step {
     Request request;
     std::optional<std::size_t> held;  // decided by that instance, for the account at `place` of it
-    std::size_t place = 0;
+    std::size_t index = 0;
   };
   struct Account {
     explicit Account(Chain its) : chain(std::move(its)) {}
@@ -91,12 +91,12 @@ void add_instance(History& history, std::size_t starter, Choices& choices) {
   const std::size_t outcome = choices.below(8);
   if (outcome > 0) added.decision = outcome < 5 ? Decision(Confirmed{}) : Decision(Aborted{});
   added.round = Round(static_cast<std::uint32_t>(choices.below(3)));
-  for (std::size_t place = 0; place < parties.size(); ++place) {
-    History::Account& account = history.accounts[parties[place]];
+  for (std::size_t index = 0; index < parties.size(); ++index) {
+    History::Account& account = history.accounts[parties[index]];
     if (added.decision) {
-      account.steps.push_back({added.instance.derived(place, *added.decision), held, place});
+      account.steps.push_back({added.instance.derived(index, *added.decision), held, index});
     } else {
-      account.locked = History::Step{added.instance.lock_request(place), held, place};
+      account.locked = History::Step{added.instance.lock_request(index), held, index};
       account.ended = true;
     }
   }
@@ -106,8 +106,8 @@ void add_instance(History& history, std::size_t starter, Choices& choices) {
 void add_step(History& history, Choices choices) {
   const TestNetwork& net = network();
   const std::size_t kind = choices.below(10);
-  const std::size_t place = choices.below(history.accounts.size());
-  History::Account& account = history.accounts[place];
+  const std::size_t index = choices.below(history.accounts.size());
+  History::Account& account = history.accounts[index];
   if (account.ended) return;
   Chain& chain = account.chain;
   const Uid recipient = history.accounts[choices.below(history.accounts.size())].chain.account();
@@ -133,7 +133,7 @@ void add_step(History& history, Choices choices) {
     case 5: return add(chain.next(pay_all({{recipient, 5}, {net.uid(choices.below(4)), 7}, {recipient, 2}})));
     case 6: return add(chain.next(pay(chain.account().child(chain.sequence_number()), 9)));  // never opened
     case 7:
-    case 8: return add_instance(history, place, choices);
+    case 8: return add_instance(history, index, choices);
     default: return add(chain.next(pay(recipient, 2 + choices.below(200))));
   }
 }
@@ -174,20 +174,20 @@ class Journey {
 
   void step(Choices choices) {
     const std::size_t kind = choices.below(10);
-    const std::size_t place = choices.below(history_.accounts.size());
-    const std::size_t end = history_.accounts[place].steps.size();
+    const std::size_t index = choices.below(history_.accounts.size());
+    const std::size_t end = history_.accounts[index].steps.size();
     switch (kind) {
       case 0:
-      case 1: return execute_some(place, 1 + choices.below(4), choices.one_in(2));
+      case 1: return execute_some(index, 1 + choices.below(4), choices.one_in(2));
       case 2: {  // what was executed already, and what comes next with it
-        if (done_[place] == 0) return;
-        const std::size_t from = choices.below(done_[place]);
-        const std::size_t to = std::min(end, done_[place] + choices.below(2));
-        must(!std::holds_alternative<Refusal>(validator_.execute(proof_of(place, from, to, choices.one_in(2))).answer));
-        done_[place] = to;
+        if (done_[index] == 0) return;
+        const std::size_t from = choices.below(done_[index]);
+        const std::size_t to = std::min(end, done_[index] + choices.below(2));
+        must(!std::holds_alternative<Refusal>(validator_.execute(proof_of(index, from, to, choices.one_in(2))).answer));
+        done_[index] = to;
         return;
       }
-      case 3: return vote(place);
+      case 3: return vote(index);
       case 4: return validator_.queue_fee_totals();
       case 5:
       case 6: return tell(choices);
@@ -210,11 +210,11 @@ class Journey {
   }
   LocalValidator& finish() {
     for (std::size_t round = 0; round <= Uid::depth_max; ++round) {
-      for (std::size_t place = 0; place < done_.size(); ++place) execute_some(place, SIZE_MAX, false);
+      for (std::size_t index = 0; index < done_.size(); ++index) execute_some(index, SIZE_MAX, false);
       validator_.settle();
     }
-    for (std::size_t place = 0; place < done_.size(); ++place)
-      must(done_[place] == history_.accounts[place].steps.size());
+    for (std::size_t index = 0; index < done_.size(); ++index)
+      must(done_[index] == history_.accounts[index].steps.size());
     must(validator_.totals().effects_waiting == 0);
     must(validator_.totals().conflicts == 0);
     for (const Held& held : history_.helds) {  // every start arrived, once, whoever came first
@@ -234,39 +234,39 @@ class Journey {
       if (count++ % every == 0) validator_.checkpoint(id, whole);
   }
   // Vouches for the steps from..to of an account: by what executes the last of them, or by the Lock after it.
-  [[nodiscard]] Proof proof_of(std::size_t place, std::size_t from, std::size_t to, bool by_lock) {
-    const History::Account& account = history_.accounts[place];
+  [[nodiscard]] Proof proof_of(std::size_t index, std::size_t from, std::size_t to, bool by_lock) {
+    const History::Account& account = history_.accounts[index];
     std::vector<Request> requests;
     for (std::size_t i = from; i < to; ++i) requests.push_back(account.steps[i].request);
     const std::optional<History::Step> next =
         to < account.steps.size() ? std::optional(account.steps[to]) : account.locked;
-    if (by_lock && next && next->held) return history_.helds[*next->held].instance.proof_by_lock(next->place, requests);
+    if (by_lock && next && next->held) return history_.helds[*next->held].instance.proof_by_lock(next->index, requests);
     const History::Step& last = account.steps[to - 1];
     if (!last.held) return validator_.certifier().proof(requests);
     const Held& held = history_.helds[*last.held];
-    return held.instance.proof(last.place, *held.decision, std::span(requests).first(requests.size() - 1), held.round);
+    return held.instance.proof(last.index, *held.decision, std::span(requests).first(requests.size() - 1), held.round);
   }
-  void execute_some(std::size_t place, std::size_t count, bool by_lock) {
-    count = std::min(count, history_.accounts[place].steps.size() - done_[place]);
+  void execute_some(std::size_t index, std::size_t count, bool by_lock) {
+    count = std::min(count, history_.accounts[index].steps.size() - done_[index]);
     if (count == 0) return;
-    const Outcome outcome = validator_.execute(proof_of(place, done_[place], done_[place] + count, by_lock));
+    const Outcome outcome = validator_.execute(proof_of(index, done_[index], done_[index] + count, by_lock));
     if (executed(outcome)) {
-      done_[place] += count;
+      done_[index] += count;
     } else {  // its Open is still under way
       must(refusal<InactiveAccount>(outcome) != nullptr);
     }
   }
   // A vote for what comes next, if the account can pay.
-  void vote(std::size_t place) {
-    const History::Account& account = history_.accounts[place];
-    const std::size_t at = done_[place];
+  void vote(std::size_t index) {
+    const History::Account& account = history_.accounts[index];
+    const std::size_t at = done_[index];
     const auto next = at < account.steps.size() ? std::optional(account.steps[at]) : account.locked;
     if (!next) return;
     const auto state = validator_.account(account.chain.account());
     if (!state || !state->owner) return;
     Outcome outcome;
     if (next->held) {
-      outcome = validator_.order(history_.helds[*next->held].instance.lock_order(next->place));
+      outcome = validator_.order(history_.helds[*next->held].instance.lock_order(next->index));
     } else {
       outcome = validator_.order(next->request, *state->owner);
     }
@@ -279,17 +279,17 @@ class Journey {
     const Agreement& instance = held.instance;
     const Round round(static_cast<std::uint32_t>(choices.below(3)));
     const Decision decision = choices.one_in(2) ? Decision(Aborted{}) : Decision(Confirmed{});
-    const std::size_t place = choices.below(instance.size());
-    InstanceMessage message = instance.show_locks({place});
+    const std::size_t index = choices.below(instance.size());
+    InstanceMessage message = instance.show_locks({index});
     switch (choices.below(8)) {
-      case 1: message = instance.propose(round, decision, place); break;
+      case 1: message = instance.propose(round, decision, index); break;
       case 2:
         message =
-            instance.propose(round, decision, place, instance.certificate(instance.precommit(Round(0), decision)));
+            instance.propose(round, decision, index, instance.certificate(instance.precommit(Round(0), decision)));
         break;
       case 3: message = instance.show(instance.precommit(round, decision)); break;
       case 4: message = instance.show(instance.timeout(round)); break;
-      case 5: message = instance.ask_timeout(round, place); break;
+      case 5: message = instance.ask_timeout(round, index); break;
       case 6:
       case 7:
         if (held.decision) message = instance.show(instance.commit(held.round, *held.decision));

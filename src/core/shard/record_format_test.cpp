@@ -69,12 +69,13 @@ TEST(RecordFormat, has_not_changed) {
 }
 
 TEST(RecordFormat, openings_without_a_late_window_have_not_changed) {
-  const OpeningPlace place{.epoch = Epoch(1), .left = true, .window = false};
-  const SentEffect effect = sent({.proof = 2, .sequence_number = SequenceNumber(3), .ordinal = 4}, place);
+  const OpeningPosition position{.epoch = Epoch(1), .left = true, .window = false};
+  const SentEffect effect = sent({.proof = 2, .sequence_number = SequenceNumber(3), .ordinal = 4}, position);
   EXPECT_EQ(to_hex(codec::encode(effect)), "0302000000030000000000000004000000010000000000000001");
-  EXPECT_EQ(certified(*codec::decode<SentEffect>(codec::encode(effect)))->place, place);
+  EXPECT_EQ(certified(*codec::decode<SentEffect>(codec::encode(effect)))->place, position);
   const Open open{.new_id = Uid({0, 3})};
-  EXPECT_EQ(to_hex(codec::encode(in_place(open, place))), "05" + to_hex(codec::encode(open)) + "010000000000000001");
+  EXPECT_EQ(to_hex(codec::encode(with_position(open, position))),
+            "05" + to_hex(codec::encode(open)) + "010000000000000001");
 }
 
 TEST(RecordFormat, every_record_decodes_to_what_was_encoded_and_nothing_shorter_or_longer) {

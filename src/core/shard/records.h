@@ -197,17 +197,17 @@ struct CertifiedEffect {
       codec::fields<&CertifiedEffect::proof, &CertifiedEffect::sequence_number, &CertifiedEffect::ordinal>;
 };
 // Of a request that opens an account: where the account that made it stood after it (E8).
-struct OpeningPlace {
+struct OpeningPosition {
   Epoch epoch;
   bool left = false;
   bool window = true;  // for late requests (E6). Not a field: the alternative of SentEffect or Effect encodes it
-  friend bool operator==(const OpeningPlace&, const OpeningPlace&) = default;
-  static constexpr auto fields = codec::fields<&OpeningPlace::epoch, &OpeningPlace::left>;
+  friend bool operator==(const OpeningPosition&, const OpeningPosition&) = default;
+  static constexpr auto fields = codec::fields<&OpeningPosition::epoch, &OpeningPosition::left>;
 };
 // For other places than epoch 0, not left.
 struct CertifiedOpening {
   CertifiedEffect effect;
-  OpeningPlace place;
+  OpeningPosition place;
   static constexpr auto fields = codec::fields<&CertifiedOpening::effect, &CertifiedOpening::place>;
 };
 struct CertifiedOpeningWithoutWindow {
@@ -216,10 +216,10 @@ struct CertifiedOpeningWithoutWindow {
 };
 using SentEffect = std::variant<CertifiedEffect, FeeTotal, CertifiedOpening, CertifiedOpeningWithoutWindow, Listed>;
 using QueuedEffect = std::variant<FeeTotal, CertifiedEffect, Listed>;  // in an outbox
-[[nodiscard]] inline SentEffect sent(const CertifiedEffect& effect, const OpeningPlace& place) {
-  if (place == OpeningPlace{}) return effect;
-  if (!place.window) return CertifiedOpeningWithoutWindow{{effect, place}};
-  return CertifiedOpening{effect, place};
+[[nodiscard]] inline SentEffect sent(const CertifiedEffect& effect, const OpeningPosition& position) {
+  if (position == OpeningPosition{}) return effect;
+  if (!position.window) return CertifiedOpeningWithoutWindow{{effect, position}};
+  return CertifiedOpening{effect, position};
 }
 // For an effect without a certificate.
 [[nodiscard]] inline SentEffect sent(const QueuedEffect& effect) {
@@ -237,12 +237,12 @@ using QueuedEffect = std::variant<FeeTotal, CertifiedEffect, Listed>;  // in an 
   return std::nullopt;
 }
 // What a request causes, as it stands in that place: an Open becomes one of another epoch.
-[[nodiscard]] inline Effect in_place(Effect effect, const OpeningPlace& place) {
-  if (place == OpeningPlace{}) return effect;
+[[nodiscard]] inline Effect with_position(Effect effect, const OpeningPosition& position) {
+  if (position == OpeningPosition{}) return effect;
   auto* open = std::get_if<Open>(&effect);
   if (open == nullptr) return effect;
-  OpenIn in{std::move(*open), place.epoch, place.left};
-  if (place.window) return in;
+  OpenIn in{std::move(*open), position.epoch, position.left};
+  if (position.window) return in;
   return OpenWithoutWindow{std::move(in)};
 }
 

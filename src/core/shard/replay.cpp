@@ -93,7 +93,7 @@ struct Shard::Replay {
     if (account == nullptr || !account->owner || record.epoch.value() <= account->epoch)
       return corrupt_log("account enters an epoch that it cannot enter");
     if (state.network->find(record.epoch) == nullptr) return corrupt_log("account enters an unknown epoch");
-    state.apply_entrance(*account, record.epoch, {record.bound.begin(), record.bound.end()});
+    state.apply_epoch_entry(*account, record.epoch, {record.bound.begin(), record.bound.end()});
     return {};
   }
 
@@ -135,7 +135,7 @@ struct Shard::Replay {
   }
 
   Result<void> operator()(const EffectsReceived& record) const {
-    if (record.first != state.marks[record.source] || record.effects.empty() ||
+    if (record.first != state.watermarks[record.source] || record.effects.empty() ||
         record.first > UINT64_MAX - record.effects.size())
       return corrupt_log("effects are out of sequence");
     for (const Effect& effect : record.effects) {
@@ -146,7 +146,7 @@ struct Shard::Replay {
   }
 
   Result<void> operator()(const ListingsReceived& record) const {
-    if (record.first != state.marks[record.source] || record.listings.empty() ||
+    if (record.first != state.watermarks[record.source] || record.listings.empty() ||
         record.first > UINT64_MAX - record.listings.size())
       return corrupt_log("owner entries are out of sequence");
     state.apply_listings(record);

@@ -25,11 +25,11 @@ struct StoredAccount {
   std::uint32_t epoch = 0;
   bool left = false;
   codec::Rare<StoredVote> vote;
-  codec::Rare<Entrance> entrance;
+  codec::Rare<EpochEntry> epoch_entry;
   static constexpr auto fields =
       codec::fields<&StoredAccount::owner, &StoredAccount::closed, &StoredAccount::balance, &StoredAccount::next,
                     &StoredAccount::head, &StoredAccount::received, &StoredAccount::epoch, &StoredAccount::left,
-                    &StoredAccount::vote, &StoredAccount::entrance>;
+                    &StoredAccount::vote, &StoredAccount::epoch_entry>;
 };
 
 template <class Stored>
@@ -70,7 +70,7 @@ Row row_of(const AccountRecord& account) {
                                  {}}};
   if (const Pending* vote = account.pending.get(); vote != nullptr && !mutant("row_without_vote"))
     value.stored.vote = StoredVote{vote->request, vote->by_owner, vote->start, vote->approved};
-  if (account.entrance) value.stored.entrance = *account.entrance;
+  if (account.epoch_entry) value.stored.epoch_entry = *account.epoch_entry;
   return {row_key({RowKind::account, &account.uid}), codec::encode(value)};
 }
 
@@ -100,7 +100,7 @@ std::optional<AccountRecord> decode_account(const Network& network, const Uid& u
     account.pending =
         std::make_unique<Pending>(Pending{it.vote->request, hash_of(network.id, it.vote->request), std::nullopt,
                                           it.vote->by_owner, it.vote->start, it.vote->approved});
-  if (it.entrance) account.entrance = std::make_unique<Entrance>(*it.entrance);
+  if (it.epoch_entry) account.epoch_entry = std::make_unique<EpochEntry>(*it.epoch_entry);
   return account;
 }
 

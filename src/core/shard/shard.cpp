@@ -21,7 +21,7 @@ Shard& Shard::operator=(Shard&&) noexcept = default;
 ShardId Shard::id() const { return state_->id; }
 
 void Shard::apply_genesis(const Genesis& genesis, const std::vector<std::uint64_t>& indexes) {
-  ZEF_CHECK(state_->accounts.empty() && state_->marks.list().empty());  // a live account is never reset
+  ZEF_CHECK(state_->accounts.empty() && state_->watermarks.list().empty());  // a live account is never reset
   for (const std::uint64_t index : indexes) {
     ZEF_CHECK(index < genesis.accounts.size());
     state_->add_genesis_account(Uid::genesis(index), genesis.accounts[static_cast<std::size_t>(index)]);
@@ -82,9 +82,9 @@ std::map<Uid, Balance> Shard::fees_received() const {
   return sums;
 }
 
-std::uint64_t Shard::mark(ShardId source) const { return state_->marks[source]; }
+std::uint64_t Shard::watermark(ShardId source) const { return state_->watermarks[source]; }
 
-void Shard::expect(ShardId source) const { state_->marks.prefetch(source); }
+void Shard::expect(ShardId source) const { state_->watermarks.prefetch(source); }
 
 std::vector<ShardId> Shard::destinations() const { return destination_set().list(); }
 const ShardSet& Shard::destination_set() const { return state_->outboxes.destinations(); }
@@ -97,7 +97,7 @@ std::vector<OutgoingEffect> Shard::outgoing(ShardId destination, std::uint64_t f
   result.reserve(static_cast<std::size_t>(std::min<std::uint64_t>(limit, outbox.end() - index)));
   for (; index < outbox.end() && result.size() < limit; ++index) {
     const WaitingEffect& waiting = outbox.at(index);
-    result.push_back({.index = index, .effect = waiting.effect, .proof = waiting.proof, .place = waiting.place});
+    result.push_back({.index = index, .effect = waiting.effect, .proof = waiting.proof, .position = waiting.position});
   }
   return result;
 }

@@ -48,7 +48,7 @@ struct OutgoingEffect {
   std::uint64_t index = 0;
   QueuedEffect effect;                 // CertifiedEffect::proof is not filled in
   std::shared_ptr<const Proof> proof;  // of the certified effect; nullptr for other effects
-  OpeningPlace place = {};
+  OpeningPosition position = {};
 };
 
 class CausedEffects;
@@ -223,7 +223,7 @@ class Shard {
   [[nodiscard]] std::map<Uid, Balance> fees_received() const;
   [[nodiscard]] std::optional<InstanceState> instance(const Uid& uid) const;  // nothing: never heard of
   [[nodiscard]] protocol::Answer last_timeout(const Uid& uid) const;          // the response to QueryTimeout
-  [[nodiscard]] std::uint64_t mark(ShardId source) const;                     // next effect index expected from there
+  [[nodiscard]] std::uint64_t watermark(ShardId source) const;                // next effect index expected from there
   [[nodiscard]] std::vector<ShardId> destinations() const;                    // with effects not acknowledged
   [[nodiscard]] const ShardSet& destination_set() const;
   [[nodiscard]] std::vector<OutgoingEffect> outgoing(ShardId destination, std::uint64_t from_index,

@@ -129,7 +129,7 @@ void derive_and_receive(benchmark::State& state) {
       const auto effects = VerifiedEffects::derive(p.net.network(), batches[i], proofs[i]);
       benchmark::DoNotOptimize(shard.receive(*effects));
     }
-    if (shard.mark(p.home) != transfers) state.SkipWithError("effects got lost");
+    if (shard.watermark(p.home) != transfers) state.SkipWithError("effects got lost");
   }
   state.SetItemsProcessed(static_cast<std::int64_t>(state.iterations() * transfers));
 }

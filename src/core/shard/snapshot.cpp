@@ -28,7 +28,7 @@ AccountSnapshot snapshot_of(const AccountRecord& account, std::uint64_t executed
 
 // The queues of these destinations; each proof once.
 void add_outboxes(ShardSnapshot& snapshot, const Outboxes& outboxes, const std::vector<ShardId>& destinations) {
-  std::unordered_map<const Proof*, std::uint32_t> places;
+  std::unordered_map<const Proof*, std::uint32_t> indexes;
   for (const ShardId destination : destinations) {
     const OutboxView box = outboxes.to(destination);
     OutboxSnapshot& added = snapshot.outboxes.emplace_back(OutboxSnapshot{destination, box.first(), {}});
@@ -39,21 +39,21 @@ void add_outboxes(ShardSnapshot& snapshot, const Outboxes& outboxes, const std::
         added.effects.push_back(sent(waiting.effect));
         continue;
       }
-      const auto [place, fresh] =
-          places.try_emplace(waiting.proof.get(), static_cast<std::uint32_t>(snapshot.proofs.size()));
+      const auto [position, fresh] =
+          indexes.try_emplace(waiting.proof.get(), static_cast<std::uint32_t>(snapshot.proofs.size()));
       if (fresh) snapshot.proofs.push_back(*waiting.proof);
       CertifiedEffect effect = std::get<CertifiedEffect>(waiting.effect);
-      effect.proof = place->second;
-      added.effects.push_back(sent(effect, waiting.place));
+      effect.proof = position->second;
+      added.effects.push_back(sent(effect, waiting.position));
     }
   }
 }
 
-std::optional<AccountInEpoch> in_epoch(std::uint32_t place, const AccountRecord& account) {
-  AccountInEpoch result{.account = place, .place = account.place(), .pending = {}, .entrance = {}};
+std::optional<AccountInEpoch> in_epoch(std::uint32_t index, const AccountRecord& account) {
+  AccountInEpoch result{.account = index, .position = account.position(), .pending = {}, .epoch_entry = {}};
   if (account.pending && !mutant("checkpoint_without_votes")) result.pending = account.pending->by_owner;
-  if (account.entrance) result.entrance.emplace(account.entrance->at, account.entrance->bound);
-  if (result.place == OpeningPlace{} && !result.pending && !result.entrance) return std::nullopt;
+  if (account.epoch_entry) result.epoch_entry.emplace(account.epoch_entry->at, account.epoch_entry->bound);
+  if (result.position == OpeningPosition{} && !result.pending && !result.epoch_entry) return std::nullopt;
   return result;
 }
 
@@ -63,8 +63,8 @@ void add_account(SnapshotWithTables& snapshot, const AccountRecord& account, std
   snapshot.tables.listed.push_back(account.listed);
   if (auto its = in_epoch(index, account)) snapshot.epochs.accounts.push_back(std::move(*its));
   RevisedAccount revised{.account = index, .named = {}, .start = {}};
-  if (account.entrance && account.entrance->named)
-    revised.named.emplace().assign(account.entrance->named->begin(), account.entrance->named->end());
+  if (account.epoch_entry && account.epoch_entry->named)
+    revised.named.emplace().assign(account.epoch_entry->named->begin(), account.epoch_entry->named->end());
   if (snapshot.shard.accounts.back().pending) revised.start = account.pending->start;
   if (revised.named || revised.start) snapshot.revised.push_back(std::move(revised));
   if (snapshot.shard.accounts.back().pending && account.pending->approved)
@@ -72,14 +72,14 @@ void add_account(SnapshotWithTables& snapshot, const AccountRecord& account, std
 }
 
 void pack_counters(ShardSnapshot& snapshot, TablePart& part) {
-  if (snapshot.marks.size() + snapshot.outboxes.size() < shard_count / 16) return;
+  if (snapshot.watermarks.size() + snapshot.outboxes.size() < shard_count / 16) return;
   const auto pack = [](DenseCounters& counters, ShardId shard, std::uint64_t value) {
     if (value == 0 || value > UINT32_MAX) return false;
     counters.values.resize(shard_count);
     counters.values[shard.value()] = static_cast<std::uint32_t>(value);
     return true;
   };
-  std::erase_if(snapshot.marks, [&](const auto& it) { return pack(part.marks, it.first, it.second); });
+  std::erase_if(snapshot.watermarks, [&](const auto& it) { return pack(part.watermarks, it.first, it.second); });
   std::erase_if(snapshot.outboxes, [&](const OutboxSnapshot& it) {
     return it.effects.empty() && pack(part.idle_outboxes, it.destination, it.first);
   });
@@ -148,7 +148,7 @@ Shard::Snapshot Shard::take_whole() {
     snapshot.instances.push_back({instance.state(), instance.conflicted});
   }
   add_outboxes(snapshot, state.outboxes, state.outboxes.used().list());
-  snapshot.marks = state.marks.list();
+  snapshot.watermarks = state.watermarks.list();
   parts.tables.owner_entries.assign(state.owner_entries.begin(), state.owner_entries.end());
   if (state.tables) parts.tables.tables = codec::encode(*state.tables);
   snapshot.fee_totals.assign(state.fee_totals.begin(), state.fee_totals.end());
@@ -188,8 +188,8 @@ Shard::Snapshot Shard::take_changes() {
   std::ranges::sort(entries);
   entries.erase(std::ranges::unique(entries).begin(), entries.end());
   add_outboxes(snapshot, state.outboxes, state.outboxes.take_changed());
-  changes.marks.for_each([&](ShardId source) {
-    if (!mutant("checkpoint_without_marks")) snapshot.marks.emplace_back(source, state.marks[source]);
+  changes.watermarks.for_each([&](ShardId source) {
+    if (!mutant("checkpoint_without_marks")) snapshot.watermarks.emplace_back(source, state.watermarks[source]);
   });
   snapshot.fee_totals.assign(state.fee_totals.begin(), state.fee_totals.end());
   snapshot.conflicts.assign(state.conflicts.begin(), state.conflicts.end());

@@ -68,24 +68,24 @@ struct ShardSnapshot {
   std::vector<InstanceSnapshot> instances;
   std::vector<Proof> proofs;
   std::vector<OutboxSnapshot> outboxes;
-  std::vector<std::pair<ShardId, std::uint64_t>> marks;
+  std::vector<std::pair<ShardId, std::uint64_t>> watermarks;
   std::vector<std::pair<std::pair<Uid, ShardId>, Balance>> fee_totals;  // all, always: few shards have any
   std::vector<std::pair<Uid, SequenceNumber>> conflicts;                // all, always
   static constexpr auto fields =
       codec::fields<&ShardSnapshot::version, &ShardSnapshot::whole, &ShardSnapshot::network, &ShardSnapshot::shard,
                     &ShardSnapshot::totals, &ShardSnapshot::fees_queued, &ShardSnapshot::accounts,
-                    &ShardSnapshot::instances, &ShardSnapshot::proofs, &ShardSnapshot::outboxes, &ShardSnapshot::marks,
-                    &ShardSnapshot::fee_totals, &ShardSnapshot::conflicts>;
+                    &ShardSnapshot::instances, &ShardSnapshot::proofs, &ShardSnapshot::outboxes,
+                    &ShardSnapshot::watermarks, &ShardSnapshot::fee_totals, &ShardSnapshot::conflicts>;
 };
 
 // What accounts have beside AccountSnapshot (docs/reference/epoch-rules.md); those without any of it are left out.
 struct AccountInEpoch {
   std::uint32_t account = 0;  // its place in ShardSnapshot::accounts
-  OpeningPlace place;
+  OpeningPosition position;
   std::optional<BatchSignature> pending;  // the owner's
-  std::optional<std::pair<SequenceNumber, std::vector<RequestOrder>>> entrance;
-  static constexpr auto fields = codec::fields<&AccountInEpoch::account, &AccountInEpoch::place,
-                                               &AccountInEpoch::pending, &AccountInEpoch::entrance>;
+  std::optional<std::pair<SequenceNumber, std::vector<RequestOrder>>> epoch_entry;
+  static constexpr auto fields = codec::fields<&AccountInEpoch::account, &AccountInEpoch::position,
+                                               &AccountInEpoch::pending, &AccountInEpoch::epoch_entry>;
 };
 struct EpochPart {
   bool of_newest = false;  // as snapshot_version_of_newest
@@ -102,7 +102,7 @@ struct SnapshotInEpochs {
 // What accounts keep under the revised rules; those without any of it are left out.
 struct RevisedAccount {
   std::uint32_t account = 0;                                // its index in ShardSnapshot::accounts
-  std::optional<codec::Bounded<RequestOrder, 0, 2>> named;  // Entrance::named
+  std::optional<codec::Bounded<RequestOrder, 0, 2>> named;  // EpochEntry::named
   codec::Rare<Certificate> start;                           // Pending::start
   static constexpr auto fields =
       codec::fields<&RevisedAccount::account, &RevisedAccount::named, &RevisedAccount::start>;
@@ -143,11 +143,11 @@ struct TablePart {
   std::vector<std::pair<std::string, bool>> owner_entries;
   // The rest is empty unless the snapshot is full. Owner entries connect all pairs of shards, hence the dense counters.
   Bytes tables;  // a TableList, if the shard has cooled
-  DenseCounters marks;
+  DenseCounters watermarks;
   DenseCounters idle_outboxes;
   static constexpr auto fields =
       codec::fields<&TablePart::revised, &TablePart::cold, &TablePart::listed, &TablePart::owner_entries,
-                    &TablePart::tables, &TablePart::marks, &TablePart::idle_outboxes>;
+                    &TablePart::tables, &TablePart::watermarks, &TablePart::idle_outboxes>;
 };
 struct SnapshotWithTables : SnapshotWithGroups {
   TablePart tables;

@@ -65,13 +65,13 @@ std::optional<InstanceRecord> instance_from(const InstanceSnapshot& snapshot) {
   InstanceRecord result(state.start);
   const Uid& uid = result.terms().new_id;
   if (!is_absent_or_of<PreCommit>(state.lock, uid) || !is_absent_or_of<Commit>(state.decided, uid)) return std::nullopt;
-  std::size_t next_place = 0;
+  std::size_t next_position = 0;
   for (const Certificate& shown : state.locks) {
     const auto* lock = std::get_if<Lock>(&shown.value.kind);
-    const auto place = lock ? index_of_lock(result.terms(), lock->request) : std::nullopt;
-    if (!place || *place < next_place) return std::nullopt;
-    result.shown[*place] = shown;
-    next_place = *place + 1;
+    const auto index = lock ? index_of_lock(result.terms(), lock->request) : std::nullopt;
+    if (!index || *index < next_position) return std::nullopt;
+    result.shown[*index] = shown;
+    next_position = *index + 1;
   }
   if (snapshot.conflicted && !state.decided) return std::nullopt;
   result.round = state.round;
@@ -104,7 +104,7 @@ struct Shard::Loader {
       return corrupt_snapshot("the snapshot has all request hashes, but the shard keeps only the newest");
     if (snapshot.network != state.network->id || snapshot.shard != state.id)
       return corrupt_snapshot("wrong network or shard");
-    const bool fresh = state.accounts.empty() && state.instances.empty() && state.marks.list().empty() &&
+    const bool fresh = state.accounts.empty() && state.instances.empty() && state.watermarks.list().empty() &&
                        state.outboxes.used().empty() && state.fee_totals.empty() && state.conflicts.empty() &&
                        !state.uses_tables;
     if (snapshot.whole && !fresh) return corrupt_snapshot("full snapshot applied to existing state");
@@ -117,7 +117,8 @@ struct Shard::Loader {
   Result<void> check_tables() {
     if (state.uses_tables && snapshot.version < snapshot_version_of_tables)
       return corrupt_snapshot("the changes have an earlier version than the existing state");
-    if (!snapshot.whole && !(part.tables.empty() && part.marks.values.empty() && part.idle_outboxes.values.empty()))
+    if (!snapshot.whole &&
+        !(part.tables.empty() && part.watermarks.values.empty() && part.idle_outboxes.values.empty()))
       return corrupt_snapshot("the changes contain parts of a full snapshot");
     if (!part.tables.empty()) {
       ZEF_TRY_ASSIGN(tables, decode_tables(part.tables));
@@ -232,10 +233,10 @@ struct Shard::Loader {
   }
 
   Result<void> check_rest() {
-    if (!ascends(snapshot.marks, [](const auto& it) { return it.first; }))
+    if (!ascends(snapshot.watermarks, [](const auto& it) { return it.first; }))
       return corrupt_snapshot("watermarks are not in ascending order");
-    for (const auto& [source, mark] : snapshot.marks) {
-      if (mark < state.marks[source]) return corrupt_snapshot("a watermark moves backwards");
+    for (const auto& [source, watermark] : snapshot.watermarks) {
+      if (watermark < state.watermarks[source]) return corrupt_snapshot("a watermark moves backwards");
     }
     const auto itself = [](const auto& it) -> const auto& { return it; };
     if (!ascends(snapshot.fee_totals, [](const auto& it) -> const auto& { return it.first; }) ||
@@ -254,7 +255,7 @@ struct Shard::Loader {
     if (epochs.fees.size() > newest || epochs.fees.size() < state.later_fees.size())
       return corrupt_snapshot("fees of an unknown epoch");
     for (const AccountInEpoch& it : epochs.accounts) {
-      if (it.place.epoch.value() > newest) return corrupt_snapshot("an account is in an unknown epoch");
+      if (it.position.epoch.value() > newest) return corrupt_snapshot("an account is in an unknown epoch");
       if (it.pending && !snapshot.accounts[it.account].pending)
         return corrupt_snapshot("an owner's signature has no request");
     }
@@ -269,7 +270,7 @@ struct Shard::Loader {
     for (const RevisedAccount& it : revised) {
       if (it.account >= snapshot.accounts.size()) return corrupt_snapshot("reference to an unlisted account");
       const auto its = std::ranges::lower_bound(epochs.accounts, it.account, {}, &AccountInEpoch::account);
-      if (it.named && (its == epochs.accounts.end() || its->account != it.account || !its->entrance))
+      if (it.named && (its == epochs.accounts.end() || its->account != it.account || !its->epoch_entry))
         return corrupt_snapshot("a standing is kept for an account that has entered no epoch");
       const auto& pending = snapshot.accounts[it.account].pending;
       if (it.start && (!pending || !certifies_start_of(*it.start, *pending)))
@@ -296,7 +297,7 @@ struct Shard::Loader {
     state.revised = part.revised;
     for (RevisedAccount& it : revised) {
       AccountRecord& account = *state.find(snapshot.accounts[it.account].uid);
-      if (it.named) account.entrance->named.emplace(it.named->begin(), it.named->end());
+      if (it.named) account.epoch_entry->named.emplace(it.named->begin(), it.named->end());
       if (it.start) account.pending->start = std::move(it.start);
     }
     for (AccountApprovals& it : groups)
@@ -308,7 +309,8 @@ struct Shard::Loader {
     state.tables = tables;
     state.cold = part.cold;
     for (auto& [key, present] : part.owner_entries) state.owner_entries.insert_or_assign(std::move(key), present);
-    for (std::uint16_t i = 0; const std::uint32_t mark : part.marks.values) state.marks.set(ShardId(i++), mark);
+    for (std::uint16_t i = 0; const std::uint32_t watermark : part.watermarks.values)
+      state.watermarks.set(ShardId(i++), watermark);
     for (std::uint16_t i = 0; const std::uint32_t next : part.idle_outboxes.values)
       if (const ShardId destination(i++); next > 0) state.outboxes.restore_idle(destination, next);
   }
@@ -336,15 +338,16 @@ struct Shard::Loader {
       if (state.forgets) account.forget_old_requests();
       account.epoch = 0;
       account.left = false;
-      account.entrance.reset();
+      account.epoch_entry.reset();
     }
     for (AccountInEpoch& it : epochs.accounts) {
       AccountRecord& account = *state.find(snapshot.accounts[it.account].uid);
-      account.epoch = static_cast<std::uint32_t>(it.place.epoch.value());
-      account.left = it.place.left;
+      account.epoch = static_cast<std::uint32_t>(it.position.epoch.value());
+      account.left = it.position.left;
       if (it.pending) account.pending->by_owner = std::move(it.pending);
-      if (it.entrance)
-        account.entrance = std::make_unique<Entrance>(Entrance{it.entrance->first, std::move(it.entrance->second)});
+      if (it.epoch_entry)
+        account.epoch_entry =
+            std::make_unique<EpochEntry>(EpochEntry{it.epoch_entry->first, std::move(it.epoch_entry->second)});
     }
     apply_revised();
     state.later_fees = epochs.fees;
@@ -368,11 +371,11 @@ struct Shard::Loader {
         }
         CertifiedOpening one = *certified(sent);
         const auto& proof = proofs[std::exchange(one.effect.proof, 0)];
-        items.push_back({.effect = one.effect, .proof = proof, .place = one.place});
+        items.push_back({.effect = one.effect, .proof = proof, .position = one.place});
       }
       state.outboxes.restore(it.destination, Outbox(it.first, std::move(items)));
     }
-    for (const auto& [source, mark] : snapshot.marks) state.marks.set(source, mark);
+    for (const auto& [source, watermark] : snapshot.watermarks) state.watermarks.set(source, watermark);
     state.fee_totals = {snapshot.fee_totals.begin(), snapshot.fee_totals.end()};
     state.conflicts = {snapshot.conflicts.begin(), snapshot.conflicts.end()};
     state.fees_queued = snapshot.fees_queued;

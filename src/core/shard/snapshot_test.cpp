@@ -72,7 +72,7 @@ TEST_F(SnapshotTest, changes_hold_what_changed_and_no_more) {
   EXPECT_EQ(changes.accounts[0].executed_before, 2U);
   EXPECT_EQ(changes.accounts[0].fingerprints.size(), 1U);
   EXPECT_EQ(changes.outboxes.size(), 1U);
-  EXPECT_TRUE(changes.marks.empty());
+  EXPECT_TRUE(changes.watermarks.empty());
 }
 
 TEST_F(SnapshotTest, changes_need_the_state_that_they_follow) {
@@ -146,7 +146,7 @@ TEST_F(SnapshotTest, what_cannot_be_is_refused_and_changes_nothing) {
   EXPECT_TRUE(refused_with([](auto& s) { std::get<CertifiedEffect>(s.outboxes[0].effects[0]).ordinal = 1; }));
   EXPECT_TRUE(refused_with([&](auto& s) { s.outboxes[0].destination = home; }));
   EXPECT_TRUE(refused_with([](auto& s) { s.outboxes[0].first = UINT64_MAX; }));
-  EXPECT_TRUE(refused_with([](auto& s) { s.marks = {{ShardId(2), 1}, {ShardId(1), 1}}; }));
+  EXPECT_TRUE(refused_with([](auto& s) { s.watermarks = {{ShardId(2), 1}, {ShardId(1), 1}}; }));
   Bytes bytes = shard().take_whole().bytes;
   for (std::size_t length = 0; length < bytes.size(); ++length)
     ASSERT_FALSE(fresh().load(ByteView(bytes).first(length)).has_value());

@@ -160,11 +160,11 @@ Hash Shard::digest() const {
     // What epoch 0 does not have, so that its digests are those of earlier releases.
     if (account.pending && account.pending->by_owner) codec::write(writer, *account.pending->by_owner);
     if (account.pending && account.pending->approved) codec::write(writer, *account.pending->approved);
-    if (account.place() != OpeningPlace{}) codec::write(writer, account.place());
-    if (account.entrance) {
-      codec::write(writer, account.entrance->at);
-      codec::write(writer, account.entrance->bound);
-      if (account.entrance->named) codec::write(writer, account.entrance->named);
+    if (account.position() != OpeningPosition{}) codec::write(writer, account.position());
+    if (account.epoch_entry) {
+      codec::write(writer, account.epoch_entry->at);
+      codec::write(writer, account.epoch_entry->bound);
+      if (account.epoch_entry->named) codec::write(writer, account.epoch_entry->named);
     }
     if (account.pending && account.pending->start) codec::write(writer, *account.pending->start);
     codec::write(writer, account.executed);
@@ -186,16 +186,16 @@ Hash Shard::digest() const {
     for (std::uint64_t index = outbox.first(); index < outbox.end(); ++index) {
       const WaitingEffect& waiting = outbox.at(index);
       codec::write(writer, waiting.effect);
-      if (waiting.place != OpeningPlace{}) codec::write(writer, waiting.place);
-      if (!waiting.place.window) codec::write(writer, waiting.place.window);
+      if (waiting.position != OpeningPosition{}) codec::write(writer, waiting.position);
+      if (!waiting.position.window) codec::write(writer, waiting.position.window);
       if (waiting.proof) codec::write(writer, *waiting.proof);
     }
   }
-  const auto marks = state.marks.list();
-  writer.fixed(std::uint64_t{marks.size()});
-  for (const auto& [source, mark] : marks) {
+  const auto watermarks = state.watermarks.list();
+  writer.fixed(std::uint64_t{watermarks.size()});
+  for (const auto& [source, watermark] : watermarks) {
     codec::write(writer, source);
-    writer.fixed(mark);
+    writer.fixed(watermark);
   }
   writer.fixed(std::uint64_t{state.fee_totals.size()});
   for (const auto& [key, total] : state.fee_totals) {

@@ -80,7 +80,7 @@ struct Changes {
   std::vector<std::pair<AccountRecord*, std::uint64_t>> accounts;  // each once, and how many requests it had executed
   std::vector<Uid> instances;                                      // each once
   std::vector<const OwnerEntries::value_type*> owner_entries;      // may repeat
-  ShardSet marks;
+  ShardSet watermarks;
   bool cooled = false;
 };
 
@@ -93,7 +93,7 @@ struct Shard::State {
   AccountTable accounts;
   std::unordered_map<Uid, InstanceRecord> instances;
   Outboxes outboxes;
-  ShardNumbers<std::uint64_t> marks;                      // by source: the next index expected
+  ShardNumbers<std::uint64_t> watermarks;                 // by source: the next index expected
   std::map<std::pair<Uid, ShardId>, Balance> fee_totals;  // by reward account and source: the highest total seen
   std::set<std::pair<Uid, SequenceNumber>> conflicts;     // C5: positions of which evidence is in the log
   Balance fees_queued = 0;                                // of totals.fees, what queue_fee_totals has sent
@@ -145,7 +145,7 @@ struct Shard::State {
   void apply_kept_start(const StartKept& record, AccountRecord& account);
   void apply_narrowing(const Narrowed& record, AccountRecord& account);
   void apply_leaving(AccountRecord& account);
-  void apply_entrance(AccountRecord& account, Epoch epoch, std::vector<RequestOrder> bound);
+  void apply_epoch_entry(AccountRecord& account, Epoch epoch, std::vector<RequestOrder> bound);
   void apply_execution(AccountRecord& account, const std::shared_ptr<const Proof>& proof,
                        std::span<const VerifiedProof::Item> items);
   void apply_effects(ShardId source, std::uint64_t first, std::span<const Effect> effects);
@@ -169,12 +169,12 @@ struct Shard::State {
 
  private:
   [[nodiscard]] static Verdict judge_old(AccountRecord& account, std::span<const VerifiedProof::Item> items);
-  [[nodiscard]] OpeningPlace place_of_child(const AccountRecord& parent, const Request& request) const;  // E8
+  [[nodiscard]] OpeningPosition position_of_child(const AccountRecord& parent, const Request& request) const;  // E8
   void apply_request(AccountRecord& account, const std::shared_ptr<const Proof>& proof, const VerifiedProof::Item& item,
-                     const OpeningPlace& place);
+                     const OpeningPosition& position);
   void apply_effect(ShardId source, const Effect& effect);
   void credit(AccountRecord& account, Balance amount);
-  void advance_mark(ShardId source, std::uint64_t to);
+  void advance_watermark(ShardId source, std::uint64_t to);
   void update_listing(AccountRecord& account, std::uint8_t wanted);
 };
 

@@ -23,7 +23,7 @@ Bytes synthetic_snapshot(Shard shard, SyntheticTables cold) {
   snapshot.tables = {.cold = {cold.accounts, cold.balances},
                      .listed = Bytes(snapshot.shard.accounts.size()),
                      .tables = codec::encode(cold.tables),
-                     .marks = {std::move(cold.entries_received)},
+                     .watermarks = {std::move(cold.entries_received)},
                      .idle_outboxes = {std::move(cold.entries_sent)}};
   return codec::encode(snapshot);
 }

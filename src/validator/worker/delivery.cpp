@@ -128,7 +128,7 @@ std::optional<shard::EffectBatch> Delivery::build(const EffectsOut& out) const {
         batch.proofs.emplace_back(outgoing.proof);
       }
       certified->proof = static_cast<std::uint32_t>(batch.proofs.size() - 1);
-      batch.effects.push_back(shard::sent(*certified, outgoing.place));
+      batch.effects.push_back(shard::sent(*certified, outgoing.position));
     } else {
       batch.effects.push_back(shard::sent(outgoing.effect));
     }

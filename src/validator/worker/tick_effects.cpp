@@ -52,7 +52,7 @@ std::optional<DeliveryResult> Tick::apply_effects(Effects effects) {
   const ShardId source = batch.source(), destination = batch.destination();
   OwnedShard* owned = parts_.shards.find(destination);
   if (!owned) return not_mine(source, destination);
-  const std::uint64_t before = owned->shard.mark(source);
+  const std::uint64_t before = owned->shard.watermark(source);
   if (owned->shard.tables() && batch.first() <= before && before < batch.end() && !fetch_targets(effects, *owned)) {
     DeliveryResult result{source, destination, Fetching{}};
     if (before > batch.first()) result.result = Accepted{before};
@@ -66,11 +66,11 @@ std::optional<DeliveryResult> Tick::apply_effects(Effects effects) {
   }
   for (bool more = true; more;) {
     shard::Outcome outcome = owned->shard.receive(batch);
-    more = !outcome.records.empty() && owned->shard.mark(source) < batch.end() && !mutant("forget_inbox_mark");
+    more = !outcome.records.empty() && owned->shard.watermark(source) < batch.end() && !mutant("forget_inbox_mark");
     log_records(destination, *owned, std::move(outcome.records));
   }
-  if (owned->shard.mark(source) > before) metrics_.effects_applied += batch.effects().size();
-  return DeliveryResult{source, destination, Accepted{owned->shard.mark(source)}};
+  if (owned->shard.watermark(source) > before) metrics_.effects_applied += batch.effects().size();
+  return DeliveryResult{source, destination, Accepted{owned->shard.watermark(source)}};
 }
 
 void Tick::resume_effects(Effects effects) {

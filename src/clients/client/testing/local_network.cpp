@@ -144,7 +144,7 @@ void TestValidator::deliver_effects() {
         effect.proof = static_cast<std::uint32_t>(batch.proofs.size());
         batch.proofs.push_back(*outgoing.proof);
         verified.push_back(network_->verified(*outgoing.proof));
-        batch.effects.push_back(shard::sent(effect, outgoing.place));
+        batch.effects.push_back(shard::sent(effect, outgoing.position));
       }
       const auto effects = VerifiedEffects::derive(rules_, batch, verified);
       ZEF_CHECK(effects);

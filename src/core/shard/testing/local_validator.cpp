@@ -51,9 +51,9 @@ VerifiedOrder Certifier::order(const RequestOrder& order, bool proof_too) {
   trust(order.request, order.owner, order.signature);
   if (order.proof) trust(*order.proof);
   VerificationBatch batch(net_->network(), caches_);
-  const auto place = batch.add(order, proof_too);
+  const auto index = batch.add(order, proof_too);
   batch.run();
-  auto verified = batch.take_order(place);
+  auto verified = batch.take_order(index);
   must(verified.has_value());
   return std::move(*verified);
 }
@@ -77,9 +77,9 @@ Proof Certifier::proof(std::span<const Request> requests) const {
 VerifiedProof Certifier::verified(const Proof& proof) {
   trust(proof);
   VerificationBatch batch(net_->network(), caches_);
-  const auto place = batch.add(proof);
+  const auto index = batch.add(proof);
   batch.run();
-  auto verified = batch.take_proof(place);
+  auto verified = batch.take_proof(index);
   must(verified.has_value());
   return std::move(*verified);
 }
@@ -99,9 +99,9 @@ VerifiedInstanceMessage Certifier::verified(const InstanceMessage& message) {
     for (const Certificate& lock : shown->locks) trust(lock);
   }
   VerificationBatch batch(net_->network(), caches_);
-  const auto place = batch.add(message);
+  const auto index = batch.add(message);
   batch.run();
-  auto verified = batch.take_instance_message(place);
+  auto verified = batch.take_instance_message(index);
   must(verified.has_value());
   return std::move(*verified);
 }
@@ -178,7 +178,7 @@ Outcome LocalValidator::tell(const InstanceMessage& message) {
 
 EffectBatch LocalValidator::batch(ShardId source, ShardId destination, std::uint64_t from, std::size_t limit) {
   EffectBatch batch{.source = source, .destination = destination, .first = from, .effects = {}, .proofs = {}};
-  std::map<const Proof*, std::uint32_t> places;
+  std::map<const Proof*, std::uint32_t> indexes;
   for (const OutgoingEffect& outgoing : shard(source).outgoing(destination, from, limit)) {
     if (batch.effects.empty()) batch.first = outgoing.index;
     if (const auto* total = std::get_if<FeeTotal>(&outgoing.effect)) {
@@ -186,10 +186,10 @@ EffectBatch LocalValidator::batch(ShardId source, ShardId destination, std::uint
       continue;
     }
     auto certified = std::get<CertifiedEffect>(outgoing.effect);
-    const auto [place, added] =
-        places.try_emplace(outgoing.proof.get(), static_cast<std::uint32_t>(batch.proofs.size()));
+    const auto [index, added] =
+        indexes.try_emplace(outgoing.proof.get(), static_cast<std::uint32_t>(batch.proofs.size()));
     if (added) batch.proofs.push_back(*outgoing.proof);
-    certified.proof = place->second;
+    certified.proof = index->second;
     batch.effects.emplace_back(certified);
   }
   return batch;
@@ -212,13 +212,13 @@ Outcome LocalValidator::acknowledge(ShardId source, ShardId destination, std::ui
 }
 
 void LocalValidator::deliver(ShardId source, ShardId destination, std::size_t limit, bool acknowledged) {
-  const std::uint64_t mark = shard(destination).mark(source);
+  const std::uint64_t watermark = shard(destination).watermark(source);
   CausedEffects caused(net_->network().id);
   const auto near = VerifiedEffects::of_neighbour(shard(source), destination, UINT64_MAX, limit, caused);
   const auto sent = derive(batch(source, destination, near.first(), limit));
   must(sent.has_value() && sent->effects() == near.effects());
-  must(receive(batch(source, destination, mark, limit)).has_value());
-  if (acknowledged) acknowledge(source, destination, shard(destination).mark(source));
+  must(receive(batch(source, destination, watermark, limit)).has_value());
+  if (acknowledged) acknowledge(source, destination, shard(destination).watermark(source));
 }
 
 void LocalValidator::deliver_all() {

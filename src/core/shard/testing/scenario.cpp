@@ -292,18 +292,18 @@ class Scenario {
   InstanceMessage some_message(const Agreement& instance) {
     const Round round(static_cast<std::uint32_t>(choices_.below(4)));
     const Decision decision = choices_.one_in(2) ? Decision(Aborted{}) : Decision(Confirmed{});
-    const std::size_t place = choices_.below(2);
+    const std::size_t index = choices_.below(2);
     switch (choices_.below(8)) {
-      case 0: return instance.show_locks({place});
+      case 0: return instance.show_locks({index});
       case 1: return instance.show(instance.timeout(round));
-      case 2: return instance.ask_timeout(round, place);
+      case 2: return instance.ask_timeout(round, index);
       case 3: return instance.show(instance.commit(round, decision));
       case 4: return instance.show(instance.precommit(round, decision));
       case 5: {
         const Round carried(static_cast<std::uint32_t>(choices_.below(4)));
-        return instance.propose(round, decision, place, instance.certificate(instance.precommit(carried, decision)));
+        return instance.propose(round, decision, index, instance.certificate(instance.precommit(carried, decision)));
       }
-      default: return instance.propose(round, decision, place);
+      default: return instance.propose(round, decision, index);
     }
   }
   void tell_instance() {
@@ -372,7 +372,7 @@ class Scenario {
     const bool applies = batch.first <= queue.applied && end > queue.applied;
     must(outcome->records.size() == (applies ? 1 : 0));
     for (; applies && queue.applied < end; ++queue.applied) apply(source, queue.sent.at(queue.applied));
-    must(validator_.shard(destination).mark(source) == queue.applied);
+    must(validator_.shard(destination).watermark(source) == queue.applied);
     if (!choices_.one_in(3)) {
       validator_.acknowledge(source, destination, queue.applied);
       queue.acknowledged = queue.applied;
