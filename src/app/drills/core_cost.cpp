@@ -189,7 +189,7 @@ class Inside {
   worker::StageClock stages_;
   worker::ShardTable shards_;
   worker::ReleaseQueue releases_;
-  ledger::WorkerLog log_;
+  ledger::Wal log_;
   std::unique_ptr<net::Transport> transport_;  // all shards are here: nothing leaves by it
   ledger::Directory directory_;
   worker::Delivery delivery_;

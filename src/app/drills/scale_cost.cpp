@@ -221,7 +221,7 @@ Result<double> measure_put_cost(const ScaleContext& context) {
   ZEF_TRY_ASSIGN(const auto& store, store::make_file_store(context.loop, (context.directory / "store").string()));
   ledger::WorkerId id;
   context.rng.fill(id.bytes);
-  ledger::WorkerLog log(context.loop, *store, id, {});
+  ledger::Wal log(context.loop, *store, id, {});
   Bytes record(record_bytes);
   context.rng.fill(record);
   Duration before{};

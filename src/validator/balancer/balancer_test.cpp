@@ -184,8 +184,8 @@ TEST_F(BalancerTest, what_waits_for_a_worker_that_stands_still_goes_to_its_heirs
   const auto store = store::make_memory_store(validator.executor(), validator.bucket());
   zef::testing::SeededRng rng(3);
   ASSERT_TRUE(validator.executor()
-                  .run_until(ledger::rescue(validator.executor(), *store, rng, heir, validator.find(victim)->id(),
-                                            [heir](ShardId) { return heir; }))
+                  .run_until(ledger::fail_over(validator.executor(), *store, rng, heir, validator.find(victim)->id(),
+                                               [heir](ShardId) { return heir; }))
                   .has_value());
   validator.executor().advance(std::chrono::seconds(3));
   ASSERT_TRUE(late.has_value() && late->has_value());

@@ -386,7 +386,7 @@ Task<> Fleet::deal(WorkerId victim, std::shared_ptr<Batch> dealing) {
     const auto found = dealing->owners.find(shard);
     return found == dealing->owners.end() ? WorkerId{} : found->second;
   };
-  const auto changed = co_await ledger::rescue(executor_, store_, rng_, me_, victim, choose);
+  const auto changed = co_await ledger::fail_over(executor_, store_, rng_, me_, victim, choose);
   if (changed)
     forget(victim);
   else

@@ -79,7 +79,7 @@ bool raise_owner(Owners& owners, protocol::ShardId shard, const ShardEntry& entr
 
 Task<Result<BlockedShards>> anchor_owners(Executor& executor, store::ObjectStore& store, Rng& rng,
                                           Anchored<Owners> owners, std::span<const OwnedShard> shards) {
-  for (Patience patience(&executor);;) {
+  for (RetryBudget retries(&executor);;) {
     BlockedShards blocked;
     bool changed = false;
     for (const auto& [shard, entry] : shards) {
@@ -91,7 +91,7 @@ Task<Result<BlockedShards>> anchor_owners(Executor& executor, store::ObjectStore
     if (!changed) co_return blocked;
     const auto written = co_await write_owners(store, rng, std::move(owners));
     if (written && *written) co_return blocked;
-    if (!written) ZEF_CO_TRY(co_await patience.retry(written.error()));
+    if (!written) ZEF_CO_TRY(co_await retries.retry(written.error()));
     ZEF_CO_TRY_ASSIGN(auto& fresh, co_await patiently(&executor, [&] { return read_owners(store); }));
     owners = std::move(fresh);
   }

@@ -25,10 +25,10 @@ constexpr std::string_view checkpoint_magic("ZEFCKPT\0", 8);
 // there is: until a shard has a long past.
 constexpr std::uint16_t version_of_single_sections = 1;
 constexpr std::uint16_t version_of_many_sections = 2;
-constexpr std::uint16_t version_of_books = 3;              // the same with their list
-constexpr std::size_t checkpoint_reads_in_flight = 64;     // a takeover waits for them, and unpacks them all anyway
-constexpr std::size_t loaded_bytes_per_turn = 256U << 10;  // the worker's other shards wait meanwhile
-constexpr std::size_t pieces_in_flight = 32;               // small ones, and a takeover waits for them
+constexpr std::uint16_t version_of_books = 3;           // the same with their list
+constexpr std::size_t checkpoint_reads_in_flight = 64;  // a takeover waits for them, and unpacks them all anyway
+constexpr std::size_t loaded_bytes_per_iteration = 256U << 10;  // the worker's other shards wait meanwhile
+constexpr std::size_t pieces_in_flight = 32;                    // small ones, and a takeover waits for them
 
 struct SingleSections {
   protocol::ShardId shard;
@@ -157,13 +157,13 @@ Result<Checkpoint> Checkpoint::decode(std::size_t group, const CheckpointName& n
     return corrupt_object(result.key_, "the header identifies a different checkpoint");
   std::size_t at = bytes.size() - opened->sections.size();
   for (ManySections& part : header->parts) {
-    if (!result.places_.empty() && part.shard <= result.places_.back().shard)
+    if (!result.positions_.empty() && part.shard <= result.positions_.back().shard)
       return corrupt_object(result.key_, "shards are not in ascending order");
     if (group_of(part.shard) != group) return corrupt_object(result.key_, "a shard belongs to a different group");
     if (!part.whole && !part.pieces.empty())
       return corrupt_object(result.key_, "an incremental checkpoint lists history pieces");
     const std::size_t length = length_of(part.state) + length_of(part.history) + length_of(part.pieces);
-    result.places_.push_back(
+    result.positions_.push_back(
         {part.shard, part.whole, std::move(part.state), std::move(part.history), std::move(part.pieces), at});
     at += length;
   }
@@ -173,21 +173,21 @@ Result<Checkpoint> Checkpoint::decode(std::size_t group, const CheckpointName& n
 }
 
 Result<Checkpoint::Part> Checkpoint::part(protocol::ShardId shard) const {
-  const auto place = std::ranges::find(places_, shard, &Place::shard);
-  if (place == places_.end())
+  const auto position = std::ranges::find(positions_, shard, &Position::shard);
+  if (position == positions_.end())
     return corrupt_object(key_,
                           fmt::format("does not contain shard {}, although the shard map refers to it", shard.value()));
-  std::size_t at = place->begin;
-  ZEF_TRY_ASSIGN(auto& state, unpack_joined(place->state, at));
-  Part part{.whole = place->whole, .state = std::move(state)};
-  for (const Place& any : places_)
+  std::size_t at = position->begin;
+  ZEF_TRY_ASSIGN(auto& state, unpack_joined(position->state, at));
+  Part part{.whole = position->whole, .state = std::move(state)};
+  for (const Position& any : positions_)
     for (const Section& section : any.state) part.object_bytes += section.unpacked;
-  for (const Section& section : place->history) {
+  for (const Section& section : position->history) {
     ZEF_TRY_ASSIGN(auto& bytes, unpack_joined({&section, 1}, at));
     part.history.push_back(std::move(bytes));
   }
-  if (place->pieces.empty()) return part;
-  ZEF_TRY_ASSIGN(const auto& list, unpack_joined(place->pieces, at));
+  if (position->pieces.empty()) return part;
+  ZEF_TRY_ASSIGN(const auto& list, unpack_joined(position->pieces, at));
   ZEF_TRY_ASSIGN(part.pieces, decode_object<std::vector<Section>>(key_, list));
   return part;
 }
@@ -206,7 +206,7 @@ Result<Bytes> Checkpoint::unpack_joined(std::span<const Section> sections, std::
 }
 
 bool Checkpoint::holds(protocol::ShardId shard) const {
-  return std::ranges::find(places_, shard, &Place::shard) != places_.end();
+  return std::ranges::find(positions_, shard, &Position::shard) != positions_.end();
 }
 
 namespace {
@@ -277,10 +277,10 @@ bool publish_in(ShardEntry& entry, const WorkerId& self, const Publication& publ
 Task<Result<std::vector<protocol::ShardId>>> publish_checkpoint(Executor& executor, store::ObjectStore& store, Rng& rng,
                                                                 WorkerId self, std::size_t group,
                                                                 std::vector<Publication> publications) {
-  for (Patience patience(&executor);;) {
+  for (RetryBudget retries(&executor);;) {
     auto got = co_await read_group(store, group);
     if (!got) {
-      ZEF_CO_TRY(co_await patience.retry(got.error()));
+      ZEF_CO_TRY(co_await retries.retry(got.error()));
       continue;
     }
     std::vector<protocol::ShardId> done;
@@ -294,7 +294,7 @@ Task<Result<std::vector<protocol::ShardId>>> publish_checkpoint(Executor& execut
     const auto put = co_await replace_group(store, rng, got->value, std::move(got->tag));
     if (put && *put) co_return done;
     // Mismatch: others have changed their entries, or ours. No answer: it may have happened. The entries tell.
-    if (!put) ZEF_CO_TRY(co_await patience.retry(put.error()));
+    if (!put) ZEF_CO_TRY(co_await retries.retry(put.error()));
   }
 }
 
@@ -387,7 +387,7 @@ Task<Result<void>> load_checkpoints(Executor& executor, store::ObjectStore& stor
     for (const OwnedShard* owned : by_group.at(group)) {
       const auto loaded = co_await load_chain(executor, store, *owned, read, {counted, load_piece, load_books});
       if (!loaded) ZEF_CO_TRY(block(blocked, owned->shard, loaded.error()));
-      if (in_turn < loaded_bytes_per_turn) continue;
+      if (in_turn < loaded_bytes_per_iteration) continue;
       in_turn = 0;
       co_await sleep_for(executor, Duration::zero());
     }

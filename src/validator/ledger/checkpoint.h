@@ -79,7 +79,7 @@ class Checkpoint {
   [[nodiscard]] bool holds(protocol::ShardId shard) const;
 
  private:
-  struct Place {
+  struct Position {
     protocol::ShardId shard;
     bool whole = false;
     std::vector<Section> state;
@@ -91,7 +91,7 @@ class Checkpoint {
   [[nodiscard]] Result<Bytes> unpack_joined(std::span<const Section> sections, std::size_t& at) const;
   std::string key_;
   Bytes bytes_;
-  std::vector<Place> places_;
+  std::vector<Position> positions_;
   BookLists books_;
 };
 

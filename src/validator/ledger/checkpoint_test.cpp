@@ -8,15 +8,15 @@
 #include "base/testing/seeded_rng.h"
 #include "crypto/sha256.h"
 #include "ledger/objects.h"
+#include "ledger/testing/worker_activation.h"
 #include "ledger/testing/worker_id.h"
-#include "ledger/testing/worker_life.h"
 #include "store/memory_store.h"
 
 namespace zef::ledger {
 namespace {
 
 using protocol::ShardId;
-using testing::WorkerLife;
+using testing::WorkerActivation;
 
 Bytes example(std::size_t group = 1) {
   return encode_checkpoint(group, {testing::worker_id(7), 3},
@@ -133,8 +133,8 @@ class PublishTest : public ::testing::Test {
     StoreIdentity identity;
     ZEF_CHECK(executor.run_until(initialise_store(*store, rng, identity, {"w0"})).has_value());
   }
-  std::unique_ptr<WorkerLife> live(WorkerLife::Plan plan = {}) {
-    auto life = std::make_unique<WorkerLife>(executor, *store, rng, std::move(plan));
+  std::unique_ptr<WorkerActivation> live(WorkerActivation::Plan plan = {}) {
+    auto life = std::make_unique<WorkerActivation>(executor, *store, rng, std::move(plan));
     life->start();
     executor.run_while_not([&] { return life->ended.has_value(); });
     EXPECT_TRUE(life->ended->has_value()) << life->ended->error().message;
@@ -214,7 +214,7 @@ TEST_F(PublishTest, a_missing_or_damaged_checkpoint_is_corruption_that_names_it)
     } else {
       ASSERT_TRUE(state->put_if_absent(key, store::content(damaged)));
     }
-    WorkerLife life(executor, *store, rng, {});
+    WorkerActivation life(executor, *store, rng, {});
     life.start();
     executor.run_while_not([&] { return life.ended.has_value(); });
     ASSERT_FALSE(life.ended->has_value());

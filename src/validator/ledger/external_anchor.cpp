@@ -55,7 +55,7 @@ Task<Result<void>> check_watermarks(const AnchorPair& pair, Rng& rng, const MapS
     return refuse_anchor(fmt::format("the store is older than {} in the anchor, so it must not be enrolled", key));
   };
   ZEF_CO_TRY_ASSIGN(const auto& keys,
-                    co_await list_objects(pair.anchor, folder_of(watermark_key({})), "", anchor_keys_max));
+                    co_await list_objects(pair.anchor, directory_of(watermark_key({})), "", anchor_keys_max));
   ZEF_CO_TRY_ASSIGN(const auto& workers, co_await list_workers(pair.store));
   for (const std::string& key : keys)
     if (!std::ranges::binary_search(workers, key, {}, watermark_key)) co_return lacks(key);

@@ -38,15 +38,15 @@ Task<Result<void>> LogFollower::read(std::optional<Slot> end) {
   ReadAhead slots(
       executor_, store_, [worker = worker_](Slot slot) { return slot_key(worker, slot); }, next_,
       end.value_or(std::numeric_limits<Slot>::max()), followed_segments_in_flight);
-  Patience patience(&executor_);
+  RetryBudget retries(&executor_);
   while (!end || next_ < *end) {
     const std::string key = slot_key(worker_, next_);
     auto got = co_await slots.next();
     // With an end, every slot below it is there: one that is not to be seen is trouble that passes.
     while (!got || (end && !*got)) {
-      Error trouble{ErrorKind::unavailable, key + ": not visible in the store yet"};
-      if (!got) trouble = store_error(key, std::move(got.error())).error();
-      ZEF_CO_TRY(co_await patience.retry(std::move(trouble)));
+      Error error{ErrorKind::unavailable, key + ": not visible in the store yet"};
+      if (!got) error = store_error(key, std::move(got.error())).error();
+      ZEF_CO_TRY(co_await retries.retry(std::move(error)));
       got = co_await store_.get(key);
     }
     if (!*got) co_return Result<void>{};
@@ -71,8 +71,8 @@ Result<void> LogFollower::take(Slot slot, ByteView bytes) {
     if (found->second.epoch != record.shard_epoch && !mutant("replay_any_epoch")) continue;
     const LogPosition& first = found->second.from;
     if (slot < first.slot || (slot == first.slot && i < first.record)) continue;
-    const ReadPlace place{worker_, slot, static_cast<std::uint32_t>(i)};
-    if (auto done = deliver_(record.shard, place, record.body); !done)
+    const ReadPosition position{worker_, slot, static_cast<std::uint32_t>(i)};
+    if (auto done = deliver_(record.shard, position, record.body); !done)
       return fail(done.error().kind, fmt::format("{}, record {}: {}", key, i, done.error().message));
   }
   return {};

@@ -259,7 +259,7 @@ Task<Result<void>> GarbageCollector::trim(WorkerId worker, Slot garbage_end, std
 // listed once, in pages that grow, so that a long arrears costs few of them and a usual pass one small one.
 // `sealed`: `end` is the SEAL. What its worker had in flight beyond it goes too, as it can never be confirmed.
 Task<Result<void>> GarbageCollector::delete_slots(WorkerId worker, Slot end, bool sealed) {
-  const std::string prefix = folder_of(slot_key(worker, 0));
+  const std::string prefix = directory_of(slot_key(worker, 0));
   const std::string stop = slot_key(worker, end);
   std::string after;
   for (std::size_t limit = garbage_keys_per_list;; limit = std::min(limit * 10, keys_per_list_max)) {
@@ -334,10 +334,10 @@ Task<Result<void>> GarbageCollector::delete_checkpoints(const ShardGroup& group,
           if (books.objects.insert({book.worker, book.number}).second) swept.book_bytes += book.bytes;
     }
     if (mutant("delete_listed_books")) books.objects.clear();
-    const std::string prefix = folder_of(book_key(group.group, WorkerId{}, 0));
+    const std::string prefix = directory_of(book_key(group.group, WorkerId{}, 0));
     ZEF_CO_TRY(co_await delete_unnamed(prefix, books, metrics_.books, swept.clean));
   }
-  const std::string prefix = folder_of(checkpoint_key(group.group, WorkerId{}, 0));
+  const std::string prefix = directory_of(checkpoint_key(group.group, WorkerId{}, 0));
   co_return co_await delete_unnamed(prefix, checkpoints, metrics_.checkpoints, swept.clean);
 }
 

@@ -10,8 +10,8 @@
 #include "ledger/legacy/segment_cache.h"
 #include "ledger/objects.h"
 #include "ledger/testing/crashing_store.h"
+#include "ledger/testing/worker_activation.h"
 #include "ledger/testing/worker_id.h"
-#include "ledger/testing/worker_life.h"
 #include "store/faulty_store.h"
 #include "store/memory_store.h"
 #include "store/metered_store.h"
@@ -27,17 +27,17 @@ using std::chrono::seconds;
 using testing::acknowledged;
 using testing::CrashingStore;
 using testing::is_prefix;
-using testing::WorkerLife;
+using testing::WorkerActivation;
 
 class GarbageWorld {
  public:
   explicit GarbageWorld(std::uint64_t seed = 1) : rng(seed) {
     ZEF_CHECK(executor.run_until(initialise_store(*store, rng, StoreIdentity{}, {"w0"})).has_value());
   }
-  std::unique_ptr<WorkerLife> life(store::ObjectStore& through, WorkerLife::Plan plan) {
-    return std::make_unique<WorkerLife>(executor, through, rng, std::move(plan));
+  std::unique_ptr<WorkerActivation> life(store::ObjectStore& through, WorkerActivation::Plan plan) {
+    return std::make_unique<WorkerActivation>(executor, through, rng, std::move(plan));
   }
-  std::unique_ptr<WorkerLife> live(WorkerLife::Plan plan) {
+  std::unique_ptr<WorkerActivation> live(WorkerActivation::Plan plan) {
     auto out = life(*store, std::move(plan));
     out->start();
     executor.run_while_not([&] { return out->ended.has_value(); });
@@ -63,12 +63,12 @@ class GarbageWorld {
     return {{executor, *store, rng, self, [](ByteView) { return true; }}, grace};
   }
   // Whether every record that was confirmed to it is still found by its place.
-  ::testing::AssertionResult past_of(const WorkerLife& life) {
+  ::testing::AssertionResult past_of(const WorkerActivation& life) {
     SegmentCache cache(*store, 1U << 20);
-    for (const auto& [place, record] : life.places) {
-      const auto body = executor.run_until(cache.record_body(place));
+    for (const auto& [position, record] : life.locations) {
+      const auto body = executor.run_until(cache.record_body(position));
       if (!body) return ::testing::AssertionFailure() << body.error().message;
-      if (as_text(*body) != record) return ::testing::AssertionFailure() << "another record at slot " << place.slot;
+      if (as_text(*body) != record) return ::testing::AssertionFailure() << "another record at slot " << position.slot;
     }
     return ::testing::AssertionSuccess();
   }
@@ -79,7 +79,7 @@ class GarbageWorld {
   std::unique_ptr<store::ObjectStore> store = store::make_memory_store(executor, state);
 };
 
-const WorkerLife::Plan steady{.shards = {0, 1}, .rounds = 200, .checkpoint_every = 10, .collect = true};
+const WorkerActivation::Plan steady{.shards = {0, 1}, .rounds = 200, .checkpoint_every = 10, .collect = true};
 
 TEST(Archive, holds_what_is_kept_at_its_place) {
   const Archive archive{130, {{128, 0, protocol::ShardId(1), 2, to_bytes("a")}, {129, 7, protocol::ShardId(3), 2, {}}}};
@@ -121,7 +121,7 @@ TEST(Garbage, a_damaged_head_of_an_ended_worker_does_not_stop_the_collection) {
 
 TEST(Garbage, nothing_goes_before_the_grace_period_is_over) {
   GarbageWorld world;
-  WorkerLife::Plan plan = steady;
+  WorkerActivation::Plan plan = steady;
   plan.collect = false;
   const auto life = world.live(plan);
   world.cut_all_but(plan.shards, life->id, 1);
@@ -154,7 +154,7 @@ TEST(Garbage, a_log_without_checkpoints_stays) {
 TEST(Garbage, of_a_sealed_log_the_seal_and_the_head_stay) {
   GarbageWorld world;
   const auto first = world.live({.shards = {0, 1}, .rounds = 10});
-  WorkerLife::Plan plan = steady;
+  WorkerActivation::Plan plan = steady;
   plan.collect = false;
   const auto second = world.live(plan);
   GarbageCollector collector = world.collector(second->id, Duration::zero());
@@ -188,7 +188,7 @@ class CountingLists : public store::testing::ForwardingStore {
 
 TEST(Garbage, a_log_is_listed_once_however_much_goes) {
   GarbageWorld world;
-  WorkerLife::Plan plan = steady;
+  WorkerActivation::Plan plan = steady;
   plan.collect = false;
   const auto life = world.live(plan);
   world.cut_all_but(plan.shards, life->id, 1);
@@ -232,7 +232,7 @@ TEST(Garbage, of_a_validator_at_rest_is_looked_for_once) {
 
 TEST(Garbage, a_worker_that_was_sealed_deletes_nothing) {
   GarbageWorld world;
-  WorkerLife::Plan plan = steady;
+  WorkerActivation::Plan plan = steady;
   plan.collect = false;
   const auto zombie = world.live(plan);
   GarbageCollector collector = world.collector(zombie->id, Duration::zero());
@@ -247,7 +247,7 @@ TEST(Garbage, a_worker_that_was_sealed_deletes_nothing) {
 
 // Killed at any request of checkpoints and passes: nothing confirmed is lost, neither to the successor nor to readers.
 TEST(Garbage, killed_at_any_request_loses_nothing) {
-  const WorkerLife::Plan plan{.shards = {0}, .rounds = 70, .checkpoint_every = 23, .collect = true};
+  const WorkerActivation::Plan plan{.shards = {0}, .rounds = 70, .checkpoint_every = 23, .collect = true};
   std::uint64_t requests = 0;
   {
     GarbageWorld world;
@@ -286,7 +286,7 @@ TEST(Garbage, a_chain_of_killed_workers_loses_nothing_on_a_faulty_store) {
                                .unavailable = 10,
                                .delay_max = milliseconds(5),
                                .late_max = seconds(2)});
-    std::vector<std::unique_ptr<WorkerLife>> lives;
+    std::vector<std::unique_ptr<WorkerActivation>> lives;
     for (int generation = 0; generation < 5; ++generation) {
       lives.push_back(world.life(faulty, {.shards = {0, 1},
                                           .rounds = 150,

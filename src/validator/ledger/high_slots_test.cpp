@@ -5,21 +5,21 @@
 #include "base/testing/seeded_rng.h"
 #include "ledger/legacy/segment_cache.h"
 #include "ledger/objects.h"
-#include "ledger/testing/worker_life.h"
+#include "ledger/testing/worker_activation.h"
 #include "store/memory_store.h"
 
 namespace zef::ledger {
 namespace {
 
-using testing::WorkerLife;
+using testing::WorkerActivation;
 
 constexpr Slot border = Slot{1} << 32;
 
 class HighSlotsTest : public ::testing::Test {
  protected:
   HighSlotsTest() { ZEF_CHECK(executor.run_until(initialise_store(*store, rng, StoreIdentity{}, {"w0"})).has_value()); }
-  std::unique_ptr<WorkerLife> live(WorkerLife::Plan plan) {
-    auto life = std::make_unique<WorkerLife>(executor, *store, rng, std::move(plan));
+  std::unique_ptr<WorkerActivation> live(WorkerActivation::Plan plan) {
+    auto life = std::make_unique<WorkerActivation>(executor, *store, rng, std::move(plan));
     life->start();
     executor.run_while_not([&] { return life->ended.has_value(); });
     executor.run_until_idle();  // what is confirmed is told by then
@@ -27,12 +27,12 @@ class HighSlotsTest : public ::testing::Test {
     return life;
   }
   // Whether every record that was confirmed to it is found by its place.
-  void expect_past(const WorkerLife& life) {
+  void expect_past(const WorkerActivation& life) {
     SegmentCache cache(*store, 1U << 20);
-    for (const auto& [place, record] : life.places) {
-      const auto body = executor.run_until(cache.record_body(place));
+    for (const auto& [position, record] : life.locations) {
+      const auto body = executor.run_until(cache.record_body(position));
       ASSERT_TRUE(body.has_value()) << body.error().message;
-      EXPECT_EQ(as_text(*body), record) << "slot " << place.slot;
+      EXPECT_EQ(as_text(*body), record) << "slot " << position.slot;
     }
   }
 
@@ -44,9 +44,9 @@ class HighSlotsTest : public ::testing::Test {
 
 TEST_F(HighSlotsTest, a_log_goes_on_beyond_and_is_taken_over) {
   const auto first = live({.rounds = 6, .options = {.first_slot = border - 3}});
-  ASSERT_EQ(first->places.size(), 18U);
-  EXPECT_EQ(first->places.front().first, (ReadPlace{first->id, border - 3, 0}));
-  EXPECT_EQ(first->places.back().first, (ReadPlace{first->id, border + 2, 2}));
+  ASSERT_EQ(first->locations.size(), 18U);
+  EXPECT_EQ(first->locations.front().first, (ReadPosition{first->id, border - 3, 0}));
+  EXPECT_EQ(first->locations.back().first, (ReadPosition{first->id, border + 2, 2}));
   expect_past(*first);
   const auto second = live({});
   EXPECT_EQ(second->recovered, first->confirmed);

@@ -10,7 +10,7 @@ std::string slot_key(const WorkerId& worker, Slot slot) {
   return fmt::format("workers/{}/log/{:016x}", worker.hex(), slot);
 }
 
-std::string folder_of(std::string_view key) { return std::string(key.substr(0, key.rfind('/') + 1)); }
+std::string directory_of(std::string_view key) { return std::string(key.substr(0, key.rfind('/') + 1)); }
 
 std::string group_key(std::size_t group) { return fmt::format("shards/{:02}", group); }
 

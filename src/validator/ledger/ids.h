@@ -39,7 +39,7 @@ inline constexpr std::size_t group_size = protocol::shard_count / group_count;
 [[nodiscard]] std::string format_key();                               // format: what all workers may write
 [[nodiscard]] std::string worker_format_key(const WorkerId& worker);  // formats/<hex id>: what this one reads
 // All of a key but its last part: with it begin the keys of all slots of a log, of all checkpoints of a group.
-[[nodiscard]] std::string folder_of(std::string_view key);
+[[nodiscard]] std::string directory_of(std::string_view key);
 [[nodiscard]] std::string epoch_key(protocol::Epoch epoch);  // epochs/<16 hex digits>: the decision that began it
 [[nodiscard]] std::string ballot_key();                      // epochs/vote: what this validator has voted for
 [[nodiscard]] std::string network_key();                     // network: which network and validator this store is of

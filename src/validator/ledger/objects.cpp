@@ -3,8 +3,8 @@
 namespace zef::ledger {
 
 std::unexpected<Error> corrupt_object(std::string_view key, std::string_view what) {
-  const bool tracks_votes =
-      key.starts_with(folder_of(group_key(0))) || key.ends_with("/head") || key == ballot_key() || key == format_key();
+  const bool tracks_votes = key.starts_with(directory_of(group_key(0))) || key.ends_with("/head") ||
+                            key == ballot_key() || key == format_key();
   return fail(
       ErrorKind::corrupt,
       fmt::format("{}: {}. Nothing was changed{}", key, what,
@@ -140,7 +140,7 @@ Result<std::variant<Segment, Seal>> decode_slot_of(const WorkerId& worker, Slot 
   return decoded;
 }
 
-Task<Result<void>> Patience::retry(Error error) {
+Task<Result<void>> RetryBudget::retry(Error error) {
   if (error.kind != ErrorKind::unavailable || executor_ == nullptr || ++tries_ > tries_max)
     co_return std::unexpected(std::move(error));
   co_await sleep_for(*executor_, delays_.take());
@@ -150,8 +150,8 @@ Task<Result<void>> Patience::retry(Error error) {
 Task<Result<Bytes>> next_existing(Executor& executor, store::ObjectStore& store, ReadAhead& objects, std::string key,
                                   std::string_view if_missing) {
   auto got = co_await objects.next();
-  for (Patience patience(&executor); !got; got = co_await store.get(key))
-    ZEF_CO_TRY(co_await patience.retry(store_error(key, got.error()).error()));
+  for (RetryBudget retries(&executor); !got; got = co_await store.get(key))
+    ZEF_CO_TRY(co_await retries.retry(store_error(key, got.error()).error()));
   if (!*got) co_return corrupt_object(key, if_missing);
   co_return std::move((*got)->bytes);
 }

@@ -112,10 +112,10 @@ template <class Id>
 }
 
 // Tries of a flow that meets trouble which may pass; every step of such a flow is idempotent.
-class Patience {
+class RetryBudget {
  public:
   // Without an executor there is nothing to wait with: the first trouble ends the flow.
-  explicit Patience(Executor* executor) : executor_(executor) {}
+  explicit RetryBudget(Executor* executor) : executor_(executor) {}
   // Waits before the next try. Returns the error instead if it is permanent, or no tries are left.
   Task<Result<void>> retry(Error error);
 
@@ -126,13 +126,13 @@ class Patience {
   Backoff delays_{std::chrono::milliseconds(40), std::chrono::milliseconds(2560)};
 };
 
-// Repeats `attempt`, which returns a Task<Result<T>>, until it succeeds or Patience gives up.
+// Repeats `attempt`, which returns a Task<Result<T>>, until it succeeds or RetryBudget gives up.
 template <class Attempt>
 auto patiently(Executor* executor, Attempt attempt) -> decltype(attempt()) {
-  for (Patience patience(executor);;) {
+  for (RetryBudget retries(executor);;) {
     auto result = co_await attempt();
     if (result) co_return result;
-    ZEF_CO_TRY(co_await patience.retry(std::move(result.error())));
+    ZEF_CO_TRY(co_await retries.retry(std::move(result.error())));
   }
 }
 inline auto read_group_patiently(Executor* executor, store::ObjectStore& store, std::size_t group) {

@@ -38,7 +38,7 @@ OwnerChanges sort_out(const ShardGroup& group, const std::vector<NamedChange>& c
 
 Task<Result<OwnerChanges>> change_group(Executor& executor, store::ObjectStore& store, Rng& rng, std::size_t group,
                                         const std::vector<NamedChange>& changes) {
-  for (Patience patience(&executor);;) {
+  for (RetryBudget retries(&executor);;) {
     ZEF_CO_TRY_ASSIGN(auto& got, co_await read_group_patiently(&executor, store, group));
     ShardGroup& next = got.value;
     bool changed = false;
@@ -54,7 +54,7 @@ Task<Result<OwnerChanges>> change_group(Executor& executor, store::ObjectStore& 
     if (put && (*put || mutant("judge_by_object"))) co_return sort_out(next, changes);
     // Mismatch: others have changed their entries, or ours. No answer: it may have happened, or happen yet. Either way
     // the entries tell.
-    if (!put) ZEF_CO_TRY(co_await patience.retry(put.error()));
+    if (!put) ZEF_CO_TRY(co_await retries.retry(put.error()));
   }
 }
 
@@ -92,26 +92,28 @@ Task<Result<OwnerChanges>> change_owners(Executor& executor, store::ObjectStore&
   co_return out;
 }
 
-Task<Result<std::vector<OwnedShard>>> rescue(Executor& executor, store::ObjectStore& store, Rng& rng, WorkerId rescuer,
-                                             WorkerId victim, ChooseOwner choose) {
+Task<Result<std::vector<OwnedShard>>> fail_over(Executor& executor, store::ObjectStore& store, Rng& rng,
+                                                WorkerId new_owner, WorkerId victim, ChooseOwner choose) {
   Result<Slot> at = 0;
-  if (victim != WorkerId{}) at = co_await seal_worker({&executor, store, rng, rescuer}, victim);
+  if (victim != WorkerId{}) at = co_await seal_worker({&executor, store, rng, new_owner}, victim);
   if (!at) co_return std::unexpected(at.error());
   std::vector<protocol::ShardId> all;
   for (std::uint16_t i = 0; i < protocol::shard_count; ++i) all.emplace_back(i);
   BlockedShards unreadable;  // they stay with the victim until their group is repaired
   ZEF_CO_TRY_ASSIGN(const auto& entries, co_await read_entries(executor, store, std::move(all), &unreadable));
   std::vector<OwnerChange> changes;
-  std::vector<WorkerId> heirs;
+  std::vector<WorkerId> new_owners;
   for (const auto& [shard, entry] : entries) {
     const WorkerId next = entry.owner == victim ? choose(shard) : WorkerId{};
     if (next == WorkerId{}) continue;
     changes.push_back({shard, victim, entry.epoch, next, *at});
-    if (std::ranges::find(heirs, next) == heirs.end()) heirs.push_back(next);
+    if (std::ranges::find(new_owners, next) == new_owners.end()) new_owners.push_back(next);
   }
-  const auto read = [&](std::size_t i) { return allowing_damage(read_head_patiently(&executor, store, heirs[i])); };
-  ZEF_CO_TRY_ASSIGN(const auto& heads,
-                    co_await gather<Result<Versioned<WorkerHead>>>(executor, heirs.size(), requests_in_flight, read));
+  const auto read = [&](std::size_t i) {
+    return allowing_damage(read_head_patiently(&executor, store, new_owners[i]));
+  };
+  ZEF_CO_TRY_ASSIGN(const auto& heads, co_await gather<Result<Versioned<WorkerHead>>>(executor, new_owners.size(),
+                                                                                      requests_in_flight, read));
   // What an heir has deleted cannot hold records of an epoch that is to come. One that was sealed meanwhile gets none.
   std::map<WorkerId, Slot> first_slots;
   for (const auto& head : heads)
@@ -127,7 +129,7 @@ Task<Result<std::vector<OwnedShard>>> rescue(Executor& executor, store::ObjectSt
   ZEF_CO_TRY_ASSIGN(auto& changed, co_await change_owners(executor, store, rng, std::move(changes)));
   if (victim != WorkerId{})
     log::info("ledger", "worker {} was sealed at slot {} by {}; {} of its shards have new owners", victim.hex(), *at,
-              rescuer.hex(), changed.made.size());
+              new_owner.hex(), changed.made.size());
   co_return std::move(changed.made);
 }
 
@@ -159,9 +161,9 @@ Task<Result<std::vector<WorkerId>>> list_workers(store::ObjectStore& store) {
     ZEF_CO_TRY_ASSIGN(const auto& found, co_await list_objects(store, prefix, after, keys_per_list));
     if (found.empty()) co_return out;
     for (const std::string& key : found) {
-      const std::string folder = key.substr(0, key.find('/', prefix.size()));
-      after = folder + "0";  // '0' follows '/': past everything of this worker, of which there may be much
-      const auto worker = WorkerId::parse_hex(folder.substr(prefix.size()));
+      const std::string directory = key.substr(0, key.find('/', prefix.size()));
+      after = directory + "0";  // '0' follows '/': past everything of this worker, of which there may be much
+      const auto worker = WorkerId::parse_hex(directory.substr(prefix.size()));
       if (worker && (out.empty() || out.back() != *worker)) out.push_back(*worker);
     }
   }

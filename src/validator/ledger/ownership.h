@@ -40,8 +40,8 @@ Task<Result<OwnerChanges>> change_owners(Executor& executor, store::ObjectStore&
 // have a head; zeros: that one is left as it is. A victim of zeros: the shards that nobody owns. Idempotent; any number
 // of rescuers at once do no harm. Returns what this call changed.
 using ChooseOwner = std::function<WorkerId(protocol::ShardId shard)>;
-Task<Result<std::vector<OwnedShard>>> rescue(Executor& executor, store::ObjectStore& store, Rng& rng, WorkerId rescuer,
-                                             WorkerId victim, ChooseOwner choose);
+Task<Result<std::vector<OwnedShard>>> fail_over(Executor& executor, store::ObjectStore& store, Rng& rng,
+                                                WorkerId new_owner, WorkerId victim, ChooseOwner choose);
 
 // The entries of these shards as they stand now, in their order. With `blocked`, those of a damaged group are left out.
 Task<Result<std::vector<OwnedShard>>> read_entries(Executor& executor, store::ObjectStore& store,

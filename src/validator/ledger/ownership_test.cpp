@@ -6,7 +6,7 @@
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
 #include "ledger/objects.h"
-#include "ledger/testing/worker_life.h"
+#include "ledger/testing/worker_activation.h"
 #include "store/faulty_store.h"
 #include "store/memory_store.h"
 
@@ -17,7 +17,7 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 using testing::acknowledged;
 using testing::is_prefix;
-using testing::WorkerLife;
+using testing::WorkerActivation;
 using zef::testing::ManualExecutor;
 using zef::testing::SeededRng;
 
@@ -31,9 +31,9 @@ struct Ownership : ::testing::Test {
     const auto made = executor.run_until(initialise_store(*store, rng, identity, {"w0", "w1"}));
     ZEF_CHECK(made.has_value());
   }
-  std::unique_ptr<WorkerLife> live(const std::string& name, std::vector<std::uint16_t> shards = {0, 100, 700}) {
-    auto out = std::make_unique<WorkerLife>(executor, *store, rng,
-                                            WorkerLife::Plan{.name = name, .shards = std::move(shards)});
+  std::unique_ptr<WorkerActivation> live(const std::string& name, std::vector<std::uint16_t> shards = {0, 100, 700}) {
+    auto out = std::make_unique<WorkerActivation>(executor, *store, rng,
+                                                  WorkerActivation::Plan{.name = name, .shards = std::move(shards)});
     out->start();
     executor.run_while_not([&] { return out->ended.has_value(); });
     return out;
@@ -114,25 +114,25 @@ TEST_F(Ownership, a_rescue_gives_everything_to_the_named_workers_and_loses_nothi
   const auto victim = live("w0");
   const auto other = live("w1");
   const auto third = live("w2");
-  const auto rescued =
-      executor.run_until(rescue(executor, *store, rng, some_id(), victim->id, [&](protocol::ShardId shard) {
+  const auto failed_over =
+      executor.run_until(fail_over(executor, *store, rng, some_id(), victim->id, [&](protocol::ShardId shard) {
         return shard.value() % 2 == 0 ? other->id : third->id;
       }));
-  ASSERT_TRUE(rescued.has_value());
-  EXPECT_EQ(rescued->size(), 512U);
+  ASSERT_TRUE(failed_over.has_value());
+  EXPECT_EQ(failed_over->size(), 512U);
   EXPECT_EQ(entry(0).owner, other->id);
   EXPECT_EQ(entry(1).owner, third->id);
   EXPECT_EQ(entry(100).lineage.front(), (LineageEntry{victim->id, 1, 0, Slot{3}}));
   std::vector<std::string> read;
   const auto count = executor.run_until(
-      replay_lineage(executor, *store, *rescued, [&](protocol::ShardId shard, const ReadPlace&, ByteView body) {
+      replay_lineage(executor, *store, *failed_over, [&](protocol::ShardId shard, const ReadPosition&, ByteView body) {
         if (shard.value() == 100) read.emplace_back(as_text(body));
         return Result<void>{};
       }));
   ASSERT_TRUE(count.has_value());
   EXPECT_EQ(read, victim->confirmed.at(100));
   const auto again = executor.run_until(
-      rescue(executor, *store, rng, some_id(), victim->id, [&](protocol::ShardId) { return other->id; }));
+      fail_over(executor, *store, rng, some_id(), victim->id, [&](protocol::ShardId) { return other->id; }));
   ASSERT_TRUE(again.has_value());
   EXPECT_TRUE(again->empty());
 }
@@ -147,15 +147,15 @@ TEST_F(Ownership, two_rescuers_give_each_shard_once) {
     std::size_t made = 0;
     int ended = 0;
     const auto count = [](Task<Result<std::vector<OwnedShard>>> task, std::size_t& sum, int& done) -> Task<> {
-      const auto rescued = co_await std::move(task);
-      if (rescued) sum += rescued->size();
-      done += rescued ? 1 : 0;
+      const auto failed_over = co_await std::move(task);
+      if (failed_over) sum += failed_over->size();
+      done += failed_over ? 1 : 0;
     };
     TaskScope scope;
     for (int i = 0; i < 2; ++i)
       scope.spawn(
-          count(rescue(executor, slow, rng, some_id(), victim->id, [&](protocol::ShardId) { return other->id; }), made,
-                ended));
+          count(fail_over(executor, slow, rng, some_id(), victim->id, [&](protocol::ShardId) { return other->id; }),
+                made, ended));
     executor.advance(seconds(120));
     EXPECT_EQ(ended, 2) << seed;
     EXPECT_EQ(made, 512U) << seed;
@@ -167,7 +167,7 @@ TEST_F(Ownership, a_successor_of_the_same_name_leaves_what_was_rescued_and_takes
   const auto victim = live("w0");
   const auto other = live("w1");
   ASSERT_TRUE(executor.run_until(
-      rescue(executor, *store, rng, some_id(), victim->id, [&](protocol::ShardId) { return other->id; })));
+      fail_over(executor, *store, rng, some_id(), victim->id, [&](protocol::ShardId) { return other->id; })));
   const auto successor = live("w0");
   ASSERT_TRUE(successor->ended->has_value()) << successor->ended->error().message;
   EXPECT_TRUE(successor->owned.empty());

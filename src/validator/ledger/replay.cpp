@@ -28,7 +28,7 @@ namespace {
 constexpr std::size_t segments_in_flight = 48;
 
 struct WaitingRecord {
-  ReadPlace place;
+  ReadPosition position;
   Bytes body;
 };
 
@@ -75,7 +75,7 @@ class Replay {
   Result<void> take_segment(const LogReplay& log, Segment segment);
   Result<void> end_log(const LogReplay& log);
   [[nodiscard]] bool needs_seal(const LogReplay& log);
-  Result<void> hand_over(protocol::ShardId shard, const ReadPlace& place, ByteView body);
+  Result<void> hand_over(protocol::ShardId shard, const ReadPosition& position, ByteView body);
 
   std::vector<ShardReplay> shards_;
   std::vector<LogReplay> logs_;
@@ -138,12 +138,12 @@ void Replay::sort_logs() {
   logs_ = std::move(sorted);
 }
 
-Result<void> Replay::hand_over(protocol::ShardId shard, const ReadPlace& place, ByteView body) {
+Result<void> Replay::hand_over(protocol::ShardId shard, const ReadPosition& position, ByteView body) {
   if (is_blocked(shard)) return {};
-  if (const auto done = deliver_(shard, place, body); !done)
+  if (const auto done = deliver_(shard, position, body); !done)
     return block(blocked_, shard,
-                 {done.error().kind, fmt::format("{}, record {}: {}", slot_key(place.worker, place.slot), place.index,
-                                                 done.error().message)});
+                 {done.error().kind, fmt::format("{}, record {}: {}", slot_key(position.worker, position.slot),
+                                                 position.index, done.error().message)});
   ++count_;
   return {};
 }
@@ -161,11 +161,11 @@ Result<void> Replay::take_segment(const LogReplay& log, Segment segment) {
       if (slot < span.line.from || slot >= *span.line.to) continue;
       if (slot == span.line.from && i < span.first_record && !mutant("replay_from_slot_start")) continue;
       span.handed_off = ends_epoch(record.body);
-      const ReadPlace place{log.worker, slot, static_cast<std::uint32_t>(i)};
+      const ReadPosition position{log.worker, slot, static_cast<std::uint32_t>(i)};
       if (span_index > shard.current)
-        span.waiting.push_back({place, std::move(record.body)});
+        span.waiting.push_back({position, std::move(record.body)});
       else
-        ZEF_TRY(hand_over(shard.owned.shard, place, record.body));
+        ZEF_TRY(hand_over(shard.owned.shard, position, record.body));
       break;
     }
   }
@@ -196,7 +196,7 @@ Result<void> Replay::end_log(const LogReplay& log) {
       while (shard.current < shard.spans.size()) {
         Span& span = shard.spans[shard.current];
         for (WaitingRecord& record : std::exchange(span.waiting, {}))
-          ZEF_TRY(hand_over(shard.owned.shard, record.place, record.body));
+          ZEF_TRY(hand_over(shard.owned.shard, record.position, record.body));
         if (!span.read_to_end) break;
         ++shard.current;
       }

@@ -6,8 +6,8 @@
 #include "ledger/legacy/segment_cache.h"
 #include "ledger/segment.h"
 #include "ledger/takeover.h"
+#include "ledger/testing/worker_activation.h"
 #include "ledger/testing/worker_id.h"
-#include "ledger/testing/worker_life.h"
 #include "shard/records.h"
 #include "store/faulty_store.h"
 #include "store/memory_store.h"
@@ -74,9 +74,9 @@ class ReplayTest : public ::testing::Test {
     history_.clear();
     return executor_.run_until(
         replay_lineage(executor_, store, std::move(shards),
-                       [this](protocol::ShardId shard, const ReadPlace& place, ByteView body) -> Result<void> {
+                       [this](protocol::ShardId shard, const ReadPosition& position, ByteView body) -> Result<void> {
                          history_[shard.value()].emplace_back(as_text(body));
-                         places_.push_back(place);
+                         positions_.push_back(position);
                          if (as_text(body) == "poison") return fail(ErrorKind::corrupt, "cannot follow");
                          return {};
                        }));
@@ -94,7 +94,7 @@ class ReplayTest : public ::testing::Test {
   std::shared_ptr<store::MemoryState> state_ = std::make_shared<store::MemoryState>();
   std::unique_ptr<store::ObjectStore> store_ = store::make_memory_store(executor_, state_);
   ShardHistory history_;
-  std::vector<ReadPlace> places_;
+  std::vector<ReadPosition> positions_;
 };
 
 TEST_F(ReplayTest, hands_over_only_records_of_the_epoch_in_the_span) {
@@ -112,10 +112,10 @@ TEST_F(ReplayTest, hands_over_only_records_of_the_epoch_in_the_span) {
 TEST_F(ReplayTest, tells_where_each_record_stands) {
   write_log(a_, {{{1, 1, "x"}}, {{2, 1, "-"}, {1, 1, "y"}}});
   ASSERT_TRUE(replay({owned(1, {{a_, 1, 0, Slot{2}}})}).has_value());
-  ASSERT_EQ(places_.size(), 2U);
-  EXPECT_EQ(places_[1].worker, a_);
-  EXPECT_EQ(places_[1].slot, 1U);
-  EXPECT_EQ(places_[1].index, 1U);
+  ASSERT_EQ(positions_.size(), 2U);
+  EXPECT_EQ(positions_[1].worker, a_);
+  EXPECT_EQ(positions_[1].slot, 1U);
+  EXPECT_EQ(positions_[1].index, 1U);
 }
 
 TEST_F(ReplayTest, keeps_the_order_of_epochs_whatever_the_order_of_the_worker_ids) {

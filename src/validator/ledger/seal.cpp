@@ -1,8 +1,8 @@
-// Why this is safe. The victim acknowledges slot j only when 0..j are in the store (WorkerLog::slot_is_in_store). The
+// Why this is safe. The victim acknowledges slot j only when 0..j are in the store (Wal::slot_is_in_store). The
 // head leaves Active, by seal_worker's compare-and-set, before the first probe (a LIST is one), so `trim` is frozen and
 // no slot that a probe has seen can vanish. find_seal puts a SEAL only at a slot below which it has seen every slot
 // taken, and a SEAL is never deleted: the victim's own put_if_absent at k finds it and fences
-// (WorkerLog::settle_exists), so slot k is never confirmed, nor any after it.
+// (Wal::settle_exists), so slot k is never confirmed, nor any after it.
 //
 // A slot that is known to have been confirmed counts as taken, even if the store has lost it. The SEAL goes beyond the
 // hole, and replay blocks the shards that need the slot until it is restored.
@@ -32,7 +32,7 @@ constexpr std::size_t keys_listed = 100'000;  // at a time: some providers read 
 
 // The first slot from `from` on that the store does not list, or not in its turn. Some thousand keys cost one request.
 Task<Slot> end_of_listing(store::ObjectStore& store, WorkerId victim, Slot from) {
-  const std::string prefix = folder_of(slot_key(victim, 0));
+  const std::string prefix = directory_of(slot_key(victim, 0));
   for (Slot slot = from;;) {
     const auto keys = co_await store.list(prefix, slot == 0 ? "" : slot_key(victim, slot - 1), keys_listed);
     if (!keys) co_return slot;
@@ -63,7 +63,7 @@ Task<Slot> skip_segments(Executor& executor, store::ObjectStore& store, WorkerId
 
 // The slots that segments beyond `slot` prove to have been confirmed; at least `slot`.
 Task<Result<Slot>> confirmed_beyond(Sealer sealer, WorkerId victim, Slot slot) {
-  const std::string prefix = folder_of(slot_key(victim, 0));
+  const std::string prefix = directory_of(slot_key(victim, 0));
   ZEF_CO_TRY_ASSIGN(const auto& keys,
                     co_await list_objects(sealer.store, prefix, slot_key(victim, slot), slots_in_flight_max));
   // The count only grows from slot to slot, so the last intact header decides.
@@ -96,22 +96,22 @@ Task<Result<Slot>> skip_confirmed(Sealer sealer, WorkerId victim, Slot slot, boo
 Task<Result<Slot>> find_seal(Sealer sealer, WorkerId victim, Slot from) {
   ZEF_CO_TRY_ASSIGN(Slot slot, co_await skip_confirmed(sealer, victim, from, true));
   if (mutant("takeover_without_seal")) co_return slot;
-  for (Patience patience(sealer.executor);;) {
+  for (RetryBudget retries(sealer.executor);;) {
     const std::string key = slot_key(victim, slot);
     // A SEAL of this rescuer at this slot has always the same bytes, so sending it again is harmless.
     const auto put =
-        co_await create_object(sealer.store, key, store::content(encode_seal({victim, sealer.rescuer, slot})));
+        co_await create_object(sealer.store, key, store::content(encode_seal({victim, sealer.new_owner, slot})));
     if (put && *put) co_return slot;
     Result<std::optional<store::Object>> found;
     if (put) found = co_await get_object(sealer.store, key);
     if (!found || !*found) {
       const Error unreadable{ErrorKind::unavailable, key + ": exists, but cannot be read"};
-      ZEF_CO_TRY(co_await patience.retry(!put ? put.error() : !found ? found.error() : unreadable));
+      ZEF_CO_TRY(co_await retries.retry(!put ? put.error() : !found ? found.error() : unreadable));
       continue;
     }
     ZEF_CO_TRY_ASSIGN(const auto& decoded, decode_slot_of(victim, slot, (*found)->bytes));
     const auto* seal = std::get_if<Seal>(&decoded);
-    const bool passes = mutant("pass_foreign_seal") && seal && seal->rescuer != sealer.rescuer;
+    const bool passes = mutant("pass_foreign_seal") && seal && seal->new_owner != sealer.new_owner;
     if (seal && !passes) co_return slot;
     ZEF_CO_TRY_ASSIGN(slot, co_await skip_confirmed(sealer, victim, slot + 1, false));
   }
@@ -163,7 +163,7 @@ Task<Result<std::optional<Slot>>> close_log(Sealer sealer, const LogState& log, 
 }  // namespace
 
 Task<Result<Slot>> seal_worker(Sealer sealer, WorkerId victim, Slot known) {
-  for (Patience patience(sealer.executor);;) {
+  for (RetryBudget retries(sealer.executor);;) {
     ZEF_CO_TRY_ASSIGN(auto& log, co_await patiently(sealer.executor, [&] { return read_log_state(sealer, victim); }));
     if (const auto* sealed = std::get_if<Sealed>(&log.head.state)) co_return sealed->at;
     if (mutant("rescue_without_seal") && sealer.executor != nullptr)
@@ -178,7 +178,7 @@ Task<Result<Slot>> seal_worker(Sealer sealer, WorkerId victim, Slot known) {
       marked = co_await mark_head(sealer, log, Sealed{*slot});
       if (marked.value_or(false)) co_return *slot;
     }
-    if (!marked) ZEF_CO_TRY(co_await patience.retry(marked.error()));  // the next read shows its outcome
+    if (!marked) ZEF_CO_TRY(co_await retries.retry(marked.error()));  // the next read shows its outcome
   }
 }
 

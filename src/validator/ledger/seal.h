@@ -14,7 +14,7 @@ struct Sealer {
   Executor* executor;  // nothing: the first trouble of the store ends it
   store::ObjectStore& store;
   Rng& rng;
-  WorkerId rescuer;
+  WorkerId new_owner;
 };
 
 // Returns k, the slot of the SEAL: all slots that the victim may ever have acknowledged are below it. Two rescuers find

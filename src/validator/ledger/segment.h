@@ -30,7 +30,7 @@
 
 #include "base/result.h"
 #include "ledger/ids.h"
-#include "ledger/worker_log.h"
+#include "ledger/wal.h"
 
 namespace zef::ledger {
 
@@ -55,8 +55,8 @@ struct Segment {
 };
 // Put by a rescuer at the first free slot of a dead worker's log: nothing after it counts.
 struct Seal {
-  WorkerId worker;   // whose log
-  WorkerId rescuer;  // who put it
+  WorkerId worker;     // whose log
+  WorkerId new_owner;  // who put it
   Slot slot = 0;
 };
 

@@ -118,9 +118,9 @@ std::vector<std::size_t> MapReader::choose_heads(const std::vector<WorkerId>& ow
   }
   if (active.empty()) return chosen;
   // Readers begin at different moments, and so at different heads: together they see each of them often.
-  if (!turn_) turn_ = static_cast<std::uint64_t>(executor_.now().time_since_epoch().count()) * spread >> 32U;
+  if (!rotation_) rotation_ = static_cast<std::uint64_t>(executor_.now().time_since_epoch().count()) * spread >> 32U;
   for (std::size_t i = std::min(active_heads, active.size()); i > 0; --i)
-    chosen.push_back(active[(*turn_)++ % active.size()]);
+    chosen.push_back(active[(*rotation_)++ % active.size()]);
   return chosen;
 }
 

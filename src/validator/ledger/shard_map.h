@@ -155,7 +155,7 @@ class MapReader {
   store::ObjectStore& store_;
   MapSnapshot snapshot_;
   std::array<store::Tag, group_count> tags_;
-  std::optional<std::size_t> turn_;  // among the Active heads
+  std::optional<std::size_t> rotation_;  // among the Active heads
 };
 
 // What a store belongs to. Made once; any other network or validator is refused ("foreign store").

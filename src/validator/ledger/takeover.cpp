@@ -138,7 +138,7 @@ Claim claim_of(const Takeover& takeover, const ShardEntry& entry) {
 // Makes this worker the owner of all its shards in a group, by one compare-and-set; returns the group as it stands
 // then.
 Task<Result<ShardGroup>> take_group(Takeover& takeover, Versioned<ShardGroup> got) {
-  Patience patience(takeover.executor);
+  RetryBudget retries(takeover.executor);
   for (bool surveyed = true;; surveyed = false) {
     if (!surveyed) {
       ZEF_CO_TRY_ASSIGN(auto& again, co_await read_group_patiently(takeover.executor, takeover.store, got.value.group));
@@ -167,7 +167,7 @@ Task<Result<ShardGroup>> take_group(Takeover& takeover, Versioned<ShardGroup> go
     if (put && *put) co_return next;
     // Mismatch: others have changed their entries, or ours. No answer: it may have happened. Either way the entries
     // tell.
-    if (!put) ZEF_CO_TRY(co_await patience.retry(put.error()));
+    if (!put) ZEF_CO_TRY(co_await retries.retry(put.error()));
   }
 }
 

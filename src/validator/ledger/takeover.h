@@ -6,7 +6,7 @@
 
 #include "ledger/blocked.h"
 #include "ledger/shard_map.h"
-#include "ledger/worker_log.h"
+#include "ledger/wal.h"
 
 namespace zef::ledger {
 
@@ -58,13 +58,13 @@ Task<Result<std::vector<OwnedShard>>> begin_worker(Executor& executor, store::Ob
                                                    WorkerIdentity self, TakeoverPlan plan = {});
 
 // Where a record was read.
-struct ReadPlace {
+struct ReadPosition {
   WorkerId worker;
   Slot slot = 0;
   std::uint32_t index = 0;
-  friend bool operator==(const ReadPlace&, const ReadPlace&) = default;
+  friend bool operator==(const ReadPosition&, const ReadPosition&) = default;
 };
-using ReplayRecord = std::function<Result<void>(protocol::ShardId shard, const ReadPlace& place, ByteView body)>;
+using ReplayRecord = std::function<Result<void>(protocol::ShardId shard, const ReadPosition& position, ByteView body)>;
 
 // Reads the lineage of all these shards (each log once, closed entries only) and hands every shard's records over, in
 // the order of its epochs and, within one, of its log. Returns how many. Fails with corrupt, naming the object, on a
@@ -83,7 +83,7 @@ Task<Result<std::uint64_t>> replay_lineage(Executor& executor, store::ObjectStor
                                              const WorkerHead& head);
 
 // Seals one's own log and head after the last record is durable: a drained worker's successor need not. The search for
-// the first free slot begins at `search_from`: WorkerLog::slots_confirmed(), or 0. It does not wait, so it gives up
+// the first free slot begins at `search_from`: Wal::slots_confirmed(), or 0. It does not wait, so it gives up
 // with `unavailable` at the first trouble that the store lets through; nothing is lost then, the successor seals.
 Task<Result<void>> seal_self(store::ObjectStore& store, Rng& rng, WorkerIdentity self, Slot search_from = 0);
 

@@ -11,7 +11,7 @@
 #include "ledger/objects.h"
 #include "ledger/seal.h"
 #include "ledger/testing/crashing_store.h"
-#include "ledger/testing/worker_life.h"
+#include "ledger/testing/worker_activation.h"
 #include "store/faulty_store.h"
 #include "store/memory_store.h"
 #include "store/retrying_store.h"
@@ -26,7 +26,7 @@ using testing::acknowledged;
 using testing::CrashingStore;
 using testing::is_prefix;
 using testing::ShardHistory;
-using testing::WorkerLife;
+using testing::WorkerActivation;
 using zef::testing::ManualExecutor;
 using zef::testing::SeededRng;
 
@@ -44,13 +44,13 @@ class World {
     ZEF_CHECK(made.has_value());
   }
 
-  std::unique_ptr<WorkerLife> life(store::ObjectStore& through, WorkerLife::Plan plan = {}) {
-    return std::make_unique<WorkerLife>(executor, through, rng, std::move(plan));
+  std::unique_ptr<WorkerActivation> life(store::ObjectStore& through, WorkerActivation::Plan plan = {}) {
+    return std::make_unique<WorkerActivation>(executor, through, rng, std::move(plan));
   }
-  std::unique_ptr<WorkerLife> life(WorkerLife::Plan plan = {}) { return life(*store, std::move(plan)); }
+  std::unique_ptr<WorkerActivation> life(WorkerActivation::Plan plan = {}) { return life(*store, std::move(plan)); }
 
   // A whole life without faults; dies without sealing itself.
-  std::unique_ptr<WorkerLife> live(WorkerLife::Plan plan = {}) {
+  std::unique_ptr<WorkerActivation> live(WorkerActivation::Plan plan = {}) {
     auto out = life(std::move(plan));
     out->start();
     executor.run_while_not([&] { return out->ended.has_value(); });
@@ -146,7 +146,7 @@ TEST(BeginWorker, refuses_a_store_that_was_not_initialised) {
   ManualExecutor executor;
   SeededRng rng(1);
   const auto store = store::make_memory_store(executor);
-  WorkerLife life(executor, *store, rng, {});
+  WorkerActivation life(executor, *store, rng, {});
   life.start();
   executor.run_until_idle();
   EXPECT_EQ(life.ended->error().kind, ErrorKind::not_found);
@@ -278,7 +278,7 @@ TEST(Takeover, a_chain_of_killed_workers_loses_nothing_on_a_faulty_store) {
     store::RetryingStore retrying(faulty, world.executor, faults);
     const bool raw = seed % 2 == 0;
     store::ObjectStore& through = raw ? static_cast<store::ObjectStore&>(faulty) : retrying;
-    std::vector<std::unique_ptr<WorkerLife>> lives;
+    std::vector<std::unique_ptr<WorkerActivation>> lives;
     std::vector<std::unique_ptr<CrashingStore>> stores;
     for (int generation = 0; generation < 5; ++generation) {
       stores.push_back(std::make_unique<CrashingStore>(through, faults.below(120), faults.below(2) == 0));
@@ -324,11 +324,11 @@ TEST(Takeover, two_that_race_never_fork) {
     ASSERT_TRUE(one->ended && two->ended) << "seed " << seed;
     const auto last = world.live();
     ASSERT_TRUE(last->ended->has_value()) << "seed " << seed;
-    for (const WorkerLife* life : {predecessor.get(), one.get(), two.get()}) {
+    for (const WorkerActivation* life : {predecessor.get(), one.get(), two.get()}) {
       EXPECT_TRUE(is_prefix(acknowledged(*life), last->recovered)) << "seed " << seed;
       EXPECT_FALSE(life->confirmed_after_fence);
     }
-    for (const WorkerLife* life : {one.get(), two.get()}) {
+    for (const WorkerActivation* life : {one.get(), two.get()}) {
       if (life->ended->has_value()) continue;
       EXPECT_TRUE(life->ended->error().kind == ErrorKind::fenced || life->ended->error().kind == ErrorKind::refused)
           << "seed " << seed << ": " << life->ended->error().message;
@@ -376,7 +376,7 @@ TEST(Takeover, a_chain_of_killed_workers_with_checkpoints_loses_nothing_on_a_fau
                                .unavailable = 20,
                                .delay_max = milliseconds(20),
                                .late_max = seconds(2)});
-    std::vector<std::unique_ptr<WorkerLife>> lives;
+    std::vector<std::unique_ptr<WorkerActivation>> lives;
     std::vector<std::unique_ptr<CrashingStore>> stores;
     for (int generation = 0; generation < 6; ++generation) {
       stores.push_back(std::make_unique<CrashingStore>(faulty, 40 + faults.below(200), faults.below(2) == 0));
@@ -404,7 +404,7 @@ TEST(Takeover, names_that_share_a_group_do_not_disturb_each_other) {
     World world(seed, names);
     SeededRng delays(seed);
     store::FaultyStore slow(*world.store, world.executor, delays, {.delay_max = milliseconds(5)});
-    std::vector<std::unique_ptr<WorkerLife>> lives;
+    std::vector<std::unique_ptr<WorkerActivation>> lives;
     for (const std::string& name : names) {
       lives.push_back(world.life(slow, {.name = name}));
       lives.back()->start();
@@ -470,10 +470,10 @@ TEST(SealWorker, what_its_victim_writes_meanwhile_is_no_lost_slot) {
     later.emplace(key, world.object(key));
     ASSERT_TRUE(world.state->del(key));
   }
-  WritingOn living(*world.store, [&] {
+  WritingOn running(*world.store, [&] {
     for (const auto& [key, bytes] : later) ASSERT_TRUE(world.state->put_if_absent(key, store::content(Bytes(bytes))));
   });
-  const auto sealed = world.executor.run_until(seal_worker({&world.executor, living, world.rng, {}}, life->id));
+  const auto sealed = world.executor.run_until(seal_worker({&world.executor, running, world.rng, {}}, life->id));
   ASSERT_TRUE(sealed) << sealed.error().message;
   EXPECT_EQ(*sealed, end);
   EXPECT_EQ(world.live()->recovered, life->confirmed);

@@ -40,7 +40,7 @@ RecordNumber WatermarkWriter::releasable() {
   return releasable_;
 }
 
-std::string WatermarkWriter::trouble() const {
+std::string WatermarkWriter::error() const {
   const Duration waited = parts_.executor.now() - updating_since_.value_or(parts_.executor.now());
   if (waited < options_.lease / 3) return "";
   return fmt::format("the anchor has not confirmed a request for {} s{}", waited / std::chrono::seconds(1),

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "ledger/anchor.h"
-#include "ledger/worker_log.h"
+#include "ledger/wal.h"
 
 namespace zef::ledger {
 
@@ -20,7 +20,7 @@ class WatermarkWriter {
     Executor& executor;
     store::ObjectStore& store;
     WorkerId self;
-    const WorkerLog& log;
+    const Wal& log;
     std::function<void()> on_progress;  // releasable() may have grown
     std::function<void(Error)> on_fenced;
     std::function<void()> on_lost;  // the anchor has lost what it confirmed
@@ -37,7 +37,7 @@ class WatermarkWriter {
   // The slots that a sealer is sure to know of, even if the head is lost.
   [[nodiscard]] Slot slots() const { return started_ ? slots_ : parts_.log.slots_confirmed(); }
   // Why the anchor does not take the watermark; empty if it does.
-  [[nodiscard]] std::string trouble() const;
+  [[nodiscard]] std::string error() const;
 
  private:
   Task<> run();

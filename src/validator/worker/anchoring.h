@@ -16,7 +16,7 @@ class Anchoring {
     store::ObjectStore& store;
     Rng& rng;
     ledger::WorkerId self;
-    ledger::WorkerLog& log;
+    ledger::Wal& log;
     std::function<void()> on_progress;
     std::function<void(Error)> on_fenced;
     std::function<void()> on_lost;

@@ -21,7 +21,8 @@ struct Anchor : testing::AnchoredWorkers {
   }
   void cut_off_anchor() { anchor.fail_all(store::StoreError{store::StoreErrorKind::unavailable, "unreachable"}); }
   void fail_over(ledger::WorkerId victim, ledger::WorkerId heir) {
-    ASSERT_TRUE(run(ledger::rescue(executor, joined, rng, heir, victim, [heir](protocol::ShardId) { return heir; })));
+    ASSERT_TRUE(
+        run(ledger::fail_over(executor, joined, rng, heir, victim, [heir](protocol::ShardId) { return heir; })));
   }
   std::uint64_t anchored_epoch() { return run(ledger::read_owners(joined))->value.shards[shard.value()].epoch; }
 };

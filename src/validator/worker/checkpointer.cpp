@@ -263,7 +263,7 @@ OwnedShard* Checkpointer::find(const Taken& taken) {
 ledger::LogPosition Checkpointer::position_of(ledger::RecordNumber end) const {
   if (end == parts_.log.confirmed()) return {parts_.log.slots_confirmed(), 0};  // none of it is written yet
   if (end == 0) return {};
-  const auto place = parts_.log.place_of(end - 1);
+  const auto place = parts_.log.position_of(end - 1);
   return {place.slot, place.index + 1};
 }
 

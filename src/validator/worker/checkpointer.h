@@ -43,7 +43,7 @@ class Checkpointer {
     Rng& rng;
     const ledger::WorkerId& self;
     ShardTable& shards;
-    ledger::WorkerLog& log;
+    ledger::Wal& log;
     std::function<bool()> note_confirmed;
     Bookkeeper* books = nullptr;                                 // without, checkpoints say where records stand
     std::function<void(std::size_t group)> on_unexpected_map{};  // the group is damaged, or names another owner

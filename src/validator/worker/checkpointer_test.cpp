@@ -363,11 +363,11 @@ TEST(CheckpointerAlone, knows_its_places_after_more_slots_than_the_log_remembers
       .source = {}, .first = 0, .effects = {Credit{net.uid(1), SequenceNumber(0), merchant, Amount(1)}}};
   for (ledger::Slot slot = 0; slot < 3000; ++slot) owned.history.note({ledger::WorkerId{}, slot, 0}, credit);
 
-  ledger::WorkerLog log(executor, *store, self, {.flush_delay = Duration::zero()});
+  ledger::Wal log(executor, *store, self, {.flush_delay = Duration::zero()});
   log.append(last, 1, to_bytes("before"));
   Checkpointer checkpointer({executor, *store, rng, self, shards, log, [] { return true; }}, {.piece_bytes = 1});
   TaskScope traffic;
-  traffic.spawn([](Executor& its, ledger::WorkerLog& to, ShardId shard) -> Task<> {
+  traffic.spawn([](Executor& its, ledger::Wal& to, ShardId shard) -> Task<> {
     for (;;) {
       co_await sleep_for(its, Duration::zero());
       to.append(shard, 1, to_bytes("meanwhile"));

@@ -35,7 +35,7 @@ class HealthWatch final : public ledger::ExternalKey {
     LostVotes& lost_votes;
     std::function<Task<std::string>()> test_store;  // writes; returns what is wrong, or ""
     std::function<std::string()> known_store_trouble;
-    std::function<Duration()> log_writing;  // WorkerLog::writing()
+    std::function<Duration()> log_writing;  // Wal::writing()
     std::function<std::string()> publication_failure;
   };
   explicit HealthWatch(Parts parts) : parts_(std::move(parts)) {}

@@ -64,7 +64,8 @@ Task<Result<Moves::Arriving>> Moves::load(const std::vector<ledger::OwnedShard>&
   co_return arriving;
 }
 
-Result<void> Moves::replay(OwnedShard& owned, const ledger::ReadPlace& place, ByteView body, bool& handed_off) const {
+Result<void> Moves::replay(OwnedShard& owned, const ledger::ReadPosition& place, ByteView body,
+                           bool& handed_off) const {
   auto record = codec::decode<shard::Record>(body);
   if (!record)
     return fail(ErrorKind::corrupt, fmt::format("worker {}, slot {}: cannot decode record {}: {}", place.worker.hex(),
@@ -122,7 +123,7 @@ void Moves::arrive(const ledger::OwnedShard& one, Arrival arrival) {
 Task<Result<Moves::Arriving>> Moves::load_and_replay(const std::vector<ledger::OwnedShard>& shards,
                                                      ledger::BlockedShards& blocked) {
   ZEF_CO_TRY_ASSIGN(auto& arriving, co_await load(shards, &blocked));
-  const auto deliver = [this, &arriving](ShardId id, const ledger::ReadPlace& place, ByteView body) {
+  const auto deliver = [this, &arriving](ShardId id, const ledger::ReadPosition& place, ByteView body) {
     bool handed_off = false;
     return replay(arriving.at(id).owned, place, body, handed_off);
   };
@@ -270,8 +271,9 @@ Task<> Moves::rescue_sealed() {
   std::ranges::sort(live);
   for (const auto& [victim, since] : std::map(sealed_since_)) {
     if (now - since < options_.rescue_after) continue;
-    const auto changed = co_await ledger::rescue(parts_.executor, parts_.store, parts_.rng, parts_.self.id, victim,
-                                                 [live](ShardId shard) { return live[shard.value() % live.size()]; });
+    const auto changed =
+        co_await ledger::fail_over(parts_.executor, parts_.store, parts_.rng, parts_.self.id, victim,
+                                   [live](ShardId shard) { return live[shard.value() % live.size()]; });
     if (!changed) log::warning("worker", "failover of worker {} failed: {}", victim.hex(), changed.error().message);
     sealed_since_.erase(victim);
     if (changed ? !parts_.directory.snapshot().damaged.empty() : ledger::is_damage(changed.error()))

@@ -56,7 +56,7 @@ class Moves {
     ledger::Directory& directory;
     ledger::WorkerIdentity self;
     ShardTable& shards;
-    ledger::WorkerLog& log;
+    ledger::Wal& log;
     const Tick& tick;
     Delivery& delivery;
     Checkpointer& checkpoints;
@@ -142,7 +142,7 @@ class Moves {
   Task<Result<Arriving>> load(const std::vector<ledger::OwnedShard>& shards, ledger::BlockedShards* blocked = nullptr);
   Task<Result<Arriving>> load_and_replay(const std::vector<ledger::OwnedShard>& shards, ledger::BlockedShards& blocked);
   Task<Result<void>> note_blocked(ledger::BlockedShards blocked);
-  Result<void> replay(OwnedShard& owned, const ledger::ReadPlace& place, ByteView body, bool& handed_off) const;
+  Result<void> replay(OwnedShard& owned, const ledger::ReadPosition& place, ByteView body, bool& handed_off) const;
 
   Parts parts_;
   Handlers handlers_;

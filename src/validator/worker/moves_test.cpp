@@ -218,7 +218,7 @@ TEST_F(WorkerMoves, another_worker_adopts_what_a_rescuer_gives_it) {
   auto store = store::make_memory_store(validator.executor(), validator.bucket());
   zef::testing::SeededRng rng(12);
   const auto rescued = validator.executor().run_until(
-      ledger::rescue(validator.executor(), *store, rng, heir, victim, [heir](ShardId) { return heir; }));
+      ledger::fail_over(validator.executor(), *store, rng, heir, victim, [heir](ShardId) { return heir; }));
   ASSERT_TRUE(rescued);
   validator.executor().advance(std::chrono::seconds(5));
   EXPECT_EQ(validator.find(other)->shard_count(), 1024U);
@@ -246,7 +246,7 @@ TEST_F(WorkerMoves, what_was_adopted_after_much_reading_is_saved) {
   auto store = store::make_memory_store(own.executor(), own.bucket());
   zef::testing::SeededRng rng(12);
   ASSERT_TRUE(own.executor().run_until(
-      ledger::rescue(own.executor(), *store, rng, heir, victim, [heir](ShardId) { return heir; })));
+      ledger::fail_over(own.executor(), *store, rng, heir, victim, [heir](ShardId) { return heir; })));
   own.executor().advance(std::chrono::seconds(5));
   EXPECT_EQ(own.find(other)->shard_count(), 1024U);
   const auto map = own.map();

@@ -35,7 +35,7 @@ class Publication {
     const protocol::Network& network;
     const crypto::Signer& key;
     ShardTable& shards;
-    const ledger::WorkerLog& log;
+    const ledger::Wal& log;
     Checkpointer& checkpoints;
     Bookkeeper& books;
     tables::Reader& tables;

@@ -100,7 +100,7 @@ class Past {
   }
   void note() {
     for (; !notes_.empty() && noted_ < log_.confirmed(); ++noted_) {
-      const auto place = log_.place_of(noted_);
+      const auto place = log_.position_of(noted_);
       const auto& [shard, record] = notes_.front();
       shards_.find(shard)->history.note({id_, place.slot, place.index}, record);
       notes_.pop_front();
@@ -116,7 +116,7 @@ class Past {
   std::map<std::pair<ShardId, ShardId>, std::uint64_t> sent_;
   std::deque<std::pair<ShardId, shard::Record>> notes_;
   ledger::RecordNumber noted_ = 0;
-  ledger::WorkerLog log_;
+  ledger::Wal log_;
   Checkpointer checkpointer_;
 };
 

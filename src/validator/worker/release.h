@@ -13,7 +13,7 @@
 
 #include "base/mutant.h"
 #include "ledger/peer_messages.h"
-#include "ledger/worker_log.h"
+#include "ledger/wal.h"
 #include "net/rpc.h"
 #include "protocol/messages.h"
 #include "shard/records.h"

@@ -82,7 +82,7 @@ Task<Result<ScrubReport>> scrub_shards(Executor& executor, store::ObjectStore& s
     if (tables) report.tables[id] = std::move(tables);
     return {};
   };
-  const auto replay = [&](protocol::ShardId id, const ledger::ReadPlace& /*place*/, ByteView body) -> Result<void> {
+  const auto replay = [&](protocol::ShardId id, const ledger::ReadPosition& /*place*/, ByteView body) -> Result<void> {
     static const std::size_t cooled = shard::Record(shard::Cooled{}).index();
     if (body.empty() || body[0] != cooled) return {};
     ZEF_TRY_ASSIGN(auto& tables, shard::decode_tables(

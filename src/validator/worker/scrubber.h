@@ -24,7 +24,7 @@ class Scrubber {
     const protocol::Network& network;
     ledger::WorkerId self;
     ShardTable& shards;
-    const ledger::WorkerLog& log;
+    const ledger::Wal& log;
     ledger::Directory& directory;
     Checkpointer& checkpoints;
     Anchoring& anchoring;

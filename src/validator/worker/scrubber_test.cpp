@@ -59,7 +59,7 @@ TEST_F(Repair, of_a_slot_holds_when_its_worker_inherits_shards_and_crashes) {
   pass(1);
   ASSERT_THAT(findings(), ::testing::IsEmpty());
   crash_all();
-  ASSERT_TRUE(run(ledger::rescue(executor, joined, rng, {}, victim, [&](protocol::ShardId) { return heir; })));
+  ASSERT_TRUE(run(ledger::fail_over(executor, joined, rng, {}, victim, [&](protocol::ShardId) { return heir; })));
   EXPECT_THAT(findings(), ::testing::IsEmpty());
   validator.start_all();
   expect_whole_after_a_crash();

@@ -18,7 +18,7 @@
 
 #include "base/mutant.h"
 #include "crypto/signer.h"
-#include "ledger/worker_log.h"
+#include "ledger/wal.h"
 #include "protocol/messages.h"
 #include "protocol/verification.h"
 #include "worker/bookkeeper.h"
@@ -45,7 +45,7 @@ class Tick {
     const crypto::Signer& key;
     protocol::RootCaches& caches;
     ShardTable& shards;
-    ledger::WorkerLog& log;
+    ledger::Wal& log;
     ReleaseQueue& releases;
     Delivery& delivery;
     StageClock& stages;

@@ -85,7 +85,7 @@ HealthWatch::Parts Worker::health_parts() {
           .known_store_trouble =
               [this] {
                 const std::string known = options_.known_store_trouble ? options_.known_store_trouble() : "";
-                return known.empty() && anchoring_ ? anchoring_->watermark().trouble() : known;
+                return known.empty() && anchoring_ ? anchoring_->watermark().error() : known;
               },
           .log_writing = [this] { return log_ ? log_->writing() : Duration::zero(); },
           .publication_failure = [this] { return publication_ ? publication_->failure() : std::string(); }};
@@ -121,7 +121,7 @@ Task<Result<void>> Worker::start() {
   world_.rng.fill(self_.id.bytes);
   if (mutant("reused_worker_id")) self_.id.bytes.fill(static_cast<std::uint8_t>(options_.name.back()));
   ZEF_CO_TRY_ASSIGN(auto& owned, co_await take_over(index));
-  log_ = std::make_unique<ledger::WorkerLog>(log_executor_, world_.store, self_.id, options_.log);
+  log_ = std::make_unique<ledger::Wal>(log_executor_, world_.store, self_.id, options_.log);
   const auto on_lost = [this] {
     log::warning("worker", "{} was lost or stale, and is being written again", ledger::watermark_key(self_.id));
     if (scrubber_) scrubber_->scrub_soon();
@@ -147,7 +147,7 @@ Task<Result<void>> Worker::start() {
     release();
   });
   log_->on_fenced(stopper());
-  log_->on_trouble([](const Error& why) { log::debug("worker", "cannot write the WAL: {}", why.message); });
+  log_->on_outage([](const Error& why) { log::debug("worker", "cannot write the WAL: {}", why.message); });
   make_tick(index);
   moves_ = std::make_unique<Moves>(
       Moves::Parts{world_.executor, world_.rng, world_.store, world_.internal_transport, network_, genesis_, directory_,

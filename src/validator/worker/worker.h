@@ -40,7 +40,7 @@ struct WorkerOptions {
   // What the store tells others in the place of these two; an empty host, or port 0: what it listens at.
   net::Address client_advertised;
   net::Address internal_advertised;
-  ledger::WorkerLog::Options log;
+  ledger::Wal::Options log;
   ledger::WatermarkWriter::Options watermark;
   Duration scrub_period = std::chrono::hours(1);
   ledger::Directory::Options directory;
@@ -99,7 +99,7 @@ struct Figures {
   std::size_t shards = 0, leaving = 0;
   protocol::Totals totals;  // of the shards that are here
   Tick::Metrics turns;
-  ledger::WorkerLog::Metrics log;
+  ledger::Wal::Metrics log;
   std::size_t log_backlog_bytes = 0, log_slots_in_flight = 0;
   Duration log_waiting{};
   std::size_t answers_waiting = 0;  // for the log
@@ -274,7 +274,7 @@ class Worker {
   net::RpcServer internals_;
   net::Address client_address_;
   net::Address internal_address_;
-  std::unique_ptr<ledger::WorkerLog> log_;
+  std::unique_ptr<ledger::Wal> log_;
   std::unique_ptr<Anchoring> anchoring_;
   std::unique_ptr<Tick> tick_;
   std::unique_ptr<Checkpointer> checkpointer_;

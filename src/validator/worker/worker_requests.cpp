@@ -249,7 +249,7 @@ void Worker::leave(Release& item) {
                         OwnedShard* owned = shards_.find(note.shard);
                         if (owned == nullptr) owned = moves_->leaving(note.shard);
                         if (owned == nullptr) return;  // whoever has it now reads the log
-                        const auto place = log_->place_of(note.number);
+                        const auto place = log_->position_of(note.number);
                         owned->history.note({.worker = self_.id, .slot = place.slot, .index = place.index},
                                             note.record);
                       }},

@@ -3,7 +3,7 @@
 // copy of every shard is built at the end. Reading the log again, and not asking the workers, is what makes the
 // checkers independent of them.
 //
-// A segment counts when all segments before it are there: that is what "confirmed" means (ledger/worker_log.h).
+// A segment counts when all segments before it are there: that is what "confirmed" means (ledger/wal.h).
 // Thread rule: the simulation's thread.
 #pragma once
 

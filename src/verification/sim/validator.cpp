@@ -345,8 +345,8 @@ ledger::WorkerId rescuer_id(Rng& rng) {
 
 Task<void> rescue_shards(Executor& executor, store::ObjectStore& store, Rng& rng, ledger::WorkerId victim,
                          ledger::WorkerId heir) {
-  (void)co_await ledger::rescue(executor, store, rng, rescuer_id(rng), victim,
-                                [heir](protocol::ShardId) { return heir; });
+  (void)co_await ledger::fail_over(executor, store, rng, rescuer_id(rng), victim,
+                                   [heir](protocol::ShardId) { return heir; });
 }
 
 }  // namespace

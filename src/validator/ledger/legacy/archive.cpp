@@ -52,12 +52,12 @@ Result<Archive> decode_archive(const WorkerId& worker, std::uint64_t block, Byte
   const auto unpacked = unpack(header.records, opened->sections);
   if (!unpacked) return corrupt_object(key, unpacked.error().message);
   ZEF_TRY_ASSIGN(auto& records, decode_object<std::vector<ArchivedRecord>>(key, *unpacked));
-  const auto place = [](const ArchivedRecord& record) { return std::pair(record.slot, record.index); };
+  const auto position = [](const ArchivedRecord& record) { return std::pair(record.slot, record.index); };
   for (std::size_t i = 0; i < records.size(); ++i) {
     const ArchivedRecord& record = records[i];
     if (record.slot < begin || record.slot >= header.end || record.index > index_max)
       return corrupt_object(key, "a record's position is outside the archive");
-    if (i > 0 && place(record) <= place(records[i - 1]))
+    if (i > 0 && position(record) <= position(records[i - 1]))
       return corrupt_object(key, "records are not in ascending order");
   }
   return Archive{header.end, std::move(records)};
@@ -86,7 +86,7 @@ Task<Result<void>> archive_slots_of(Executor& executor, store::ObjectStore& stor
   }
   const std::string key = archive_key(worker, block);
   const auto bytes = store::content(encode_archive(worker, block, archive));
-  for (Patience patience(&executor);;) {
+  for (RetryBudget retries(&executor);;) {
     if ((co_await create_object(store, key, bytes)).value_or(false)) co_return Result<void>{};
     const auto there = co_await get_object(store, key);
     if (there && *there) {  // ours, or another worker's
@@ -95,8 +95,8 @@ Task<Result<void>> archive_slots_of(Executor& executor, store::ObjectStore& stor
         co_return corrupt_object(key, "does not match the slots that it archives");
       co_return Result<void>{};
     }
-    ZEF_CO_TRY(co_await patience.retry(there ? Error{ErrorKind::unavailable, key + ": not visible in the store yet"}
-                                             : there.error()));
+    ZEF_CO_TRY(co_await retries.retry(there ? Error{ErrorKind::unavailable, key + ": not visible in the store yet"}
+                                            : there.error()));
   }
 }
 

@@ -47,13 +47,14 @@ Task<SegmentCache::Segments::Shared> SegmentCache::read(WorkerId worker, Slot sl
   co_return std::make_shared<const Segment>(std::move(*segment));
 }
 
-Task<Result<Bytes>> SegmentCache::record_body(ReadPlace place) {
-  ZEF_CO_TRY_ASSIGN(const auto& segment, co_await segments_.get({place.worker, place.slot}));
+Task<Result<Bytes>> SegmentCache::record_body(ReadPosition position) {
+  ZEF_CO_TRY_ASSIGN(const auto& segment, co_await segments_.get({position.worker, position.slot}));
   const auto& records = segment->records;
-  if (place.index >= records.size())
-    co_return fail(ErrorKind::not_found, fmt::format("{} has {} records, so index {} is out of range",
-                                                     slot_key(place.worker, place.slot), records.size(), place.index));
-  co_return records[place.index].body;
+  if (position.index >= records.size())
+    co_return fail(ErrorKind::not_found,
+                   fmt::format("{} has {} records, so index {} is out of range",
+                               slot_key(position.worker, position.slot), records.size(), position.index));
+  co_return records[position.index].body;
 }
 
 }  // namespace zef::ledger

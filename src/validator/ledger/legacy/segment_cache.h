@@ -13,7 +13,7 @@ namespace zef::ledger {
 class SegmentCache {
  public:
   SegmentCache(store::ObjectStore& store, std::size_t bytes_max);
-  Task<Result<Bytes>> record_body(ReadPlace place);
+  Task<Result<Bytes>> record_body(ReadPosition position);
   // Bytes of segments that were fetched and unpacked since the last call, for the caller's work budget.
   [[nodiscard]] std::size_t take_fetched_bytes() { return segments_.take_read_bytes(); }
 

@@ -121,8 +121,8 @@ Task<Result<std::size_t>> Converter::read_some(Shards& shards) {
   co_return bytes;
 }
 
-Task<Result<std::size_t>> Converter::read_entry(books::Chapter& chapter, ledger::ReadPlace place, std::uint32_t effect,
-                                                std::optional<SequenceNumber> executed_from) {
+Task<Result<std::size_t>> Converter::read_entry(books::Chapter& chapter, ledger::ReadPosition place,
+                                                std::uint32_t effect, std::optional<SequenceNumber> executed_from) {
   ZEF_CO_TRY_ASSIGN(const auto& body, co_await parts_.segments.record_body(place));
   const auto record = codec::decode<shard::Record>(body);
   const auto* executed = record ? std::get_if<shard::Executed>(&*record) : nullptr;

@@ -45,7 +45,7 @@ class Converter {
   Task<Result<void>> convert(std::size_t group);
   // The next records of all accounts, as far as they stand in a few archives; their bytes, 0: there are none left.
   Task<Result<std::size_t>> read_some(Shards& shards);
-  Task<Result<std::size_t>> read_entry(books::Chapter& chapter, ledger::ReadPlace place, std::uint32_t effect,
+  Task<Result<std::size_t>> read_entry(books::Chapter& chapter, ledger::ReadPosition place, std::uint32_t effect,
                                        std::optional<protocol::SequenceNumber> executed_from);
   Task<Result<void>> write_book(std::size_t group, Shards& shards);
   OwnedShard* find(protocol::ShardId id, const Shard& shard);

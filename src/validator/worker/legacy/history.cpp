@@ -97,12 +97,12 @@ std::uint32_t History::log_index(const LogRange& log) {
   return static_cast<std::uint32_t>(logs_.size() - 1);
 }
 
-ledger::ReadPlace History::where(const Place& place) const {
+ledger::ReadPosition History::where(const Place& place) const {
   const LogRange& log = logs_.at(place.log);
   return {.worker = log.worker, .slot = ledger::Slot{log.upper} << 32 | place.slot, .index = place.index};
 }
 
-void History::note(const ledger::ReadPlace& at, const shard::Record& record) {
+void History::note(const ledger::ReadPosition& at, const shard::Record& record) {
   Place place{.log = log_index({at.worker, static_cast<std::uint32_t>(at.slot >> 32)}),
               .slot = static_cast<std::uint32_t>(at.slot),
               .index = at.index};
@@ -163,7 +163,7 @@ bool History::keeps(ByteView body) {
 History::Counts History::before_end(const AccountHistory& past, const Counts& from, const Save& save) const {
   // Newer ones are at the back.
   const auto before = [&](const auto& entry) {
-    const ledger::ReadPlace place = where(place_of(entry));
+    const ledger::ReadPosition place = where(place_of(entry));
     return place.worker != save.self || ledger::LogPosition{place.slot, place.index} < save.end;
   };
   return {past.executed.find_first_not(from.executed, before), past.received.find_first_not(from.received, before)};

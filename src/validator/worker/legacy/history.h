@@ -41,7 +41,7 @@ class History {
   };
 
   // Takes notes of a durable record at that place: of executions, and of credits received.
-  void note(const ledger::ReadPlace& place, const shard::Record& record);
+  void note(const ledger::ReadPosition& place, const shard::Record& record);
 
   // Executions from the record that contains `from` on, at most `limit` records. Where nothing contains it, the last
   // one: how far that reaches stands in the record.
@@ -50,7 +50,7 @@ class History {
   // Received credits from..from + limit.
   [[nodiscard]] std::vector<Place> received(const protocol::Uid& account, std::uint64_t from, std::size_t limit) const;
   [[nodiscard]] std::uint64_t received_count(const protocol::Uid& account) const;
-  [[nodiscard]] ledger::ReadPlace where(const Place& place) const;
+  [[nodiscard]] ledger::ReadPosition where(const Place& place) const;
   [[nodiscard]] bool empty() const { return accounts_.empty(); }
 
   // Whether a record must outlive its slot: it is asked for later, or it is evidence (C5).

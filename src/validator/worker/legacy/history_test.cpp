@@ -34,8 +34,8 @@ std::vector<Bytes> save(History& history, const Uid& account, bool whole, const 
   return parts;
 }
 
-std::vector<ledger::ReadPlace> places(const History& history, const Uid& account, std::uint64_t from = 0) {
-  std::vector<ledger::ReadPlace> result;
+std::vector<ledger::ReadPosition> places(const History& history, const Uid& account, std::uint64_t from = 0) {
+  std::vector<ledger::ReadPosition> result;
   for (const History::Place& place : history.received(account, from, 1000)) result.push_back(history.where(place));
   return result;
 }
@@ -146,10 +146,10 @@ TEST_F(BusyHistory, one_that_was_saved_at_once_is_cut_by_the_next_whole_save) {
 TEST(History, slots_from_2_32_on_are_remembered_and_saved) {
   constexpr ledger::Slot border = ledger::Slot{1} << 32;
   const Uid to = Uid::genesis(0);
-  const std::vector<ledger::ReadPlace> all = {
+  const std::vector<ledger::ReadPosition> all = {
       {worker(1), 7, 0}, {worker(2), border - 1, 3}, {worker(2), border, 0}, {worker(2), 5 * border + 7, 1}};
   History history;
-  for (const ledger::ReadPlace& place : all) history.note(place, credits(to));
+  for (const ledger::ReadPosition& place : all) history.note(place, credits(to));
   EXPECT_EQ(places(history, to), all);
 
   const Bytes before_the_last = save(history, to, true, worker(2), {5 * border + 7, 1}).at(0);

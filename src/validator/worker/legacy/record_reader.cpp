@@ -6,7 +6,7 @@ namespace zef::worker {
 
 using namespace protocol;
 
-Task<Result<bool>> RecordReader::load(ledger::ReadPlace place) {
+Task<Result<bool>> RecordReader::load(ledger::ReadPosition place) {
   // A small query must not make a worker read and check hundreds of segments.
   constexpr std::size_t page_segments_max = 32;
   const bool same_segment = place_ && place_->worker == place.worker && place_->slot == place.slot;
@@ -24,11 +24,11 @@ Task<Result<bool>> RecordReader::load(ledger::ReadPlace place) {
 }
 
 Task<Result<std::vector<Proof>>> RecordReader::read(const History& history, QueryExecuted query) {
-  std::vector<ledger::ReadPlace> places;
+  std::vector<ledger::ReadPosition> places;
   for (const History::Executed& entry : history.executed(query.account, query.from, page_limit(query)))
     places.push_back(history.where(entry.place));
   std::vector<Proof> proofs;
-  for (const ledger::ReadPlace& place : places) {
+  for (const ledger::ReadPosition& place : places) {
     ZEF_CO_TRY_ASSIGN(const bool loaded, co_await load(place));
     if (!loaded) break;
     auto* executed = std::get_if<shard::Executed>(&record_);
@@ -41,7 +41,7 @@ Task<Result<std::vector<Proof>>> RecordReader::read(const History& history, Quer
 }
 
 Task<Result<std::vector<ReceivedCredit>>> RecordReader::read(const History& history, QueryReceived query) {
-  std::vector<std::pair<ledger::ReadPlace, std::uint32_t>> places;
+  std::vector<std::pair<ledger::ReadPosition, std::uint32_t>> places;
   for (const History::Place& entry : history.received(query.account, query.from, page_limit(query)))
     places.emplace_back(history.where(entry), entry.effect);
   std::vector<ReceivedCredit> credits;

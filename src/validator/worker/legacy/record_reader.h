@@ -22,12 +22,12 @@ class RecordReader {
 
  private:
   // Loads record_; false if the page is full. Many credits may be in one record, which is read once.
-  Task<Result<bool>> load(ledger::ReadPlace place);
+  Task<Result<bool>> load(ledger::ReadPosition place);
 
   ledger::SegmentCache& segments_;
   PageWork& work_;
   std::uint64_t question_;
-  std::optional<ledger::ReadPlace> place_;
+  std::optional<ledger::ReadPosition> place_;
   shard::Record record_;
   std::size_t bytes_ = 0;
   std::size_t segment_count_ = 0;

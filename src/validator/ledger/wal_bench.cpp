@@ -1,5 +1,5 @@
 // The log's own cost for each record, over a memory store: everything but the store.
-#include "ledger/worker_log.h"
+#include "ledger/wal.h"
 
 #include <benchmark/benchmark.h>
 
@@ -15,7 +15,7 @@ void turn(benchmark::State& state) {
   testing::ManualExecutor executor;
   auto memory = std::make_shared<store::MemoryState>();
   const auto store = store::make_memory_store(executor, memory);
-  WorkerLog log(executor, *store, WorkerId{}, {});
+  Wal log(executor, *store, WorkerId{}, {});
   testing::SeededRng rng(1);
   std::vector<Bytes> bodies(static_cast<std::size_t>(state.range(0)), Bytes(700));
   for (Bytes& body : bodies) rng.fill(body);  // the worst case: nothing to compress

@@ -1,4 +1,4 @@
-#include "ledger/worker_log.h"
+#include "ledger/wal.h"
 
 #include <fmt/core.h>
 
@@ -19,7 +19,7 @@ constexpr Duration retry_max = std::chrono::seconds(5);
 // Reads of a slot that decodes to nothing at all: the store may have damaged the answer on its way.
 constexpr int damaged_reads_max = 3;
 // Confirmed segments whose place is still known, beyond those that on_confirmed has not told about yet.
-constexpr std::size_t places_kept = 1024;
+constexpr std::size_t positions_kept = 1024;
 constexpr std::size_t record_overhead_max = 2 + 8 + 5 + 4;
 
 std::string who_took_it(const std::string& key, ByteView bytes) {
@@ -27,13 +27,13 @@ std::string who_took_it(const std::string& key, ByteView bytes) {
   if (!decoded)
     return fmt::format("{} contains bytes that this worker did not write: {}", key, decoded.error().message);
   if (const auto* seal = std::get_if<Seal>(&*decoded))
-    return fmt::format("this worker was taken over: worker {} wrote a SEAL at {}", seal->rescuer.hex(), key);
+    return fmt::format("this worker was taken over: worker {} wrote a SEAL at {}", seal->new_owner.hex(), key);
   return fmt::format("{} contains a segment that this process did not write", key);
 }
 
 }  // namespace
 
-WorkerLog::WorkerLog(Executor& executor, store::ObjectStore& store, const WorkerId& worker, const Options& options)
+Wal::Wal(Executor& executor, store::ObjectStore& store, const WorkerId& worker, const Options& options)
     : executor_(executor),
       store_(store),
       worker_(worker),
@@ -45,12 +45,12 @@ WorkerLog::WorkerLog(Executor& executor, store::ObjectStore& store, const Worker
   ZEF_CHECK(options.segment_bytes_max + record_overhead_max <= payload_bytes_max);
 }
 
-WorkerLog::~WorkerLog() {
+Wal::~Wal() {
   executor_.cancel(timer_);
   progress_.set();  // who drains learns that there is nothing to wait for
 }
 
-RecordNumber WorkerLog::append(protocol::ShardId shard, std::uint64_t shard_epoch, ByteView body) {
+RecordNumber Wal::append(protocol::ShardId shard, std::uint64_t shard_epoch, ByteView body) {
   if (fenced_) return appended_++;  // a fenced log takes nothing in; its owner is about to stop
   const RecordNumber number = appended_++;
   const std::size_t size = body.size() + record_overhead_max;
@@ -67,14 +67,14 @@ RecordNumber WorkerLog::append(protocol::ShardId shard, std::uint64_t shard_epoc
   return number;
 }
 
-bool WorkerLog::due(const Pending& front) const {
+bool Wal::due(const Pending& front) const {
   return flights_.empty() || pending_.size() > 1 || front.payload.size() >= options_.flush_bytes ||
          executor_.now() >= front.since + options_.flush_delay;
 }
 
 // Called whenever the answer to "may the first pending records go?" may have become yes. The flush itself waits for the
 // end of the turn, so that the records of a turn share a slot.
-void WorkerLog::wake() {
+void Wal::wake() {
   if (fenced_ || flush_posted_ || pending_.empty() || flights_.size() >= options_.in_flight_max) return;
   if (!due(pending_.front())) return arm_timer();
   flush_posted_ = true;
@@ -85,7 +85,7 @@ void WorkerLog::wake() {
   });
 }
 
-void WorkerLog::flush() {
+void Wal::flush() {
   while (!fenced_ && !pending_.empty() && flights_.size() < options_.in_flight_max && due(pending_.front()) &&
          rate_.next_allowed() <= executor_.now()) {
     rate_.take(executor_.now());
@@ -97,7 +97,7 @@ void WorkerLog::flush() {
 
 // One timer, for when the first pending records become due and the flush rate allows it. With all slots in flight there
 // is none: the next that arrives wakes us.
-void WorkerLog::arm_timer() {
+void Wal::arm_timer() {
   if (fenced_ || flush_posted_ || pending_.empty() || flights_.size() >= options_.in_flight_max) return;
   if (timer_ != TimerId::none) return;  // it looks again when it fires, and may be early
   const MonotonicTime now = executor_.now();
@@ -109,7 +109,7 @@ void WorkerLog::arm_timer() {
 }
 
 // Freezes the front of the pending records as the next slot, and sends it.
-void WorkerLog::send_front() {
+void Wal::send_front() {
   Pending front = std::move(pending_.front());
   pending_.pop_front();
   SegmentHeader header{worker_, next_slot_, next_frozen_, front.count, previous_};
@@ -145,14 +145,14 @@ store::Content batched_again(const store::Content& bytes) {
 
 // Sends the same bytes again until they are known to be in the store (rule 1), or until somebody else's are (rule 4).
 // An earlier try whose answer was lost may land at any time; as all tries carry the same bytes, that is success.
-Task<void> WorkerLog::put_slot(Slot slot, store::Content bytes) {
+Task<void> Wal::put_slot(Slot slot, store::Content bytes) {
   const std::string key = slot_key(worker_, slot);
   Backoff delays(retry_first, retry_max);
   int damaged_reads = 0;
   for (;;) {
     const auto outcome = co_await store_.append(key, bytes);
     if (fenced_) co_return;
-    if (!outcome) tell_trouble(slot, outcome.error());
+    if (!outcome) report_outage(slot, outcome.error());
     bool done = outcome && std::holds_alternative<store::Created>(*outcome);
     if (outcome && !done) done = co_await settle_exists(key, bytes, damaged_reads);
     if (fenced_) co_return;
@@ -164,7 +164,7 @@ Task<void> WorkerLog::put_slot(Slot slot, store::Content bytes) {
 }
 
 // The slot is taken. Whether by our own bytes; fences the log if by others; false with no fence: not known yet.
-Task<bool> WorkerLog::settle_exists(std::string key, const store::Content& bytes, int& damaged_reads) {
+Task<bool> Wal::settle_exists(std::string key, const store::Content& bytes, int& damaged_reads) {
   const auto found = co_await store_.get(key);
   if (fenced_) co_return false;
   if (!found) {
@@ -181,7 +181,7 @@ Task<bool> WorkerLog::settle_exists(std::string key, const store::Content& bytes
 }
 
 // Rule 3: confirmed moves only over a prefix of slots that are all in the store.
-void WorkerLog::slot_is_in_store(Slot slot) {
+void Wal::slot_is_in_store(Slot slot) {
   if (mutant("confirm_out_of_order")) {
     if (flights_.empty() || slot < flights_.front().slot) return;
     for (Flight& flight : flights_) flight.in_store |= flight.slot <= slot;
@@ -193,53 +193,53 @@ void WorkerLog::slot_is_in_store(Slot slot) {
     ZEF_CHECK(front.first == confirmed_);
     confirmed_ = front.end;
     backlog_ -= front.payload_bytes;
-    places_.push_back({front.first, front.end, front.slot});
+    recent_segments_.push_back({front.first, front.end, front.slot});
     flights_.pop_front();
-    tell_confirmed();
+    notify_confirmed();
   }
   wake();
 }
 
-void WorkerLog::fence(std::string why) {
+void Wal::fence(std::string why) {
   ZEF_CHECK(!fenced_);
   fenced_ = true;
   fenced_by_ = {ErrorKind::fenced, std::move(why)};
   log::error("ledger", "worker {}: {}", worker_.hex(), fenced_by_.message);
   executor_.cancel(std::exchange(timer_, TimerId::none));
   pending_.clear();
-  call_later(&WorkerLog::on_fenced_, fenced_by_);
+  call_later(&Wal::on_fenced_, fenced_by_);
   progress_.set();
   progress_.reset();
 }
 
-void WorkerLog::tell_confirmed() {
+void Wal::notify_confirmed() {
   progress_.set();
   progress_.reset();
   if (std::exchange(confirmed_posted_, true)) return;
   executor_.post([this, still = std::weak_ptr<bool>(alive_)] {
     if (still.expired() || fenced_) return;
     confirmed_posted_ = false;
-    while (places_.size() > places_kept && places_.front().end <= told_) places_.pop_front();
-    told_ = confirmed_;
+    while (recent_segments_.size() > positions_kept && recent_segments_.front().end <= reported_)
+      recent_segments_.pop_front();
+    reported_ = confirmed_;
     if (!on_confirmed_) return;
     auto callback = std::move(on_confirmed_);  // it may destroy the log
-    callback(told_);
+    callback(reported_);
     if (!still.expired()) on_confirmed_ = std::move(callback);
   });
 }
 
 // Of the first slot only: the others fail for the same reason, and nothing is confirmed before this one is.
-void WorkerLog::tell_trouble(Slot slot, const store::StoreError& error) {
+void Wal::report_outage(Slot slot, const store::StoreError& error) {
   const bool refuses = error.kind == store::StoreErrorKind::denied || error.kind == store::StoreErrorKind::invalid ||
                        error.kind == store::StoreErrorKind::corrupt;
   if (!refuses || flights_.empty() || slot != flights_.front().slot) return;
-  call_later(&WorkerLog::on_trouble_, store::to_error(error));
+  call_later(&Wal::on_outage_, store::to_error(error));
 }
 
 // Callbacks run from the executor, never inside one of the log's own tasks, so that they may destroy the log.
 template <class... Args>
-void WorkerLog::call_later(std::move_only_function<void(Args...)> WorkerLog::* which,
-                           std::type_identity_t<Args>... args) {
+void Wal::call_later(std::move_only_function<void(Args...)> Wal::* which, std::type_identity_t<Args>... args) {
   executor_.post([this, which, still = std::weak_ptr<bool>(alive_),
                   ... kept = std::decay_t<std::type_identity_t<Args>>(args)]() mutable {
     if (still.expired() || !(this->*which)) return;
@@ -249,15 +249,15 @@ void WorkerLog::call_later(std::move_only_function<void(Args...)> WorkerLog::* w
   });
 }
 
-WorkerLog::Place WorkerLog::place_of(RecordNumber record) const {
-  const auto after = std::ranges::upper_bound(places_, record, {}, &ConfirmedSegment::first);
-  ZEF_CHECK(after != places_.begin());
+Wal::Position Wal::position_of(RecordNumber record) const {
+  const auto after = std::ranges::upper_bound(recent_segments_, record, {}, &ConfirmedSegment::first);
+  ZEF_CHECK(after != recent_segments_.begin());
   const ConfirmedSegment& segment = *std::prev(after);
   ZEF_CHECK(record < segment.end);
   return {segment.slot, static_cast<std::uint32_t>(record - segment.first)};
 }
 
-Task<Result<void>> WorkerLog::drain() {
+Task<Result<void>> Wal::drain() {
   const std::weak_ptr<bool> still = alive_;
   const RecordNumber target = appended_;
   for (;;) {

@@ -29,7 +29,7 @@ struct LogRecord {
   Bytes body;
 };
 
-class WorkerLog {
+class Wal {
  public:
   struct Options {
     std::size_t in_flight_max = slots_in_flight_max;       // not more
@@ -46,10 +46,10 @@ class WorkerLog {
   };
 
   // A new log: slot 0 is free because the worker id is new. The store must outlive the log.
-  WorkerLog(Executor& executor, store::ObjectStore& store, const WorkerId& worker, const Options& options);
-  ~WorkerLog();
-  WorkerLog(const WorkerLog&) = delete;
-  WorkerLog& operator=(const WorkerLog&) = delete;
+  Wal(Executor& executor, store::ObjectStore& store, const WorkerId& worker, const Options& options);
+  ~Wal();
+  Wal(const Wal&) = delete;
+  Wal& operator=(const Wal&) = delete;
 
   // Called on the executor whenever confirmed() has grown.
   void on_confirmed(std::move_only_function<void(RecordNumber confirmed)> callback) {
@@ -59,7 +59,7 @@ class WorkerLog {
   void on_fenced(std::move_only_function<void(Error why)> callback) { on_fenced_ = std::move(callback); }
   // Called at each try that the store refuses for good (full, denied); the log keeps sending the identical bytes, 20 ms
   // to 5 s apart, so it goes on when the trouble is over.
-  void on_trouble(std::move_only_function<void(const Error& why)> callback) { on_trouble_ = std::move(callback); }
+  void on_outage(std::move_only_function<void(const Error& why)> callback) { on_outage_ = std::move(callback); }
 
   // From now on, segments have the header of store format 5.
   void record_unconfirmed_slots() { records_unconfirmed_ = true; }
@@ -84,11 +84,11 @@ class WorkerLog {
   // Slots below this are in the store: where a search for the first free one may begin.
   [[nodiscard]] Slot slots_confirmed() const { return next_slot_ - flights_.size(); }
   // Where a record will stand: known once its segment is frozen, hence asked only for confirmed records.
-  struct Place {
+  struct Position {
     Slot slot = 0;
     std::uint32_t index = 0;  // of the record in its segment
   };
-  [[nodiscard]] Place place_of(RecordNumber confirmed_record) const;  // recent ones only: from on_confirmed
+  [[nodiscard]] Position position_of(RecordNumber confirmed_record) const;  // recent ones only: from on_confirmed
   [[nodiscard]] Metrics metrics() const { return metrics_; }
   [[nodiscard]] std::size_t slots_in_flight() const { return flights_.size(); }
 
@@ -145,10 +145,10 @@ class WorkerLog {
   Task<bool> settle_exists(std::string key, const store::Content& bytes, int& damaged_reads);
   void slot_is_in_store(Slot slot);
   void fence(std::string why);
-  void tell_confirmed();
-  void tell_trouble(Slot slot, const store::StoreError& error);
+  void notify_confirmed();
+  void report_outage(Slot slot, const store::StoreError& error);
   template <class... Args>
-  void call_later(std::move_only_function<void(Args...)> WorkerLog::* callback, std::type_identity_t<Args>... args);
+  void call_later(std::move_only_function<void(Args...)> Wal::* callback, std::type_identity_t<Args>... args);
 
   Executor& executor_;
   store::ObjectStore& store_;
@@ -173,12 +173,12 @@ class WorkerLog {
   bool flush_posted_ = false;
   TimerId timer_ = TimerId::none;
 
-  std::deque<ConfirmedSegment> places_;
+  std::deque<ConfirmedSegment> recent_segments_;
   bool confirmed_posted_ = false;
-  RecordNumber told_ = 0;
+  RecordNumber reported_ = 0;
   std::move_only_function<void(RecordNumber)> on_confirmed_;
   std::move_only_function<void(Error)> on_fenced_;
-  std::move_only_function<void(const Error&)> on_trouble_;
+  std::move_only_function<void(const Error&)> on_outage_;
   Event progress_;  // set and reset at once: wakes those who drain
 
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // expires with the log, for callbacks that come later

@@ -1,4 +1,4 @@
-#include "ledger/worker_log.h"
+#include "ledger/wal.h"
 
 #include <gtest/gtest.h>
 
@@ -21,15 +21,15 @@ using zef::testing::SeededRng;
 
 Task<void> keep(Task<Result<void>> task, std::optional<Result<void>>& out) { out.emplace(co_await std::move(task)); }
 
-class WorkerLogTest : public ::testing::Test {
+class WalTest : public ::testing::Test {
  protected:
-  WorkerLogTest() { worker_.bytes.fill(0xab); }
+  WalTest() { worker_.bytes.fill(0xab); }
 
-  void open(WorkerLog::Options options = {}) {
+  void open(Wal::Options options = {}) {
     log_.emplace(executor_, store_, worker_, options);
     log_->on_confirmed([this](RecordNumber up_to) { confirmed_.push_back(up_to); });
     log_->on_fenced([this](const Error& why) { fenced_.push_back(why); });
-    log_->on_trouble([this](const Error& why) { trouble_.push_back(why); });
+    log_->on_outage([this](const Error& why) { error_.push_back(why); });
   }
   RecordNumber append(std::string_view text = "record") {
     return log_->append({protocol::ShardId(1), 1, to_bytes(text)});
@@ -47,17 +47,17 @@ class WorkerLogTest : public ::testing::Test {
     return std::get<Segment>(decode_slot(*store_.sent.at(index).second).value());
   }
 
-  const WorkerLog::Options options_small_{.flush_bytes = 100};
+  const Wal::Options options_small_{.flush_bytes = 100};
   ManualExecutor executor_;
   ControlledStore store_{executor_};
   WorkerId worker_;
-  std::optional<WorkerLog> log_;
+  std::optional<Wal> log_;
   std::vector<RecordNumber> confirmed_;
   std::vector<Error> fenced_;
-  std::vector<Error> trouble_;
+  std::vector<Error> error_;
 };
 
-TEST_F(WorkerLogTest, records_of_a_turn_share_a_slot) {
+TEST_F(WalTest, records_of_a_turn_share_a_slot) {
   open();
   EXPECT_EQ(append("a"), 0U);
   EXPECT_EQ(append("b"), 1U);
@@ -79,7 +79,7 @@ TEST_F(WorkerLogTest, records_of_a_turn_share_a_slot) {
   EXPECT_EQ(log_->slots_confirmed(), 1U);
 }
 
-TEST_F(WorkerLogTest, waits_for_the_flush_delay_while_something_is_in_flight) {
+TEST_F(WalTest, waits_for_the_flush_delay_while_something_is_in_flight) {
   open();
   append("a");
   executor_.run_until_idle();
@@ -92,7 +92,7 @@ TEST_F(WorkerLogTest, waits_for_the_flush_delay_while_something_is_in_flight) {
   EXPECT_EQ(segment_sent(1).records.size(), 2U);
 }
 
-TEST_F(WorkerLogTest, flushes_at_once_when_the_last_slot_in_flight_arrives) {
+TEST_F(WalTest, flushes_at_once_when_the_last_slot_in_flight_arrives) {
   open();
   append("a");
   executor_.run_until_idle();
@@ -104,7 +104,7 @@ TEST_F(WorkerLogTest, flushes_at_once_when_the_last_slot_in_flight_arrives) {
   EXPECT_EQ(store_.puts.size(), 1U);
 }
 
-TEST_F(WorkerLogTest, flushes_before_the_delay_when_enough_is_buffered) {
+TEST_F(WalTest, flushes_before_the_delay_when_enough_is_buffered) {
   open(options_small_);
   append("a");
   executor_.run_until_idle();
@@ -113,7 +113,7 @@ TEST_F(WorkerLogTest, flushes_before_the_delay_when_enough_is_buffered) {
   EXPECT_EQ(store_.puts.size(), 2U);
 }
 
-TEST_F(WorkerLogTest, a_segment_stays_below_its_size_limit) {
+TEST_F(WalTest, a_segment_stays_below_its_size_limit) {
   open({.in_flight_max = 1, .flush_bytes = 1000, .segment_bytes_max = 1000});
   for (int i = 0; i < 10; ++i) append(std::string(300, 'x'));
   append(std::string(5000, 'y'));  // too long for the limit: a segment of its own
@@ -126,7 +126,7 @@ TEST_F(WorkerLogTest, a_segment_stays_below_its_size_limit) {
   EXPECT_EQ(log_->confirmed(), 11U);
 }
 
-TEST_F(WorkerLogTest, at_most_eight_slots_are_in_flight) {
+TEST_F(WalTest, at_most_eight_slots_are_in_flight) {
   open(options_small_);
   for (int i = 0; i < 20; ++i) append_and_flush();
   executor_.advance(seconds(10));
@@ -142,18 +142,18 @@ TEST_F(WorkerLogTest, at_most_eight_slots_are_in_flight) {
   EXPECT_EQ(log_->confirmed(), 20U);
 }
 
-TEST_F(WorkerLogTest, confirms_in_order_whatever_the_order_of_the_answers) {
+TEST_F(WalTest, confirms_in_order_whatever_the_order_of_the_answers) {
   for (std::uint64_t seed = 0; seed < 200; ++seed) {
     SeededRng rng(seed);
     ControlledStore store(executor_);
-    WorkerLog log(executor_, store, worker_, options_small_);
+    Wal log(executor_, store, worker_, options_small_);
     RecordNumber last = 0;
     log.on_confirmed([&](RecordNumber up_to) {
       EXPECT_GT(up_to, last);
       for (; last < up_to; ++last) {
-        const auto place = log.place_of(last);
+        const auto position = log.position_of(last);
         // Output commit: this slot and all before it are in the store.
-        for (Slot slot = 0; slot <= place.slot; ++slot)
+        for (Slot slot = 0; slot <= position.slot; ++slot)
           ASSERT_TRUE(store.state->get(slot_key(worker_, slot), std::nullopt)->has_value());
       }
     });
@@ -171,7 +171,7 @@ TEST_F(WorkerLogTest, confirms_in_order_whatever_the_order_of_the_answers) {
   }
 }
 
-TEST_F(WorkerLogTest, segments_form_a_chain) {
+TEST_F(WalTest, segments_form_a_chain) {
   open(options_small_);
   for (int i = 0; i < 3; ++i) append_and_flush();
   EXPECT_EQ(segment_sent(0).header.previous, crypto::Hash{});
@@ -180,7 +180,7 @@ TEST_F(WorkerLogTest, segments_form_a_chain) {
   EXPECT_EQ(segment_sent(2).header.first_record, 2U);
 }
 
-TEST_F(WorkerLogTest, knows_the_place_of_a_confirmed_record) {
+TEST_F(WalTest, knows_the_place_of_a_confirmed_record) {
   open();
   append("a");
   append("b");
@@ -189,13 +189,13 @@ TEST_F(WorkerLogTest, knows_the_place_of_a_confirmed_record) {
   append("c");
   executor_.run_until_idle();
   finish(0);
-  EXPECT_EQ(log_->place_of(1).slot, 0U);
-  EXPECT_EQ(log_->place_of(1).index, 1U);
-  EXPECT_EQ(log_->place_of(2).slot, 1U);
-  EXPECT_EQ(log_->place_of(2).index, 0U);
+  EXPECT_EQ(log_->position_of(1).slot, 0U);
+  EXPECT_EQ(log_->position_of(1).index, 1U);
+  EXPECT_EQ(log_->position_of(2).slot, 1U);
+  EXPECT_EQ(log_->position_of(2).index, 0U);
 }
 
-TEST_F(WorkerLogTest, keeps_the_flush_rate_after_a_burst) {
+TEST_F(WalTest, keeps_the_flush_rate_after_a_burst) {
   open({.flush_bytes = 100, .flushes_per_second_max = 10, .flush_burst = 3});
   for (int i = 0; i < 10; ++i) append_and_flush();
   EXPECT_EQ(store_.sent.size(), 3U);
@@ -207,7 +207,7 @@ TEST_F(WorkerLogTest, keeps_the_flush_rate_after_a_burst) {
   EXPECT_EQ(store_.sent.size(), 7U) << "a pause gives the burst back, and no more";
 }
 
-TEST_F(WorkerLogTest, sends_the_identical_bytes_again_after_passing_trouble) {
+TEST_F(WalTest, sends_the_identical_bytes_again_after_passing_trouble) {
   for (const auto kind : {StoreErrorKind::throttled, StoreErrorKind::unavailable, StoreErrorKind::ambiguous}) {
     worker_.bytes.fill(static_cast<std::uint8_t>(kind));
     store_.sent.clear();
@@ -224,11 +224,11 @@ TEST_F(WorkerLogTest, sends_the_identical_bytes_again_after_passing_trouble) {
     finish(0);
     EXPECT_EQ(segment_sent(2).header.slot, 1U);
     EXPECT_EQ(log_->confirmed(), 2U);
-    EXPECT_TRUE(trouble_.empty());
+    EXPECT_TRUE(error_.empty());
   }
 }
 
-TEST_F(WorkerLogTest, never_gives_up_and_backs_off) {
+TEST_F(WalTest, never_gives_up_and_backs_off) {
   open();
   append("a");
   executor_.run_until_idle();
@@ -244,7 +244,7 @@ TEST_F(WorkerLogTest, never_gives_up_and_backs_off) {
   EXPECT_EQ(log_->confirmed(), 1U);
 }
 
-TEST_F(WorkerLogTest, an_ambiguous_put_that_landed_is_success) {
+TEST_F(WalTest, an_ambiguous_put_that_landed_is_success) {
   open();
   append("a");
   executor_.run_until_idle();
@@ -255,7 +255,7 @@ TEST_F(WorkerLogTest, an_ambiguous_put_that_landed_is_success) {
   EXPECT_TRUE(fenced_.empty());
 }
 
-TEST_F(WorkerLogTest, an_ambiguous_put_that_lands_late_is_success) {
+TEST_F(WalTest, an_ambiguous_put_that_lands_late_is_success) {
   open();
   append("a");
   executor_.run_until_idle();
@@ -268,33 +268,33 @@ TEST_F(WorkerLogTest, an_ambiguous_put_that_lands_late_is_success) {
   EXPECT_TRUE(fenced_.empty());
 }
 
-TEST_F(WorkerLogTest, a_full_disk_is_told_and_work_goes_on_when_it_is_freed) {
+TEST_F(WalTest, a_full_disk_is_told_and_work_goes_on_when_it_is_freed) {
   open();
   append("a");
   executor_.run_until_idle();
   store_.answer(0, {StoreErrorKind::denied, "no space left"});
   executor_.run_until_idle();
-  ASSERT_EQ(trouble_.size(), 1U);
-  EXPECT_EQ(trouble_[0].kind, ErrorKind::io);
-  EXPECT_EQ(trouble_[0].message, "no space left");
+  ASSERT_EQ(error_.size(), 1U);
+  EXPECT_EQ(error_[0].kind, ErrorKind::io);
+  EXPECT_EQ(error_[0].message, "no space left");
   EXPECT_EQ(log_->confirmed(), 0U);
   executor_.advance(milliseconds(20));
   finish(0);
   EXPECT_EQ(confirmed_, std::vector<RecordNumber>{1});
 }
 
-TEST_F(WorkerLogTest, a_seal_fences_once_and_nothing_is_confirmed_after_it) {
+TEST_F(WalTest, a_seal_fences_once_and_nothing_is_confirmed_after_it) {
   open(options_small_);
   for (int i = 0; i < 5; ++i) append_and_flush();
-  WorkerId rescuer;
-  rescuer.bytes.fill(0xcd);
-  (void)store_.state->put_if_absent(slot_key(worker_, 2), store::content(encode_seal({worker_, rescuer, 2})));
+  WorkerId new_owner;
+  new_owner.bytes.fill(0xcd);
+  (void)store_.state->put_if_absent(slot_key(worker_, 2), store::content(encode_seal({worker_, new_owner, 2})));
   finish(0);
   EXPECT_EQ(log_->confirmed(), 1U);
   finish(1);  // slot 2
   ASSERT_EQ(fenced_.size(), 1U);
   EXPECT_EQ(fenced_[0].kind, ErrorKind::fenced);
-  EXPECT_NE(fenced_[0].message.find(rescuer.hex()), std::string::npos) << fenced_[0].message;
+  EXPECT_NE(fenced_[0].message.find(new_owner.hex()), std::string::npos) << fenced_[0].message;
   while (!store_.puts.empty()) finish(0);
   append();
   executor_.advance(seconds(60));
@@ -305,7 +305,7 @@ TEST_F(WorkerLogTest, a_seal_fences_once_and_nothing_is_confirmed_after_it) {
   EXPECT_EQ(executor_.run_until(log_->drain()).error().kind, ErrorKind::fenced);
 }
 
-TEST_F(WorkerLogTest, foreign_bytes_fence) {
+TEST_F(WalTest, foreign_bytes_fence) {
   open();
   const Segment foreign{{worker_, 0, 0, 0, {}}, {}};
   (void)store_.state->put_if_absent(slot_key(worker_, 0), store::content(encode_segment(foreign)));
@@ -316,7 +316,7 @@ TEST_F(WorkerLogTest, foreign_bytes_fence) {
   EXPECT_EQ(log_->confirmed(), 0U);
 }
 
-TEST_F(WorkerLogTest, bytes_that_nobody_wrote_fence_after_some_readings) {
+TEST_F(WalTest, bytes_that_nobody_wrote_fence_after_some_readings) {
   open();
   (void)store_.state->put_if_absent(slot_key(worker_, 0), store::content(to_bytes("noise")));
   append();
@@ -329,7 +329,7 @@ TEST_F(WorkerLogTest, bytes_that_nobody_wrote_fence_after_some_readings) {
   EXPECT_EQ(fenced_.size(), 1U);
 }
 
-TEST_F(WorkerLogTest, exists_but_nothing_there_is_tried_again) {
+TEST_F(WalTest, exists_but_nothing_there_is_tried_again) {
   open();
   append();
   executor_.run_until_idle();
@@ -342,7 +342,7 @@ TEST_F(WorkerLogTest, exists_but_nothing_there_is_tried_again) {
   EXPECT_EQ(log_->confirmed(), 1U);
 }
 
-TEST_F(WorkerLogTest, drain_waits_for_what_was_appended) {
+TEST_F(WalTest, drain_waits_for_what_was_appended) {
   open();
   append("a");
   TaskScope scope;
@@ -355,7 +355,7 @@ TEST_F(WorkerLogTest, drain_waits_for_what_was_appended) {
   EXPECT_TRUE(drained->has_value());
 }
 
-TEST_F(WorkerLogTest, drain_ends_when_the_log_is_closed) {
+TEST_F(WalTest, drain_ends_when_the_log_is_closed) {
   open();
   append("a");
   TaskScope scope;
@@ -367,7 +367,7 @@ TEST_F(WorkerLogTest, drain_ends_when_the_log_is_closed) {
   EXPECT_EQ(drained->error().kind, ErrorKind::cancelled);
 }
 
-TEST_F(WorkerLogTest, can_be_destroyed_in_its_own_callbacks) {
+TEST_F(WalTest, can_be_destroyed_in_its_own_callbacks) {
   open();
   log_->on_confirmed([this](RecordNumber) { log_.reset(); });
   append();
@@ -386,7 +386,7 @@ TEST_F(WorkerLogTest, can_be_destroyed_in_its_own_callbacks) {
 
   worker_.bytes.fill(2);
   open();
-  log_->on_trouble([this](const Error&) { log_.reset(); });
+  log_->on_outage([this](const Error&) { log_.reset(); });
   append();
   executor_.run_until_idle();
   store_.answer(0, {StoreErrorKind::denied, "full"});
@@ -394,7 +394,7 @@ TEST_F(WorkerLogTest, can_be_destroyed_in_its_own_callbacks) {
   EXPECT_FALSE(log_.has_value());
 }
 
-TEST_F(WorkerLogTest, can_be_destroyed_at_any_moment) {
+TEST_F(WalTest, can_be_destroyed_at_any_moment) {
   for (int moment = 0; moment < 6; ++moment) {
     worker_.bytes.fill(static_cast<std::uint8_t>(10 + moment));
     open();
@@ -410,7 +410,7 @@ TEST_F(WorkerLogTest, can_be_destroyed_at_any_moment) {
   }
 }
 
-TEST_F(WorkerLogTest, survives_every_fault_of_the_store_without_wrappers) {
+TEST_F(WalTest, survives_every_fault_of_the_store_without_wrappers) {
   for (std::uint64_t seed = 0; seed < 100; ++seed) {
     SeededRng rng(seed);
     auto state = std::make_shared<store::MemoryState>();
@@ -422,7 +422,7 @@ TEST_F(WorkerLogTest, survives_every_fault_of_the_store_without_wrappers) {
                                .unavailable = 100,
                                .damaged_read = 50,
                                .delay_max = milliseconds(50)});
-    WorkerLog log(executor_, faulty, worker_, options_small_);
+    Wal log(executor_, faulty, worker_, options_small_);
     bool fenced = false;
     log.on_fenced([&](const Error&) { fenced = true; });
     for (int i = 0; i < 30; ++i) {

@@ -19,19 +19,19 @@ namespace zef::ledger::testing {
 
 using ShardHistory = std::map<std::uint16_t, std::vector<std::string>>;
 
-class WorkerLife {
+class WorkerActivation {
  public:
   struct Plan {
     std::string name = "w0";
     std::vector<std::uint16_t> shards = {0, 100, 700};
-    int rounds = 3;              // appends to every shard and a wait for durability, each
-    Duration pause{};            // between rounds
-    int checkpoint_every = 0;    // rounds; 0: never
-    bool collect = false;        // garbage, after each checkpoint, without a grace period
-    WorkerLog::Options options;  // of the log
+    int rounds = 3;            // appends to every shard and a wait for durability, each
+    Duration pause{};          // between rounds
+    int checkpoint_every = 0;  // rounds; 0: never
+    bool collect = false;      // garbage, after each checkpoint, without a grace period
+    Wal::Options options;      // of the log
   };
 
-  WorkerLife(Executor& executor, store::ObjectStore& store, Rng& rng, Plan plan)
+  WorkerActivation(Executor& executor, store::ObjectStore& store, Rng& rng, Plan plan)
       : executor_(executor), store_(store), rng_(rng), plan_(std::move(plan)) {
     rng_.fill(id.bytes);
   }
@@ -43,7 +43,7 @@ class WorkerLife {
     scope_.clear();
     log_.reset();
   }
-  [[nodiscard]] WorkerLog* log() { return log_ ? &*log_ : nullptr; }
+  [[nodiscard]] Wal* log() { return log_ ? &*log_ : nullptr; }
 
   WorkerId id;
   std::optional<Result<void>> ended;
@@ -52,8 +52,8 @@ class WorkerLife {
   ShardHistory recovered;         // replayed, by shard
   ShardHistory confirmed;         // appended and confirmed, by shard
   std::uint64_t replayed = 0;
-  std::vector<std::pair<ReadPlace, std::string>> places;  // of all that was confirmed
-  int checkpoints = 0;                                    // that the map has named
+  std::vector<std::pair<ReadPosition, std::string>> locations;  // of all that was confirmed
+  int checkpoints = 0;                                          // that the map has named
   GarbageCollector::Metrics collected;
   int fenced = 0;
   bool confirmed_after_fence = false;
@@ -81,7 +81,7 @@ class WorkerLife {
       if (shard.entry.checkpoint) chains_[shard.shard.value()] = {shard.entry.checkpoint->objects, 0};
     for (auto& [shard, chain] : chains_) chain.saved = recovered[shard].size();
     const auto count = co_await replay_lineage(
-        executor_, store_, owned, [this](protocol::ShardId shard, const ReadPlace&, ByteView body) -> Result<void> {
+        executor_, store_, owned, [this](protocol::ShardId shard, const ReadPosition&, ByteView body) -> Result<void> {
           recovered[shard.value()].emplace_back(as_text(body));
           return {};
         });
@@ -97,8 +97,8 @@ class WorkerLife {
       for (; told_ < up_to; ++told_) {
         const auto& [shard, record] = appended_[told_];
         confirmed[shard].push_back(record);
-        const auto place = log_->place_of(told_);
-        places.emplace_back(ReadPlace{id, place.slot, place.index}, record);
+        const auto position = log_->position_of(told_);
+        locations.emplace_back(ReadPosition{id, position.slot, position.index}, record);
       }
     });
     log_->on_fenced([this](const Error&) { ++fenced; });
@@ -139,8 +139,8 @@ class WorkerLife {
     for (const std::uint16_t shard : plan_.shards) {
       const auto found = std::ranges::find(owned, protocol::ShardId(shard), &OwnedShard::shard);
       if (found == owned.end() || told_ == 0) continue;
-      const auto place = log_->place_of(told_ - 1);
-      const LogPosition at{place.slot, place.index + 1};
+      const auto position = log_->position_of(told_ - 1);
+      const LogPosition at{position.slot, position.index + 1};
       std::vector<std::string> all = recovered[shard];
       all.insert(all.end(), confirmed[shard].begin(), confirmed[shard].end());
       Chain chain = chains_[shard];
@@ -167,10 +167,11 @@ class WorkerLife {
   // All other shards have no records: their lineage may begin where the log is now.
   Task<Result<void>> cut_others() {
     std::map<std::size_t, std::vector<Publication>> by_group;
-    const auto place = log_->place_of(told_ - 1);
+    const auto position = log_->position_of(told_ - 1);
     for (const OwnedShard& shard : owned)
       if (std::ranges::find(plan_.shards, shard.shard.value()) == plan_.shards.end())
-        by_group[group_of(shard.shard)].push_back({shard.shard, shard.entry.epoch, {place.slot, place.index + 1}, {}});
+        by_group[group_of(shard.shard)].push_back(
+            {shard.shard, shard.entry.epoch, {position.slot, position.index + 1}, {}});
     for (auto& [group, publications] : by_group) {
       const auto done = co_await publish_checkpoint(executor_, store_, rng_, id, group, std::move(publications));
       if (!done) co_return std::unexpected(done.error());
@@ -200,7 +201,7 @@ class WorkerLife {
   std::map<std::uint16_t, Chain> chains_;
   std::uint32_t next_checkpoint_ = 0;
   std::optional<GarbageCollector> collector_;
-  std::optional<WorkerLog> log_;
+  std::optional<Wal> log_;
   TaskScope scope_;
 };
 
@@ -216,7 +217,7 @@ class WorkerLife {
 }
 
 // All that a worker may have told anybody: what it replayed, then what was confirmed to it.
-[[nodiscard]] inline ShardHistory acknowledged(const WorkerLife& life) {
+[[nodiscard]] inline ShardHistory acknowledged(const WorkerActivation& life) {
   ShardHistory all = life.recovered;
   for (const auto& [shard, records] : life.confirmed)
     all[shard].insert(all[shard].end(), records.begin(), records.end());
