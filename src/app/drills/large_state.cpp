@@ -9,7 +9,7 @@
 #include "localnet/network_folder.h"
 #include "protocol/owned_pages.h"
 #include "shard/synthetic.h"
-#include "tables/merge.h"
+#include "tables/compaction.h"
 
 namespace zef::drills {
 namespace {
@@ -69,7 +69,7 @@ std::uint32_t LargeState::payer(std::uint64_t number) const {
 std::uint32_t LargeState::random_account() { return static_cast<std::uint32_t>(scrambled(++draws_, 2) % accounts_); }
 
 std::vector<std::uint32_t> LargeState::sample() const {
-  const std::size_t step = tables::MergeOptions{}.block_bytes / 160;
+  const std::size_t step = tables::CompactionOptions{}.block_bytes / 160;
   std::vector<std::uint32_t> chosen;
   for (const auto& accounts : by_shard_) {
     for (std::size_t i = 0; i < accounts.size(); i += step) chosen.push_back(accounts[i]);
@@ -109,7 +109,7 @@ Task<Result<Bytes>> LargeState::write_shard(const Target& target, ShardId id, st
   tables::Reader reader(target.executor, target.tables, 0);
   const std::vector<shard::Row> rows = rows_of(id);
   ZEF_CO_TRY_ASSIGN(auto& list,
-                    co_await tables::merge(reader, {id, {.nonce = target.rng.next_u64()}}, nullptr, rows, {}));
+                    co_await tables::compact(reader, {id, {.nonce = target.rng.next_u64()}}, nullptr, rows, {}));
   bytes += list.front().bytes();
   const std::size_t count = by_shard_[id.value()].size();
   shard::SyntheticTables cold{std::move(list), count, count * synthetic_balance, entries_sent_[id.value()]};

@@ -45,7 +45,7 @@ Task<Result<Reader::Block>> Reader::block(ShardId shard, const shard::Table& tab
 
 Task<Result<Reader::Block>> Reader::read_one(Address address) {
   Block found;
-  ZEF_CO_TRY(co_await read(address, {&address.place, 1}, {&found, 1}));
+  ZEF_CO_TRY(co_await read(address, {&address.location, 1}, {&found, 1}));
   co_return found;
 }
 
@@ -59,23 +59,24 @@ Task<Result<std::vector<Reader::Block>>> Reader::blocks(ShardId shard, const sha
   co_return found;
 }
 
-Task<Result<void>> Reader::read(const Address& first, std::span<const shard::Table::Block> places,
+Task<Result<void>> Reader::read(const Address& first, std::span<const shard::Table::Block> locations,
                                 std::span<Block> blocks) {
-  const std::uint64_t begin = places.front().offset;
-  const store::Range range{begin, places.back().offset - begin + places.back().length};
+  const std::uint64_t begin = locations.front().offset;
+  const store::Range range{begin, locations.back().offset - begin + locations.back().length};
   Result<void> reachable;
   // A single copy is read twice, as the damage may have happened in transit.
   for (unsigned attempt = 0; attempt < first.copies || (attempt == 1 && reachable); ++attempt) {
     const unsigned copy = attempt % first.copies;
     ++gets_;
-    auto got = co_await ledger::get_object(store_, object_key(first.table, places.front().part, copy), range);
+    auto got = co_await ledger::get_object(store_, object_key(first.table, locations.front().part, copy), range);
     if (!got && !ledger::is_damage(got.error())) {
       reachable = std::unexpected(std::move(got.error()));
       continue;
     }
     const ByteView bytes = got && *got ? ByteView((*got)->bytes) : ByteView();
-    for (std::size_t i = 0; i < places.size() && places[i].offset - begin + places[i].length <= bytes.size(); ++i) {
-      const ByteView one = bytes.subspan(places[i].offset - begin, places[i].length);
+    for (std::size_t i = 0; i < locations.size() && locations[i].offset - begin + locations[i].length <= bytes.size();
+         ++i) {
+      const ByteView one = bytes.subspan(locations[i].offset - begin, locations[i].length);
       if (blocks[i] || !is_intact(one, first.table.name, first.number + i)) continue;
       const bool fills_buffer = one.size() == (*got)->bytes.capacity();
       blocks[i] = store::content(fills_buffer ? std::move((*got)->bytes) : to_bytes(one));
@@ -84,7 +85,7 @@ Task<Result<void>> Reader::read(const Address& first, std::span<const shard::Tab
     if (on_damage_) on_damage_(first.table);
   }
   ZEF_CO_TRY(reachable);
-  co_return fail(ErrorKind::corrupt, object_key(first.table, places.front().part, 0) +
+  co_return fail(ErrorKind::corrupt, object_key(first.table, locations.front().part, 0) +
                                          ": a block is damaged or missing in every copy. Restore this object, and no "
                                          "other, from a copy of the store (docs/operate/backups.md)");
 }

@@ -45,14 +45,15 @@ class Reader {
     TableId table;
     std::size_t number = 0;
     std::uint8_t copies = 0;  // this and the place are needed only for a read
-    shard::Table::Block place{};
+    shard::Table::Block location{};
     friend bool operator<(const Address& a, const Address& b) {
       return std::tie(a.table.name.nonce, a.number, a.table) < std::tie(b.table.name.nonce, b.number, b.table);
     }
   };
   Task<Result<Block>> read_one(Address address);
   // Fills in those of `blocks` that are null.
-  Task<Result<void>> read(const Address& first, std::span<const shard::Table::Block> places, std::span<Block> blocks);
+  Task<Result<void>> read(const Address& first, std::span<const shard::Table::Block> locations,
+                          std::span<Block> blocks);
 
   Executor& executor_;
   store::ObjectStore& store_;

@@ -134,7 +134,7 @@ Task<> Cooler::cool(ShardId id) {
   if (rows.size() < options_.rows_min) co_return;
   const shard::Tables before = owned->shard.tables();
   const tables::TableId output{id, {owned->epoch, next_number_++, parts_.rng.next_u64()}};
-  const auto after = co_await tables::merge(parts_.reader, output, before, rows, options_.merge);
+  const auto after = co_await tables::compact(parts_.reader, output, before, rows, options_.merge);
   owned = parts_.shards.find(id);
   if (owned == nullptr || owned->epoch != output.name.shard_epoch) co_return;  // T2
   if (!after) {

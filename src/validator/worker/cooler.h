@@ -4,7 +4,7 @@
 // Thread rule: one executor.
 #pragma once
 
-#include "tables/merge.h"
+#include "tables/compaction.h"
 #include "worker/checkpointer.h"
 
 namespace zef::worker {
@@ -15,7 +15,7 @@ struct TableOptions {
   std::size_t memory_bytes = 512U << 20;          // for working rows
   std::size_t cache_bytes = 256U << 20;
   std::size_t reads_max = 64;  // see ColdReads
-  tables::MergeOptions merge{};
+  tables::CompactionOptions merge{};
 };
 
 class Cooler {

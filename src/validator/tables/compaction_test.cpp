@@ -1,4 +1,4 @@
-#include "tables/merge.h"
+#include "tables/compaction.h"
 
 #include <gmock/gmock.h>
 
@@ -21,9 +21,9 @@ struct TableMerges : ::testing::Test {
   store::FaultyStore store{store::make_memory_store(executor, bucket), executor, rng};
   Reader reader{executor, store, 0};
   protocol::ShardId id{7};
-  MergeOptions options{.block_bytes = 200, .part_bytes = 700, .recent_share_max = 0.3};
+  CompactionOptions options{.block_bytes = 200, .part_bytes = 700, .recent_share_max = 0.3};
   shard::Tables tables;
-  std::uint64_t merges = 0;
+  std::uint64_t compactions = 0;
   Model model;
 
   std::uint64_t below(std::uint64_t end) { return rng.next_u64() % end; }
@@ -49,8 +49,8 @@ struct TableMerges : ::testing::Test {
   }
   Result<void> add(std::size_t count) {
     const auto rows = any_rows(count);
-    ZEF_TRY_ASSIGN(const auto& list,
-                   executor.run_until(merge(reader, {id, {1, ++merges, rng.next_u64()}}, tables, rows, options)));
+    ZEF_TRY_ASSIGN(const auto& list, executor.run_until(compact(reader, {id, {1, ++compactions, rng.next_u64()}},
+                                                                tables, rows, options)));
     ZEF_TRY_ASSIGN(tables, shard::decode_tables(codec::encode(list)));
     overlay(model, rows);
     return {};
@@ -150,7 +150,7 @@ TEST_F(TableMerges, a_table_that_does_not_read_back_is_not_used) {
 TEST_F(TableMerges, long_keys_cannot_overflow_the_index) {
   std::vector<shard::Row> rows;
   for (int i = 0; i < 30'000; ++i) rows.push_back({std::string(280, 'x') + std::to_string(100'000 + i), Bytes(1)});
-  const auto list = executor.run_until(merge(reader, {id, {}}, nullptr, rows, {.block_bytes = 200}));
+  const auto list = executor.run_until(compact(reader, {id, {}}, nullptr, rows, {.block_bytes = 200}));
   EXPECT_LT(codec::encode(list.value()).size(), 5U << 20);
 }
 

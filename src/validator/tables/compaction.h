@@ -7,7 +7,7 @@
 
 namespace zef::tables {
 
-struct MergeOptions {
+struct CompactionOptions {
   std::uint8_t copies = 1;
   std::size_t block_bytes = 12U << 10;  // more for a long row or a huge table; jemalloc pads 16 KiB by a page
   std::uint32_t part_bytes = 2U << 20;
@@ -16,7 +16,7 @@ struct MergeOptions {
 
 // Returns the new list once every object has been stored and read back (T2). `rows` is sorted, and outlives the task.
 // A damaged input fails the merge (T4), unless a larger recent table avoids it.
-Task<Result<shard::TableList>> merge(Reader& reader, TableId output, shard::Tables tables,
-                                     std::span<const shard::Row> rows, MergeOptions options);
+Task<Result<shard::TableList>> compact(Reader& reader, TableId output, shard::Tables tables,
+                                       std::span<const shard::Row> rows, CompactionOptions options);
 
 }  // namespace zef::tables

@@ -1,4 +1,4 @@
-#include "tables/merge.h"
+#include "tables/compaction.h"
 
 #include "ledger/garbage.h"
 #include "ledger/objects.h"
@@ -28,7 +28,7 @@ std::uint64_t bytes_of(std::span<const shard::Row> rows, std::span<const shard::
 
 class TableWriter {
  public:
-  TableWriter(Reader& reader, TableId id, const MergeOptions& options)
+  TableWriter(Reader& reader, TableId id, const CompactionOptions& options)
       : reader_(reader), id_(id), options_(options), table_(id.name, options.copies, options.part_bytes) {}
 
   // T5 collects a failed attempt only after a later one has succeeded, so this deletes its objects itself.
@@ -110,7 +110,7 @@ class TableWriter {
 
   Reader& reader_;
   TableId id_;
-  MergeOptions options_;
+  CompactionOptions options_;
   shard::Table table_;
   std::vector<std::string> keys_;  // of the objects so far
   Bytes part_;
@@ -123,8 +123,8 @@ class TableWriter {
 
 }  // namespace
 
-Task<Result<shard::TableList>> merge(Reader& reader, TableId output, shard::Tables tables,
-                                     std::span<const shard::Row> rows, MergeOptions options) {
+Task<Result<shard::TableList>> compact(Reader& reader, TableId output, shard::Tables tables,
+                                       std::span<const shard::Row> rows, CompactionOptions options) {
   const auto inputs = all_of(tables);
   const auto recent = inputs.first(inputs.size() / 2);
   const std::uint64_t bytes = bytes_of(rows, recent);
