@@ -174,11 +174,11 @@ class Draft {
     return Amount(random_.one_of(std::array<std::uint64_t, 6>{1, 2, 50, 70'000, supply - 1, supply + 1}));
   }
 
-  static books::Chapter missing_from(const ShelfContent& shelf, const Uid& account, const Entry& entry) {
-    books::Chapter rest;
+  static books::AccountSegment missing_from(const ShelfContent& shelf, const Uid& account, const Entry& entry) {
+    books::AccountSegment rest;
     rest.account = account;
     for (const BookContent& book : shelf.books)
-      for (const books::Chapter& chapter : book.chapters) {
+      for (const books::AccountSegment& chapter : book.chapters) {
         if (chapter.account != account) continue;
         rest.executed_from = std::max(rest.executed_from, chapter.executed_end());
         rest.received_from = std::max(rest.received_from, chapter.received_end());
@@ -264,7 +264,7 @@ void Staller::repack_books(ShelfContent& shelf) {
   book->title.merged.resize(1);
   random_.fill(book->title.merged[0].bytes);
   if (book->chapters.empty() || random_.pick(2) == 0) return;
-  books::Chapter& last = book->chapters.back();
+  books::AccountSegment& last = book->chapters.back();
   BookContent second{book->title, {last}};
   if (book->chapters.size() > 1) {
     book->chapters.pop_back();

@@ -96,7 +96,7 @@ void Mutator::fit_rows(ShelfContent& shelf) const {
     std::map<std::uint64_t, Balance> credits;
     std::map<SequenceNumber, Balance> costs;
     for (const BookContent& book : shelf.books) {
-      for (const books::Chapter& chapter : book.chapters) {
+      for (const books::AccountSegment& chapter : book.chapters) {
         if (chapter.account != row.account) continue;
         for (std::size_t i = 0; i < chapter.received.size(); ++i)
           credits.emplace(chapter.received_from + i, chapter.received[i].amount.value());

@@ -12,14 +12,14 @@ const Oracle::Story& Oracle::Told::of(const Uid& account) const {
   return story == nullptr ? empty : *story;
 }
 
-const books::Shelf* Oracle::Told::shelf(std::size_t shard) const {
-  for (const books::Shelf& candidate : catalogs[shard / books::group_shards].shelves)
+const books::BookSet* Oracle::Told::shelf(std::size_t shard) const {
+  for (const books::BookSet& candidate : catalogs[shard / books::group_shards].book_sets)
     for (const ShardId listed : candidate.shards)
       if (listed.value() == shard) return &candidate;
   return nullptr;
 }
 
-void Oracle::read(const books::Chapter& chapter, Story& story) const {
+void Oracle::read(const books::AccountSegment& chapter, Story& story) const {
   story.has_evidence |= !chapter.evidence.empty();
   for (std::size_t i = 0; i < chapter.received.size(); ++i)
     if (story.credits.emplace(chapter.received_from + i, chapter.received[i]).first->second != chapter.received[i])
@@ -50,7 +50,7 @@ Oracle::Stories Oracle::read(const CatalogContent& catalog, std::size_t group) c
       return shard.value() / books::group_shards == group && std::ranges::count(shelf.shards, shard) > 0;
     };
     for (const BookContent& book : shelf.books)
-      for (const books::Chapter& chapter : book.chapters)
+      for (const books::AccountSegment& chapter : book.chapters)
         if (is_here(chapter.account) && !chapter.empty()) read(chapter, stories[chapter.account]);
     if (shelf.table)
       for (const books::AccountRow& row : shelf.table->rows)
@@ -63,8 +63,8 @@ void Oracle::count_changes(const Told& before, Told& told) {
   told.changes = before.changes;
   for (std::size_t shard = 0; shard < shard_count; ++shard) {
     if (const std::size_t group = shard / books::group_shards; before.groups[group] == told.groups[group]) continue;
-    const books::Shelf* old = before.shelf(shard);
-    const books::Shelf* now = told.shelf(shard);
+    const books::BookSet* old = before.shelf(shard);
+    const books::BookSet* now = told.shelf(shard);
     const bool is_same =
         old && now ? old->seen == now->seen && old->books == now->books && old->table == now->table : old == now;
     if (!is_same) ++told.changes[shard];
@@ -96,7 +96,7 @@ void Oracle::add(const Publication& publication, Catalogs catalogs) {
   Told told;
   told.catalogs = std::move(catalogs);
   for (std::size_t group = 0; group < ledger::group_count; ++group) {
-    if (told.catalogs[group].shelves.empty()) continue;
+    if (told.catalogs[group].book_sets.empty()) continue;
     told.groups[group] = told.catalogs[group] == before.catalogs[group]
                              ? before.groups[group]
                              : std::make_shared<const Stories>(read(*publication.catalogs[group], group));

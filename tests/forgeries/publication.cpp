@@ -26,7 +26,7 @@ Content decode_file(const Bytes& bytes, const protocol::Hash& hash, std::vector<
   return content;
 }
 
-ShelfContent decode_shelf(const books::Shelf& shelf, const store::MemoryState& certified,
+ShelfContent decode_shelf(const books::BookSet& shelf, const store::MemoryState& certified,
                           const store::MemoryState& states) {
   ShelfContent content{shelf.shards, shelf.seen, {}, {}};
   for (const books::PublicBook& book : shelf.books)
@@ -60,7 +60,7 @@ std::vector<Publication> read_publications(const TestNetwork& net, const store::
       if (!head.catalogs[group]) continue;
       const Bytes bytes = object_in(certified, books::catalog_key(*head.catalogs[group])).value();
       CatalogContent content{books::open_catalog(head, group, bytes).value(), {}};
-      for (const books::Shelf& shelf : std::exchange(content.catalog.shelves, {}))
+      for (const books::BookSet& shelf : std::exchange(content.catalog.book_sets, {}))
         content.shelves.push_back(decode_shelf(shelf, certified, states));
       publication.catalogs[group] = std::move(content);
     }
@@ -81,11 +81,11 @@ void Source::put(std::string_view bucket, std::string_view key, ByteView bytes) 
 }
 
 std::optional<books::PublicBook> Source::write(const BookContent& book) {
-  if (std::ranges::all_of(book.chapters, &books::Chapter::empty)) return std::nullopt;
+  if (std::ranges::all_of(book.chapters, &books::AccountSegment::empty)) return std::nullopt;
   const auto [entry, is_new] = books_.try_emplace(cache_key(book));
   if (is_new) {
     books::BookWriter writer(book.title);
-    for (const books::Chapter& chapter : book.chapters) writer.add(chapter);
+    for (const books::AccountSegment& chapter : book.chapters) writer.add(chapter);
     const books::WrittenBook written = std::move(writer).finish();
     put("certified", books::book_key(written.hash), written.bytes);
     entry->second = {written.hash, written.index_bytes, written.bytes.size() + book.length_error, book.title.tier};
@@ -122,9 +122,9 @@ Catalogs Source::publish(const Publication& publication) {
     head.catalogs[group].reset();
     if (!publication.catalogs[group]) continue;
     books::Catalog& catalog = catalogs[group] = publication.catalogs[group]->catalog;
-    catalog.shelves.clear();
+    catalog.book_sets.clear();
     for (const ShelfContent& content : publication.catalogs[group]->shelves) {
-      books::Shelf& shelf = catalog.shelves.emplace_back(books::Shelf{content.shards, content.seen, {}, {}});
+      books::BookSet& shelf = catalog.book_sets.emplace_back(books::BookSet{content.shards, content.seen, {}, {}});
       for (const BookContent& book : content.books)
         if (const auto written = write(book)) shelf.books.push_back(*written);
       if (content.table) shelf.table = write(*content.table);

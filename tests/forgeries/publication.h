@@ -16,7 +16,7 @@ using protocol::testing::TestNetwork;
 
 struct BookContent {
   books::Title title;
-  std::vector<books::Chapter> chapters;
+  std::vector<books::AccountSegment> chapters;
   std::uint64_t length_error = 0;  // added to the length that the catalog states
   static constexpr auto fields = codec::fields<&BookContent::title, &BookContent::chapters, &BookContent::length_error>;
 };

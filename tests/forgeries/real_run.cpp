@@ -62,7 +62,7 @@ RealRun::RealRun(std::uint64_t seed)
   books::testing::PublicValidator validator(net_, {.workers = workers, .seed = seed});
   live(validator, workers, sim::SimRng(seed));
   publications_ = read_publications(net_, *validator.certified(), *validator.states());
-  for (const books::Chapter& chapter : validator.past()) record(chapter);
+  for (const books::AccountSegment& chapter : validator.past()) record(chapter);
   for (const books::AccountRow& last : validator.rows()) {
     accounts_.try_emplace(last.account);
     balances_[last.account] = last.balance;
@@ -70,7 +70,7 @@ RealRun::RealRun(std::uint64_t seed)
   must(ledger(everything_) == everything_);
 }
 
-void RealRun::record(const books::Chapter& chapter) {
+void RealRun::record(const books::AccountSegment& chapter) {
   History& history = accounts_[chapter.account];
   history.credits = chapter.received;
   for (const books::Certified& certified : chapter.executed) {

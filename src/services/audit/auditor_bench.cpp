@@ -35,15 +35,15 @@ books::AccountRow genesis_row(const TestNetwork& net, const Uid& account) {
 }
 
 // Each account pays the next.
-std::vector<books::Chapter> past_of(const TestNetwork& net, std::size_t chain_length) {
+std::vector<books::AccountSegment> past_of(const TestNetwork& net, std::size_t chain_length) {
   const std::size_t accounts = net.genesis().accounts.size();
-  std::vector<books::Chapter> chapters(accounts);
+  std::vector<books::AccountSegment> chapters(accounts);
   std::vector<Value> values;
   std::vector<std::pair<std::size_t, std::vector<Request>>> chains;
   for (std::size_t i = 0; i < accounts; ++i) {
     protocol::testing::Chain chain(net, i);
     chapters[i].account = net.uid(i);
-    books::Chapter& next = chapters[(i + 1) % accounts];
+    books::AccountSegment& next = chapters[(i + 1) % accounts];
     for (std::size_t n = 0; n < requests_of_each; ++n) {
       if (n % chain_length == 0) chains.emplace_back(i, std::vector<Request>());
       chains.back().second.push_back(chain.next(protocol::testing::pay(net.uid((i + 1) % accounts), 1 + n)));
@@ -75,9 +75,9 @@ void publish(const TestNetwork& net, const WriteGroup& write, zef::testing::Manu
     books::TableWriter table({.network = net.id(), .group = group});
     write(group, writer, table);
     books::Publisher::Part part{.group = group, .table = std::move(table).finish()};
-    for (std::size_t i = 0; i < books::group_shards; ++i) part.shelf.shards.push_back(ledger::shard_in(group, i));
+    for (std::size_t i = 0; i < books::group_shards; ++i) part.book_set.shards.push_back(ledger::shard_in(group, i));
     books::WrittenBook book = std::move(writer).finish();
-    part.shelf.books.push_back({book.hash, book.index_bytes, book.bytes.size(), 0});
+    part.book_set.books.push_back({book.hash, book.index_bytes, book.bytes.size(), 0});
     written.emplace(book.hash, store::content(std::move(book.bytes)));
     parts.push_back(std::move(part));
   }
@@ -111,7 +111,7 @@ void audit_payments(benchmark::State& state) {
   const TestNetwork net({.accounts = accounts_or(state.range(1))});
   const auto past = past_of(net, static_cast<std::size_t>(state.range(0)));
   measure(state, net, [&](std::size_t group, books::BookWriter& book, books::TableWriter& table) {
-    for (const books::Chapter& chapter : past) {
+    for (const books::AccountSegment& chapter : past) {
       if (ledger::group_of(shard_of(chapter.account)) != group) continue;
       book.add(chapter);
       table.add(genesis_row(net, chapter.account));

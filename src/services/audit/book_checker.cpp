@@ -93,7 +93,7 @@ void BookChecker::begin_account(const AccountPlace& place) {
   last_credit_.reset();
   if (std::exchange(view_->scan, scan_.id) != scan_.id) view_->scanned = {};
   // Readers of single accounts rely on the filter.
-  if (!index_.may_tell_of(place.account)) blame("book", "the book's Bloom filter omits the account");
+  if (!index_.may_contain(place.account)) blame("book", "the book's Bloom filter omits the account");
 }
 
 // Whether all entries before this one were read.

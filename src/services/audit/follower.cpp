@@ -44,7 +44,7 @@ Task<Result<void>> Follower::follow(store::ObjectStore& certified) {
 Task<Result<void>> Follower::read_all(PublicReader& reader, books::Head head) {
   for (std::size_t group = 0; group < head.catalogs.size(); ++group) {
     ZEF_CO_TRY_ASSIGN(const auto& catalog, co_await read_catalog(reader, head, group));
-    for (const books::Shelf& shelf : catalog.shelves)
+    for (const books::BookSet& shelf : catalog.book_sets)
       for (const books::PublicBook& book : shelf.books) ZEF_CO_TRY(co_await read_book(reader, catalog, book));
   }
   co_return Result<void>{};

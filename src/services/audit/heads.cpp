@@ -191,8 +191,8 @@ Task<Result<books::Catalog>> read_catalog(PublicReader& certified, const books::
   auto catalog = books::open_catalog(head, group, bytes);
   // The head is of a known version, and names this file.
   if (!catalog) co_return certified.about(key, {ErrorKind::corrupt, catalog.error().message});
-  if (std::ranges::any_of(catalog->shelves,
-                          [](const books::Shelf& shelf) { return shelf.books.size() > shelf_books_max; }))
+  if (std::ranges::any_of(catalog->book_sets,
+                          [](const books::BookSet& shelf) { return shelf.books.size() > shelf_books_max; }))
     co_return certified.about(key, {ErrorKind::corrupt, "a shelf exceeds the limit of 16,384 books"});
   co_return catalog;
 }

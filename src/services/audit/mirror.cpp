@@ -109,7 +109,7 @@ Task<Result<void>> Mirror::copy_shelves(books::Head head) {
     const std::optional<Hash>& hash = head.catalogs[group];
     if (!hash || whole_.contains({Kind::plain, *hash})) continue;
     ZEF_CO_TRY_ASSIGN(const auto& catalog, co_await read_catalog(certified_, head, group));
-    for (const books::Shelf& shelf : catalog.shelves) {
+    for (const books::BookSet& shelf : catalog.book_sets) {
       for (const books::PublicBook& book : shelf.books) ZEF_CO_TRY(co_await copy_listed(catalog, book));
       if (const auto& table = shelf.table) ZEF_CO_TRY(co_await copy_listed(catalog, *table));
     }

@@ -35,7 +35,7 @@ Task<Result<RequestFinder::Direction>> RequestFinder::search_book(books::PublicB
     books_.emplace(book.hash, std::move(opened));
   }
   BookBlocks& blocks = books_.at(book.hash);
-  if (!blocks.index().may_tell_of(wanted.account)) co_return std::nullopt;
+  if (!blocks.index().may_contain(wanted.account)) co_return std::nullopt;
   const std::size_t block = wanted.block_in(blocks.index());
   const std::uint64_t read_before = certified_->bytes();
   ZEF_CO_TRY_ASSIGN(auto& parser, co_await blocks.read(block, block + 1));
@@ -66,7 +66,7 @@ Task<Result<std::optional<RequestFinder::Found>>> RequestFinder::find(PublicRead
     catalog_hash_ = head.catalogs[group];
     nearby_.clear();
   }
-  const books::Shelf* shelf = books::shelf_with(catalog_, shard);
+  const books::BookSet* shelf = books::book_set_with(catalog_, shard);
   if (shelf == nullptr || number > SequenceNumber::max) co_return std::nullopt;
   const books::Wanted wanted{std::move(account), true, number};
   std::vector<std::uint64_t> lengths;

@@ -13,7 +13,7 @@ namespace {
 Outline::Group outline_of(books::Catalog catalog, const std::optional<Hash>& hash) {
   Outline::Group group{.catalog = hash};
   std::map<Hash, std::uint64_t> files;
-  for (books::Shelf& shelf : catalog.shelves) {
+  for (books::BookSet& shelf : catalog.book_sets) {
     for (const books::PublicBook& book : shelf.books) files[book.hash] = book.bytes;
     if (shelf.table) files[shelf.table->hash] = shelf.table->bytes;
     // A shelf does not change for one shard when another leaves it.

@@ -49,7 +49,7 @@ class ShelfReader {
     return ledger::shard_in(catalog_.group, static_cast<std::size_t>(slot));
   }
   [[nodiscard]] bool is_faulty() const { return reading_.source.faults.count > faults_before_; }
-  [[nodiscard]] ShardMask mask_of(const books::Shelf& shelf) const {
+  [[nodiscard]] ShardMask mask_of(const books::BookSet& shelf) const {
     ShardMask mask = 0;
     for (const ShardId shard : shelf.shards) mask |= bit_of(shard);
     return work_.only ? mask & bit_of(work_.only->shard) : mask;
@@ -80,7 +80,7 @@ class ShelfReader {
   void take_stock() {
     std::map<std::uint64_t, ShardMask> listed;
     std::array<std::uint64_t, books::group_shards> tables{};
-    for (const books::Shelf& shelf : catalog_.shelves) {
+    for (const books::BookSet& shelf : catalog_.book_sets) {
       const ShardMask mask = mask_of(shelf);
       covered_ |= mask;
       for (const books::PublicBook& book : shelf.books) listed[id_of(book)] |= mask;
@@ -136,7 +136,7 @@ class ShelfReader {
   [[nodiscard]] books::Index::Blocks blocks_for(const books::Index& index, ShardMask mask) const {
     if (!work_.only)
       return index.blocks_of(shard_at(std::countr_zero(mask)), shard_at(static_cast<int>(std::bit_width(mask)) - 1));
-    if (!index.may_tell_of(work_.only->account)) return {};
+    if (!index.may_contain(work_.only->account)) return {};
     const auto blocks = std::views::iota(std::size_t{0}, index.block_count());
     const auto first_of = [&](std::size_t block) {
       return AccountPlace{index.first_of(block).shard, index.first_of(block).account};
@@ -203,7 +203,7 @@ class ShelfReader {
     co_return Result<void>();
   }
 
-  Task<Result<void>> read_books(const books::Shelf& shelf) {
+  Task<Result<void>> read_books(const books::BookSet& shelf) {
     ZEF_CO_TRY(co_await scan_books(shelf.books, mask_of(shelf), false));
     const ShardMask doubtful = unbalanced() & mask_of(shelf);
     if (doubtful == 0 || is_faulty()) co_return Result<void>();
@@ -252,7 +252,7 @@ class ShelfReader {
     take_stock();
     ++replay_.scans;  // a shard without a shelf has no books to scan
     report_loss(unbalanced() & ~covered_);
-    for (const books::Shelf& shelf : catalog_.shelves) {
+    for (const books::BookSet& shelf : catalog_.book_sets) {
       ZEF_CO_TRY(co_await read_books(shelf));
       if (shelf.table && !is_faulty()) ZEF_CO_TRY(co_await read_table(*shelf.table, mask_of(shelf)));
     }

@@ -12,7 +12,7 @@ namespace {
 
 using namespace protocol;
 using books::AccountRow;
-using books::Chapter;
+using books::AccountSegment;
 using books::testing::PublicValidator;
 using protocol::testing::TestNetwork;
 using testing::Buckets;
@@ -42,7 +42,7 @@ std::vector<std::pair<bool, std::string>> files_of_newest(const Buckets& buckets
   for (std::size_t group = 0; group < ledger::group_count; ++group) {
     files.emplace_back(true, books::catalog_key(head.catalogs[group].value()));
     const auto catalog = books::open_catalog(head, group, get(*buckets.certified, files.back().second).value()).value();
-    for (const books::Shelf& shelf : catalog.shelves) {
+    for (const books::BookSet& shelf : catalog.book_sets) {
       for (const auto& book : shelf.books) files.emplace_back(true, books::book_key(book.hash));
       if (shelf.table) files.emplace_back(false, books::table_key(shelf.table->hash));
     }
@@ -148,20 +148,20 @@ class FalsePast {
   books::Publisher::Part part_of(std::uint32_t group, std::uint64_t seen,
                                  std::map<Hash, store::Content>& written) const {
     const auto is_here = [&](const Uid& account) { return shard_of(account).value() / books::group_shards == group; };
-    books::Publisher::Part part{.group = group, .shelf = {.shards = {}, .seen = seen, .books = {}, .table = {}}};
+    books::Publisher::Part part{.group = group, .book_set = {.shards = {}, .seen = seen, .books = {}, .table = {}}};
     for (std::size_t i = 0; i < books::group_shards; ++i)
-      part.shelf.shards.emplace_back(static_cast<std::uint16_t>(group * books::group_shards + i));
+      part.book_set.shards.emplace_back(static_cast<std::uint16_t>(group * books::group_shards + i));
     books::BookWriter book(
         {.network = tampered_network().id(), .validator = {}, .group = group, .tier = 0, .merged = {}});
     books::TableWriter table({.network = tampered_network().id(), .validator = {}, .group = group});
-    for (const Chapter& chapter : in_order(chapters_))
+    for (const AccountSegment& chapter : in_order(chapters_))
       if (is_here(chapter.account)) book.add(chapter);
     for (const AccountRow& row : in_order(rows_))
       if (is_here(row.account)) table.add(row);
     part.table = std::move(table).finish();
     if (book.empty()) return part;
     books::WrittenBook done = std::move(book).finish();
-    part.shelf.books.push_back({done.hash, done.index_bytes, done.bytes.size(), 0});
+    part.book_set.books.push_back({done.hash, done.index_bytes, done.bytes.size(), 0});
     written.emplace(done.hash, store::content(std::move(done.bytes)));
     return part;
   }
@@ -172,10 +172,10 @@ class FalsePast {
   }
 
   std::size_t below(std::size_t bound) { return random_() % bound; }
-  Chapter& some_chapter() { return chapters_[below(chapters_.size())]; }
+  AccountSegment& some_chapter() { return chapters_[below(chapters_.size())]; }
   AccountRow& row_of(const Uid& account) { return *std::ranges::find(rows_, account, &AccountRow::account); }
   // By value: the credit may be one of the chapter's own, which moves when the list grows.
-  void add_credit(Chapter& chapter, ReceivedCredit credit) {
+  void add_credit(AccountSegment& chapter, ReceivedCredit credit) {
     chapter.received.push_back(credit);
     change(chapter.account, credit.amount.value(), 1);
   }
@@ -195,7 +195,7 @@ class FalsePast {
     return true;
   }
   bool other_amount() {
-    Chapter& chapter = some_chapter();
+    AccountSegment& chapter = some_chapter();
     if (chapter.received.empty()) return false;
     Amount& amount = chapter.received[below(chapter.received.size())].amount;
     amount = Amount(amount.value() + 1);
@@ -203,18 +203,18 @@ class FalsePast {
     return true;
   }
   bool credit_twice() {
-    Chapter& chapter = some_chapter();
+    AccountSegment& chapter = some_chapter();
     if (chapter.received.empty()) return false;
     add_credit(chapter, chapter.received[below(chapter.received.size())]);
     return true;
   }
   // Not the last one that its sender paid into the shard: that one might still be under way.
   bool hide_credit() {
-    Chapter& chapter = some_chapter();
+    AccountSegment& chapter = some_chapter();
     if (chapter.received.empty()) return false;
     const auto at = chapter.received.begin() + static_cast<std::ptrdiff_t>(below(chapter.received.size()));
     const ReceivedCredit hidden = *at;  // NOLINT(performance-unnecessary-copy-initialization): used after the erase
-    const bool is_last = std::ranges::none_of(chapters_, [&](const Chapter& other) {
+    const bool is_last = std::ranges::none_of(chapters_, [&](const AccountSegment& other) {
       return shard_of(other.account) == shard_of(chapter.account) &&
              std::ranges::any_of(other.received, [&](const ReceivedCredit& credit) {
                return credit.sender == hidden.sender && credit.sequence_number > hidden.sequence_number;
@@ -244,12 +244,12 @@ class FalsePast {
     return true;
   }
   // The newest request of some account, if it is one that a quorum certified by itself.
-  books::Chain* newest_chain(Chapter& chapter) {
+  books::Chain* newest_chain(AccountSegment& chapter) {
     return chapter.executed.empty() ? nullptr : std::get_if<books::Chain>(&chapter.executed.back());
   }
   // Only with the keys of a quorum.
   bool other_request() {
-    Chapter& chapter = some_chapter();
+    AccountSegment& chapter = some_chapter();
     books::Chain* chain = newest_chain(chapter);
     if (chain == nullptr) return false;
     const Operation old = chain->operations.back();
@@ -263,7 +263,7 @@ class FalsePast {
     if (!row.closed) row.balance -= 1;
     return true;
   }
-  void certify(Chapter& chapter) {
+  void certify(AccountSegment& chapter) {
     const Proof proof = books::proof_of(tampered_network().id(), chapter.account, chapter.executed.back());
     const Request& last = std::get<Confirm>(proof.certificate.value.kind).request;
     std::get<books::Chain>(chapter.executed.back()).votes = tampered_network().proof(last).certificate.votes;
@@ -272,7 +272,7 @@ class FalsePast {
     row.next = SequenceNumber(last.sequence_number.value() + 1);
   }
   bool take_request_back() {
-    Chapter& chapter = some_chapter();
+    AccountSegment& chapter = some_chapter();
     books::Chain* chain = newest_chain(chapter);
     if (chain == nullptr || chain->operations.size() < 2 || row_of(chapter.account).closed) return false;
     const Proof proof = books::proof_of(tampered_network().id(), chapter.account, *chain);
@@ -285,7 +285,7 @@ class FalsePast {
     return true;
   }
   bool other_votes() {
-    Chapter& chapter = some_chapter();
+    AccountSegment& chapter = some_chapter();
     if (chapter.executed.empty()) return false;
     auto* chain = std::get_if<books::Chain>(&chapter.executed[below(chapter.executed.size())]);
     if (chain == nullptr) return false;
@@ -297,7 +297,7 @@ class FalsePast {
     return true;
   }
   bool skip_requests() {
-    Chapter& chapter = some_chapter();
+    AccountSegment& chapter = some_chapter();
     if (chapter.executed.size() < 2) return false;
     chapter.executed.erase(chapter.executed.begin() + static_cast<std::ptrdiff_t>(below(chapter.executed.size() - 1)));
     return true;
@@ -305,17 +305,17 @@ class FalsePast {
   bool account_from_nowhere() {
     const Uid parent = some_chapter().account;
     const Uid uid = parent.child(SequenceNumber(below(2 * row_of(parent).next.value() + 2)));
-    if (std::ranges::find(chapters_, uid, &Chapter::account) != chapters_.end()) return false;
+    if (std::ranges::find(chapters_, uid, &AccountSegment::account) != chapters_.end()) return false;
     if (std::ranges::find(rows_, uid, &AccountRow::account) != rows_.end()) return false;
     protocol::testing::Chain chain(tampered_network(), uid, crypto::sha256(codec::encode(uid)),
                                    tampered_network().account_key(1));
-    Chapter& chapter = chapters_.emplace_back();
+    AccountSegment& chapter = chapters_.emplace_back();
     chapter.account = uid;
     chapter.executed.push_back(books::certified_of(chain.proof(protocol::testing::skip()), {}));
     return true;
   }
 
-  std::vector<Chapter> chapters_;
+  std::vector<AccountSegment> chapters_;
   std::vector<AccountRow> rows_;
   std::mt19937_64 random_;
 };

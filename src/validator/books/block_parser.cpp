@@ -13,9 +13,9 @@ Result<BlockParser> BlockParser::open(const Index& index, std::size_t block, Byt
   parser.first_ = index.first_of(block);
   if (block + 1 < index.block_count()) parser.next_block_ = index.first_of(block + 1);
   codec::Reader reader(parser.bytes_);
-  parser.chapters_left_ = reader.length();
+  parser.segments_left_ = reader.length();
   ZEF_TRY(parser.consume(reader, parser.bytes_.size()));
-  if (parser.chapters_left_ == 0) return ledger::corrupt("a block is empty");
+  if (parser.segments_left_ == 0) return ledger::corrupt("a block is empty");
   return parser;
 }
 
@@ -28,29 +28,29 @@ Result<void> BlockParser::consume(const codec::Reader& reader, std::size_t offer
   return {};
 }
 
-// Reads the fields of a Chapter up to the next list's length.
+// Reads the fields of a AccountSegment up to the next list's length.
 Result<void> BlockParser::begin_next_list() {
   codec::Reader reader(rest());
   if (list_ == List::executed) {
     list_ = List::received;
-    arrival_ = place_.received_from = reader.fixed<std::uint64_t>();
+    arrival_ = key_.received_from = reader.fixed<std::uint64_t>();
   } else if (list_ == List::received) {
     list_ = List::evidence;
   } else {
     list_ = List::executed;
-    --chapters_left_;
-    place_.account = codec::read<Uid>(reader);
-    place_.shard = shard_of(place_.account);
-    place_.executed_from = codec::read<SequenceNumber>(reader);
+    --segments_left_;
+    key_.account = codec::read<Uid>(reader);
+    key_.shard = shard_of(key_.account);
+    key_.executed_from = codec::read<SequenceNumber>(reader);
   }
   entries_left_ = reader.length();
   ZEF_TRY(consume(reader, rest().size()));
   if (list_ != List::received) return {};
-  if (!previous_ && place_ != first_) return ledger::corrupt("a block's first account does not match the header");
-  if ((previous_ && place_ <= *previous_) ||
-      (next_block_ && std::tie(place_.shard, place_.account) > std::tie(next_block_->shard, next_block_->account)))
+  if (!previous_ && key_ != first_) return ledger::corrupt("a block's first account does not match the header");
+  if ((previous_ && key_ <= *previous_) ||
+      (next_block_ && std::tie(key_.shard, key_.account) > std::tie(next_block_->shard, next_block_->account)))
     return ledger::corrupt("accounts are not in ascending order");
-  previous_ = place_;
+  previous_ = key_;
   return {};
 }
 
@@ -70,7 +70,7 @@ Result<void> BlockParser::read_entry() {
 
 Result<bool> BlockParser::next() {
   while (entries_left_ == 0) {
-    if (list_ == List::evidence && chapters_left_ == 0) {
+    if (list_ == List::evidence && segments_left_ == 0) {
       if (!rest().empty()) return ledger::corrupt(std::string(codec::to_string(codec::DecodeError::trailing_bytes)));
       return false;
     }

@@ -25,8 +25,8 @@ class BlockParser {
 
   // Moves to the next entry. False: the block has ended. The errors say what is wrong, not where.
   [[nodiscard]] Result<bool> next();
-  [[nodiscard]] protocol::ShardId shard() const { return place_.shard; }
-  [[nodiscard]] const protocol::Uid& account() const { return place_.account; }
+  [[nodiscard]] protocol::ShardId shard() const { return key_.shard; }
+  [[nodiscard]] const protocol::Uid& account() const { return key_.account; }
   [[nodiscard]] Entry& entry() { return entry_; }
   [[nodiscard]] std::size_t entry_bytes() const { return entry_bytes_; }
 
@@ -39,11 +39,11 @@ class BlockParser {
 
   Bytes bytes_;
   std::size_t offset_ = 0;
-  Place first_;
-  std::optional<Place> next_block_;
-  std::optional<Place> previous_;
-  Place place_;
-  std::size_t chapters_left_ = 0;
+  SortKey first_;
+  std::optional<SortKey> next_block_;
+  std::optional<SortKey> previous_;
+  SortKey key_;
+  std::size_t segments_left_ = 0;
   List list_ = List::none;
   std::size_t entries_left_ = 0;
   std::uint64_t arrival_ = 0;

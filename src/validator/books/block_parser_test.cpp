@@ -8,12 +8,12 @@ namespace {
 using namespace protocol;
 
 // The chapter, put together again from the entries of all its blocks.
-Result<Chapter> parse_again(const Chapter& chapter) {
+Result<AccountSegment> parse_again(const AccountSegment& segment) {
   BookWriter writer({});
-  writer.add(chapter);
+  writer.add(segment);
   const WrittenBook book = std::move(writer).finish();
   const Index index = Index::decode(book.bytes, book.hash).value();
-  Chapter parsed{.received_from = chapter.received_from};
+  AccountSegment parsed{.received_from = segment.received_from};
   for (std::size_t block = 0; block < index.block_count(); ++block) {
     const auto [from, length] = index.range_of(block);
     ZEF_TRY_ASSIGN(auto& parser, BlockParser::open(index, block, ByteView(book.bytes).subspan(from, length)));
@@ -41,10 +41,10 @@ Chain unsigned_chain(std::uint64_t first, const Operation& operation) {
 }
 
 TEST(BlockParser, returns_every_entry_of_an_account_that_spans_blocks) {
-  Chapter chapter{.account = Uid::genesis(7), .received_from = 5, .evidence = {{1}, {1}}};
-  for (std::uint64_t i = 0; i < 300; ++i) chapter.executed.emplace_back(unsigned_chain(i * proof_requests_max, Skip()));
-  for (std::uint64_t i = 0; i < 9000; ++i) chapter.received.push_back({Uid(), SequenceNumber(i), Amount(i)});
-  EXPECT_TRUE(parse_again(chapter) == chapter);
+  AccountSegment segment{.account = Uid::genesis(7), .received_from = 5, .evidence = {{1}, {1}}};
+  for (std::uint64_t i = 0; i < 300; ++i) segment.executed.emplace_back(unsigned_chain(i * proof_requests_max, Skip()));
+  for (std::uint64_t i = 0; i < 9000; ++i) segment.received.push_back({Uid(), SequenceNumber(i), Amount(i)});
+  EXPECT_TRUE(parse_again(segment) == segment);
 }
 
 TEST(BlockParser, refuses_a_certificate_that_no_valid_proof_can_fill) {

@@ -49,8 +49,8 @@ Bytes filter_of(const std::vector<std::uint64_t>& traces) {
 
 using ledger::corrupt;
 
-Place place_of(const Chapter& chapter) {
-  return {shard_of(chapter.account), chapter.account, chapter.executed_from, chapter.received_from};
+SortKey sort_key_of(const AccountSegment& segment) {
+  return {shard_of(segment.account), segment.account, segment.executed_from, segment.received_from};
 }
 
 }  // namespace
@@ -65,13 +65,13 @@ struct Index::Header {
       codec::fields<&Header::version, &Header::title, &Header::counts, &Header::filter, &Header::blocks>;
 };
 
-void BookWriter::add(const Chapter& chapter) {
-  begin(chapter.account);
-  part_.place.executed_from = chapter.executed_from;
-  part_.place.received_from = chapter.received_from;
-  for (const Bytes& record : chapter.evidence) put_evidence(record);
-  for (const Certified& certified : chapter.executed) put(certified);
-  for (std::size_t i = 0; i < chapter.received.size(); ++i) put(chapter.received_from + i, chapter.received[i]);
+void BookWriter::add(const AccountSegment& segment) {
+  begin(segment.account);
+  part_.key.executed_from = segment.executed_from;
+  part_.key.received_from = segment.received_from;
+  for (const Bytes& record : segment.evidence) put_evidence(record);
+  for (const Certified& certified : segment.executed) put(certified);
+  for (std::size_t i = 0; i < segment.received.size(); ++i) put(segment.received_from + i, segment.received[i]);
   end();
 }
 
@@ -79,13 +79,13 @@ void BookWriter::begin(const Uid& account) {
   const Hash digest = uid_digest(account);
   trace_ = trace_of(digest);
   part_.clear();
-  part_.place = {shard_of_digest(digest), account, {}, 0};
+  part_.key = {shard_of_digest(digest), account, {}, 0};
   wrote_ = false;
 }
 
 void BookWriter::put(const Certified& certified) {
   const auto numbers = numbers_of(certified);
-  if (numbers && part_.executed.count == 0) part_.place.executed_from = numbers->first;
+  if (numbers && part_.executed.count == 0) part_.key.executed_from = numbers->first;
   put_into(&Part::executed, certified);
   if (const auto* chain = std::get_if<Chain>(&certified))
     for (const auto& [validator, vote] : chain->votes) vote_bytes_ += Signature::size + vote.path.size() * Hash::size;
@@ -95,7 +95,7 @@ void BookWriter::put(const Certified& certified) {
 }
 
 void BookWriter::put(std::uint64_t number, const ReceivedCredit& credit) {
-  if (part_.received.count == 0) part_.place.received_from = number;
+  if (part_.received.count == 0) part_.key.received_from = number;
   put_into(&Part::received, credit);
   ++counts_.received;
 }
@@ -113,12 +113,12 @@ void BookWriter::put_into(Entries Part::* list, const Entry& entry) {
   codec::encode_into(entry_, entry);
   if (block_.bytes.size() + part_.bytes() + entry_.size() > block_bytes && block_.count + part_.bytes() > 0) {
     // The rest goes into the next block.
-    Place rest = part_.place;
+    SortKey rest = part_.key;
     if (part_.executed.count > 0) rest.executed_from = executed_end_;
     rest.received_from += part_.received.count;
     end_part();
     end_block();
-    part_.place = std::move(rest);
+    part_.key = std::move(rest);
   }
   if (!std::exchange(wrote_, true)) accounts_.push_back(trace_);
   append((part_.*list).bytes, entry_);
@@ -127,17 +127,17 @@ void BookWriter::put_into(Entries Part::* list, const Entry& entry) {
 
 void BookWriter::end_part() {
   if (part_.bytes() > 0) {
-    if (block_.count == 0) first_ = part_.place;
+    if (block_.count == 0) first_ = part_.key;
     ++block_.count;
     codec::Writer writer(block_.bytes);
     const auto write = [&writer](const Entries& entries) {
       writer.length(entries.count);
       writer.raw(entries.bytes);
     };
-    codec::write(writer, part_.place.account);
-    codec::write(writer, part_.place.executed_from);
+    codec::write(writer, part_.key.account);
+    codec::write(writer, part_.key.executed_from);
     write(part_.executed);
-    codec::write(writer, part_.place.received_from);
+    codec::write(writer, part_.key.received_from);
     write(part_.received);
     write(part_.evidence);
   }
@@ -198,7 +198,7 @@ Result<Index> Index::decode(ByteView beginning, const Hash& hash) {
   return index;
 }
 
-bool Index::may_tell_of(const Uid& account) const {
+bool Index::may_contain(const Uid& account) const {
   return all_bits(trace_of(uid_digest(account)), filter_.size(),
                   [this](std::uint64_t bit) { return (filter_[bit / 8] >> bit % 8 & 1) != 0; });
 }
@@ -234,14 +234,14 @@ std::size_t Index::block_of_received(const Uid& account, std::uint64_t number) c
   });
 }
 
-Result<std::vector<Chapter>> Index::read_block(std::size_t block, ByteView bytes) const {
+Result<std::vector<AccountSegment>> Index::read_block(std::size_t block, ByteView bytes) const {
   ZEF_TRY_ASSIGN(const auto& unpacked, unpack_block(block, bytes));
-  ZEF_TRY_ASSIGN(auto& chapters, ledger::decode_stored<std::vector<Chapter>>(unpacked));
-  if (chapters.empty() || place_of(chapters.front()) != blocks_[block].first)
+  ZEF_TRY_ASSIGN(auto& segments, ledger::decode_stored<std::vector<AccountSegment>>(unpacked));
+  if (segments.empty() || sort_key_of(segments.front()) != blocks_[block].first)
     return corrupt("a block's first account does not match the header");
-  for (std::size_t i = 1; i < chapters.size(); ++i)
-    if (place_of(chapters[i]) <= place_of(chapters[i - 1])) return corrupt("accounts are not in ascending order");
-  return std::move(chapters);
+  for (std::size_t i = 1; i < segments.size(); ++i)
+    if (sort_key_of(segments[i]) <= sort_key_of(segments[i - 1])) return corrupt("accounts are not in ascending order");
+  return std::move(segments);
 }
 
 Result<BookReader> BookReader::open(Bytes book, const Hash& hash) {
@@ -258,17 +258,17 @@ Result<BookReader> BookReader::open(Index index, Index::Blocks blocks, Bytes byt
   return BookReader(std::move(index), blocks, range.from, std::move(bytes));
 }
 
-Result<std::optional<Chapter>> BookReader::next_part() {
-  if (chapter_ == chapters_.size()) {
+Result<std::optional<AccountSegment>> BookReader::next_part() {
+  if (segment_ == segments_.size()) {
     if (block_ == end_) return std::nullopt;
     const store::Range range = index_.range_of(block_);
-    ZEF_TRY_ASSIGN(auto& chapters,
+    ZEF_TRY_ASSIGN(auto& segments,
                    index_.read_block(block_, ByteView(bytes_).subspan(range.from - from_, range.length)));
     ++block_;
-    chapters_ = std::move(chapters);  // never empty
-    chapter_ = 0;
+    segments_ = std::move(segments);  // never empty
+    segment_ = 0;
   }
-  return std::move(chapters_[chapter_++]);
+  return std::move(segments_[segment_++]);
 }
 
 }  // namespace zef::books

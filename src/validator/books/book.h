@@ -3,7 +3,7 @@
 //
 //   book   = a packed object (ledger/packed.h), magic "ZEFBOOK\\0": header, filter, blocks
 //   filter = a Bloom filter of the accounts, a section
-//   block  = BCS of vector<Chapter>, a section of some 64 KiB before it is compressed
+//   block  = BCS of vector<AccountSegment>, a section of some 64 KiB before it is compressed
 //
 // The header says with which account each block begins, and its SHA-256: who knows the hash of the header can check all
 // the rest, a part at a time. An account of whom more happened than a block holds has several chapters one after the
@@ -14,21 +14,21 @@
 
 #include <cstdint>
 
-#include "books/chapter.h"
+#include "books/account_segment.h"
 #include "ledger/packed.h"
 #include "store/object_store.h"
 
 namespace zef::books {
 
 // Where a chapter stands among all others.
-struct Place {
+struct SortKey {
   protocol::ShardId shard;
   protocol::Uid account;
   protocol::SequenceNumber executed_from;
   std::uint64_t received_from = 0;
-  friend auto operator<=>(const Place&, const Place&) = default;
+  friend auto operator<=>(const SortKey&, const SortKey&) = default;
   static constexpr auto fields =
-      codec::fields<&Place::shard, &Place::account, &Place::executed_from, &Place::received_from>;
+      codec::fields<&SortKey::shard, &SortKey::account, &SortKey::executed_from, &SortKey::received_from>;
 };
 
 struct Counts {
@@ -64,7 +64,7 @@ class BookWriter {
 
   explicit BookWriter(Title title) : title_(std::move(title)) {}
   // Ascending by shard and account.
-  void add(const Chapter& chapter);
+  void add(const AccountSegment& segment);
   // The same in pieces: an account begins, then what happened to it comes in its order, then it ends.
   void begin(const protocol::Uid& account);
   void put(const Certified& certified);
@@ -88,13 +88,13 @@ class BookWriter {
   };
   // A chapter, or the part of it that goes into this block.
   struct Part {
-    Place place;
+    SortKey key;
     Entries executed, received, evidence;
     [[nodiscard]] std::size_t bytes() const {
       return executed.bytes.size() + received.bytes.size() + evidence.bytes.size();
     }
     void clear() {
-      place = {};
+      key = {};
       for (Entries* entries : {&executed, &received, &evidence}) entries->clear();
     }
   };
@@ -107,13 +107,13 @@ class BookWriter {
   Counts counts_;
   Part part_;                              // under way
   Entries block_;                          // chapters before it
-  std::optional<Place> first_;             // of the block
+  std::optional<SortKey> first_;           // of the block
   protocol::SequenceNumber executed_end_;  // after what the part has
   std::size_t vote_bytes_ = 0;             // in the block
   std::uint64_t trace_ = 0;                // of this account, for the filter
   bool wrote_ = false;                     // anything of this account
   Bytes entry_;                            // of put_into(), which keeps its room
-  std::vector<Place> firsts_;
+  std::vector<SortKey> firsts_;
   std::vector<ledger::PackedSection> blocks_;
   std::size_t blocks_bytes_ = 0;
   std::vector<std::uint64_t> accounts_;  // what the filter needs to know of them
@@ -129,11 +129,11 @@ class Index {
   [[nodiscard]] const Title& title() const { return title_; }
   [[nodiscard]] const Counts& counts() const { return counts_; }
   // False: nothing in this book is about the account. One in a hundred others says true without reason.
-  [[nodiscard]] bool may_tell_of(const protocol::Uid& account) const;
+  [[nodiscard]] bool may_contain(const protocol::Uid& account) const;
 
   [[nodiscard]] std::size_t block_count() const { return blocks_.size(); }
   [[nodiscard]] store::Range range_of(std::size_t block) const;  // in the object
-  [[nodiscard]] const Place& first_of(std::size_t block) const { return blocks_.at(block).first; }
+  [[nodiscard]] const SortKey& first_of(std::size_t block) const { return blocks_.at(block).first; }
   // Blocks that may tell of these shards, which are neighbours; one at least.
   struct Blocks {
     std::size_t first = 0;
@@ -148,12 +148,12 @@ class Index {
     return ledger::unpack(blocks_.at(block).section, bytes);
   }
   // For a validator's own books; others are read with a BlockParser.
-  [[nodiscard]] Result<std::vector<Chapter>> read_block(std::size_t block, ByteView bytes) const;
+  [[nodiscard]] Result<std::vector<AccountSegment>> read_block(std::size_t block, ByteView bytes) const;
   [[nodiscard]] std::size_t memory() const { return filter_.size() + blocks_.size() * sizeof(Block); }
 
  private:
   struct Block {
-    Place first;
+    SortKey first;
     ledger::Section section;
     static constexpr auto fields = codec::fields<&Block::first, &Block::section>;
   };
@@ -176,7 +176,7 @@ class BookReader {
   [[nodiscard]] static Result<BookReader> open(Index index, Index::Blocks blocks, Bytes bytes);
   [[nodiscard]] const Index& index() const { return index_; }
   // Nothing: the end.
-  [[nodiscard]] Result<std::optional<Chapter>> next_part();
+  [[nodiscard]] Result<std::optional<AccountSegment>> next_part();
 
  private:
   BookReader(Index index, Index::Blocks blocks, std::uint64_t from, Bytes bytes)
@@ -187,8 +187,8 @@ class BookReader {
   std::uint64_t from_;
   std::size_t block_;  // the next one
   std::size_t end_;
-  std::vector<Chapter> chapters_;
-  std::size_t chapter_ = 0;
+  std::vector<AccountSegment> segments_;
+  std::size_t segment_ = 0;
 };
 
 }  // namespace zef::books

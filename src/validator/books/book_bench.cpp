@@ -5,7 +5,7 @@
 #include <deque>
 #include <random>
 
-#include "books/merger.h"
+#include "books/compactor.h"
 #include "ledger/ids.h"
 #include "protocol/testing/fixture.h"
 
@@ -25,17 +25,18 @@ class Past {
     std::deque<protocol::testing::Chain> owners;
     for (std::uint64_t i = 0; i < accounts; ++i) owners.emplace_back(net_, i);
     books_.resize(books);
-    for (auto& chapters : books_) {
-      chapters.resize(accounts);
-      for (std::size_t i = 0; i < accounts; ++i) chapters[i].account = Uid::genesis(i);
-      for (std::size_t number = 0; number < chain; ++number) add_round(owners, chapters);
-      std::erase_if(chapters, [](const Chapter& it) { return it.empty(); });
-      std::ranges::sort(chapters, {}, [](const Chapter& it) { return std::pair(shard_of(it.account), it.account); });
+    for (auto& segments : books_) {
+      segments.resize(accounts);
+      for (std::size_t i = 0; i < accounts; ++i) segments[i].account = Uid::genesis(i);
+      for (std::size_t number = 0; number < chain; ++number) add_round(owners, segments);
+      std::erase_if(segments, [](const AccountSegment& it) { return it.empty(); });
+      std::ranges::sort(segments, {},
+                        [](const AccountSegment& it) { return std::pair(shard_of(it.account), it.account); });
     }
   }
   [[nodiscard]] WrittenBook write(std::size_t book) const {
     BookWriter writer({.network = net_.id(), .validator = {}, .group = 0, .tier = 0, .merged = {}});
-    for (const Chapter& chapter : books_[book]) writer.add(chapter);
+    for (const AccountSegment& segment : books_[book]) writer.add(segment);
     return std::move(writer).finish();
   }
   [[nodiscard]] std::size_t size() const { return books_.size(); }
@@ -43,7 +44,7 @@ class Past {
   [[nodiscard]] std::size_t proof_bytes() const { return proof_bytes_; }  // if each request kept its own
 
  private:
-  void add_round(std::deque<protocol::testing::Chain>& owners, std::vector<Chapter>& chapters) {
+  void add_round(std::deque<protocol::testing::Chain>& owners, std::vector<AccountSegment>& segments) {
     std::vector<Request> requests;
     std::vector<std::uint64_t> recipients;
     for (std::uint64_t i = 0; i < accounts; ++i) {
@@ -54,20 +55,20 @@ class Past {
     const auto in_group = [](std::uint64_t account) { return ledger::group_of(shard_of(Uid::genesis(account))) == 0; };
     for (std::size_t i = 0; i < accounts; ++i) {
       const Amount amount = std::get<Transfer>(requests[i].operation).payments.front().amount;
-      Chapter& recipient = chapters[recipients[i]];
+      AccountSegment& recipient = segments[recipients[i]];
       if (recipient.received.empty()) recipient.received_from = received_[recipients[i]];
       ++received_[recipients[i]];
       if (in_group(recipients[i])) recipient.received.push_back({Uid::genesis(i), requests[i].sequence_number, amount});
       if (!in_group(i)) continue;
       ++executed_;
       proof_bytes_ += codec::encode(proofs[i]).size();
-      if (chapters[i].executed.empty()) chapters[i].executed_from = requests[i].sequence_number;
-      add(chapters[i].executed, certified_of(proofs[i], requests[i].sequence_number));
+      if (segments[i].executed.empty()) segments[i].executed_from = requests[i].sequence_number;
+      add(segments[i].executed, certified_of(proofs[i], requests[i].sequence_number));
     }
   }
 
   TestNetwork net_;
-  std::vector<std::vector<Chapter>> books_;
+  std::vector<std::vector<AccountSegment>> books_;
   std::mt19937_64 random_{1};
   std::vector<std::uint64_t> received_ = std::vector<std::uint64_t>(accounts);
   std::size_t executed_ = 0;
@@ -87,10 +88,10 @@ void write_and_merge(benchmark::State& state) {
       readers.push_back(BookReader::open(std::move(book.bytes), book.hash).value());
     }
     state.counters["bytes_written"] = static_cast<double>(written) / operations;
-    Merger merger(std::move(readers));
-    while (merger.step().value()) {
+    Compactor compactor(std::move(readers));
+    while (compactor.step().value()) {
     }
-    const auto merged = static_cast<double>(std::move(merger).finish().bytes.size());
+    const auto merged = static_cast<double>(std::move(compactor).finish().bytes.size());
     state.counters["bytes_merged"] = merged / operations;
     state.counters["of_all_certificates"] = merged / static_cast<double>(past.proof_bytes());
   }

@@ -1,3 +1,3 @@
-#include "books/chapter.h"
+#include "books/account_segment.h"
 
 ZEF_CODEC_DEFINE(zef::books::Certified);

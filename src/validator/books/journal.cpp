@@ -39,7 +39,7 @@ void drop_before(Entries& entries, RecordNumber end) {
 
 }  // namespace
 
-std::pair<const Uid, Journal::Past>& Journal::entry_of(const Uid& account, const shard::Shard& shard) {
+std::pair<const Uid, Journal::AccountHistory>& Journal::entry_of(const Uid& account, const shard::Shard& shard) {
   const auto [found, fresh] = accounts_.try_emplace(account);
   if (fresh) {
     found->second.executed_from = shard.next(account);
@@ -52,25 +52,25 @@ void Journal::note(RecordNumber number, const shard::Record& record, SequenceNum
                    const shard::Shard& shard) {
   if (const auto* executed = std::get_if<shard::Executed>(&record)) {
     const Proof& proof = *executed->proof;
-    Past& past = entry_of(proof.account, shard).second;
-    if (past.executed.empty()) past.executed_from = executed_from;
+    AccountHistory& history = entry_of(proof.account, shard).second;
+    if (history.executed.empty()) history.executed_from = executed_from;
     // What was executed before need not be kept again.
     const bool all_new = proof.earlier.empty() || proof.earlier.front().sequence_number >= executed_from;
-    past.executed.push_back(
+    history.executed.push_back(
         {number, executed_from,
          all_new ? executed->proof.pointer() : std::make_shared<const Proof>(proof_from(proof, executed_from))});
   } else if (const auto* received = std::get_if<shard::EffectsReceived>(&record)) {
-    std::vector<std::pair<const Uid, Past>*> first_ones;
+    std::vector<std::pair<const Uid, AccountHistory>*> first_ones;
     for (const Effect& effect : received->effects) {
       auto entry = shard::received_entry(effect);
       if (!entry) continue;
-      auto& past = entry_of(entry->recipient, shard);
-      if (past.second.received.empty()) first_ones.push_back(&past);
-      past.second.received.push_back({number, std::move(entry->credit)});
+      auto& history = entry_of(entry->recipient, shard);
+      if (history.second.received.empty()) first_ones.push_back(&history);
+      history.second.received.push_back({number, std::move(entry->credit)});
     }
     // The shard has counted them already.
-    for (auto* past : first_ones)
-      past->second.received_from = shard.received_count(past->first) - past->second.received.size();
+    for (auto* history : first_ones)
+      history->second.received_from = shard.received_count(history->first) - history->second.received.size();
   } else if (const auto* conflict = std::get_if<shard::ConflictSeen>(&record)) {
     entry_of(conflict->proof.account, shard).second.evidence.push_back({number, codec::encode(record)});
   } else if (const auto* old = std::get_if<shard::OldConflictSeen>(&record)) {
@@ -80,38 +80,39 @@ void Journal::note(RecordNumber number, const shard::Record& record, SequenceNum
   }
 }
 
-std::vector<Chapter> Journal::chapters(RecordNumber end) const {
-  std::vector<const std::pair<const Uid, Past>*> order;
+std::vector<AccountSegment> Journal::segments(RecordNumber end) const {
+  std::vector<const std::pair<const Uid, AccountHistory>*> order;
   order.reserve(accounts_.size());
-  for (const auto& past : accounts_) order.push_back(&past);
-  std::ranges::sort(order, {}, [](const auto* past) -> const Uid& { return past->first; });
-  std::vector<Chapter> result;
+  for (const auto& history : accounts_) order.push_back(&history);
+  std::ranges::sort(order, {}, [](const auto* history) -> const Uid& { return history->first; });
+  std::vector<AccountSegment> result;
   for (const auto* it : order) {
-    const Past& past = it->second;
-    Chapter chapter{.account = it->first, .executed_from = past.executed_from, .received_from = past.received_from};
-    for (const Execution& execution : past.executed)
-      if (execution.number < end) add(chapter.executed, certified_of(*execution.proof, execution.from));
-    const auto received = past.received.begin() + count_before(past.received, end);
-    chapter.received.reserve(static_cast<std::size_t>(received - past.received.begin()));
-    for (auto arrival = past.received.begin(); arrival != received; ++arrival)
-      chapter.received.push_back(arrival->credit);
-    for (const Evidence& evidence : past.evidence)
-      if (evidence.number < end) chapter.evidence.push_back(evidence.record);
-    if (!chapter.empty()) result.push_back(std::move(chapter));
+    const AccountHistory& history = it->second;
+    AccountSegment segment{
+        .account = it->first, .executed_from = history.executed_from, .received_from = history.received_from};
+    for (const Execution& execution : history.executed)
+      if (execution.number < end) add(segment.executed, certified_of(*execution.proof, execution.from));
+    const auto received = history.received.begin() + count_before(history.received, end);
+    segment.received.reserve(static_cast<std::size_t>(received - history.received.begin()));
+    for (auto arrival = history.received.begin(); arrival != received; ++arrival)
+      segment.received.push_back(arrival->credit);
+    for (const Evidence& evidence : history.evidence)
+      if (evidence.number < end) segment.evidence.push_back(evidence.record);
+    if (!segment.empty()) result.push_back(std::move(segment));
   }
   return result;
 }
 
 void Journal::forget(RecordNumber end) {
   for (auto it = accounts_.begin(); it != accounts_.end();) {
-    Past& past = it->second;
-    past.received_from += static_cast<std::uint64_t>(count_before(past.received, end));
-    if (const auto gone = count_before(past.executed, end); gone > 0)
-      past.executed_from = end_of(*past.executed[static_cast<std::size_t>(gone) - 1].proof);
-    drop_before(past.executed, end);
-    drop_before(past.received, end);
-    drop_before(past.evidence, end);
-    it = past.empty() ? accounts_.erase(it) : std::next(it);
+    AccountHistory& history = it->second;
+    history.received_from += static_cast<std::uint64_t>(count_before(history.received, end));
+    if (const auto gone = count_before(history.executed, end); gone > 0)
+      history.executed_from = end_of(*history.executed[static_cast<std::size_t>(gone) - 1].proof);
+    drop_before(history.executed, end);
+    drop_before(history.received, end);
+    drop_before(history.evidence, end);
+    it = history.empty() ? accounts_.erase(it) : std::next(it);
   }
 }
 
@@ -135,11 +136,11 @@ Journal::Received Journal::received(const Uid& account, std::uint64_t from, std:
   Received result;
   const auto found = accounts_.find(account);
   if (found == accounts_.end()) return result;
-  const auto& [uid, past] = *found;
-  result.from = std::max(from, past.received_from);
-  for (std::uint64_t i = result.from - past.received_from; i < past.received.size(); ++i) {
-    if (past.received[i].number >= end || result.credits.size() == limit) break;
-    result.credits.push_back(past.received[i].credit);
+  const auto& [uid, history] = *found;
+  result.from = std::max(from, history.received_from);
+  for (std::uint64_t i = result.from - history.received_from; i < history.received.size(); ++i) {
+    if (history.received[i].number >= end || result.credits.size() == limit) break;
+    result.credits.push_back(history.received[i].credit);
   }
   return result;
 }

@@ -10,7 +10,7 @@
 #include <memory>
 #include <unordered_map>
 
-#include "books/chapter.h"
+#include "books/account_segment.h"
 #include "ledger/ids.h"
 #include "shard/shard.h"
 
@@ -23,7 +23,7 @@ class Journal {
             const shard::Shard& shard);
 
   // Of the records below `end`, ascending by account.
-  [[nodiscard]] std::vector<Chapter> chapters(ledger::RecordNumber end) const;
+  [[nodiscard]] std::vector<AccountSegment> segments(ledger::RecordNumber end) const;
   // They stand in a book now.
   void forget(ledger::RecordNumber end);
 
@@ -54,7 +54,7 @@ class Journal {
     ledger::RecordNumber number = 0;
     Bytes record;
   };
-  struct Past {
+  struct AccountHistory {
     protocol::SequenceNumber executed_from;  // of the requests here, or of the next one
     std::vector<Execution> executed;
     std::uint64_t received_from = 0;
@@ -63,9 +63,9 @@ class Journal {
     [[nodiscard]] bool empty() const { return executed.empty() && received.empty() && evidence.empty(); }
   };
   // The account's entry, which is added if it is new.
-  std::pair<const protocol::Uid, Past>& entry_of(const protocol::Uid& account, const shard::Shard& shard);
+  std::pair<const protocol::Uid, AccountHistory>& entry_of(const protocol::Uid& account, const shard::Shard& shard);
 
-  std::unordered_map<protocol::Uid, Past> accounts_;
+  std::unordered_map<protocol::Uid, AccountHistory> accounts_;
 };
 
 }  // namespace zef::books

@@ -6,8 +6,8 @@
 #include <map>
 #include <random>
 
-#include "books/merger.h"
-#include "books/testing/chapter_reader.h"
+#include "books/compactor.h"
+#include "books/testing/segment_reader.h"
 #include "protocol/testing/fixture.h"
 #include "shard/received.h"
 #include "shard/testing/local_validator.h"
@@ -26,7 +26,7 @@ struct Told {
   std::vector<ReceivedCredit> received;
   friend bool operator==(const Told&, const Told&) = default;
 };
-using Past = std::map<Uid, Told>;
+using AccountHistory = std::map<Uid, Told>;
 
 class JournalTest : public ::testing::Test {
  protected:
@@ -80,7 +80,7 @@ class JournalTest : public ::testing::Test {
   void write_book(std::size_t end) {
     BookWriter writer({.network = net_.id(), .validator = {}, .group = 0, .tier = 0, .merged = {}});
     for (auto& [id, journal] : journals_)
-      for (Chapter& chapter : journal.chapters(end)) writer.add(chapter);
+      for (AccountSegment& segment : journal.segments(end)) writer.add(segment);
     if (writer.empty()) return;
     books_.push_back(std::move(writer).finish());
   }
@@ -91,35 +91,35 @@ class JournalTest : public ::testing::Test {
   void merge(std::size_t from, std::size_t count) {
     std::vector<BookReader> sources;
     for (std::size_t i = from; i < from + count; ++i) sources.push_back(open(books_[i]));
-    Merger merger(std::move(sources));
+    Compactor compactor(std::move(sources));
     for (;;) {
-      const auto more = merger.step();
+      const auto more = compactor.step();
       ASSERT_TRUE(more) << more.error().message;
       if (!*more) break;
     }
     const auto at = books_.erase(books_.begin() + static_cast<std::ptrdiff_t>(from),
                                  books_.begin() + static_cast<std::ptrdiff_t>(from + count));
-    books_.insert(at, std::move(merger).finish());
+    books_.insert(at, std::move(compactor).finish());
   }
   // What the books say, one after the other; a repetition must say the same.
-  Past told() {
-    std::map<Uid, Chapter> all;
+  AccountHistory told() {
+    std::map<Uid, AccountSegment> all;
     for (const WrittenBook& book : books_) {
-      ChapterReader reader(open(book));
-      for (auto chapter = reader.next().value(); chapter; chapter = reader.next().value()) {
-        const Uid uid = chapter->account;
-        const auto [it, added] = all.try_emplace(uid, *chapter);
+      SegmentReader reader(open(book));
+      for (auto segment = reader.next().value(); segment; segment = reader.next().value()) {
+        const Uid uid = segment->account;
+        const auto [it, added] = all.try_emplace(uid, *segment);
         if (!added) {
-          EXPECT_TRUE(continue_with(net_.id(), it->second, std::move(*chapter))) << uid.text();
+          EXPECT_TRUE(continue_with(net_.id(), it->second, std::move(*segment))) << uid.text();
         }
       }
     }
-    Past past;
-    for (const auto& [uid, chapter] : all) {
+    AccountHistory past;
+    for (const auto& [uid, segment] : all) {
       Told& told = past[uid];
-      EXPECT_EQ(chapter.received_from, 0U);
-      told.received = chapter.received;
-      for (const Certified& certified : chapter.executed) {
+      EXPECT_EQ(segment.received_from, 0U);
+      told.received = segment.received;
+      for (const Certified& certified : segment.executed) {
         const Proof proof = proof_of(net_.id(), uid, certified);
         const VerifiedProof verified = validator_.certifier().verified(proof);
         for (const auto& item : verified.requests()) told.executed.push_back(item.hash);
@@ -135,7 +135,7 @@ class JournalTest : public ::testing::Test {
   std::map<std::size_t, std::vector<Request>> sent_;
   std::map<ShardId, Journal> journals_;
   std::size_t noted_ = 0;
-  Past log_;
+  AccountHistory log_;
   std::vector<WrittenBook> books_;
 };
 

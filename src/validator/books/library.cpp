@@ -40,38 +40,38 @@ Task<Library::Blocks::Shared> Library::read_block(BookKey key) {
   const std::string name = ledger::book_key(key.group, key.name.worker, key.name.number);
   ZEF_CO_TRY_ASSIGN(const auto& index, co_await indexes_.get({key.group, key.name, 0}));
   ZEF_CO_TRY_ASSIGN(const auto& bytes, co_await ledger::get_book(store_, name, index->range_of(key.block)));
-  auto chapters = index->read_block(key.block, bytes);
-  if (!chapters) co_return ledger::corrupt_object(name, chapters.error().message);
+  auto segments = index->read_block(key.block, bytes);
+  if (!segments) co_return ledger::corrupt_object(name, segments.error().message);
   constexpr std::size_t bytes_in_memory = 3;  // for each that was packed
   std::size_t packed = 0;                     // one long proof can make a block many times the usual size
-  for (const Chapter& chapter : *chapters) packed += codec::encode(chapter).size();
+  for (const AccountSegment& segment : *segments) packed += codec::encode(segment).size();
   co_return std::make_shared<const Block>(
-      Block{std::move(*chapters), std::max(packed, BookWriter::block_bytes) * bytes_in_memory});
+      Block{std::move(*segments), std::max(packed, BookWriter::block_bytes) * bytes_in_memory});
 }
 
 Task<> Library::get_index(BookKey key) { (void)co_await indexes_.get(key); }
 
 // Beginnings are read when it is their turn: those of all books of a long past would take more memory than there is.
-Task<Result<std::optional<Chapter>>> Library::find(std::size_t group, BookList books, Wanted wanted) {
+Task<Result<std::optional<AccountSegment>>> Library::find(std::size_t group, BookList books, Wanted wanted) {
   std::vector<std::uint64_t> lengths;
   for (const BookName& book : books) lengths.push_back(book.bytes);
   Search search(lengths);
   std::size_t blocks = 0;
-  for (std::size_t silent = 0; const auto place = search.next(); ++silent) {
+  for (std::size_t silent = 0; const auto position = search.next(); ++silent) {
     if (silent == silent_max) {  // few tell of this account: the others side by side
       const std::vector<std::size_t> left = search.left();
       co_await in_parallel(executor_, left.size(), reads_in_flight,
                            [&](std::size_t i) { return get_index({group, books[left[i]], 0}); });
     }
-    const BookName& book = books[*place];
+    const BookName& book = books[*position];
     ZEF_CO_TRY_ASSIGN(const auto& index, co_await indexes_.get({group, book, 0}));
     std::optional<std::strong_ordering> direction;
-    if (index->may_tell_of(wanted.account)) {
+    if (index->may_contain(wanted.account)) {
       if (blocks++ == blocks_max)
         co_return fail(ErrorKind::unavailable, "this account's history is spread over too many books");
       ZEF_CO_TRY_ASSIGN(const auto& block, co_await blocks_.get({group, book, wanted.block_in(*index)}));
-      const Wanted::Found found = wanted.find_in(block->chapters);
-      if (found.chapter != nullptr) co_return *found.chapter;
+      const Wanted::Found found = wanted.find_in(block->segments);
+      if (found.segment != nullptr) co_return *found.segment;
       direction = found.direction;
       silent = 0;
     }

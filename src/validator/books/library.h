@@ -16,7 +16,7 @@ class Library {
   // The chapter, or the part of it, that has this request or credit of the account, in any of the books of the group.
   // Nothing: none has. Reads at most `blocks_max` blocks: unavailable beyond.
   static constexpr std::size_t blocks_max = 64;
-  Task<Result<std::optional<Chapter>>> find(std::size_t group, ledger::BookList books, Wanted wanted);
+  Task<Result<std::optional<AccountSegment>>> find(std::size_t group, ledger::BookList books, Wanted wanted);
 
   [[nodiscard]] Task<Result<std::shared_ptr<const Index>>> index(std::size_t group, ledger::BookName book) {
     return indexes_.get({group, book, 0});
@@ -39,7 +39,7 @@ class Library {
     }
   };
   struct Block {
-    std::vector<Chapter> chapters;
+    std::vector<AccountSegment> segments;
     std::size_t bytes = 0;
   };
   using Indexes = ledger::SharedReads<BookKey, Index>;

@@ -56,28 +56,28 @@ class LongPast {
     std::vector<std::uint64_t> lengths;
     for (const ledger::BookName& book : list_) lengths.push_back(book.bytes);
     Search search(lengths);
-    while (const auto place = search.next()) {
-      ledger::BookName& book = list_[*place];
+    while (const auto index = search.next()) {
+      ledger::BookName& book = list_[*index];
       if (book.index_bytes == 0) {
-        WrittenBook written = write(*place);
+        WrittenBook written = write(*index);
         book.index_bytes = written.index_bytes;
         book.hash = written.hash;
         const std::string key = ledger::book_key(ledger::group_of(shard_of(account())), book.worker, book.number);
         ZEF_CHECK(executor.run_until(store.put_if_absent(key, store::content(std::move(written.bytes)))).has_value());
       }
-      if (number >= begins_[*place] && number < begins_[*place + 1]) return;
-      search.is_not_there(number < begins_[*place] ? std::strong_ordering::less : std::strong_ordering::greater);
+      if (number >= begins_[*index] && number < begins_[*index + 1]) return;
+      search.is_not_there(number < begins_[*index] ? std::strong_ordering::less : std::strong_ordering::greater);
     }
   }
 
  private:
   // Votes that nobody can verify, and as long as others.
-  [[nodiscard]] WrittenBook write(std::size_t place) {
+  [[nodiscard]] WrittenBook write(std::size_t index) {
     BookWriter writer({.network = net_.id(), .validator = {}, .group = 0, .tier = 0, .merged = {}});
     writer.begin(account());
-    std::uint64_t next = begins_[place];
-    while (next < begins_[place + 1]) {
-      const std::uint64_t end = std::min(begins_[place + 1], next - next % proof_requests_max + proof_requests_max);
+    std::uint64_t next = begins_[index];
+    while (next < begins_[index + 1]) {
+      const std::uint64_t end = std::min(begins_[index + 1], next - next % proof_requests_max + proof_requests_max);
       Chain chain;
       chain.first = SequenceNumber(next);
       rng_.fill(chain.previous.bytes);
@@ -116,9 +116,9 @@ void find_an_old_request(benchmark::State& state) {
     const store::StoreMetrics before = store.metrics();
     Library library(executor, store, 64U << 20);
     state.ResumeTiming();
-    const auto chapter = executor.run_until(library.find(ledger::group_of(shard_of(LongPast::account())), past.list(),
+    const auto segment = executor.run_until(library.find(ledger::group_of(shard_of(LongPast::account())), past.list(),
                                                          {LongPast::account(), true, number}));
-    ZEF_CHECK(chapter && *chapter);
+    ZEF_CHECK(segment && *segment);
     gets += store.metrics().get.requests - before.get.requests;
     bytes += store.metrics().bytes_read - before.bytes_read;
     ++found;

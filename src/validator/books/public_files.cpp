@@ -28,12 +28,12 @@ Result<void> check_version(ByteView bytes) {
   return {};
 }
 
-Result<void> check_shelves(const Catalog& catalog) {
+Result<void> check_book_sets(const Catalog& catalog) {
   std::vector<ShardId> all;
-  for (const Shelf& shelf : catalog.shelves) {
-    if (shelf.shards.empty()) return corrupt("a shelf has no shards");
-    if (!std::ranges::is_sorted(shelf.shards)) return corrupt("shards are not in ascending order");
-    all.insert(all.end(), shelf.shards.begin(), shelf.shards.end());
+  for (const BookSet& book_set : catalog.book_sets) {
+    if (book_set.shards.empty()) return corrupt("a shelf has no shards");
+    if (!std::ranges::is_sorted(book_set.shards)) return corrupt("shards are not in ascending order");
+    all.insert(all.end(), book_set.shards.begin(), book_set.shards.end());
   }
   std::ranges::sort(all);
   if (std::ranges::adjacent_find(all) != all.end()) return corrupt("a shard is listed in two shelves");
@@ -43,7 +43,7 @@ Result<void> check_shelves(const Catalog& catalog) {
 }
 
 // Before decoding: an empty shelf takes ten times its encoded size in memory.
-bool has_too_many_shelves(ByteView catalog) {
+bool has_too_many_book_sets(ByteView catalog) {
   codec::Reader reader(catalog);
   reader.raw(codec::encode(Catalog()).size() - 1);  // the fields before the list
   return reader.uleb() > group_shards;
@@ -94,11 +94,11 @@ Result<Head> open_head(const Network& network, ByteView bytes, std::optional<Val
 Result<Catalog> open_catalog(const Head& head, std::size_t group, ByteView bytes) {
   if (crypto::sha256(bytes) != head.catalogs.at(group)) return corrupt("SHA-256 mismatch");
   ZEF_TRY(check_version(bytes));
-  if (has_too_many_shelves(bytes)) return corrupt("more shelves than shards");
+  if (has_too_many_book_sets(bytes)) return corrupt("more shelves than shards");
   ZEF_TRY_ASSIGN(auto& catalog, ledger::decode_stored<Catalog>(bytes));
   if (catalog.network != head.network || catalog.validator != head.validator || catalog.group != group)
     return corrupt("belongs to a different network, validator or group");
-  ZEF_TRY(check_shelves(catalog));
+  ZEF_TRY(check_book_sets(catalog));
   return std::move(catalog);
 }
 

@@ -45,7 +45,7 @@ struct PublicTable {
 };
 
 // The whole past of some shards of one group, as one worker knew it at one moment.
-struct Shelf {
+struct BookSet {
   std::vector<protocol::ShardId> shards;  // ascending
   // The newest public head that the worker had read before this moment, after it took these shards over and after it
   // made their shelf before this one; 0: there was none. So of two shelves of a shard the one with the higher number is
@@ -54,8 +54,8 @@ struct Shelf {
   // Oldest first. They may tell of other shards too, and repeat what an earlier one tells.
   std::vector<PublicBook> books;
   std::optional<PublicTable> table;  // of this moment, or of an earlier one
-  friend bool operator==(const Shelf&, const Shelf&) = default;
-  static constexpr auto fields = codec::fields<&Shelf::shards, &Shelf::seen, &Shelf::books, &Shelf::table>;
+  friend bool operator==(const BookSet&, const BookSet&) = default;
+  static constexpr auto fields = codec::fields<&BookSet::shards, &BookSet::seen, &BookSet::books, &BookSet::table>;
 };
 
 inline constexpr std::uint16_t public_version = 1;
@@ -64,11 +64,11 @@ struct Catalog {
   std::uint16_t version = public_version;
   protocol::NetworkId network;
   protocol::ValidatorIndex validator;
-  std::uint32_t group = 0;     // of the shard map
-  std::vector<Shelf> shelves;  // no shard is in two
+  std::uint32_t group = 0;         // of the shard map
+  std::vector<BookSet> book_sets;  // no shard is in two
   friend bool operator==(const Catalog&, const Catalog&) = default;
   static constexpr auto fields =
-      codec::fields<&Catalog::version, &Catalog::network, &Catalog::validator, &Catalog::group, &Catalog::shelves>;
+      codec::fields<&Catalog::version, &Catalog::network, &Catalog::validator, &Catalog::group, &Catalog::book_sets>;
 };
 
 struct Head {

@@ -6,7 +6,7 @@
 #include "books/block_parser.h"
 #include "books/public_files.h"
 #include "books/table.h"
-#include "books/testing/chapter_reader.h"
+#include "books/testing/segment_reader.h"
 #include "crypto/sha256.h"
 
 namespace {
@@ -62,10 +62,10 @@ void check_table(ByteView input) {
 void check_book(ByteView input) {
   protocol::Hash hash;
   Bytes object = packed(std::string_view("ZEFBOOK\0", 8), input, hash);
-  auto reader = books::ChapterReader::open(std::move(object), hash);
+  auto reader = books::SegmentReader::open(std::move(object), hash);
   while (reader) {
-    const auto chapter = reader->next();
-    if (!chapter || !*chapter) break;
+    const auto segment = reader->next();
+    if (!segment || !*segment) break;
   }
 }
 
@@ -73,12 +73,12 @@ void check_book(ByteView input) {
 void check_block(ByteView input) {
   codec::Reader start(input);
   start.uleb();
-  const auto first = codec::read<books::Chapter>(start);
-  const books::Place place{protocol::shard_of(first.account), first.account, first.executed_from, first.received_from};
+  const auto first = codec::read<books::AccountSegment>(start);
+  const books::SortKey key{protocol::shard_of(first.account), first.account, first.executed_from, first.received_from};
   const ledger::PackedSection filter = ledger::pack({0xff}), block = ledger::pack(to_bytes(input));
   Bytes header = codec::encode(std::pair(std::uint16_t{1}, books::Title()));
   codec::encode_into(header, std::pair(books::Counts(), filter.section));
-  codec::encode_into(header, std::vector{std::pair(place, block.section)});
+  codec::encode_into(header, std::vector{std::pair(key, block.section)});
   Bytes object = ledger::packed_begin(std::string_view("ZEFBOOK\0", 8), header);
   const protocol::Hash hash = ledger::packed_hash(object);
   append(object, filter.bytes);
@@ -87,10 +87,11 @@ void check_block(ByteView input) {
   std::size_t entries = 0;
   Result<bool> more = parser ? parser->next() : std::unexpected(parser.error());
   for (; more.value_or(false); more = parser->next()) ++entries;
-  const auto chapters = index.read_block(0, block.bytes);
-  check(chapters.has_value() == more.has_value());
-  if (!chapters) return;
-  for (const books::Chapter& it : *chapters) entries -= it.executed.size() + it.received.size() + it.evidence.size();
+  const auto segments = index.read_block(0, block.bytes);
+  check(segments.has_value() == more.has_value());
+  if (!segments) return;
+  for (const books::AccountSegment& it : *segments)
+    entries -= it.executed.size() + it.received.size() + it.evidence.size();
   check(entries == 0);
 }
 

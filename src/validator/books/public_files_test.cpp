@@ -20,11 +20,11 @@ class PublicFiles : public ::testing::Test {
     return hash;
   }
   Catalog catalog() {
-    Catalog catalog{.network = net_.id(), .validator = ValidatorIndex(2), .group = 1, .shelves = {}};
-    catalog.shelves.push_back({.shards = {ShardId(64), ShardId(127)},
-                               .seen = 5,
-                               .books = {{.hash = filled(1), .index_bytes = 2, .bytes = 3, .tier = 4}},
-                               .table = PublicTable{.hash = filled(6), .index_bytes = 7, .bytes = 8}});
+    Catalog catalog{.network = net_.id(), .validator = ValidatorIndex(2), .group = 1, .book_sets = {}};
+    catalog.book_sets.push_back({.shards = {ShardId(64), ShardId(127)},
+                                 .seen = 5,
+                                 .books = {{.hash = filled(1), .index_bytes = 2, .bytes = 3, .tier = 4}},
+                                 .table = PublicTable{.hash = filled(6), .index_bytes = 7, .bytes = 8}});
     return catalog;
   }
   Head head() {
@@ -68,7 +68,7 @@ TEST_F(PublicFiles, are_refused_when_they_are_not_what_was_named) {
   EXPECT_EQ(open_catalog(head(), 1, bytes), catalog());
   EXPECT_EQ(open_catalog(head(), 2, bytes).error().kind, ErrorKind::corrupt);
   Catalog twice = catalog();
-  twice.shelves.push_back(twice.shelves[0]);
+  twice.book_sets.push_back(twice.book_sets[0]);
   Head names_it = head();
   names_it.catalogs[1] = crypto::sha256(codec::encode(twice));
   EXPECT_EQ(open_catalog(names_it, 1, codec::encode(twice)).error().kind, ErrorKind::corrupt);

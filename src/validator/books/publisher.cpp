@@ -18,13 +18,13 @@ namespace {
 using namespace protocol;
 using store::Content;
 
-constexpr std::size_t compared_in_a_turn = 4U << 20;
+constexpr std::size_t compared_per_iteration = 4U << 20;
 constexpr std::size_t requests_in_flight = 16;
 constexpr std::uint64_t parallel_file_bytes_max = 2U << 20;  // larger files are copied one at a time, to bound memory
 constexpr int repairs_max = 3;
 constexpr int races_max = 100;  // heads that others made first, in one call
 
-Task<> next_turn(Executor& executor) { co_await sleep_for(executor, Duration::zero()); }
+Task<> next_iteration(Executor& executor) { co_await sleep_for(executor, Duration::zero()); }
 
 std::unexpected<Error> about(std::string_view key, const Error& error) {
   return fail(error.kind, fmt::format("public {}: {}", key, error.message));
@@ -59,35 +59,35 @@ Task<Result<void>> upload_all(Executor& executor, std::vector<Upload> uploads, s
 
 }  // namespace
 
-const Shelf* shelf_with(const Catalog& catalog, ShardId shard) {
-  for (const Shelf& shelf : catalog.shelves)
-    if (std::ranges::binary_search(shelf.shards, shard)) return &shelf;
+const BookSet* book_set_with(const Catalog& catalog, ShardId shard) {
+  for (const BookSet& book_set : catalog.book_sets)
+    if (std::ranges::binary_search(book_set.shards, shard)) return &book_set;
   return nullptr;
 }
 
-bool is_listed(const Catalog& catalog, const Shelf& shelf, ShardId shard) {
-  const Shelf* listed = shelf_with(catalog, shard);
-  return listed != nullptr && listed->books == shelf.books && (!shelf.table || listed->table == shelf.table);
+bool is_listed(const Catalog& catalog, const BookSet& book_set, ShardId shard) {
+  const BookSet* listed = book_set_with(catalog, shard);
+  return listed != nullptr && listed->books == book_set.books && (!book_set.table || listed->table == book_set.table);
 }
 
-std::vector<ShardId> put_shelf(Catalog& catalog, Shelf shelf) {
+std::vector<ShardId> put_book_set(Catalog& catalog, BookSet book_set) {
   std::vector<ShardId> late;
-  std::vector<Shelf> pieces;  // one per table
-  for (const ShardId shard : shelf.shards) {
-    const Shelf* old = shelf_with(catalog, shard);
-    if (old != nullptr && old->seen >= shelf.seen) {
+  std::vector<BookSet> pieces;  // one per table
+  for (const ShardId shard : book_set.shards) {
+    const BookSet* old = book_set_with(catalog, shard);
+    if (old != nullptr && old->seen >= book_set.seen) {
       late.push_back(shard);
       continue;
     }
-    const auto table = shelf.table || old == nullptr ? shelf.table : old->table;
-    auto piece = std::ranges::find(pieces, table, &Shelf::table);
-    if (piece == pieces.end()) piece = pieces.insert(piece, Shelf{{}, shelf.seen, shelf.books, table});
+    const auto table = book_set.table || old == nullptr ? book_set.table : old->table;
+    auto piece = std::ranges::find(pieces, table, &BookSet::table);
+    if (piece == pieces.end()) piece = pieces.insert(piece, BookSet{{}, book_set.seen, book_set.books, table});
     piece->shards.push_back(shard);
-    for (Shelf& other : catalog.shelves) std::erase(other.shards, shard);
+    for (BookSet& other : catalog.book_sets) std::erase(other.shards, shard);
   }
-  std::erase_if(catalog.shelves, [](const Shelf& old) { return old.shards.empty(); });
-  std::ranges::move(pieces, std::back_inserter(catalog.shelves));
-  std::ranges::sort(catalog.shelves, {}, [](const Shelf& it) { return it.shards.front(); });
+  std::erase_if(catalog.book_sets, [](const BookSet& old) { return old.shards.empty(); });
+  std::ranges::move(pieces, std::back_inserter(catalog.book_sets));
+  std::ranges::sort(catalog.book_sets, {}, [](const BookSet& it) { return it.shards.front(); });
   return late;
 }
 
@@ -136,10 +136,10 @@ Task<Result<bool>> Publisher::is_same(store::ObjectStore& store, std::string key
   if (!object) co_return false;
   const Bytes& found = object->bytes;
   bool same = found.size() == bytes->size();
-  for (std::size_t at = 0; same && at < found.size(); at += compared_in_a_turn) {
-    const std::size_t length = std::min(compared_in_a_turn, found.size() - at);
+  for (std::size_t at = 0; same && at < found.size(); at += compared_per_iteration) {
+    const std::size_t length = std::min(compared_per_iteration, found.size() - at);
     same = std::ranges::equal(ByteView(found).subspan(at, length), ByteView(*bytes).subspan(at, length));
-    if (length == compared_in_a_turn) co_await next_turn(parts_.executor);
+    if (length == compared_per_iteration) co_await next_iteration(parts_.executor);
   }
   if (same) co_return true;
   ZEF_CO_TRY(named(key, co_await store.put_if_match(key, bytes, object->tag)));
@@ -162,7 +162,7 @@ Task<Result<void>> Publisher::copy_book(PublicBook book, const ReadBook& read) {
     co_return fail(ErrorKind::corrupt, fmt::format("the length of book {} does not match its shelf", book.hash.hex()));
   ZEF_CO_TRY(co_await copy(parts_.certified, book_key(book.hash), bytes));
   copied_.insert(book.hash);
-  co_await next_turn(parts_.executor);
+  co_await next_iteration(parts_.executor);
   co_return Result<void>();
 }
 
@@ -199,10 +199,10 @@ Task<Result<void>> Publisher::copy_files(std::vector<Part>& parts, const ReadBoo
     if (planned.insert(hash).second) (bytes > parallel_file_bytes_max ? large : small).push_back(std::move(upload));
   };
   for (Part& part : parts) {
-    for (const PublicBook& book : part.shelf.books)
+    for (const PublicBook& book : part.book_set.books)
       if (!copied_.contains(book.hash)) plan(book.hash, book.bytes, [&] { return copy_book(book, read); });
     if (!part.table) continue;
-    part.shelf.table = {part.table->hash, part.table->index_bytes, part.table->bytes.size()};
+    part.book_set.table = {part.table->hash, part.table->index_bytes, part.table->bytes.size()};
     plan(part.table->hash, part.table->bytes.size(), [&] { return copy_table(*part.table); });
   }
   ZEF_CO_TRY(co_await upload_all(parts_.executor, std::move(small), requests_in_flight));
@@ -211,9 +211,9 @@ Task<Result<void>> Publisher::copy_files(std::vector<Part>& parts, const ReadBoo
 
 void Publisher::remember(const Hash& hash, const Catalog& catalog) {
   catalogs_[catalog.group] = {hash, catalog};
-  for (const Shelf& shelf : catalog.shelves) {
-    for (const PublicBook& book : shelf.books) copied_.insert(book.hash);
-    if (shelf.table) copied_.insert(shelf.table->hash);
+  for (const BookSet& book_set : catalog.book_sets) {
+    for (const PublicBook& book : book_set.books) copied_.insert(book.hash);
+    if (book_set.table) copied_.insert(book_set.table->hash);
   }
 }
 
@@ -260,8 +260,8 @@ Task<Result<Head>> Publisher::next_head(const std::vector<Part>& parts, Publishe
   ZEF_CO_TRY_ASSIGN(const Catalogs& before, co_await catalogs_of(groups_in(parts)));
   Catalogs after = before;
   for (const Part& part : parts)
-    for (const ShardId shard : put_shelf(after.at(part.group), part.shelf))
-      if (!is_listed(after.at(part.group), part.shelf, shard)) published.late.push_back(shard);
+    for (const ShardId shard : put_book_set(after.at(part.group), part.book_set))
+      if (!is_listed(after.at(part.group), part.book_set, shard)) published.late.push_back(shard);
   std::vector<Upload> uploads;
   for (const auto& [group, catalog] : after)
     if (catalog != before.at(group)) uploads.emplace_back([&] { return write_catalog(catalog, next); });
@@ -274,8 +274,8 @@ Task<Result<Head>> Publisher::next_head(const std::vector<Part>& parts, Publishe
 }
 
 // The copy that readers begin with. It may lag, so nothing depends on whether this succeeds.
-Task<Result<void>> Publisher::tell() {
-  told_ = false;
+Task<Result<void>> Publisher::update_newest_head() {
+  newest_head_current_ = false;
   const Content head = newest_->bytes;
   const std::string key(newest_head_key);
   ZEF_CO_TRY_ASSIGN(const auto& old, named(key, co_await parts_.certified.get(key)));
@@ -283,7 +283,7 @@ Task<Result<void>> Publisher::tell() {
     ZEF_CO_TRY(named(key, co_await parts_.certified.put_if_absent(key, head)));
   else if (const auto known = open_own_head(old->bytes); !known || known->number < newest_->head.number)
     ZEF_CO_TRY(named(key, co_await parts_.certified.put_if_match(key, head, old->tag)));
-  told_ = true;
+  newest_head_current_ = true;
   co_return Result<void>();
 }
 
@@ -309,7 +309,7 @@ Task<Result<void>> Publisher::copy_epochs() {
 
 Task<Result<void>> Publisher::refresh() {
   if (!newest_) co_return Result<void>();
-  if (!told_) ZEF_CO_TRY(co_await tell());
+  if (!newest_head_current_) ZEF_CO_TRY(co_await update_newest_head());
   co_return co_await copy_epochs();
 }
 
@@ -332,7 +332,7 @@ Task<Result<Publisher::Published>> Publisher::publish(std::vector<Part> parts, R
     ZEF_CO_TRY_ASSIGN(const auto& put, named(key, co_await parts_.certified.put_if_absent(key, bytes)));
     if (std::holds_alternative<store::Exists>(put)) continue;
     newest_ = {std::move(next), crypto::sha256(*bytes), bytes};
-    ZEF_CO_TRY(co_await tell());
+    ZEF_CO_TRY(co_await update_newest_head());
     co_return published;
   }
   co_return fail(ErrorKind::unavailable, "too many conflicts with other publishing workers: retry later");

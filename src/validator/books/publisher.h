@@ -33,7 +33,7 @@ class Publisher {
   };
   explicit Publisher(Parts parts) : parts_(parts) {}
 
-  // The number of the newest public head, 0: there is none. This is what Shelf::seen must be: ask after the shards were
+  // The number of the newest public head, 0: there is none. This is what BookSet::seen must be: ask after the shards were
   // taken over and the shelf before was made, and before the state of the new one is taken.
   Task<Result<std::uint64_t>> newest();
 
@@ -47,7 +47,7 @@ class Publisher {
 
   struct Part {
     std::size_t group = 0;  // of the shard map
-    Shelf shelf;            // `shelf.table` is filled in
+    BookSet book_set;       // `shelf.table` is filled in
     std::optional<WrittenTable> table = {};
   };
   // Reads a book from the private store.
@@ -78,23 +78,24 @@ class Publisher {
   [[nodiscard]] Result<Head> open_own_head(ByteView bytes) const;
 
   Task<Result<Head>> next_head(const std::vector<Part>& parts, Published& published);
-  Task<Result<void>> tell();
+  Task<Result<void>> update_newest_head();
 
   Parts parts_;
   std::optional<Newest> newest_;
-  bool told_ = false;  // `head` was up to date after the last head that this publisher wrote, or after its start
+  bool newest_head_current_ =
+      false;  // `head` was up to date after the last head that this publisher wrote, or after its start
   std::map<std::size_t, std::pair<protocol::Hash, Catalog>> catalogs_;  // by group: the one last read or written
   std::size_t epochs_copied_ = 0;
   std::set<protocol::Hash> copied_;  // books and tables that are public, as far as this knows
 };
 
 // Null if the catalog does not cover the shard.
-[[nodiscard]] const Shelf* shelf_with(const Catalog& catalog, protocol::ShardId shard);
+[[nodiscard]] const BookSet* book_set_with(const Catalog& catalog, protocol::ShardId shard);
 // Whether the catalog lists the shelf's books for this shard, and the shelf's table if it has one.
-[[nodiscard]] bool is_listed(const Catalog& catalog, const Shelf& shelf, protocol::ShardId shard);
+[[nodiscard]] bool is_listed(const Catalog& catalog, const BookSet& book_set, protocol::ShardId shard);
 
 // Puts the shelf into the catalog in place of older ones of its shards; of each shard the newer one stays. A shelf
 // without a table is split so that each shard keeps its table. Returns the shards for which the catalog was newer.
-std::vector<protocol::ShardId> put_shelf(Catalog& catalog, Shelf shelf);
+std::vector<protocol::ShardId> put_book_set(Catalog& catalog, BookSet book_set);
 
 }  // namespace zef::books

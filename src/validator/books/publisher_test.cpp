@@ -33,9 +33,9 @@ class PublisherTest : public ::testing::Test {
     std::size_t shards = 0;
     for (std::size_t group = 0; group < ledger::group_count; ++group) {
       if (!newest.catalogs[group]) continue;
-      for (const Shelf& shelf : catalog(newest, group).shelves) {
-        shards += shelf.shards.size();
-        for (const PublicBook& book : shelf.books) {
+      for (const BookSet& book_set : catalog(newest, group).book_sets) {
+        shards += book_set.shards.size();
+        for (const PublicBook& book : book_set.books) {
           const auto bytes = get(book_key(book.hash));
           EXPECT_TRUE(bytes && bytes->size() == book.bytes && BookReader::open(*bytes, book.hash));
         }
@@ -113,29 +113,29 @@ TEST_F(PublisherTest, killed_at_any_request_leaves_what_is_whole_and_the_next_on
 }
 
 TEST_F(PublisherTest, an_older_shelf_never_replaces_a_newer_one) {
-  const auto shelf = [](std::vector<std::uint16_t> shards, std::uint64_t seen, std::uint8_t book) {
-    Shelf result{.shards = {}, .seen = seen, .books = {}, .table = {}};
+  const auto book_set = [](std::vector<std::uint16_t> shards, std::uint64_t seen, std::uint8_t book) {
+    BookSet result{.shards = {}, .seen = seen, .books = {}, .table = {}};
     for (const std::uint16_t shard : shards) result.shards.emplace_back(shard);
     result.books.emplace_back().hash.bytes.fill(book);
     return result;
   };
-  Catalog catalog{.network = {}, .validator = {}, .shelves = {}};
-  EXPECT_TRUE(put_shelf(catalog, shelf({0, 1, 2, 3}, 0, 1)).empty());
-  Shelf with_table = shelf({0, 1, 2, 3}, 5, 2);
+  Catalog catalog{.network = {}, .validator = {}, .book_sets = {}};
+  EXPECT_TRUE(put_book_set(catalog, book_set({0, 1, 2, 3}, 0, 1)).empty());
+  BookSet with_table = book_set({0, 1, 2, 3}, 5, 2);
   with_table.table = PublicTable{.hash = {}, .index_bytes = 7, .bytes = 9};
-  EXPECT_TRUE(put_shelf(catalog, with_table).empty());
-  ASSERT_EQ(catalog.shelves, std::vector{with_table});
+  EXPECT_TRUE(put_book_set(catalog, with_table).empty());
+  ASSERT_EQ(catalog.book_sets, std::vector{with_table});
 
   // Two of them go to another worker; the first one did not know that yet.
-  EXPECT_TRUE(put_shelf(catalog, shelf({2, 3}, 6, 3)).empty());
-  ASSERT_EQ(catalog.shelves.size(), 2U);
-  EXPECT_EQ(catalog.shelves[1].table, with_table.table) << "it tells of these shards too";
-  EXPECT_EQ(put_shelf(catalog, shelf({0, 1, 2, 3}, 6, 4)), (std::vector{ShardId(2), ShardId(3)}));
-  ASSERT_EQ(catalog.shelves.size(), 2U);
-  EXPECT_EQ(catalog.shelves[0].shards, (std::vector{ShardId(0), ShardId(1)}));
-  EXPECT_EQ(catalog.shelves[0].seen, 6U);
+  EXPECT_TRUE(put_book_set(catalog, book_set({2, 3}, 6, 3)).empty());
+  ASSERT_EQ(catalog.book_sets.size(), 2U);
+  EXPECT_EQ(catalog.book_sets[1].table, with_table.table) << "it tells of these shards too";
+  EXPECT_EQ(put_book_set(catalog, book_set({0, 1, 2, 3}, 6, 4)), (std::vector{ShardId(2), ShardId(3)}));
+  ASSERT_EQ(catalog.book_sets.size(), 2U);
+  EXPECT_EQ(catalog.book_sets[0].shards, (std::vector{ShardId(0), ShardId(1)}));
+  EXPECT_EQ(catalog.book_sets[0].seen, 6U);
   const Catalog before = catalog;
-  EXPECT_EQ(put_shelf(catalog, shelf({0, 1}, 6, 5)).size(), 2U);
+  EXPECT_EQ(put_book_set(catalog, book_set({0, 1}, 6, 5)).size(), 2U);
   EXPECT_EQ(catalog, before);
 }
 

@@ -2,21 +2,21 @@
 
 namespace zef::books {
 
-std::strong_ordering Wanted::against(const Chapter& chapter) const {
-  const auto place = [this](std::uint64_t from, std::uint64_t end) {
+std::strong_ordering Wanted::against(const AccountSegment& segment) const {
+  const auto position = [this](std::uint64_t from, std::uint64_t end) {
     if (number < from) return std::strong_ordering::less;
     return number < end ? std::strong_ordering::equal : std::strong_ordering::greater;
   };
-  if (executed) return place(chapter.executed_from.value(), chapter.executed_end().value());
-  return place(chapter.received_from, chapter.received_end());
+  if (executed) return position(segment.executed_from.value(), segment.executed_end().value());
+  return position(segment.received_from, segment.received_end());
 }
 
-Wanted::Found Wanted::find_in(const std::vector<Chapter>& chapters) const {
+Wanted::Found Wanted::find_in(const std::vector<AccountSegment>& segments) const {
   Found found;
-  for (const Chapter& chapter : chapters) {
-    if (chapter.account != account) continue;
-    found.direction = against(chapter);
-    if (found.direction == std::strong_ordering::equal) return {&chapter, found.direction};
+  for (const AccountSegment& segment : segments) {
+    if (segment.account != account) continue;
+    found.direction = against(segment);
+    if (found.direction == std::strong_ordering::equal) return {&segment, found.direction};
   }
   return found;
 }
@@ -35,7 +35,7 @@ std::optional<std::size_t> Search::next() {
   for (std::size_t i = from_; i < to_; ++i) left += books_[i].bytes;
   left /= 2;
   for (at_ = from_; at_ + 1 < to_ && books_[at_].bytes <= left; ++at_) left -= books_[at_].bytes;
-  return books_[at_].place;
+  return books_[at_].index;
 }
 
 void Search::is_not_there(std::optional<std::strong_ordering> direction) {
@@ -46,9 +46,9 @@ void Search::is_not_there(std::optional<std::strong_ordering> direction) {
 }
 
 std::vector<std::size_t> Search::left() const {
-  std::vector<std::size_t> places;
-  for (std::size_t i = from_; i < to_; ++i) places.push_back(books_[i].place);
-  return places;
+  std::vector<std::size_t> indexes;
+  for (std::size_t i = from_; i < to_; ++i) indexes.push_back(books_[i].index);
+  return indexes;
 }
 
 }  // namespace zef::books

@@ -25,13 +25,13 @@ struct Wanted {
                     : index.block_of_received(account, number);
   }
   // Whether that is among what a chapter tells, or before or after it.
-  [[nodiscard]] std::strong_ordering against(const Chapter& chapter) const;
+  [[nodiscard]] std::strong_ordering against(const AccountSegment& segment) const;
   // Of the account's chapters in a block: the one that has it, or nullptr and where it is.
   struct Found {
-    const Chapter* chapter = nullptr;
+    const AccountSegment* segment = nullptr;
     std::optional<std::strong_ordering> direction;
   };
-  [[nodiscard]] Found find_in(const std::vector<Chapter>& chapters) const;
+  [[nodiscard]] Found find_in(const std::vector<AccountSegment>& segments) const;
 };
 
 class Search {
@@ -49,7 +49,7 @@ class Search {
 
  private:
   struct Book {
-    std::size_t place = 0;
+    std::size_t index = 0;
     std::uint64_t bytes = 0;
   };
   std::vector<Book> books_;

@@ -5,7 +5,7 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
-#include "books/merger.h"
+#include "books/compactor.h"
 #include "ledger/objects.h"
 #include "worker/slices.h"
 
@@ -96,7 +96,7 @@ Task<Result<std::optional<BookName>>> Bookkeeper::write_journals(std::size_t gro
     if (owned == nullptr) continue;  // it has left with all that it knows
     lists[one.shard] = owned->books;
     if (mutant("book_without_journal")) continue;
-    for (const books::Chapter& chapter : owned->journal.chapters(one.end)) {
+    for (const books::AccountSegment& chapter : owned->journal.segments(one.end)) {
       writer.add(chapter);
       in_turn += chapter.executed.size() + chapter.received.size();
     }
@@ -114,11 +114,12 @@ books::BookWriter Bookkeeper::writer_for(std::size_t group, std::uint32_t tier) 
 }
 
 Task<Result<std::optional<BookName>>> Bookkeeper::write_converted(std::size_t group,
-                                                                  std::vector<books::Chapter> chapters,
+                                                                  std::vector<books::AccountSegment> chapters,
                                                                   std::uint32_t& next_number) {
-  std::ranges::sort(chapters, {}, [](const books::Chapter& it) { return std::pair(shard_of(it.account), it.account); });
+  std::ranges::sort(chapters, {},
+                    [](const books::AccountSegment& it) { return std::pair(shard_of(it.account), it.account); });
   books::BookWriter writer = writer_for(group, converted_tier);
-  for (std::size_t done = 0; const books::Chapter& chapter : chapters) {
+  for (std::size_t done = 0; const books::AccountSegment& chapter : chapters) {
     writer.add(chapter);
     if (writer.bytes() < done + work_per_turn) continue;
     done = writer.bytes();
@@ -208,7 +209,7 @@ Task<Result<void>> Bookkeeper::merge(std::size_t group, Run run, BookLists& list
   const auto open = [&](std::size_t i) { return open_book(group, run.books[i], run, whole); };
   ZEF_CO_TRY_ASSIGN(auto& readers, co_await ledger::gather<books::BookReader>(parts_.executor, run.books.size(),
                                                                               reads_in_flight, open));
-  books::Merger merger(std::move(readers), std::move(told));
+  books::Compactor merger(std::move(readers), std::move(told));
   for (std::size_t done = 0;;) {
     ZEF_CO_TRY_ASSIGN(const auto& more, merger.step());
     if (!more) break;

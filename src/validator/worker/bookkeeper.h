@@ -72,7 +72,8 @@ class Bookkeeper {
   // merge among themselves only. Nothing if there are no chapters; they need no order.
   static constexpr std::uint32_t converted_tier = 1000;
   [[nodiscard]] static bool is_converted(const ledger::BookName& book) { return book.tier >= converted_tier; }
-  Task<Result<std::optional<ledger::BookName>>> write_converted(std::size_t group, std::vector<books::Chapter> chapters,
+  Task<Result<std::optional<ledger::BookName>>> write_converted(std::size_t group,
+                                                                std::vector<books::AccountSegment> chapters,
                                                                 std::uint32_t& next_number);
 
   // Of a validator that publishes: books that are public. From then on others are merged only when a list grows too long:

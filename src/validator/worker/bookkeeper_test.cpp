@@ -163,9 +163,9 @@ TEST(Bookkeeper, merges_books_that_are_too_long_together_for_some_of_their_shard
   std::uint32_t number = 0;
   std::uint64_t bytes = 0;
   const auto write_old = [&](Bookkeeper& books) {
-    std::vector<books::Chapter> chapters;
+    std::vector<books::AccountSegment> chapters;
     for (auto& [shard, chain] : chains) {
-      books::Chapter& chapter = chapters.emplace_back();
+      books::AccountSegment& chapter = chapters.emplace_back();
       chapter.account = chain.account();
       chapter.executed_from = chain.sequence_number();
       for (int i = 0; i < 24; ++i) {

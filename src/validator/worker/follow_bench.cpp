@@ -20,8 +20,8 @@ constexpr std::size_t requests = 100'000;
 constexpr std::size_t requests_of_each = 512;
 constexpr std::size_t signed_at_once = 64;
 
-std::vector<books::Chapter> past_of(const TestNetwork& net, std::size_t chain_length) {
-  std::vector<books::Chapter> chapters(requests / requests_of_each);
+std::vector<books::AccountSegment> past_of(const TestNetwork& net, std::size_t chain_length) {
+  std::vector<books::AccountSegment> chapters(requests / requests_of_each);
   std::vector<Value> values;
   std::vector<std::pair<std::size_t, std::vector<Request>>> chains;
   for (std::size_t i = 0; i < chapters.size(); ++i) {
@@ -47,8 +47,8 @@ std::vector<books::Chapter> past_of(const TestNetwork& net, std::size_t chain_le
 
 Task<Result<store::Content>> give(store::Content bytes) { co_return bytes; }
 
-void publish(const TestNetwork& net, const std::vector<books::Chapter>& past, zef::testing::ManualExecutor& executor,
-             store::ObjectStore& certified) {
+void publish(const TestNetwork& net, const std::vector<books::AccountSegment>& past,
+             zef::testing::ManualExecutor& executor, store::ObjectStore& certified) {
   const auto states = store::make_memory_store(executor);
   books::Publisher publisher({.executor = executor,
                               .certified = certified,
@@ -60,14 +60,14 @@ void publish(const TestNetwork& net, const std::vector<books::Chapter>& past, ze
   std::vector<books::Publisher::Part> parts;
   for (std::uint32_t group = 0; group < ledger::group_count; ++group) {
     books::BookWriter writer({.network = net.id(), .validator = {}, .group = group, .tier = 0, .merged = {}});
-    for (const books::Chapter& chapter : past)
+    for (const books::AccountSegment& chapter : past)
       if (ledger::group_of(shard_of(chapter.account)) == group) writer.add(chapter);
     if (writer.empty()) continue;
-    books::Publisher::Part part{.group = group, .shelf = {.shards = {}, .seen = 0, .books = {}, .table = {}}};
+    books::Publisher::Part part{.group = group, .book_set = {.shards = {}, .seen = 0, .books = {}, .table = {}}};
     for (std::size_t i = 0; i < books::group_shards; ++i)
-      part.shelf.shards.emplace_back(static_cast<std::uint16_t>(group * books::group_shards + i));
+      part.book_set.shards.emplace_back(static_cast<std::uint16_t>(group * books::group_shards + i));
     books::WrittenBook book = std::move(writer).finish();
-    part.shelf.books.push_back({book.hash, book.index_bytes, book.bytes.size(), 0});
+    part.book_set.books.push_back({book.hash, book.index_bytes, book.bytes.size(), 0});
     written.emplace(book.hash, store::content(std::move(book.bytes)));
     parts.push_back(std::move(part));
   }

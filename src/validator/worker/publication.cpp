@@ -28,7 +28,7 @@ constexpr std::uint64_t backlog_step_bytes = 32U << 20;
 std::optional<books::PublicTable> common_table(const books::Catalog& catalog, const std::vector<ShardId>& shards) {
   std::optional<books::PublicTable> table;
   for (const ShardId shard : shards) {
-    const books::Shelf* shelf = books::shelf_with(catalog, shard);
+    const books::BookSet* shelf = books::book_set_with(catalog, shard);
     if (shelf == nullptr || !shelf->table || (table && table != shelf->table)) return std::nullopt;
     table = shelf->table;
   }
@@ -38,7 +38,7 @@ std::optional<books::PublicTable> common_table(const books::Catalog& catalog, co
 std::set<Hash> books_listed_in(const books::Publisher::Catalogs& catalogs) {
   std::set<Hash> hashes;
   for (const auto& [group, catalog] : catalogs)
-    for (const books::Shelf& shelf : catalog.shelves)
+    for (const books::BookSet& shelf : catalog.book_sets)
       for (const books::PublicBook& book : shelf.books) hashes.insert(book.hash);
   return hashes;
 }
@@ -123,7 +123,7 @@ Task<Result<void>> Publication::publish_round(Round& round) {
   parts_.shards.for_each([&](ShardId id, const OwnedShard& owned) { round.epochs[id] = owned.epoch; });
   ZEF_CO_TRY_ASSIGN(round.seen, co_await publisher_->newest());
   // Z2. If the head is still Active now, every successor will see this public head or a later one, and its shelves
-  // will win over ours (books::put_shelf), however long this worker pauses from here on.
+  // will win over ours (books::put_book_set), however long this worker pauses from here on.
   if (!mutant("zombie_publishes")) ZEF_CO_TRY(co_await ledger::check_active(parts_.store, parts_.self));
   ZEF_CO_TRY(co_await read_catalogs(round));
   ZEF_CO_TRY_ASSIGN(const bool news, co_await has_news(round));
@@ -156,7 +156,7 @@ Task<Result<void>> Publication::read_catalogs(Round& round) {
     ZEF_CO_TRY_ASSIGN(lost_tables_, co_await publisher_->missing_tables(std::move(listed)));
   }
   for (auto& [group, catalog] : round.catalogs)
-    for (books::Shelf& shelf : catalog.shelves)
+    for (books::BookSet& shelf : catalog.book_sets)
       if (shelf.table && lost_tables_->contains(shelf.table->hash)) shelf.table.reset();
   co_return Result<void>{};
 }
@@ -177,9 +177,9 @@ Task<Result<bool>> Publication::has_news(const Round& round) {
     const OwnedShard* owned = publishable(round, shard);
     if (owned == nullptr) continue;
     const std::size_t group = ledger::group_of(shard);
-    const books::Shelf* shelf = books::shelf_with(round.catalogs.at(group), shard);
+    const books::BookSet* shelf = books::book_set_with(round.catalogs.at(group), shard);
     const bool saved =
-        round.occasion == Occasion::start ? owned->journal.chapters(inherited_end_).empty() : owned->journal.empty();
+        round.occasion == Occasion::start ? owned->journal.segments(inherited_end_).empty() : owned->journal.empty();
     if (!saved || shelf == nullptr || !shelf->table ||
         !std::ranges::equal(shelf->books, owned->books, {}, &books::PublicBook::hash, &ledger::BookName::hash) ||
         parts_.executor.now() - tables_[group].made.value_or(started_) >= options_.tables_every)
@@ -228,14 +228,14 @@ bool Publication::may_build_cold_table(const Round& round) const {
 }
 
 // A shelf that keeps its table must not name it: a predecessor may still publish a newer table, and naming the older
-// one would take rows backwards. books::put_shelf takes the table from the head that ours follows.
+// one would take rows backwards. books::put_book_set takes the table from the head that ours follows.
 Task<Result<void>> Publication::add_tables(Round& round, std::size_t group, const Rows& rows, Shelves& parts) {
   for (books::Publisher::Part& part : parts) {
     ShelfView shelf;
     std::uint64_t count = 0;
-    for (const ShardId shard : part.shelf.shards) count += shelf.emplace_back(&rows.at(shard))->count;
+    for (const ShardId shard : part.book_set.shards) count += shelf.emplace_back(&rows.at(shard))->count;
     if (has_cold_rows(shelf)) {
-      const auto listed = common_table(round.catalogs.at(group), part.shelf.shards);
+      const auto listed = common_table(round.catalogs.at(group), part.book_set.shards);
       const Duration period = table_period(options_.tables_every, count * shard_count / shelf.size());
       ZEF_CO_TRY_ASSIGN(const bool current, co_await is_table_current(parts_.tables, shelf, listed, period));
       if (current) continue;
@@ -254,7 +254,7 @@ Task<Result<void>> Publication::add_tables(Round& round, std::size_t group, cons
       round.cold_rows_built -= count;
       continue;
     }
-    part.shelf.table = {table->hash, table->index_bytes, table->bytes.size()};
+    part.book_set.table = {table->hash, table->index_bytes, table->bytes.size()};
     part.table = std::move(*table);
   }
   co_return Result<void>{};
@@ -271,17 +271,17 @@ Task<Result<Publication::Shelves>> Publication::changed_shelves(Round& round, st
   ZEF_CO_TRY(co_await parts_.checkpoints.save(group));
 
   const std::size_t width = shelf_width(group);
-  std::map<std::pair<std::size_t, std::vector<Hash>>, books::Shelf> shelves;  // neighbours with the same books
+  std::map<std::pair<std::size_t, std::vector<Hash>>, books::BookSet> shelves;  // neighbours with the same books
   for (std::size_t i = 0; i < ledger::group_size; ++i) {
     const ShardId shard = ledger::shard_in(group, i);
     ZEF_CO_TRY(co_await parts_.books.find_list(shard));
     const OwnedShard* owned = publishable(round, shard);
     if (owned == nullptr || (with_tables && !rows.contains(shard))) continue;
     // A save skips a shard that the map has given to a successor. Its books then end before its rows.
-    if (!owned->journal.chapters(captured).empty()) continue;
+    if (!owned->journal.segments(captured).empty()) continue;
     std::vector<Hash> hashes;
     for (const ledger::BookName& book : owned->books) hashes.push_back(book.hash);
-    books::Shelf& shelf = shelves[{i / width, std::move(hashes)}];
+    books::BookSet& shelf = shelves[{i / width, std::move(hashes)}];
     shelf.shards.push_back(shard);
     if (shelf.shards.size() > 1) continue;
     shelf.seen = round.seen;
@@ -297,8 +297,8 @@ Task<Result<Publication::Shelves>> Publication::changed_shelves(Round& round, st
     ZEF_CO_TRY(co_await add_tables(round, group, rows, parts));
   }
   std::erase_if(parts, [&](const books::Publisher::Part& part) {
-    const auto listed = [&](ShardId shard) { return books::is_listed(round.catalogs.at(group), part.shelf, shard); };
-    return (only_tables && !part.table) || std::ranges::all_of(part.shelf.shards, listed);
+    const auto listed = [&](ShardId shard) { return books::is_listed(round.catalogs.at(group), part.book_set, shard); };
+    return (only_tables && !part.table) || std::ranges::all_of(part.book_set.shards, listed);
   });
   co_return parts;
 }
@@ -309,7 +309,7 @@ Task<Result<void>> Publication::write_heads(Round& round, std::vector<Shelves> g
   std::uint64_t files = 0, bytes = 0;
   for (Shelves& group : groups) {
     for (books::Publisher::Part& part : group) {
-      for (const books::PublicBook& book : part.shelf.books) {
+      for (const books::PublicBook& book : part.book_set.books) {
         if (!known.insert(book.hash).second) continue;
         ++files;
         bytes += book.bytes;

@@ -88,7 +88,7 @@ struct PublicationAcrossLives : ::testing::Test {
   };
   Bytes file(const std::string& key) { return bucket->get(key, std::nullopt).value().value().bytes; }
   std::size_t heads() { return bucket->list("heads/", "", 10'000).value().size(); }
-  void read_shelf(const books::Shelf& shelf, PublicState& state) {
+  void read_shelf(const books::BookSet& shelf, PublicState& state) {
     const auto covers = [&](const Uid& uid) { return std::ranges::binary_search(shelf.shards, shard_of(uid)); };
     for (const books::PublicBook& book : shelf.books) {
       auto reader = books::BookReader::open(file(books::book_key(book.hash)), book.hash).value();
@@ -117,7 +117,7 @@ struct PublicationAcrossLives : ::testing::Test {
     for (const auto& hash : head.catalogs) {
       if (!hash) continue;
       const auto catalog = codec::decode<books::Catalog>(file(books::catalog_key(*hash))).value();
-      for (const books::Shelf& shelf : catalog.shelves) read_shelf(shelf, state);
+      for (const books::BookSet& shelf : catalog.book_sets) read_shelf(shelf, state);
     }
     return state;
   }
@@ -320,10 +320,10 @@ TEST_F(PublicationAcrossLives, missing_cold_tables_are_all_built_in_one_period) 
 TEST_F(PublicationAcrossLives, joined_shards_keep_their_tables) {
   books::Catalog catalog;
   for (std::uint16_t i = 0; i < 2; ++i)
-    books::put_shelf(catalog, {.shards = {ShardId(i)}, .table = books::PublicTable{.bytes = i}});
+    books::put_book_set(catalog, {.shards = {ShardId(i)}, .table = books::PublicTable{.bytes = i}});
   books::Catalog expected = catalog;
-  for (books::Shelf& shelf : expected.shelves) shelf.seen = 1;
-  books::put_shelf(catalog, {.shards = {ShardId(0), ShardId(1)}, .seen = 1});
+  for (books::BookSet& shelf : expected.book_sets) shelf.seen = 1;
+  books::put_book_set(catalog, {.shards = {ShardId(0), ShardId(1)}, .seen = 1});
   EXPECT_EQ(catalog, expected);
 }
 
@@ -332,7 +332,7 @@ TEST_F(PublicationAcrossLives, a_newcomer_builds_on_its_own_heads_before_its_ado
   const crypto::SigningKey& unknown = payers[0].key();
   for (std::uint16_t life = 0; life < 2; ++life) {
     books::Publisher publisher({executor, *both, *both, net.network(), ValidatorIndex(3), unknown});
-    EXPECT_TRUE(executor.run_until(publisher.publish({{.shelf = {.shards = {ShardId(life)}}}}, {})));
+    EXPECT_TRUE(executor.run_until(publisher.publish({{.book_set = {.shards = {ShardId(life)}}}}, {})));
   }
   EXPECT_EQ(heads(), 2U);
 }

@@ -32,8 +32,8 @@ struct Bucket : Buckets {
   void receive(const protocol::Uid& account, const protocol::Uid& sender, std::uint64_t number, std::uint64_t amount) {
     chapter(account).received.push_back({sender, protocol::SequenceNumber(number), protocol::Amount(amount)});
   }
-  books::Chapter& chapter(const protocol::Uid& account) {
-    books::Chapter& found = chapters[{shard_of(account), account}];
+  books::AccountSegment& chapter(const protocol::Uid& account) {
+    books::AccountSegment& found = chapters[{shard_of(account), account}];
     found.account = account;
     return found;
   }
@@ -42,7 +42,7 @@ struct Bucket : Buckets {
     std::vector<books::AccountRow> sorted = rows;
     std::ranges::sort(sorted, {}, [](const books::AccountRow& row) { return shard_of(row.account); });
     for (std::uint32_t group = 0; group < groups; ++group) {
-      books::Shelf shelf{.seen = seen[group]};
+      books::BookSet shelf{.seen = seen[group]};
       for (std::size_t i = 0; i < books::group_shards; ++i)
         shelf.shards.emplace_back(static_cast<std::uint16_t>(group * books::group_shards + i));
       books::BookWriter book({net.id(), head.validator, group, 0, {}});
@@ -79,7 +79,7 @@ struct Bucket : Buckets {
 
   const protocol::testing::TestNetwork& net;
   books::Head head;
-  std::map<std::pair<protocol::ShardId, protocol::Uid>, books::Chapter> chapters;
+  std::map<std::pair<protocol::ShardId, protocol::Uid>, books::AccountSegment> chapters;
   std::vector<books::AccountRow> rows;
   const crypto::SigningKey* key = nullptr;  // instead of the seat's first
   std::vector<std::uint64_t> seen = std::vector<std::uint64_t>(ledger::group_count);

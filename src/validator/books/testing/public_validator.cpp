@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "books/merger.h"
+#include "books/compactor.h"
 #include "shard/testing/must.h"
 #include "store/memory_store.h"
 
@@ -181,7 +181,7 @@ void PublicValidator::write_book(std::size_t worker, std::size_t group) {
   const bool forgets = below(6) != 0;  // else nobody knows that it was written
   for (auto& [shard, journal] : journals_) {
     if (shard.value() / group_shards != group || owners_[shard.value()] != worker) continue;
-    for (const Chapter& chapter : journal.chapters(noted_)) writer.add(chapter);
+    for (const AccountSegment& segment : journal.segments(noted_)) writer.add(segment);
     if (forgets) journal.forget(noted_);
   }
   if (!writer.empty()) workers_[worker].books[group].push_back(keep(std::move(writer).finish(), 0));
@@ -198,15 +198,15 @@ void PublicValidator::merge_some(std::size_t worker, std::size_t group) {
     tier = std::max(tier, books[i].tier + 1);
     sources.push_back(BookReader::open(*private_books_.at(books[i].hash), books[i].hash).value());
   }
-  Merger merger(std::move(sources));
+  Compactor compactor(std::move(sources));
   for (;;) {
-    const auto more = merger.step();
+    const auto more = compactor.step();
     if (!more) return;  // they do not belong together: a shard came back
     if (!*more) break;
   }
   const auto at = books.erase(books.begin() + static_cast<std::ptrdiff_t>(from),
                               books.begin() + static_cast<std::ptrdiff_t>(from + count));
-  books.insert(at, keep(std::move(merger).finish(), tier));
+  books.insert(at, keep(std::move(compactor).finish(), tier));
 }
 
 void PublicValidator::move_shards() {
@@ -229,9 +229,9 @@ AccountRow PublicValidator::row(const Uid& account) {
   return row_of(validator_.account(account).value(), fees);
 }
 
-std::vector<Chapter> PublicValidator::past() const {
-  std::vector<Chapter> all;
-  for (const auto& [shard, journal] : past_) std::ranges::move(journal.chapters(noted_), std::back_inserter(all));
+std::vector<AccountSegment> PublicValidator::past() const {
+  std::vector<AccountSegment> all;
+  for (const auto& [shard, journal] : past_) std::ranges::move(journal.segments(noted_), std::back_inserter(all));
   return all;
 }
 
@@ -254,13 +254,13 @@ WrittenTable PublicValidator::table_of(std::size_t worker, std::size_t group) {
 std::vector<Publisher::Part> PublicValidator::parts_of(std::size_t worker, std::uint64_t seen, bool tables) {
   std::vector<Publisher::Part> parts;
   for (std::size_t group = 0; group < ledger::group_count; ++group) {
-    Publisher::Part part{.group = group, .shelf = {.shards = {}, .seen = seen, .books = {}, .table = {}}};
+    Publisher::Part part{.group = group, .book_set = {.shards = {}, .seen = seen, .books = {}, .table = {}}};
     for (std::size_t i = group * group_shards; i < (group + 1) * group_shards; ++i)
-      if (owners_[i] == worker) part.shelf.shards.emplace_back(static_cast<std::uint16_t>(i));
-    if (part.shelf.shards.empty()) continue;
+      if (owners_[i] == worker) part.book_set.shards.emplace_back(static_cast<std::uint16_t>(i));
+    if (part.book_set.shards.empty()) continue;
     write_book(worker, group);
     if (below(3) == 0) merge_some(worker, group);
-    part.shelf.books = workers_[worker].books[group];
+    part.book_set.books = workers_[worker].books[group];
     if (tables) part.table = table_of(worker, group);
     parts.push_back(std::move(part));
   }

@@ -53,7 +53,7 @@ class PublicValidator {
   // What a worker has to publish now.
   [[nodiscard]] std::vector<Publisher::Part> parts_of(std::size_t worker, std::uint64_t seen, bool tables);
   // All that has happened, and the accounts as they are; in the order of books.
-  [[nodiscard]] std::vector<Chapter> past() const;
+  [[nodiscard]] std::vector<AccountSegment> past() const;
   [[nodiscard]] std::vector<AccountRow> rows();
 
  private:

@@ -105,8 +105,8 @@ Task<Result<std::size_t>> Converter::read_some(Shards& shards) {
         const History::Place place =
             executed_from ? executed->place : owned->history.received_entry(uid, done.received);
         if (!archives.contains(archive_of(place))) break;
-        const books::Chapter fresh{.account = uid, .received_from = done.received};
-        books::Chapter& chapter = shard.chapters.try_emplace(uid, fresh).first->second;
+        const books::AccountSegment fresh{.account = uid, .received_from = done.received};
+        books::AccountSegment& chapter = shard.chapters.try_emplace(uid, fresh).first->second;
         ZEF_CO_TRY_ASSIGN(const auto& read,
                           co_await read_entry(chapter, owned->history.where(place), place.effect, executed_from));
         ++(executed_from ? done.executed : done.received);
@@ -121,7 +121,7 @@ Task<Result<std::size_t>> Converter::read_some(Shards& shards) {
   co_return bytes;
 }
 
-Task<Result<std::size_t>> Converter::read_entry(books::Chapter& chapter, ledger::ReadPosition place,
+Task<Result<std::size_t>> Converter::read_entry(books::AccountSegment& chapter, ledger::ReadPosition place,
                                                 std::uint32_t effect, std::optional<SequenceNumber> executed_from) {
   ZEF_CO_TRY_ASSIGN(const auto& body, co_await parts_.segments.record_body(place));
   const auto record = codec::decode<shard::Record>(body);
@@ -143,7 +143,7 @@ Task<Result<std::size_t>> Converter::read_entry(books::Chapter& chapter, ledger:
 }
 
 Task<Result<void>> Converter::write_book(std::size_t group, Shards& shards) {
-  std::vector<books::Chapter> chapters;
+  std::vector<books::AccountSegment> chapters;
   for (auto& [id, shard] : shards) {
     for (auto& [uid, chapter] : shard.chapters) chapters.push_back(std::move(chapter));
     shard.chapters.clear();

@@ -1,6 +1,6 @@
 #include "worker/legacy/record_reader.h"
 
-#include "books/chapter.h"
+#include "books/account_segment.h"
 
 namespace zef::worker {
 

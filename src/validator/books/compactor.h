@@ -10,10 +10,10 @@
 
 namespace zef::books {
 
-class Merger {
+class Compactor {
  public:
   // Oldest first; at least one. With `shards`, takes over only these, of each book its own.
-  explicit Merger(std::vector<BookReader> books, std::vector<shard::ShardSet> shards = {});
+  explicit Compactor(std::vector<BookReader> books, std::vector<shard::ShardSet> shards = {});
 
   // Takes over some more, a block of a book at most; false: there is nothing left. An error means that the books do not
   // belong together, or are damaged.
@@ -27,7 +27,7 @@ class Merger {
   struct Source {
     BookReader book;
     std::optional<shard::ShardSet> wanted;  // nothing: all
-    std::optional<Chapter> next;
+    std::optional<AccountSegment> next;
     protocol::ShardId shard;
   };
   // The account that is being written, and how far its past stands in the new book.
@@ -40,7 +40,7 @@ class Merger {
   };
   [[nodiscard]] Result<void> advance(Source& source);
   [[nodiscard]] Source* next_source();
-  [[nodiscard]] Result<void> write(const protocol::NetworkId& network, Chapter part);
+  [[nodiscard]] Result<void> write(const protocol::NetworkId& network, AccountSegment part);
   [[nodiscard]] bool write_executed(const protocol::NetworkId& network, Certified certified);
   void end_account();
 

@@ -1,4 +1,4 @@
-#include "books/chapter.h"
+#include "books/account_segment.h"
 
 #include <algorithm>
 #include <iterator>
@@ -105,7 +105,7 @@ void add(std::vector<Certified>& executed, Certified next) {
   chain->votes = std::move(more->votes);
 }
 
-SequenceNumber Chapter::executed_end() const {
+SequenceNumber AccountSegment::executed_end() const {
   if (executed.empty()) return executed_from;
   const auto numbers = numbers_of(executed.back());
   return numbers ? numbers->end : executed_from;

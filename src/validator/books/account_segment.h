@@ -45,16 +45,17 @@ struct Numbers {
 [[nodiscard]] std::optional<Numbers> numbers_of(const protocol::Proof& proof);
 
 // What happened to one account during some time.
-struct Chapter {
+struct AccountSegment {
   protocol::Uid account;
   protocol::SequenceNumber executed_from;  // of its requests the first; without any, at most the number of the next one
   std::vector<Certified> executed;         // each continues the one before
   std::uint64_t received_from = 0;         // so many credits came before these
   std::vector<protocol::ReceivedCredit> received;
   std::vector<Bytes> evidence;  // records of conflicts (C5), as the log had them
-  friend bool operator==(const Chapter&, const Chapter&) = default;
-  static constexpr auto fields = codec::fields<&Chapter::account, &Chapter::executed_from, &Chapter::executed,
-                                               &Chapter::received_from, &Chapter::received, &Chapter::evidence>;
+  friend bool operator==(const AccountSegment&, const AccountSegment&) = default;
+  static constexpr auto fields =
+      codec::fields<&AccountSegment::account, &AccountSegment::executed_from, &AccountSegment::executed,
+                    &AccountSegment::received_from, &AccountSegment::received, &AccountSegment::evidence>;
 
   [[nodiscard]] bool empty() const { return executed.empty() && received.empty() && evidence.empty(); }
   // The number of the request that comes after these.

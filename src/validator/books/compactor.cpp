@@ -1,4 +1,4 @@
-#include "books/merger.h"
+#include "books/compactor.h"
 
 #include <algorithm>
 #include <utility>
@@ -24,13 +24,13 @@ Title title_of(const std::vector<BookReader>& books) {
 
 }  // namespace
 
-Merger::Merger(std::vector<BookReader> books, std::vector<shard::ShardSet> shards) : writer_(title_of(books)) {
+Compactor::Compactor(std::vector<BookReader> books, std::vector<shard::ShardSet> shards) : writer_(title_of(books)) {
   ZEF_CHECK(shards.empty() || shards.size() == books.size());
   for (BookReader& book : books) sources_.push_back({std::move(book)});
   for (std::size_t i = 0; i < shards.size(); ++i) sources_[i].wanted = shards[i];
 }
 
-Result<void> Merger::advance(Source& source) {
+Result<void> Compactor::advance(Source& source) {
   for (;;) {
     ZEF_TRY_ASSIGN(auto& next, source.book.next_part());
     source.next = std::move(next);
@@ -41,7 +41,7 @@ Result<void> Merger::advance(Source& source) {
 }
 
 // The oldest one that has more of the account; else the one whose account comes next.
-Merger::Source* Merger::next_source() {
+Compactor::Source* Compactor::next_source() {
   Source* lowest = nullptr;
   for (Source& source : sources_) {
     if (!source.next) continue;
@@ -53,7 +53,7 @@ Merger::Source* Merger::next_source() {
   return lowest;
 }
 
-Result<bool> Merger::step() {
+Result<bool> Compactor::step() {
   if (!std::exchange(begun_, true))
     for (Source& source : sources_) ZEF_TRY(advance(source));
   Source* source = next_source();
@@ -68,14 +68,14 @@ Result<bool> Merger::step() {
   return true;
 }
 
-void Merger::end_account() {
+void Compactor::end_account() {
   for (const Certified& certified : account_->newest) writer_.put(certified);
   writer_.end();
   account_.reset();
 }
 
 // What was told before is left out.
-Result<void> Merger::write(const NetworkId& network, Chapter part) {
+Result<void> Compactor::write(const NetworkId& network, AccountSegment part) {
   const auto gap = [&] {
     return fail(ErrorKind::corrupt, "the history of account " + part.account.text() + " has a gap between two books");
   };
@@ -95,7 +95,7 @@ Result<void> Merger::write(const NetworkId& network, Chapter part) {
   return {};
 }
 
-bool Merger::write_executed(const NetworkId& network, Certified certified) {
+bool Compactor::write_executed(const NetworkId& network, Certified certified) {
   const auto numbers = numbers_of(certified);
   if (!numbers) return false;
   if (const auto end = account_->executed_end) {
