@@ -31,8 +31,8 @@ class AsyncSigner : public Interface {
 
   // Repeats `attempt`, which returns a Task<Result<T>>, while it fails with `unavailable`, for at most `patience`.
   template <class Attempt>
-  auto retry(Duration patience, Duration first_delay, Attempt attempt) const -> decltype(attempt()) {
-    const MonotonicTime give_up = executor_.now() + patience;
+  auto retry(Duration timeout, Duration first_delay, Attempt attempt) const -> decltype(attempt()) {
+    const MonotonicTime give_up = executor_.now() + timeout;
     for (Backoff delays(first_delay, std::chrono::seconds(1));; co_await sleep_for(executor_, delays.take())) {
       auto result = co_await attempt();
       if (result || result.error().kind != ErrorKind::unavailable || executor_.now() >= give_up) co_return result;

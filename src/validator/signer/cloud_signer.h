@@ -31,8 +31,8 @@ class CloudKey {
 class CloudSigner final : public AsyncSigner<crypto::Signer> {
  public:
   // `patience`: with a service that does not respond or throttles. Each step of open() has three times as much.
-  CloudSigner(Executor& executor, std::unique_ptr<CloudKey> key, Duration patience = std::chrono::seconds(10))
-      : AsyncSigner(executor), service_(std::move(key)), patience_(patience) {}
+  CloudSigner(Executor& executor, std::unique_ptr<CloudKey> key, Duration timeout = std::chrono::seconds(10))
+      : AsyncSigner(executor), service_(std::move(key)), timeout_(timeout) {}
   ~CloudSigner() override { scope_.clear(); }
 
   // Learns which key it is, and has it sign something for a try; before anything else.
@@ -40,10 +40,10 @@ class CloudSigner final : public AsyncSigner<crypto::Signer> {
 
  private:
   Task<Result<crypto::Signature>> sign(Bytes message) const override;
-  Task<Result<crypto::Signature>> sign_within(Bytes message, Duration patience) const;
+  Task<Result<crypto::Signature>> sign_within(Bytes message, Duration timeout) const;
 
   std::unique_ptr<CloudKey> service_;
-  Duration patience_;
+  Duration timeout_;
 };
 
 }  // namespace zef::signer

@@ -202,13 +202,13 @@ struct GoogleKeyTest : CloudSignerTest {
 TEST_F(GoogleKeyTest, signs_in_the_service_with_a_token_of_the_machine) { expect_signs(open()); }
 
 TEST_F(GoogleKeyTest, signs_with_a_token_of_a_service_account) {
-  const zef::testing::TempDirectory folder;
+  const zef::testing::TempDirectory directory;
   const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> rsa(EVP_RSA_gen(2048), EVP_PKEY_free);
   const std::unique_ptr<BIO, decltype(&BIO_free)> pem(BIO_new(BIO_s_mem()), BIO_free);
   ASSERT_EQ(PEM_write_bio_PrivateKey(pem.get(), rsa.get(), nullptr, nullptr, 0, nullptr, nullptr), 1);
   char* text = nullptr;
   const long size = BIO_get_mem_data(pem.get(), &text);
-  const std::string file = (folder.path() / "account.json").string();
+  const std::string file = (directory.path() / "account.json").string();
   std::ofstream(file) << json{{"type", "service_account"},
                               {"private_key", std::string(text, static_cast<std::size_t>(size))},
                               {"private_key_id", "7"},

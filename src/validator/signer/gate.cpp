@@ -150,7 +150,7 @@ Task<Result<crypto::Signature>> Gate::use_key(Bytes message) {
 }
 
 Gate::Metrics Gate::metrics() const {
-  Metrics now{key_trouble_.empty(), 0, refusals_, ballots_, ledger::billed_signatures(parts_.key)};
+  Metrics now{key_error_.empty(), 0, refusals_, ballots_, ledger::billed_signatures(parts_.key)};
   for (const auto& [name, count] : signatures_) now.signatures += count;
   return now;
 }
@@ -162,15 +162,15 @@ Terms Gate::terms() {
   const ledger::SigningPace pace = ledger::pace_of(parts_.key);
   const std::uint64_t billed = ledger::billed_signatures(parts_.key);
   const Duration own = Duration(std::chrono::seconds(1)) / options_.signatures_per_second_max;
-  return {us(std::max(pace.period, own)), us(pace.free_period), billed - std::exchange(billed_told_, billed)};
+  return {us(std::max(pace.period, own)), us(pace.free_period), billed - std::exchange(billed_reported_, billed)};
 }
 
 Task<> Gate::watch_key() {
   for (;; co_await sleep_for(parts_.executor, key_watch_period)) {
     const auto usable = co_await ledger::check_key(parts_.key);
-    if (!usable && key_trouble_.empty()) log::error("signer", "the key cannot sign: {}", usable.error().message);
-    if (usable && !key_trouble_.empty()) log::info("signer", "the key signs again");
-    key_trouble_ = usable ? "" : usable.error().message;
+    if (!usable && key_error_.empty()) log::error("signer", "the key cannot sign: {}", usable.error().message);
+    if (usable && !key_error_.empty()) log::info("signer", "the key signs again");
+    key_error_ = usable ? "" : usable.error().message;
   }
 }
 

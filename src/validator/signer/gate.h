@@ -63,7 +63,7 @@ class Gate {
   };
   [[nodiscard]] Metrics metrics() const;
   // Why the key does not sign, at most a second ago; empty if it does.
-  [[nodiscard]] const std::string& key_trouble() const { return key_trouble_; }
+  [[nodiscard]] const std::string& key_error() const { return key_error_; }
 
  private:
   struct Caller {
@@ -104,9 +104,9 @@ class Gate {
   std::map<std::string, std::uint64_t> signatures_;
   std::uint64_t refusals_ = 0;
   std::uint64_t ballots_ = 0;
-  std::uint64_t billed_told_ = 0;  // to workers
+  std::uint64_t billed_reported_ = 0;  // to workers
   MonotonicTime next_probe_{};
-  std::string key_trouble_;
+  std::string key_error_;
   log::Digest digest_;
   net::RpcServer server_;
   TaskScope scope_;  // last: its tasks use everything above

@@ -32,7 +32,7 @@ struct GateTest : ::testing::Test {
   protocol::testing::TestNetwork net;
   net::Loop loop;
   net::SystemRng rng;
-  zef::testing::TempDirectory folder;
+  zef::testing::TempDirectory directory;
   std::unique_ptr<store::ObjectStore> store = store::make_memory_store(loop);
   std::unique_ptr<net::Transport> transport = transport_of("signer");
   crypto::SigningKey approver = crypto::SigningKey::generate();
@@ -48,8 +48,8 @@ struct GateTest : ::testing::Test {
     EXPECT_TRUE(made);
   }
   std::unique_ptr<net::Transport> transport_of(const std::string& name) {
-    EXPECT_TRUE(net::make_internal_ca(folder.path()));
-    const auto files = net::make_node_certificate(folder.path(), name);
+    EXPECT_TRUE(net::make_internal_ca(directory.path()));
+    const auto files = net::make_node_certificate(directory.path(), name);
     EXPECT_TRUE(files);
     return std::move(*net::make_tls_transport(loop, *files));
   }
@@ -64,7 +64,7 @@ struct GateTest : ::testing::Test {
   }
   Result<crypto::Signature> ask(const std::string& certificate, const ledger::WorkerId& worker, ByteView message) {
     const auto internal = transport_of(certificate);
-    const RemoteSigner signer(loop, *internal, address, [&] { return worker; }, {.patience = 0ms});
+    const RemoteSigner signer(loop, *internal, address, [&] { return worker; }, {.timeout = 0ms});
     std::optional<Result<crypto::Signature>> signature;
     signer.request(message, [&](Result<crypto::Signature> made) { signature.emplace(std::move(made)); });
     while (!signature) loop.turn();

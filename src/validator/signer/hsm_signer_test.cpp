@@ -24,25 +24,25 @@ using ::testing::HasSubstr;
 constexpr const char* library = "/usr/lib/softhsm/libsofthsm2.so";
 
 struct HsmSignerTest : ::testing::Test {
-  zef::testing::TempDirectory folder;
+  zef::testing::TempDirectory directory;
   net::Loop loop;
 
   HsmSignerTest() {
-    std::filesystem::create_directory(folder.path() / "tokens");
-    const std::string settings = (folder.path() / "softhsm2.conf").string();
-    std::ofstream(settings) << "directories.tokendir = " << (folder.path() / "tokens").string()
+    std::filesystem::create_directory(directory.path() / "tokens");
+    const std::string settings = (directory.path() / "softhsm2.conf").string();
+    std::ofstream(settings) << "directories.tokendir = " << (directory.path() / "tokens").string()
                             << "\nlog.level = ERROR\n";
     ::setenv("SOFTHSM2_CONF", settings.c_str(), 1);
     run("softhsm2-util --init-token --free --label validator --pin 1234 --so-pin 4321");
   }
   void run(const std::string& command) {
-    const std::string log = (folder.path() / "log").string();
+    const std::string log = (directory.path() / "log").string();
     const int status = std::system((command + " >" + log + " 2>&1").c_str());
     std::ifstream said(log);
     EXPECT_EQ(status, 0) << command << ": " << std::string(std::istreambuf_iterator<char>(said), {});
   }
   void import(const std::string& algorithm, const std::string& name, const std::string& id) {
-    const std::string file = (folder.path() / (name + ".pem")).string();
+    const std::string file = (directory.path() / (name + ".pem")).string();
     run("openssl genpkey " + algorithm + " -out " + file);
     run("softhsm2-util --import " + file + " --token validator --pin 1234 --label " + name + " --id " + id);
   }
@@ -190,13 +190,13 @@ TEST_F(HsmSessionTest, sends_the_pin_to_the_one_token_that_matches_every_attribu
 }
 
 TEST(PinGuard, holds_a_refused_pin_back_until_its_file_changes) {
-  const zef::testing::TempDirectory folder;
-  const PinGuard guard{folder.path() / "refused", folder.path() / "pin"};
+  const zef::testing::TempDirectory directory;
+  const PinGuard guard{directory.path() / "refused", directory.path() / "pin"};
   std::ofstream(guard.pin_file) << "9999";
   EXPECT_TRUE(guard.check());
   guard.note_refusal();
   EXPECT_EQ(guard.check().error().kind, ErrorKind::refused);
-  const PinGuard other{guard.refusal_file, folder.path() / "other"};
+  const PinGuard other{guard.refusal_file, directory.path() / "other"};
   std::ofstream(other.pin_file) << "1234";
   std::filesystem::last_write_time(other.pin_file, std::filesystem::last_write_time(guard.pin_file));
   EXPECT_TRUE(other.check());
@@ -206,7 +206,7 @@ TEST(PinGuard, holds_a_refused_pin_back_until_its_file_changes) {
   std::filesystem::last_write_time(guard.pin_file,
                                    std::filesystem::last_write_time(guard.pin_file) - std::chrono::hours(1));
   EXPECT_TRUE(guard.check());
-  EXPECT_EQ((PinGuard{folder.path() / "absent" / "refused", {}}).check().error().kind, ErrorKind::io);
+  EXPECT_EQ((PinGuard{directory.path() / "absent" / "refused", {}}).check().error().kind, ErrorKind::io);
 }
 
 }  // namespace

@@ -14,11 +14,11 @@ Task<Result<Answer>> RemoteSigner::ask_once(const Request& request) const {
   const auto problem = [this](ErrorKind kind, const std::string& what) {
     return fail(kind, fmt::format("the signer at {} {}", net::to_string(client_.address()), what));
   };
-  const auto said = co_await client_.call(codec::encode(request), options_.answer_time_max);
-  if (!said)
-    co_return problem(said.error().kind == ErrorKind::refused ? ErrorKind::refused : ErrorKind::unavailable,
-                      "does not respond: " + said.error().message);
-  auto answer = codec::decode<Answer>(*said);
+  const auto reported = co_await client_.call(codec::encode(request), options_.answer_time_max);
+  if (!reported)
+    co_return problem(reported.error().kind == ErrorKind::refused ? ErrorKind::refused : ErrorKind::unavailable,
+                      "does not respond: " + reported.error().message);
+  auto answer = codec::decode<Answer>(*reported);
   if (!answer) co_return problem(ErrorKind::refused, "is not a compatible zef signer: cannot decode its response");
   const auto* no = std::get_if<NotSigned>(&*answer);
   if (no != nullptr && !std::holds_alternative<Sign>(request)) {
@@ -32,8 +32,8 @@ Task<Result<Answer>> RemoteSigner::ask_once(const Request& request) const {
 }
 
 // Until the signer says yes or no for good, or the time is up.
-Task<Result<Answer>> RemoteSigner::ask(Request request, Duration patience) const {
-  co_return co_await retry(patience, std::chrono::milliseconds(20), [&] { return ask_once(request); });
+Task<Result<Answer>> RemoteSigner::ask(Request request, Duration timeout) const {
+  co_return co_await retry(timeout, std::chrono::milliseconds(20), [&] { return ask_once(request); });
 }
 
 void RemoteSigner::note(const Terms& terms) const {
@@ -43,9 +43,9 @@ void RemoteSigner::note(const Terms& terms) const {
 }
 
 Task<Result<crypto::Signature>> RemoteSigner::ask_for_signature(Request request) const {
-  ZEF_CO_TRY_ASSIGN(const auto& said, co_await ask(std::move(request), options_.patience));
-  if (const auto* it = std::get_if<signer::Signed>(&said)) co_return it->signature;
-  const auto* node = std::get_if<SignedNode>(&said);
+  ZEF_CO_TRY_ASSIGN(const auto& reported, co_await ask(std::move(request), options_.timeout));
+  if (const auto* it = std::get_if<signer::Signed>(&reported)) co_return it->signature;
+  const auto* node = std::get_if<SignedNode>(&reported);
   if (node == nullptr) co_return fail(ErrorKind::refused, "the signer sent a response of the wrong type");
   note(node->terms);
   co_return node->signature;
@@ -80,9 +80,9 @@ void RemoteSigner::request_probe(const protocol::NetworkId& /*network*/, const c
 
 Task<Result<void>> RemoteSigner::check() const {
   if (worker_ && (!found_old_ || executor_.now() - *found_old_ >= upgrade_look_period)) {
-    const auto said = co_await ask(AskHealth{worker_()}, Duration::zero());
-    if (!said && said.error().kind != ErrorKind::not_found) co_return std::unexpected(said.error());
-    if (const auto* terms = said ? std::get_if<Terms>(&*said) : nullptr) note(*terms);
+    const auto reported = co_await ask(AskHealth{worker_()}, Duration::zero());
+    if (!reported && reported.error().kind != ErrorKind::not_found) co_return std::unexpected(reported.error());
+    if (const auto* terms = reported ? std::get_if<Terms>(&*reported) : nullptr) note(*terms);
     co_return Result<void>{};
   }
   co_return co_await ping();
@@ -94,9 +94,9 @@ Task<Result<void>> RemoteSigner::ping() const {
 }
 
 Task<Result<void>> RemoteSigner::open() {
-  const auto said = co_await ask(AskKey{}, 3 * options_.patience);
-  if (!said) co_return fail(said.error().kind, "cannot use the signer: " + said.error().message);
-  const auto* key = std::get_if<Key>(&*said);
+  const auto reported = co_await ask(AskKey{}, 3 * options_.timeout);
+  if (!reported) co_return fail(reported.error().kind, "cannot use the signer: " + reported.error().message);
+  const auto* key = std::get_if<Key>(&*reported);
   if (key == nullptr) co_return fail(ErrorKind::refused, "the signer did not return its public key");
   key_ = key->key;
   co_return Result<void>{};
@@ -109,7 +109,7 @@ SignBallot RemoteSigner::ballot_request(const std::optional<crypto::Hash>& leaf)
 Task<Result<void>> RemoteSigner::act_for(protocol::NetworkId network, const crypto::SigningKey& approver) {
   network_ = network;
   approver_ = &approver;
-  ZEF_CO_TRY(co_await ask(ballot_request(std::nullopt), options_.patience));
+  ZEF_CO_TRY(co_await ask(ballot_request(std::nullopt), options_.timeout));
   co_return Result<void>{};
 }
 

@@ -15,7 +15,7 @@ namespace zef::signer {
 
 struct RemoteSignerOptions {
   Duration answer_time_max = std::chrono::seconds(3);  // of one try
-  Duration patience = std::chrono::seconds(10);        // of one signature; of open() three times as much
+  Duration timeout = std::chrono::seconds(10);         // of one signature; of open() three times as much
 };
 
 class RemoteSigner final : public AsyncSigner<ledger::ExternalKey> {
@@ -53,7 +53,7 @@ class RemoteSigner final : public AsyncSigner<ledger::ExternalKey> {
   Task<Result<crypto::Signature>> ask_for_signature(Request request) const;
   [[nodiscard]] SignBallot ballot_request(const std::optional<crypto::Hash>& leaf) const;
   // not_found: the signer is of an earlier release, and does not know this request.
-  Task<Result<Answer>> ask(Request request, Duration patience) const;
+  Task<Result<Answer>> ask(Request request, Duration timeout) const;
   Task<Result<Answer>> ask_once(const Request& request) const;
   void note(const Terms& terms) const;
 

@@ -86,8 +86,8 @@ bool write_frame(const files::Descriptor& socket, ByteView payload) {
 [[noreturn]] void run_child(const files::Descriptor& socket, pid_t parent, const protocol::NetworkId& network,
                             const Vault::Open& open) {
   const auto give_up = [&](const Error& why) {
-    const KeyOpened trouble{.trouble = 1 + static_cast<std::uint32_t>(why.kind), .message = why.message};
-    (void)write_frame(socket, codec::encode(trouble));
+    const KeyOpened error{.trouble = 1 + static_cast<std::uint32_t>(why.kind), .message = why.message};
+    (void)write_frame(socket, codec::encode(error));
     ::_exit(1);
   };
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);

@@ -34,7 +34,7 @@ struct WatchedKeyTest : ::testing::Test {
                  {.name = "the KMS", .billed = true, .signatures_per_second_max = 10, .success_lasts = 60s}};
 
   // After so many seconds with a check in each.
-  std::string trouble_after(int seconds) {
+  std::string error_after(int seconds) {
     Result<void> checked;
     for (int i = 0; i < seconds; ++i) {
       executor.advance(1s);
@@ -47,24 +47,24 @@ struct WatchedKeyTest : ::testing::Test {
 TEST_F(WatchedKeyTest, signs_once_a_minute_while_it_is_checked_and_never_otherwise) {
   executor.advance(1h);
   EXPECT_EQ(device.requests, 0);
-  EXPECT_EQ(trouble_after(600), "");
+  EXPECT_EQ(error_after(600), "");
   EXPECT_EQ(device.requests, 10);
   EXPECT_EQ(key.billed(), 11U) << "with the signature that opened it";
 }
 
 TEST_F(WatchedKeyTest, reports_a_key_that_refuses_or_hangs_until_it_signs_again) {
   device.state = TestDevice::State::refuses;
-  EXPECT_EQ(trouble_after(61), "access denied");
+  EXPECT_EQ(error_after(61), "access denied");
   device.state = TestDevice::State::signs;
-  EXPECT_EQ(trouble_after(6), "");
+  EXPECT_EQ(error_after(6), "");
 
   device.state = TestDevice::State::hangs;
   std::optional<Result<crypto::Signature>> signature;
   key.request(as_bytes("a root"), [&](Result<crypto::Signature> made) { signature = std::move(made); });
-  EXPECT_EQ(trouble_after(6), "the KMS does not respond");
+  EXPECT_EQ(error_after(6), "the KMS does not respond");
   EXPECT_FALSE(signature);
   device.state = TestDevice::State::signs;
-  EXPECT_EQ(trouble_after(20), "");
+  EXPECT_EQ(error_after(20), "");
   ASSERT_TRUE(signature);
   EXPECT_EQ(signature->error().kind, ErrorKind::unavailable);
 }
@@ -80,7 +80,7 @@ TEST_F(WatchedKeyTest, keeps_to_its_rate_and_bounds_the_wait) {
   EXPECT_EQ(refused, 9);
   executor.advance(999ms);
   EXPECT_EQ(device.requests, 10);
-  EXPECT_EQ(trouble_after(2), "") << "a limit is no outage";
+  EXPECT_EQ(error_after(2), "") << "a limit is no outage";
   EXPECT_EQ(device.requests, 21);
 }
 

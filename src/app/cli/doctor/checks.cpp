@@ -265,7 +265,7 @@ void Doctor::check_signature(std::optional<Result<daemon::KeyFlags::Secret>> sec
   if (!address) return failed(Cause::bad_file, address.error());
   const auto transport = daemon::open_internal(loop(), flags_.tls, flags_.certificate);
   if (!transport) return failed(Cause::certificate_unusable, transport.error());
-  signer::RemoteSigner remote(loop(), **transport, *address, {}, {.patience = std::chrono::seconds(1)});
+  signer::RemoteSigner remote(loop(), **transport, *address, {}, {.timeout = std::chrono::seconds(1)});
   if (const auto opened = run_within(loop(), step_time_max, remote.open()); !opened)
     return failed(Cause::signer_unavailable, opened.error());
   check_key(remote, Cause::signer_unavailable);

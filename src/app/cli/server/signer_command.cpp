@@ -60,7 +60,7 @@ Task<Result<ExitCode>> serve_signer(SignerProcess& process, signer::Gate& gate, 
   ZEF_CO_TRY_ASSIGN(const auto& address, gate.start());
   process.stop.serving();
   process.pages->serving([&gate](metrics::Figures& page) { describe_signer(page, gate.metrics()); });
-  process.pages->ready_unless([&gate] { return gate.key_trouble(); });
+  process.pages->ready_unless([&gate] { return gate.key_error(); });
   print_json({{"ready", true},
               {"client", net::to_string(address)},
               {"metrics", process.pages->address()},
