@@ -191,7 +191,7 @@ std::string metrics_page() {
   page += metrics_section("Worker", "The `zef_log` metrics describe the write-ahead log (WAL), not the service logs.",
                           [](Figures& figures) {
                             daemon::describe_faults(figures, {});
-                            describe(figures, worker::Figures(), worker::StageClock());
+                            describe(figures, worker::Metrics(), worker::StageClock());
                           });
   page += metrics_section("Balancer", "Each balancer counts only the queries that it handles itself.",
                           [](Figures& figures) { describe(figures, balancer::Balancer::Metrics()); });

@@ -111,12 +111,12 @@ Result<protocol::Totals> ScaleCluster::settle() {
 ScaleCounters ScaleCluster::counters() const {
   ScaleCounters sum;
   for (const auto& core : cores_) {
-    const worker::Figures metrics = core->worker->figures();
+    const worker::Metrics metrics = core->worker->metrics();
     sum.cpu_us += core->cpu_us;
-    sum.signatures_verified += static_cast<double>(metrics.turns.signatures_verified);
-    sum.queries += static_cast<double>(metrics.turns.queries);
-    sum.peer_messages += static_cast<double>(metrics.turns.peer_messages);
-    sum.ticks += static_cast<double>(metrics.turns.turns);
+    sum.signatures_verified += static_cast<double>(metrics.ticks.signatures_verified);
+    sum.queries += static_cast<double>(metrics.ticks.queries);
+    sum.peer_messages += static_cast<double>(metrics.ticks.peer_messages);
+    sum.ticks += static_cast<double>(metrics.ticks.ticks);
     sum.puts += static_cast<double>(metrics.log.segments);
   }
   return sum;

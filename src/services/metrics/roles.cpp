@@ -3,7 +3,7 @@
 namespace zef::metrics {
 namespace {
 
-void describe_payments(Figures& page, const worker::Figures& worker) {
+void describe_payments(Figures& page, const worker::Metrics& worker) {
   const protocol::Totals& totals = worker.totals;
   page.gauge("zef_worker_accounts", "Accounts in the shards that this worker owns", totals.accounts);
   page.gauge("zef_worker_effects_waiting",
@@ -14,19 +14,19 @@ void describe_payments(Figures& page, const worker::Figures& worker) {
       "Sequence numbers with two certified requests; above 0, more than a third of the committee has equivocated",
       totals.conflicts);
   page.counter("zef_worker_queries_total", "Client queries received, including orders and certificates",
-               worker.turns.queries);
-  page.counter("zef_worker_votes_total", "Votes signed for new requests", worker.turns.votes);
+               worker.ticks.queries);
+  page.counter("zef_worker_votes_total", "Votes signed for new requests", worker.ticks.votes);
   page.counter("zef_worker_executions_total", "Certificates that executed at least one new request",
-               worker.turns.executions);
-  page.counter("zef_worker_refusals_total", "Queries that the worker refused", worker.turns.refusals);
+               worker.ticks.executions);
+  page.counter("zef_worker_refusals_total", "Queries that the worker refused", worker.ticks.refusals);
   page.counter("zef_worker_effects_total", "Incoming effects from other accounts that the worker applied",
-               worker.turns.effects_applied);
+               worker.ticks.effects_applied);
   page.gauge("zef_worker_lost_votes",
              "1 if the store has lost votes of this validator's key, so the key no longer votes; otherwise 0",
              worker.lost_votes);
 }
 
-void describe_log(Figures& page, const worker::Figures& worker) {
+void describe_log(Figures& page, const worker::Metrics& worker) {
   page.counter("zef_log_slots_total", "Slots written to the write-ahead log (WAL)", worker.log.segments);
   page.counter("zef_log_records_total", "Records written to the WAL", worker.log.records);
   page.counter("zef_log_bytes_total", "Bytes of records written to the WAL, before compression", worker.log.bytes);
@@ -39,7 +39,7 @@ void describe_log(Figures& page, const worker::Figures& worker) {
              worker.answers_waiting);
 }
 
-void describe_saving(Figures& page, const worker::Figures& worker) {
+void describe_saving(Figures& page, const worker::Metrics& worker) {
   page.gauge("zef_checkpoint_age_seconds",
              "Seconds since the last checkpoint of the shard group that has gone longest without one",
              seconds(worker.oldest_checkpoint));
@@ -48,14 +48,14 @@ void describe_saving(Figures& page, const worker::Figures& worker) {
                worker.checkpoints.bytes);
   page.counter("zef_checkpoint_failures_total", "Checkpoint attempts that failed", worker.checkpoints.failures);
   page.gauge("zef_checkpoint_turn_seconds", "Longest time in seconds for which a checkpoint has blocked the event loop",
-             seconds(worker.checkpoints.turn_max));
+             seconds(worker.checkpoints.stall_max));
   page.counter("zef_books_written_total", "Books (history files) written, including those written by compaction",
                worker.books.written);
   page.counter("zef_books_merged_total", "Books written by compaction", worker.books.merged);
   page.counter("zef_books_bytes_total", "Bytes of books written to the store", worker.books.bytes);
   page.counter("zef_books_reads_total", "Parts of books read for history queries, by source",
-               worker.past_reads.from_memory, {{"from", "memory"}});
-  page.counter("zef_books_reads_total", {}, worker.past_reads.read, {{"from", "store"}});
+               worker.history_reads.from_memory, {{"from", "memory"}});
+  page.counter("zef_books_reads_total", {}, worker.history_reads.read, {{"from", "store"}});
   page.counter("zef_garbage_deleted_total", "Unreferenced objects deleted by garbage collection, by type",
                worker.garbage.slots, {{"what", "log"}});
   page.counter("zef_garbage_deleted_total", {}, worker.garbage.checkpoints, {{"what", "checkpoint"}});
@@ -79,7 +79,7 @@ void describe_saving(Figures& page, const worker::Figures& worker) {
 
 }  // namespace
 
-void describe(Figures& page, const worker::Figures& worker, const worker::StageClock& stages) {
+void describe(Figures& page, const worker::Metrics& worker, const worker::StageClock& stages) {
   page.gauge("zef_worker_serving", "1 if the worker is serving client queries; otherwise 0", worker.serving);
   page.gauge("zef_worker_shards", "Shards that this worker serves", worker.shards);
   page.gauge("zef_worker_shards_leaving",
@@ -90,7 +90,7 @@ void describe(Figures& page, const worker::Figures& worker, const worker::StageC
   page.gauge("zef_worker_replayed_at_start",
              "WAL records replayed at start-up; above 0, the previous process did not shut down cleanly",
              worker.replayed_at_start);
-  page.counter("zef_worker_turns_total", "Event loop ticks that processed messages", worker.turns.turns);
+  page.counter("zef_worker_turns_total", "Event loop ticks that processed messages", worker.ticks.ticks);
   for (std::size_t i = 1; i < worker::stage_count; ++i) {
     const auto stage = static_cast<worker::Stage>(i);
     page.counter("zef_worker_stage_seconds_total", "CPU time in seconds spent on messages, by processing stage",

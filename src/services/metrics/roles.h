@@ -14,7 +14,7 @@
 
 namespace zef::metrics {
 
-void describe(Figures& page, const worker::Figures& worker, const worker::StageClock& stages);
+void describe(Figures& page, const worker::Metrics& worker, const worker::StageClock& stages);
 void describe(Figures& page, const balancer::Balancer::Metrics& balancer);
 void describe(Figures& page, const controller::ControllerStatus& controller);
 void describe(Figures& page, const client::NetworkStandings& network);

@@ -573,7 +573,7 @@ TEST(PageQueue, a_full_queue_still_takes_a_few_queries_of_each_client) {
 }
 
 TEST_F(BalancerTest, who_asks_for_hundreds_of_pages_gets_them_and_nobody_waits_for_him) {
-  validator.options().history.questions_max = 4;  // more would be refused
+  validator.options().history.queries_max = 4;  // more would be refused
   validator.start_all();
   start();
   std::size_t pages = 0;

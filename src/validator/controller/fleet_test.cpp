@@ -99,7 +99,7 @@ TEST_F(FleetTest, queries_count_as_load_where_they_are_scarcer_than_the_processo
 TEST_F(FleetTest, workers_say_what_is_wrong_with_their_store) {
   ASSERT_TRUE(run(fleet_.look()).has_value());
   EXPECT_TRUE(run(fleet_.store_troubles()).empty());
-  validator_.options().store_trouble = []() -> Task<std::string> { co_return "it is full"; };
+  validator_.options().store_error = []() -> Task<std::string> { co_return "it is full"; };
   validator_.start("w1");
   ASSERT_TRUE(run(fleet_.look()).has_value());
   EXPECT_EQ(run(fleet_.store_troubles()), (std::map<WorkerId, std::string>{{id("w1"), "it is full"}}));

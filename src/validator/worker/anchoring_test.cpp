@@ -20,9 +20,9 @@ struct Anchor : testing::AnchoredWorkers {
     return bytes && std::holds_alternative<protocol::Voted>(codec::decode<protocol::Answer>(*bytes).value());
   }
   void cut_off_anchor() { anchor.fail_all(store::StoreError{store::StoreErrorKind::unavailable, "unreachable"}); }
-  void fail_over(ledger::WorkerId victim, ledger::WorkerId heir) {
-    ASSERT_TRUE(
-        run(ledger::fail_over(executor, joined, rng, heir, victim, [heir](protocol::ShardId) { return heir; })));
+  void fail_over(ledger::WorkerId victim, ledger::WorkerId new_owner) {
+    ASSERT_TRUE(run(ledger::fail_over(executor, joined, rng, new_owner, victim,
+                                      [new_owner](protocol::ShardId) { return new_owner; })));
   }
   std::uint64_t anchored_epoch() { return run(ledger::read_owners(joined))->value.shards[shard.value()].epoch; }
 };
@@ -44,14 +44,14 @@ TEST_F(Anchor, a_stale_group_blocks_only_its_shards_however_often_it_changes_own
 TEST_F(Anchor, a_map_that_grows_back_to_the_same_owner_and_epoch_is_still_stale) {
   validator.start_all();
   const Bytes old = get(group);
-  const ledger::WorkerId victim = entry().owner, heir = validator.find(other)->id();
+  const ledger::WorkerId victim = entry().owner, new_owner = validator.find(other)->id();
   validator.crash(home);
-  fail_over(victim, heir);
+  fail_over(victim, new_owner);
   pass(5);
   ASSERT_TRUE(votes(5));
   crash_all();
   put(group, old);
-  fail_over(victim, heir);
+  fail_over(victim, new_owner);
   validator.start(other);
   expect_blocked_by(group);
 }

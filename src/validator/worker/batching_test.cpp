@@ -38,7 +38,7 @@ struct BatchingTest : ::testing::Test {
     proof.certificate.votes.back().second = own;
     return proof;
   }
-  [[nodiscard]] std::uint64_t verified() const { return worker->figures().turns.signatures_verified; }
+  [[nodiscard]] std::uint64_t verified() const { return worker->metrics().ticks.signatures_verified; }
 
   protocol::testing::TestNetwork net;
   zef::testing::SeededRng rng{1};

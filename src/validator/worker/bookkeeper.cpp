@@ -17,10 +17,10 @@ using ledger::BookList;
 using ledger::BookLists;
 using ledger::BookName;
 
-constexpr std::size_t merges_max = 4;         // with one checkpoint
+constexpr std::size_t compactions_max = 4;    // with one checkpoint
 constexpr std::size_t unpublished_max = 128;  // books of a list, until nobody waits for the public bucket any more
 constexpr std::size_t reads_in_flight = 8;
-constexpr std::size_t entries_per_turn = 256;  // about as much work
+constexpr std::size_t entries_per_iteration = 256;  // about as much work
 
 std::uint64_t bytes_of(const BookList& books) {
   std::uint64_t bytes = 0;
@@ -96,13 +96,13 @@ Task<Result<std::optional<BookName>>> Bookkeeper::write_journals(std::size_t gro
     if (owned == nullptr) continue;  // it has left with all that it knows
     lists[one.shard] = owned->books;
     if (mutant("book_without_journal")) continue;
-    for (const books::AccountSegment& chapter : owned->journal.segments(one.end)) {
-      writer.add(chapter);
-      in_turn += chapter.executed.size() + chapter.received.size();
+    for (const books::AccountSegment& segment : owned->journal.segments(one.end)) {
+      writer.add(segment);
+      in_turn += segment.executed.size() + segment.received.size();
     }
-    if (in_turn < entries_per_turn) continue;
+    if (in_turn < entries_per_iteration) continue;
     in_turn = 0;
-    co_await next_turn(parts_.executor);
+    co_await next_iteration(parts_.executor);
   }
   if (writer.empty()) co_return std::nullopt;
   ++metrics_.written;
@@ -114,16 +114,16 @@ books::BookWriter Bookkeeper::writer_for(std::size_t group, std::uint32_t tier) 
 }
 
 Task<Result<std::optional<BookName>>> Bookkeeper::write_converted(std::size_t group,
-                                                                  std::vector<books::AccountSegment> chapters,
+                                                                  std::vector<books::AccountSegment> segments,
                                                                   std::uint32_t& next_number) {
-  std::ranges::sort(chapters, {},
+  std::ranges::sort(segments, {},
                     [](const books::AccountSegment& it) { return std::pair(shard_of(it.account), it.account); });
   books::BookWriter writer = writer_for(group, converted_tier);
-  for (std::size_t done = 0; const books::AccountSegment& chapter : chapters) {
-    writer.add(chapter);
-    if (writer.bytes() < done + work_per_turn) continue;
+  for (std::size_t done = 0; const books::AccountSegment& segment : segments) {
+    writer.add(segment);
+    if (writer.bytes() < done + work_per_iteration) continue;
     done = writer.bytes();
-    co_await next_turn(parts_.executor);
+    co_await next_iteration(parts_.executor);
   }
   if (writer.empty()) co_return std::nullopt;
   ++metrics_.written;
@@ -131,19 +131,19 @@ Task<Result<std::optional<BookName>>> Bookkeeper::write_converted(std::size_t gr
 }
 
 // `listed`: how many books their list has.
-bool Bookkeeper::may_merge(std::span<const BookName> run, std::size_t listed) const {
+bool Bookkeeper::may_compact(std::span<const BookName> run, std::size_t listed) const {
   if (!std::ranges::all_of(run, [&](const BookName& book) { return book.tier == run.front().tier; })) return false;
   return !public_ || listed > unpublished_max || is_converted(run.front()) ||
          std::ranges::all_of(run, [this](const BookName& book) { return public_->contains(book.hash); });
 }
 
 // The oldest of so many neighbours of one tier, the lowest tier first.
-std::optional<Bookkeeper::Run> Bookkeeper::run_to_merge(const BookLists& lists) const {
-  const auto count = static_cast<std::ptrdiff_t>(options_.merge_from);
+std::optional<Bookkeeper::Run> Bookkeeper::run_to_compact(const BookLists& lists) const {
+  const auto count = static_cast<std::ptrdiff_t>(options_.compact_from);
   std::optional<Run> result;
   for (const auto& [shard, list] : lists) {
     for (auto begin = list.begin(); list.end() - begin >= count; ++begin) {
-      if (!may_merge({begin, begin + count}, list.size())) continue;
+      if (!may_compact({begin, begin + count}, list.size())) continue;
       if (too_long_.contains({shard, begin->hash})) {
         begin += count - 1;
       } else if (!result || begin->tier < result->books.front().tier) {
@@ -193,7 +193,7 @@ Task<Result<books::BookReader>> Bookkeeper::open_book(std::size_t group, BookNam
   co_return reader;
 }
 
-Task<Result<void>> Bookkeeper::merge(std::size_t group, Run run, BookLists& lists, std::uint32_t& next_number) {
+Task<Result<void>> Bookkeeper::compact(std::size_t group, Run run, BookLists& lists, std::uint32_t& next_number) {
   const bool whole = bytes_of(run.books) <= options_.merged_bytes_max;
   if (!whole) {
     ZEF_CO_TRY_ASSIGN(const auto& count, co_await count_fitting(group, run));
@@ -202,27 +202,27 @@ Task<Result<void>> Bookkeeper::merge(std::size_t group, Run run, BookLists& list
     run.shards.resize(count);
   }
   // Of each book, the shards whose past it tells: others in it belong to somebody else's list.
-  std::vector<shard::ShardSet> told(run.books.size());
+  std::vector<shard::ShardSet> reported(run.books.size());
   for (const ShardId shard : run.shards)
     for (std::size_t count = part_in(lists.at(shard), run.books).size(); count > 0; --count)
-      told[run.books.size() - count].insert(shard);
+      reported[run.books.size() - count].insert(shard);
   const auto open = [&](std::size_t i) { return open_book(group, run.books[i], run, whole); };
   ZEF_CO_TRY_ASSIGN(auto& readers, co_await ledger::gather<books::BookReader>(parts_.executor, run.books.size(),
                                                                               reads_in_flight, open));
-  books::Compactor merger(std::move(readers), std::move(told));
+  books::Compactor compactor(std::move(readers), std::move(reported));
   for (std::size_t done = 0;;) {
-    ZEF_CO_TRY_ASSIGN(const auto& more, merger.step());
+    ZEF_CO_TRY_ASSIGN(const auto& more, compactor.step());
     if (!more) break;
-    if (merger.bytes() < done + work_per_turn) continue;
-    done = merger.bytes();
-    co_await next_turn(parts_.executor);
+    if (compactor.bytes() < done + work_per_iteration) continue;
+    done = compactor.bytes();
+    co_await next_iteration(parts_.executor);
   }
   std::optional<BookName> merged;
-  if (!merger.empty()) {
+  if (!compactor.empty()) {
     ++metrics_.merged;
     if (!whole) ++metrics_.parts;
     const std::uint32_t tier = run.books.front().tier + 1;
-    ZEF_CO_TRY_ASSIGN(merged, co_await put(group, std::move(merger).finish(), tier, next_number++));
+    ZEF_CO_TRY_ASSIGN(merged, co_await put(group, std::move(compactor).finish(), tier, next_number++));
   }
   for (const ShardId shard : run.shards) {
     BookList& list = lists.at(shard);
@@ -237,10 +237,10 @@ Task<Result<BookLists>> Bookkeeper::write(std::size_t group, std::vector<Saved> 
   ZEF_CO_TRY_ASSIGN(const auto& fresh, co_await write_journals(group, saved, lists, next_number));
   if (!fresh) co_return lists;
   for (auto& [shard, list] : lists) list.push_back(*fresh);
-  for (std::size_t merges = 0; merges < merges_max; ++merges) {
-    auto run = run_to_merge(lists);
+  for (std::size_t compactions = 0; compactions < compactions_max; ++compactions) {
+    auto run = run_to_compact(lists);
     if (!run) break;
-    if (const auto merged = co_await merge(group, std::move(*run), lists, next_number); !merged) {
+    if (const auto merged = co_await compact(group, std::move(*run), lists, next_number); !merged) {
       // What is not merged takes longer to search, no more.
       log::warning("worker", "compaction of the books of group {} failed: {}", group, merged.error().message);
       break;

@@ -22,7 +22,7 @@ namespace zef::worker {
 class Bookkeeper {
  public:
   struct Options {
-    std::size_t merge_from = 8;  // books of one tier
+    std::size_t compact_from = 8;  // books of one tier
     // Of the books that are merged, as they are in memory at that time. Longer ones are merged for a part of their shards
     // at a time: these have a book of their own then.
     std::size_t merged_bytes_max = 64U << 20;
@@ -73,7 +73,7 @@ class Bookkeeper {
   static constexpr std::uint32_t converted_tier = 1000;
   [[nodiscard]] static bool is_converted(const ledger::BookName& book) { return book.tier >= converted_tier; }
   Task<Result<std::optional<ledger::BookName>>> write_converted(std::size_t group,
-                                                                std::vector<books::AccountSegment> chapters,
+                                                                std::vector<books::AccountSegment> segments,
                                                                 std::uint32_t& next_number);
 
   // Of a validator that publishes: books that are public. From then on others are merged only when a list grows too long:
@@ -97,9 +97,9 @@ class Bookkeeper {
     ledger::BookList books;
     std::vector<protocol::ShardId> shards;  // ascending
   };
-  [[nodiscard]] bool may_merge(std::span<const ledger::BookName> run, std::size_t listed) const;
-  [[nodiscard]] std::optional<Run> run_to_merge(const ledger::BookLists& lists) const;
-  Task<Result<void>> merge(std::size_t group, Run run, ledger::BookLists& lists, std::uint32_t& next_number);
+  [[nodiscard]] bool may_compact(std::span<const ledger::BookName> run, std::size_t listed) const;
+  [[nodiscard]] std::optional<Run> run_to_compact(const ledger::BookLists& lists) const;
+  Task<Result<void>> compact(std::size_t group, Run run, ledger::BookLists& lists, std::uint32_t& next_number);
   Task<Result<std::size_t>> count_fitting(std::size_t group, const Run& run);
   Task<Result<books::BookReader>> open_book(std::size_t group, ledger::BookName name, const Run& run, bool whole);
 

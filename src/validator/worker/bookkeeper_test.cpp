@@ -24,7 +24,7 @@ struct BookkeeperTest : testing::TwoWorkers {
     for (std::size_t i = 0; i < booked_accounts; ++i) chains.emplace_back(net, i);
     validator.options().checkpoints.every = seconds(4);
     validator.options().garbage_grace = seconds(20);
-    validator.options().books.merge_from = 3;
+    validator.options().books.compact_from = 3;
   }
 
   void pay_next(std::size_t from) {
@@ -122,7 +122,7 @@ TEST_F(BookkeeperTest, a_slow_store_shortens_a_page_of_history_instead_of_delayi
     stores.push_back(faulty.get());
     return faulty;
   });
-  validator.options().books.merge_from = 100;
+  validator.options().books.compact_from = 100;
   validator.options().checkpoints.skipped_slots_max = 0;
   validator.start_all();
   for (int book = 0; book < 16; ++book) {
@@ -163,19 +163,19 @@ TEST(Bookkeeper, merges_books_that_are_too_long_together_for_some_of_their_shard
   std::uint32_t number = 0;
   std::uint64_t bytes = 0;
   const auto write_old = [&](Bookkeeper& books) {
-    std::vector<books::AccountSegment> chapters;
+    std::vector<books::AccountSegment> segments;
     for (auto& [shard, chain] : chains) {
-      books::AccountSegment& chapter = chapters.emplace_back();
-      chapter.account = chain.account();
-      chapter.executed_from = chain.sequence_number();
+      books::AccountSegment& segment = segments.emplace_back();
+      segment.account = chain.account();
+      segment.executed_from = chain.sequence_number();
       for (int i = 0; i < 24; ++i) {
         std::vector<Request> requests;
         for (std::size_t n = 0; n < proof_requests_max; ++n)
           requests.push_back(chain.next(pay(net.uid(n * 31 % 64), 1 + n * 7919 % 100'003)));
-        chapter.executed.push_back(books::certified_of(net.chain_proof(requests), {}));
+        segment.executed.push_back(books::certified_of(net.chain_proof(requests), {}));
       }
     }
-    const auto book = executor.run_until(books.write_converted(group, std::move(chapters), number));
+    const auto book = executor.run_until(books.write_converted(group, std::move(segments), number));
     ASSERT_TRUE(book && *book);
     bytes += (*book)->bytes;
     for (const auto& [shard, account] : owners) shards.find(shard)->books.push_back(**book);
@@ -183,7 +183,7 @@ TEST(Bookkeeper, merges_books_that_are_too_long_together_for_some_of_their_shard
   Bookkeeper writer({executor, *store, self, net.id(), shards}, {});
   for (int i = 0; i < 2; ++i) write_old(writer);
 
-  Bookkeeper books({executor, *store, self, net.id(), shards}, {.merge_from = 2, .merged_bytes_max = bytes * 2 / 3});
+  Bookkeeper books({executor, *store, self, net.id(), shards}, {.compact_from = 2, .merged_bytes_max = bytes * 2 / 3});
   ASSERT_TRUE(executor.run_until(books.look_at_format()));
   Chain& newest = chains.begin()->second;
   shards.find(chains.begin()->first)

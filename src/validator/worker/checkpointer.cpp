@@ -172,8 +172,8 @@ Task<> Checkpointer::save_unless_failed(std::size_t group, Result<void>& outcome
   if (auto saved = co_await save(group); !saved) outcome = std::move(saved);
 }
 
-void Checkpointer::count_turn(MonotonicTime began) {
-  metrics_.turn_max = std::max(metrics_.turn_max, parts_.executor.now() - began);
+void Checkpointer::count_stall(MonotonicTime began) {
+  metrics_.stall_max = std::max(metrics_.stall_max, parts_.executor.now() - began);
 }
 
 // In one turn: the state and the end of the log belong together.
@@ -213,8 +213,8 @@ Task<> Checkpointer::pack_state(std::vector<Taken>& all, Bytes state) {
     const MonotonicTime began = parts_.executor.now();
     const ByteView section = ByteView(state).subspan(from, std::min(size, state.size() - from));
     all.back().part.state.push_back(ledger::pack(to_bytes(section)));
-    count_turn(began);
-    co_await next_turn(parts_.executor);
+    count_stall(began);
+    co_await next_iteration(parts_.executor);
     locate(all);
   }
 }
@@ -232,7 +232,7 @@ Task<Result<void>> Checkpointer::save_history(Taken& taken) {
     if (owned == nullptr) co_return Result<void>{};
     const MonotonicTime began = parts_.executor.now();
     ledger::PackedSection packed = ledger::pack(owned->history.save_part(save));
-    count_turn(began);
+    count_stall(began);
     if (save.ended() || !taken.whole) {
       taken.part.history.push_back(std::move(packed));
     } else {
@@ -246,10 +246,10 @@ Task<Result<void>> Checkpointer::save_history(Taken& taken) {
       owned->history.keep_as_piece(save, piece);
     }
     if (save.ended()) break;
-    co_await next_turn(parts_.executor);
+    co_await next_iteration(parts_.executor);
   }
   if (taken.whole) taken.part.pieces = find(taken)->history.pieces();
-  co_await next_turn(parts_.executor);
+  co_await next_iteration(parts_.executor);
   co_return Result<void>{};
 }
 
@@ -263,8 +263,8 @@ OwnedShard* Checkpointer::find(const Taken& taken) {
 ledger::LogPosition Checkpointer::position_of(ledger::RecordNumber end) const {
   if (end == parts_.log.confirmed()) return {parts_.log.slots_confirmed(), 0};  // none of it is written yet
   if (end == 0) return {};
-  const auto place = parts_.log.position_of(end - 1);
-  return {place.slot, place.index + 1};
+  const auto position = parts_.log.position_of(end - 1);
+  return {position.slot, position.index + 1};
 }
 
 // All shards of the group with their places in the log, which is confirmed up to there.
@@ -277,7 +277,7 @@ Task<Result<std::vector<Checkpointer::Taken>>> Checkpointer::take_group(std::siz
     const MonotonicTime began = parts_.executor.now();
     Bytes state;
     all.push_back(take(id, *owned, state));
-    count_turn(began);
+    count_stall(began);
     if (!all.back().nothing_new) co_await pack_state(all, std::move(state));
   }
   ZEF_CO_TRY(co_await note_all());

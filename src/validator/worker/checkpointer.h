@@ -51,7 +51,7 @@ class Checkpointer {
   struct Metrics {
     std::uint64_t objects = 0, whole_shards = 0, changed_shards = 0, bytes = 0, failures = 0;
     std::uint64_t pieces = 0;  // of history, in objects of their own; their bytes are among `bytes`
-    Duration turn_max{};       // the longest that saving held up a turn
+    Duration stall_max{};      // the longest that saving held up a turn
   };
 
   Checkpointer(Parts parts, Options options);
@@ -143,7 +143,7 @@ class Checkpointer {
   Task<Result<void>> publish(std::size_t group, std::vector<Taken> taken, std::optional<ledger::CheckpointName> object,
                              const std::optional<ledger::BookLists>& books);
   Task<Result<std::optional<ledger::BookLists>>> write_books(std::size_t group, const std::vector<Taken>& taken);
-  void count_turn(MonotonicTime began);
+  void count_stall(MonotonicTime began);
 
   Parts parts_;
   Options options_;

@@ -27,13 +27,13 @@ class Comparer {
     // Another request was executed at this number than the one that the proof vouches for.
     std::function<void(std::shared_ptr<const protocol::Proof>, protocol::SequenceNumber)> on_conflict;
   };
-  explicit Comparer(Parts parts) : parts_(std::move(parts)), work_(parts_.executor, bytes_per_turn) {}
+  explicit Comparer(Parts parts) : parts_(std::move(parts)), work_(parts_.executor, bytes_per_iteration) {}
 
   // All records that this worker has made so far are below `end`. The account's row is working or lent.
   void compare(std::shared_ptr<const protocol::Proof> proof, ledger::RecordNumber end);
 
  private:
-  static constexpr std::size_t bytes_per_turn = 16U << 10;
+  static constexpr std::size_t bytes_per_iteration = 16U << 10;
   struct Waiting {
     std::shared_ptr<const protocol::Proof> proof;
     ledger::RecordNumber end = 0;

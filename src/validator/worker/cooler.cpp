@@ -11,7 +11,7 @@ namespace {
 
 using protocol::ShardId;
 
-constexpr std::size_t merges_at_a_time = 8;
+constexpr std::size_t compactions_at_a_time = 8;
 constexpr Duration memory_check_period = std::chrono::seconds(1);
 constexpr std::uint64_t listings_waiting_max = 1U << 16;
 constexpr Duration listings_wait_max = std::chrono::seconds(1);
@@ -110,7 +110,7 @@ Task<> Cooler::begin_period() {
     auto records = owned->shard.begin_cooling_period().records;
     if (records.empty()) continue;
     parts_.log(*owned, std::move(records));
-    co_await next_turn(parts_.executor);
+    co_await next_iteration(parts_.executor);
     if (rows < listings_waiting_max) continue;
     rows = 0;
     co_await wait_for_effects(listings_waiting_max);
@@ -120,21 +120,21 @@ Task<> Cooler::begin_period() {
 Task<> Cooler::cool_all() {
   failure_.reset();
   const std::vector<ShardId> shards = candidates();
-  co_await in_parallel(parts_.executor, shards.size(), merges_at_a_time,
+  co_await in_parallel(parts_.executor, shards.size(), compactions_at_a_time,
                        [&](std::size_t i) { return cool(shards[i]); });
   if (failure_ && !store::is_store_outage(*failure_))
     log::warning("worker", "some idle accounts stay in memory until the next round: {}", failure_->message);
 }
 
 Task<> Cooler::cool(ShardId id) {
-  co_await next_turn(parts_.executor);
+  co_await next_iteration(parts_.executor);
   OwnedShard* owned = parts_.shards.find(id);
   if (owned == nullptr) co_return;
   const std::vector<shard::Row> rows = owned->shard.idle_rows();
   if (rows.size() < options_.rows_min) co_return;
   const shard::Tables before = owned->shard.tables();
   const tables::TableId output{id, {owned->epoch, next_number_++, parts_.rng.next_u64()}};
-  const auto after = co_await tables::compact(parts_.reader, output, before, rows, options_.merge);
+  const auto after = co_await tables::compact(parts_.reader, output, before, rows, options_.compaction);
   owned = parts_.shards.find(id);
   if (owned == nullptr || owned->epoch != output.name.shard_epoch) co_return;  // T2
   if (!after) {
@@ -144,8 +144,8 @@ Task<> Cooler::cool(ShardId id) {
     co_return;
   }
   parts_.log(*owned, owned->shard.cool(*after, rows).records);
-  ++metrics_.merges;
-  metrics_.bytes += after->front().bytes() * options_.merge.copies;
+  ++metrics_.compactions;
+  metrics_.bytes += after->front().bytes() * options_.compaction.copies;
   for (const shard::Table& table : tables::all_of(before))
     if (table.name() != after->back().name()) parts_.reader.forget(id, table);
   if (before) replaced_.emplace(id, before);

@@ -15,7 +15,7 @@ struct TableOptions {
   std::size_t memory_bytes = 512U << 20;          // for working rows
   std::size_t cache_bytes = 256U << 20;
   std::size_t reads_max = 64;  // see ColdReads
-  tables::CompactionOptions merge{};
+  tables::CompactionOptions compaction{};
 };
 
 class Cooler {
@@ -34,7 +34,7 @@ class Cooler {
     bool deletes = true;  // false: garbage is never deleted
   };
   struct Metrics {
-    std::uint64_t merges = 0, failures = 0, bytes = 0, deleted = 0;
+    std::uint64_t compactions = 0, failures = 0, bytes = 0, deleted = 0;
   };
   Cooler(Parts parts, TableOptions options);
 

@@ -64,7 +64,7 @@ struct Cooling : testing::TwoWorkers {
   std::map<std::string, std::shared_ptr<store::MemoryState>> buckets;
 
   Cooling() {
-    options = {.cool_after = 2s, .rows_min = 1, .cache_bytes = 0, .merge = {.block_bytes = 400}};
+    options = {.cool_after = 2s, .rows_min = 1, .cache_bytes = 0, .compaction = {.block_bytes = 400}};
     validator.options().checkpoints.every = 2s;
     validator.options().fee_period = 1s;
     validator.wrap_stores(
@@ -76,7 +76,7 @@ struct Cooling : testing::TwoWorkers {
     cool();
   }
   std::uint64_t working_rows() {
-    return validator.find("w0")->figures().working_rows + validator.find("w1")->figures().working_rows;
+    return validator.find("w0")->metrics().working_rows + validator.find("w1")->metrics().working_rows;
   }
   void cool() {
     executor.advance(15s);
@@ -130,12 +130,12 @@ TEST_F(Cooling, nothing_cools_below_format_5) {
 
 TEST_F(Cooling, a_cold_query_takes_one_read_and_writes_nothing) {
   start();
-  const auto logged = validator.find(home)->figures().log.bytes;
+  const auto logged = validator.find(home)->metrics().log.bytes;
   reads = {};
   EXPECT_EQ(validator.account(alice.account())->balance, 1'000'000);
   EXPECT_TRUE(std::holds_alternative<InsufficientFunds>(refusal_of(validator.ask(order(2'000'000)))));
   EXPECT_EQ(reads.count, 1U);
-  EXPECT_EQ(validator.find(home)->figures().log.bytes, logged);
+  EXPECT_EQ(validator.find(home)->metrics().log.bytes, logged);
   EXPECT_EQ(working_rows(), 0U);
 }
 
@@ -288,7 +288,7 @@ TEST_F(Cooling, a_lost_table_makes_its_accounts_unavailable_until_it_is_restored
 }
 
 TEST_F(Cooling, a_read_repairs_a_lost_copy) {
-  options.merge.copies = 2;
+  options.compaction.copies = 2;
   start();
   const auto keys = objects_of(alice.account());
   ASSERT_TRUE(validator.bucket()->del(keys.at(0)));
@@ -346,7 +346,7 @@ TEST_F(Cooling, a_flood_of_cold_queries_does_not_delay_another_client) {
   const MonotonicTime began = executor.now();
   EXPECT_TRUE(std::holds_alternative<Voted>(validator.ask(order(5))));
   EXPECT_LT(executor.now() - began, 150ms);
-  EXPECT_GT(validator.find(home)->figures().cold_reads.shed, 0U);
+  EXPECT_GT(validator.find(home)->metrics().cold_reads.shed, 0U);
 }
 
 TEST_F(Cooling, cold_accounts_are_published_in_split_shelves_and_not_again_after_a_restart) {
@@ -354,7 +354,7 @@ TEST_F(Cooling, cold_accounts_are_published_in_split_shelves_and_not_again_after
   const auto open = [this](const std::string& url) {
     return std::shared_ptr<store::ObjectStore>(store::make_memory_store(executor, buckets[url]));
   };
-  validator.options().publication = {.every = 2s, .tables_every = 1min, .open = open, .shelf_accounts_max = 60};
+  validator.options().publication = {.every = 2s, .tables_every = 1min, .open = open, .book_set_accounts_max = 60};
   ASSERT_TRUE(executor.run_until(ledger::write_public_urls(*plain, {"certified", "states"})));
   start();
   (void)open_children(bob.key(), 200);

@@ -10,7 +10,7 @@ namespace {
 using namespace protocol;
 
 // Effects between shards of one worker that one turn takes; the rest stay in their outboxes until the next.
-constexpr std::size_t own_effects_per_turn_max = 1U << 14;
+constexpr std::size_t own_effects_per_tick_max = 1U << 14;
 
 // An upper bound of the bytes that a proof takes in a message.
 std::size_t size_of(const Proof& proof) {
@@ -88,7 +88,7 @@ std::vector<shard::VerifiedEffects> Delivery::take_own() {
   std::vector<shard::VerifiedEffects> all;
   std::size_t effects = 0;
   shard::CausedEffects caused(parts_.network.id);
-  while (!own_.empty() && effects < own_effects_per_turn_max &&
+  while (!own_.empty() && effects < own_effects_per_tick_max &&
          caused.derived() < shard::VerifiedEffects::derived_at_once_max) {
     const EffectsOut next = own_.front();
     own_.pop_front();

@@ -17,14 +17,14 @@ constexpr Duration look_gap = std::chrono::milliseconds(200);
 
 Task<Result<void>> EpochKeeper::look() {
   const auto loaded = co_await ledger::load_epochs(store_, network_);
-  tell();
+  notify();
   ZEF_CO_TRY(loaded);
   co_return Result<void>{};
 }
 
-void EpochKeeper::tell() {
+void EpochKeeper::notify() {
   const Epoch newest = network_.newest().epoch;
-  if (newest <= std::exchange(told_, newest)) return;
+  if (newest <= std::exchange(reported_, newest)) return;
   log::info("worker", "the network is in epoch {}", newest.value());
   on_new_();
 }
@@ -53,7 +53,7 @@ Task<Answer> EpochKeeper::take(ShowEpochs shown) {
   outage_ = store_failed ? std::optional(kept.error().message) : std::nullopt;
   taking_ = false;
   taken_.set();
-  tell();
+  notify();
   if (store_failed) co_return Refused{Unavailable{kept.error().message}};
   if (!kept) co_return Refused{InvalidCertificate{kept.error().message}};
   co_return known(Epoch(shown.decisions.back().what.next.number.value() + 1));

@@ -32,14 +32,14 @@ class EpochKeeper {
 
  private:
   Task<> look_once();
-  void tell();
+  void notify();
 
   Executor& executor_;
   store::ObjectStore& store_;
   const protocol::Network& network_;
   std::size_t page_bytes_;
   std::function<void()> on_new_;
-  protocol::Epoch told_ = protocol::first_epoch;
+  protocol::Epoch reported_ = protocol::first_epoch;
   MonotonicTime next_look_{};
   bool looking_ = false;
   bool taking_ = false;

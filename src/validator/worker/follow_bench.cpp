@@ -21,15 +21,15 @@ constexpr std::size_t requests_of_each = 512;
 constexpr std::size_t signed_at_once = 64;
 
 std::vector<books::AccountSegment> past_of(const TestNetwork& net, std::size_t chain_length) {
-  std::vector<books::AccountSegment> chapters(requests / requests_of_each);
+  std::vector<books::AccountSegment> segments(requests / requests_of_each);
   std::vector<Value> values;
   std::vector<std::pair<std::size_t, std::vector<Request>>> chains;
-  for (std::size_t i = 0; i < chapters.size(); ++i) {
+  for (std::size_t i = 0; i < segments.size(); ++i) {
     protocol::testing::Chain chain(net, i);
-    chapters[i].account = net.uid(i);
+    segments[i].account = net.uid(i);
     for (std::size_t n = 0; n < requests_of_each; ++n) {
       if (n % proof_requests_max % chain_length == 0) chains.emplace_back(i, std::vector<Request>());
-      chains.back().second.push_back(chain.next(protocol::testing::pay(net.uid((i + n) % chapters.size()), 1 + n)));
+      chains.back().second.push_back(chain.next(protocol::testing::pay(net.uid((i + n) % segments.size()), 1 + n)));
     }
   }
   for (const auto& chain : chains) values.push_back({Confirm{chain.second.back()}});
@@ -39,10 +39,10 @@ std::vector<books::AccountSegment> past_of(const TestNetwork& net, std::size_t c
     its.pop_back();
     Proof proof{.account = net.uid(account), .earlier = {}, .certificate = certificates[i], .lock = {}};
     proof.earlier.assign(its.begin(), its.end());
-    chapters[account].executed.push_back(books::certified_of(proof, {}));
+    segments[account].executed.push_back(books::certified_of(proof, {}));
   }
-  std::ranges::sort(chapters, {}, [](const auto& it) { return std::pair(shard_of(it.account), it.account); });
-  return chapters;
+  std::ranges::sort(segments, {}, [](const auto& it) { return std::pair(shard_of(it.account), it.account); });
+  return segments;
 }
 
 Task<Result<store::Content>> give(store::Content bytes) { co_return bytes; }
@@ -60,8 +60,8 @@ void publish(const TestNetwork& net, const std::vector<books::AccountSegment>& p
   std::vector<books::Publisher::Part> parts;
   for (std::uint32_t group = 0; group < ledger::group_count; ++group) {
     books::BookWriter writer({.network = net.id(), .validator = {}, .group = group, .tier = 0, .merged = {}});
-    for (const books::AccountSegment& chapter : past)
-      if (ledger::group_of(shard_of(chapter.account)) == group) writer.add(chapter);
+    for (const books::AccountSegment& segment : past)
+      if (ledger::group_of(shard_of(segment.account)) == group) writer.add(segment);
     if (writer.empty()) continue;
     books::Publisher::Part part{.group = group, .book_set = {.shards = {}, .seen = 0, .books = {}, .table = {}}};
     for (std::size_t i = 0; i < books::group_shards; ++i)

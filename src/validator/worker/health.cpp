@@ -122,7 +122,7 @@ std::string HealthWatch::key_fault() const {
 }
 
 std::string HealthWatch::store_fault() const {
-  if (std::string known = parts_.known_store_trouble ? parts_.known_store_trouble() : ""; !known.empty()) return known;
+  if (std::string known = parts_.known_store_error ? parts_.known_store_error() : ""; !known.empty()) return known;
   // The store may accept other writes, and refuse only those of the WAL.
   if (const Duration writing = parts_.log_writing(); writing >= slot_time_max)
     return fmt::format("the store has not confirmed a WAL write for {} s", writing / std::chrono::seconds(1));

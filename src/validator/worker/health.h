@@ -34,7 +34,7 @@ class HealthWatch final : public ledger::ExternalKey {
     const crypto::Signer& key;
     LostVotes& lost_votes;
     std::function<Task<std::string>()> test_store;  // writes; returns what is wrong, or ""
-    std::function<std::string()> known_store_trouble;
+    std::function<std::string()> known_store_error;
     std::function<Duration()> log_writing;  // Wal::writing()
     std::function<std::string()> publication_failure;
   };

@@ -36,7 +36,7 @@ Task<Answer> PageReader::read(QueryExecuted query) const {
   std::vector<Proof> newest = owned.journal.executed(query.account, query.from, limit, end, bytes_max);
   const SequenceNumber newest_from = newest.empty() ? SequenceNumber(count) : first_of(newest.front());
   const ledger::BookList books = owned.books;
-  RecordReader records(segments, work, question);
+  RecordReader records(segments, work, query_number);
   auto proofs = co_await records.read(owned.history, query);
   if (!proofs) co_return not_now(proofs.error());
   SequenceNumber next = query.from;
@@ -54,12 +54,12 @@ Task<Answer> PageReader::read(QueryExecuted query) const {
   for (Proof& proof : *proofs) add(std::move(proof));
   for (std::size_t reads = 0; next < newest_from && has_space() && reads < page_books_max; ++reads) {
     if (!page.proofs.empty() && work.now() >= deadline) break;
-    const auto chapter = co_await library.find(group, books, {query.account, true, next.value()});
-    if (!chapter) co_return not_now(chapter.error());
-    if (!*chapter)
+    const auto segment = co_await library.find(group, books, {query.account, true, next.value()});
+    if (!segment) co_return not_now(segment.error());
+    if (!*segment)
       co_return not_now({ErrorKind::corrupt, "the history of account " + query.account.text() + " has a gap"});
-    co_await work.take(question, page_cost_min + library.take_read_bytes() + std::exchange(worked, 0));
-    for (const books::Certified& certified : (*chapter)->executed) {
+    co_await work.take(query_number, page_cost_min + library.take_read_bytes() + std::exchange(worked, 0));
+    for (const books::Certified& certified : (*segment)->executed) {
       const auto numbers = books::numbers_of(certified);
       if (numbers && numbers->end > next && has_space())
         add(books::proof_of(network, query.account, certified), !mutant("page_ignores_books"));
@@ -67,7 +67,7 @@ Task<Answer> PageReader::read(QueryExecuted query) const {
   }
   if (next >= newest_from)
     for (Proof& proof : newest) add(std::move(proof));
-  co_await work.take(question, page_cost_min + worked);  // for what follows, and for encoding the answer
+  co_await work.take(query_number, page_cost_min + worked);  // for what follows, and for encoding the answer
   if (next.value() < count) page.more_from = next;
   // One certificate for each chain of requests, not one for each request: who lacks them reads and checks far less.
   // Merging only drops certificates, so the page stays within its budget.
@@ -83,7 +83,7 @@ Task<Answer> PageReader::read(QueryReceived query) const {
   const books::Journal::Received newest = owned.journal.received(query.account, query.from, limit, end);
   const std::uint64_t newest_from = newest.credits.empty() ? count : newest.from;
   const ledger::BookList books = owned.books;
-  RecordReader records(segments, work, question);
+  RecordReader records(segments, work, query_number);
   auto logged = co_await records.read(owned.history, query);
   if (!logged) co_return not_now(logged.error());
   page.credits = std::move(*logged);
@@ -93,15 +93,15 @@ Task<Answer> PageReader::read(QueryReceived query) const {
       page.credits.push_back(credits[i]);
   };
   for (std::size_t reads = 0; next() < newest_from && page.credits.size() < limit && reads < page_books_max; ++reads) {
-    const auto chapter = co_await library.find(group, books, {query.account, false, next()});
-    if (!chapter) co_return not_now(chapter.error());
-    if (!*chapter)
+    const auto segment = co_await library.find(group, books, {query.account, false, next()});
+    if (!segment) co_return not_now(segment.error());
+    if (!*segment)
       co_return not_now({ErrorKind::corrupt, "the history of account " + query.account.text() + " has a gap"});
-    co_await work.take(question, page_cost_min + library.take_read_bytes());
-    add((*chapter)->received, (*chapter)->received_from);
+    co_await work.take(query_number, page_cost_min + library.take_read_bytes());
+    add((*segment)->received, (*segment)->received_from);
   }
   if (next() >= newest_from) add(newest.credits, newest.from);
-  co_await work.take(question, page_cost_min);
+  co_await work.take(query_number, page_cost_min);
   page.next = next();
   co_return page;
 }

@@ -17,9 +17,9 @@ struct PageReader {
   books::Library& library;
   const protocol::NetworkId& network;
   PageWork& work;
-  std::uint64_t question;    // its place among all that wait for work
-  ledger::RecordNumber end;  // records that were there when it was asked, and so many ...
-  std::uint64_t count;       // ... requests or credits that the account had
+  std::uint64_t query_number;  // its place among all that wait for work
+  ledger::RecordNumber end;    // records that were there when it was asked, and so many ...
+  std::uint64_t count;         // ... requests or credits that the account had
   std::size_t bytes_max = page_bytes_max;
 
   [[nodiscard]] Task<protocol::Answer> read(protocol::QueryExecuted query) const;

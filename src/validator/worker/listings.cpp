@@ -61,7 +61,7 @@ Task<> Listings::list_in_turn(Caller caller, SweepListing query) {
   const net::FlowId flow = net::flow_of_request(caller.request_id);
   sweeps_waiting_.take(flow);
   co_await wait_for_turn(sweep_scans_, flow);
-  co_await next_turn(reader_.executor());  // not inside the tick
+  co_await next_iteration(reader_.executor());  // not inside the tick
   respond_(caller, co_await scan_for(query));
   sweeps_waiting_.release(flow);
   sweep_scans_.finish();

@@ -64,12 +64,13 @@ Task<Result<Moves::Arriving>> Moves::load(const std::vector<ledger::OwnedShard>&
   co_return arriving;
 }
 
-Result<void> Moves::replay(OwnedShard& owned, const ledger::ReadPosition& place, ByteView body,
+Result<void> Moves::replay(OwnedShard& owned, const ledger::ReadPosition& position, ByteView body,
                            bool& handed_off) const {
   auto record = codec::decode<shard::Record>(body);
   if (!record)
-    return fail(ErrorKind::corrupt, fmt::format("worker {}, slot {}: cannot decode record {}: {}", place.worker.hex(),
-                                                place.slot, place.index, to_string(record.error())));
+    return fail(ErrorKind::corrupt,
+                fmt::format("worker {}, slot {}: cannot decode record {}: {}", position.worker.hex(), position.slot,
+                            position.index, to_string(record.error())));
   const auto* executed = std::get_if<shard::Executed>(&*record);
   const SequenceNumber next = executed != nullptr ? owned.shard.next(executed->proof->account) : SequenceNumber();
   ZEF_TRY(owned.shard.replay(*record));
@@ -77,7 +78,7 @@ Result<void> Moves::replay(OwnedShard& owned, const ledger::ReadPosition& place,
   if (parts_.books.writes_books())
     owned.journal.note(0, *record, next, owned.shard);  // durable: below every number of our own log
   else
-    owned.history.note(place, *record);
+    owned.history.note(position, *record);
   return {};
 }
 
@@ -123,9 +124,9 @@ void Moves::arrive(const ledger::OwnedShard& one, Arrival arrival) {
 Task<Result<Moves::Arriving>> Moves::load_and_replay(const std::vector<ledger::OwnedShard>& shards,
                                                      ledger::BlockedShards& blocked) {
   ZEF_CO_TRY_ASSIGN(auto& arriving, co_await load(shards, &blocked));
-  const auto deliver = [this, &arriving](ShardId id, const ledger::ReadPosition& place, ByteView body) {
+  const auto deliver = [this, &arriving](ShardId id, const ledger::ReadPosition& position, ByteView body) {
     bool handed_off = false;
-    return replay(arriving.at(id).owned, place, body, handed_off);
+    return replay(arriving.at(id).owned, position, body, handed_off);
   };
   ZEF_CO_TRY_ASSIGN(const auto count,
                     co_await ledger::replay_lineage(parts_.executor, parts_.store, shards, deliver, {&blocked}));
@@ -208,7 +209,7 @@ Task<> Moves::look_at_map() {
     return owner != nullptr && owner->worker != parts_.self.id;
   });
   co_await adopt_named();
-  if (!draining()) co_await rescue_sealed();
+  if (!draining()) co_await fail_over_sealed();
 }
 
 bool Moves::is_here(ShardId shard) const {
@@ -255,7 +256,7 @@ Task<> Moves::adopt_named() {
 }
 
 // While the map names a worker that was sealed, anyone resumes: whoever began its takeover may be dead.
-Task<> Moves::rescue_sealed() {
+Task<> Moves::fail_over_sealed() {
   std::vector<WorkerId> live{parts_.self.id};
   std::map<WorkerId, MonotonicTime> sealed;
   const MonotonicTime now = parts_.executor.now();
@@ -270,7 +271,7 @@ Task<> Moves::rescue_sealed() {
   sealed_since_ = std::move(sealed);
   std::ranges::sort(live);
   for (const auto& [victim, since] : std::map(sealed_since_)) {
-    if (now - since < options_.rescue_after) continue;
+    if (now - since < options_.failover_after) continue;
     const auto changed =
         co_await ledger::fail_over(parts_.executor, parts_.store, parts_.rng, parts_.self.id, victim,
                                    [live](ShardId shard) { return live[shard.value() % live.size()]; });

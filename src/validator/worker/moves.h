@@ -39,7 +39,7 @@ struct MoveOptions {
   Duration prepare_time_max = std::chrono::seconds(60);  // for the receiver to read what there is
   Duration watch_period = std::chrono::seconds(1);       // of looking at one's own head, while clients ask and ...
   Duration watch_idle_period = std::chrono::minutes(1);  // ... while they do not; a log that is written needs none
-  Duration rescue_after = std::chrono::seconds(3);       // a sealed worker's successor of its own name goes first
+  Duration failover_after = std::chrono::seconds(3);     // a sealed worker's successor of its own name goes first
   Duration successor_wait{};  // a drain serves on for so long while no other worker can take its shards
 };
 
@@ -119,7 +119,7 @@ class Moves {
   Task<> look_at_map();
   [[nodiscard]] bool is_here(protocol::ShardId shard) const;  // served, or in a move
   Task<> adopt_named();
-  Task<> rescue_sealed();
+  Task<> fail_over_sealed();
   // Returns the shards that this worker may now serve.
   Task<Result<std::vector<ledger::OwnedShard>>> take_and_claim(std::vector<ledger::OwnerChange> changes);
   struct Draining;
@@ -142,7 +142,7 @@ class Moves {
   Task<Result<Arriving>> load(const std::vector<ledger::OwnedShard>& shards, ledger::BlockedShards* blocked = nullptr);
   Task<Result<Arriving>> load_and_replay(const std::vector<ledger::OwnedShard>& shards, ledger::BlockedShards& blocked);
   Task<Result<void>> note_blocked(ledger::BlockedShards blocked);
-  Result<void> replay(OwnedShard& owned, const ledger::ReadPosition& place, ByteView body, bool& handed_off) const;
+  Result<void> replay(OwnedShard& owned, const ledger::ReadPosition& position, ByteView body, bool& handed_off) const;
 
   Parts parts_;
   Handlers handlers_;

@@ -45,9 +45,10 @@ Task<TakeAnswer> Moves::prepare(Take take) {
   auto loaded = co_await load(*entries);
   if (!loaded) co_return TakeAnswer{loaded.error().message};
   session->arriving = std::move(*loaded);
-  const auto deliver = [this, session = session.get()](ShardId id, const ledger::ReadPosition& place, ByteView body) {
+  const auto deliver = [this, session = session.get()](ShardId id, const ledger::ReadPosition& position,
+                                                       ByteView body) {
     bool handed_off = false;
-    auto done = replay(session->arriving.at(id).owned, place, body, handed_off);
+    auto done = replay(session->arriving.at(id).owned, position, body, handed_off);
     if (done && handed_off) session->handed_off.insert(id);
     if (done && !handed_off) session->handed_off.erase(id);
     return done;

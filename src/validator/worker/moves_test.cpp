@@ -41,7 +41,7 @@ TEST_F(WorkerMoves, do_not_make_the_checkpoints_of_a_long_running_worker_look_st
   validator.start_all();
   validator.executor().advance(std::chrono::minutes(5));
   ASSERT_TRUE(give(home, other, shards_of(home)));
-  EXPECT_LE(validator.find(other)->figures().oldest_checkpoint, std::chrono::minutes(1));
+  EXPECT_LE(validator.find(other)->metrics().oldest_checkpoint, std::chrono::minutes(1));
 }
 
 TEST_F(WorkerMoves, a_move_carries_votes_executions_effects_and_history) {
@@ -213,13 +213,13 @@ TEST_F(WorkerMoves, another_worker_adopts_what_a_rescuer_gives_it) {
   const Uid bob = on_other_worker();
   pay_once(alice, bob);
   const ledger::WorkerId victim = validator.find(home)->id();
-  const ledger::WorkerId heir = validator.find(other)->id();
+  const ledger::WorkerId new_owner = validator.find(other)->id();
   const auto zombie = validator.detach(home);
   auto store = store::make_memory_store(validator.executor(), validator.bucket());
   zef::testing::SeededRng rng(12);
-  const auto rescued = validator.executor().run_until(
-      ledger::fail_over(validator.executor(), *store, rng, heir, victim, [heir](ShardId) { return heir; }));
-  ASSERT_TRUE(rescued);
+  const auto failed_over = validator.executor().run_until(ledger::fail_over(
+      validator.executor(), *store, rng, new_owner, victim, [new_owner](ShardId) { return new_owner; }));
+  ASSERT_TRUE(failed_over);
   validator.executor().advance(std::chrono::seconds(5));
   EXPECT_EQ(validator.find(other)->shard_count(), 1024U);
   pay_once(alice, bob);
@@ -241,18 +241,18 @@ TEST_F(WorkerMoves, what_was_adopted_after_much_reading_is_saved) {
     ASSERT_TRUE(std::holds_alternative<SignedAccountState>(
         own.ask(SubmitProof{net.proof(alice.next(pay(on_other_worker(), 1)))})));
   const ledger::WorkerId victim = own.find(home)->id();
-  const ledger::WorkerId heir = own.find(other)->id();
+  const ledger::WorkerId new_owner = own.find(other)->id();
   own.crash(home);
   auto store = store::make_memory_store(own.executor(), own.bucket());
   zef::testing::SeededRng rng(12);
   ASSERT_TRUE(own.executor().run_until(
-      ledger::fail_over(own.executor(), *store, rng, heir, victim, [heir](ShardId) { return heir; })));
+      ledger::fail_over(own.executor(), *store, rng, new_owner, victim, [new_owner](ShardId) { return new_owner; })));
   own.executor().advance(std::chrono::seconds(5));
   EXPECT_EQ(own.find(other)->shard_count(), 1024U);
   const auto map = own.map();
   for (const ledger::ShardEntry& entry : map.entries) {
     ASSERT_EQ(entry.lineage.size(), 1U);
-    EXPECT_EQ(entry.lineage.front().worker, heir);
+    EXPECT_EQ(entry.lineage.front().worker, new_owner);
   }
   EXPECT_TRUE(map.entries[shard_of(net.uid(0)).value()].checkpoint);
   EXPECT_EQ(own.account(net.uid(0))->next, SequenceNumber(150));

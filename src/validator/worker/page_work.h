@@ -44,21 +44,21 @@ class PageBudget {
 
 class PageWork {
  public:
-  PageWork(Executor& executor, std::size_t bytes_per_turn)
+  PageWork(Executor& executor, std::size_t bytes_per_iteration)
       : executor_(executor),
-        bytes_per_turn_(static_cast<std::int64_t>(bytes_per_turn)),
-        left_(static_cast<std::int64_t>(bytes_per_turn)) {}
+        bytes_per_iteration_(static_cast<std::int64_t>(bytes_per_iteration)),
+        left_(static_cast<std::int64_t>(bytes_per_iteration)) {}
   PageWork(const PageWork&) = delete;
   PageWork& operator=(const PageWork&) = delete;
 
   // Returns when the page of this question may work on so many bytes. A piece larger than a turn's share is done in one
   // go, and later turns do less.
-  Task<> take(std::uint64_t question, std::size_t bytes) {
+  Task<> take(std::uint64_t query_number, std::size_t bytes) {
     if (left_ <= 0 || !waiting_.empty()) {
-      co_await from_callback<Go>([&](auto done) { waiting_.emplace(question, std::move(done)); });
+      co_await from_callback<Go>([&](auto done) { waiting_.emplace(query_number, std::move(done)); });
     }
     left_ -= static_cast<std::int64_t>(bytes);
-    renew_next_turn();
+    renew_next_iteration();
   }
   [[nodiscard]] MonotonicTime now() const { return executor_.now(); }
 
@@ -66,7 +66,7 @@ class PageWork {
   struct Go {};
 
   // The end of this turn is still this turn: the new share comes after everything else that is ready had its own.
-  void renew_next_turn() {
+  void renew_next_iteration() {
     if (std::exchange(renewing_, true)) return;
     executor_.at_turn_end([this, alive = std::weak_ptr(alive_)] {
       if (alive.expired()) return;
@@ -77,16 +77,16 @@ class PageWork {
   }
   void renew() {
     renewing_ = false;
-    left_ = std::min(left_ + bytes_per_turn_, bytes_per_turn_);
+    left_ = std::min(left_ + bytes_per_iteration_, bytes_per_iteration_);
     while (left_ > 0 && !waiting_.empty()) {
       auto next = waiting_.extract(waiting_.begin());
       next.mapped()(Go{});  // goes on here and now, up to its next wait
     }
-    if (left_ < bytes_per_turn_) renew_next_turn();
+    if (left_ < bytes_per_iteration_) renew_next_iteration();
   }
 
   Executor& executor_;
-  const std::int64_t bytes_per_turn_;
+  const std::int64_t bytes_per_iteration_;
   std::int64_t left_;  // of this turn; below 0: work that later turns pay for
   std::multimap<std::uint64_t, std::move_only_function<void(Go)>> waiting_;  // by the number of the question
   bool renewing_ = false;

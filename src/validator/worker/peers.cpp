@@ -117,17 +117,17 @@ void Peers::finish(const std::string& address, std::vector<std::pair<ShardId, Sh
       handlers_.on_failed(waiting.source, waiting.destination);
     peer.front.clear();
   };
-  const auto say_that_it_waits = [&](std::string_view why) {
+  const auto report_wait = [&](std::string_view why) {
     if (!std::exchange(peer.silent, true))
       log::info("worker", "delivery of effects to the worker at {} is delayed: {}", address, why);
   };
   if (!answer) {
-    say_that_it_waits(answer.error().message);
+    report_wait(answer.error().message);
     return fail_all();
   }
   const auto results = codec::decode<DeliveryResults>(*answer);
   if (results && results->results.empty()) {  // what a worker says until it serves
-    say_that_it_waits("the worker is starting");
+    report_wait("the worker is starting");
     return fail_all();
   }
   peer.silent = false;

@@ -17,9 +17,9 @@ struct TableNote {
 
 std::string note_key(const protocol::Hash& table) { return "published/" + table.hex(); }
 
-TableNote note_for(const Clock& clock, const ShelfView& shelf) {
+TableNote note_for(const Clock& clock, const BookSetView& book_set) {
   Bytes digests;
-  for (const AccountsView* view : shelf) append(digests, view->digest.view());
+  for (const AccountsView* view : book_set) append(digests, view->digest.view());
   return {static_cast<std::uint64_t>(clock.wall_now().time_since_epoch() / std::chrono::seconds(1)),
           crypto::sha256(digests)};
 }
@@ -38,27 +38,27 @@ AccountsView::AccountsView(const shard::Shard& shard)
   digest = crypto::sha256(state);
 }
 
-bool has_cold_rows(const ShelfView& shelf) {
-  return std::ranges::any_of(shelf, [](const AccountsView* view) { return view->tables != nullptr; });
+bool has_cold_rows(const BookSetView& book_set) {
+  return std::ranges::any_of(book_set, [](const AccountsView* view) { return view->tables != nullptr; });
 }
 
-Task<Result<bool>> is_table_current(tables::Reader& reader, const ShelfView& shelf,
+Task<Result<bool>> is_table_current(tables::Reader& reader, const BookSetView& book_set,
                                     std::optional<books::PublicTable> table, Duration period) {
   if (!table) co_return false;
   ZEF_CO_TRY_ASSIGN(const auto& got,
                     co_await ledger::allowing_damage(ledger::get_object(reader.store(), note_key(table->hash))));
   const auto note = got && *got ? ledger::decode_checksummed<TableNote>((*got)->bytes) : std::nullopt;
-  const TableNote now = note_for(reader.executor(), shelf);
+  const TableNote now = note_for(reader.executor(), book_set);
   if (!note) co_return false;
   // A time in the future wraps around, and so counts as old.
   co_return note->state == now.state ||
       now.built_s - note->built_s < static_cast<std::uint64_t>(period / std::chrono::seconds(1));
 }
 
-Task<Result<books::WrittenTable>> build_public_table(tables::Reader& reader, const ShelfView& shelf,
+Task<Result<books::WrittenTable>> build_public_table(tables::Reader& reader, const BookSetView& book_set,
                                                      books::TableTitle title) {
   books::TableWriter writer(title);
-  for (const AccountsView* view : shelf) {
+  for (const AccountsView* view : book_set) {
     Result<protocol::AccountState> state;
     const auto add = [&](tables::RowView row) {
       state = shard::account_in(row.key, row.value);
@@ -70,12 +70,12 @@ Task<Result<books::WrittenTable>> build_public_table(tables::Reader& reader, con
                       {shard::key_prefix(shard::RowKind::account)});
     ZEF_CO_TRY(co_await scan.run(add));
     ZEF_CO_TRY(state);
-    co_await next_turn(reader.executor());
+    co_await next_iteration(reader.executor());
   }
   books::WrittenTable table = std::move(writer).finish();
-  if (has_cold_rows(shelf))
+  if (has_cold_rows(book_set))
     ZEF_CO_TRY(co_await ledger::put_unless(reader.store(), note_key(table.hash),
-                                           ledger::encode_checksummed(note_for(reader.executor(), shelf)),
+                                           ledger::encode_checksummed(note_for(reader.executor(), book_set)),
                                            [](ByteView) { return false; }));
   co_return table;
 }

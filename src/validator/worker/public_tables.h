@@ -26,13 +26,13 @@ struct AccountsView {
 };
 
 // The views ascend by shard, and outlive the tasks.
-using ShelfView = std::vector<const AccountsView*>;
-[[nodiscard]] bool has_cold_rows(const ShelfView& shelf);
+using BookSetView = std::vector<const AccountsView*>;
+[[nodiscard]] bool has_cold_rows(const BookSetView& book_set);
 
 // Whether the shelf is unchanged since the table was built, or that was less than `period` ago.
-Task<Result<bool>> is_table_current(tables::Reader& reader, const ShelfView& shelf,
+Task<Result<bool>> is_table_current(tables::Reader& reader, const BookSetView& book_set,
                                     std::optional<books::PublicTable> table, Duration period);
-Task<Result<books::WrittenTable>> build_public_table(tables::Reader& reader, const ShelfView& shelf,
+Task<Result<books::WrittenTable>> build_public_table(tables::Reader& reader, const BookSetView& book_set,
                                                      books::TableTitle title);
 
 }  // namespace zef::worker

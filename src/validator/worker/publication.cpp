@@ -28,9 +28,9 @@ constexpr std::uint64_t backlog_step_bytes = 32U << 20;
 std::optional<books::PublicTable> common_table(const books::Catalog& catalog, const std::vector<ShardId>& shards) {
   std::optional<books::PublicTable> table;
   for (const ShardId shard : shards) {
-    const books::BookSet* shelf = books::book_set_with(catalog, shard);
-    if (shelf == nullptr || !shelf->table || (table && table != shelf->table)) return std::nullopt;
-    table = shelf->table;
+    const books::BookSet* book_set = books::book_set_with(catalog, shard);
+    if (book_set == nullptr || !book_set->table || (table && table != book_set->table)) return std::nullopt;
+    table = book_set->table;
   }
   return table;
 }
@@ -38,8 +38,8 @@ std::optional<books::PublicTable> common_table(const books::Catalog& catalog, co
 std::set<Hash> books_listed_in(const books::Publisher::Catalogs& catalogs) {
   std::set<Hash> hashes;
   for (const auto& [group, catalog] : catalogs)
-    for (const books::BookSet& shelf : catalog.book_sets)
-      for (const books::PublicBook& book : shelf.books) hashes.insert(book.hash);
+    for (const books::BookSet& book_set : catalog.book_sets)
+      for (const books::PublicBook& book : book_set.books) hashes.insert(book.hash);
   return hashes;
 }
 
@@ -130,9 +130,9 @@ Task<Result<void>> Publication::publish_round(Round& round) {
   if (news) {
     round.began = parts_.executor.now();
     const std::size_t width = round.occasion == Occasion::period ? 1 : groups_flushed_at_a_time;
-    const auto capture = [&](std::size_t group) { return changed_shelves(round, group); };
+    const auto capture = [&](std::size_t group) { return changed_book_sets(round, group); };
     ZEF_CO_TRY_ASSIGN(auto& groups,
-                      co_await ledger::gather<Shelves>(parts_.executor, ledger::group_count, width, capture));
+                      co_await ledger::gather<BookSets>(parts_.executor, ledger::group_count, width, capture));
     ZEF_CO_TRY(co_await write_heads(round, std::move(groups)));
     if (round.occasion != Occasion::start)
       for (const std::size_t group : round.tables_made) tables_[group].made = round.began;
@@ -156,8 +156,8 @@ Task<Result<void>> Publication::read_catalogs(Round& round) {
     ZEF_CO_TRY_ASSIGN(lost_tables_, co_await publisher_->missing_tables(std::move(listed)));
   }
   for (auto& [group, catalog] : round.catalogs)
-    for (books::BookSet& shelf : catalog.book_sets)
-      if (shelf.table && lost_tables_->contains(shelf.table->hash)) shelf.table.reset();
+    for (books::BookSet& book_set : catalog.book_sets)
+      if (book_set.table && lost_tables_->contains(book_set.table->hash)) book_set.table.reset();
   co_return Result<void>{};
 }
 
@@ -177,11 +177,11 @@ Task<Result<bool>> Publication::has_news(const Round& round) {
     const OwnedShard* owned = publishable(round, shard);
     if (owned == nullptr) continue;
     const std::size_t group = ledger::group_of(shard);
-    const books::BookSet* shelf = books::book_set_with(round.catalogs.at(group), shard);
+    const books::BookSet* book_set = books::book_set_with(round.catalogs.at(group), shard);
     const bool saved =
         round.occasion == Occasion::start ? owned->journal.segments(inherited_end_).empty() : owned->journal.empty();
-    if (!saved || shelf == nullptr || !shelf->table ||
-        !std::ranges::equal(shelf->books, owned->books, {}, &books::PublicBook::hash, &ledger::BookName::hash) ||
+    if (!saved || book_set == nullptr || !book_set->table ||
+        !std::ranges::equal(book_set->books, owned->books, {}, &books::PublicBook::hash, &ledger::BookName::hash) ||
         parts_.executor.now() - tables_[group].made.value_or(started_) >= options_.tables_every)
       co_return true;
   }
@@ -212,32 +212,32 @@ Task<Publication::Rows> Publication::take_rows(std::size_t group) {
 }
 
 // A power of two, so that the shelves of a growing group only ever split.
-std::size_t Publication::shelf_width(std::size_t group) const {
+std::size_t Publication::book_set_width(std::size_t group) const {
   std::uint64_t most = 1;
   for (std::size_t i = 0; i < ledger::group_size; ++i)
     if (const OwnedShard* owned = parts_.shards.find(ledger::shard_in(group, i)))
       most = std::max(most, owned->shard.account_count());
-  return std::bit_floor(std::max<std::uint64_t>(options_.shelf_accounts_max / most, 1));
+  return std::bit_floor(std::max<std::uint64_t>(options_.book_set_accounts_max / most, 1));
 }
 
 // One round reads about one full shelf of cold rows, so that its books are not held up.
 bool Publication::may_build_cold_table(const Round& round) const {
-  if (round.cold_rows_built >= options_.shelf_accounts_max / 2 || flush_wanted_.is_set()) return false;
+  if (round.cold_rows_built >= options_.book_set_accounts_max / 2 || flush_wanted_.is_set()) return false;
   if (round.occasion != Occasion::cold_tables) return round.occasion == Occasion::period;
   return round.cold_rows_built == 0 || parts_.executor.now() - round.began < cold_round_time;
 }
 
 // A shelf that keeps its table must not name it: a predecessor may still publish a newer table, and naming the older
 // one would take rows backwards. books::put_book_set takes the table from the head that ours follows.
-Task<Result<void>> Publication::add_tables(Round& round, std::size_t group, const Rows& rows, Shelves& parts) {
+Task<Result<void>> Publication::add_tables(Round& round, std::size_t group, const Rows& rows, BookSets& parts) {
   for (books::Publisher::Part& part : parts) {
-    ShelfView shelf;
+    BookSetView book_set;
     std::uint64_t count = 0;
-    for (const ShardId shard : part.book_set.shards) count += shelf.emplace_back(&rows.at(shard))->count;
-    if (has_cold_rows(shelf)) {
+    for (const ShardId shard : part.book_set.shards) count += book_set.emplace_back(&rows.at(shard))->count;
+    if (has_cold_rows(book_set)) {
       const auto listed = common_table(round.catalogs.at(group), part.book_set.shards);
-      const Duration period = table_period(options_.tables_every, count * shard_count / shelf.size());
-      ZEF_CO_TRY_ASSIGN(const bool current, co_await is_table_current(parts_.tables, shelf, listed, period));
+      const Duration period = table_period(options_.tables_every, count * shard_count / book_set.size());
+      ZEF_CO_TRY_ASSIGN(const bool current, co_await is_table_current(parts_.tables, book_set, listed, period));
       if (current) continue;
       if (!may_build_cold_table(round)) {
         round.tables_deferred = true;
@@ -249,7 +249,8 @@ Task<Result<void>> Publication::add_tables(Round& round, std::size_t group, cons
     }
     // The scrubber reports damage, which must not stop the books.
     const books::TableTitle title{parts_.network.id, validator_, static_cast<std::uint32_t>(group)};
-    ZEF_CO_TRY_ASSIGN(auto& table, co_await ledger::allowing_damage(build_public_table(parts_.tables, shelf, title)));
+    ZEF_CO_TRY_ASSIGN(auto& table,
+                      co_await ledger::allowing_damage(build_public_table(parts_.tables, book_set, title)));
     if (!table) {
       round.cold_rows_built -= count;
       continue;
@@ -260,18 +261,18 @@ Task<Result<void>> Publication::add_tables(Round& round, std::size_t group, cons
   co_return Result<void>{};
 }
 
-Task<Result<Publication::Shelves>> Publication::changed_shelves(Round& round, std::size_t group) {
-  if (!round.catalogs.contains(group)) co_return Shelves();
+Task<Result<Publication::BookSets>> Publication::changed_book_sets(Round& round, std::size_t group) {
+  if (!round.catalogs.contains(group)) co_return BookSets();
   const bool with_tables = needs_tables(round, group);
   const bool only_tables = round.occasion == Occasion::cold_tables;
-  if (only_tables && !with_tables) co_return Shelves();
+  if (only_tables && !with_tables) co_return BookSets();
   Rows rows;
   if (with_tables) rows = co_await take_rows(group);
   const ledger::RecordNumber captured = parts_.log.appended();
   ZEF_CO_TRY(co_await parts_.checkpoints.save(group));
 
-  const std::size_t width = shelf_width(group);
-  std::map<std::pair<std::size_t, std::vector<Hash>>, books::BookSet> shelves;  // neighbours with the same books
+  const std::size_t width = book_set_width(group);
+  std::map<std::pair<std::size_t, std::vector<Hash>>, books::BookSet> book_sets;  // neighbours with the same books
   for (std::size_t i = 0; i < ledger::group_size; ++i) {
     const ShardId shard = ledger::shard_in(group, i);
     ZEF_CO_TRY(co_await parts_.books.find_list(shard));
@@ -281,17 +282,17 @@ Task<Result<Publication::Shelves>> Publication::changed_shelves(Round& round, st
     if (!owned->journal.segments(captured).empty()) continue;
     std::vector<Hash> hashes;
     for (const ledger::BookName& book : owned->books) hashes.push_back(book.hash);
-    books::BookSet& shelf = shelves[{i / width, std::move(hashes)}];
-    shelf.shards.push_back(shard);
-    if (shelf.shards.size() > 1) continue;
-    shelf.seen = round.seen;
+    books::BookSet& book_set = book_sets[{i / width, std::move(hashes)}];
+    book_set.shards.push_back(shard);
+    if (book_set.shards.size() > 1) continue;
+    book_set.seen = round.seen;
     for (const ledger::BookName& book : owned->books) {
-      shelf.books.push_back({book.hash, book.index_bytes, book.bytes, book.tier});
+      book_set.books.push_back({book.hash, book.index_bytes, book.bytes, book.tier});
       round.keys[book.hash] = ledger::book_key(group, book.worker, book.number);
     }
   }
-  Shelves parts;
-  for (auto& [key, shelf] : shelves) parts.push_back({group, std::move(shelf)});
+  BookSets parts;
+  for (auto& [key, book_set] : book_sets) parts.push_back({group, std::move(book_set)});
   if (with_tables && !parts.empty()) {
     round.tables_made.insert(group);
     ZEF_CO_TRY(co_await add_tables(round, group, rows, parts));
@@ -303,11 +304,11 @@ Task<Result<Publication::Shelves>> Publication::changed_shelves(Round& round, st
   co_return parts;
 }
 
-Task<Result<void>> Publication::write_heads(Round& round, std::vector<Shelves> groups) {
+Task<Result<void>> Publication::write_heads(Round& round, std::vector<BookSets> groups) {
   std::set<Hash> known = books_listed_in(round.catalogs);
-  Shelves step;
+  BookSets step;
   std::uint64_t files = 0, bytes = 0;
-  for (Shelves& group : groups) {
+  for (BookSets& group : groups) {
     for (books::Publisher::Part& part : group) {
       for (const books::PublicBook& book : part.book_set.books) {
         if (!known.insert(book.hash).second) continue;
@@ -324,7 +325,7 @@ Task<Result<void>> Publication::write_heads(Round& round, std::vector<Shelves> g
   co_return co_await write_head(round, std::move(step));
 }
 
-Task<Result<void>> Publication::write_head(Round& round, Shelves parts) {
+Task<Result<void>> Publication::write_head(Round& round, BookSets parts) {
   if (parts.empty()) co_return Result<void>{};
   std::set<Hash> still_lost = *lost_tables_;
   for (const books::Publisher::Part& part : parts)

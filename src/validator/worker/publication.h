@@ -26,7 +26,7 @@ class Publication {
     Duration every = std::chrono::minutes(5);
     Duration tables_every = std::chrono::hours(1);  // all accounts of a group
     OpenStore open;                                 // with retries; none: this worker never publishes
-    std::uint64_t shelf_accounts_max = 500'000;     // released auditors read a book once for each shelf that lists it
+    std::uint64_t book_set_accounts_max = 500'000;  // released auditors read a book once for each shelf that lists it
   };
   struct Parts {
     Executor& executor;
@@ -59,7 +59,7 @@ class Publication {
   // The epochs of the shards that were here before the newest head was read: of others it proves nothing.
   using Epochs = std::map<protocol::ShardId, std::uint64_t>;
   using Rows = std::map<protocol::ShardId, AccountsView>;
-  using Shelves = std::vector<books::Publisher::Part>;
+  using BookSets = std::vector<books::Publisher::Part>;
   enum class Occasion {
     start,  // only if predecessors left something unpublished; without cold tables
     period,
@@ -91,13 +91,13 @@ class Publication {
   [[nodiscard]] const OwnedShard* publishable(const Round& round, protocol::ShardId shard) const;
   Task<Result<bool>> has_news(const Round& round);
   bool needs_tables(const Round& round, std::size_t group);
-  Task<Result<Shelves>> changed_shelves(Round& round, std::size_t group);
+  Task<Result<BookSets>> changed_book_sets(Round& round, std::size_t group);
   Task<Rows> take_rows(std::size_t group);
-  [[nodiscard]] std::size_t shelf_width(std::size_t group) const;
+  [[nodiscard]] std::size_t book_set_width(std::size_t group) const;
   [[nodiscard]] bool may_build_cold_table(const Round& round) const;
-  Task<Result<void>> add_tables(Round& round, std::size_t group, const Rows& rows, Shelves& parts);
-  Task<Result<void>> write_heads(Round& round, std::vector<Shelves> groups);
-  Task<Result<void>> write_head(Round& round, Shelves parts);
+  Task<Result<void>> add_tables(Round& round, std::size_t group, const Rows& rows, BookSets& parts);
+  Task<Result<void>> write_heads(Round& round, std::vector<BookSets> groups);
+  Task<Result<void>> write_head(Round& round, BookSets parts);
   Task<Result<store::Content>> read_book(std::string key);
 
   Parts parts_;

@@ -44,10 +44,10 @@ class LinkedBucket final : public store::testing::ForwardingStore {
   BucketLink& link_;
 };
 
-struct PublicationAcrossLives : ::testing::Test {
+struct PublicationAcrossActivations : ::testing::Test {
   static constexpr std::size_t accounts = 64;
 
-  PublicationAcrossLives() {
+  PublicationAcrossActivations() {
     for (std::size_t i = 0; i < accounts; ++i) payers.emplace_back(net, i);
     EXPECT_TRUE(executor.run_until(ledger::write_public_urls(*plain, {"certified", "states"})));
     // A replaced worker does not notice by itself.
@@ -88,9 +88,9 @@ struct PublicationAcrossLives : ::testing::Test {
   };
   Bytes file(const std::string& key) { return bucket->get(key, std::nullopt).value().value().bytes; }
   std::size_t heads() { return bucket->list("heads/", "", 10'000).value().size(); }
-  void read_shelf(const books::BookSet& shelf, PublicState& state) {
-    const auto covers = [&](const Uid& uid) { return std::ranges::binary_search(shelf.shards, shard_of(uid)); };
-    for (const books::PublicBook& book : shelf.books) {
+  void read_book_set(const books::BookSet& book_set, PublicState& state) {
+    const auto covers = [&](const Uid& uid) { return std::ranges::binary_search(book_set.shards, shard_of(uid)); };
+    for (const books::PublicBook& book : book_set.books) {
       auto reader = books::BookReader::open(file(books::book_key(book.hash)), book.hash).value();
       while (const auto part = reader.next_part().value()) {
         if (!covers(part->account)) continue;
@@ -99,10 +99,10 @@ struct PublicationAcrossLives : ::testing::Test {
         if (!part->received.empty()) counters[1] = part->received_from + part->received.size();
       }
     }
-    if (!shelf.table) return;
-    for (const ShardId shard : shelf.shards) state.tables[shard] = shelf.table->hash;
-    const Bytes table = file(books::table_key(shelf.table->hash));
-    const auto index = books::TableIndex::decode(table, shelf.table->hash).value();
+    if (!book_set.table) return;
+    for (const ShardId shard : book_set.shards) state.tables[shard] = book_set.table->hash;
+    const Bytes table = file(books::table_key(book_set.table->hash));
+    const auto index = books::TableIndex::decode(table, book_set.table->hash).value();
     for (std::size_t block = 0; block < index.block_count(); ++block) {
       const auto [from, length] = index.range_of(block);
       const auto rows = index.read_block(block, ByteView(table).subspan(from, length)).value();
@@ -117,7 +117,7 @@ struct PublicationAcrossLives : ::testing::Test {
     for (const auto& hash : head.catalogs) {
       if (!hash) continue;
       const auto catalog = codec::decode<books::Catalog>(file(books::catalog_key(*hash))).value();
-      for (const books::BookSet& shelf : catalog.book_sets) read_shelf(shelf, state);
+      for (const books::BookSet& book_set : catalog.book_sets) read_book_set(book_set, state);
     }
     return state;
   }
@@ -153,7 +153,7 @@ struct PublicationAcrossLives : ::testing::Test {
   std::uint64_t payments_each = 0;
 };
 
-TEST_F(PublicationAcrossLives, all_groups_fit_into_the_stop_time_on_a_slow_bucket) {
+TEST_F(PublicationAcrossActivations, all_groups_fit_into_the_stop_time_on_a_slow_bucket) {
   for (int life = 0; life < 2; ++life) {
     start(slow);
     all_pay();
@@ -163,7 +163,7 @@ TEST_F(PublicationAcrossLives, all_groups_fit_into_the_stop_time_on_a_slow_bucke
   EXPECT_LE(slow.puts_in_flight_max, 16U);
 }
 
-TEST_F(PublicationAcrossLives, an_idle_life_resumes_an_interrupted_publication) {
+TEST_F(PublicationAcrossActivations, an_idle_life_resumes_an_interrupted_publication) {
   for (const char* step : {"books/", "tables/", "catalogs/", "heads/"}) {
     stuck.held = step;
     start(stuck);
@@ -176,7 +176,7 @@ TEST_F(PublicationAcrossLives, an_idle_life_resumes_an_interrupted_publication) 
   }
 }
 
-TEST_F(PublicationAcrossLives, a_start_publishes_what_a_killed_worker_executed) {
+TEST_F(PublicationAcrossActivations, a_start_publishes_what_a_killed_worker_executed) {
   for (int life = 0; life < 2; ++life) {
     start(stuck);
     all_pay();
@@ -186,8 +186,8 @@ TEST_F(PublicationAcrossLives, a_start_publishes_what_a_killed_worker_executed) 
   }
 }
 
-TEST_F(PublicationAcrossLives, short_lives_work_off_a_backlog) {
-  options.books.merge_from = 100;
+TEST_F(PublicationAcrossActivations, short_lives_work_off_a_backlog) {
+  options.books.compact_from = 100;
   for (int life = 0; life < 20; ++life) {
     start(stuck);
     all_pay();
@@ -200,7 +200,7 @@ TEST_F(PublicationAcrossLives, short_lives_work_off_a_backlog) {
   EXPECT_TRUE(all_is_public());
 }
 
-TEST_F(PublicationAcrossLives, an_idle_life_writes_nothing_although_tables_are_older_than_books) {
+TEST_F(PublicationAcrossActivations, an_idle_life_writes_nothing_although_tables_are_older_than_books) {
   options.publication.every = 5s;
   start(fast);
   all_pay();
@@ -214,7 +214,7 @@ TEST_F(PublicationAcrossLives, an_idle_life_writes_nothing_although_tables_are_o
   EXPECT_TRUE(all_is_public());
 }
 
-TEST_F(PublicationAcrossLives, an_idle_life_restores_a_lost_table_and_the_copy_of_the_head) {
+TEST_F(PublicationAcrossActivations, an_idle_life_restores_a_lost_table_and_the_copy_of_the_head) {
   start(fast);
   all_pay();
   rest();
@@ -226,7 +226,7 @@ TEST_F(PublicationAcrossLives, an_idle_life_restores_a_lost_table_and_the_copy_o
   }
 }
 
-TEST_F(PublicationAcrossLives, a_predecessors_late_shelves_are_replaced_at_once) {
+TEST_F(PublicationAcrossActivations, a_predecessors_late_shelves_are_replaced_at_once) {
   stuck.held = fast.held = "heads/";
   start(stuck);
   all_pay();
@@ -241,7 +241,7 @@ TEST_F(PublicationAcrossLives, a_predecessors_late_shelves_are_replaced_at_once)
   EXPECT_TRUE(all_is_public());
 }
 
-TEST_F(PublicationAcrossLives, a_worker_that_is_replaced_while_it_saves_publishes_no_rows_beyond_its_books) {
+TEST_F(PublicationAcrossActivations, a_worker_that_is_replaced_while_it_saves_publishes_no_rows_beyond_its_books) {
   options.publication.every = 5s;
   start(fast);
   executor.advance(1s);
@@ -256,7 +256,7 @@ TEST_F(PublicationAcrossLives, a_worker_that_is_replaced_while_it_saves_publishe
   executor.advance(2s);
 }
 
-TEST_F(PublicationAcrossLives, a_kept_table_does_not_displace_a_predecessors_newer_one) {
+TEST_F(PublicationAcrossActivations, a_kept_table_does_not_displace_a_predecessors_newer_one) {
   let_accounts_cool();
   options.publication = {.every = 20s, .tables_every = 10s};
   start(fast);
@@ -285,9 +285,9 @@ TEST_F(PublicationAcrossLives, a_kept_table_does_not_displace_a_predecessors_new
   EXPECT_TRUE(all_is_public());
 }
 
-TEST_F(PublicationAcrossLives, cold_tables_follow_the_books_and_are_completed_by_a_rest) {
+TEST_F(PublicationAcrossActivations, cold_tables_follow_the_books_and_are_completed_by_a_rest) {
   let_accounts_cool();
-  options.publication.shelf_accounts_max = 64;
+  options.publication.book_set_accounts_max = 64;
   start(stuck);
   all_pay();
   executor.advance(15s);
@@ -303,9 +303,9 @@ TEST_F(PublicationAcrossLives, cold_tables_follow_the_books_and_are_completed_by
   EXPECT_TRUE(all_is_public());
 }
 
-TEST_F(PublicationAcrossLives, missing_cold_tables_are_all_built_in_one_period) {
+TEST_F(PublicationAcrossActivations, missing_cold_tables_are_all_built_in_one_period) {
   let_accounts_cool();
-  options.publication.shelf_accounts_max = 32;
+  options.publication.book_set_accounts_max = 32;
   start(stuck);
   all_pay();
   executor.advance(15s);
@@ -317,17 +317,17 @@ TEST_F(PublicationAcrossLives, missing_cold_tables_are_all_built_in_one_period) 
   EXPECT_TRUE(all_is_public());
 }
 
-TEST_F(PublicationAcrossLives, joined_shards_keep_their_tables) {
+TEST_F(PublicationAcrossActivations, joined_shards_keep_their_tables) {
   books::Catalog catalog;
   for (std::uint16_t i = 0; i < 2; ++i)
     books::put_book_set(catalog, {.shards = {ShardId(i)}, .table = books::PublicTable{.bytes = i}});
   books::Catalog expected = catalog;
-  for (books::BookSet& shelf : expected.book_sets) shelf.seen = 1;
+  for (books::BookSet& book_set : expected.book_sets) book_set.seen = 1;
   books::put_book_set(catalog, {.shards = {ShardId(0), ShardId(1)}, .seen = 1});
   EXPECT_EQ(catalog, expected);
 }
 
-TEST_F(PublicationAcrossLives, a_newcomer_builds_on_its_own_heads_before_its_adoption) {
+TEST_F(PublicationAcrossActivations, a_newcomer_builds_on_its_own_heads_before_its_adoption) {
   const auto both = store::make_memory_store(executor, bucket);
   const crypto::SigningKey& unknown = payers[0].key();
   for (std::uint16_t life = 0; life < 2; ++life) {

@@ -91,7 +91,7 @@ TEST_F(PublicationTest, an_audit_finds_nothing_wrong_whoever_dies_and_wherever_s
   publish_to({"certified", "states"});
   validator.options().checkpoints.every = seconds(4);
   validator.options().garbage_grace = seconds(10);
-  validator.options().books.merge_from = 3;
+  validator.options().books.compact_from = 3;
   validator.start_all();
   audit::testing::LocalAudit following(net, buckets["certified"], buckets["states"]);
   for (int round = 0; round < 12; ++round) {
@@ -127,7 +127,7 @@ TEST_F(PublicationTest, an_audit_finds_nothing_wrong_whoever_dies_and_wherever_s
 TEST_F(PublicationTest, who_follows_reads_each_book_once_while_books_merge) {
   publish_to({"certified", "states"});
   validator.options().checkpoints.every = seconds(1);
-  validator.options().books.merge_from = 2;
+  validator.options().books.compact_from = 2;
   validator.start_all();
   pay_some(30);
   audit::testing::LocalAudit following(net, buckets["certified"], buckets["states"]);

@@ -46,23 +46,23 @@ TEST_F(QuietTest, a_lone_payment_causes_at_most_15_puts) {
     RecordProperty("puts", static_cast<int>(asked->put.requests - before));
     EXPECT_LE(asked->put.requests - before, 15U);
     EXPECT_EQ(worker->totals().fees_credited, worker->totals().fees);
-    EXPECT_LE(worker->figures().oldest_checkpoint, seconds(35)) << "a skipped save counts as made";
+    EXPECT_LE(worker->metrics().oldest_checkpoint, seconds(35)) << "a skipped save counts as made";
   }
 }
 
 TEST_F(QuietTest, an_effect_between_own_shards_is_in_the_slot_of_its_cause) {
   Chain alice(net, 4);
-  const std::uint64_t slots = worker->figures().log.segments;
+  const std::uint64_t slots = worker->metrics().log.segments;
   transfer(alice, 9);
   EXPECT_EQ(worker->totals().effects_waiting, 0U);
-  EXPECT_EQ(worker->figures().log.segments - slots, 2U);
+  EXPECT_EQ(worker->metrics().log.segments - slots, 2U);
 }
 
 TEST_F(QuietTest, unchanged_groups_hold_on_to_at_most_128_slots) {
   Chain alice(net, 4);
   for (int payment = 0; payment < 70; ++payment) transfer(alice, 9);
   validator.executor().advance(seconds(61));
-  const std::uint64_t slots = worker->figures().log.segments;
+  const std::uint64_t slots = worker->metrics().log.segments;
   ASSERT_GT(slots, 128U);
   for (const ledger::ShardEntry& entry : validator.map().entries) ASSERT_LT(slots - entry.lineage.front().from, 128U);
 }

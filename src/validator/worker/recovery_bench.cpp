@@ -100,9 +100,9 @@ class Past {
   }
   void note() {
     for (; !notes_.empty() && noted_ < log_.confirmed(); ++noted_) {
-      const auto place = log_.position_of(noted_);
+      const auto position = log_.position_of(noted_);
       const auto& [shard, record] = notes_.front();
-      shards_.find(shard)->history.note({id_, place.slot, place.index}, record);
+      shards_.find(shard)->history.note({id_, position.slot, position.index}, record);
       notes_.pop_front();
     }
   }
@@ -127,10 +127,10 @@ void begin(benchmark::State& state) {
   const TestNetwork net({.accounts = 1, .balance = 1'000'000'000});
   Genesis genesis = net.genesis();
   genesis.accounts.assign(accounts, genesis.accounts.front());
-  const zef::testing::TempDirectory folder;
+  const zef::testing::TempDirectory directory;
   net::Loop loop;
   zef::testing::SeededRng rng(1);
-  const auto store = store::make_file_store(loop, folder.path().string()).value();
+  const auto store = store::make_file_store(loop, directory.path().string()).value();
   const ledger::StoreIdentity identity{network_id_of(genesis), ValidatorIndex(0)};
   ZEF_CHECK(run(loop, ledger::initialise_store(*store, rng, identity, {"w0", "w1", "w2", "w3"})).has_value());
 
@@ -158,7 +158,7 @@ void begin(benchmark::State& state) {
     state.counters["replayed"] = static_cast<double>(worker.replayed_records());
   }
   state.counters["checkpoint_MB"] = static_cast<double>(saved.bytes) / 1e6;
-  state.counters["turn_max_ms"] = std::chrono::duration<double, std::milli>(saved.turn_max).count();
+  state.counters["turn_max_ms"] = std::chrono::duration<double, std::milli>(saved.stall_max).count();
 }
 BENCHMARK(begin)
     ->ArgNames({"accounts", "transfers", "saved"})

@@ -80,7 +80,7 @@ class ReleaseQueue {
     bool filled = false;
     bool durable = false;
   };
-  using Place = std::shared_ptr<Signed>;
+  using Reservation = std::shared_ptr<Signed>;
 
   // `after`: all records with a number below it must be durable first. Never lower than that of the one before.
   void push(ledger::RecordNumber after, Release release) {
@@ -89,33 +89,33 @@ class ReleaseQueue {
     const bool early = leaves_early(after, release);
     add(early, {after, std::move(release), nullptr});
   }
-  [[nodiscard]] Place reserve(ledger::RecordNumber after, std::size_t count) {
+  [[nodiscard]] Reservation reserve(ledger::RecordNumber after, std::size_t count) {
     size_ += count;
-    auto place = std::make_shared<Signed>(Signed{.count = count});
-    add(mutant("answer_before_durable"), {after, {}, place});
-    return place;
+    auto reservation = std::make_shared<Signed>(Signed{.count = count});
+    add(mutant("answer_before_durable"), {after, {}, reservation});
+    return reservation;
   }
-  void fill(const Place& place, std::vector<ClientAnswer> answers) {
-    ZEF_CHECK(answers.size() == place->count && !place->filled);
-    place->answers = std::move(answers);
-    place->filled = true;
-    if (place->durable) late_.push_back(place);
+  void fill(const Reservation& reservation, std::vector<ClientAnswer> answers) {
+    ZEF_CHECK(answers.size() == reservation->count && !reservation->filled);
+    reservation->answers = std::move(answers);
+    reservation->filled = true;
+    if (reservation->durable) late_.push_back(reservation);
   }
   // Hands over everything that may leave now; what waits for the log alone, in order.
   template <class Consumer>
   void release(ledger::RecordNumber confirmed, Consumer consume) {
-    for (const Place& place : std::exchange(late_, {})) hand_over(*place, consume);
+    for (const Reservation& reservation : std::exchange(late_, {})) hand_over(*reservation, consume);
     while (!queue_.empty() && queue_.front().after <= confirmed) {
       Waiting next = std::move(queue_.front());
       queue_.pop_front();
-      if (next.place == nullptr) {
+      if (next.reservation == nullptr) {
         --size_;
         bytes_ -= bytes_of(next.release);
         consume(std::move(next.release));
-      } else if (next.place->filled) {
-        hand_over(*next.place, consume);
+      } else if (next.reservation->filled) {
+        hand_over(*next.reservation, consume);
       } else {
-        next.place->durable = true;
+        next.reservation->durable = true;
       }
     }
   }
@@ -131,7 +131,7 @@ class ReleaseQueue {
   struct Waiting {
     ledger::RecordNumber after;
     Release release;
-    Place place;  // in the place of `release`
+    Reservation reservation;  // in the place of `release`
   };
   void add(bool early, Waiting waiting) {
     if (early) {
@@ -154,7 +154,7 @@ class ReleaseQueue {
   }
 
   std::deque<Waiting> queue_;
-  std::vector<Place> late_;  // durable for a while, signed only now
+  std::vector<Reservation> late_;  // durable for a while, signed only now
   std::size_t size_ = 0;
   std::size_t bytes_ = 0;  // of the client responses from push()
 };

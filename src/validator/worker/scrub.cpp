@@ -103,7 +103,7 @@ Task<Result<ScrubReport>> scrub_shards(Executor& executor, store::ObjectStore& s
 }
 
 Task<Result<void>> scrub_book(Executor& executor, store::ObjectStore& store, std::string key, ledger::BookName book) {
-  constexpr std::size_t parts_per_turn = 256;
+  constexpr std::size_t parts_per_iteration = 256;
   ZEF_CO_TRY_ASSIGN(auto& bytes, co_await ledger::get_book(store, key, std::nullopt));
   auto reader = books::BookReader::open(std::move(bytes), book.hash);
   if (!reader) co_return ledger::corrupt_object(key, reader.error().message);
@@ -111,7 +111,7 @@ Task<Result<void>> scrub_book(Executor& executor, store::ObjectStore& store, std
     const auto part = reader->next_part();
     if (!part) co_return ledger::corrupt_object(key, part.error().message);
     if (!*part) co_return Result<void>{};
-    if (parts % parts_per_turn == 0) co_await next_turn(executor);
+    if (parts % parts_per_iteration == 0) co_await next_iteration(executor);
   }
 }
 

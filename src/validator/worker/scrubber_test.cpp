@@ -53,13 +53,13 @@ TEST_F(Repair, of_a_damaged_checkpoint) {
 }
 
 TEST_F(Repair, of_a_slot_holds_when_its_worker_inherits_shards_and_crashes) {
-  const ledger::WorkerId heir = entry().owner, victim = validator.find(other)->id();
-  rot(ledger::slot_key(heir, entry().checkpoint.value().slot - 1));
+  const ledger::WorkerId new_owner = entry().owner, victim = validator.find(other)->id();
+  rot(ledger::slot_key(new_owner, entry().checkpoint.value().slot - 1));
   validator.find(home)->scrub_soon();
   pass(1);
   ASSERT_THAT(findings(), ::testing::IsEmpty());
   crash_all();
-  ASSERT_TRUE(run(ledger::fail_over(executor, joined, rng, {}, victim, [&](protocol::ShardId) { return heir; })));
+  ASSERT_TRUE(run(ledger::fail_over(executor, joined, rng, {}, victim, [&](protocol::ShardId) { return new_owner; })));
   EXPECT_THAT(findings(), ::testing::IsEmpty());
   validator.start_all();
   expect_whole_after_a_crash();

@@ -22,27 +22,27 @@ struct Signing::Batch {
 Signing::Signing(const Parts& parts)
     : parts_(parts), prefix_(batch_root_prefix(parts.network.id)), leaves_(parts.network.id) {}
 
-void Signing::end_turn(ledger::RecordNumber after, bool hold) {
+void Signing::end_tick(ledger::RecordNumber after, bool hold) {
   constexpr std::size_t part_max = crypto::BatchSignature::batch_size_max;
-  if (after > std::exchange(logged_, after) && !turn_.empty() && !std::exchange(paid_, true))
+  if (after > std::exchange(logged_, after) && !current_.empty() && !std::exchange(paid_, true))
     parts_.executor.cancel(std::exchange(timer_, TimerId::none));  // it may wait for the budget
-  gathered_count_ += turn_.size();
-  while (turn_.size() > part_max) {  // more than one signature can cover
-    const auto first = std::make_move_iterator(turn_.begin());
+  gathered_count_ += current_.size();
+  while (current_.size() > part_max) {  // more than one signature can cover
+    const auto first = std::make_move_iterator(current_.begin());
     std::vector<Item> items(first, first + part_max);
-    turn_.erase(turn_.begin(), turn_.begin() + part_max);
+    current_.erase(current_.begin(), current_.begin() + part_max);
     gathered_.push_back({std::move(items), parts_.releases.reserve(after, part_max)});
   }
-  if (!turn_.empty()) {
-    const std::size_t count = turn_.size();
-    gathered_.push_back({std::exchange(turn_, std::exchange(room_, {})), parts_.releases.reserve(after, count)});
+  if (!current_.empty()) {
+    const std::size_t count = current_.size();
+    gathered_.push_back({std::exchange(current_, std::exchange(room_, {})), parts_.releases.reserve(after, count)});
   }
   held_ = hold && !gathered_.empty();
   if (held_) return;
-  in_turn_ = true;
+  in_tick_ = true;
   sign_gathered();
   if (!paid_ && !gathered_.empty() && parts_.executor.now() < free_spent_) shed_free_queries();
-  in_turn_ = false;
+  in_tick_ = false;
 }
 
 void Signing::sign_held() {
@@ -88,7 +88,7 @@ void Signing::shed_free_queries() {
     std::vector<ClientAnswer> answers;
     answers.reserve(part.items.size());
     for (const Item& item : part.items) answers.push_back({item.caller, refusal});
-    parts_.releases.fill(part.place, std::move(answers));
+    parts_.releases.fill(part.reservation, std::move(answers));
     gathered_count_ -= part.items.size();
     gathered_.pop_back();
   }
@@ -134,7 +134,7 @@ void Signing::sign_next() {
                           if (!batch) return;  // this worker is gone
                           batch_.reset();
                           finish(*batch, signature);
-                          if (in_turn_) return;
+                          if (in_tick_) return;
                           sign_gathered();
                           parts_.on_late();
                         });
@@ -161,7 +161,7 @@ void Signing::finish(Batch& batch, const Result<Signature>& signature) {
         answers.push_back({item.caller, codec::encode(Answer(Refused{Unavailable{"the signing key is unavailable"}}))});
       }
     }
-    parts_.releases.fill(part.place, std::move(answers));
+    parts_.releases.fill(part.reservation, std::move(answers));
     part.items.clear();
     if (room_.capacity() < part.items.capacity()) room_ = std::move(part.items);
   }

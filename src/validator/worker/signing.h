@@ -60,10 +60,10 @@ class Signing {
 
   // What is to be signed for whom, in the turn that runs.
   using What = std::variant<shard::VoteToSign, protocol::AccountState, protocol::Standing, protocol::Testimony>;
-  void add(Caller caller, protocol::ShardId shard, What what) { turn_.push_back({caller, shard, std::move(what)}); }
+  void add(Caller caller, protocol::ShardId shard, What what) { current_.push_back({caller, shard, std::move(what)}); }
   // Puts the answers of the turn into the release queue, signed now or later. `after`: as in ReleaseQueue::push().
   // With `hold`, signing waits for sign_held() or for a turn that is not held.
-  void end_turn(ledger::RecordNumber after, bool hold = false);
+  void end_tick(ledger::RecordNumber after, bool hold = false);
   // Signs held turns, once the executor's current turn has sent its responses and its WAL write.
   void sign_held();
 
@@ -75,7 +75,7 @@ class Signing {
   };
   struct Part {  // of a turn, or all of it
     std::vector<Item> items;
-    ReleaseQueue::Place place;
+    ReleaseQueue::Reservation reservation;
   };
   struct Batch;
   void sign_gathered();
@@ -87,7 +87,7 @@ class Signing {
   Parts parts_;
   Bytes prefix_;                                     // of what a batch signature signs
   protocol::TickHashes leaves_;                      // of what is signed next
-  std::vector<Item> turn_;                           // of the turn that runs
+  std::vector<Item> current_;                        // of the turn that runs
   std::vector<Item> room_;                           // an empty vector that keeps its memory
   std::vector<Part> gathered_;                       // of turns that have ended
   std::size_t gathered_count_ = 0;                   // of their items
@@ -98,7 +98,7 @@ class Signing {
   bool paid_ = false;                                // a gathered turn has made a record
   TimerId timer_ = TimerId::none;
   bool held_ = false;
-  bool in_turn_ = false;  // a signature that comes now is not late
+  bool in_tick_ = false;  // a signature that comes now is not late
   bool failing_ = false;  // told already
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -63,7 +63,7 @@ struct SigningTest : ::testing::Test {
       state.nonce.bytes.fill(static_cast<std::uint8_t>(caller));
       signing.add({{}, caller}, ShardId(0), state);
     }
-    signing.end_turn(after);
+    signing.end_tick(after);
   }
   // The callers who are answered now: with a valid signature; or, as 100 more, with a refusal.
   std::vector<std::uint64_t> released(ledger::RecordNumber confirmed) {
@@ -140,7 +140,7 @@ TEST_F(SigningTest, has_no_more_than_one_signature_asked_for_in_a_period) {
     AccountState state;
     state.nonce.bytes.fill(static_cast<std::uint8_t>(caller));
     dear.add({{}, caller}, ShardId(0), state);
-    dear.end_turn(1);
+    dear.end_tick(1);
   };
   turn_of(1);
   signer.sign();
@@ -158,7 +158,7 @@ TEST_F(SigningTest, a_signature_that_comes_after_the_worker_has_gone_is_dropped)
   {
     Signing gone({executor, net.network(), ValidatorIndex(0), signer, shards, releases, stages, [this] { ++late; }});
     gone.add({{}, 1}, ShardId(0), AccountState{});
-    gone.end_turn(1);
+    gone.end_tick(1);
   }
   signer.sign();
   EXPECT_EQ(late, 0);

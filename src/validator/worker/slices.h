@@ -7,8 +7,8 @@
 
 namespace zef::worker {
 
-inline constexpr std::size_t work_per_turn = 64U << 10;
+inline constexpr std::size_t work_per_iteration = 64U << 10;
 
-inline Task<> next_turn(Executor& executor) { co_await sleep_for(executor, Duration::zero()); }
+inline Task<> next_iteration(Executor& executor) { co_await sleep_for(executor, Duration::zero()); }
 
 }  // namespace zef::worker

@@ -86,20 +86,20 @@ Tick::Tick(Parts parts)
 
 void Tick::run(MonotonicTime now) {
   now_ = now;
-  ++metrics_.turns;
+  ++metrics_.ticks;
   StageClock& stages = parts_.stages;
   const Stage before = stages.enter(Stage::verify);
-  std::swap(turn_, messages_);
+  std::swap(current_, messages_);
   batch_.clear();
-  for (Message& message : turn_) prepared_.push_back(prepare(message));
+  for (Message& message : current_) prepared_.push_back(prepare(message));
   batch_.run();
   metrics_.signatures_verified += batch_.signatures_verified();
   stages.enter(Stage::execute);
-  for (std::size_t i = 0; i < turn_.size(); ++i) handle(turn_[i], prepared_[i]);
-  turn_.clear();
+  for (std::size_t i = 0; i < current_.size(); ++i) handle(current_[i], prepared_[i]);
+  current_.clear();
   prepared_.clear();
   stages.enter(Stage::sign);
-  signing_.end_turn(parts_.log.appended(), parts_.key_in_process && parts_.log.slots_in_flight() > 0);
+  signing_.end_tick(parts_.log.appended(), parts_.key_in_process && parts_.log.slots_in_flight() > 0);
   stages.enter(Stage::execute);
   deliver();
   stages.enter(before);
@@ -110,8 +110,8 @@ Tick::Prepared Tick::prepare(Message& message) {
   Prepared prepared;
   if (const auto* peer = std::get_if<FromPeer>(&message)) {
     for (const shard::EffectBatch& effects : peer->effects.batches) {
-      std::vector<std::size_t>& places = prepared.batches.emplace_back();
-      for (const codec::Shared<Proof>& proof : effects.proofs) places.push_back(batch_.add(proof.pointer()));
+      std::vector<std::size_t>& indexes = prepared.batches.emplace_back();
+      for (const codec::Shared<Proof>& proof : effects.proofs) indexes.push_back(batch_.add(proof.pointer()));
     }
   }
   return prepared;
@@ -176,7 +176,7 @@ void Tick::prepare_with_row(Prepared& prepared, Query& query, const OwnedShard& 
 void Tick::prepare_proof(Prepared& prepared, Proof& proof, const OwnedShard& owned) {
   auto early = owned.shard.look_up(proof);  // C1, C2
   if (!early) {
-    prepared.place = batch_.add(std::move(proof));
+    prepared.index = batch_.add(std::move(proof));
   } else if (auto* refusal = std::get_if<Refusal>(&*early)) {
     prepared.early = std::make_unique<Early>(refused(std::move(*refusal)));
   } else {
@@ -188,7 +188,7 @@ void Tick::prepare_instance_message(Prepared& prepared, InstanceMessage message,
   if (auto refusal = owned.shard.look_up(message))
     prepared.early = std::make_unique<Early>(refused(std::move(*refusal)));
   else
-    prepared.place = batch_.add(std::move(message));
+    prepared.index = batch_.add(std::move(message));
 }
 
 bool Tick::has_seat(Epoch epoch) const {
@@ -217,7 +217,7 @@ void Tick::prepare_order(Prepared& prepared, RequestOrder& order, const OwnedSha
     prepared.early = std::make_unique<Early>(refused(InvalidOperation{"the instance is already decided"}));
   } else if (!early) {
     const bool proof_too = owned.shard.affordable(order);
-    prepared.place = batch_.add(std::move(order), proof_too);
+    prepared.index = batch_.add(std::move(order), proof_too);
   } else if (auto* refusal = std::get_if<Refusal>(&*early)) {
     prepared.early = std::make_unique<Early>(refused(std::move(*refusal)));
   } else if (auto* vote = std::get_if<Vote>(&*early)) {
@@ -282,13 +282,13 @@ void Tick::handle_query(FromClient& message, Prepared& prepared) {
   const auto shard = [&]() -> shard::Shard& { return parts_.shards.find(id)->shard; };
   std::visit(
       Overload{[&](SubmitOrder&) {
-                 const auto order = batch_.take_order(*prepared.place);
+                 const auto order = batch_.take_order(*prepared.index);
                  if (!order) return answer(caller, refused(order.error()));
                  finish_client(caller, id, shard().handle(*order));
                },
                [&](OneOf<SubmitProof, SubmitTestified> auto&) { handle_proof(message, prepared); },
                [&](ToInstance auto&) {
-                 const auto verified = batch_.take_instance_message(*prepared.place);
+                 const auto verified = batch_.take_instance_message(*prepared.index);
                  if (!verified) return answer(caller, refused(verified.error()));
                  shard::Outcome outcome = shard().handle(*verified, now_);
                  if (may_depend_on_next_epoch(outcome, parts_.network.newest().epoch)) parts_.epochs.look_soon();
@@ -343,7 +343,7 @@ void Tick::handle_query(FromClient& message, Prepared& prepared) {
 }
 
 void Tick::handle_proof(const FromClient& message, const Prepared& prepared) {
-  const auto proof = batch_.take_proof(*prepared.place);
+  const auto proof = batch_.take_proof(*prepared.index);
   if (!proof) return answer(message.caller, refused(proof.error()));
   OwnedShard& owned = *parts_.shards.find(prepared.shard);
   look_for_lost_vote(*proof, owned);

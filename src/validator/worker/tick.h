@@ -92,7 +92,7 @@ class Tick {
   [[nodiscard]] bool take_misled() { return std::exchange(misled_, false); }
 
   struct Metrics {
-    std::uint64_t turns = 0, queries = 0, votes = 0, executions = 0, refusals = 0, effects_applied = 0, rejected = 0;
+    std::uint64_t ticks = 0, queries = 0, votes = 0, executions = 0, refusals = 0, effects_applied = 0, rejected = 0;
     std::uint64_t signatures_verified = 0;  // in batches; cached roots do not count
     std::uint64_t peer_messages = 0;        // with effects, received
   };
@@ -129,7 +129,7 @@ class Tick {
   using Early = std::variant<protocol::Answer, shard::VoteToSign, protocol::AccountState>;
   struct Prepared {
     protocol::ShardId shard;           // that a client's message is about
-    std::optional<std::size_t> place;  // of the order, proof or message to an instance to verify
+    std::optional<std::size_t> index;  // of the order, proof or message to an instance to verify
     std::unique_ptr<Early> early;
     bool waits = false;                                              // the message has left this tick
     std::optional<std::pair<shard::RowKind, protocol::Uid>> cold{};  // its row, if that is in the tables
@@ -166,7 +166,7 @@ class Tick {
   // `count`: the account's requests or credits now.
   void read_history(HistoryRead read, std::uint64_t count);
   void finish_client(Caller caller, protocol::ShardId id, shard::Outcome outcome);
-  [[nodiscard]] DeliveryResult apply_batch(const shard::EffectBatch& effects, std::span<const std::size_t> places);
+  [[nodiscard]] DeliveryResult apply_batch(const shard::EffectBatch& effects, std::span<const std::size_t> indexes);
   [[nodiscard]] DeliveryResult not_mine(protocol::ShardId source, protocol::ShardId destination);
   // Nothing: these are own effects, which wait for their rows.
   [[nodiscard]] std::optional<DeliveryResult> apply_effects(Effects effects);
@@ -189,7 +189,7 @@ class Tick {
   Signing signing_;
   std::vector<Message> messages_;
   // Of the turn that runs; they keep their room.
-  std::vector<Message> turn_;
+  std::vector<Message> current_;
   std::vector<Prepared> prepared_;
   Bytes record_;                                // of log_records, which keeps its room
   MonotonicTime now_;                           // of this turn

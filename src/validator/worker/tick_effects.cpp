@@ -15,7 +15,7 @@ void Tick::deliver() {
   parts_.delivery.queue(parts_.log.appended());  // what the acknowledgements have made room for
 }
 
-DeliveryResult Tick::apply_batch(const shard::EffectBatch& effects, std::span<const std::size_t> places) {
+DeliveryResult Tick::apply_batch(const shard::EffectBatch& effects, std::span<const std::size_t> indexes) {
   const auto rejected = [&](const Refusal& why) {
     if (std::holds_alternative<WrongEpoch>(why)) {  // it comes again, and is known by then
       parts_.epochs.look_soon();
@@ -27,9 +27,9 @@ DeliveryResult Tick::apply_batch(const shard::EffectBatch& effects, std::span<co
     return DeliveryResult{effects.source, effects.destination, Rejected{describe(why)}};
   };
   std::vector<VerifiedProof> proofs;
-  proofs.reserve(places.size());
-  for (const std::size_t place : places) {
-    auto proof = batch_.take_proof(place);
+  proofs.reserve(indexes.size());
+  for (const std::size_t index : indexes) {
+    auto proof = batch_.take_proof(index);
     if (!proof) return rejected(proof.error());
     proofs.push_back(std::move(*proof));
   }

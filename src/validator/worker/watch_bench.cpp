@@ -95,15 +95,15 @@ void watch_for_a_day(benchmark::State& state) {
       }
     }
     const Published after = look_at(*certified, *states);
-    const audit::Figures figures = audit.figures();
+    const audit::Figures metrics = audit.figures();
     const double told = static_cast<double>(after.books + after.tables - before->books - before->tables);
     const double rest = static_cast<double>(after.rest - before->rest);
-    const double read = static_cast<double>(figures.bytes - at_first.bytes);
-    state.counters["heads"] = static_cast<double>(figures.head - at_first.head);
+    const double read = static_cast<double>(metrics.bytes - at_first.bytes);
+    state.counters["heads"] = static_cast<double>(metrics.head - at_first.head);
     state.counters["merged_books"] = static_cast<double>(after.merged_count - before->merged_count);
     state.counters["new_MB"] = (told + rest) / 1e6;
     state.counters["read_MB"] = read / 1e6;
-    state.counters["gets"] = static_cast<double>(figures.gets - at_first.gets);
+    state.counters["gets"] = static_cast<double>(metrics.gets - at_first.gets);
     state.counters["ratio"] = read / (told + rest);
     state.counters["ratio_of_books"] = (read - rest) / told;
     count_proofs(state, net, {certified, states});

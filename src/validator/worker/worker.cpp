@@ -27,9 +27,9 @@ Duration garbage_period(Duration grace) {
   return std::clamp<Duration>(grace / 4, garbage_period_min, garbage_period_max);
 }
 
-std::string advertised(net::Address real, const net::Address& told) {
-  if (!told.host.empty()) real.host = told.host;
-  if (told.port != 0) real.port = told.port;
+std::string advertised(net::Address real, const net::Address& reported) {
+  if (!reported.host.empty()) real.host = reported.host;
+  if (reported.port != 0) real.port = reported.port;
   return net::to_string(real);
 }
 
@@ -53,7 +53,7 @@ Worker::Worker(World world, const Genesis& genesis, const crypto::Signer& key, W
                  .on_result = [this](DeliveryResult result) { on_delivery_result(std::move(result)); }},
                 options_.delivery),
       books_({world_.executor, world_.store, self_.id, network_.id, shards_}, options_.books),
-      lost_votes_({world_.executor, world_.store, self_.id, stopper(), [this] { tell_others_of_lost_votes(); }},
+      lost_votes_({world_.executor, world_.store, self_.id, stopper(), [this] { broadcast_lost_votes(); }},
                   lost_votes_object(network_, key_.public_key())),
       health_(health_parts()),
       epochs_(world_.executor, world_.store, network_, options_.history.page_bytes,
@@ -67,7 +67,7 @@ Worker::Worker(World world, const Genesis& genesis, const crypto::Signer& key, W
                    tick_->add_accusation(std::move(proof), at);
                    schedule_tick();
                  }}),
-      history_(world_.executor, segments_, books_, network_.id, desk_handlers(), options_.history),
+      history_(world_.executor, segments_, books_, network_.id, history_handlers(), options_.history),
       clients_(world_.executor, world_.client_transport, client_handlers(), options_.server),
       internals_(
           world_.executor, world_.internal_transport,
@@ -81,10 +81,10 @@ HealthWatch::Parts Worker::health_parts() {
           .network = network_.id,
           .key = key_,
           .lost_votes = lost_votes_,
-          .test_store = options_.store_trouble,
-          .known_store_trouble =
+          .test_store = options_.store_error,
+          .known_store_error =
               [this] {
-                const std::string known = options_.known_store_trouble ? options_.known_store_trouble() : "";
+                const std::string known = options_.known_store_error ? options_.known_store_error() : "";
                 return known.empty() && anchoring_ ? anchoring_->watermark().error() : known;
               },
           .log_writing = [this] { return log_ ? log_->writing() : Duration::zero(); },
@@ -263,7 +263,7 @@ Task<> Worker::tidy_up() {
 }
 
 // Other workers would otherwise go on voting until their next look at the store.
-void Worker::tell_others_of_lost_votes() {
+void Worker::broadcast_lost_votes() {
   for (const ledger::WorkerHead& head : directory_.snapshot().workers) {
     const auto address = net::parse_address(head.internal_address);
     if (address && head.worker != self_.id && std::holds_alternative<ledger::Active>(head.state))
@@ -348,8 +348,8 @@ Task<Result<void>> Worker::rest(Duration publication_time_max) {
   world_.executor.cancel(fee_timer_);
   // Twice: the first turn may still execute requests, whose fees the second one pays out.
   const MonotonicTime give_up = world_.executor.now() + last_effects_time_max;
-  for (int turns = 0; !stopped_ && (turns < 2 || totals().effects_waiting > 0) && world_.executor.now() < give_up;
-       ++turns) {
+  for (int ticks = 0; !stopped_ && (ticks < 2 || totals().effects_waiting > 0) && world_.executor.now() < give_up;
+       ++ticks) {
     tick_->add_fee_totals();
     schedule_tick();
     co_await sleep_for(world_.executor, std::chrono::milliseconds(1));
@@ -372,8 +372,8 @@ Task<> Worker::save_for_successor() {
                  saved.error().message);
 }
 
-Figures Worker::figures() const {
-  Figures figures{.serving = serving_ && !stopped_,
+Metrics Worker::metrics() const {
+  Metrics metrics{.serving = serving_ && !stopped_,
                   .shards = shards_.size(),
                   .totals = totals(),
                   .answers_waiting = releases_.size(),
@@ -382,27 +382,27 @@ Figures Worker::figures() const {
                   .replayed_at_start = replayed_at_start_,
                   .checkpoints = checkpoint_metrics(),
                   .books = book_metrics(),
-                  .past_reads = books_.library().counts(),
+                  .history_reads = books_.library().counts(),
                   .garbage = garbage_metrics(),
                   .public_heads = public_heads(),
                   .lost_votes = lost_votes_.confirmed()};
-  figures.cold_reads = cold_.metrics();
-  figures.table_reads = tables_.metrics();
-  if (cooler_) figures.cooling = cooler_->metrics();
+  metrics.cold_reads = cold_.metrics();
+  metrics.table_reads = tables_.metrics();
+  if (cooler_) metrics.cooling = cooler_->metrics();
   shards_.for_each([&](ShardId /*id*/, const OwnedShard& owned) {
-    figures.working_rows += owned.shard.working_count();
+    metrics.working_rows += owned.shard.working_count();
     for (const shard::Table& table : tables::all_of(owned.shard.tables()))
-      figures.table_bytes += table.bytes() * table.copies();
+      metrics.table_bytes += table.bytes() * table.copies();
   });
-  if (moves_) figures.leaving = moves_->leaving_count();
-  if (tick_) figures.turns = tick_->metrics();
-  if (checkpointer_) figures.oldest_checkpoint = checkpointer_->oldest_save();
+  if (moves_) metrics.leaving = moves_->leaving_count();
+  if (tick_) metrics.ticks = tick_->metrics();
+  if (checkpointer_) metrics.oldest_checkpoint = checkpointer_->oldest_save();
   if (log_) {
-    figures.log = log_->metrics();
-    figures.log_backlog_bytes = log_->backlog_bytes();
-    figures.log_slots_in_flight = log_->slots_in_flight();
-    figures.log_waiting = log_->waiting();
+    metrics.log = log_->metrics();
+    metrics.log_backlog_bytes = log_->backlog_bytes();
+    metrics.log_slots_in_flight = log_->slots_in_flight();
+    metrics.log_waiting = log_->waiting();
   }
-  return figures;
+  return metrics;
 }
 }  // namespace zef::worker

@@ -22,7 +22,7 @@
 #include "worker/cooler.h"
 #include "worker/delivery.h"
 #include "worker/health.h"
-#include "worker/history_desk.h"
+#include "worker/history_queue.h"
 #include "worker/legacy/converter.h"
 #include "worker/moves.h"
 #include "worker/pacer.h"
@@ -61,8 +61,8 @@ struct WorkerOptions {
   };
   std::function<Usage()> usage;
   // What is wrong with the store at this moment, "" if nothing; for operators who ask.
-  std::function<Task<std::string>()> store_trouble;
-  std::function<std::string()> known_store_trouble;  // the same by what is known, without a request
+  std::function<Task<std::string>()> store_error;
+  std::function<std::string()> known_store_error;  // the same by what is known, without a request
   // For how long the running worker of this name is given to respond before it is sealed (worker/succession.h). Zero:
   // it is sealed without a check.
   Duration predecessor_wait = Duration::zero();
@@ -94,11 +94,11 @@ struct WorkerOptions {
 };
 
 // What monitoring wants to know of a worker at one moment. Counters begin with the process.
-struct Figures {
+struct Metrics {
   bool serving = false;
   std::size_t shards = 0, leaving = 0;
   protocol::Totals totals;  // of the shards that are here
-  Tick::Metrics turns;
+  Tick::Metrics ticks;
   ledger::Wal::Metrics log;
   std::size_t log_backlog_bytes = 0, log_slots_in_flight = 0;
   Duration log_waiting{};
@@ -109,7 +109,7 @@ struct Figures {
   Checkpointer::Metrics checkpoints;
   Duration oldest_checkpoint{};
   Bookkeeper::Metrics books;
-  ledger::ReadCounts past_reads;  // of books, for questions about the past
+  ledger::ReadCounts history_reads;  // of books, for questions about the past
   ledger::GarbageCollector::Metrics garbage;
   std::uint64_t working_rows = 0, table_bytes = 0;
   ColdReads::Metrics cold_reads;
@@ -180,7 +180,7 @@ class Worker {
   }  // shards that were handed over may come back
   [[nodiscard]] ledger::WorkerId id() const { return self_.id; }
   [[nodiscard]] Report report();
-  [[nodiscard]] Figures figures() const;
+  [[nodiscard]] Metrics metrics() const;
   [[nodiscard]] const StageClock& stages() const { return stages_; }
   [[nodiscard]] StageClock& stages() { return stages_; }
   [[nodiscard]] std::uint64_t replayed_records() const { return moves_ ? moves_->replayed() : 0; }
@@ -198,7 +198,7 @@ class Worker {
  private:
   // worker_requests.cpp
   net::RpcServer::Handlers client_handlers();
-  HistoryDesk::Worker desk_handlers();
+  HistoryQueue::Worker history_handlers();
   void on_client_call(Caller caller, ByteView body);
   void sum_totals(Caller caller, ByteView call);
   Task<> learn_epochs(Caller caller, protocol::ShowEpochs shown);
@@ -212,7 +212,7 @@ class Worker {
   void schedule_tick() { pacer_.hurry(); }
   void run_tick();
   void release();
-  void tell(const ClientAnswer& answer);
+  void log_response(const ClientAnswer& answer);
   void leave(Release& item);
   void respond(Caller caller, ByteView body) { clients_.respond(caller.connection, caller.request_id, body); }
   void respond_to_peer(Caller caller, ByteView body) { internals_.respond(caller.connection, caller.request_id, body); }
@@ -231,7 +231,7 @@ class Worker {
   void start_background_work(protocol::ValidatorIndex index);
   HealthWatch::Parts health_parts();
   void make_tick(protocol::ValidatorIndex index);
-  void tell_others_of_lost_votes();
+  void broadcast_lost_votes();
   Task<> ask_to_check_health(net::Address worker);
   Task<> save_for_successor();
   Task<> collect_garbage();
@@ -262,7 +262,7 @@ class Worker {
   HealthWatch health_;  // signatures go through it
   EpochKeeper epochs_;
   Comparer comparer_;
-  HistoryDesk history_;
+  HistoryQueue history_;
   tables::Reader tables_{world_.executor, world_.store, options_.tables.cache_bytes,
                          [this](const tables::TableId& table) {
                            if (scrubber_) scrubber_->suspect(table);
@@ -293,7 +293,7 @@ class Worker {
   std::map<protocol::ShardId, std::uint64_t> taken_at_;  // shard epochs of the takeover
   bool serving_ = false;
   bool stopped_ = false;                                      // fenced: nothing leaves any more
-  MonotonicTime told_if_before_;                              // what was asked before is a slow answer
+  MonotonicTime slow_if_before_;                              // what was asked before is a slow answer
   log::Digest slow_answers_{world_.executor, "worker", 100};  // lines per minute
   TaskScope scope_;
 };

@@ -37,7 +37,7 @@ net::RpcServer::Handlers Worker::client_handlers() {
           .on_drained = [this](net::ConnectionId) { history_.on_drained(); },
           .refusal_body = ledger::transport_refusal};
 }
-HistoryDesk::Worker Worker::desk_handlers() {
+HistoryQueue::Worker Worker::history_handlers() {
   return {.shard = [this](ShardId id) -> const OwnedShard* { return shards_.find(id); },
           .answer =
               [this](Caller caller, const Answer& answer) {
@@ -168,8 +168,8 @@ void Worker::on_peer_call(Caller caller, ByteView body) {
 Task<StoreState> Worker::state_of_store() {
   if (lost_votes_.confirmed())
     co_return StoreState{"the store has lost votes, so this validator no longer votes: replace its key"};
-  if (!options_.store_trouble) co_return StoreState{};
-  co_return StoreState{co_await options_.store_trouble()};
+  if (!options_.store_error) co_return StoreState{};
+  co_return StoreState{co_await options_.store_error()};
 }
 
 Task<Health> Worker::check_health(Duration fresh_for) {
@@ -216,13 +216,13 @@ void Worker::run_tick() {
 void Worker::release() {
   if (stopped_) return;
   const Stage before = stages_.enter(Stage::send);
-  told_if_before_ = log::enabled(log::Level::debug) ? MonotonicTime::max() : world_.executor.now() - slow_from;
+  slow_if_before_ = log::enabled(log::Level::debug) ? MonotonicTime::max() : world_.executor.now() - slow_from;
   releases_.release(anchoring_->watermark().releasable(), [this](Release item) { leave(item); });
   stages_.enter(before);
 }
 // For the service log: what was answered, how late, and the newest slot in the store then. A refusal does not say
 // whom it is for: the balancer's log does.
-void Worker::tell(const ClientAnswer& answer) {
+void Worker::log_response(const ClientAnswer& answer) {
   constexpr std::string_view slow = "slow answer";
   const Duration time = world_.executor.now() - answer.caller.asked;
   const bool debug = log::enabled(log::Level::debug);
@@ -238,8 +238,8 @@ void Worker::tell(const ClientAnswer& answer) {
 }
 void Worker::leave(Release& item) {
   std::visit(Overload{[this](ClientAnswer& answer) {
-                        if (answer.caller.asked < told_if_before_) [[unlikely]]
-                          tell(answer);
+                        if (answer.caller.asked < slow_if_before_) [[unlikely]]
+                          log_response(answer);
                         respond(answer.caller, answer.body);
                       },
                       [this](PeerAnswer& answer) { respond_to_peer(answer.caller, answer.body); },
@@ -249,8 +249,8 @@ void Worker::leave(Release& item) {
                         OwnedShard* owned = shards_.find(note.shard);
                         if (owned == nullptr) owned = moves_->leaving(note.shard);
                         if (owned == nullptr) return;  // whoever has it now reads the log
-                        const auto place = log_->position_of(note.number);
-                        owned->history.note({.worker = self_.id, .slot = place.slot, .index = place.index},
+                        const auto position = log_->position_of(note.number);
+                        owned->history.note({.worker = self_.id, .slot = position.slot, .index = position.index},
                                             note.record);
                       }},
              item);

@@ -161,12 +161,12 @@ TEST_F(WorkerTest, a_worker_that_was_sealed_stops_though_it_has_nothing_to_write
   const auto map = validator.executor().run_until(ledger::read_map(validator.executor(), *store));
   ASSERT_TRUE(map);
   zef::testing::SeededRng rng(11);
-  ledger::WorkerId rescuer;
-  rng.fill(rescuer.bytes);
+  ledger::WorkerId new_owner;
+  rng.fill(new_owner.bytes);
   for (const ledger::WorkerHead& head : map->workers)
     if (head.name == "w0")
       ASSERT_TRUE(validator.executor().run_until(
-          ledger::seal_worker({&validator.executor(), *store, rng, rescuer}, head.worker)));
+          ledger::seal_worker({&validator.executor(), *store, rng, new_owner}, head.worker)));
   validator.executor().advance(std::chrono::seconds(5));
   EXPECT_TRUE(stopped);
 }
@@ -218,9 +218,9 @@ TEST_F(WorkerTest, an_instance_is_run_from_its_start_to_what_it_executes) {
   ASSERT_TRUE(validator.settle());
   EXPECT_EQ(told(QueryInstance{swap.uid()}).start, swap.start());
 
-  for (std::size_t place = 0; place < 2; ++place) {
-    EXPECT_EQ(voted(SubmitOrder{swap.lock_order(place)}), Value{Lock{swap.lock_request(place)}});
-    EXPECT_EQ(voted(SubmitOrder{swap.lock_order(place)}), Value{Lock{swap.lock_request(place)}}) << "and again";
+  for (std::size_t index = 0; index < 2; ++index) {
+    EXPECT_EQ(voted(SubmitOrder{swap.lock_order(index)}), Value{Lock{swap.lock_request(index)}});
+    EXPECT_EQ(voted(SubmitOrder{swap.lock_order(index)}), Value{Lock{swap.lock_request(index)}}) << "and again";
   }
   EXPECT_EQ(voted(swap.propose(Round(0), Confirmed{}, 1)), swap.precommit(Round(0), Confirmed{}));
   EXPECT_EQ(voted(swap.show(swap.precommit(Round(0), Confirmed{}))), swap.commit(Round(0), Confirmed{}));
@@ -228,13 +228,13 @@ TEST_F(WorkerTest, an_instance_is_run_from_its_start_to_what_it_executes) {
   EXPECT_EQ(decided.decided, net.certificate(swap.commit(Round(0), Confirmed{})));
   EXPECT_EQ(told(QueryInstance{swap.uid()}), decided);
 
-  for (std::size_t place = 0; place < 2; ++place) {
-    const Answer answer = validator.ask(SubmitProof{swap.proof(place, Confirmed{})});
+  for (std::size_t index = 0; index < 2; ++index) {
+    const Answer answer = validator.ask(SubmitProof{swap.proof(index, Confirmed{})});
     ASSERT_TRUE(std::holds_alternative<SignedAccountState>(answer));
-    EXPECT_EQ(std::get<SignedAccountState>(answer).state.owner, swap.delegate(1 - place).public_key());
-    const Answer page = validator.ask(QueryExecuted{swap.lock_request(place).account, SequenceNumber(0), 10});
+    EXPECT_EQ(std::get<SignedAccountState>(answer).state.owner, swap.delegate(1 - index).public_key());
+    const Answer page = validator.ask(QueryExecuted{swap.lock_request(index).account, SequenceNumber(0), 10});
     ASSERT_TRUE(std::holds_alternative<ExecutedPage>(page));
-    EXPECT_THAT(std::get<ExecutedPage>(page).proofs, ::testing::ElementsAre(swap.proof(place, Confirmed{})));
+    EXPECT_THAT(std::get<ExecutedPage>(page).proofs, ::testing::ElementsAre(swap.proof(index, Confirmed{})));
   }
   ASSERT_TRUE(validator.settle());
   expect_supply();

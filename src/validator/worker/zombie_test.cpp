@@ -83,7 +83,7 @@ TEST_F(ZombieTest, does_not_take_its_successors_vote_for_a_lost_one) {
   validator.executor().advance(seconds(120));
 
   EXPECT_EQ(stopped, ErrorKind::fenced);
-  EXPECT_FALSE(zombie->figures().lost_votes);
+  EXPECT_FALSE(zombie->metrics().lost_votes);
   EXPECT_FALSE(validator.bucket()->get("lost-votes", std::nullopt).value());
   Chain bob(net, 2);
   execute(bob);

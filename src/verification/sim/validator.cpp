@@ -268,7 +268,7 @@ void Validator::count_up(std::map<std::string, std::uint64_t>& counters) const {
     counters["checkpoints: changed shards"] += checkpoints.changed_shards;
     counters["checkpoints: pieces of history"] += checkpoints.pieces;
     counters["garbage: slots deleted"] += process.worker.garbage_metrics().slots;
-    if (cools()) counters["tables: cache misses"] += process.worker.figures().cold_reads.misses;
+    if (cools()) counters["tables: cache misses"] += process.worker.metrics().cold_reads.misses;
   });
   if (cools()) counters["tables: objects damaged"] += tables_damaged_;
   if (!controllers_) return;

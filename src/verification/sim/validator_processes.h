@@ -41,8 +41,8 @@ struct Validator::WorkerProcess {
   }
   worker::WorkerOptions with_watch(worker::WorkerOptions options) {
     if (watched == nullptr) return options;
-    options.store_trouble = [this] { return watched->check(); };
-    options.known_store_trouble = [this] { return watched->outage(); };
+    options.store_error = [this] { return watched->check(); };
+    options.known_store_error = [this] { return watched->outage(); };
     return options;
   }
 
@@ -100,9 +100,10 @@ struct Validator::WorkerProcess {
           .rows_min = 1,
           .cache_bytes = rng.between(1, 8) * 500,
           .reads_max = rng.between(2, 16),
-          .merge = {.copies = 2, .block_bytes = rng.between(100, 350), .part_bytes = 300, .recent_share_max = 0.9}};
+          .compaction = {
+              .copies = 2, .block_bytes = rng.between(100, 350), .part_bytes = 300, .recent_share_max = 0.9}};
     options.newcomer = validator.options_.newcomer;
-    options.books = {.merge_from = 3, .memory_bytes = 1U << 20};
+    options.books = {.compact_from = 3, .memory_bytes = 1U << 20};
     if (validator.publishes())
       options.publication = {.every = validator.options_.publish_period,
                              .tables_every = 3 * validator.options_.publish_period,
@@ -112,13 +113,13 @@ struct Validator::WorkerProcess {
                              }};
     options.conversion = {.pause = validator.options_.conversion_pause, .book_bytes = 4U << 10};
     options.moves.cancel_after = std::chrono::seconds(1);
-    options.moves.rescue_after = std::chrono::seconds(1);
+    options.moves.failover_after = std::chrono::seconds(1);
     options.drain_time_max = std::chrono::seconds(2);
     options.segment_cache_bytes = 4U << 20;
-    options.history = {.questions_max = 8,  // so that a few questions are too many
+    options.history = {.queries_max = 8,  // so that a few questions are too many
                        .wait_max = std::chrono::seconds(1),
                        .reads_max = 3,
-                       .bytes_per_turn = 4U << 10,
+                       .bytes_per_iteration = 4U << 10,
                        .unsent_bytes_max = 16U << 10};
     options.validator_roots = 64;  // verifying costs less here than clearing, and missing in, the usual sizes
     options.client_roots = 64;

@@ -121,13 +121,13 @@ struct WorkerProfile {
 };
 
 WorkerProfile profile_of(const worker::Worker& worker) {
-  const worker::Figures figures = worker.figures();
+  const worker::Metrics figures = worker.metrics();
   WorkerProfile profile;
   profile.counts = {{"kernel_us", static_cast<std::uint64_t>(kernel_time() / std::chrono::microseconds(1))},
                     {"operations", worker.done().operations},
-                    {"ticks", figures.turns.turns},
-                    {"signatures_verified", figures.turns.signatures_verified},
-                    {"peer_messages", figures.turns.peer_messages},
+                    {"ticks", figures.ticks.ticks},
+                    {"signatures_verified", figures.ticks.signatures_verified},
+                    {"peer_messages", figures.ticks.peer_messages},
                     {"wal_puts", figures.log.segments}};
   for (std::size_t i = 0; i < worker::stage_count; ++i) {
     const auto stage = static_cast<worker::Stage>(i);
@@ -167,7 +167,7 @@ Task<Result<ExitCode>> serve_worker(Process& process, worker::Worker& worker, co
   ZEF_CO_TRY(co_await worker.start());
   process.stop.serving();
   process.pages->serving(
-      [&worker](metrics::Figures& page) { metrics::describe(page, worker.figures(), worker.stages()); });
+      [&worker](metrics::Figures& page) { metrics::describe(page, worker.metrics(), worker.stages()); });
   process.pages->watch({.known = [&worker] { return worker.faults(); },
                         .check = [&worker](Duration fresh_for) { return worker.check_health(fresh_for); }});
   ServerRole role(process, "worker", flags.tuning.options.name, [&worker] { return work_of(worker); });
@@ -331,11 +331,12 @@ worker::WorkerOptions WorkerTuning::options_for(Process& process, const StoreFla
   out.tables.cool_after = std::chrono::seconds(cool_after_s);
   out.tables.memory_bytes = account_memory_mib << 20;
   out.tables.cache_bytes = table_cache_mib << 20;
-  out.tables.merge.copies = static_cast<std::uint8_t>(table_copies.value_or(store::is_remote_store(store.url) ? 1 : 2));
+  out.tables.compaction.copies =
+      static_cast<std::uint8_t>(table_copies.value_or(store::is_remote_store(store.url) ? 1 : 2));
   out.clocks = stage_clocks();
   out.usage = [&opened = *process.store] { return usage_of(opened); };
-  out.store_trouble = [&opened = *process.store] { return opened.outage(); };
-  out.known_store_trouble = [&opened = *process.store] { return opened.known_outage(); };
+  out.store_error = [&opened = *process.store] { return opened.outage(); };
+  out.known_store_error = [&opened = *process.store] { return opened.known_outage(); };
   out.publication.open =
       [&process, threads = store.threads](const std::string& url) -> Result<std::shared_ptr<store::ObjectStore>> {
     ZEF_TRY_ASSIGN(auto& opened, store::ServerStore::open(process.loop, process.rng, url, threads));
@@ -347,7 +348,7 @@ worker::WorkerOptions WorkerTuning::options_for(Process& process, const StoreFla
 
 ServerWork work_of(const worker::Worker& worker) {
   const worker::Worker::Done done = worker.done();
-  const worker::Figures figures = worker.figures();
+  const worker::Metrics figures = worker.metrics();
   return {.operations = done.operations,
           .fees = static_cast<std::uint64_t>(done.fees),
           .stored_bytes = figures.garbage.book_bytes + figures.table_bytes,

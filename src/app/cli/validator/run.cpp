@@ -121,7 +121,7 @@ Task<Result<void>> serve_single(Process& process, SingleValidator& validator, co
   process.stop.serving();
   process.pages->serving([&validator](metrics::Figures& page) {
     describe_single(page, validator.metrics());
-    if (const worker::Worker* worker = validator.worker()) metrics::describe(page, worker->figures(), worker->stages());
+    if (const worker::Worker* worker = validator.worker()) metrics::describe(page, worker->metrics(), worker->stages());
     if (const auto rates = validator.cost_rates()) metrics::describe(page, *rates);
     metrics::describe(page, validator.balancer().metrics());
     describe_requests(page, "gateway", validator.gateway().router().counts());

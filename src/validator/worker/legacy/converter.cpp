@@ -17,7 +17,9 @@ using namespace protocol;
 constexpr std::size_t archives_at_a_time = 16;
 
 using ArchiveName = std::pair<std::uint32_t, std::uint64_t>;  // log and block
-ArchiveName archive_of(const History::Place& place) { return {place.log, place.slot / ledger::archive_slots}; }
+ArchiveName archive_of(const History::Position& position) {
+  return {position.log, position.slot / ledger::archive_slots};
+}
 
 }  // namespace
 
@@ -91,7 +93,7 @@ Task<Result<std::size_t>> Converter::read_some(Shards& shards) {
     co_await sleep_for(parts_.executor, Duration::zero());  // a shard may have many accounts
   }
   std::size_t bytes = 0;
-  std::size_t turn_end = work_per_turn;
+  std::size_t turn_end = work_per_iteration;
   for (auto& [id, shard] : shards) {
     for (const auto& [uid, counts] : shard.all) {
       History::Counts& done = shard.done.at(uid);
@@ -102,18 +104,18 @@ Task<Result<std::size_t>> Converter::read_some(Shards& shards) {
         std::optional<SequenceNumber> executed_from;
         if (executed != nullptr && archives.contains(archive_of(executed->place))) executed_from = executed->first;
         if (!executed_from && done.received == counts.received) break;
-        const History::Place place =
+        const History::Position position =
             executed_from ? executed->place : owned->history.received_entry(uid, done.received);
-        if (!archives.contains(archive_of(place))) break;
+        if (!archives.contains(archive_of(position))) break;
         const books::AccountSegment fresh{.account = uid, .received_from = done.received};
-        books::AccountSegment& chapter = shard.chapters.try_emplace(uid, fresh).first->second;
+        books::AccountSegment& segment = shard.segments.try_emplace(uid, fresh).first->second;
         ZEF_CO_TRY_ASSIGN(const auto& read,
-                          co_await read_entry(chapter, owned->history.where(place), place.effect, executed_from));
+                          co_await read_entry(segment, owned->history.where(position), position.effect, executed_from));
         ++(executed_from ? done.executed : done.received);
         bytes += read;
         if (bytes < turn_end) continue;
-        turn_end = bytes + work_per_turn;
-        co_await next_turn(parts_.executor);
+        turn_end = bytes + work_per_iteration;
+        co_await next_iteration(parts_.executor);
       }
       if (owned == nullptr) break;
     }
@@ -121,36 +123,36 @@ Task<Result<std::size_t>> Converter::read_some(Shards& shards) {
   co_return bytes;
 }
 
-Task<Result<std::size_t>> Converter::read_entry(books::AccountSegment& chapter, ledger::ReadPosition place,
+Task<Result<std::size_t>> Converter::read_entry(books::AccountSegment& segment, ledger::ReadPosition position,
                                                 std::uint32_t effect, std::optional<SequenceNumber> executed_from) {
-  ZEF_CO_TRY_ASSIGN(const auto& body, co_await parts_.segments.record_body(place));
+  ZEF_CO_TRY_ASSIGN(const auto& body, co_await parts_.segments.record_body(position));
   const auto record = codec::decode<shard::Record>(body);
   const auto* executed = record ? std::get_if<shard::Executed>(&*record) : nullptr;
   const auto* received = record ? std::get_if<shard::EffectsReceived>(&*record) : nullptr;
   const auto wrong = [] { return fail(ErrorKind::corrupt, "a WAL record does not match the history index"); };
   if (executed_from) {
     if (executed == nullptr) co_return wrong();
-    if (chapter.executed.empty()) chapter.executed_from = *executed_from;
-    books::add(chapter.executed, books::certified_of(*executed->proof, *executed_from));
+    if (segment.executed.empty()) segment.executed_from = *executed_from;
+    books::add(segment.executed, books::certified_of(*executed->proof, *executed_from));
     co_return body.size();
   }
   if (received == nullptr || effect >= received->effects.size()) co_return wrong();
   auto entry = shard::received_entry(received->effects[effect]);
   if (!entry) co_return wrong();
-  chapter.received.push_back(std::move(entry->credit));
+  segment.received.push_back(std::move(entry->credit));
   constexpr std::size_t credit_bytes = 40;  // many share a record
   co_return credit_bytes;
 }
 
 Task<Result<void>> Converter::write_book(std::size_t group, Shards& shards) {
-  std::vector<books::AccountSegment> chapters;
+  std::vector<books::AccountSegment> segments;
   for (auto& [id, shard] : shards) {
-    for (auto& [uid, chapter] : shard.chapters) chapters.push_back(std::move(chapter));
-    shard.chapters.clear();
+    for (auto& [uid, segment] : shard.segments) segments.push_back(std::move(segment));
+    shard.segments.clear();
   }
   // A checkpoint with a higher number that does not list the book would give it up for garbage.
   ZEF_CO_TRY_ASSIGN([[maybe_unused]] const auto& held, co_await parts_.checkpoints.hold_saves(group));
-  ZEF_CO_TRY_ASSIGN(const auto& book, co_await parts_.books.write_converted(group, std::move(chapters),
+  ZEF_CO_TRY_ASSIGN(const auto& book, co_await parts_.books.write_converted(group, std::move(segments),
                                                                             parts_.checkpoints.next_number()));
   if (!book) co_return Result<void>{};
   bool listed = false;

@@ -37,7 +37,7 @@ class Converter {
     std::uint64_t epoch = 0;
     std::map<protocol::Uid, History::Counts> all;
     std::map<protocol::Uid, History::Counts> done;
-    std::map<protocol::Uid, books::AccountSegment> chapters;  // for the next book
+    std::map<protocol::Uid, books::AccountSegment> segments;  // for the next book
   };
   using Shards = std::map<protocol::ShardId, Shard>;
 
@@ -45,8 +45,8 @@ class Converter {
   Task<Result<void>> convert(std::size_t group);
   // The next records of all accounts, as far as they stand in a few archives; their bytes, 0: there are none left.
   Task<Result<std::size_t>> read_some(Shards& shards);
-  Task<Result<std::size_t>> read_entry(books::AccountSegment& chapter, ledger::ReadPosition place, std::uint32_t effect,
-                                       std::optional<protocol::SequenceNumber> executed_from);
+  Task<Result<std::size_t>> read_entry(books::AccountSegment& segment, ledger::ReadPosition position,
+                                       std::uint32_t effect, std::optional<protocol::SequenceNumber> executed_from);
   Task<Result<void>> write_book(std::size_t group, Shards& shards);
   OwnedShard* find(protocol::ShardId id, const Shard& shard);
 

@@ -32,9 +32,9 @@ class GrowingList {
   // The first place from `from` on whose entry is not `before`, as all behind it are not.
   template <class Before>
   [[nodiscard]] std::size_t find_first_not(std::size_t from, Before before) const {
-    const auto places = std::views::iota(from, std::max(from, size()));
-    const auto found = std::ranges::partition_point(places, [&](std::size_t i) { return before((*this)[i]); });
-    return from + static_cast<std::size_t>(found - places.begin());
+    const auto positions = std::views::iota(from, std::max(from, size()));
+    const auto found = std::ranges::partition_point(positions, [&](std::size_t i) { return before((*this)[i]); });
+    return from + static_cast<std::size_t>(found - positions.begin());
   }
 
  private:

@@ -13,21 +13,22 @@ constexpr std::uint16_t version_of_workers = 1;
 constexpr std::uint16_t version_of_ranges = 2;
 
 // An account's past in a checkpoint: what follows the first `..._before` entries.
-struct SavedPast {
+struct SavedHistoryIndex {
   protocol::Uid account;
   std::uint64_t executed_before = 0;
   std::vector<History::Executed> executed;
   std::uint64_t received_before = 0;
-  std::vector<History::Place> received;
-  static constexpr auto fields = codec::fields<&SavedPast::account, &SavedPast::executed_before, &SavedPast::executed,
-                                               &SavedPast::received_before, &SavedPast::received>;
+  std::vector<History::Position> received;
+  static constexpr auto fields =
+      codec::fields<&SavedHistoryIndex::account, &SavedHistoryIndex::executed_before, &SavedHistoryIndex::executed,
+                    &SavedHistoryIndex::received_before, &SavedHistoryIndex::received>;
 };
 template <class Log>
 struct SavedHistoryOf {
   std::uint16_t version = 0;
   bool whole = false;     // earlier programs wrote it; what is whole says so by following nothing
   std::vector<Log> logs;  // Place::log is an index into them
-  std::vector<SavedPast> accounts;
+  std::vector<SavedHistoryIndex> accounts;
   static constexpr auto fields =
       codec::fields<&SavedHistoryOf::version, &SavedHistoryOf::whole, &SavedHistoryOf::logs, &SavedHistoryOf::accounts>;
 };
@@ -38,25 +39,25 @@ std::unexpected<Error> corrupt(std::string_view what) {
   return fail(ErrorKind::corrupt, "invalid history index: " + std::string(what));
 }
 
-History::Place place_of(const History::Place& place) { return place; }
-History::Place place_of(const History::Executed& executed) { return executed.place; }
+History::Position position_of(const History::Position& position) { return position; }
+History::Position position_of(const History::Executed& executed) { return executed.place; }
 
 // Its places name logs by their index in `logs`: from now on in a list of its own, of those that it needs. A worker may
 // know those of thousands of predecessors.
 void name_logs(SavedHistory& saved, const std::vector<History::LogRange>& logs) {
   constexpr std::uint32_t unnamed = UINT32_MAX;
   std::vector<std::uint32_t> names(logs.size(), unnamed);
-  const auto rename = [&](History::Place& place) {
-    std::uint32_t& name = names[place.log];
+  const auto rename = [&](History::Position& position) {
+    std::uint32_t& name = names[position.log];
     if (name == unnamed) {
       name = static_cast<std::uint32_t>(saved.logs.size());
-      saved.logs.push_back(logs[place.log]);
+      saved.logs.push_back(logs[position.log]);
     }
-    place.log = name;
+    position.log = name;
   };
-  for (SavedPast& past : saved.accounts) {
-    for (History::Executed& entry : past.executed) rename(entry.place);
-    for (History::Place& place : past.received) rename(place);
+  for (SavedHistoryIndex& history : saved.accounts) {
+    for (History::Executed& entry : history.executed) rename(entry.place);
+    for (History::Position& position : history.received) rename(position);
   }
 }
 
@@ -97,15 +98,15 @@ std::uint32_t History::log_index(const LogRange& log) {
   return static_cast<std::uint32_t>(logs_.size() - 1);
 }
 
-ledger::ReadPosition History::where(const Place& place) const {
-  const LogRange& log = logs_.at(place.log);
-  return {.worker = log.worker, .slot = ledger::Slot{log.upper} << 32 | place.slot, .index = place.index};
+ledger::ReadPosition History::where(const Position& position) const {
+  const LogRange& log = logs_.at(position.log);
+  return {.worker = log.worker, .slot = ledger::Slot{log.upper} << 32 | position.slot, .index = position.index};
 }
 
 void History::note(const ledger::ReadPosition& at, const shard::Record& record) {
-  Place place{.log = log_index({at.worker, static_cast<std::uint32_t>(at.slot >> 32)}),
-              .slot = static_cast<std::uint32_t>(at.slot),
-              .index = at.index};
+  Position position{.log = log_index({at.worker, static_cast<std::uint32_t>(at.slot >> 32)}),
+                    .slot = static_cast<std::uint32_t>(at.slot),
+                    .index = at.index};
   if (const auto* executed = std::get_if<shard::Executed>(&record)) {
     const protocol::Proof& proof = executed->proof;
     const auto requests = protocol::form_of(proof);
@@ -114,13 +115,13 @@ void History::note(const ledger::ReadPosition& at, const shard::Record& record) 
     protocol::SequenceNumber first = requests->front().request->sequence_number;
     // What an earlier record executed stays there.
     if (!list.empty()) first = std::max(first, *list.back().first.checked_add(std::uint64_t{1}));
-    list.push_back({.first = first, .place = place});
+    list.push_back({.first = first, .place = position});
   } else if (const auto* received = std::get_if<shard::EffectsReceived>(&record)) {
     for (const protocol::Effect& effect : received->effects) {
       const bool credits = std::holds_alternative<protocol::Credit>(effect) ||
                            (protocol::opening(effect) != nullptr && amount_of(effect).value() > 0);
-      if (credits) accounts_[target_of(effect)].received.push_back(place);
-      ++place.effect;
+      if (credits) accounts_[target_of(effect)].received.push_back(position);
+      ++position.effect;
     }
   }
 }
@@ -135,8 +136,8 @@ std::vector<History::Executed> History::executed(const protocol::Uid& account, p
   return list.part(begin, begin + std::min(limit, list.size() - begin));
 }
 
-std::vector<History::Place> History::received(const protocol::Uid& account, std::uint64_t from,
-                                              std::size_t limit) const {
+std::vector<History::Position> History::received(const protocol::Uid& account, std::uint64_t from,
+                                                 std::size_t limit) const {
   const auto found = accounts_.find(account);
   if (found == accounts_.end() || from >= found->second.received.size()) return {};
   const auto& list = found->second.received;
@@ -145,7 +146,7 @@ std::vector<History::Place> History::received(const protocol::Uid& account, std:
 
 std::map<protocol::Uid, History::Counts> History::counts() const {
   std::map<protocol::Uid, Counts> result;
-  for (const auto& [uid, past] : accounts_) result.emplace(uid, past.size());
+  for (const auto& [uid, history] : accounts_) result.emplace(uid, history.size());
   return result;
 }
 
@@ -160,13 +161,14 @@ bool History::keeps(ByteView body) {
   return body.empty() || kept.contains(body.front());
 }
 
-History::Counts History::before_end(const AccountHistory& past, const Counts& from, const Save& save) const {
+History::Counts History::before_end(const AccountHistory& history, const Counts& from, const Save& save) const {
   // Newer ones are at the back.
   const auto before = [&](const auto& entry) {
-    const ledger::ReadPosition place = where(place_of(entry));
-    return place.worker != save.self || ledger::LogPosition{place.slot, place.index} < save.end;
+    const ledger::ReadPosition position = where(position_of(entry));
+    return position.worker != save.self || ledger::LogPosition{position.slot, position.index} < save.end;
   };
-  return {past.executed.find_first_not(from.executed, before), past.received.find_first_not(from.received, before)};
+  return {history.executed.find_first_not(from.executed, before),
+          history.received.find_first_not(from.received, before)};
 }
 
 Bytes History::save_part(Save& save) {
@@ -184,19 +186,19 @@ Bytes History::save_part(Save& save) {
     const protocol::Uid& uid = save.accounts[save.next];
     const auto found = accounts_.find(uid);
     if (found == accounts_.end()) continue;
-    AccountHistory& past = found->second;
-    const Counts from = save.whole ? past.in_pieces : past.saved;
-    const Counts all = before_end(past, from, save);
+    AccountHistory& history = found->second;
+    const Counts from = save.whole ? history.in_pieces : history.saved;
+    const Counts all = before_end(history, from, save);
     if (all == from) continue;
     room -= account_bytes;
     const Counts to{take(from.executed, all.executed, sizeof(Executed)),
-                    take(from.received, all.received, sizeof(Place))};
+                    take(from.received, all.received, sizeof(Position))};
     saved.accounts.push_back({.account = uid,
                               .executed_before = from.executed,
-                              .executed = past.executed.part(from.executed, to.executed),
+                              .executed = history.executed.part(from.executed, to.executed),
                               .received_before = from.received,
-                              .received = past.received.part(from.received, to.received)});
-    past.saved = to;
+                              .received = history.received.part(from.received, to.received)});
+    history.saved = to;
     save.part.emplace_back(uid, to);
     if (to != all) break;  // the next part goes on with this account
   }
@@ -214,7 +216,7 @@ Result<void> History::load(ByteView bytes, const std::optional<ledger::Section>&
   ZEF_TRY_ASSIGN(auto& saved, decode_saved(bytes));
   const AccountHistory nothing;
   const protocol::Uid* previous = nullptr;
-  for (const SavedPast& it : saved.accounts) {
+  for (const SavedHistoryIndex& it : saved.accounts) {
     if (previous != nullptr && it.account <= *previous) return corrupt("accounts are not in ascending order");
     previous = &it.account;
     const auto found = accounts_.find(it.account);
@@ -227,23 +229,23 @@ Result<void> History::load(ByteView bytes, const std::optional<ledger::Section>&
       last = &entry.first;
       if (entry.place.log >= saved.logs.size()) return corrupt("an entry refers to an unknown WAL");
     }
-    for (const Place& place : it.received)
-      if (place.log >= saved.logs.size()) return corrupt("an entry refers to an unknown WAL");
+    for (const Position& position : it.received)
+      if (position.log >= saved.logs.size()) return corrupt("an entry refers to an unknown WAL");
   }
   std::vector<std::uint32_t> logs;
   for (const LogRange& log : saved.logs) logs.push_back(log_index(log));
-  for (SavedPast& it : saved.accounts) {
-    AccountHistory& past = accounts_[it.account];
+  for (SavedHistoryIndex& it : saved.accounts) {
+    AccountHistory& history = accounts_[it.account];
     for (Executed& entry : it.executed) {
       entry.place.log = logs[entry.place.log];
-      past.executed.push_back(entry);
+      history.executed.push_back(entry);
     }
-    for (Place& place : it.received) {
-      place.log = logs[place.log];
-      past.received.push_back(place);
+    for (Position& position : it.received) {
+      position.log = logs[position.log];
+      history.received.push_back(position);
     }
-    past.saved = past.size();
-    if (piece) past.in_pieces = past.size();
+    history.saved = history.size();
+    if (piece) history.in_pieces = history.size();
   }
   if (piece) pieces_.push_back(*piece);
   return {};

@@ -27,30 +27,31 @@ class History {
     friend bool operator==(const LogRange&, const LogRange&) = default;
     static constexpr auto fields = codec::fields<&LogRange::worker, &LogRange::upper>;
   };
-  struct Place {
+  struct Position {
     std::uint32_t log = 0;     // index into logs
     std::uint32_t slot = 0;    // lower half of its number
     std::uint32_t index = 0;   // of the record in its segment
     std::uint32_t effect = 0;  // of the effect in its record; received credits only
-    static constexpr auto fields = codec::fields<&Place::log, &Place::slot, &Place::index, &Place::effect>;
+    static constexpr auto fields = codec::fields<&Position::log, &Position::slot, &Position::index, &Position::effect>;
   };
   struct Executed {
     protocol::SequenceNumber first;  // of the proof's requests that were executed by this record
-    Place place;
+    Position place;
     static constexpr auto fields = codec::fields<&Executed::first, &Executed::place>;
   };
 
   // Takes notes of a durable record at that place: of executions, and of credits received.
-  void note(const ledger::ReadPosition& place, const shard::Record& record);
+  void note(const ledger::ReadPosition& position, const shard::Record& record);
 
   // Executions from the record that contains `from` on, at most `limit` records. Where nothing contains it, the last
   // one: how far that reaches stands in the record.
   [[nodiscard]] std::vector<Executed> executed(const protocol::Uid& account, protocol::SequenceNumber from,
                                                std::size_t limit) const;
   // Received credits from..from + limit.
-  [[nodiscard]] std::vector<Place> received(const protocol::Uid& account, std::uint64_t from, std::size_t limit) const;
+  [[nodiscard]] std::vector<Position> received(const protocol::Uid& account, std::uint64_t from,
+                                               std::size_t limit) const;
   [[nodiscard]] std::uint64_t received_count(const protocol::Uid& account) const;
-  [[nodiscard]] ledger::ReadPosition where(const Place& place) const;
+  [[nodiscard]] ledger::ReadPosition where(const Position& position) const;
   [[nodiscard]] bool empty() const { return accounts_.empty(); }
 
   // Whether a record must outlive its slot: it is asked for later, or it is evidence (C5).
@@ -67,7 +68,7 @@ class History {
   [[nodiscard]] const Executed& executed_entry(const protocol::Uid& account, std::size_t i) const {
     return accounts_.at(account).executed[i];
   }
-  [[nodiscard]] const Place& received_entry(const protocol::Uid& account, std::size_t i) const {
+  [[nodiscard]] const Position& received_entry(const protocol::Uid& account, std::size_t i) const {
     return accounts_.at(account).received[i];
   }
 
@@ -99,14 +100,14 @@ class History {
  private:
   struct AccountHistory {
     GrowingList<Executed> executed;
-    GrowingList<Place> received;
+    GrowingList<Position> received;
     Counts in_pieces;
     Counts saved;  // so many stand in the newest checkpoint
     [[nodiscard]] Counts size() const { return {executed.size(), received.size()}; }
   };
   std::uint32_t log_index(const LogRange& log);
   // So much of it stands before the end of a save; `from` does.
-  [[nodiscard]] Counts before_end(const AccountHistory& past, const Counts& from, const Save& save) const;
+  [[nodiscard]] Counts before_end(const AccountHistory& history, const Counts& from, const Save& save) const;
 
   std::vector<LogRange> logs_;
   std::unordered_map<protocol::Uid, AccountHistory> accounts_;

@@ -21,19 +21,19 @@ void save_merchant(benchmark::State& state) {
     received.effects.emplace_back(Credit{Uid::genesis(1), SequenceNumber(i), merchant, Amount(1)});
   const shard::Record record(received);
   const ledger::WorkerId self;
-  double turn_max = 0;
+  double stall_max = 0;
   std::size_t parts = 0;
-  const auto timed = [&turn_max](auto work) {
+  const auto timed = [&stall_max](auto work) {
     const std::clock_t began = std::clock();  // processor time: whatever else runs on the machine
     work();
     const double took = static_cast<double>(std::clock() - began) / CLOCKS_PER_SEC;
-    turn_max = std::max(turn_max, took);
+    stall_max = std::max(stall_max, took);
     return took;
   };
   for (auto _ : state) {
     History history;
     for (ledger::Slot slot = 0; slot < credits / 256; ++slot) timed([&] { history.note({self, slot, 0}, record); });
-    state.counters["note_max_ms"] = std::exchange(turn_max, 0) * 1e3;
+    state.counters["note_max_ms"] = std::exchange(stall_max, 0) * 1e3;
     History::Save save{.accounts = {merchant}, .whole = true, .self = self, .end = {credits, 0}};
     double all = 0;
     for (parts = 0; !save.ended(); ++parts)
@@ -43,7 +43,7 @@ void save_merchant(benchmark::State& state) {
       });
     state.SetIterationTime(all);
   }
-  state.counters["turn_max_ms"] = turn_max * 1e3;
+  state.counters["turn_max_ms"] = stall_max * 1e3;
   state.counters["parts"] = static_cast<double>(parts);
 }
 BENCHMARK(save_merchant)

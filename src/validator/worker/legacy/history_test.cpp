@@ -34,9 +34,10 @@ std::vector<Bytes> save(History& history, const Uid& account, bool whole, const 
   return parts;
 }
 
-std::vector<ledger::ReadPosition> places(const History& history, const Uid& account, std::uint64_t from = 0) {
+std::vector<ledger::ReadPosition> positions(const History& history, const Uid& account, std::uint64_t from = 0) {
   std::vector<ledger::ReadPosition> result;
-  for (const History::Place& place : history.received(account, from, 1000)) result.push_back(history.where(place));
+  for (const History::Position& position : history.received(account, from, 1000))
+    result.push_back(history.where(position));
   return result;
 }
 
@@ -59,7 +60,7 @@ class BusyHistory : public ::testing::Test {
   void expect_same(const History& other) {
     ASSERT_EQ(other.received_count(merchant), history.received_count(merchant));
     for (std::uint64_t from = 0; from < history.received_count(merchant); from += 999)
-      ASSERT_EQ(places(other, merchant, from), places(history, merchant, from));
+      ASSERT_EQ(positions(other, merchant, from), positions(history, merchant, from));
   }
 
   const ledger::WorkerId self = worker(1);
@@ -149,8 +150,8 @@ TEST(History, slots_from_2_32_on_are_remembered_and_saved) {
   const std::vector<ledger::ReadPosition> all = {
       {worker(1), 7, 0}, {worker(2), border - 1, 3}, {worker(2), border, 0}, {worker(2), 5 * border + 7, 1}};
   History history;
-  for (const ledger::ReadPosition& place : all) history.note(place, credits(to));
-  EXPECT_EQ(places(history, to), all);
+  for (const ledger::ReadPosition& position : all) history.note(position, credits(to));
+  EXPECT_EQ(positions(history, to), all);
 
   const Bytes before_the_last = save(history, to, true, worker(2), {5 * border + 7, 1}).at(0);
   const Bytes last = save(history, to, false, worker(2), {5 * border + 7, 2}).at(0);
@@ -158,7 +159,7 @@ TEST(History, slots_from_2_32_on_are_remembered_and_saved) {
   ASSERT_TRUE(other.load(before_the_last).has_value());
   EXPECT_EQ(other.received_count(to), 3U);
   ASSERT_TRUE(other.load(last).has_value());
-  EXPECT_EQ(places(other, to), all);
+  EXPECT_EQ(positions(other, to), all);
 }
 
 // Stores hold histories of this format.
@@ -180,7 +181,7 @@ TEST(History, version_1_is_written_below_2_32_and_read) {
     earlier[2] = field;
     History other;
     ASSERT_TRUE(other.load(earlier).has_value());
-    EXPECT_EQ(places(other, to), places(history, to));
+    EXPECT_EQ(positions(other, to), positions(history, to));
   }
 }
 

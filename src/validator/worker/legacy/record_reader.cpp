@@ -6,30 +6,30 @@ namespace zef::worker {
 
 using namespace protocol;
 
-Task<Result<bool>> RecordReader::load(ledger::ReadPosition place) {
+Task<Result<bool>> RecordReader::load(ledger::ReadPosition position) {
   // A small query must not make a worker read and check hundreds of segments.
   constexpr std::size_t page_segments_max = 32;
-  const bool same_segment = place_ && place_->worker == place.worker && place_->slot == place.slot;
+  const bool same_segment = position_ && position_->worker == position.worker && position_->slot == position.slot;
   if (bytes_ >= page_bytes_max || (!same_segment && ++segment_count_ > page_segments_max)) co_return false;
-  if (place_ == place) co_return true;
-  ZEF_CO_TRY_ASSIGN(const auto& body, co_await segments_.record_body(place));
+  if (position_ == position) co_return true;
+  ZEF_CO_TRY_ASSIGN(const auto& body, co_await segments_.record_body(position));
   // The first reader pays for the segments that were unpacked, for itself or for others.
-  co_await work_.take(question_, body.size() + segments_.take_fetched_bytes());
+  co_await work_.take(query_number_, body.size() + segments_.take_fetched_bytes());
   auto record = codec::decode<shard::Record>(body);
   if (!record) co_return fail(ErrorKind::corrupt, "cannot decode a WAL record");
   record_ = std::move(*record);
-  place_ = place;
+  position_ = position;
   bytes_ += body.size();
   co_return true;
 }
 
 Task<Result<std::vector<Proof>>> RecordReader::read(const History& history, QueryExecuted query) {
-  std::vector<ledger::ReadPosition> places;
+  std::vector<ledger::ReadPosition> positions;
   for (const History::Executed& entry : history.executed(query.account, query.from, page_limit(query)))
-    places.push_back(history.where(entry.place));
+    positions.push_back(history.where(entry.place));
   std::vector<Proof> proofs;
-  for (const ledger::ReadPosition& place : places) {
-    ZEF_CO_TRY_ASSIGN(const bool loaded, co_await load(place));
+  for (const ledger::ReadPosition& position : positions) {
+    ZEF_CO_TRY_ASSIGN(const bool loaded, co_await load(position));
     if (!loaded) break;
     auto* executed = std::get_if<shard::Executed>(&record_);
     if (!executed) co_return fail(ErrorKind::corrupt, "a WAL record does not match the history index");
@@ -41,12 +41,12 @@ Task<Result<std::vector<Proof>>> RecordReader::read(const History& history, Quer
 }
 
 Task<Result<std::vector<ReceivedCredit>>> RecordReader::read(const History& history, QueryReceived query) {
-  std::vector<std::pair<ledger::ReadPosition, std::uint32_t>> places;
-  for (const History::Place& entry : history.received(query.account, query.from, page_limit(query)))
-    places.emplace_back(history.where(entry), entry.effect);
+  std::vector<std::pair<ledger::ReadPosition, std::uint32_t>> positions;
+  for (const History::Position& entry : history.received(query.account, query.from, page_limit(query)))
+    positions.emplace_back(history.where(entry), entry.effect);
   std::vector<ReceivedCredit> credits;
-  for (const auto& [place, index] : places) {
-    ZEF_CO_TRY_ASSIGN(const bool loaded, co_await load(place));
+  for (const auto& [position, index] : positions) {
+    ZEF_CO_TRY_ASSIGN(const bool loaded, co_await load(position));
     if (!loaded) break;
     const auto* received = std::get_if<shard::EffectsReceived>(&record_);
     if (!received || index >= received->effects.size())

@@ -12,8 +12,8 @@ namespace zef::worker {
 
 class RecordReader {
  public:
-  RecordReader(ledger::SegmentCache& segments, PageWork& work, std::uint64_t question)
-      : segments_(segments), work_(work), question_(question) {}
+  RecordReader(ledger::SegmentCache& segments, PageWork& work, std::uint64_t query_number)
+      : segments_(segments), work_(work), query_number_(query_number) {}
 
   // Both are empty if the history has nothing at the query's `from`.
   Task<Result<std::vector<protocol::Proof>>> read(const History& history, protocol::QueryExecuted query);
@@ -22,12 +22,12 @@ class RecordReader {
 
  private:
   // Loads record_; false if the page is full. Many credits may be in one record, which is read once.
-  Task<Result<bool>> load(ledger::ReadPosition place);
+  Task<Result<bool>> load(ledger::ReadPosition position);
 
   ledger::SegmentCache& segments_;
   PageWork& work_;
-  std::uint64_t question_;
-  std::optional<ledger::ReadPosition> place_;
+  std::uint64_t query_number_;
+  std::optional<ledger::ReadPosition> position_;
   shard::Record record_;
   std::size_t bytes_ = 0;
   std::size_t segment_count_ = 0;

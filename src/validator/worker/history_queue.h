@@ -16,15 +16,15 @@
 namespace zef::worker {
 
 struct HistoryOptions {
-  std::size_t questions_max = 256;                      // that wait, in each of the two queues
+  std::size_t queries_max = 256;                        // that wait, in each of the two queues
   Duration wait_max = std::chrono::seconds(2);          // before a page is begun, and again before it leaves
   std::size_t reads_max = 16;                           // pages at a time: each holds a few MiB
-  std::size_t bytes_per_turn = 64U << 10;               // of records and answers worked on
+  std::size_t bytes_per_iteration = 64U << 10;          // of records and answers worked on
   std::size_t unsent_bytes_max = std::size_t{1} << 20;  // of a connection; pages are slowed while more wait there
   std::size_t page_bytes = page_bytes_max;              // of history and of epochs
 };
 
-class HistoryDesk {
+class HistoryQueue {
  public:
   // What the desk needs from its worker.
   struct Worker {
@@ -33,21 +33,21 @@ class HistoryDesk {
     std::move_only_function<std::uint64_t(net::ConnectionId)> unsent_bytes;
     std::move_only_function<void(Caller, ConfirmedAnswer)> sign = {};  // signs it, and answers with it
   };
-  HistoryDesk(Executor& executor, ledger::SegmentCache& segments, Bookkeeper& books, const protocol::NetworkId& network,
-              Worker worker, HistoryOptions options);
+  HistoryQueue(Executor& executor, ledger::SegmentCache& segments, Bookkeeper& books,
+               const protocol::NetworkId& network, Worker worker, HistoryOptions options);
 
   // Answered later, or at once if too many wait.
-  void ask(HistoryRead question);
+  void ask(HistoryRead query);
   // All that was sent on some connection has left, or a connection has closed.
   void on_drained() { drained_.set(); }
 
  private:
-  struct Question {
+  struct WaitingQuery {
     HistoryRead read;
     MonotonicTime asked;
   };
   void begin_next();
-  Task<> serve(Question question, std::uint64_t number);
+  Task<> serve(WaitingQuery request, std::uint64_t number);
   void confirm(const HistoryRead& read, const protocol::ExecutedPage& page);
   Task<bool> room_on(net::ConnectionId connection);
 
@@ -60,8 +60,8 @@ class HistoryDesk {
   PageWork work_;
   // Balancers limit the pages of each client, but cannot tell which proofs need the history (C1). The two kinds
   // therefore wait separately and alternate, so that replayed proofs cannot displace pages.
-  std::deque<Question> pages_;
-  std::deque<Question> proofs_;
+  std::deque<WaitingQuery> pages_;
+  std::deque<WaitingQuery> proofs_;
   std::size_t reading_ = 0;
   bool beginning_ = false;
   std::uint64_t last_number_ = 0;

@@ -1,5 +1,5 @@
 // Questions about the past in numbers that no honest client asks, and what they may take from everybody else.
-#include "worker/history_desk.h"
+#include "worker/history_queue.h"
 
 #include <gtest/gtest.h>
 
@@ -13,10 +13,10 @@ using protocol::testing::Chain;
 using protocol::testing::pay;
 using zef::testing::ManualExecutor;
 
-Task<> work(PageWork& shared, std::uint64_t question, std::size_t pieces, std::string& log) {
+Task<> work(PageWork& shared, std::uint64_t query, std::size_t pieces, std::string& log) {
   for (std::size_t i = 0; i < pieces; ++i) {
-    co_await shared.take(question, 10);
-    log += std::to_string(question);
+    co_await shared.take(query, 10);
+    log += std::to_string(query);
   }
 }
 
@@ -49,14 +49,14 @@ TEST(PageWork, a_piece_beyond_the_share_is_paid_by_later_turns) {
     out += "b";
   }(shared, log));
   EXPECT_EQ(log, "a");
-  int turns = 0;
+  int ticks = 0;
   std::function<void()> count = [&] {
-    if (log == "a") executor.at_turn_end([&] { ++turns, count(); });
+    if (log == "a") executor.at_turn_end([&] { ++ticks, count(); });
   };
   count();
   executor.run();
   EXPECT_EQ(log, "ab");
-  EXPECT_GE(turns, 3);
+  EXPECT_GE(ticks, 3);
 }
 
 struct HistoryDeskTest : testing::TwoWorkers {
@@ -97,9 +97,9 @@ struct HistoryDeskTest : testing::TwoWorkers {
 };
 
 TEST_F(HistoryDeskTest, a_bounded_number_waits_and_the_rest_is_told_overloaded) {
-  validator.options().history.questions_max = 10;
+  validator.options().history.queries_max = 10;
   validator.options().history.reads_max = 2;
-  validator.options().history.bytes_per_turn = 100;
+  validator.options().history.bytes_per_iteration = 100;
   start(3);
   for (int i = 0; i < 50; ++i) ask_for_page();
   wait_for_all(50);
@@ -108,7 +108,7 @@ TEST_F(HistoryDeskTest, a_bounded_number_waits_and_the_rest_is_told_overloaded) 
 }
 
 TEST_F(HistoryDeskTest, others_are_answered_before_the_pages_that_were_asked_for_first) {
-  validator.options().history.bytes_per_turn = 100;
+  validator.options().history.bytes_per_iteration = 100;
   start(3);
   for (int i = 0; i < 50; ++i) ask_for_page();
   std::size_t pages_before = 50;

@@ -1,4 +1,4 @@
-#include "worker/history_desk.h"
+#include "worker/history_queue.h"
 
 #include "protocol/verification.h"
 
@@ -25,31 +25,31 @@ std::optional<Hash> hash_at(const NetworkId& network, const ExecutedPage& page, 
 
 }  // namespace
 
-HistoryDesk::HistoryDesk(Executor& executor, ledger::SegmentCache& segments, Bookkeeper& books,
-                         const NetworkId& network, Worker worker, HistoryOptions options)
+HistoryQueue::HistoryQueue(Executor& executor, ledger::SegmentCache& segments, Bookkeeper& books,
+                           const NetworkId& network, Worker worker, HistoryOptions options)
     : executor_(executor),
       segments_(segments),
       books_(books),
       network_(network),
       worker_(std::move(worker)),
       options_(options),
-      work_(executor, options.bytes_per_turn),
+      work_(executor, options.bytes_per_iteration),
       drained_(executor) {}
 
-void HistoryDesk::ask(HistoryRead question) {
-  std::deque<Question>& waiting = question.acknowledges ? proofs_ : pages_;
-  if (waiting.size() >= options_.questions_max)
-    return worker_.answer(question.caller, Refused{Overloaded{history_retry_after_ms}});
-  waiting.push_back({std::move(question), executor_.now()});
+void HistoryQueue::ask(HistoryRead query) {
+  std::deque<WaitingQuery>& waiting = query.acknowledges ? proofs_ : pages_;
+  if (waiting.size() >= options_.queries_max)
+    return worker_.answer(query.caller, Refused{Overloaded{history_retry_after_ms}});
+  waiting.push_back({std::move(query), executor_.now()});
   begin_next();
 }
 
-void HistoryDesk::begin_next() {
+void HistoryQueue::begin_next() {
   if (std::exchange(beginning_, true)) return;  // a page that had nothing to wait for has ended inside the loop below
   while (reading_ < options_.reads_max && (!pages_.empty() || !proofs_.empty())) {
     const bool takes_proof = pages_.empty() || (!proofs_.empty() && last_number_ % 2 == 0);
-    std::deque<Question>& waiting = takes_proof ? proofs_ : pages_;
-    Question next = std::move(waiting.front());
+    std::deque<WaitingQuery>& waiting = takes_proof ? proofs_ : pages_;
+    WaitingQuery next = std::move(waiting.front());
     waiting.pop_front();
     ++reading_;
     scope_.spawn(serve(std::move(next), ++last_number_));
@@ -57,9 +57,9 @@ void HistoryDesk::begin_next() {
   beginning_ = false;
 }
 
-Task<> HistoryDesk::serve(Question question, std::uint64_t number) {
-  const Caller caller = question.read.caller;
-  const ShardId shard = shard_of(question.read);
+Task<> HistoryQueue::serve(WaitingQuery request, std::uint64_t number) {
+  const Caller caller = request.read.caller;
+  const ShardId shard = shard_of(request.read);
   Answer answer = Refused{Overloaded{history_retry_after_ms}};
   co_await work_.take(number, 0);  // a reader starts by copying up to a page
   const auto found = co_await books_.find_list(shard);
@@ -67,23 +67,23 @@ Task<> HistoryDesk::serve(Question question, std::uint64_t number) {
     answer = Refused{Moved{shard}};
   } else if (!found) {
     answer = Refused{Unavailable{"cannot read the history from the store"}};
-  } else if (executor_.now() - question.asked < options_.wait_max) {  // else nobody waits for it much longer
-    const HistoryRead& read = question.read;
+  } else if (executor_.now() - request.asked < options_.wait_max) {  // else nobody waits for it much longer
+    const HistoryRead& read = request.read;
     const PageReader reader{*owned, segments_, books_.library(), network_,           work_,
                             number, read.end,  read.count,       options_.page_bytes};
-    answer = co_await std::visit([&](const auto& query) { return reader.read(query); }, question.read.query);
+    answer = co_await std::visit([&](const auto& query) { return reader.read(query); }, request.read.query);
     if (!co_await room_on(caller.connection)) answer = Refused{Overloaded{history_retry_after_ms}};
   }
   const auto* page = std::get_if<ExecutedPage>(&answer);
-  if (page != nullptr && (question.read.testifies || question.read.acknowledges))
-    confirm(question.read, *page);
+  if (page != nullptr && (request.read.testifies || request.read.acknowledges))
+    confirm(request.read, *page);
   else
     worker_.answer(caller, answer);
   --reading_;
   begin_next();
 }
 
-void HistoryDesk::confirm(const HistoryRead& read, const ExecutedPage& page) {
+void HistoryQueue::confirm(const HistoryRead& read, const ExecutedPage& page) {
   const auto& asked = std::get<QueryExecuted>(read.query);
   const auto executed = hash_at(network_, page, asked.from);
   if (!executed) return worker_.answer(read.caller, Refused{NotFound{}});
@@ -95,7 +95,7 @@ void HistoryDesk::confirm(const HistoryRead& read, const ExecutedPage& page) {
 }
 
 // Waits until a page may leave on this connection; false if it should not any more.
-Task<bool> HistoryDesk::room_on(net::ConnectionId connection) {
+Task<bool> HistoryQueue::room_on(net::ConnectionId connection) {
   const MonotonicTime give_up = executor_.now() + options_.wait_max;
   while (worker_.unsent_bytes(connection) > options_.unsent_bytes_max) {
     const MonotonicTime now = executor_.now();
