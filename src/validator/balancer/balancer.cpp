@@ -128,7 +128,7 @@ struct Balancer::State {
 
   PageQueue make_page_queue(std::size_t asked_max) {
     return {{.asked_max = asked_max, .bytes_max = options.held_bytes_max / 8},
-            {.ask = [this](PageQueue::Question page) { enqueue(std::move(page)); },
+            {.ask = [this](PageQueue::WaitingQuery page) { enqueue(std::move(page)); },
              .reads =
                  [this](net::ConnectionId client) {
                    return server.unsent_bytes(client) <= options.server.queued_bytes_pause;
@@ -178,7 +178,7 @@ struct Balancer::State {
   }
 
   // Clients take turns here, so that a worker's own queues stay short.
-  void enqueue(PageQueue::Question page) {
+  void enqueue(PageQueue::WaitingQuery page) {
     Call call{client_of(page.connection), page.request_id, page.to, kind_of(page.body)};
     call.queue_weight = queue_weight(page.body);
     if (!queued.admits(call.client, queued_max, call.queue_weight)) return shed(call, page.body);
@@ -298,7 +298,7 @@ struct Balancer::State {
     if (answer && !asks_for_another_try(*answer)) return std::move(*answer);
     // A worker that has no time for a page of history has none for the same question again.
     const auto* shard = std::get_if<ToShard>(&route);
-    if (answer || !shard || !shard->past || executor.now() - asked < options.answer_time_max) return std::nullopt;
+    if (answer || !shard || !shard->is_history || executor.now() - asked < options.answer_time_max) return std::nullopt;
     ++metrics.refused;
     return refusal(Overloaded{retry_after_ms});
   }
@@ -435,7 +435,7 @@ struct Balancer::State {
     }
     drain_expired = true;
     for (PageQueue* waiting : {&pages, &listings})
-      for (const PageQueue::Question& page : waiting->take_waiting())
+      for (const PageQueue::WaitingQuery& page : waiting->take_waiting())
         server.respond(page.connection, page.request_id, refusal(Overloaded{retry_after_ms}));
     server.drain(std::move(done));
   }

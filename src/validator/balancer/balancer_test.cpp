@@ -173,7 +173,7 @@ TEST_F(BalancerTest, what_waits_for_a_worker_that_stands_still_goes_to_its_heirs
   start();
   const std::string victim = worker_of(net.uid(0));
   ASSERT_TRUE(std::holds_alternative<SignedAccountState>(ask(QueryAccount{net.uid(0), {}})));
-  const ledger::WorkerId heir = validator.find(victim == "w0" ? "w1" : "w0")->id();
+  const ledger::WorkerId new_owner = validator.find(victim == "w0" ? "w1" : "w0")->id();
   // Its machine has lost its power: the connection stays, and nothing answers.
   validator.transport().freeze(validator.find(victim)->client_address());
   std::optional<Result<Bytes>> late;
@@ -183,10 +183,11 @@ TEST_F(BalancerTest, what_waits_for_a_worker_that_stands_still_goes_to_its_heirs
   EXPECT_FALSE(late.has_value());
   const auto store = store::make_memory_store(validator.executor(), validator.bucket());
   zef::testing::SeededRng rng(3);
-  ASSERT_TRUE(validator.executor()
-                  .run_until(ledger::fail_over(validator.executor(), *store, rng, heir, validator.find(victim)->id(),
-                                               [heir](ShardId) { return heir; }))
-                  .has_value());
+  ASSERT_TRUE(
+      validator.executor()
+          .run_until(ledger::fail_over(validator.executor(), *store, rng, new_owner, validator.find(victim)->id(),
+                                       [new_owner](ShardId) { return new_owner; }))
+          .has_value());
   validator.executor().advance(std::chrono::seconds(3));
   ASSERT_TRUE(late.has_value() && late->has_value());
   const auto answer = codec::decode<Answer>(**late);
@@ -538,7 +539,7 @@ TEST(PageQueue, a_client_has_few_pages_under_way_and_none_while_it_does_not_read
   std::vector<std::uint64_t> asked;
   bool reads = true;
   PageQueue queue({.asked_max = 2, .bytes_max = 1000},
-                  {.ask = [&](const PageQueue::Question& question) { asked.push_back(question.request_id); },
+                  {.ask = [&](const PageQueue::WaitingQuery& query) { asked.push_back(query.request_id); },
                    .reads = [&](net::ConnectionId) { return reads; }});
   for (std::uint64_t id = 1; id <= 5; ++id) queue.add({one, id, {}, Bytes(10)});
   queue.add({other, 9, {}, Bytes(10)});
@@ -562,7 +563,7 @@ TEST(PageQueue, a_client_has_few_pages_under_way_and_none_while_it_does_not_read
 
 TEST(PageQueue, a_full_queue_still_takes_a_few_queries_of_each_client) {
   PageQueue queue({.asked_max = 2, .bytes_max = 50},
-                  {.ask = [](const PageQueue::Question&) {}, .reads = [](net::ConnectionId) { return false; }});
+                  {.ask = [](const PageQueue::WaitingQuery&) {}, .reads = [](net::ConnectionId) { return false; }});
   const auto taken = [&](net::ConnectionId client) {
     std::uint64_t count = 0;
     while (queue.add({client, count, {}, Bytes(10)})) ++count;
@@ -610,9 +611,9 @@ TEST(Route, finds_the_account_of_every_query) {
     ASSERT_TRUE(route) << query.index();
     ASSERT_TRUE(std::holds_alternative<ToShard>(*route)) << query.index();
     EXPECT_EQ(std::get<ToShard>(*route).shard, shard) << query.index();
-    EXPECT_EQ(std::get<ToShard>(*route).past, std::holds_alternative<QueryExecuted>(query) ||
-                                                  std::holds_alternative<QueryReceived>(query) ||
-                                                  std::holds_alternative<AskTestimony>(query));
+    EXPECT_EQ(std::get<ToShard>(*route).is_history, std::holds_alternative<QueryExecuted>(query) ||
+                                                        std::holds_alternative<QueryReceived>(query) ||
+                                                        std::holds_alternative<AskTestimony>(query));
   }
   EXPECT_TRUE(std::holds_alternative<ToAnyWorker>(*route_of(codec::encode(Query(QueryNetwork{})))));
   EXPECT_TRUE(std::holds_alternative<ToAllWorkers>(*route_of(codec::encode(Query(QueryTotals{})))));

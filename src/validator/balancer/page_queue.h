@@ -21,14 +21,14 @@ namespace zef::balancer {
 
 class PageQueue {
  public:
-  struct Question {
+  struct WaitingQuery {
     net::ConnectionId connection{};
     std::uint64_t request_id = 0;
     Route to;
     Bytes body;
   };
   struct Handlers {
-    std::move_only_function<void(Question)> ask;  // answered() follows, perhaps inside the call
+    std::move_only_function<void(WaitingQuery)> ask;  // answered() follows, perhaps inside the call
     std::move_only_function<bool(net::ConnectionId)> reads;
   };
   struct Limits {
@@ -38,17 +38,17 @@ class PageQueue {
   PageQueue(Limits limits, Handlers handlers) : limits_(limits), handlers_(std::move(handlers)) {}
 
   // Whether there was room for it.
-  bool add(Question question) {
+  bool add(WaitingQuery query) {
     constexpr std::size_t waiting_max = 1024;
-    const net::ConnectionId connection = question.connection;
+    const net::ConnectionId connection = query.connection;
     constexpr std::size_t short_bytes_max = 256;
     auto& [asked, waiting] = clients_[connection];
-    if (bytes_ >= limits_.bytes_max && question.body.size() > short_bytes_max &&
+    if (bytes_ >= limits_.bytes_max && query.body.size() > short_bytes_max &&
         (asked >= limits_.asked_max || !handlers_.reads(connection)))
       return false;
     if (waiting.size() >= (bytes_ < limits_.bytes_max ? waiting_max : limits_.asked_max)) return false;
-    bytes_ += question.body.size();
-    waiting.push_back(std::move(question));
+    bytes_ += query.body.size();
+    waiting.push_back(std::move(query));
     go_on(connection);
     return true;
   }
@@ -63,11 +63,11 @@ class PageQueue {
   void closed(net::ConnectionId connection) {
     const auto client = clients_.extract(connection);
     if (client.empty()) return;
-    for (const Question& question : client.mapped().waiting) bytes_ -= question.body.size();
+    for (const WaitingQuery& query : client.mapped().waiting) bytes_ -= query.body.size();
   }
   // Everything that waits, of all clients; no longer here.
-  [[nodiscard]] std::vector<Question> take_waiting() {
-    std::vector<Question> all;
+  [[nodiscard]] std::vector<WaitingQuery> take_waiting() {
+    std::vector<WaitingQuery> all;
     for (auto& [connection, client] : clients_)
       std::ranges::move(std::exchange(client.waiting, {}), std::back_inserter(all));
     bytes_ = 0;
@@ -78,7 +78,7 @@ class PageQueue {
  private:
   struct Client {
     std::size_t asked = 0;
-    std::deque<Question> waiting;
+    std::deque<WaitingQuery> waiting;
   };
 
   void go_on(net::ConnectionId connection) {
@@ -88,7 +88,7 @@ class PageQueue {
       auto& [asked, waiting] = client->second;
       if (waiting.empty() && asked == 0) return void(clients_.erase(client));
       if (waiting.empty() || asked >= limits_.asked_max || !handlers_.reads(connection)) return;
-      Question next = std::move(waiting.front());
+      WaitingQuery next = std::move(waiting.front());
       waiting.pop_front();
       bytes_ -= next.body.size();
       ++asked;

@@ -64,7 +64,7 @@ std::expected<Route, codec::DecodeError> route_of(ByteView query) {
   const Uid uid = Uid::decode(reader);
   if (reader.error()) return std::unexpected(*reader.error());
   return ToShard{.shard = shard_of(uid),
-                 .past = is_kind<QueryExecuted, QueryReceived, AskTestimony>(index),
+                 .is_history = is_kind<QueryExecuted, QueryReceived, AskTestimony>(index),
                  .begins = index == index_in<SubmitOrder, Query>()};
 }
 

@@ -12,7 +12,7 @@ namespace zef::balancer {
 
 struct ToShard {
   protocol::ShardId shard;  // the account's or instance's
-  bool past = false;        // a page of history: much work for a short question
+  bool is_history = false;  // a page of history: much work for a short question
   bool begins = false;      // an order: a new operation; all else looks, or finishes one
 };
 struct ToAnyWorker {};   // QueryNetwork, and about epochs
