@@ -137,7 +137,7 @@ void describe(Figures& page, const controller::ControllerStatus& controller) {
                controller.moves_begun);
   page.counter("zef_controller_rescues_total",
                "Failovers started for the shards of failed workers; reported by the leader only",
-               controller.rescues_begun);
+               controller.failovers_begun);
 }
 
 void describe(Figures& page, const client::NetworkStandings& network) {

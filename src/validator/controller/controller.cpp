@@ -38,7 +38,7 @@ Controller::Controller(Executor& executor, Rng& rng, store::ObjectStore& store, 
       driver_(driver),
       options_(std::move(options)),
       lease_(executor, rng, store, options_.lease),
-      suspicion_(options_.suspicion),
+      failure_detector_(options_.failure_detector),
       wake_(executor),
       lease_idle_(executor) {
   status_.pool = options_.pool;
@@ -48,7 +48,7 @@ Controller::Controller(Executor& executor, Rng& rng, store::ObjectStore& store, 
 Controller::~Controller() { workers_.on_gone({}); }
 
 void Controller::start() {
-  law_asked_ = executor_.now();
+  autoscaled_at_ = executor_.now();
   workers_.on_gone([this] { wake_.set(); });
   scope_.spawn(look_often());
   scope_.spawn(keep_lease());
@@ -63,7 +63,7 @@ Task<void> Controller::stop() {
 
 Task<> Controller::look_often() {
   for (;;) {
-    suspicion_.look(executor_.now());
+    failure_detector_.tick(executor_.now());
     co_await sleep_for(executor_, look_every);
   }
 }
@@ -121,14 +121,14 @@ Task<void> Controller::tick() {
     status_.because = "the platform scales the pool";
     co_return;
   }
-  const bool stranded =
-      takers() == 0 && std::ranges::any_of(reports_, [this](const auto& one) {
-        const auto& [id, report] = one;
-        return report.draining && !report.retiring && suspicion_.alive(id, executor_.now()) && owns_something(id);
-      });
+  const bool stranded = takers() == 0 && std::ranges::any_of(reports_, [this](const auto& one) {
+                          const auto& [id, report] = one;
+                          return report.draining && !report.retiring && failure_detector_.alive(id, executor_.now()) &&
+                                 owns_something(id);
+                        });
   stranded_since_ = stranded ? std::optional(stranded_since_.value_or(executor_.now())) : std::nullopt;
-  if (scaling_ || executor_.now() - law_asked_ < options_.law_every) co_return;
-  law_asked_ = executor_.now();
+  if (scaling_ || executor_.now() - autoscaled_at_ < options_.autoscale_every) co_return;
+  autoscaled_at_ = executor_.now();
   scope_.spawn(scale());
 }
 
@@ -136,14 +136,14 @@ Task<void> Controller::tick() {
 
 void Controller::observe() {
   const MonotonicTime now = executor_.now();
-  suspicion_.look(now);
-  for (const WorkerId& worker : workers_.busy()) suspicion_.reached(worker, now);
+  failure_detector_.tick(now);
+  for (const WorkerId& worker : workers_.busy()) failure_detector_.reached(worker, now);
   std::vector<WorkerReport> newest = workers_.reports();
-  for (const WorkerReport& report : newest) suspicion_.heard(report.worker, report.counter, now);
+  for (const WorkerReport& report : newest) failure_detector_.heard(report.worker, report.counter, now);
   observe_gone();
   std::set<WorkerId> remembered;
   for (const WorkerId& worker : workers_.known()) {
-    suspicion_.look_for(worker, now);
+    failure_detector_.watch(worker, now);
     remembered.insert(worker);
   }
   std::map<WorkerId, WorkerReport> reports;
@@ -151,7 +151,7 @@ void Controller::observe() {
     const WorkerId worker = report.worker;
     remembered.insert(worker);
     // One that is silent and owns nothing is nobody's concern.
-    if (!suspicion_.suspect(worker, now) || owns_something(worker)) reports.emplace(worker, std::move(report));
+    if (!failure_detector_.suspect(worker, now) || owns_something(worker)) reports.emplace(worker, std::move(report));
   }
   reports_ = std::move(reports);
   std::map<WorkerId, std::size_t> owned;
@@ -159,8 +159,8 @@ void Controller::observe() {
   std::vector<WorkerId> suspects;
   std::size_t orphans = 0;
   for (const auto& [owner, count] : owned) {
-    if (owner != WorkerId{}) suspicion_.look_for(owner, now);
-    const bool suspect = suspicion_.suspect(owner, now);
+    if (owner != WorkerId{}) failure_detector_.watch(owner, now);
+    const bool suspect = failure_detector_.suspect(owner, now);
     if (suspect || owner == WorkerId{}) {
       orphans += count;
       map_is_old_ |= owns_something(owner);
@@ -169,7 +169,7 @@ void Controller::observe() {
     remembered.insert(owner);
   }
   for (const auto& [shard, move] : moves_) remembered.insert(move.from);
-  suspicion_.forget_all_but(remembered);
+  failure_detector_.forget_all_but(remembered);
   if (suspects != status_.suspects) map_is_old_ = true;
   for (const WorkerId& suspect : suspects)
     if (!contains(status_.suspects, suspect))
@@ -183,15 +183,15 @@ void Controller::observe_gone() {
   if (std::exchange(gone_, gone.size()) < gone.size()) map_is_old_ = true;  // it may have got shards lately
   for (const GoneWorker& one : gone) {
     if (one.sealed)
-      suspicion_.sealed(one.worker, executor_.now());
+      failure_detector_.sealed(one.worker, executor_.now());
     else
-      suspicion_.gone(one.worker, owns_something(one.worker), executor_.now());
+      failure_detector_.gone(one.worker, owns_something(one.worker), executor_.now());
   }
 }
 
 int Controller::takers() const {
   return static_cast<int>(std::ranges::count_if(reports_, [this](const auto& one) {
-    return !one.second.draining && suspicion_.alive(one.first, executor_.now());
+    return !one.second.draining && failure_detector_.alive(one.first, executor_.now());
   }));
 }
 
@@ -203,7 +203,7 @@ bool Controller::owns_something(const WorkerId& worker) const {
 
 // At every tick while something happens, else now and then. False: it cannot be read, and nothing is known.
 Task<bool> Controller::read_map() {
-  const bool busy = map_is_old_ || !moves_.empty() || !rescues_.empty() || owners_.empty();
+  const bool busy = map_is_old_ || !moves_.empty() || !failovers_.empty() || owners_.empty();
   if (!busy && executor_.now() - map_read_ < options_.map_every) co_return true;
   auto owners = co_await workers_.owners();
   if (!owners) {
@@ -211,7 +211,7 @@ Task<bool> Controller::read_map() {
       log::warning("controller", "cannot read the shard map: {}", owners.error().message);
     co_return false;
   }
-  note_heirs(*owners);
+  note_new_owners(*owners);
   owners_ = std::move(*owners);
   map_read_ = executor_.now();
   map_is_old_ = false;
@@ -220,11 +220,12 @@ Task<bool> Controller::read_map() {
 }
 
 // Whoever has what a suspect had a moment ago.
-void Controller::note_heirs(const ShardOwners& next) {
-  std::set<std::pair<WorkerId, WorkerId>> heirs;
+void Controller::note_new_owners(const ShardOwners& next) {
+  std::set<std::pair<WorkerId, WorkerId>> new_owners;
   for (std::size_t i = 0; i < std::min(owners_.size(), next.size()); ++i)
-    if (owners_[i] != next[i] && owners_[i] != WorkerId{} && next[i] != WorkerId{}) heirs.emplace(next[i], owners_[i]);
-  for (const auto& [heir, from] : heirs) suspicion_.inherits(heir, from, executor_.now());
+    if (owners_[i] != next[i] && owners_[i] != WorkerId{} && next[i] != WorkerId{})
+      new_owners.emplace(next[i], owners_[i]);
+  for (const auto& [new_owner, from] : new_owners) failure_detector_.inherits(new_owner, from, executor_.now());
 }
 
 // ---- rescues and moves
@@ -233,17 +234,17 @@ std::vector<PlacedWorker> Controller::placed_workers() const {
   const MonotonicTime now = executor_.now();
   std::vector<PlacedWorker> workers;
   for (const auto& [id, report] : reports_) {
-    const bool alive = suspicion_.alive(id, now);
+    const bool alive = failure_detector_.alive(id, now);
     workers.push_back({.worker = id,
                        .cores = report.cores,
                        .takes = alive && !report.draining,
                        .leaves = alive && report.draining,
-                       .dead = suspicion_.suspect(id, now)});
+                       .dead = failure_detector_.suspect(id, now)});
   }
   // Owners that never sent a report, and are not suspect yet: they may only be slow to start.
   for (const WorkerId& owner : std::set<WorkerId>(owners_.begin(), owners_.end()))
     if (owner != WorkerId{} && !reports_.contains(owner))
-      workers.push_back({.worker = owner, .takes = false, .dead = suspicion_.suspect(owner, now)});
+      workers.push_back({.worker = owner, .takes = false, .dead = failure_detector_.suspect(owner, now)});
   return workers;
 }
 
@@ -266,8 +267,8 @@ std::vector<PlacedShard> Controller::placed_shards() const {
 std::vector<Move> Controller::under_way() const {
   std::vector<Move> moves;
   for (const auto& [shard, move] : moves_)
-    if (!suspicion_.suspect(move.from, executor_.now())) moves.push_back(move);
-  for (const auto& [who, shards] : rescues_)
+    if (!failure_detector_.suspect(move.from, executor_.now())) moves.push_back(move);
+  for (const auto& [who, shards] : failovers_)
     for (const ShardId shard : shards) moves.push_back({shard, who.first, who.second});
   return moves;
 }
@@ -277,15 +278,15 @@ void Controller::plan() {
   // A platform scales by the mean load, and so expects every worker that it adds to take some.
   if (options_.pool) placement.starved_below = pool_starved_below;
   Plan next = place(placement, placed_workers(), placed_shards(), under_way());
-  for (Rescue& rescue : next.rescues) {
-    log::info("controller", "failover: worker {} takes over {} shards from worker {}", rescue.by.hex(),
-              rescue.shards.size(), rescue.victim.hex());
-    if (!rescues_.emplace(std::pair(rescue.victim, rescue.by), rescue.shards).second) continue;
-    ++status_.rescues_begun;
-    scope_.spawn(carry_out(std::move(rescue)));
+  for (Failover& failover : next.failovers) {
+    log::info("controller", "failover: worker {} takes over {} shards from worker {}", failover.by.hex(),
+              failover.shards.size(), failover.victim.hex());
+    if (!failovers_.emplace(std::pair(failover.victim, failover.by), failover.shards).second) continue;
+    ++status_.failovers_begun;
+    scope_.spawn(carry_out(std::move(failover)));
   }
   // Moves wait until every shard has an owner: a recovery needs the workers' time.
-  if (rescues_.empty())
+  if (failovers_.empty())
     for (const Move& move : next.moves) {
       if (!moves_.emplace(move.shard.value(), move).second) continue;
       ++status_.moves_begun;
@@ -304,14 +305,14 @@ Task<void> Controller::carry_out(Move move) {
   map_is_old_ = true;
 }
 
-Task<void> Controller::carry_out(Rescue rescue) {
-  const std::pair who(rescue.victim, rescue.by);
-  const auto done = co_await workers_.rescue(std::move(rescue));
+Task<void> Controller::carry_out(Failover failover) {
+  const std::pair who(failover.victim, failover.by);
+  const auto done = co_await workers_.fail_over(std::move(failover));
   if (!done)
     log::warning("controller", "failover failed: worker {} could not take over from worker {}: {}", who.second.hex(),
                  who.first.hex(), done.error().message);
   if (!done && done.error().kind == ErrorKind::corrupt) co_await sleep_for(executor_, std::chrono::seconds(10));
-  rescues_.erase(who);
+  failovers_.erase(who);
   map_is_old_ = true;
 }
 
@@ -320,7 +321,8 @@ Task<void> Controller::carry_out(Rescue rescue) {
 void Controller::dismiss_abandoned() {
   if (takers() == 0 || mutant("idle_dead_stay")) return;
   for (const WorkerId& worker : workers_.known())
-    if (suspicion_.abandoned(worker, executor_.now()) && !owns_something(worker) && dismissing_.insert(worker).second)
+    if (failure_detector_.abandoned(worker, executor_.now()) && !owns_something(worker) &&
+        dismissing_.insert(worker).second)
       scope_.spawn(dismiss(worker));
 }
 
@@ -337,16 +339,16 @@ Task<> Controller::dismiss(WorkerId worker) {
 
 Task<> Controller::scale() {
   scaling_ = true;
-  co_await obey_law();
+  co_await autoscale();
   scaling_ = false;
 }
 
-LawInput Controller::measured(int set) const {
+AutoscalingInput Controller::measured(int set) const {
   const MonotonicTime now = executor_.now();
-  LawInput input{.now = now, .set = set};
+  AutoscalingInput input{.now = now, .set = set};
   bool draining = false;
   for (const auto& [id, report] : reports_) {
-    if (!suspicion_.alive(id, now)) continue;
+    if (!failure_detector_.alive(id, now)) continue;
     draining = draining || report.draining;
     ++input.fresh;
     input.cores += report.cores;
@@ -356,21 +358,21 @@ LawInput Controller::measured(int set) const {
                              static_cast<double>(report.log_backlog.count()) / static_cast<double>(interval.count()));
   }
   // Moves that only spread load do not count: under a load that changes there is always one.
-  input.unsettled = draining || status_.orphans != 0 || !rescues_.empty();
+  input.unsettled = draining || status_.orphans != 0 || !failovers_.empty();
   return input;
 }
 
-Task<void> Controller::obey_law() {
+Task<void> Controller::autoscale() {
   const auto set = co_await driver_.current();
   if (!set) {
     log::warning("controller", "cannot get the number of workers from the driver: {}", set.error().message);
     co_return;
   }
-  const LawInput input = measured(*set);
+  const AutoscalingInput input = measured(*set);
   if (input.fresh < *set) workers_.expect_more();
-  LawDecision decision = decide(options_.law, history_, input);
+  AutoscalingDecision decision = decide(options_.autoscaling, history_, input);
   if (stranded_since_ && input.now - *stranded_since_ >= stranded_after && input.fresh >= *set &&
-      decision.wanted <= *set && *set < options_.law.max)
+      decision.wanted <= *set && *set < options_.autoscaling.max)
     decision = {*set + 1, "a stopping worker needs a successor"};
   status_.wanted = decision.wanted;
   status_.because = decision.because;
@@ -388,7 +390,7 @@ Task<void> Controller::obey_law() {
 Task<void> Controller::grow(int set, int wanted) {
   std::vector<WorkerId> staying;
   for (const auto& [id, report] : reports_)
-    if (report.retiring && suspicion_.alive(id, executor_.now())) staying.push_back(id);
+    if (report.retiring && failure_detector_.alive(id, executor_.now())) staying.push_back(id);
   for (const WorkerId& worker : staying)
     if (const auto done = co_await workers_.retire(worker, false); !done)
       log::warning("controller", "cannot cancel the drain of worker {}: {}", worker.hex(), done.error().message);
@@ -401,7 +403,7 @@ Task<void> Controller::grow(int set, int wanted) {
 Task<void> Controller::shrink(int set) {
   std::optional<WorkerId> leaving;
   for (const auto& [id, report] : reports_)
-    if (ordinal_of(report.name) == set - 1 && suspicion_.alive(id, executor_.now())) leaving = id;
+    if (ordinal_of(report.name) == set - 1 && failure_detector_.alive(id, executor_.now())) leaving = id;
   if (!leaving) co_return;
   if (const auto done = co_await workers_.retire(*leaving, true); !done)
     log::warning("controller", "cannot drain worker {}: {}", leaving->hex(), done.error().message);
@@ -409,10 +411,10 @@ Task<void> Controller::shrink(int set) {
 
 // Whichever controller told it to: a retiring worker of the highest ordinal that owns nothing ends.
 Task<void> Controller::retire_drained(int set) {
-  if (set <= options_.law.min) co_return;
+  if (set <= options_.autoscaling.min) co_return;
   std::optional<std::string> name;
   for (const auto& [id, report] : reports_)
-    if (ordinal_of(report.name) == set - 1 && report.retiring && suspicion_.alive(id, executor_.now()) &&
+    if (ordinal_of(report.name) == set - 1 && report.retiring && failure_detector_.alive(id, executor_.now()) &&
         !owns_something(id))
       name = report.name;
   if (!name) co_return;

@@ -18,12 +18,12 @@
 #include "base/executor.h"
 #include "base/result.h"
 #include "base/task.h"
+#include "controller/autoscaling_policy.h"
 #include "controller/driver.h"
-#include "controller/law.h"
+#include "controller/failure_detector.h"
 #include "controller/lease.h"
 #include "controller/placement.h"
 #include "controller/reports.h"
-#include "controller/suspicion.h"
 
 namespace zef::controller {
 
@@ -54,20 +54,20 @@ class Workers {
   virtual Task<Result<void>> move(Move move) = 0;
   // The rescuer seals the victim's log, unless that has been done, and takes these shards, as far as they are still the
   // victim's.
-  virtual Task<Result<void>> rescue(Rescue rescue) = 0;
+  virtual Task<Result<void>> fail_over(Failover failover) = 0;
   // From now on the worker reports that it is retiring, and drains; or, if it was, that it stays.
   virtual Task<Result<void>> retire(WorkerId worker, bool away) = 0;
 };
 
 struct ControllerOptions {
   bool pool = false;  // a platform starts and stops the workers: neither the law nor the driver is asked
-  LawOptions law;
+  AutoscalingPolicy autoscaling;
   PlacementOptions placement;
   LeaseOptions lease;
-  SuspicionOptions suspicion;
+  FailureDetectorOptions failure_detector;
   Duration tick_every = std::chrono::milliseconds(500);  // suspicion, rescues, moves
   Duration lease_every = std::chrono::seconds(1);  // a read and, for the holder, a write, which the store may bill
-  Duration law_every = std::chrono::seconds(5);
+  Duration autoscale_every = std::chrono::seconds(5);
   Duration map_every = std::chrono::minutes(1);  // when nothing happens; else at every tick
 };
 
@@ -81,7 +81,7 @@ struct ControllerStatus {
   std::vector<Move> moves;         // under way
   std::size_t orphans = 0;         // shards whose owner is suspect or nobody
   std::uint64_t moves_begun = 0;   // so far, by this process
-  std::uint64_t rescues_begun = 0;
+  std::uint64_t failovers_begun = 0;
   unsigned lease_takeovers = 0;  // of an expired lease, lately, up to the last one by this process (lease_health.h)
   bool pool = false;             // then `wanted` is the number of workers that take shards
 };
@@ -108,7 +108,7 @@ class Controller {
   void observe();
   void observe_gone();
   Task<bool> read_map();
-  void note_heirs(const ShardOwners& next);
+  void note_new_owners(const ShardOwners& next);
   void plan();
   [[nodiscard]] std::vector<PlacedWorker> placed_workers() const;
   [[nodiscard]] std::vector<PlacedShard> placed_shards() const;
@@ -117,13 +117,13 @@ class Controller {
   Task<> dismiss(WorkerId worker);
   [[nodiscard]] int takers() const;
   Task<> scale();
-  Task<void> obey_law();
-  [[nodiscard]] LawInput measured(int set) const;
+  Task<void> autoscale();
+  [[nodiscard]] AutoscalingInput measured(int set) const;
   Task<void> grow(int set, int wanted);
   Task<void> shrink(int set);
   Task<void> retire_drained(int set);
   Task<void> carry_out(Move move);
-  Task<void> carry_out(Rescue rescue);
+  Task<void> carry_out(Failover failover);
   [[nodiscard]] bool owns_something(const WorkerId& worker) const;
 
   Executor& executor_;
@@ -132,8 +132,8 @@ class Controller {
   Driver& driver_;
   const ControllerOptions options_;
   Lease lease_;
-  Suspicion suspicion_;
-  LawHistory history_;
+  FailureDetector failure_detector_;
+  AutoscalingHistory history_;
   ControllerStatus status_;
   bool stopping_ = false;
   bool leads_ = false;
@@ -150,9 +150,9 @@ class Controller {
   std::set<WorkerId> dismissing_;
   std::optional<MonotonicTime> stranded_since_;  // a worker is stopping, and none can take its shards
   bool scaling_ = false;
-  MonotonicTime law_asked_{};
-  std::map<std::uint16_t, Move> moves_;                                    // planned, under way
-  std::map<std::pair<WorkerId, WorkerId>, std::vector<ShardId>> rescues_;  // by (victim, rescuer), under way
+  MonotonicTime autoscaled_at_{};
+  std::map<std::uint16_t, Move> moves_;                                      // planned, under way
+  std::map<std::pair<WorkerId, WorkerId>, std::vector<ShardId>> failovers_;  // by (victim, rescuer), under way
   TaskScope scope_;
 };
 

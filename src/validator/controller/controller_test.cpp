@@ -19,7 +19,7 @@ using zef::testing::SeededRng;
 
 ControllerOptions options_of(std::string name) {
   ControllerOptions options;
-  options.law.max = 16;
+  options.autoscaling.max = 16;
   options.lease.name = std::move(name);
   return options;
 }

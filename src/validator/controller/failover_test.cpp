@@ -54,7 +54,7 @@ class Site {
   }
 
   void control(bool pool) {
-    ControllerOptions options{.pool = pool, .law = {.min = driver.count, .max = driver.count + 1}};
+    ControllerOptions options{.pool = pool, .autoscaling = {.min = driver.count, .max = driver.count + 1}};
     options.placement.moves_per_worker = 64;
     controller.emplace(executor, rng, *store_, fleet, driver, std::move(options));
     fleet.start();
@@ -173,19 +173,19 @@ TEST(Failover, takes_under_a_second_also_for_the_heirs_of_heirs) {
 }
 
 TEST(Failover, with_an_anchor_takes_two_more_round_trips_and_two_for_the_second_heir) {
-  for (const int heirs : {1, 2}) {
+  for (const int new_owners : {1, 2}) {
     std::vector<Duration> took;
     for (const bool anchored : {false, true}) {
-      Site site(heirs + 1);
+      Site site(new_owners + 1);
       if (anchored)
         site.upgrade();
       else
         site.executor.advance(2min);
       site.kill("w0");
       took.push_back(site.time_until_served());
-      RecordProperty(fmt::format("round_trips_{}_{}", heirs, anchored), static_cast<int>(took.back() / 30ms));
+      RecordProperty(fmt::format("round_trips_{}_{}", new_owners, anchored), static_cast<int>(took.back() / 30ms));
     }
-    EXPECT_LE(took[1] - took[0], 2 * heirs * 30ms);
+    EXPECT_LE(took[1] - took[0], 2 * new_owners * 30ms);
   }
 }
 
@@ -276,7 +276,7 @@ TEST(Failover, the_only_worker_serves_until_the_controller_has_started_a_success
   site.join("w1");
   EXPECT_LT(site.time_until([&] { return drained; }), 10s);
   EXPECT_EQ(site.validator.find("w1")->shard_count(), protocol::shard_count);
-  EXPECT_EQ(site.controller->status().rescues_begun, 0U);
+  EXPECT_EQ(site.controller->status().failovers_begun, 0U);
 }
 
 TEST(Pools, get_the_shards_of_a_fresh_store_and_are_never_scaled) {

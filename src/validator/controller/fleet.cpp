@@ -104,7 +104,7 @@ void Fleet::meet(ledger::WorkerHead head) {
 }
 
 void Fleet::forget(WorkerId sealed) {
-  if (cut_off_ == sealed && !mutant("cut_off_worker_runs_on")) scope_.spawn(tell(sealed, peer::Fence{sealed}));
+  if (cut_off_ == sealed && !mutant("cut_off_worker_runs_on")) scope_.spawn(notify(sealed, peer::Fence{sealed}));
   sealed_.insert(sealed);
   members_.erase(sealed);
 }
@@ -133,8 +133,8 @@ void Fleet::reach(const std::shared_ptr<Member>& member) {
 
 Task<> Fleet::ask(std::shared_ptr<Member> member) {
   member->asking = true;
-  const Bytes question = codec::encode(peer::PeerRequest(peer::AskReport{}));
-  auto report = peer::decode_answer<peer::Report>(co_await member->client->call(question, options_.report_time_max));
+  const Bytes query = codec::encode(peer::PeerRequest(peer::AskReport{}));
+  auto report = peer::decode_answer<peer::Report>(co_await member->client->call(query, options_.report_time_max));
   member->asking = false;
   if (!report)
     co_await examine(member);
@@ -200,21 +200,21 @@ Task<Result<void>> Fleet::look() {
   co_return Result<void>{};
 }
 
-Task<std::map<WorkerId, std::string>> Fleet::store_troubles() {
+Task<std::map<WorkerId, std::string>> Fleet::store_errors() {
   std::vector<std::shared_ptr<Member>> asked;
   for (const auto& [id, member] : members_)
     if (member->what.report) asked.push_back(member);
-  std::map<WorkerId, std::string> troubles;
+  std::map<WorkerId, std::string> errors;
   co_await in_parallel(executor_, asked.size(), asked.size(),
-                       [&](std::size_t i) { return ask_store(asked[i], troubles); });
-  co_return troubles;
+                       [&](std::size_t i) { return ask_store(asked[i], errors); });
+  co_return errors;
 }
 
-Task<> Fleet::ask_store(std::shared_ptr<Member> member, std::map<WorkerId, std::string>& troubles) {
-  const Bytes question = codec::encode(peer::PeerRequest(peer::AskStore{}));
+Task<> Fleet::ask_store(std::shared_ptr<Member> member, std::map<WorkerId, std::string>& errors) {
+  const Bytes query = codec::encode(peer::PeerRequest(peer::AskStore{}));
   const auto state =
-      peer::decode_answer<peer::StoreState>(co_await member->client->call(question, options_.store_time_max));
-  if (state && !state->trouble.empty()) troubles.emplace(member->what.head.worker, state->trouble);
+      peer::decode_answer<peer::StoreState>(co_await member->client->call(query, options_.store_time_max));
+  if (state && !state->trouble.empty()) errors.emplace(member->what.head.worker, state->trouble);
 }
 
 std::vector<FleetMember> Fleet::members() const {
@@ -287,7 +287,7 @@ Task<Result<void>> Fleet::retire(WorkerId worker, bool away) { return command(wo
 
 Task<Result<void>> Fleet::scrub(WorkerId worker) { return command(worker, peer::Scrub{}); }
 
-Task<> Fleet::tell(WorkerId worker, peer::PeerRequest request) { (void)co_await command(worker, std::move(request)); }
+Task<> Fleet::notify(WorkerId worker, peer::PeerRequest request) { (void)co_await command(worker, std::move(request)); }
 
 bool Fleet::has_ended(WorkerId worker) const {
   const auto found = members_.find(worker);
@@ -309,10 +309,10 @@ Task<Result<std::vector<ledger::OwnedShard>>> Fleet::make_move(WorkerId from, Wo
   const MonotonicTime begun = executor_.now();
   const MonotonicTime until = begun + options_.move_time_max;
   std::vector<ShardId> left = shards;
-  MonotonicTime told{};
+  MonotonicTime reported{};
   for (;;) {
-    if (told == MonotonicTime{} || executor_.now() - told >= options_.tell_again) {
-      told = executor_.now();
+    if (reported == MonotonicTime{} || executor_.now() - reported >= options_.resend_after) {
+      reported = executor_.now();
       const auto done = co_await command(from, peer::Give{.to = to, .shards = {left.begin(), left.end()}});
       if (!done && left.size() == shards.size()) co_return std::unexpected(done.error());
       if (const auto receiver = members_.find(to); receiver != members_.end() && !receiver->second->asking)
@@ -400,12 +400,12 @@ Task<Result<void>> Fleet::dismiss(WorkerId worker) {
   co_return Result<void>{};
 }
 
-Task<Result<void>> Fleet::rescue(Rescue rescue) {
-  const auto mine = join(dealings_, rescue.victim, &Fleet::deal);
-  for (const ShardId shard : rescue.shards) mine->owners[shard] = rescue.by;
+Task<Result<void>> Fleet::fail_over(Failover failover) {
+  const auto mine = join(dealings_, failover.victim, &Fleet::deal);
+  for (const ShardId shard : failover.shards) mine->owners[shard] = failover.by;
   co_await mine->done.wait();
   if (mine->failure) co_return std::unexpected(*mine->failure);
-  scope_.spawn(tell(rescue.by, peer::LookAtMap{}));
+  scope_.spawn(notify(failover.by, peer::LookAtMap{}));
   co_return Result<void>{};
 }
 

@@ -32,7 +32,7 @@ struct FleetOptions {
   Duration store_time_max = std::chrono::seconds(4);     // a worker tries its store before it answers
   Duration report_time_max = std::chrono::seconds(10);   // a late report is one all the same
   Duration move_time_max = std::chrono::seconds(90);     // reading a large shard takes its time
-  Duration tell_again = std::chrono::seconds(3);         // to give what has not left
+  Duration resend_after = std::chrono::seconds(3);       // to give what has not left
   Duration look_every = std::chrono::milliseconds(200);  // at the map, while a move is under way
 };
 
@@ -59,7 +59,7 @@ class Fleet final : public Workers {
   Task<Result<void>> look();
 
   // What the workers that answer say is wrong with their store, if anything. Takes some seconds if there is.
-  Task<std::map<WorkerId, std::string>> store_troubles();
+  Task<std::map<WorkerId, std::string>> store_errors();
 
   [[nodiscard]] std::vector<FleetMember> members() const;
   [[nodiscard]] const ledger::MapSnapshot& map() const { return map_.snapshot(); }  // as owners() has read it last
@@ -74,7 +74,7 @@ class Fleet final : public Workers {
   Task<Result<ShardOwners>> owners() override;
   [[nodiscard]] bool is_blocked(ShardId shard) const override;
   Task<Result<void>> move(Move move) override;
-  Task<Result<void>> rescue(Rescue rescue) override;
+  Task<Result<void>> fail_over(Failover failover) override;
   Task<Result<void>> retire(WorkerId worker, bool away) override;
   // Tells the worker to scrub and repair its stored state now.
   Task<Result<void>> scrub(WorkerId worker);
@@ -98,7 +98,7 @@ class Fleet final : public Workers {
   Task<Result<void>> connect_to(net::Address address);
   void note_gone(Member& member);
   Task<> ask(std::shared_ptr<Member> member);
-  Task<> ask_store(std::shared_ptr<Member> member, std::map<WorkerId, std::string>& troubles);
+  Task<> ask_store(std::shared_ptr<Member> member, std::map<WorkerId, std::string>& errors);
   void reach(const std::shared_ptr<Member>& member);
   [[nodiscard]] bool heard_lately(const Member& member) const;
   void take(Member& member, peer::Report report);
@@ -112,7 +112,7 @@ class Fleet final : public Workers {
   Task<Result<std::vector<ledger::OwnedShard>>> make_move(WorkerId from, WorkerId to, std::vector<ShardId> shards);
   Task<Result<void>> command(WorkerId worker, peer::PeerRequest request);
   Task<> deal(WorkerId victim, std::shared_ptr<Batch> dealing);
-  Task<> tell(WorkerId worker, ledger::peer::PeerRequest request);
+  Task<> notify(WorkerId worker, ledger::peer::PeerRequest request);
 
   Executor& executor_;
   Rng& rng_;

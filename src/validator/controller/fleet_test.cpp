@@ -98,11 +98,11 @@ TEST_F(FleetTest, queries_count_as_load_where_they_are_scarcer_than_the_processo
 
 TEST_F(FleetTest, workers_say_what_is_wrong_with_their_store) {
   ASSERT_TRUE(run(fleet_.look()).has_value());
-  EXPECT_TRUE(run(fleet_.store_troubles()).empty());
+  EXPECT_TRUE(run(fleet_.store_errors()).empty());
   validator_.options().store_error = []() -> Task<std::string> { co_return "it is full"; };
   validator_.start("w1");
   ASSERT_TRUE(run(fleet_.look()).has_value());
-  EXPECT_EQ(run(fleet_.store_troubles()), (std::map<WorkerId, std::string>{{id("w1"), "it is full"}}));
+  EXPECT_EQ(run(fleet_.store_errors()), (std::map<WorkerId, std::string>{{id("w1"), "it is full"}}));
 }
 
 TEST_F(FleetTest, others_are_told_the_address_that_a_worker_advertises) {
@@ -193,10 +193,10 @@ TEST_F(FleetTest, a_rescue_seals_the_victim_and_its_heir_serves_soon) {
   validator_.crash("w1");
   std::vector<ShardId> shards;
   for (std::size_t i = shard_count / 2; i < shard_count; ++i) shards.emplace_back(static_cast<std::uint16_t>(i));
-  ASSERT_TRUE(run(fleet_.rescue({victim, id("w0"), shards})).has_value());
+  ASSERT_TRUE(run(fleet_.fail_over({victim, id("w0"), shards})).has_value());
   validator_.executor().advance(std::chrono::milliseconds(500));
   EXPECT_EQ(validator_.find("w0")->shard_count(), shard_count);
-  EXPECT_TRUE(run(fleet_.rescue({victim, id("w0"), shards})).has_value());  // another controller was faster
+  EXPECT_TRUE(run(fleet_.fail_over({victim, id("w0"), shards})).has_value());  // another controller was faster
 }
 
 // ---- with a whole controller

@@ -43,7 +43,7 @@ TEST(IdleCost, of_64_workers_is_below_two_thousand_requests_a_minute) {
   const auto internal = validator.transport().transport();
   Fleet fleet(validator.executor(), rng, *store, *internal);
   ControllerOptions options;
-  options.law.min = options.law.max = workers;
+  options.autoscaling.min = options.autoscaling.max = workers;
   Controller controller(validator.executor(), rng, *store, fleet, driver, std::move(options));
   ledger::Directory directory(validator.executor(), *store, {});
   fleet.start();
@@ -100,7 +100,7 @@ TEST(IdleCost, of_a_small_validator_is_what_its_bill_is_reckoned_with) {
   const auto internal = validator.transport().transport();
   Fleet fleet(executor, rng, *of_controller, *internal);
   ControllerOptions options;
-  options.law.min = options.law.max = 1;
+  options.autoscaling.min = options.autoscaling.max = 1;
   Controller controller(executor, rng, *of_controller, fleet, driver, std::move(options));
   ledger::Directory directory(executor, *of_balancer, {});
   costs::CostMeter meter(executor, *of_controller,

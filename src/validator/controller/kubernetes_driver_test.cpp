@@ -24,12 +24,12 @@ class KubernetesDriverTest : public ::testing::Test {
     write("namespace", "validator-a");
     driver = driver_of({});
   }
-  void write(const std::string& file, const std::string& text) { std::ofstream(folder.path() / file) << text; }
+  void write(const std::string& file, const std::string& text) { std::ofstream(directory.path() / file) << text; }
   std::unique_ptr<KubernetesDriver> driver_of(const std::string& stateful_set) {
     auto made = KubernetesDriver::make(executor, {.api = cluster.url(),
                                                   .name_space = "validator-a",
                                                   .stateful_set = stateful_set.empty() ? "zef-worker" : stateful_set,
-                                                  .token_file = folder.path() / "token",
+                                                  .token_file = directory.path() / "token",
                                                   .ca_file = {}});
     EXPECT_TRUE(made);
     return std::move(*made);
@@ -40,7 +40,7 @@ class KubernetesDriverTest : public ::testing::Test {
   }
 
   ManualExecutor executor;
-  TempDirectory folder;
+  TempDirectory directory;
   FakeKubernetes cluster{"validator-a", "zef-worker", 3};
   std::unique_ptr<KubernetesDriver> driver;
 };
@@ -129,10 +129,10 @@ TEST_F(KubernetesDriverTest, says_what_is_wrong) {
   EXPECT_EQ(unknown.error().kind, ErrorKind::not_found);
   EXPECT_NE(unknown.error().message.find("not found"), std::string::npos);
   cluster.answer_all_with(503);
-  const auto trouble = run(driver->current());
-  ASSERT_FALSE(trouble);
-  EXPECT_EQ(trouble.error().kind, ErrorKind::unavailable);
-  std::filesystem::remove(folder.path() / "token");
+  const auto error = run(driver->current());
+  ASSERT_FALSE(error);
+  EXPECT_EQ(error.error().kind, ErrorKind::unavailable);
+  std::filesystem::remove(directory.path() / "token");
   const auto token = run(driver->current());
   ASSERT_FALSE(token);
   EXPECT_EQ(token.error().kind, ErrorKind::not_found);
@@ -147,19 +147,19 @@ TEST_F(KubernetesDriverTest, an_answer_that_is_no_scale_is_an_error) {
 
 TEST_F(KubernetesDriverTest, finds_the_cluster_that_its_pod_is_in) {
   ::unsetenv("KUBERNETES_SERVICE_HOST");
-  const auto outside = in_cluster_options("zef-worker", folder.path());
+  const auto outside = in_cluster_options("zef-worker", directory.path());
   ASSERT_FALSE(outside);
   EXPECT_EQ(outside.error().kind, ErrorKind::not_found);
   ::setenv("KUBERNETES_SERVICE_HOST", "fd00::1", 1);
   ::setenv("KUBERNETES_SERVICE_PORT", "443", 1);
-  const auto options = in_cluster_options("zef-worker", folder.path());
+  const auto options = in_cluster_options("zef-worker", directory.path());
   ::unsetenv("KUBERNETES_SERVICE_HOST");
   ::unsetenv("KUBERNETES_SERVICE_PORT");
   ASSERT_TRUE(options);
   EXPECT_EQ(options->api, "https://[fd00::1]:443");
   EXPECT_EQ(options->name_space, "validator-a");
-  EXPECT_EQ(options->token_file, folder.path() / "token");
-  EXPECT_EQ(options->ca_file, folder.path() / "ca.crt");
+  EXPECT_EQ(options->token_file, directory.path() / "token");
+  EXPECT_EQ(options->ca_file, directory.path() / "ca.crt");
 }
 
 TEST(Ordinal, is_the_number_at_the_end_of_a_name) {

@@ -108,8 +108,8 @@ void Lease::note_knock(MonotonicTime begun) {
 // It is another's, or nobody's, as it was read.
 Task<void> Lease::watch(store::Tag over, LeaseObject found, MonotonicTime read) {
   if (is_knock(found)) note_knock(read);
-  const Duration patience = options_.expires + 3 * renewal_time();
-  const bool expired = holder_must_write() && read - std::max(*changed_, watching_since_) >= patience;
+  const Duration timeout = options_.expires + 3 * renewal_time();
+  const bool expired = holder_must_write() && read - std::max(*changed_, watching_since_) >= timeout;
   if (expired || found.holder == decltype(found.holder){}) {
     LeaseObject mine{.holder = me_, .name = options_.name, .counter = found.counter + 1};
     co_await write(std::move(over), std::move(mine));

@@ -22,17 +22,17 @@ class Board {
   Board(const PlacementOptions& options, const std::vector<PlacedWorker>& workers,
         const std::vector<PlacedShard>& shards, const std::vector<Move>& under_way)
       : options_(options), workers_(workers), shards_(shards), loads_(workers.size()), moves_of_(workers.size()) {
-    for (std::size_t i = 0; i < workers.size(); ++i) place_of_.emplace(workers[i].worker, i);
+    for (std::size_t i = 0; i < workers.size(); ++i) index_of_.emplace(workers[i].worker, i);
     std::unordered_map<std::uint16_t, WorkerId> moving_to;
     for (const Move& move : under_way) {
       moving_to.emplace(move.shard.value(), move.to);
       for (const WorkerId& end : {move.from, move.to})
-        if (const std::size_t place = place_of(end); place != nobody) ++moves_of_[place];
+        if (const std::size_t index = index_of(end); index != nobody) ++moves_of_[index];
     }
     for (const PlacedShard& shard : shards) {
       const auto moving = moving_to.find(shard.shard.value());
       moving_.push_back(moving != moving_to.end());
-      owner_.push_back(place_of(moving_.back() ? moving->second : shard.owner));
+      owner_.push_back(index_of(moving_.back() ? moving->second : shard.owner));
       if (owner_.back() != nobody) loads_[owner_.back()] += weight(shard_index());
     }
   }
@@ -45,9 +45,9 @@ class Board {
 
  private:
   [[nodiscard]] std::size_t shard_index() const { return owner_.size() - 1; }
-  [[nodiscard]] std::size_t place_of(const WorkerId& worker) const {
-    const auto found = place_of_.find(worker);
-    return found == place_of_.end() ? nobody : found->second;
+  [[nodiscard]] std::size_t index_of(const WorkerId& worker) const {
+    const auto found = index_of_.find(worker);
+    return found == index_of_.end() ? nobody : found->second;
   }
   [[nodiscard]] double weight(std::size_t shard) const { return shards_[shard].load + options_.shard_weight; }
   [[nodiscard]] bool takes(std::size_t worker) const {
@@ -88,9 +88,9 @@ class Board {
   }
 
   // Each heir reads the whole log, so two are quickest, unless there is much state to load or much work to take on.
-  [[nodiscard]] std::size_t heirs_wanted(const WorkerId& victim) const {
-    constexpr double load_per_heir = 0.25;
-    constexpr double bytes_per_heir = 8U << 20;
+  [[nodiscard]] std::size_t new_owners_wanted(const WorkerId& victim) const {
+    constexpr double load_per_new_owner = 0.25;
+    constexpr double bytes_per_new_owner = 8U << 20;
     if (victim == WorkerId{}) return workers_.size();
     double load = 0;
     double bytes = 0;
@@ -99,26 +99,26 @@ class Board {
       load += shard.load;
       bytes += static_cast<double>(shard.bytes);
     }
-    const double wanted = std::ceil(std::max({2.0, load / load_per_heir, bytes / bytes_per_heir}));
-    return std::min(static_cast<std::size_t>(wanted), options_.heirs_max);
+    const double wanted = std::ceil(std::max({2.0, load / load_per_new_owner, bytes / bytes_per_new_owner}));
+    return std::min(static_cast<std::size_t>(wanted), options_.new_owners_max);
   }
 
   // Shards whose owner is dead or unknown, the heaviest first, each to whoever is least loaded then.
   void deal_orphans() {
     std::vector<std::size_t> orphans;
     for (std::size_t i = 0; i < shards_.size(); ++i) {
-      const std::size_t owner = place_of(shards_[i].owner);
+      const std::size_t owner = index_of(shards_[i].owner);
       const bool lost = owner == nobody || workers_[owner].dead;
-      const bool being_rescued = moving_[i] && owner_[i] != nobody && !workers_[owner_[i]].dead;
-      if (lost && !being_rescued) orphans.push_back(i);
+      const bool failing_over = moving_[i] && owner_[i] != nobody && !workers_[owner_[i]].dead;
+      if (lost && !failing_over) orphans.push_back(i);
     }
     std::map<std::pair<WorkerId, WorkerId>, std::vector<ShardId>> dealt;
-    std::map<WorkerId, std::set<std::size_t>> heirs;
+    std::map<WorkerId, std::set<std::size_t>> new_owners;
     std::map<WorkerId, std::size_t> wanted;
     for (const std::size_t shard : heaviest_first(std::move(orphans))) {
       if (owner_[shard] != nobody) loads_[owner_[shard]] -= weight(shard);
-      std::set<std::size_t>& chosen = heirs[shards_[shard].owner];
-      if (chosen.empty()) wanted[shards_[shard].owner] = heirs_wanted(shards_[shard].owner);
+      std::set<std::size_t>& chosen = new_owners[shards_[shard].owner];
+      if (chosen.empty()) wanted[shards_[shard].owner] = new_owners_wanted(shards_[shard].owner);
       const bool open = chosen.size() < wanted.at(shards_[shard].owner);
       const std::size_t by = least_loaded(weight(shard), [&](std::size_t i) { return open || chosen.contains(i); });
       if (by == nobody) return;
@@ -128,7 +128,7 @@ class Board {
       owner_[shard] = by;
       moving_[shard] = true;
     }
-    for (auto& [who, shards] : dealt) plan_.rescues.push_back({who.first, who.second, std::move(shards)});
+    for (auto& [who, shards] : dealt) plan_.failovers.push_back({who.first, who.second, std::move(shards)});
   }
 
   // Whether a draining worker still has shards.
@@ -251,7 +251,7 @@ class Board {
   const PlacementOptions& options_;
   const std::vector<PlacedWorker>& workers_;
   const std::vector<PlacedShard>& shards_;
-  std::unordered_map<WorkerId, std::size_t> place_of_;
+  std::unordered_map<WorkerId, std::size_t> index_of_;
   std::vector<std::size_t> owner_;  // of each shard, by place in `workers_`
   std::vector<bool> moving_;
   std::vector<double> loads_;

@@ -18,7 +18,7 @@ namespace zef::controller {
 struct PlacementOptions {
   std::size_t moves_per_worker = 2;  // at a time, as giver or taker
   // Of one dead worker. Each of them reads its whole log, so more would slow the failover; moves spread the load later.
-  std::size_t heirs_max = 4;
+  std::size_t new_owners_max = 4;
   double imbalance = 1.25;  // highest load / mean, beyond which shards move ...
   double aim = 1.10;        // ... until it is no more than that, as far as one plan goes
   // While a worker has less than this part of its share, all that have more than theirs give. 0: a new worker gets
@@ -57,14 +57,14 @@ struct Move {
 
 // Shards of a dead worker, or of nobody (zeros), for one that lives. What is dead is sealed once, so all its shards are
 // dealt at once.
-struct Rescue {
+struct Failover {
   WorkerId victim;
   WorkerId by;
   std::vector<ShardId> shards;
 };
 
 struct Plan {
-  std::vector<Rescue> rescues;
+  std::vector<Failover> failovers;
   std::vector<Move> moves;  // new ones only
 };
 

@@ -36,9 +36,9 @@ struct World {
   bool settle() {
     for (int round = 0; round < 3000; ++round) {
       const Plan next = plan();
-      if (next.moves.empty() && next.rescues.empty()) return true;
-      for (const Rescue& rescue : next.rescues)
-        for (const ShardId shard : rescue.shards) give(shard, rescue.by);
+      if (next.moves.empty() && next.failovers.empty()) return true;
+      for (const Failover& failover : next.failovers)
+        for (const ShardId shard : failover.shards) give(shard, failover.by);
       for (const Move& move : next.moves) {
         give(move.shard, move.to);
         done.push_back(move);
@@ -69,7 +69,7 @@ TEST(Placement, balanced_workers_keep_what_they_have) {
     for (const std::size_t worker : {0U, 1U}) world.add(worker, 0.1 * tenths);
   const Plan plan = world.plan();
   EXPECT_TRUE(plan.moves.empty());
-  EXPECT_TRUE(plan.rescues.empty());
+  EXPECT_TRUE(plan.failovers.empty());
 }
 
 TEST(Placement, a_quarter_above_the_mean_is_left_alone) {
@@ -138,10 +138,10 @@ TEST(Placement, a_dead_workers_shards_are_all_rescued_at_once_by_the_least_loade
   for (int i = 0; i < 10; ++i) world.add(2, 0.1);
   world.workers[0].dead = true;
   const Plan plan = world.plan();
-  ASSERT_EQ(plan.rescues.size(), 2U);
-  for (const Rescue& rescue : plan.rescues) {
-    EXPECT_EQ(rescue.victim, id(0));
-    EXPECT_EQ(rescue.shards.size(), 20U);
+  ASSERT_EQ(plan.failovers.size(), 2U);
+  for (const Failover& failover : plan.failovers) {
+    EXPECT_EQ(failover.victim, id(0));
+    EXPECT_EQ(failover.shards.size(), 20U);
   }
   EXPECT_TRUE(plan.moves.empty());
 }
@@ -151,22 +151,22 @@ TEST(Placement, a_dead_worker_has_four_heirs_if_it_was_busy_and_else_two) {
   for (int i = 0; i < 40; ++i) world.add(0, 0.1);
   world.workers[0].dead = true;
   const Plan plan = world.plan();
-  ASSERT_EQ(plan.rescues.size(), 4U);
-  for (const Rescue& rescue : plan.rescues) EXPECT_EQ(rescue.shards.size(), 10U);
+  ASSERT_EQ(plan.failovers.size(), 4U);
+  for (const Failover& failover : plan.failovers) EXPECT_EQ(failover.shards.size(), 10U);
   for (PlacedShard& shard : world.shards) shard.load = 0.001;
-  EXPECT_EQ(world.plan().rescues.size(), 2U);
+  EXPECT_EQ(world.plan().failovers.size(), 2U);
 }
 
 TEST(Placement, a_rescue_under_way_is_not_given_to_another_unless_its_rescuer_dies) {
   World world(3);
   world.add(0, 0.1);
   world.workers[0].dead = true;
-  const Move rescue{ShardId(0), id(0), id(1)};
-  EXPECT_TRUE(world.plan({rescue}).rescues.empty());
+  const Move failover{ShardId(0), id(0), id(1)};
+  EXPECT_TRUE(world.plan({failover}).failovers.empty());
   world.workers[1].dead = true;
-  const Plan plan = world.plan({rescue});
-  ASSERT_EQ(plan.rescues.size(), 1U);
-  EXPECT_EQ(plan.rescues[0].by, id(2));
+  const Plan plan = world.plan({failover});
+  ASSERT_EQ(plan.failovers.size(), 1U);
+  EXPECT_EQ(plan.failovers[0].by, id(2));
 }
 
 TEST(Placement, shards_of_nobody_and_of_strangers_find_an_owner) {
@@ -175,10 +175,10 @@ TEST(Placement, shards_of_nobody_and_of_strangers_find_an_owner) {
   world.add(8, 0.1);
   world.shards[0].owner = WorkerId{};
   const Plan plan = world.plan();
-  ASSERT_EQ(plan.rescues.size(), 2U);
-  EXPECT_EQ(plan.rescues[0].victim, WorkerId{});
-  EXPECT_EQ(plan.rescues[0].by, id(0));
-  EXPECT_EQ(plan.rescues[1].victim, id(8));
+  ASSERT_EQ(plan.failovers.size(), 2U);
+  EXPECT_EQ(plan.failovers[0].victim, WorkerId{});
+  EXPECT_EQ(plan.failovers[0].by, id(0));
+  EXPECT_EQ(plan.failovers[1].victim, id(8));
 }
 
 TEST(Placement, an_owner_that_is_not_known_yet_is_left_alone) {
@@ -187,14 +187,14 @@ TEST(Placement, an_owner_that_is_not_known_yet_is_left_alone) {
   world.workers[0].takes = false;
   const Plan plan = world.plan();
   EXPECT_TRUE(plan.moves.empty());
-  EXPECT_TRUE(plan.rescues.empty());
+  EXPECT_TRUE(plan.failovers.empty());
 }
 
 TEST(Placement, without_a_living_worker_nothing_can_be_done) {
   World world(1);
   world.add(0, 0.1);
   world.workers[0].dead = true;
-  EXPECT_TRUE(world.plan().rescues.empty());
+  EXPECT_TRUE(world.plan().failovers.empty());
 }
 
 TEST(Placement, a_draining_worker_is_emptied_before_anything_is_balanced) {

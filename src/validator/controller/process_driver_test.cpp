@@ -16,8 +16,8 @@ class ProcessDriverTest : public ::testing::Test {
   T run(Task<T> task) {
     return executor_.run_until(std::move(task));
   }
-  zef::testing::TempDirectory folder_;
-  std::filesystem::path file_ = folder_.path() / "workers";
+  zef::testing::TempDirectory directory_;
+  std::filesystem::path file_ = directory_.path() / "workers";
   zef::testing::ManualExecutor executor_;
 };
 

@@ -52,9 +52,9 @@ class Controllers::Watched final : public controller::Workers {
     tell(Command::move);
     return fleet_.move(move);
   }
-  Task<Result<void>> rescue(controller::Rescue rescue) override {
+  Task<Result<void>> fail_over(controller::Failover rescue) override {
     tell(Command::rescue);
-    return fleet_.rescue(std::move(rescue));
+    return fleet_.fail_over(std::move(rescue));
   }
   Task<Result<void>> retire(controller::WorkerId worker, bool away) override {
     tell(Command::retire);
@@ -97,15 +97,15 @@ struct Controllers::Process {
   static controller::ControllerOptions options_of(const Controllers& controllers, std::size_t which) {
     controller::ControllerOptions options;
     options.pool = controllers.pool_;
-    options.law = controllers.law_;
+    options.autoscaling = controllers.law_;
     options.placement.moves_per_worker = 64;  // runs are short
     options.lease = {.name = fmt::format("c{}", which), .expires = seconds(1), .margin = milliseconds(300)};
     // As impatient as can be: what becomes of workers that were only busy is to be seen here.
-    options.suspicion = {.stall = suspect_after, .busy_max = suspect_after, .heir_for = {}};
-    if (controllers.pool_) options.suspicion.heir_for = seconds(8);
+    options.failure_detector = {.stall = suspect_after, .busy_max = suspect_after, .probation = {}};
+    if (controllers.pool_) options.failure_detector.probation = seconds(8);
     options.tick_every = milliseconds(200);
     options.lease_every = milliseconds(250);
-    options.law_every = milliseconds(500);
+    options.autoscale_every = milliseconds(500);
     options.map_every = seconds(2);
     return options;
   }

@@ -10,7 +10,7 @@
 #include <optional>
 #include <vector>
 
-#include "controller/law.h"
+#include "controller/autoscaling_policy.h"
 #include "sim/bucket.h"
 #include "sim/network.h"
 
@@ -66,7 +66,7 @@ class Controllers {
   WorkerSlots slots_;
   std::vector<Site> sites_;
   bool pool_;
-  controller::LawOptions law_;
+  controller::AutoscalingPolicy law_;
   std::function<void(std::size_t, Command)> on_command_;
   std::vector<std::unique_ptr<Process>> processes_;
 };

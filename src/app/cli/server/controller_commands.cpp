@@ -64,24 +64,24 @@ Result<controller::ControllerOptions> options_of(const ControllerFlags& flags) {
         "that a platform scales, or set --workers-min equal to --workers-max for a fixed number of workers");
   controller::ControllerOptions options;
   options.pool = flags.pool;
-  options.law = {.min = flags.workers_min,
-                 .max = flags.workers_max,
-                 .target = flags.target,
-                 .up_above = flags.up_above,
-                 .up_after = milliseconds(flags.up_after_ms),
-                 .cool_down = milliseconds(flags.cool_down_ms),
-                 .down_below = flags.down_below,
-                 .down_window = milliseconds(flags.down_window_ms),
-                 .down_every = milliseconds(flags.down_every_ms)};
+  options.autoscaling = {.min = flags.workers_min,
+                         .max = flags.workers_max,
+                         .target = flags.target,
+                         .up_above = flags.up_above,
+                         .up_after = milliseconds(flags.up_after_ms),
+                         .cool_down = milliseconds(flags.cool_down_ms),
+                         .down_below = flags.down_below,
+                         .down_window = milliseconds(flags.down_window_ms),
+                         .down_every = milliseconds(flags.down_every_ms)};
   options.placement.moves_per_worker = moves_per_worker;
   char host[256] = "";
   (void)::gethostname(host, sizeof host - 1);
   options.lease.name = fmt::format("{} {} at {}", flags.name, ::getpid(), host);
-  options.suspicion.stall = milliseconds(flags.stall_ms);
-  options.suspicion.busy_max = std::max(options.suspicion.busy_max, options.suspicion.stall);
+  options.failure_detector.stall = milliseconds(flags.stall_ms);
+  options.failure_detector.busy_max = std::max(options.failure_detector.busy_max, options.failure_detector.stall);
   options.tick_every = milliseconds(flags.tick_ms);
   options.lease_every = milliseconds(flags.lease_ms);
-  options.law_every = milliseconds(flags.law_ms);
+  options.autoscale_every = milliseconds(flags.law_ms);
   return options;
 }
 

@@ -37,7 +37,7 @@ class FakeCluster final : public Workers, public Driver {
   // What a test does.
   Duration start_time = std::chrono::seconds(4);
   Duration move_time = std::chrono::milliseconds(200);
-  Duration rescue_time = std::chrono::milliseconds(500);
+  Duration failover_time = std::chrono::milliseconds(500);
   double cores = 2;
   bool driver_answers = true;
   std::optional<MonotonicTime> last_answers;  // reports are from then; absent: from now
@@ -135,14 +135,14 @@ class FakeCluster final : public Workers, public Driver {
     ++moves_done;
     co_return Result<void>{};
   }
-  Task<Result<void>> rescue(Rescue rescue) override {
-    co_await sleep_for(executor_, rescue_time);
-    const Worker* by = find(rescue.by);
+  Task<Result<void>> fail_over(Failover failover) override {
+    co_await sleep_for(executor_, failover_time);
+    const Worker* by = find(failover.by);
     if (!by || !serves(*by)) co_return fail(ErrorKind::unavailable, "the rescuer does not answer");
-    if (Worker* victim = find(rescue.victim)) victim->alive = false;  // it is sealed: it finds out and ends
-    for (const ShardId shard : rescue.shards) {
-      if (owners_[shard.value()] == rescue.victim)
-        owners_[shard.value()] = rescue.by;
+    if (Worker* victim = find(failover.victim)) victim->alive = false;  // it is sealed: it finds out and ends
+    for (const ShardId shard : failover.shards) {
+      if (owners_[shard.value()] == failover.victim)
+        owners_[shard.value()] = failover.by;
       else
         ++refused;
     }

@@ -1,4 +1,4 @@
-#include "controller/law.h"
+#include "controller/autoscaling_policy.h"
 
 #include <algorithm>
 #include <cmath>
@@ -9,7 +9,7 @@ namespace {
 // A quotient of sums of many doubles is not exact: what is nearly a whole number is that number.
 constexpr double rounding = 1e-9;
 
-void remember(const LawOptions& options, LawHistory& history, const LawInput& input) {
+void remember(const AutoscalingPolicy& options, AutoscalingHistory& history, const AutoscalingInput& input) {
   if (input.fresh == 0 || input.cores <= 0) {
     history.busy_since.reset();
     return;
@@ -30,38 +30,41 @@ bool passed(const std::optional<MonotonicTime>& since, MonotonicTime now, Durati
 }
 
 // Workers at which the load makes the utilisation that is aimed at.
-int needed(const LawOptions& options, const LawInput& input) {
+int needed(const AutoscalingPolicy& options, const AutoscalingInput& input) {
   const double cores_each = input.cores / input.fresh;
   const double workers = std::ceil(input.load / (cores_each * options.target) - rounding);
   return static_cast<int>(std::clamp(workers, 0.0, static_cast<double>(options.max)));
 }
 
-std::optional<LawDecision> up(const LawOptions& options, const LawHistory& history, const LawInput& input) {
+std::optional<AutoscalingDecision> up(const AutoscalingPolicy& options, const AutoscalingHistory& history,
+                                      const AutoscalingInput& input) {
   const int limit = std::min(options.max, input.set * options.up_factor_max);
   if (input.set >= limit || !passed(history.last_step, input.now, options.cool_down)) return std::nullopt;
   const bool busy = history.busy_since && input.now - *history.busy_since >= options.up_after;
   const int wanted = std::min(limit, needed(options, input));
-  if (busy && wanted > input.set) return LawDecision{wanted, "utilisation is high"};
+  if (busy && wanted > input.set) return AutoscalingDecision{wanted, "utilisation is high"};
   // Workers that are starting will help with the backlog: wait for them.
   if (input.backlog > options.backlog_max && input.fresh >= input.set)
-    return LawDecision{std::min(limit, std::max(wanted, input.set + 1)), "the WAL backlog is high"};
+    return AutoscalingDecision{std::min(limit, std::max(wanted, input.set + 1)), "the WAL backlog is high"};
   return std::nullopt;
 }
 
-bool may_shrink(const LawOptions& options, const LawHistory& history, const LawInput& input) {
+bool may_shrink(const AutoscalingPolicy& options, const AutoscalingHistory& history, const AutoscalingInput& input) {
   return !input.unsettled && input.fresh >= input.set && passed(history.last_step, input.now, options.down_every);
 }
 
-std::optional<LawDecision> down(const LawOptions& options, const LawHistory& history, const LawInput& input) {
+std::optional<AutoscalingDecision> down(const AutoscalingPolicy& options, const AutoscalingHistory& history,
+                                        const AutoscalingInput& input) {
   if (input.set <= options.min || !may_shrink(options, history, input)) return std::nullopt;
   const bool whole_window = history.begun && input.now - *history.begun >= options.down_window;
   if (!whole_window || !passed(history.last_backlog, input.now, options.down_window)) return std::nullopt;
   const double cores_left = input.cores / input.fresh * (input.set - 1);
   if (history.peaks.front().second >= options.down_below * cores_left) return std::nullopt;
-  return LawDecision{input.set - 1, "utilisation is low"};
+  return AutoscalingDecision{input.set - 1, "utilisation is low"};
 }
 
-LawDecision decided(const LawOptions& options, const LawHistory& history, const LawInput& input) {
+AutoscalingDecision decided(const AutoscalingPolicy& options, const AutoscalingHistory& history,
+                            const AutoscalingInput& input) {
   if (input.set < options.min) return {options.min, "below the minimum"};
   if (input.set > options.max) {
     if (may_shrink(options, history, input)) return {input.set - 1, "above the maximum"};
@@ -75,9 +78,10 @@ LawDecision decided(const LawOptions& options, const LawHistory& history, const 
 
 }  // namespace
 
-LawDecision decide(const LawOptions& options, LawHistory& history, const LawInput& input) {
+AutoscalingDecision decide(const AutoscalingPolicy& options, AutoscalingHistory& history,
+                           const AutoscalingInput& input) {
   remember(options, history, input);
-  const LawDecision decision = decided(options, history, input);
+  const AutoscalingDecision decision = decided(options, history, input);
   if (decision.wanted != input.set) {
     history.last_step = input.now;
     history.busy_since.reset();

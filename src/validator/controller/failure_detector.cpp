@@ -1,4 +1,4 @@
-#include "controller/suspicion.h"
+#include "controller/failure_detector.h"
 
 #include <algorithm>
 
@@ -6,9 +6,9 @@
 
 namespace zef::controller {
 
-void Suspicion::look(MonotonicTime now) {
-  const Duration gap = looked_ ? now - *looked_ : Duration::zero();
-  looked_ = now;
+void FailureDetector::tick(MonotonicTime now) {
+  const Duration gap = last_tick_ ? now - *last_tick_ : Duration::zero();
+  last_tick_ = now;
   if (gap < options_.stood_still) return;
   const Duration lost = gap - options_.stood_still / 2;  // one that is always late learns of deaths too
   for (auto& [worker, seen] : seen_) {
@@ -17,9 +17,11 @@ void Suspicion::look(MonotonicTime now) {
   }
 }
 
-void Suspicion::look_for(const WorkerId& worker, MonotonicTime now) { seen_.try_emplace(worker, Seen{.since = now}); }
+void FailureDetector::watch(const WorkerId& worker, MonotonicTime now) {
+  seen_.try_emplace(worker, Seen{.since = now});
+}
 
-void Suspicion::heard(const WorkerId& worker, std::uint64_t counter, MonotonicTime now) {
+void FailureDetector::heard(const WorkerId& worker, std::uint64_t counter, MonotonicTime now) {
   Seen& seen = seen_.try_emplace(worker, Seen{.since = now}).first->second;
   if (seen.ever_heard && counter <= seen.counter) return;
   seen.ever_heard = true;
@@ -28,7 +30,7 @@ void Suspicion::heard(const WorkerId& worker, std::uint64_t counter, MonotonicTi
   seen.gone = seen.dead = false;
 }
 
-void Suspicion::gone(const WorkerId& worker, bool urgent, MonotonicTime now) {
+void FailureDetector::gone(const WorkerId& worker, bool urgent, MonotonicTime now) {
   Seen& seen = seen_.try_emplace(worker, Seen{.since = now}).first->second;
   seen.gone = true;
   if (!urgent || suspect(worker, now)) return;
@@ -38,59 +40,59 @@ void Suspicion::gone(const WorkerId& worker, bool urgent, MonotonicTime now) {
   last_sudden_ = now;
 }
 
-void Suspicion::sealed(const WorkerId& worker, MonotonicTime now) {
+void FailureDetector::sealed(const WorkerId& worker, MonotonicTime now) {
   Seen& seen = seen_.try_emplace(worker, Seen{.since = now}).first->second;
   seen.gone = seen.dead = true;
 }
 
-void Suspicion::forget_all_but(const std::set<WorkerId>& workers) {
+void FailureDetector::forget_all_but(const std::set<WorkerId>& workers) {
   std::erase_if(seen_, [&](const auto& seen) { return !workers.contains(seen.first); });
 }
 
-void Suspicion::reached(const WorkerId& worker, MonotonicTime now) {
+void FailureDetector::reached(const WorkerId& worker, MonotonicTime now) {
   seen_.try_emplace(worker, Seen{.since = now}).first->second.reached = now;
 }
 
-void Suspicion::inherits(const WorkerId& heir, const WorkerId& from, MonotonicTime now) {
+void FailureDetector::inherits(const WorkerId& new_owner, const WorkerId& from, MonotonicTime now) {
   const auto found = seen_.find(from);
   if (found == seen_.end() || !suspect(from, now)) return;
   const unsigned before = links(found->second, now);
-  Seen& seen = seen_.try_emplace(heir, Seen{.since = now}).first->second;
+  Seen& seen = seen_.try_emplace(new_owner, Seen{.since = now}).first->second;
   seen.links = std::max(links(seen, now), before + 1);
-  seen.heir_since = now;
+  seen.probation_since = now;
 }
 
-unsigned Suspicion::links(const Seen& seen, MonotonicTime now) const {
-  return now - seen.heir_since < options_.heir_for ? seen.links : 0;
+unsigned FailureDetector::links(const Seen& seen, MonotonicTime now) const {
+  return now - seen.probation_since < options_.probation ? seen.links : 0;
 }
 
-Duration Suspicion::patience(const Seen& seen, MonotonicTime now) const {
+Duration FailureDetector::timeout(const Seen& seen, MonotonicTime now) const {
   if (seen.gone) return options_.stall;
-  const unsigned heir = links(seen, now);
+  const unsigned new_owner = links(seen, now);
   if (seen.reached && now - *seen.reached < options_.stall)
-    return options_.busy_max * (1U << std::min(heir, options_.doublings_max));
-  return options_.stall * (1U << std::min(heir, options_.doublings_max));
+    return options_.busy_max * (1U << std::min(new_owner, options_.doublings_max));
+  return options_.stall * (1U << std::min(new_owner, options_.doublings_max));
 }
 
-bool Suspicion::suspect(const WorkerId& worker, MonotonicTime now) const {
+bool FailureDetector::suspect(const WorkerId& worker, MonotonicTime now) const {
   const auto found = seen_.find(worker);
   if (found == seen_.end()) return false;
   if (found->second.dead) return true;
-  return now - found->second.since >= patience(found->second, now);
+  return now - found->second.since >= timeout(found->second, now);
 }
 
-bool Suspicion::alive(const WorkerId& worker, MonotonicTime now) const {
+bool FailureDetector::alive(const WorkerId& worker, MonotonicTime now) const {
   const auto found = seen_.find(worker);
   return found != seen_.end() && found->second.ever_heard && !found->second.gone &&
          now - found->second.since < options_.stall;
 }
 
-bool Suspicion::busy(const WorkerId& worker, MonotonicTime now) const {
+bool FailureDetector::busy(const WorkerId& worker, MonotonicTime now) const {
   const auto found = seen_.find(worker);
   return found != seen_.end() && now - found->second.since >= options_.stall && !suspect(worker, now);
 }
 
-bool Suspicion::abandoned(const WorkerId& worker, MonotonicTime now) const {
+bool FailureDetector::abandoned(const WorkerId& worker, MonotonicTime now) const {
   if (!suspect(worker, now)) return false;
   const Seen& seen = seen_.at(worker);
   return seen.gone || now - seen.since >= options_.abandoned_after;

@@ -20,29 +20,29 @@
 
 namespace zef::controller {
 
-struct SuspicionOptions {
+struct FailureDetectorOptions {
   Duration stall = std::chrono::seconds(3);             // silence of one that takes no connections
   Duration busy_max = std::chrono::seconds(10);         // of one that does
-  Duration heir_for = std::chrono::minutes(5);          // how long shards of a suspect count against who has got them
+  Duration probation = std::chrono::minutes(5);         // how long shards of a suspect count against who has got them
   unsigned doublings_max = 4;                           // of both, for the heir of an heir of an heir ...
   Duration abandoned_after = std::chrono::seconds(30);  // silence of one that owns nothing
   Duration stood_still = std::chrono::seconds(1);       // without a look: it was the observer that was stopped
 };
 
-class Suspicion {
+class FailureDetector {
  public:
-  explicit Suspicion(SuspicionOptions options = {}) : options_(options) {}
+  explicit FailureDetector(FailureDetectorOptions options = {}) : options_(options) {}
 
   // To be called several times a second: time in which nobody looked is no silence of others.
-  void look(MonotonicTime now);
+  void tick(MonotonicTime now);
   // The worker ought to be alive: from now on its silence counts. Only the first call for a worker matters.
-  void look_for(const WorkerId& worker, MonotonicTime now);
+  void watch(const WorkerId& worker, MonotonicTime now);
   // Its newest report. One heard again, or an older one that arrives late, is no sign of life.
   void heard(const WorkerId& worker, std::uint64_t counter, MonotonicTime now);
   // Its process has taken a connection, whatever it does besides.
   void reached(const WorkerId& worker, MonotonicTime now);
   // It has got shards of this one, which matters if that one was suspect.
-  void inherits(const WorkerId& heir, const WorkerId& from, MonotonicTime now);
+  void inherits(const WorkerId& new_owner, const WorkerId& from, MonotonicTime now);
   // Its process is gone, until it is heard again. `urgent`: it owns shards, so it may be the one that is suspect at once.
   void gone(const WorkerId& worker, bool urgent, MonotonicTime now);
   // Its log takes no records, so no suspicion of it can be wrong.
@@ -66,16 +66,16 @@ class Suspicion {
     MonotonicTime since;  // when the counter changed, or the worker was first looked for
     std::optional<MonotonicTime> reached;
     unsigned links = 0;  // of suspects that had its shards, one after the other
-    MonotonicTime heir_since;
+    MonotonicTime probation_since;
     bool gone = false;
     bool dead = false;  // suspect without any silence
   };
   [[nodiscard]] unsigned links(const Seen& seen, MonotonicTime now) const;
-  [[nodiscard]] Duration patience(const Seen& seen, MonotonicTime now) const;
+  [[nodiscard]] Duration timeout(const Seen& seen, MonotonicTime now) const;
 
-  SuspicionOptions options_;
+  FailureDetectorOptions options_;
   std::unordered_map<WorkerId, Seen> seen_;
-  std::optional<MonotonicTime> looked_;
+  std::optional<MonotonicTime> last_tick_;
   std::optional<MonotonicTime> last_sudden_;  // when a worker was last made suspect for being gone
 };
 

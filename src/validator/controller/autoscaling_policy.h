@@ -17,7 +17,7 @@
 
 namespace zef::controller {
 
-struct LawOptions {
+struct AutoscalingPolicy {
   int min = 1;
   int max = 8;
   double target = 0.60;                             // utilisation that a growing validator aims at
@@ -32,7 +32,7 @@ struct LawOptions {
 };
 
 // What was measured now, by fresh reports only.
-struct LawInput {
+struct AutoscalingInput {
   MonotonicTime now;
   int set = 0;             // workers that the driver was told to run
   int fresh = 0;           // workers with a fresh report
@@ -43,7 +43,7 @@ struct LawInput {
 };
 
 // What the law remembers. A new controller begins with an empty one, and shrinks nothing before it has seen a window.
-struct LawHistory {
+struct AutoscalingHistory {
   std::optional<MonotonicTime> begun;       // first measurement
   std::optional<MonotonicTime> busy_since;  // utilisation above up_above without a break
   std::optional<MonotonicTime> last_step;
@@ -51,11 +51,12 @@ struct LawHistory {
   std::optional<MonotonicTime> last_backlog;
 };
 
-struct LawDecision {
-  int wanted = 0;            // equal to LawInput::set: nothing to do
+struct AutoscalingDecision {
+  int wanted = 0;            // equal to AutoscalingInput::set: nothing to do
   std::string_view because;  // for the log
 };
 
-[[nodiscard]] LawDecision decide(const LawOptions& options, LawHistory& history, const LawInput& input);
+[[nodiscard]] AutoscalingDecision decide(const AutoscalingPolicy& options, AutoscalingHistory& history,
+                                         const AutoscalingInput& input);
 
 }  // namespace zef::controller

@@ -1,4 +1,4 @@
-#include "controller/law.h"
+#include "controller/autoscaling_policy.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
@@ -15,14 +15,14 @@ using std::chrono::seconds;
 
 constexpr double cores_each = 2;
 
-LawInput input(MonotonicTime now, int workers, double load) {
+AutoscalingInput input(MonotonicTime now, int workers, double load) {
   return {.now = now, .set = workers, .fresh = workers, .load = load, .cores = cores_each * workers};
 }
 
 // The law every 5 s over workers that obey it, each after `start_time`.
 class Loop {
  public:
-  explicit Loop(int workers, LawOptions options = {}, Duration start_time = seconds(8))
+  explicit Loop(int workers, AutoscalingPolicy options = {}, Duration start_time = seconds(8))
       : options_(options), start_time_(start_time), set_(workers) {
     for (int i = 0; i < workers; ++i) ready_at_.push_back(now_);
   }
@@ -32,7 +32,7 @@ class Loop {
     for (const MonotonicTime end = now_ + time; now_ < end; now_ += seconds(5)) {
       const int fresh =
           static_cast<int>(std::ranges::count_if(ready_at_, [this](MonotonicTime ready) { return ready <= now_; }));
-      LawInput measured = input(now_, fresh, std::min(load, cores_each * fresh));
+      AutoscalingInput measured = input(now_, fresh, std::min(load, cores_each * fresh));
       measured.set = set_;
       measured.backlog = backlog;
       const int wanted = decide(options_, history_, measured).wanted;
@@ -53,9 +53,9 @@ class Loop {
   [[nodiscard]] const std::vector<Step>& steps() const { return steps_; }
 
  private:
-  LawOptions options_;
+  AutoscalingPolicy options_;
   Duration start_time_;
-  LawHistory history_;
+  AutoscalingHistory history_;
   MonotonicTime now_{minutes(100)};
   int set_;
   std::vector<MonotonicTime> ready_at_;
@@ -123,11 +123,11 @@ TEST(Law, a_new_controller_shrinks_nothing_before_it_has_seen_a_window) {
 }
 
 TEST(Law, never_shrinks_while_something_moves_or_recovers) {
-  const LawOptions options;
-  LawHistory history;
+  const AutoscalingPolicy options;
+  AutoscalingHistory history;
   MonotonicTime now{};
   for (; now < MonotonicTime(minutes(20)); now += seconds(5)) {
-    LawInput measured = input(now, 4, 0.1);
+    AutoscalingInput measured = input(now, 4, 0.1);
     measured.unsettled = true;
     ASSERT_EQ(decide(options, history, measured).wanted, 4);
   }
@@ -135,25 +135,25 @@ TEST(Law, never_shrinks_while_something_moves_or_recovers) {
 }
 
 TEST(Law, does_not_shrink_on_the_word_of_some) {
-  const LawOptions options;
-  LawHistory history;
+  const AutoscalingPolicy options;
+  AutoscalingHistory history;
   for (MonotonicTime now{}; now < MonotonicTime(minutes(20)); now += seconds(5)) {
-    LawInput measured = input(now, 3, 0.1);
+    AutoscalingInput measured = input(now, 3, 0.1);
     measured.set = 4;  // one is silent
     ASSERT_EQ(decide(options, history, measured).wanted, 4);
   }
 }
 
 TEST(Law, without_a_fresh_report_nothing_changes) {
-  const LawOptions options;
-  LawHistory history;
+  const AutoscalingPolicy options;
+  AutoscalingHistory history;
   for (MonotonicTime now{}; now < MonotonicTime(minutes(20)); now += seconds(5))
     ASSERT_EQ(decide(options, history, {.now = now, .set = 4}).wanted, 4);
 }
 
 TEST(Law, keeps_between_least_and_most) {
-  LawHistory history;
-  const LawOptions options{.min = 3, .max = 4};
+  AutoscalingHistory history;
+  const AutoscalingPolicy options{.min = 3, .max = 4};
   EXPECT_EQ(decide(options, history, {.set = 0}).wanted, 3);
   EXPECT_EQ(decide(options, history, input({}, 6, 0)).wanted, 6);  // right after a step
   EXPECT_EQ(decide(options, history, input(MonotonicTime(minutes(3)), 6, 0)).wanted, 5);
@@ -178,8 +178,8 @@ TEST(Law, all_times_are_the_operators) {
 
 // ---- properties
 
-LawOptions any_options() {
-  LawOptions options;
+AutoscalingPolicy any_options() {
+  AutoscalingPolicy options;
   options.min = *rc::gen::inRange(1, 4);
   options.max = options.min + *rc::gen::inRange(0, 20);
   return options;
@@ -187,7 +187,7 @@ LawOptions any_options() {
 
 TEST(Law, never_turns_back_under_a_load_that_stands_still) {
   EXPECT_TRUE(rc::check("one direction only", [] {
-    const LawOptions options = any_options();
+    const AutoscalingPolicy options = any_options();
     const double load = *rc::gen::inRange(0, 5000) / 100.0;
     Loop loop(*rc::gen::inRange(options.min, options.max + 1), options, seconds(*rc::gen::inRange(0, 60)));
     loop.run(minutes(120), load);
@@ -203,7 +203,7 @@ TEST(Law, never_turns_back_under_a_load_that_stands_still) {
 
 TEST(Law, keeps_its_bounds_under_any_load) {
   EXPECT_TRUE(rc::check("bounds of steps", [] {
-    const LawOptions options = any_options();
+    const AutoscalingPolicy options = any_options();
     Loop loop(options.min, options);
     for (const int load : *rc::gen::container<std::vector<int>>(20, rc::gen::inRange(0, 6000)))
       loop.run(seconds(*rc::gen::inRange(5, 400)), load / 100.0, *rc::gen::inRange(0, 10) == 0 ? 3 : 0);
