@@ -203,7 +203,7 @@ std::string metrics_page() {
         controller::ControllerStatus status;
         status.leads = true;
         describe(figures, status);
-        client::NetworkStandings network;
+        client::CommitteeStatus network;
         network.validators.emplace_back().totals.emplace();
         describe(figures, network);
         costs::Rates rates{.income = 0, .per_million = 0};

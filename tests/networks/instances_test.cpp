@@ -56,7 +56,7 @@ class Instances : public ::testing::Test {
   }
 
   // Drives to the end while the other equivocates in every round that is its own; the decision.
-  std::optional<Decision> decide(Equivocator& cheat, const Uid& instance, client::Wish wish) {
+  std::optional<Decision> decide(Equivocator& cheat, const Uid& instance, client::DesiredDecision wish) {
     EXPECT_LE(run(cheat.propose_both(Round(0))), rig_->quorum->size());
     TaskScope scope;
     scope.spawn(cheat.go_on());
@@ -77,7 +77,7 @@ class Instances : public ::testing::Test {
     EXPECT_EQ(view->decision(), decision);
     EXPECT_EQ(run(driver.execute_all(*view, time_max)), 2U);
     for (const Uid& account : {honest_, dishonest_}) {
-      const auto agreeing = run(rig_->quorum->bring_up_to_date(account));
+      const auto agreeing = run(rig_->quorum->catch_up(account));
       ASSERT_TRUE(agreeing) << agreeing.error().message;
       EXPECT_EQ(*agreeing, rig_->quorum->size());
     }
@@ -102,7 +102,7 @@ TEST_F(Instances, participant_that_proposes_both_decisions_gets_one_and_the_sett
   const auto accepted = run(wallet_->accept(*instance, honest_));
   ASSERT_TRUE(accepted) << accepted.error().message;
   ASSERT_TRUE(run(cheat.join(*instance)));
-  const auto decision = decide(cheat, *instance, client::Wish::confirm);
+  const auto decision = decide(cheat, *instance, client::DesiredDecision::confirm);
   ASSERT_TRUE(decision);
   expect_one_decision(*instance, *decision);
   EXPECT_TRUE(run(wallet_->transfer(honest_, {Payment{Account{Uid::genesis(2)}, Amount(5), {}}})));
@@ -115,7 +115,7 @@ TEST_F(Instances, whoever_wants_out_gets_out_of_a_swap_with_a_participant_that_p
   const auto accepted = run(wallet_->accept(*instance, honest_));
   ASSERT_TRUE(accepted) << accepted.error().message;
   ASSERT_TRUE(run(cheat.join(*instance)));
-  const auto decision = decide(cheat, *instance, client::Wish::abort);
+  const auto decision = decide(cheat, *instance, client::DesiredDecision::abort);
   ASSERT_TRUE(decision);
   expect_one_decision(*instance, *decision);
   // Either way the wallet owns one of the two, and can use it.

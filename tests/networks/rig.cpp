@@ -21,7 +21,7 @@ constexpr std::size_t accounts_at_once = 16;
 
 Task<void> bring_up(Rig& rig, Uid account, MonotonicTime give_up, std::vector<std::string>& problems) {
   while (true) {
-    const auto agreeing = co_await rig.quorum->bring_up_to_date(account);
+    const auto agreeing = co_await rig.quorum->catch_up(account);
     if (agreeing && *agreeing == rig.quorum->size()) co_return;
     if (rig.loop.now() >= give_up) {
       problems.push_back(fmt::format("account {}: not all validators came up to date{}", account.text(),

@@ -154,7 +154,7 @@ Task<void> Witness::check_one(client::QuorumDriver& quorum, Question question, M
     if (quorum.executor().now() >= give_up) {
       all_answered = false;
       problem(fmt::format("validator {} does not answer about account {}: {}", question.validator,
-                          question.account.text(), client::describe_complaint(state.error())));
+                          question.account.text(), client::describe_validator_error(state.error())));
       co_return;
     }
     co_await sleep_for(quorum.executor(), retry_delay);

@@ -22,7 +22,7 @@ Task<std::optional<Page>> read_page(Executor& executor, std::function<Task<clien
     auto got = co_await ask();
     if (got) co_return std::move(*got);
     if (!is_overload(got.error())) {
-      found.add_error(client::describe_complaint(got.error()));
+      found.add_error(client::describe_validator_error(got.error()));
       co_return std::nullopt;
     }
     co_await sleep_for(executor, recheck_after);
@@ -31,7 +31,7 @@ Task<std::optional<Page>> read_page(Executor& executor, std::function<Task<clien
 
 }  // namespace
 
-bool is_overload(const client::Complaint& complaint) {
+bool is_overload(const client::ValidatorError& complaint) {
   const auto* refusal = std::get_if<Refusal>(&complaint);
   return refusal != nullptr && std::holds_alternative<Overloaded>(*refusal);
 }

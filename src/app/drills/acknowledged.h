@@ -34,6 +34,6 @@ class Acknowledged {
 };
 
 // To be told to come back later is no error.
-[[nodiscard]] bool is_overload(const client::Complaint& complaint);
+[[nodiscard]] bool is_overload(const client::ValidatorError& complaint);
 
 }  // namespace zef::drills

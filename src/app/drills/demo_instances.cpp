@@ -28,13 +28,14 @@ Task<bool> Demo::join(Uid instance, Uid account) {
   co_return succeeded(accepted, "locking account " + account.text() + ": ");
 }
 
-Task<bool> Demo::decide(Uid instance, client::Wish wish, std::map<Uid, SequenceNumber> before) {
+Task<bool> Demo::decide(Uid instance, client::DesiredDecision wish, std::map<Uid, SequenceNumber> before) {
   const auto driven = co_await wallet_.drive(instance, wish, decision_time_max);
   if (!succeeded(driven, "deciding: ")) co_return false;
   if (!holds(driven->decided && driven->finished, "no decision: " + driven->why)) co_return false;
   const bool confirmed = std::holds_alternative<Confirmed>(*driven->decided);
-  if (!holds(confirmed == (wish == client::Wish::confirm), confirmed ? "the instance was confirmed instead of aborted"
-                                                                     : "the instance was aborted instead of confirmed"))
+  if (!holds(confirmed == (wish == client::DesiredDecision::confirm),
+             confirmed ? "the instance was confirmed instead of aborted"
+                       : "the instance was aborted instead of confirmed"))
     co_return false;
   for (const auto& [uid, from] : before) {
     const auto summary = co_await quorum_.query_account(uid);
@@ -62,7 +63,7 @@ Task<void> Demo::swap_accounts() {
   const auto instance = co_await wallet_.propose_swap(both[0], both);
   if (!succeeded(instance, "proposing a swap: ")) co_return;
   if (!co_await join(*instance, both[0]) || !co_await join(*instance, both[1])) co_return;
-  if (!co_await decide(*instance, client::Wish::confirm, before)) co_return;
+  if (!co_await decide(*instance, client::DesiredDecision::confirm, before)) co_return;
   const auto first = co_await quorum_.query_account(both[0]);
   const auto second = co_await quorum_.query_account(both[1]);
   const bool changed = first && second && first->owner && second->owner && *first->owner != old_first->chain.owner &&
@@ -85,7 +86,7 @@ Task<void> Demo::settle_together() {
   if (!succeeded(instance, "proposing a settlement: ")) co_return;
   for (const Uid& uid : accounts)
     if (!co_await join(*instance, uid)) co_return;
-  if (!co_await decide(*instance, client::Wish::confirm, before)) co_return;
+  if (!co_await decide(*instance, client::DesiredDecision::confirm, before)) co_return;
   bool paid = true;
   for (const Uid& uid : accounts) paid = paid && co_await wait_for_balance(uid);
   figures_.settlement_ok = paid;
@@ -102,7 +103,7 @@ Task<void> Demo::get_out_of_waiting() {
       both[0], both, {{both[0], both[1], Amount(5'000)}, {both[1], both[0], Amount(4'000)}});
   if (!succeeded(instance, "proposing a settlement: ")) co_return;
   if (!co_await join(*instance, both[0])) co_return;
-  if (!co_await decide(*instance, client::Wish::abort, before)) co_return;
+  if (!co_await decide(*instance, client::DesiredDecision::abort, before)) co_return;
   figures_.way_out_ok =
       co_await pay(both[0], {Payment{Account{both[1]}, Amount(1'000), {}}}) && co_await wait_for_balance(both[0]);
   if (figures_.way_out_ok) say_("   the settlement was aborted, no money was exchanged, and the account can pay again");

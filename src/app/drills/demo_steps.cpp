@@ -130,7 +130,7 @@ Task<bool> Demo::wait_for_balance(Uid account) {
 Task<bool> Demo::wait_for_everybody(Uid account) {
   const MonotonicTime give_up = loop_.now() + catch_up_time_max;
   while (true) {
-    const auto agreeing = co_await quorum_.bring_up_to_date(account);
+    const auto agreeing = co_await quorum_.catch_up(account);
     if (agreeing && *agreeing == network_.size()) co_return true;
     if (loop_.now() >= give_up)
       co_return holds(false, fmt::format("some validators did not catch up on account {}", account.text()));

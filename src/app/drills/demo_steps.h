@@ -87,7 +87,7 @@ class Demo {
   // Locks the account, and tells of a failure.
   Task<bool> join(Uid instance, Uid account);
   // Leads it to this decision, and enters into the book what accounts have executed since `before`.
-  Task<bool> decide(Uid instance, client::Wish wish, std::map<Uid, protocol::SequenceNumber> before);
+  Task<bool> decide(Uid instance, client::DesiredDecision wish, std::map<Uid, protocol::SequenceNumber> before);
   std::map<Uid, protocol::SequenceNumber> positions(const std::vector<Uid>& accounts);
   Task<bool> pay(Uid from, std::vector<client::Payment> payments);
   Task<void> pay_one_of_many(std::size_t index, terminal::Progress& progress);

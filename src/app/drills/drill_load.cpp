@@ -19,7 +19,7 @@ constexpr Duration again_after = 100ms;
 constexpr Duration quiet_time_max = 60s;
 
 // Whether the validator says that it has not reached the request's sequence number.
-bool is_behind(const client::Complaint& complaint, const Request& request) {
+bool is_behind(const client::ValidatorError& complaint, const Request& request) {
   const auto* refusal = std::get_if<Refusal>(&complaint);
   const auto* unexpected = std::get_if<UnexpectedSequenceNumber>(refusal);
   const auto* missing = std::get_if<MissingOperations>(refusal);
@@ -42,11 +42,11 @@ DrillLoad::DrillLoad(Parts parts)
 }
 
 // To be told to come back later is no error; how long it took in all is measured.
-void DrillLoad::wrong(const client::Complaint& complaint, const Request& request) {
+void DrillLoad::wrong(const client::ValidatorError& complaint, const Request& request) {
   if (stale_refusals_ && is_behind(complaint, request))
     ++*stale_refusals_;
   else if (!is_overload(complaint))
-    found_.add_error(client::describe_complaint(complaint));
+    found_.add_error(client::describe_validator_error(complaint));
 }
 
 void DrillLoad::waited(MonotonicTime since) {
@@ -98,7 +98,7 @@ Task<> DrillLoad::pay(std::size_t account) {
     if (got && validator.check_vote(*got)) {
       vote = std::move(*got);
     } else {
-      wrong(got ? client::Complaint(Error{ErrorKind::corrupt, "a vote has an invalid signature"}) : got.error(),
+      wrong(got ? client::ValidatorError(Error{ErrorKind::corrupt, "a vote has an invalid signature"}) : got.error(),
             order.request);
       co_await sleep_for(parts_.executor, again_after);
     }
@@ -110,7 +110,8 @@ Task<> DrillLoad::pay(std::size_t account) {
   for (;;) {
     const auto state = co_await validator.execute(shown, chains_[account].account, answer_time_max);
     if (state && state->next > order.request.sequence_number) break;
-    wrong(state ? client::Complaint(Error{ErrorKind::corrupt, "the validator returned a stale state after execution"})
+    wrong(state ? client::ValidatorError(
+                      Error{ErrorKind::corrupt, "the validator returned a stale state after execution"})
                 : state.error(),
           order.request);
     co_await sleep_for(parts_.executor, again_after);

@@ -235,7 +235,7 @@ TEST_F(Accounts, operations_on_one_account_queue) {
   EXPECT_EQ(alice->chain().next, SequenceNumber(10));
   expect_equal_states();
   for (auto& validator : net.validators)
-    for (const auto& [place, hashes] : validator->seen_orders()) EXPECT_EQ(hashes.size(), 1U);
+    for (const auto& [index, hashes] : validator->seen_orders()) EXPECT_EQ(hashes.size(), 1U);
 }
 
 TEST_F(Accounts, what_was_executed_before_a_crash_is_recognised_and_not_done_twice) {
@@ -286,7 +286,7 @@ TEST_F(Accounts, a_copy_that_was_never_compared_asks_before_it_signs) {
   ASSERT_TRUE(net.run(other.transfer(to(bob->uid(), 1))));
   EXPECT_EQ(other.chain().next, SequenceNumber(2));
   for (auto& validator : net.validators)
-    for (const auto& [place, hashes] : validator->seen_orders()) EXPECT_EQ(hashes.size(), 1U);
+    for (const auto& [index, hashes] : validator->seen_orders()) EXPECT_EQ(hashes.size(), 1U);
 }
 
 TEST_F(Accounts, somebody_elses_unfinished_request_is_not_fought) {

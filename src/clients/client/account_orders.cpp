@@ -60,10 +60,10 @@ Task<Outcome<void>> AccountDriver::check_against_rules(Request request, const st
     co_return failed(kind_of(shape.error()), describe(shape.error()), shape.error());
   const MonotonicTime give_up = quorum_.executor().now() + quorum_.options().credit_time_max;
   for (int attempt = 0;; ++attempt) {
-    const auto ruled = check_rules(quorum_.network(), chain_, request, start);
-    if (ruled) co_return co_await await_quorum_funds(request, start);
-    const auto* funds = std::get_if<InsufficientFunds>(&ruled.error());
-    if (!funds) co_return failed(kind_of(ruled.error()), describe(ruled.error()), ruled.error());
+    const auto checked = check_rules(quorum_.network(), chain_, request, start);
+    if (checked) co_return co_await await_quorum_funds(request, start);
+    const auto* funds = std::get_if<InsufficientFunds>(&checked.error());
+    if (!funds) co_return failed(kind_of(checked.error()), describe(checked.error()), checked.error());
     bool seen_by_somebody = attempt == 0;
     ZEF_CO_TRY_ASSIGN(const auto& summary, co_await adopt_network());
     if (chain_.next != request.sequence_number || chain_.head != request.previous)
@@ -72,7 +72,7 @@ Task<Outcome<void>> AccountDriver::check_against_rules(Request request, const st
     for (const auto& [index, state] : summary.answers) seen_by_somebody |= state.balance >= funds->needed;
     // A credit that some validator has applied already is on its way in the others.
     if (attempt > 0 && (!seen_by_somebody || quorum_.executor().now() >= give_up))
-      co_return failed(FailureKind::insufficient_funds, describe(ruled.error()), ruled.error());
+      co_return failed(FailureKind::insufficient_funds, describe(checked.error()), checked.error());
     if (attempt > 0) co_await sleep_for(quorum_.executor(), quorum_.options().retry_delay_min);
   }
 }
@@ -80,8 +80,8 @@ Task<Outcome<void>> AccountDriver::check_against_rules(Request request, const st
 // The balance of the chain is proven, but a quorum must have it before a request can be certified.
 Task<Outcome<void>> AccountDriver::await_quorum_funds(const Request& request, const std::optional<Proof>& start) {
   if (!of_quorum_ || of_quorum_->next != chain_.next || mutant("signs_without_quorum_funds")) co_return Outcome<void>{};
-  const auto ruled = check_rules(quorum_.network(), *of_quorum_, request, start);
-  const auto* funds = ruled ? nullptr : std::get_if<InsufficientFunds>(&ruled.error());
+  const auto checked = check_rules(quorum_.network(), *of_quorum_, request, start);
+  const auto* funds = checked ? nullptr : std::get_if<InsufficientFunds>(&checked.error());
   if (funds == nullptr) co_return Outcome<void>{};
   co_return co_await quorum_.await_funds(uid(), chain_.next, funds->needed);
 }
@@ -219,7 +219,7 @@ Task<Outcome<ExecutionSummary>> AccountDriver::execute_pending(Proof* executed) 
 Task<Outcome<AccountSummary>> AccountDriver::adopt_network() {
   auto summary = co_await quorum_.query_account(chain_.account);
   if (summary && summary->pending && !pending_ && quorum_.network().epoch > first_epoch) {  // E12: perhaps a bound
-    (void)co_await quorum_.bring_into_newest(uid());
+    (void)co_await quorum_.migrate_to_newest(uid());
     summary = co_await quorum_.query_account(chain_.account);
   }
   if (!summary) co_return std::unexpected(std::move(summary.error()));

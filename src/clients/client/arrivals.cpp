@@ -65,7 +65,8 @@ struct StateOfFormat2 {
 SavedState upgraded(const NetworkId& network, Epoch epoch, std::vector<OldAccount> accounts) {
   SavedState state{std::string(format_3), network, epoch, {}};
   for (OldAccount& old : accounts) {
-    const bool never_answered = std::ranges::none_of(old.places, [](const auto& place) { return place.has_value(); });
+    const bool never_answered =
+        std::ranges::none_of(old.places, [](const auto& position) { return position.has_value(); });
     state.accounts.push_back(
         {std::move(old.account), StartingPoint{never_answered, std::move(old.places), std::move(old.listed)}, {}, {}});
   }

@@ -46,12 +46,12 @@ class Following : public ::testing::Test {
     for (const std::size_t seat : seats) net.set_away(before[seat], true);
   }
   // As the earlier releases wrote it.
-  std::string old_cursor(std::string_view places, std::string_view listed, std::uint64_t epoch = 0) {
+  std::string old_cursor(std::string_view locations, std::string_view listed, std::uint64_t epoch = 0) {
     return fmt::format(
         R"({{"format":"zefchain-arrivals-{}","network":"{}",{}"accounts":[{{"account":{},"places":[{}],"listed":[{}]}}]}})",
         epoch == 0 ? 1 : 2, net.network.id().hex(),
         epoch == 0 ? "" : fmt::format(R"("epoch":{},)", codec::to_json(Epoch(epoch)).dump()),
-        codec::to_json(shop).dump(), places, listed);
+        codec::to_json(shop).dump(), locations, listed);
   }
   static std::string listed(std::uint64_t sender, std::uint64_t number, const std::vector<std::uint16_t>& by,
                             bool told) {
@@ -132,13 +132,13 @@ TEST_F(Following, goes_on_with_validators_that_learn_of_old_payments_late) {
   net.executor.advance(std::chrono::minutes(2));
   pay(1, 20);
   EXPECT_EQ(told(arrivals), Amounts{20});
-  for (const std::size_t account : {0, 1, 2}) ASSERT_TRUE(net.run(quorum->bring_into_newest(Uid::genesis(account))));
+  for (const std::size_t account : {0, 1, 2}) ASSERT_TRUE(net.run(quorum->migrate_to_newest(Uid::genesis(account))));
   EXPECT_EQ(told(arrivals), Amounts{}) << "the new ones have heard of 1 and 10";
   net.set_away(0, true);
   pay(0, 30);
   EXPECT_EQ(told(arrivals), Amounts{30}) << "with one that has been there, and the new ones";
   net.set_away(0, false);
-  ASSERT_TRUE(net.run(quorum->bring_up_to_date(Uid::genesis(0))));
+  ASSERT_TRUE(net.run(quorum->catch_up(Uid::genesis(0))));
   Arrivals after(*quorum, {shop});
   ASSERT_TRUE(after.resume(saved));
   EXPECT_EQ(told(after), (Amounts{30, 20})) << "by sender";

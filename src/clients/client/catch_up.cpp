@@ -11,18 +11,18 @@ namespace zef::client {
 
 // Asks until the validator has said something about this proof: done (executed, or it was already), impossible (it
 // refuses it: something before it is missing, or worse), unreached (no answer until the deadline).
-Task<Brought> QuorumDriver::Impl::upload(ValidatorConnection& validator, std::shared_ptr<const Proof> proof,
-                                         MonotonicTime deadline) {
+Task<CatchUpResult> QuorumDriver::Impl::upload(ValidatorConnection& validator, std::shared_ptr<const Proof> proof,
+                                               MonotonicTime deadline) {
   constexpr int attempts_max = 4;
   auto query = std::make_shared<const Bytes>(codec::encode(Query(SubmitProof{*proof})));
   const auto last = last_number(network, *proof);
   Backoff delays = backoff();
-  for (int attempt = 0; attempt < attempts_max && !past(deadline); ++attempt) {
-    const auto state = co_await validator.execute(query, proof->account, question_time(deadline));
+  for (int attempt = 0; attempt < attempts_max && !has_passed(deadline); ++attempt) {
+    const auto state = co_await validator.execute(query, proof->account, query_timeout(deadline));
     if (state) {
-      if (!last || state->next <= *last) co_return Brought::impossible;
+      if (!last || state->next <= *last) co_return CatchUpResult::impossible;
       ++counters.proofs_uploaded;
-      co_return Brought::done;
+      co_return CatchUpResult::done;
     }
     Duration delay = delays.take(rng);
     if (const auto* refusal = std::get_if<Refusal>(&state.error())) {
@@ -31,7 +31,7 @@ Task<Brought> QuorumDriver::Impl::upload(ValidatorConnection& validator, std::sh
         auto testimonies = co_await newest().gather_testimonies(proof, needed->from);
         if (!testimonies) {
           preferred = (preferred + 1) % validators.size();  // whoever gave the proof may have forged it
-          co_return Brought::impossible;
+          co_return CatchUpResult::impossible;
         }
         if (attempt > 0) {  // it may not know the committee that has testified
           validator.knows_at_most(needed->from);
@@ -42,9 +42,9 @@ Task<Brought> QuorumDriver::Impl::upload(ValidatorConnection& validator, std::sh
       }
       // E7. One at a time: the credits are uploads too, and a liar could ask for credits without end.
       if (std::holds_alternative<InsufficientFunds>(*refusal) && funding.insert(validator.index()).second) {
-        const Brought brought = co_await bring_credits(validator, proof->account, deadline);
+        const CatchUpResult caught_up = co_await catch_up_credits(validator, proof->account, deadline);
         funding.erase(validator.index());
-        if (brought != Brought::done) co_return Brought::impossible;
+        if (caught_up != CatchUpResult::done) co_return CatchUpResult::impossible;
         co_await pause(delay, deadline);
         continue;
       }
@@ -53,17 +53,17 @@ Task<Brought> QuorumDriver::Impl::upload(ValidatorConnection& validator, std::sh
         validator.knows_at_most(epoch->current);
         if (co_await teach(validator)) continue;
       }
-      if (epoch == nullptr && !is_transient(*refusal)) co_return Brought::impossible;
+      if (epoch == nullptr && !is_transient(*refusal)) co_return CatchUpResult::impossible;
       delay = std::max(delay, asked_delay(*refusal));
     }
     co_await pause(delay, deadline);
   }
-  co_return Brought::unreached;
+  co_return CatchUpResult::unreached;
 }
 
-Task<Brought> QuorumDriver::Impl::bring_account(ValidatorConnection& validator, Uid account, SequenceNumber up_to,
-                                                MonotonicTime deadline) {
-  Brought result = Brought::already;
+Task<CatchUpResult> QuorumDriver::Impl::catch_up_account(ValidatorConnection& validator, Uid account,
+                                                         SequenceNumber up_to, MonotonicTime deadline) {
+  CatchUpResult result = CatchUpResult::already;
   // Until the account exists there: its parent executes the creating request (C2), then the effect travels.
   const MonotonicTime effect_deadline = std::min(deadline, executor.now() + options.effect_time_max);
   Backoff delays = backoff();
@@ -72,39 +72,39 @@ Task<Brought> QuorumDriver::Impl::bring_account(ValidatorConnection& validator, 
   while (true) {
     Nonce nonce;
     rng.fill(nonce.bytes);
-    auto asked = co_await validator.account(account, nonce, question_time(deadline));
+    auto asked = co_await validator.account(account, nonce, query_timeout(deadline));
     if (asked && (asked->owner || asked->closed)) {
       state = std::move(*asked);
       break;
     }
     const auto* refusal = asked ? nullptr : std::get_if<Refusal>(&asked.error());
     const bool missing = asked || (refusal && (holds_any<NotFound, InactiveAccount>(*refusal)));
-    if (!missing && refusal && !is_transient(*refusal)) co_return Brought::impossible;
+    if (!missing && refusal && !is_transient(*refusal)) co_return CatchUpResult::impossible;
     if (missing && !created) {
       const auto parent = account.parent();
-      if (!parent || account.parts().back() > SequenceNumber::max - 1) co_return Brought::impossible;
-      const Brought brought =
-          co_await bring_account(validator, *parent, SequenceNumber(account.parts().back() + 1), deadline);
-      if (is_behind(brought)) co_return brought;
+      if (!parent || account.parts().back() > SequenceNumber::max - 1) co_return CatchUpResult::impossible;
+      const CatchUpResult caught_up =
+          co_await catch_up_account(validator, *parent, SequenceNumber(account.parts().back() + 1), deadline);
+      if (is_behind(caught_up)) co_return caught_up;
       created = true;
-      result = Brought::done;
+      result = CatchUpResult::done;
       continue;
     }
-    if (past(effect_deadline)) co_return Brought::unreached;
+    if (has_passed(effect_deadline)) co_return CatchUpResult::unreached;
     co_await pause(delays.take(rng), effect_deadline);
   }
   // Its own chain, page by page.
   SequenceNumber next = state->next;
   while (next < up_to) {
-    if (past(deadline)) co_return Brought::unreached;
+    if (has_passed(deadline)) co_return CatchUpResult::unreached;
     const auto page = co_await fetch_page(account, next, up_to, options.page_limit, &validator);
-    if (page.empty()) co_return Brought::impossible;
+    if (page.empty()) co_return CatchUpResult::impossible;
     for (const Proof& proof : page) {
-      const Brought uploaded = co_await upload(validator, std::make_shared<const Proof>(proof), deadline);
-      if (uploaded != Brought::done) co_return uploaded;
+      const CatchUpResult uploaded = co_await upload(validator, std::make_shared<const Proof>(proof), deadline);
+      if (uploaded != CatchUpResult::done) co_return uploaded;
       next = SequenceNumber(last_number(network, proof)->value() + 1);
     }
-    result = Brought::done;
+    result = CatchUpResult::done;
   }
   co_return result;
 }
@@ -124,7 +124,7 @@ Task<std::vector<ReceivedCredit>> QuorumDriver::Impl::list_credits(ValidatorConn
   while (page && !page->credits.empty()) {
     credits.insert(credits.end(), page->credits.begin(), page->credits.end());
     from = page->next;
-    if (from >= page->total || credits.size() >= options.catch_up_credits_max || past(give_up)) break;
+    if (from >= page->total || credits.size() >= options.catch_up_credits_max || has_passed(give_up)) break;
     page = co_await validator.received(account, from, options.page_limit, until(give_up));
   }
   co_return credits;
@@ -138,7 +138,7 @@ struct CreditsQuery : Broadcast {
   CreditsQuery(Executor& executor, ValidatorConnection& lagging_in) : Broadcast(executor), lagging(lagging_in) {}
   struct Upload {
     explicit Upload(Executor& executor) : ended(executor) {}
-    Brought brought = Brought::unreached;
+    CatchUpResult caught_up = CatchUpResult::unreached;
     Event ended;
   };
   ValidatorConnection& lagging;
@@ -146,10 +146,10 @@ struct CreditsQuery : Broadcast {
   MonotonicTime deadline;
   std::set<CreditId> known;
   std::map<CreditId, Upload> uploads;  // one per credit, shared by all lists
-  bool brought_any = false;
+  bool caught_up_any = false;
 };
 
-Task<bool> bring_listed(QuorumDriver::Impl& driver, CreditsQuery& query, ValidatorConnection& lister) {
+Task<bool> catch_up_listed(QuorumDriver::Impl& driver, CreditsQuery& query, ValidatorConnection& lister) {
   const auto credits = co_await driver.list_credits(lister, query.account, query.deadline);
   std::map<Uid, SequenceNumber> newest;  // uploading a sender's newest missing credit delivers its earlier ones
   for (const ReceivedCredit& credit : credits)
@@ -158,45 +158,46 @@ Task<bool> bring_listed(QuorumDriver::Impl& driver, CreditsQuery& query, Validat
   for (const ReceivedCredit& credit : credits) {
     const CreditId id(credit.sender, credit.sequence_number);
     if (query.known.contains(id) || id.second != newest[id.first]) continue;
-    if (id.second.value() >= SequenceNumber::max || driver.past(query.deadline)) break;
+    if (id.second.value() >= SequenceNumber::max || driver.has_passed(query.deadline)) break;
     const auto [entry, first] = query.uploads.try_emplace(id, driver.executor);
     CreditsQuery::Upload& upload = entry->second;
     if (first) {
-      upload.brought =
-          co_await driver.bring_account(query.lagging, id.first, SequenceNumber(id.second.value() + 1), query.deadline);
+      upload.caught_up = co_await driver.catch_up_account(query.lagging, id.first,
+                                                          SequenceNumber(id.second.value() + 1), query.deadline);
       upload.ended.set();
     }
     co_await upload.ended.wait();
-    if (is_behind(upload.brought)) break;
-    query.brought_any = true;  // or the effect is in flight: either way the funds will come
+    if (is_behind(upload.caught_up)) break;
+    query.caught_up_any = true;  // or the effect is in flight: either way the funds will come
   }
   co_return true;
 }
 
-Task<bool> bring_one(QuorumDriver::Impl& driver, ValidatorConnection& validator, Uid account, SequenceNumber up_to) {
+Task<bool> catch_up_one(QuorumDriver::Impl& driver, ValidatorConnection& validator, Uid account, SequenceNumber up_to) {
   const MonotonicTime deadline = driver.executor.now() + driver.options.operation_time_max;
-  co_return !is_behind(co_await driver.bring_account(validator, std::move(account), up_to, deadline));
+  co_return !is_behind(co_await driver.catch_up_account(validator, std::move(account), up_to, deadline));
 }
 
 }  // namespace
 
-Task<Brought> QuorumDriver::Impl::bring_credits(ValidatorConnection& validator, Uid account, MonotonicTime deadline) {
+Task<CatchUpResult> QuorumDriver::Impl::catch_up_credits(ValidatorConnection& validator, Uid account,
+                                                         MonotonicTime deadline) {
   const auto query = std::make_shared<CreditsQuery>(executor, validator);
   query->account = account;
   query->deadline = deadline;
   const auto own = co_await list_credits(validator, account, deadline);
   for (const ReceivedCredit& credit : own) query->known.emplace(credit.sender, credit.sequence_number);
   for (const auto& other : validators)
-    if (other.get() != &validator) query->start(scope, *other, bring_listed(*this, *query, *other));
+    if (other.get() != &validator) query->start(scope, *other, catch_up_listed(*this, *query, *other));
   const MonotonicTime stragglers_end = std::min(deadline, executor.now() + options.query_time_max);
   co_await query->wait(deadline, [&] { return query->weight() + validator.weight() >= network.committee.quorum(); });
-  co_await query->wait(stragglers_end, [&] { return query->brought_any; });
-  if (query->brought_any) co_return Brought::done;
-  const auto is_open = [](const auto& one) { return one.second.brought == Brought::unreached; };
-  co_return std::ranges::any_of(query->uploads, is_open) ? Brought::unreached : Brought::already;
+  co_await query->wait(stragglers_end, [&] { return query->caught_up_any; });
+  if (query->caught_up_any) co_return CatchUpResult::done;
+  const auto is_open = [](const auto& one) { return one.second.caught_up == CatchUpResult::unreached; };
+  co_return std::ranges::any_of(query->uploads, is_open) ? CatchUpResult::unreached : CatchUpResult::already;
 }
 
-Task<Outcome<std::size_t>> QuorumDriver::Impl::bring_up_to_date(Uid account) {
+Task<Outcome<std::size_t>> QuorumDriver::Impl::catch_up_all(Uid account) {
   const auto states = co_await ask_states(account);
   std::set<SequenceNumber, std::greater<>> candidates;
   for (const auto& [index, state] : states.states) candidates.insert(state.next);
@@ -213,7 +214,7 @@ Task<Outcome<std::size_t>> QuorumDriver::Impl::bring_up_to_date(Uid account) {
     }
   }
   const auto query = std::make_shared<Broadcast>(executor);
-  broadcast(*query, Whom::all, [&](auto& validator) { return bring_one(*this, validator, account, up_to); });
+  broadcast(*query, Whom::all, [&](auto& validator) { return catch_up_one(*this, validator, account, up_to); });
   co_await query->wait(executor.now() + options.operation_time_max);
   co_return query->count();
 }

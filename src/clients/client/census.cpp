@@ -12,7 +12,7 @@ constexpr std::size_t shards_at_once = 32;
 constexpr int attempts_max = 3;  // at one question: a single lost answer would hide a validator
 constexpr Duration census_pause = std::chrono::milliseconds(200);
 constexpr Duration look_period = std::chrono::milliseconds(50);
-constexpr Duration patience_min = std::chrono::seconds(10);  // with the others, after a quorum has finished
+constexpr Duration timeout_min = std::chrono::seconds(10);  // with the others, after a quorum has finished
 
 struct Taking {
   QuorumDriver& quorum;
@@ -71,15 +71,15 @@ Task<std::optional<std::set<Uid>>> list_shards(Taking& taking, ValidatorConnecti
   co_return its;
 }
 
-Task<void> list(Taking& taking, std::size_t place, ValidatorConnection& validator) {
+Task<void> list(Taking& taking, std::size_t index, ValidatorConnection& validator) {
   if (validator.weight() == 0) co_return;  // it has left
   if (std::ranges::count(taking.scope.skipped, validator.info().name) > 0) co_return;
-  taking.census[place] = co_await list_shards(taking, validator);
-  if (!taking.census[place] || place >= taking.quorum.size()) co_return;
+  taking.census[index] = co_await list_shards(taking, validator);
+  if (!taking.census[index] || index >= taking.quorum.size()) co_return;
   taking.finished += validator.weight();
   const MonotonicTime now = taking.quorum.executor().now();
   if (!taking.end && taking.finished >= taking.quorum.network().committee.quorum())
-    taking.end = now + std::max<Duration>(now - taking.began, patience_min);
+    taking.end = now + std::max<Duration>(now - taking.began, timeout_min);
 }
 
 Task<Census> list_all(Taking taking, std::vector<std::optional<std::uint64_t>>* counts = nullptr) {
@@ -96,7 +96,7 @@ Task<Census> list_all(Taking taking, std::vector<std::optional<std::uint64_t>>* 
   taking.began = quorum.executor().now();
   taking.census.resize(validators.size());
   co_await in_parallel(quorum.executor(), taking.census.size(), taking.census.size(),
-                       [&](std::size_t place) { return list(taking, place, *validators[place]); });
+                       [&](std::size_t index) { return list(taking, index, *validators[index]); });
   for (std::size_t i = 0; counts != nullptr && i < validators.size(); ++i)
     counts->push_back(taking.census[i] ? std::optional(taking.counts[validators[i]]) : std::nullopt);
   co_return std::move(taking.census);
@@ -148,8 +148,8 @@ Task<void> wait_for_effects(QuorumDriver& quorum, ValidatorConnection& validator
 
 Weight weight_of(QuorumDriver& quorum, const Census& census, const Uid& account) {
   Weight weight = 0;
-  for (std::size_t place = 0; place < census.size(); ++place)
-    if (census[place] && census[place]->contains(account)) weight += quorum.validator(place).weight();
+  for (std::size_t index = 0; index < census.size(); ++index)
+    if (census[index] && census[index]->contains(account)) weight += quorum.validator(index).weight();
   return weight;
 }
 

@@ -21,10 +21,10 @@ Task<Asked<Vote>> ask_for_claimed_vote(std::shared_ptr<Submission> submission, V
   if (old != nullptr && request.epoch <= old->network.epoch &&
       old->network.committee.is_member(validator.info().public_key) && !mutant("claim_before_leaving")) {
     const auto answer = co_await validator.ask(AskStanding{request.account, old->network.epoch, {}}, timeout);
-    if (!answer) co_return std::unexpected<Complaint>(answer.error());
+    if (!answer) co_return std::unexpected<ValidatorError>(answer.error());
     const auto* refused = std::get_if<Refused>(&*answer);
     if (refused != nullptr && (is_transient(refused->why) || holds_any<WrongEpoch, InactiveAccount>(refused->why)))
-      co_return std::unexpected<Complaint>(refused->why);
+      co_return std::unexpected<ValidatorError>(refused->why);
   }
   co_return co_await ask_for_vote(submission, validator, timeout);
 }
@@ -126,11 +126,11 @@ class Claim : public std::enable_shared_from_this<Claim> {
     driver_.request_vote(submission_, *voter.validator);
   }
 
-  void note_failure(Voter& voter, const Complaint& complaint) {
-    const auto* refusal = std::get_if<Refusal>(&complaint);
+  void note_failure(Voter& voter, const ValidatorError& error) {
+    const auto* refusal = std::get_if<Refusal>(&error);
     was_silent_ |= refusal == nullptr;
     if (refusal == nullptr || is_transient(*refusal))
-      return attempt_->verdict.add_silent(describe_complaint(complaint));
+      return attempt_->verdict.add_silent(describe_validator_error(error));
     const bool has_rival = holds_any<PreviousRequestPending>(*refusal);
     if (mutant("claim_skips_refusals") && !has_rival) {
       voter.missing = false;
@@ -146,7 +146,7 @@ class Claim : public std::enable_shared_from_this<Claim> {
   void move_everywhere() {
     if (std::exchange(moves_, true)) return;
     driver_.scope.spawn([](QuorumDriver::Impl& driver, Uid account) -> Task<void> {
-      (void)co_await driver.bring_all_into(std::move(account), std::nullopt, false);
+      (void)co_await driver.migrate_all(std::move(account), std::nullopt, false);
     }(driver_, attempt_->request().account));
   }
 
@@ -161,8 +161,8 @@ class Claim : public std::enable_shared_from_this<Claim> {
       if (vote && validator.check_vote(*vote)) co_return vote;
       if (vote) co_return fail(ErrorKind::corrupt, validator.info().name + " returned an invalid signature");
       const auto* refusal = std::get_if<Refusal>(&vote.error());
-      bool again =
-          refusal != nullptr && !holds_any<PreviousRequestPending>(*refusal) && !driver_.past(deadline) && !ended_;
+      bool again = refusal != nullptr && !holds_any<PreviousRequestPending>(*refusal) &&
+                   !driver_.has_passed(deadline) && !ended_;
       if (again && is_transient(*refusal)) {
         co_await sleep_for(driver_.executor, std::max(delays.take(driver_.rng), asked_delay(*refusal)));
       } else if (again) {
@@ -195,7 +195,7 @@ class Claim : public std::enable_shared_from_this<Claim> {
 
 Task<Outcome<std::shared_ptr<Claim>>> QuorumDriver::Impl::claim(const RequestOrder& order, ClaimMode mode,
                                                                 bool is_patient) {
-  std::optional pass(co_await turnstile.enter(false));
+  std::optional pass(co_await semaphore.enter(false));
   auto attempt =
       std::make_shared<Claim>(*this, order, mode, is_patient ? options.query_time_max : options.claim_time_max);
   if (co_await attempt->run()) co_return attempt;
@@ -213,7 +213,7 @@ Task<Outcome<Certificate>> QuorumDriver::Impl::claim_and_submit(const RequestOrd
   auto claimed = co_await claim(order, mode);
   if (!claimed && co_await supply_signature(*this, order)) claimed = co_await claim(order, mode);
   ZEF_CO_TRY(claimed);
-  const auto pass = co_await turnstile.enter(true);
+  const auto pass = co_await semaphore.enter(true);
   co_return co_await (*claimed)->certify(order);
 }
 

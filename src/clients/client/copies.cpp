@@ -243,7 +243,7 @@ Task<Outcome<void>> AccountDriver::complete_abandoned(AccountSummary found) {
 Task<Outcome<void>> AccountDriver::leave_old_votes() {
   const Epoch newest = quorum_.network().epoch;
   if (moved_into_ >= newest) co_return Outcome<void>{};
-  const auto moved = co_await quorum_.bring_into_newest(uid());
+  const auto moved = co_await quorum_.migrate_to_newest(uid());
   if (!moved && moved.error().kind == FailureKind::unavailable) co_return std::unexpected(moved.error());
   if (moved && *moved == 0)
     co_return failed(
@@ -274,7 +274,7 @@ Task<Outcome<bool>> AccountDriver::leave_split_votes(AccountSummary found, Backo
 
 Task<std::optional<Request>> AccountDriver::signed_elsewhere(AccountSummary found) {
   // Nobody can ever vote for a payment of nothing; who has voted for another request says for which. It is asked in the
-  // account's epoch: the newest one, unless a lock or a vote of an earlier release holds it (QuorumDriver::bring_into_newest).
+  // account's epoch: the newest one, unless a lock or a vote of an earlier release holds it (QuorumDriver::migrate_to_newest).
   const auto ask_in = [&](Epoch epoch) {
     Transfer nothing;
     nothing.payments.push_back(Payment{.recipient = Burn{}, .amount = Amount(0), .memo = {}});
@@ -313,7 +313,7 @@ Task<Outcome<void>> AccountDriver::finish_other(AccountSummary found) {
   if (signs_uniquely_ && std::holds_alternative<ChangeOwner>(request.operation))
     co_await yield_to_signer(quorum_, request);
   if (request.epoch < quorum_.network().epoch) {  // E12: it may be a bound that all standings together lift
-    (void)co_await quorum_.bring_into_newest(uid());
+    (void)co_await quorum_.migrate_to_newest(uid());
     const auto now = co_await quorum_.query_account(uid());
     if (now && now->pending != hash_of(quorum_.network().id, request)) co_return Outcome<void>{};
   }
@@ -342,17 +342,17 @@ Task<Outcome<void>> AccountDriver::finish_other_lock(RequestOrder order) {
   if (!certificate && certificate.error().kind != FailureKind::out_of_date) {
     InstanceDriver instances(quorum_);
     ZEF_CO_TRY_ASSIGN(auto& view, co_await instances.query(instance));
-    const auto place = view.place_of(uid());
-    if (!place || view.decision() != Decision(Aborted{})) co_return locked;
+    const auto index = view.index_of(uid());
+    if (!index || view.decision() != Decision(Aborted{})) co_return locked;
     if (late) {
-      (void)co_await quorum_.bring_into_newest(uid(), view.decided);
+      (void)co_await quorum_.migrate_to_newest(uid(), view.decided);
       certificate = co_await quorum_.in(newest).claim_and_submit(order, ClaimMode::insist);
-    } else if (!view.locks[*place]) {
+    } else if (!view.locks[*index]) {
       order.proof = view.start;
       certificate = co_await quorum_.in(newest).claim_and_submit(order, ClaimMode::insist);
-      if (certificate) view.locks[*place] = *certificate;
+      if (certificate) view.locks[*index] = *certificate;
     }
-    if (!late || !certificate) skip = decided_proof(view, *place);
+    if (!late || !certificate) skip = decided_proof(view, *index);
   }
   if (!skip && !certificate) co_return without_certificate(order, std::move(certificate.error()));
   if (!skip) skip = Proof{uid(), {}, std::move(*certificate), std::nullopt};
@@ -382,8 +382,8 @@ Task<Outcome<Certificate>> AccountDriver::race_for_number() {
     const bool repairs = quorum_.executor().now() >= insist && !std::exchange(repaired, true);
     if (repairs) {
       if (co_await quorum_.fetch_proof(uid(), pending_->request.sequence_number))
-        (void)co_await quorum_.bring_up_to_date(uid());
-      (void)co_await quorum_.bring_into_newest(uid());
+        (void)co_await quorum_.catch_up(uid());
+      (void)co_await quorum_.migrate_to_newest(uid());
     }
     const Request& ours = pending_->request;
     auto summary = co_await quorum_.query_account(uid());
@@ -398,7 +398,7 @@ Task<Outcome<Certificate>> AccountDriver::race_for_number() {
     // WrongEpoch from validators that have all moved the account: the request has missed its late window (E6).
     if (summary && !has_votes(*summary) && certificate.error().kind == FailureKind::invalid) {
       if (all_moved) co_return certificate;
-      all_moved = co_await quorum_.bring_into_newest(uid()) == quorum_.voters();
+      all_moved = co_await quorum_.migrate_to_newest(uid()) == quorum_.voters();
     }
     ZEF_CO_TRY_ASSIGN(const auto& split,
                       summary ? co_await leave_split_votes(*summary, delays, insist) : Outcome<bool>(false));

@@ -48,9 +48,9 @@ struct CreditReader::Reading {
   Event changed;
 };
 
-CreditReader::CreditReader(QuorumDriver& quorum, Epoch epoch, Duration patience, CreditAlerts* alerts)
-    : quorum_(quorum), members_(quorum.in(epoch)), patience_(patience), alerts_(alerts) {
-  for (std::size_t i = 0; i < members_.size() && patience <= quorum.options().straggler_time; ++i)
+CreditReader::CreditReader(QuorumDriver& quorum, Epoch epoch, Duration timeout, CreditAlerts* alerts)
+    : quorum_(quorum), members_(quorum.in(epoch)), timeout_(timeout), alerts_(alerts) {
+  for (std::size_t i = 0; i < members_.size() && timeout <= quorum.options().straggler_time; ++i)
     if (members_.validator(i).is_late()) slow_.insert(i);
 }
 
@@ -84,7 +84,7 @@ Task<void> CreditReader::wait_for_lists(Reading& reading) {
     reading.changed.reset();
     co_await reading.changed.wait();
   }
-  const MonotonicTime deadline = executor.now() + patience_;
+  const MonotonicTime deadline = executor.now() + timeout_;
   while (!std::ranges::includes(slow_, reading.running) && executor.now() < deadline) {
     reading.changed.reset();
     co_await reading.changed.wait_for(deadline - executor.now());

@@ -50,7 +50,7 @@ class CreditReader {
 
   // Reads from the committee of `epoch`. A validator that keeps the reader waiting for longer than `patience` after a
   // quorum is not waited for again.
-  CreditReader(QuorumDriver& quorum, Epoch epoch, Duration patience, CreditAlerts* alerts = nullptr);
+  CreditReader(QuorumDriver& quorum, Epoch epoch, Duration timeout, CreditAlerts* alerts = nullptr);
 
   // `positions` has one entry per validator. No certificate is fetched for a credit that is `known`.
   [[nodiscard]] Task<CreditsRead> read(Uid account, std::vector<std::uint64_t> positions, Known known);
@@ -65,7 +65,7 @@ class CreditReader {
 
   QuorumDriver& quorum_;
   QuorumDriver& members_;
-  Duration patience_;
+  Duration timeout_;
   CreditAlerts* alerts_;  // may have fetched a certificate already
   std::set<std::size_t> slow_;
 };

@@ -55,10 +55,10 @@ bool may_be_refuted(const Committee& committee, const StandingsQuery& query) {
   return !claims.empty() && claims.rbegin()->second <= committee.faulty_max();
 }
 
-Task<bool> bring_one_into(QuorumDriver::Impl& driver, ValidatorConnection& validator, Uid account) {
+Task<bool> migrate_one(QuorumDriver::Impl& driver, ValidatorConnection& validator, Uid account) {
   const MonotonicTime deadline = driver.executor.now() + driver.options.operation_time_max;
   if (!co_await driver.teach(validator)) co_return false;
-  co_return co_await driver.move_account(validator, std::move(account), deadline) == Brought::done;
+  co_return co_await driver.move_account(validator, std::move(account), deadline) == CatchUpResult::done;
 }
 
 Task<bool> ask_epochs(QuorumDriver::Impl& driver, ValidatorConnection& validator, Retries retries) {
@@ -118,15 +118,15 @@ Task<void> QuorumDriver::Impl::learn_at_first() {
 
 Task<void> QuorumDriver::Impl::learn_epochs() { (void)co_await learn_epochs(options.straggler_time); }
 
-Task<bool> QuorumDriver::Impl::learn_epochs(Duration patience) {
+Task<bool> QuorumDriver::Impl::learn_epochs(Duration timeout) {
   for (;;) {
     Impl& last = newest();
     // A caller that waits for a whole query also waits for its retries, and for a cold start.
-    if (patience >= options.query_time_max) patience = std::max(patience, last.quorum_read_time_max());
+    if (timeout >= options.query_time_max) timeout = std::max(timeout, last.quorum_read_time_max());
     const auto query = std::make_shared<Broadcast>(executor);
     last.broadcast(*query, Whom::all,
-                   [&](auto& validator) { return ask_epochs(last, validator, query->retries(patience)); });
-    co_await query->wait_for_weight(last.network.committee.quorum(), executor.now() + patience);
+                   [&](auto& validator) { return ask_epochs(last, validator, query->retries(timeout)); });
+    co_await query->wait_for_weight(last.network.committee.quorum(), executor.now() + timeout);
     query->abandon();
     Impl* first = this;
     while (first->previous != nullptr) first = first->previous;
@@ -162,19 +162,20 @@ Task<bool> QuorumDriver::Impl::teach(ValidatorConnection& validator) {
 
 // ---- accounts between them
 
-Task<Brought> QuorumDriver::Impl::bring_along(ValidatorConnection& validator, Uid account, Epoch says,
-                                              MonotonicTime deadline) {
-  if (says > network.epoch) {
+Task<CatchUpResult> QuorumDriver::Impl::migrate_account(ValidatorConnection& validator, Uid account, Epoch reported,
+                                                        MonotonicTime deadline) {
+  if (reported > network.epoch) {
     co_await learn_epochs();
-    co_return Brought::impossible;  // here: the newest committee is asked next
+    co_return CatchUpResult::impossible;  // here: the newest committee is asked next
   }
-  validator.knows_at_most(says);
-  if (!co_await teach(validator)) co_return Brought::unreached;
-  if (previous == nullptr) co_return Brought::done;
+  validator.knows_at_most(reported);
+  if (!co_await teach(validator)) co_return CatchUpResult::unreached;
+  if (previous == nullptr) co_return CatchUpResult::done;
   co_return co_await move_account(validator, std::move(account), deadline);
 }
 
-Task<Brought> QuorumDriver::Impl::move_account(ValidatorConnection& validator, Uid account, MonotonicTime deadline) {
+Task<CatchUpResult> QuorumDriver::Impl::move_account(ValidatorConnection& validator, Uid account,
+                                                     MonotonicTime deadline) {
   const auto query = previous->ask_standings(account, std::nullopt);
   const Committee& committee = previous->network.committee;
   const Weight needed = committee.quorum();
@@ -182,14 +183,15 @@ Task<Brought> QuorumDriver::Impl::move_account(ValidatorConnection& validator, U
     return query->weight() >= needed && !query->may_be_bound() && !may_be_refuted(committee, *query);
   });
   if (query->closed && query->weight() < needed)
-    co_return co_await bring_account(validator, std::move(account), *query->closed, deadline);
-  if (query->weight() < needed) co_return query->holds.empty() ? Brought::unreached : Brought::impossible;
-  if (!query->insists && co_await previous->is_undecided(query)) co_return Brought::impossible;
-  Brought brought = co_await show_standings(validator, account, unrefuted(committee, query->standings), deadline);
-  if (brought != Brought::impossible) co_return brought;
+    co_return co_await catch_up_account(validator, std::move(account), *query->closed, deadline);
+  if (query->weight() < needed) co_return query->holds.empty() ? CatchUpResult::unreached : CatchUpResult::impossible;
+  if (!query->insists && co_await previous->is_undecided(query)) co_return CatchUpResult::impossible;
+  CatchUpResult caught_up =
+      co_await show_standings(validator, account, unrefuted(committee, query->standings), deadline);
+  if (caught_up != CatchUpResult::impossible) co_return caught_up;
   co_await query->wait(deadline);
-  brought = co_await show_without_approvals(*this, validator, account, query->standings, deadline);
-  if (brought != Brought::impossible) co_return brought;
+  caught_up = co_await show_without_approvals(*this, validator, account, query->standings, deadline);
+  if (caught_up != CatchUpResult::impossible) co_return caught_up;
   co_return co_await show_fewer(*this, validator, account, query->standings, deadline);
 }
 
@@ -215,9 +217,9 @@ Task<bool> QuorumDriver::Impl::is_undecided(std::shared_ptr<StandingsQuery> quer
   co_return true;
 }
 
-Task<Brought> QuorumDriver::Impl::show_standings(ValidatorConnection& validator, Uid account,
-                                                 std::map<ValidatorIndex, SignedStanding> by_member,
-                                                 MonotonicTime deadline) {
+Task<CatchUpResult> QuorumDriver::Impl::show_standings(ValidatorConnection& validator, Uid account,
+                                                       std::map<ValidatorIndex, SignedStanding> by_member,
+                                                       MonotonicTime deadline) {
   ShowStandings shown{.account = account, .standings = {}};
   SequenceNumber highest;
   for (const auto& [index, standing] : by_member) {
@@ -226,24 +228,24 @@ Task<Brought> QuorumDriver::Impl::show_standings(ValidatorConnection& validator,
   }
   const auto query = std::make_shared<const Bytes>(codec::encode(Query(std::move(shown))));
   Backoff delays = backoff();
-  for (int attempt = 0; attempt < 8 && !past(deadline); ++attempt) {
-    const auto state = co_await validator.execute(query, account, question_time(deadline));
-    if (state) co_return Brought::done;
+  for (int attempt = 0; attempt < 8 && !has_passed(deadline); ++attempt) {
+    const auto state = co_await validator.execute(query, account, query_timeout(deadline));
+    if (state) co_return CatchUpResult::done;
     const auto* refusal = std::get_if<Refusal>(&state.error());
-    if (refusal == nullptr || is_transient(*refusal)) co_return Brought::unreached;
+    if (refusal == nullptr || is_transient(*refusal)) co_return CatchUpResult::unreached;
     if (const auto* epoch = std::get_if<WrongEpoch>(refusal); epoch != nullptr && epoch->current < network.epoch) {
       // Told already, it was another of its workers: this one looks now that it has heard.
       validator.knows_at_most(epoch->current);
-      if (!co_await teach(validator)) co_return Brought::unreached;
+      if (!co_await teach(validator)) co_return CatchUpResult::unreached;
       co_await pause(delays.take(rng), deadline);
       continue;
     }
     const bool lags = holds_any<MissingOperations, InactiveAccount>(*refusal);
-    if (!lags) co_return Brought::impossible;
-    const Brought brought = co_await bring_account(validator, account, highest, deadline);
-    if (is_behind(brought)) co_return brought;
+    if (!lags) co_return CatchUpResult::impossible;
+    const CatchUpResult caught_up = co_await catch_up_account(validator, account, highest, deadline);
+    if (is_behind(caught_up)) co_return caught_up;
   }
-  co_return Brought::unreached;
+  co_return CatchUpResult::unreached;
 }
 
 std::shared_ptr<StandingsQuery> QuorumDriver::Impl::ask_standings(const Uid& account,
@@ -251,7 +253,7 @@ std::shared_ptr<StandingsQuery> QuorumDriver::Impl::ask_standings(const Uid& acc
   std::weak_ptr<StandingsQuery>& known = standings[account];
   // Retries that overlap keep a query alive. Once its time is over the members are asked again, as more may answer (E12).
   auto earlier = known.lock();
-  if (earlier && !aborted && !past(earlier->deadline)) return earlier;
+  if (earlier && !aborted && !has_passed(earlier->deadline)) return earlier;
   if (standings.size() > 2 * standings_live) {  // amortised, as a sweep has thousands in flight
     std::erase_if(standings, [&](const auto& one) { return one.second.expired() && one.first != account; });
     standings_live = standings.size();
@@ -268,9 +270,9 @@ std::shared_ptr<StandingsQuery> QuorumDriver::Impl::ask_standings(const Uid& acc
 
 Task<bool> QuorumDriver::Impl::ask_standing(StandingsQuery& query, ValidatorConnection& validator) {
   Backoff delays = backoff();
-  for (int attempt = 0; attempt < 6 && !past(query.deadline); ++attempt) {
+  for (int attempt = 0; attempt < 6 && !has_passed(query.deadline); ++attempt) {
     const auto answer =
-        co_await validator.ask(AskStanding{query.account, network.epoch, query.aborted}, question_time(query.deadline));
+        co_await validator.ask(AskStanding{query.account, network.epoch, query.aborted}, query_timeout(query.deadline));
     if (const auto* standing = answer ? std::get_if<SignedStanding>(&*answer) : nullptr) {
       const bool fits = standing->validator == validator.index() && standing->standing.account == query.account &&
                         standing->standing.epoch == network.epoch && validator.weight() > 0 &&
@@ -286,7 +288,8 @@ Task<bool> QuorumDriver::Impl::ask_standing(StandingsQuery& query, ValidatorConn
       SequenceNumber next;
       for (const auto& [index, state] : states.states) next = std::max(next, state.next);
       const SequenceNumber at = pending->sequence_number;
-      if (next <= at || co_await bring_account(validator, query.account, next, query.deadline) != Brought::done) {
+      if (next <= at ||
+          co_await catch_up_account(validator, query.account, next, query.deadline) != CatchUpResult::done) {
         if (std::ranges::find(query.holds, refused->why) == query.holds.end()) query.holds.push_back(refused->why);
         break;
       }
@@ -301,7 +304,7 @@ Task<bool> QuorumDriver::Impl::ask_standing(StandingsQuery& query, ValidatorConn
       query.closed = std::max(query.closed.value_or(SequenceNumber(0)), closed->next);
       break;
     } else if (refused != nullptr && std::holds_alternative<InactiveAccount>(refused->why)) {
-      (void)co_await bring_account(validator, query.account, SequenceNumber(0), query.deadline);
+      (void)co_await catch_up_account(validator, query.account, SequenceNumber(0), query.deadline);
     } else if (refused != nullptr && !is_transient(refused->why)) {
       break;
     } else {
@@ -311,13 +314,13 @@ Task<bool> QuorumDriver::Impl::ask_standing(StandingsQuery& query, ValidatorConn
   co_return false;
 }
 
-Task<Outcome<std::size_t>> QuorumDriver::Impl::bring_all_into(Uid account, std::optional<Certificate> aborted,
-                                                              bool insist) {
+Task<Outcome<std::size_t>> QuorumDriver::Impl::migrate_all(Uid account, std::optional<Certificate> aborted,
+                                                           bool insist) {
   if (previous == nullptr) co_return voters();
   const auto standing = previous->ask_standings(account, aborted);  // kept, for all that ask from now on
   standing->insists |= insist;
   const auto query = std::make_shared<Broadcast>(executor);
-  broadcast(*query, Whom::voters, [&](auto& validator) { return bring_one_into(*this, validator, account); });
+  broadcast(*query, Whom::voters, [&](auto& validator) { return migrate_one(*this, validator, account); });
   co_await query->wait_for_weight(network.committee.quorum(), executor.now() + options.operation_time_max);
   co_await query->wait(executor.now() + options.straggler_time);  // the others continue alone after that
   const bool stays = query->weight() <= network.committee.faulty_max();

@@ -1,7 +1,7 @@
 // Payments go on while committees and fees change, whoever has heard of it (docs/reference/epoch-rules.md).
 #include <gtest/gtest.h>
 
-#include "client/leveller.h"
+#include "client/newcomer_catch_up.h"
 #include "client/sweeper.h"
 #include "client/testing/local_network.h"
 #include "protocol/testing/agreement.h"
@@ -65,7 +65,7 @@ TEST_F(ClientEpochs, a_payment_does_not_wait_for_a_validator_that_was_replaced) 
   ASSERT_TRUE(std::holds_alternative<KnownEpochs>(*net[0].answer(Query(shown))));
   const auto operators = net.driver();
   net.run(operators->learn_epochs());
-  const auto moved = net.run(operators->bring_into_newest(alice->uid()));
+  const auto moved = net.run(operators->migrate_to_newest(alice->uid()));
   ASSERT_TRUE(moved.has_value()) << moved.error().message;
   net.set_away(3, true);
   const MonotonicTime began = net.executor.now();
@@ -128,7 +128,7 @@ TEST_F(ClientEpochs, several_epochs_pass_while_an_account_sleeps) {
   for (int epoch = 0; epoch < 3; ++epoch) {
     announce(net.change({static_cast<std::size_t>(epoch)}), 3);
     pay(*bob, 1);
-    ASSERT_TRUE(net.run(driver->bring_into_newest(alice->uid())).has_value());
+    ASSERT_TRUE(net.run(driver->migrate_to_newest(alice->uid())).has_value());
   }
   for (const std::size_t old : {0, 1, 2}) net.set_away(old, true);
   pay(*alice);
@@ -302,8 +302,8 @@ TEST_F(ClientSweeps, a_wallet_pays_again_after_another_copy_has_ended_its_lock) 
   ASSERT_TRUE(locked);
   const crypto::SigningKey delegate = protocol::testing::test_key(9);
   InstanceDriver instances(*driver);
-  const auto view =
-      net.run(instances.drive(instance, {{alice->uid(), &delegate}}, {*locked}, Wish::abort, std::chrono::seconds(60)));
+  const auto view = net.run(instances.drive(instance, {{alice->uid(), &delegate}}, {*locked}, DesiredDecision::abort,
+                                            std::chrono::seconds(60)));
   EXPECT_EQ(net.run(instances.execute_all(view.value(), std::chrono::seconds(10))), 1U);
   pay(*alice);
   EXPECT_EQ(next(0), SequenceNumber(2));
@@ -540,7 +540,7 @@ struct ClientNewcomers : ClientSweeps {
     announce(net.change(replaced), 3);
     const SweepReport report = sweep();
     EXPECT_TRUE(report.left.empty() && report.lagging.empty() && report.silent.empty());
-    for (const std::size_t place : replaced) net.set_away(before[place], true);
+    for (const std::size_t index : replaced) net.set_away(before[index], true);
   }
   [[nodiscard]] Answer forge_at(std::size_t validator, const Uid& account) {
     protocol::testing::Chain victim(net.network, account.parts().front());
@@ -596,14 +596,14 @@ TEST_F(ClientNewcomers, are_brought_level_before_they_have_a_seat) {
   ASSERT_TRUE(std::holds_alternative<KnownEpochs>(*newcomer.answer(first)));
   net[3].set_fault(Fault::bad_signature);
   const MonotonicTime began = net.executor.now();
-  const auto report = net.run(bring_level(*driver, connection, 2));
+  const auto report = net.run(catch_up_newcomer(*driver, connection, 2));
   ASSERT_TRUE(report) << report.error().message;
   EXPECT_TRUE(report->left.empty());
   EXPECT_EQ(report->compared, 9U);
   EXPECT_EQ(report->brought, 3U);
   EXPECT_GE(net.executor.now() - began, std::chrono::seconds(4));
   EXPECT_EQ(newcomer.digests(), net[3].digests());
-  EXPECT_EQ(net.run(bring_level(*driver, connection, 0))->brought, 0U);
+  EXPECT_EQ(net.run(catch_up_newcomer(*driver, connection, 0))->brought, 0U);
 }
 
 TEST_F(ClientNewcomers, that_were_deceived_before_they_knew_the_epochs_are_found_out) {
@@ -612,7 +612,7 @@ TEST_F(ClientNewcomers, that_were_deceived_before_they_knew_the_epochs_are_found
   RootCaches caches = protocol::testing::test_caches();
   ValidatorConnection connection(net.executor, *net.transport, net.network.network().newest(), caches,
                                  ValidatorIndex(2), net[net.committee[2]].address());
-  const auto report = net.run(bring_level(*driver, connection, 0));
+  const auto report = net.run(catch_up_newcomer(*driver, connection, 0));
   ASSERT_TRUE(report) << report.error().message;
   ASSERT_EQ(report->left.size(), 1U);
   EXPECT_EQ(report->left[0].account, Uid::genesis(6));
@@ -624,13 +624,13 @@ TEST_F(ClientNewcomers, that_were_deceived_before_they_knew_the_epochs_are_found
 struct ClientOldSwaps : ClientSweeps {
   const crypto::SigningKey delegate = protocol::testing::test_key(9);
 
-  Certificate decide_and_move_on(Wish wish) {
+  Certificate decide_and_move_on(DesiredDecision desired) {
     propose();
     const auto bob = net.account(*driver, 1);
     const std::vector<Certificate> locks{lock(*alice).value(), lock(*bob).value()};
     InstanceDriver instances(*driver);
     const auto view =
-        net.run(instances.drive(instance, {{alice->uid(), &delegate}}, locks, wish, std::chrono::seconds(60)));
+        net.run(instances.drive(instance, {{alice->uid(), &delegate}}, locks, desired, std::chrono::seconds(60)));
     EXPECT_EQ(net.run(instances.execute_all(view.value(), std::chrono::seconds(10))), 2U);
     announce(net.change({0, 1}), 3);
     EXPECT_TRUE(sweep().left.empty());
@@ -651,20 +651,20 @@ struct ClientOldSwaps : ClientSweeps {
 };
 
 TEST_F(ClientOldSwaps, are_known_by_what_their_accounts_did) {
-  decide_and_move_on(Wish::confirm);
+  decide_and_move_on(DesiredDecision::confirm);
   EXPECT_EQ(told(), Decision(Confirmed{}));
   for (const std::size_t stayed : {2, 3}) net[stayed].set_fault(Fault::secretive);
   EXPECT_EQ(told(), Decision(Confirmed{}));
 }
 
 TEST_F(ClientOldSwaps, are_not_aborted_by_old_keys) {
-  decide_and_move_on(Wish::confirm);
+  decide_and_move_on(DesiredDecision::confirm);
   lie(Aborted{}, {});
   EXPECT_EQ(told(), Decision(Confirmed{}));
 }
 
 TEST_F(ClientOldSwaps, are_not_confirmed_by_old_keys_with_requests_that_were_executed) {
-  decide_and_move_on(Wish::abort);
+  decide_and_move_on(DesiredDecision::abort);
   lie(Confirmed{},
       {protocol::testing::Chain(net.network, 0).next(Skip{}), protocol::testing::Chain(net.network, 1).next(Skip{})});
   EXPECT_EQ(told(), Decision(Aborted{}));

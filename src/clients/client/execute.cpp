@@ -63,7 +63,7 @@ void QuorumDriver::Impl::end_push(const std::shared_ptr<Execution>& execution, c
 
 // After a first answer that was no state.
 Task<void> QuorumDriver::Impl::push_again(std::shared_ptr<Execution> execution, ValidatorConnection& validator,
-                                          Complaint complaint) {
+                                          ValidatorError validator_error) {
   constexpr int helps_max = 4;
   Backoff delays = backoff();
   int helps = 0;
@@ -71,18 +71,19 @@ Task<void> QuorumDriver::Impl::push_again(std::shared_ptr<Execution> execution, 
   while (true) {
     Duration delay = delays.take(rng);
     bool continue_asking = false;
-    if (const auto* error = std::get_if<Error>(&complaint)) {
+    if (const auto* error = std::get_if<Error>(&validator_error)) {
       execution->verdict.add_silent(error->message);
       last_word = error->kind == ErrorKind::corrupt;
     } else {
-      const Refusal refusal = std::get<Refusal>(std::move(complaint));
+      const Refusal refusal = std::get<Refusal>(std::move(validator_error));
       if (const auto* epoch = std::get_if<WrongEpoch>(&refusal); epoch && helps++ < helps_max) {
         validator.knows_at_most(epoch->current);
         (void)co_await teach(validator);
         continue_asking = true;
       }
       if ((holds_any<TestimonyNeeded, InsufficientFunds>(refusal)) && helps++ < helps_max)
-        continue_asking = co_await upload(validator, execution->proof, execution->deadline) != Brought::impossible;
+        continue_asking =
+            co_await upload(validator, execution->proof, execution->deadline) != CatchUpResult::impossible;
       const bool lags = holds_any<MissingOperations, InactiveAccount, NotFound>(refusal);
       if (is_transient(refusal)) {
         execution->verdict.add_silent(describe(refusal));
@@ -93,10 +94,10 @@ Task<void> QuorumDriver::Impl::push_again(std::shared_ptr<Execution> execution, 
         break;  // the quorum is complete: the background does the rest, a few accounts at a time
       } else if (lags && helps++ < helps_max) {
         const SequenceNumber first(execution->last.value() - execution->proof->earlier.size());
-        const Brought brought =
-            co_await bring_account(validator, execution->proof->account, first, execution->deadline);
-        last_word = brought == Brought::impossible;
-        if (!is_behind(brought)) delay = Duration::zero();
+        const CatchUpResult caught_up =
+            co_await catch_up_account(validator, execution->proof->account, first, execution->deadline);
+        last_word = caught_up == CatchUpResult::impossible;
+        if (!is_behind(caught_up)) delay = Duration::zero();
       } else {
         last_word = true;
       }
@@ -109,15 +110,15 @@ Task<void> QuorumDriver::Impl::push_again(std::shared_ptr<Execution> execution, 
     }
     if (last_word || execution->finished) break;
     co_await pause(delay, execution->deadline);
-    if (past(execution->deadline)) break;
+    if (has_passed(execution->deadline)) break;
     auto state = validator.read_state(
-        co_await validator.ask_encoded({execution, &execution->query}, question_time(execution->deadline)),
+        co_await validator.ask_encoded({execution, &execution->query}, query_timeout(execution->deadline)),
         execution->proof->account, Nonce{});
     if (state) {
       add_state(*execution, validator, std::move(*state));
       co_return end_push(execution, validator);
     }
-    complaint = std::move(state.error());
+    validator_error = std::move(state.error());
   }
   if (last_word && execution->verdict.decided()) execution->finish();
   if (!last_word) go_on_in_background(validator, execution->proof);
@@ -125,7 +126,7 @@ Task<void> QuorumDriver::Impl::push_again(std::shared_ptr<Execution> execution, 
 }
 
 Task<Outcome<ExecutionSummary>> QuorumDriver::Impl::execute(std::shared_ptr<const Proof> proof) {
-  const auto pass = co_await turnstile.enter(true);
+  const auto pass = co_await semaphore.enter(true);
   const auto requests = requests_of(network, *proof);
   if (!requests) co_return failed(FailureKind::invalid, describe(requests.error()), requests.error());
   auto execution = std::make_shared<Execution>(*this);
@@ -135,7 +136,7 @@ Task<Outcome<ExecutionSummary>> QuorumDriver::Impl::execute(std::shared_ptr<cons
   execution->query = encode_query_of<SubmitProof>(*proof);
   execution->running = validators.size();
   for (Behind& waiting : behind) ++waiting.pushes;
-  const Duration timeout = question_time(execution->deadline);
+  const Duration timeout = query_timeout(execution->deadline);
   for (auto& validator : validators)
     validator->ask_encoded(execution->query, timeout, [its = execution, &validator = *validator](Result<Bytes> answer) {
       its->driver.on_first_state(its, validator, std::move(answer));
@@ -154,15 +155,15 @@ Task<Outcome<ExecutionSummary>> QuorumDriver::Impl::execute(std::shared_ptr<cons
 
 // ---- the background
 
-Task<Brought> QuorumDriver::Impl::deliver(ValidatorConnection& validator, std::shared_ptr<const Proof> proof,
-                                          MonotonicTime deadline) {
-  Brought brought = co_await upload(validator, proof, deadline);
-  if (brought != Brought::impossible) co_return brought;
+Task<CatchUpResult> QuorumDriver::Impl::deliver(ValidatorConnection& validator, std::shared_ptr<const Proof> proof,
+                                                MonotonicTime deadline) {
+  CatchUpResult caught_up = co_await upload(validator, proof, deadline);
+  if (caught_up != CatchUpResult::impossible) co_return caught_up;
   const auto last = last_number(network, *proof);
-  if (!last) co_return Brought::impossible;
+  if (!last) co_return CatchUpResult::impossible;
   const SequenceNumber first(last->value() - proof->earlier.size());
-  brought = co_await bring_account(validator, proof->account, first, deadline);
-  if (is_behind(brought)) co_return brought;
+  caught_up = co_await catch_up_account(validator, proof->account, first, deadline);
+  if (is_behind(caught_up)) co_return caught_up;
   co_return co_await upload(validator, std::move(proof), deadline);
 }
 
@@ -200,15 +201,16 @@ Task<void> QuorumDriver::Impl::work_in_background(std::size_t validator) {
     waiting.order.pop_front();
     std::shared_ptr<const Proof> proof = std::move(waiting.proofs.extract(account).mapped());
     ++waiting.in_work;
-    const Brought brought = co_await deliver(*validators[validator], proof, executor.now() + options.answer_time_max);
+    const CatchUpResult caught_up =
+        co_await deliver(*validators[validator], proof, executor.now() + options.answer_time_max);
     --behind[validator].in_work;
-    if (!is_behind(brought)) {
+    if (!is_behind(caught_up)) {
       ++counters.background_done;
       behind[validator].last_success = executor.now();
       delays = backoff();
       continue;
     }
-    if (brought == Brought::impossible) {
+    if (caught_up == CatchUpResult::impossible) {
       log::warning("client", "{} cannot be caught up: account={}", validators[validator]->info().name, account.text());
       continue;
     }
@@ -233,7 +235,7 @@ Task<bool> QuorumDriver::Impl::finish_background(Duration limit, Stragglers stra
   while (true) {
     MonotonicTime deadline = began;
     for (const auto& validator : validators) deadline = std::max(deadline, deadline_for(*validator));
-    if (past(deadline)) break;
+    if (has_passed(deadline)) break;
     quiet.reset();
     co_await quiet.wait_for(until(deadline));
   }

@@ -41,8 +41,8 @@ struct SignaturesQuery : Broadcast {
 
 Task<bool> is_executed_anywhere(QuorumDriver& quorum, const Request& request) {
   const auto found = co_await quorum.query_account(request.account);
-  const auto is_past = [&](const auto& answer) { return answer.second.next > request.sequence_number; };
-  if (!found || std::ranges::none_of(found->answers, is_past)) co_return false;
+  const auto has_passed = [&](const auto& answer) { return answer.second.next > request.sequence_number; };
+  if (!found || std::ranges::none_of(found->answers, has_passed)) co_return false;
   co_return (co_await quorum.fetch_proof(request.account, request.sequence_number)).has_value();
 }
 

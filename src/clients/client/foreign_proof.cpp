@@ -14,9 +14,9 @@ std::unexpected<Failure> epoch_unconfirmed() {
 RuleResult<VerifiedProof> verify(const Network& network, Proof proof) {
   RootCaches caches = make_caches(network.committee, 1, 1, 0);
   VerificationBatch batch(network, caches);
-  const std::size_t place = batch.add(std::move(proof));
+  const std::size_t index = batch.add(std::move(proof));
   batch.run();
-  return batch.take_proof(place);
+  return batch.take_proof(index);
 }
 
 }  // namespace

@@ -17,20 +17,20 @@ struct FundsQuery : Broadcast {
 
   // A validator beyond `next` counts too: the number is used, so no request can get votes for it.
   Task<bool> await(QuorumDriver::Impl& driver, ValidatorConnection& validator) {
-    for (Backoff delays = driver.backoff(); !driver.past(deadline);
+    for (Backoff delays = driver.backoff(); !driver.has_passed(deadline);
          co_await driver.pause(delays.take(driver.rng), deadline)) {
       Nonce nonce;
       driver.rng.fill(nonce.bytes);
-      const auto state = co_await validator.account(account, nonce, driver.question_time(deadline), retries());
+      const auto state = co_await validator.account(account, nonce, driver.query_timeout(deadline), retries());
       if (state && (state->next > next || (state->next == next && state->balance >= needed))) {
         lacking.erase(validator.index());
         co_return true;
       }
-      if (driver.past(deadline) || (!state && std::holds_alternative<Error>(state.error()))) continue;
+      if (driver.has_passed(deadline) || (!state && std::holds_alternative<Error>(state.error()))) continue;
       if (!state || !state->owner || state->next < next)
-        (void)co_await driver.bring_account(validator, account, next, deadline);
+        (void)co_await driver.catch_up_account(validator, account, next, deadline);
       else if (lacking.insert(validator.index()).second || delays.next() == driver.options.retry_delay_max)
-        (void)co_await driver.bring_credits(validator, account, deadline);
+        (void)co_await driver.catch_up_credits(validator, account, deadline);
     }
     co_return false;
   }

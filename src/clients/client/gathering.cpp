@@ -61,7 +61,7 @@ void QuorumDriver::Impl::check_answers() {
   std::vector<std::optional<Hash>> reached(climbs.size());
   crypto::roots_of(climbs, reached);
 
-  std::vector<std::size_t> places;
+  std::vector<std::size_t> indexes;
   std::size_t next = 0;
   for (const auto& gathering : gatherings)
     for (SignedAnswer& answer : in_check(*gathering)) {
@@ -70,9 +70,9 @@ void QuorumDriver::Impl::check_answers() {
       answer.root = roots.index_of(caches.validators, {.key = validators[answer.validator.value()]->info().public_key,
                                                        .root = *root,
                                                        .signature = answer.signature.signature});
-      if (*answer.root != RootChecks::known) places.push_back(*answer.root);
+      if (*answer.root != RootChecks::known) indexes.push_back(*answer.root);
     }
-  roots.run(places);
+  roots.run(indexes);
 
   for (const auto& gathering : gatherings) {
     for (; gathering->in_check > 0; --gathering->in_check) {

@@ -33,9 +33,9 @@ std::optional<Decision> InstanceView::decision() const {
   return commit_of(*decided).proposal.decision;
 }
 
-std::optional<std::size_t> InstanceView::place_of(const Uid& account) const {
-  for (std::size_t place = 0; place < terms.accounts.size(); ++place)
-    if (terms.accounts[place].account == account) return place;
+std::optional<std::size_t> InstanceView::index_of(const Uid& account) const {
+  for (std::size_t index = 0; index < terms.accounts.size(); ++index)
+    if (terms.accounts[index].account == account) return index;
   return std::nullopt;
 }
 
@@ -51,17 +51,17 @@ Round InstanceView::round(const Network& network) const {
   return Round(0);
 }
 
-std::optional<Proof> decided_proof(const InstanceView& view, std::size_t place) {
+std::optional<Proof> decided_proof(const InstanceView& view, std::size_t index) {
   if (!view.decided) return std::nullopt;
-  Proof proof{view.terms.accounts.at(place).account, {}, *view.decided, std::nullopt};
+  Proof proof{view.terms.accounts.at(index).account, {}, *view.decided, std::nullopt};
   if (std::holds_alternative<Confirmed>(*view.decision())) return proof;
-  if (!view.locks[place]) return std::nullopt;
-  proof.lock = view.locks[place];
+  if (!view.locks[index]) return std::nullopt;
+  proof.lock = view.locks[index];
   return proof;
 }
 
-std::size_t received_place(const StartInstance& terms, std::size_t place) {
-  return (place + terms.accounts.size() - 1) % terms.accounts.size();
+std::size_t received_index(const StartInstance& terms, std::size_t index) {
+  return (index + terms.accounts.size() - 1) % terms.accounts.size();
 }
 
 // ---- questions to all
@@ -120,16 +120,16 @@ Task<bool> InstanceDriver::Impl::ask_one(Asking& asking, ValidatorConnection& va
     }
     Duration delay = delays.take(quorum.rng());
     if (!answer) {
-      asking.last_complaint = answer.error().message;
+      asking.last_error = answer.error().message;
     } else if (refused && is_transient(refused->why)) {
-      asking.last_complaint = describe(refused->why);
+      asking.last_error = describe(refused->why);
       delay = std::max(delay, asked_delay(refused->why));
     } else {
       co_return take_answer(asking, validator, std::move(*answer));
     }
-    if (asking.closed || past(asking.deadline)) break;
+    if (asking.closed || has_passed(asking.deadline)) break;
     co_await sleep_for(executor, std::min(delay, until(asking.deadline)));
-    if (past(asking.deadline)) break;
+    if (has_passed(asking.deadline)) break;
   }
   co_return false;
 }
@@ -139,7 +139,7 @@ bool InstanceDriver::Impl::take_answer(Asking& asking, ValidatorConnection& vali
     const bool fits = asking.wanted && voted->vote.validator == validator.index() &&
                       voted->vote.value == *asking.wanted && validator.check_vote(voted->vote);
     if (!fits) {
-      asking.last_complaint = validator.info().name + " returned an invalid vote";
+      asking.last_error = validator.info().name + " returned an invalid vote";
       return false;
     }
     asking.vote_weight += validator.weight();
@@ -156,10 +156,10 @@ bool InstanceDriver::Impl::take_answer(Asking& asking, ValidatorConnection& vali
   }
   auto* refused = std::get_if<Refused>(&answer);
   if (!refused) {
-    asking.last_complaint = validator.info().name + " returned a response to another query";
+    asking.last_error = validator.info().name + " returned a response to another query";
     return false;
   }
-  asking.last_complaint = describe(refused->why);
+  asking.last_error = describe(refused->why);
   if (std::holds_alternative<NotFound>(refused->why)) asking.ignorant.push_back(validator.index());
   if (auto* why = std::get_if<InstanceRefused>(&refused->why)) {
     asking.retry_after = std::max<Duration>(asking.retry_after, std::chrono::milliseconds(why->retry_after_ms));
@@ -186,10 +186,10 @@ void InstanceDriver::Impl::absorb_locks(InstanceView& view, const std::vector<Ce
   const Epoch epoch = find_start(view.start, view.instance)->epoch;  // E9: no other committee has a say
   for (const Certificate& certificate : locks) {
     const auto* lock = std::get_if<Lock>(&certificate.value.kind);
-    const auto place = lock ? index_of_lock(view.terms, lock->request) : std::nullopt;
-    if (place && !view.locks[*place] && lock->request.epoch == epoch &&
+    const auto index = lock ? index_of_lock(view.terms, lock->request) : std::nullopt;
+    if (index && !view.locks[*index] && lock->request.epoch == epoch &&
         verify_certificate(network, caches, certificate))
-      view.locks[*place] = certificate;
+      view.locks[*index] = certificate;
   }
 }
 
@@ -262,7 +262,7 @@ Task<Outcome<InstanceView>> InstanceDriver::Impl::query(Uid instance) {
   if (asking->weight() < quorum_weight() && !view.decided)
     co_return failed(FailureKind::unavailable,
                      fmt::format("too few validators responded about instance {}; try again{}", instance.text(),
-                                 asking->last_complaint.empty() ? "" : " (last: " + asking->last_complaint + ")"));
+                                 asking->last_error.empty() ? "" : " (last: " + asking->last_error + ")"));
   co_return view;
 }
 
@@ -275,7 +275,7 @@ Task<Outcome<void>> InstanceDriver::Impl::show_locks(Uid instance, std::vector<C
   if (asking->weight() < quorum_weight())
     co_return failed(FailureKind::unavailable, fmt::format("no quorum of validators has seen the lock; try again "
                                                            "(last: {})",
-                                                           asking->last_complaint));
+                                                           asking->last_error));
   co_return Outcome<void>{};
 }
 
@@ -289,8 +289,8 @@ Task<bool> execute_one(QuorumDriver& quorum, Proof proof) {
 
 Task<std::size_t> InstanceDriver::Impl::execute_all(InstanceView decided, Duration time) {
   const auto executions = std::make_shared<Broadcast>(executor);
-  for (std::size_t place = 0; place < decided.terms.accounts.size(); ++place)
-    if (auto proof = decided_proof(decided, place)) executions->start(scope, execute_one(quorum, std::move(*proof)));
+  for (std::size_t index = 0; index < decided.terms.accounts.size(); ++index)
+    if (auto proof = decided_proof(decided, index)) executions->start(scope, execute_one(quorum, std::move(*proof)));
   co_await executions->wait(executor.now() + time);
   co_return executions->count();
 }
@@ -312,10 +312,11 @@ Task<Outcome<void>> InstanceDriver::show_locks(Uid instance, std::vector<Certifi
   co_return co_await its->show_locks(std::move(instance), std::move(locks));
 }
 Task<Outcome<InstanceView>> InstanceDriver::drive(Uid instance, std::vector<Delegate> delegates,
-                                                  std::vector<Certificate> locks, Wish wish, Duration time) {
+                                                  std::vector<Certificate> locks, DesiredDecision desired,
+                                                  Duration time) {
   ZEF_CO_TRY_ASSIGN(const auto& its, co_await impl_->of_instance(instance));
   co_return co_await impl_->as_of_today(
-      instance, co_await its->drive(instance, std::move(delegates), std::move(locks), wish, time));
+      instance, co_await its->drive(instance, std::move(delegates), std::move(locks), desired, time));
 }
 Task<Outcome<InstanceView>> InstanceDriver::end(Uid instance, const crypto::SigningKey& member, Duration time) {
   ZEF_CO_TRY_ASSIGN(const auto& its, co_await impl_->of_instance(instance));

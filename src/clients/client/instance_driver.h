@@ -38,18 +38,19 @@ struct InstanceView {
   [[nodiscard]] bool all_locked() const;
   [[nodiscard]] std::optional<Decision> decision() const;
   // The place of an account; nothing: it does not take part.
-  [[nodiscard]] std::optional<std::size_t> place_of(const Uid& account) const;
+  [[nodiscard]] std::optional<std::size_t> index_of(const Uid& account) const;
+  [[nodiscard]] auto place_of(const Uid& account) const { return index_of(account); }  // the released name
   // The round that more than f weight has reached.
   [[nodiscard]] Round round(const Network& network) const;
 };
 
 // The request that a decision executes in place of a lock, with its proof: Commit(Confirmed), or Commit(Aborted) with
 // the account's Lock certificate. Nothing while undecided, or aborted without a known lock of that account.
-[[nodiscard]] std::optional<Proof> decided_proof(const InstanceView& view, std::size_t place);
+[[nodiscard]] std::optional<Proof> decided_proof(const InstanceView& view, std::size_t index);
 // The account whose ownership the one at `place` receives when a swap is confirmed.
-[[nodiscard]] std::size_t received_place(const StartInstance& terms, std::size_t place);
+[[nodiscard]] std::size_t received_index(const StartInstance& terms, std::size_t index);
 
-enum class Wish { confirm, abort };
+enum class DesiredDecision { confirm, abort };
 
 // The right to act for one account of an instance: its delegate key.
 struct Delegate {
@@ -79,7 +80,8 @@ class InstanceDriver {
   // the decision; or `unavailable` when `time` is over, with a sentence that says what is missing. May be repeated at
   // any time.
   [[nodiscard]] Task<Outcome<InstanceView>> drive(Uid instance, std::vector<Delegate> delegates,
-                                                  std::vector<Certificate> locks, Wish wish, Duration time);
+                                                  std::vector<Certificate> locks, DesiredDecision desired,
+                                                  Duration time);
 
   // Ends an instance of an epoch that is over, which nobody else decides, with the key of a validator of that epoch or the
   // newest one: by aborting it, unless a quorum may have confirmed it (docs/reference/epoch-rules.md). While rounds
@@ -95,5 +97,11 @@ class InstanceDriver {
  private:
   std::unique_ptr<Impl> impl_;
 };
+
+// Released names.
+using Wish = DesiredDecision;
+[[nodiscard]] inline std::size_t received_place(const StartInstance& terms, std::size_t index) {
+  return received_index(terms, index);
+}
 
 }  // namespace zef::client

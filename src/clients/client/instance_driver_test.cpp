@@ -34,9 +34,9 @@ class Instances : public ::testing::Test {
     instance = terms.new_id;
     start_proof = started->proof;
   }
-  void lock(std::size_t place) {
-    auto& one = participants[place];
-    one.account = net.account(*quorum, place);
+  void lock(std::size_t index) {
+    auto& one = participants[index];
+    one.account = net.account(*quorum, index);
     one.delegate = std::make_unique<crypto::SigningKey>(crypto::SigningKey::generate());
     const auto locked =
         net.run(one.account->lock_into(instance, SequenceNumber(0), one.delegate->public_key(), start_proof));
@@ -46,11 +46,11 @@ class Instances : public ::testing::Test {
   }
   void start_locked(std::size_t accounts) {
     start(accounts);
-    for (std::size_t place = 0; place < accounts; ++place) lock(place);
+    for (std::size_t index = 0; index < accounts; ++index) lock(index);
   }
-  Outcome<InstanceView> drive(std::size_t place, Wish wish, Duration time = seconds(600)) {
-    return net.run(driver->drive(instance, {{Uid::genesis(place), participants[place].delegate.get()}},
-                                 {participants[place].lock}, wish, time));
+  Outcome<InstanceView> drive(std::size_t index, DesiredDecision desired, Duration time = seconds(600)) {
+    return net.run(driver->drive(instance, {{Uid::genesis(index), participants[index].delegate.get()}},
+                                 {participants[index].lock}, desired, time));
   }
   void expect_decided(const Outcome<InstanceView>& view, const Decision& decision) {
     ASSERT_TRUE(view) << view.error().message;
@@ -61,7 +61,7 @@ class Instances : public ::testing::Test {
   void expect_one_decision() {
     std::set<std::size_t> decisions;
     for (auto& validator : net.validators) {
-      for (const auto& [place, voted] : validator->precommitted()) EXPECT_EQ(voted.size(), 1U);
+      for (const auto& [index, voted] : validator->precommitted()) EXPECT_EQ(voted.size(), 1U);
       const auto state = validator->instance(instance);
       if (state && state->decided)
         decisions.insert(std::get<Commit>(state->decided->value.kind).proposal.decision.index());
@@ -71,25 +71,25 @@ class Instances : public ::testing::Test {
   }
 
   // ---- what a participant may send
-  SubmitProposal proposal(std::size_t place, Round round, const Decision& decision) {
+  SubmitProposal proposal(std::size_t index, Round round, const Decision& decision) {
     const Proposal what{first_epoch, instance, round, decision};
     SubmitProposal message{.proposal = what,
-                           .delegate = participants[place].delegate->public_key(),
-                           .signature = net.network.sign(what, *participants[place].delegate),
+                           .delegate = participants[index].delegate->public_key(),
+                           .signature = net.network.sign(what, *participants[index].delegate),
                            .locks = {},
                            .carried = std::nullopt,
                            .start = start_proof};
     for (const auto& [other, participant] : participants)
-      if (other == place || std::holds_alternative<Confirmed>(decision)) message.locks.push_back(participant.lock);
+      if (other == index || std::holds_alternative<Confirmed>(decision)) message.locks.push_back(participant.lock);
     return message;
   }
-  AskTimeout ask_timeout(std::size_t place, Round round) {
+  AskTimeout ask_timeout(std::size_t index, Round round) {
     const AskedTimeout asked{first_epoch, instance, round};
     return {.instance = instance,
             .round = round,
-            .delegate = participants[place].delegate->public_key(),
-            .signature = net.network.sign(asked, *participants[place].delegate),
-            .lock = participants[place].lock,
+            .delegate = participants[index].delegate->public_key(),
+            .signature = net.network.sign(asked, *participants[index].delegate),
+            .lock = participants[index].lock,
             .start = start_proof};
   }
   // The votes that these validators give for a message, as a certificate if they are a quorum.
@@ -127,7 +127,7 @@ class Instances : public ::testing::Test {
 TEST_F(Instances, confirm_in_round_0_when_all_are_locked) {
   start_locked(3);
   const MonotonicTime before = net.executor.now();
-  expect_decided(drive(2, Wish::confirm), confirmed);
+  expect_decided(drive(2, DesiredDecision::confirm), confirmed);
   EXPECT_LT(net.executor.now() - before, seconds(1));
   const auto view = net.run(driver->query(instance));
   ASSERT_TRUE(view);
@@ -140,14 +140,14 @@ TEST_F(Instances, confirm_in_round_0_when_all_are_locked) {
 TEST_F(Instances, abort_with_one_lock_alone) {
   start(3);
   lock(1);
-  expect_decided(drive(1, Wish::abort), aborted);
+  expect_decided(drive(1, DesiredDecision::abort), aborted);
 }
 
 // A crash between saving the decision and forgetting the lock leaves both on the disk.
 TEST_F(Instances, leave_no_lock_behind_when_it_is_restored_beside_its_decision) {
   start_locked(2);
   const RequestOrder order = *participants[0].account->pending();
-  const auto view = drive(0, Wish::abort);
+  const auto view = drive(0, DesiredDecision::abort);
   expect_decided(view, aborted);
   const auto proof = decided_proof(*view, 0);
   ASSERT_TRUE(proof);
@@ -165,13 +165,13 @@ TEST_F(Instances, wait_for_locks_until_the_time_is_over) {
   start(3);
   lock(1);
   lock(2);
-  const auto open = drive(1, Wish::confirm, seconds(20));
+  const auto open = drive(1, DesiredDecision::confirm, seconds(20));
   ASSERT_FALSE(open);
   EXPECT_EQ(open.error().kind, FailureKind::unavailable);
   EXPECT_THAT(open.error().message, HasSubstr("not locked yet: 0"));
   EXPECT_EQ(net[0].instance(instance).value_or(InstanceState{}).round, Round(0));
   lock(0);
-  expect_decided(drive(1, Wish::confirm), confirmed);
+  expect_decided(drive(1, DesiredDecision::confirm), confirmed);
 }
 
 TEST_F(Instances, show_locks_to_whoever_asks) {
@@ -189,7 +189,7 @@ TEST_F(Instances, recover_from_a_round_0_that_proposals_have_split) {
   start_locked(2);
   static_cast<void>(votes_for(proposal(0, Round(0), confirmed), {0, 1}));
   static_cast<void>(votes_for(proposal(0, Round(0), aborted), {2, 3}));
-  const auto view = drive(1, Wish::confirm);
+  const auto view = drive(1, DesiredDecision::confirm);
   expect_decided(view, confirmed);  // it leads round 1
   EXPECT_EQ(std::get<Commit>(view->decided->value.kind).proposal.round, Round(1));
 }
@@ -198,7 +198,7 @@ TEST_F(Instances, go_on_over_rounds_whose_leaders_are_gone) {
   start_locked(5);
   static_cast<void>(votes_for(proposal(1, Round(0), confirmed), {0, 1}));
   static_cast<void>(votes_for(proposal(1, Round(0), aborted), {2, 3}));
-  const auto view = drive(4, Wish::abort);
+  const auto view = drive(4, DesiredDecision::abort);
   expect_decided(view, aborted);
   EXPECT_EQ(std::get<Commit>(view->decided->value.kind).proposal.round, Round(4));
 }
@@ -206,7 +206,7 @@ TEST_F(Instances, go_on_over_rounds_whose_leaders_are_gone) {
 TEST_F(Instances, finish_a_proposal_that_a_quorum_voted_for) {
   start_locked(2);
   ASSERT_TRUE(votes_for(proposal(0, Round(0), confirmed), {0, 1, 2}));  // and the proposer is gone
-  expect_decided(drive(1, Wish::abort), confirmed);
+  expect_decided(drive(1, DesiredDecision::abort), confirmed);
 }
 
 TEST_F(Instances, take_a_hidden_decision_up) {
@@ -216,7 +216,7 @@ TEST_F(Instances, take_a_hidden_decision_up) {
   const auto commit = votes_for(SubmitInstanceCertificate{instance, *precommit, start_proof}, {0, 1, 2});
   ASSERT_TRUE(commit);
   show(3, *commit);  // nobody else heard of it
-  expect_decided(drive(1, Wish::abort), confirmed);
+  expect_decided(drive(1, DesiredDecision::abort), confirmed);
 }
 
 // A Byzantine participant and a Byzantine validator make a PreCommit certificate and show it to one honest validator.
@@ -229,9 +229,9 @@ TEST_F(Instances, take_a_hidden_lock_up) {
   show(0, *precommit);
   net[3].set_fault(Fault::silent);
   net.set_away(0, true);  // nobody can see it
-  EXPECT_FALSE(drive(1, Wish::abort, seconds(2)));
+  EXPECT_FALSE(drive(1, DesiredDecision::abort, seconds(2)));
   net.set_away(0, false);
-  expect_decided(drive(1, Wish::abort), confirmed);
+  expect_decided(drive(1, DesiredDecision::abort), confirmed);
 }
 
 TEST_F(Instances, decide_without_a_lock_that_nobody_can_see) {
@@ -243,9 +243,9 @@ TEST_F(Instances, decide_without_a_lock_that_nobody_can_see) {
   show(0, *precommit);
   net[3].set_fault(Fault::secretive);
   net.set_away(0, true);
-  expect_decided(drive(1, Wish::abort), aborted);  // it leads round 1
+  expect_decided(drive(1, DesiredDecision::abort), aborted);  // it leads round 1
   net.set_away(0, false);
-  expect_decided(drive(0, Wish::confirm), aborted);
+  expect_decided(drive(0, DesiredDecision::confirm), aborted);
 }
 
 TEST_F(Instances, decide_once_against_an_equivocating_participant_and_an_obliging_validator) {
@@ -254,9 +254,9 @@ TEST_F(Instances, decide_once_against_an_equivocating_participant_and_an_obligin
   for (std::uint32_t round = 0; round < 4; round += 2) {  // those that it may propose in
     static_cast<void>(votes_for(proposal(0, Round(round), confirmed), {0, 1, 3}));
     static_cast<void>(votes_for(proposal(0, Round(round), aborted), {2, 3}));
-    static_cast<void>(drive(1, Wish::abort, seconds(2)));
+    static_cast<void>(drive(1, DesiredDecision::abort, seconds(2)));
   }
-  const auto view = drive(1, Wish::abort);
+  const auto view = drive(1, DesiredDecision::abort);
   ASSERT_TRUE(view) << view.error().message;
   expect_one_decision();
 }
@@ -273,7 +273,7 @@ TEST_F(Instances, go_on_after_a_timeout_certificate_that_reached_half_of_the_val
   show(1, *timeout);
   EXPECT_EQ(round_at(0), Round(1));
   EXPECT_EQ(round_at(2), Round(0));
-  const auto view = drive(0, Wish::abort);
+  const auto view = drive(0, DesiredDecision::abort);
   ASSERT_TRUE(view) << view.error().message;
   expect_one_decision();
 }
@@ -288,8 +288,8 @@ TEST_F(Instances, go_on_after_a_timeout_certificate_that_reached_one_validator_w
   ASSERT_TRUE(timeout);
   show(0, *timeout);
   net[3].set_fault(Fault::silent);
-  for (const std::size_t place : {0, 1}) {
-    const auto view = drive(place, Wish::abort);
+  for (const std::size_t index : {0, 1}) {
+    const auto view = drive(index, DesiredDecision::abort);
     ASSERT_TRUE(view) << view.error().message;
   }
   expect_one_decision();
@@ -298,7 +298,7 @@ TEST_F(Instances, go_on_after_a_timeout_certificate_that_reached_one_validator_w
 TEST_F(Instances, decide_beside_a_validator_that_signs_badly) {
   start_locked(2);
   net[1].set_fault(Fault::bad_signature);
-  expect_decided(drive(0, Wish::confirm), confirmed);
+  expect_decided(drive(0, DesiredDecision::confirm), confirmed);
 }
 
 TEST_F(Instances, decide_beside_a_validator_that_invents_rounds) {
@@ -306,7 +306,7 @@ TEST_F(Instances, decide_beside_a_validator_that_invents_rounds) {
   static_cast<void>(votes_for(proposal(0, Round(0), confirmed), {1, 3}));
   static_cast<void>(votes_for(proposal(0, Round(0), aborted), {0, 2}));
   net[0].set_fault(Fault::inventing);
-  const auto view = drive(0, Wish::abort);
+  const auto view = drive(0, DesiredDecision::abort);
   ASSERT_TRUE(view) << view.error().message;
   expect_one_decision();
   EXPECT_LT(std::get<Commit>(view->decided->value.kind).proposal.round, Round(5));
@@ -316,9 +316,9 @@ TEST_F(Instances, decide_beside_a_validator_that_is_busy_and_one_that_comes_late
   start_locked(2);
   net[1].set_fault(Fault::busy);
   net.set_away(2, true);
-  EXPECT_FALSE(drive(0, Wish::confirm, seconds(5)));
+  EXPECT_FALSE(drive(0, DesiredDecision::confirm, seconds(5)));
   net.set_away(2, false);
-  expect_decided(drive(0, Wish::confirm), confirmed);
+  expect_decided(drive(0, DesiredDecision::confirm), confirmed);
 }
 
 }  // namespace

@@ -70,7 +70,7 @@ TEST_F(InstanceEnding, an_owner_confirms_in_its_own_round_against_a_member) {
   for (const std::size_t i : {0, 1})
     spoil(i, [this](Round round) { return by_member(3, swap.propose(round, Aborted{}, 0)); });
   const auto view = net.run(instances.drive(swap.uid(), {{first.account(), &swap.delegate(0)}}, swap.all_locks(),
-                                            Wish::confirm, std::chrono::seconds(30)));
+                                            DesiredDecision::confirm, std::chrono::seconds(30)));
   EXPECT_EQ(view.value().decision(), Decision(Confirmed{}));
 }
 

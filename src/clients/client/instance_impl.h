@@ -1,5 +1,5 @@
 // The inside of an InstanceDriver, for its own files only: instance_driver.cpp (what is public, questions to all),
-// instance_rounds.cpp (the way to a decision), instance_past.cpp (instances of earlier epochs).
+// instance_rounds.cpp (the way to a decision), instance_history.cpp (instances of earlier epochs).
 //
 // A question to all validators is a root task for each of them; they share an Asking with whoever waits, which may
 // leave first. What their answers contain is verified only by absorb().
@@ -25,7 +25,7 @@ struct Asking : Broadcast {
   std::vector<Certificate> timeouts;     // responses to QueryTimeout, not verified
   std::vector<ValidatorIndex> ignorant;  // do not know the instance
   Duration retry_after = Duration::zero();
-  std::string last_complaint;
+  std::string last_error;
   bool closed = false;  // nobody waits, and nothing is to be tried again
 };
 
@@ -33,7 +33,7 @@ struct Asking : Broadcast {
 struct Drive {
   InstanceView view;
   std::vector<Delegate> delegates;
-  Wish wish = Wish::confirm;
+  DesiredDecision desired = DesiredDecision::confirm;
   MonotonicTime deadline;
   Duration grace;  // how long to wait for more answers than a quorum's
   Weight answered = 0;
@@ -70,14 +70,14 @@ struct InstanceDriver::Impl {
   [[nodiscard]] BatchSignature sign(const crypto::SigningKey& key, const T& value) const;
   [[nodiscard]] InstanceView empty_view(const Uid& instance, const Proof& start) const;
 
-  // ---- instance_past.cpp
+  // ---- instance_history.cpp
   // `told`: by the instance's own committee.
-  Task<Outcome<InstanceView>> as_of_today(Uid instance, Outcome<InstanceView> told);
+  Task<Outcome<InstanceView>> as_of_today(Uid instance, Outcome<InstanceView> reported);
   Task<bool> is_confirmed(InstanceView view);
 
   // ---- instance_rounds.cpp
   Task<Outcome<InstanceView>> drive(Uid instance, std::vector<Delegate> delegates, std::vector<Certificate> locks,
-                                    Wish wish, Duration time, bool ends = false);
+                                    DesiredDecision desired, Duration time, bool ends = false);
   Task<Outcome<InstanceView>> end(Uid instance, const crypto::SigningKey& member, Duration time);
   Task<void> look(std::shared_ptr<Drive> drive);
   // One step towards a decision; how long to wait before the next look.
@@ -99,7 +99,7 @@ struct InstanceDriver::Impl {
   [[nodiscard]] Duration until(MonotonicTime deadline) const {
     return std::max(deadline - executor.now(), Duration::zero());
   }
-  [[nodiscard]] bool past(MonotonicTime deadline) const { return executor.now() >= deadline; }
+  [[nodiscard]] bool has_passed(MonotonicTime deadline) const { return executor.now() >= deadline; }
 
   QuorumDriver& quorum;
   Executor& executor;

@@ -89,8 +89,8 @@ std::optional<Decision> InstanceDriver::Impl::choose(const Drive& drive, Round r
   const Weight enough = round == Round(0) ? quorum_weight() : network.committee.faulty_max() + 1;
   for (const Decision& decision : {Decision(Confirmed{}), Decision(Aborted{})})
     if (voted(view, round, decision) >= enough && possible(decision)) return decision;
-  const Decision wished = drive.wish == Wish::abort ? Decision(Aborted{}) : Decision(Confirmed{});
-  const Decision other = drive.wish == Wish::abort ? Decision(Confirmed{}) : Decision(Aborted{});
+  const Decision wished = drive.desired == DesiredDecision::abort ? Decision(Aborted{}) : Decision(Confirmed{});
+  const Decision other = drive.desired == DesiredDecision::abort ? Decision(Confirmed{}) : Decision(Aborted{});
   if (voted(view, round, other) > network.committee.total_weight() - quorum_weight()) return std::nullopt;
   return possible(wished) ? std::optional(wished) : std::nullopt;
 }
@@ -98,22 +98,22 @@ std::optional<Decision> InstanceDriver::Impl::choose(const Drive& drive, Round r
 // Whoever wishes to confirm lets a round go on while others have to lock and nobody decides otherwise.
 bool InstanceDriver::Impl::only_waits(Drive& drive, Round round) const {
   const InstanceView& view = drive.view;
-  if (drive.wish == Wish::abort || view.precommit || view.all_locked()) return false;
+  if (drive.desired == DesiredDecision::abort || view.precommit || view.all_locked()) return false;
   if (voted(view, round, Decision(Aborted{})) > network.committee.faulty_max()) return false;
   std::string names;
-  for (std::size_t place = 0; place < view.locks.size(); ++place)
-    if (!view.locks[place]) names += (names.empty() ? "" : ", ") + view.terms.accounts[place].account.text();
+  for (std::size_t index = 0; index < view.locks.size(); ++index)
+    if (!view.locks[index]) names += (names.empty() ? "" : ", ") + view.terms.accounts[index].account.text();
   drive.missing = fmt::format("not locked yet: {}", names);
   return true;
 }
 
 Task<Outcome<InstanceView>> InstanceDriver::Impl::drive(Uid instance, std::vector<Delegate> delegates,
-                                                        std::vector<Certificate> locks, Wish wish, Duration time,
-                                                        bool ends) {
+                                                        std::vector<Certificate> locks, DesiredDecision desired,
+                                                        Duration time, bool ends) {
   ZEF_CO_TRY_ASSIGN(auto& start, co_await start_proof(instance));
   auto drive = std::make_shared<Drive>(Drive{.view = empty_view(instance, start),
                                              .delegates = std::move(delegates),
-                                             .wish = wish,
+                                             .desired = desired,
                                              .deadline = executor.now() + time,
                                              .grace = quorum.options().straggler_time,
                                              .answered = 0,
@@ -122,8 +122,8 @@ Task<Outcome<InstanceView>> InstanceDriver::Impl::drive(Uid instance, std::vecto
   absorb_locks(drive->view, locks);
   ZEF_CHECK(!drive->delegates.empty());
   for (const Delegate& delegate : drive->delegates) {
-    const auto place = drive->view.place_of(delegate.account);
-    if (!place || !drive->view.locks[*place])
+    const auto index = drive->view.index_of(delegate.account);
+    if (!index || !drive->view.locks[*index])
       co_return failed(FailureKind::invalid, fmt::format("account {} is not locked into instance {}",
                                                          delegate.account.text(), instance.text()));
   }
@@ -138,7 +138,7 @@ Task<Outcome<InstanceView>> InstanceDriver::Impl::drive(Uid instance, std::vecto
       co_return drive->view;
     }
     if (ends) ending.extend(drive->deadline, drive->view.round(network), executor.now());
-    if (past(drive->deadline))
+    if (has_passed(drive->deadline))
       co_return failed(FailureKind::unavailable,
                        fmt::format("instance {} is not decided yet: {}", instance.text(), drive->missing));
     if (pause > Duration::zero()) co_await sleep_for(executor, std::min(pause, until(drive->deadline)));
@@ -156,14 +156,14 @@ Task<Outcome<InstanceView>> InstanceDriver::Impl::end(Uid instance, const crypto
                                  instance.text(), network.epoch.value()));
   acts_as_member = !mutant("ending_without_announcement");
   // Members begin no instance of their old epoch because they are shown its start: they have to execute that.
-  if (const auto creator = instance.parent()) (void)co_await quorum.bring_up_to_date(*creator);
-  for (std::size_t place = 0; place < view->locks.size(); ++place)
-    if (view->locks[place]) {
+  if (const auto creator = instance.parent()) (void)co_await quorum.catch_up(*creator);
+  for (std::size_t index = 0; index < view->locks.size(); ++index)
+    if (view->locks[index]) {
       std::vector<Certificate> locks;
       for (const auto& lock : view->locks)
         if (lock) locks.push_back(*lock);
-      const std::vector<Delegate> leader{{.account = view->terms.accounts[place].account, .key = &member}};
-      co_return co_await drive(instance, leader, std::move(locks), Wish::abort, time, true);
+      const std::vector<Delegate> leader{{.account = view->terms.accounts[index].account, .key = &member}};
+      co_return co_await drive(instance, leader, std::move(locks), DesiredDecision::abort, time, true);
     }
   const Proposal proposal{network.epoch, instance, Round(0), Aborted{}};
   const MonotonicTime deadline = executor.now() + time;
@@ -177,11 +177,11 @@ Task<Outcome<InstanceView>> InstanceDriver::Impl::end(Uid instance, const crypto
     if (asking->vote_weight >= quorum_weight() || !may_vote_later(*asking) || until(deadline) <= poll) break;
   }
   if (asking->vote_weight < quorum_weight())
-    co_return failed(FailureKind::unavailable, fmt::format("no quorum voted to end instance {} (last: {})",
-                                                           instance.text(), asking->last_complaint));
+    co_return failed(FailureKind::unavailable,
+                     fmt::format("no quorum voted to end instance {} (last: {})", instance.text(), asking->last_error));
   const auto drive = std::make_shared<Drive>(Drive{.view = std::move(*view),
                                                    .delegates = {},
-                                                   .wish = Wish::abort,
+                                                   .desired = DesiredDecision::abort,
                                                    .deadline = deadline,
                                                    .grace = quorum.options().straggler_time,
                                                    .answered = 0,
@@ -206,7 +206,7 @@ Task<void> InstanceDriver::Impl::look(std::shared_ptr<Drive> drive) {
   drive->view.positions.clear();
   absorb(drive->view, *asking);
   if (drive->answered < quorum_weight())
-    drive->missing = fmt::format("too few validators respond (last: {})", asking->last_complaint);
+    drive->missing = fmt::format("too few validators respond (last: {})", asking->last_error);
 }
 
 Task<Duration> InstanceDriver::Impl::step(std::shared_ptr<Drive> drive) {
@@ -276,7 +276,7 @@ Task<bool> InstanceDriver::Impl::try_commit(std::shared_ptr<Drive> drive) {
   asking->closed = true;
   absorb(drive->view, *asking);
   if (!drive->view.decided && asking->vote_weight >= quorum_weight()) drive->view.decided = certificate_of(*asking);
-  if (!drive->view.decided) drive->missing = fmt::format("no quorum committed (last: {})", asking->last_complaint);
+  if (!drive->view.decided) drive->missing = fmt::format("no quorum committed (last: {})", asking->last_error);
   co_return drive->view.decided.has_value();
 }
 
@@ -293,10 +293,10 @@ Task<bool> InstanceDriver::Impl::propose(std::shared_ptr<Drive> drive, Round rou
                          .start = std::nullopt};
   PreCommit value{network.epoch, proposal, {}};
   std::vector<const Request*> requests;
-  for (std::size_t place = 0; place < view.locks.size(); ++place) {
-    if (!confirms && view.terms.accounts[place].account != proposer.account) continue;
-    message.locks.push_back(*view.locks[place]);
-    requests.push_back(&locked_request(*view.locks[place]));
+  for (std::size_t index = 0; index < view.locks.size(); ++index) {
+    if (!confirms && view.terms.accounts[index].account != proposer.account) continue;
+    message.locks.push_back(*view.locks[index]);
+    requests.push_back(&locked_request(*view.locks[index]));
   }
   if (confirms)
     for (Request& request : confirmed_requests(view.terms, requests)) value.requests.push_back(std::move(request));
@@ -307,7 +307,7 @@ Task<bool> InstanceDriver::Impl::propose(std::shared_ptr<Drive> drive, Round rou
   absorb(drive->view, *asking);
   if (asking->vote_weight < quorum_weight()) {
     drive->missing =
-        fmt::format("no quorum for the proposal of round {} (last: {})", round.value(), asking->last_complaint);
+        fmt::format("no quorum for the proposal of round {} (last: {})", round.value(), asking->last_error);
     co_return false;
   }
   drive->view.precommit = certificate_of(*asking);
@@ -323,7 +323,7 @@ Task<Duration> InstanceDriver::Impl::end_round(std::shared_ptr<Drive> drive, Rou
                                    .round = round,
                                    .delegate = delegate.key->public_key(),
                                    .signature = sign(*delegate.key, asked),
-                                   .lock = *view.locks[*view.place_of(delegate.account)],
+                                   .lock = *view.locks[*view.index_of(delegate.account)],
                                    .start = std::nullopt},
                         view.start, Value{Timeout{network.epoch, view.instance, round}},
                         executor.now() + quorum.options().query_time_max);

@@ -184,7 +184,7 @@ TEST_F(Members, finish_an_order_that_only_a_validator_of_an_unknown_epoch_holds)
   member.join(membership(2));
   ASSERT_TRUE(net.run(member.refresh()));
   next_epoch({1});
-  ASSERT_EQ(net.run(quorum->bring_into_newest(shared)), 4U);
+  ASSERT_EQ(net.run(quorum->migrate_to_newest(shared)), 4U);
   vote(approved(draft(0, 5)), {4});
   ASSERT_EQ(outdated->network().epoch, first_epoch);
 
@@ -212,7 +212,7 @@ TEST_F(Members, move_to_a_validator_without_groups_although_a_lagging_member_nam
   next_epoch({1});
   net.set_away(1, true);
   net[4].set_early(true);
-  EXPECT_EQ(net.run(quorum->bring_into_newest(shared)).value(), 4U);
+  EXPECT_EQ(net.run(quorum->migrate_to_newest(shared)).value(), 4U);
 }
 
 TEST_F(Members, never_move_to_a_validator_without_groups_past_a_request_that_may_be_certified) {
@@ -220,7 +220,7 @@ TEST_F(Members, never_move_to_a_validator_without_groups_past_a_request_that_may
   vote(approved(draft(0, 5)), {0, 1, 2});
   next_epoch({3});
   net[4].set_early(true);
-  EXPECT_EQ(net.run(quorum->bring_into_newest(shared)).value(), 3U);
+  EXPECT_EQ(net.run(quorum->migrate_to_newest(shared)).value(), 3U);
 }
 
 TEST_F(Members, need_the_support_of_every_seat) {

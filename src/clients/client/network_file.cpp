@@ -12,7 +12,7 @@
 namespace zef::client {
 namespace {
 
-std::string machine_says() { return std::strerror(errno); }
+std::string errno_text() { return std::strerror(errno); }
 
 Result<void> check(const NetworkFile& file, const protocol::Network& network) {
   if (file.network != network.id)
@@ -27,16 +27,16 @@ Result<void> check(const NetworkFile& file, const protocol::Network& network) {
                             file.validators.size(), committee.size()));
   for (std::size_t i = 0; i < committee.size(); ++i) {
     const Endpoint& endpoint = file.validators[i];
-    const auto place = fmt::format("network.json: validators[{}]", i);
+    const auto location = fmt::format("network.json: validators[{}]", i);
     if (endpoint.index.value() != i)
       return fail(ErrorKind::invalid_input,
-                  fmt::format("{}.index is {}: list the validators in committee order, starting at index 0", place,
+                  fmt::format("{}.index is {}: list the validators in committee order, starting at index 0", location,
                               endpoint.index.value()));
     if (endpoint.name != committee[i].name)
-      return fail(ErrorKind::invalid_input, fmt::format("{}.name is '{}', the genesis file names it '{}'", place,
+      return fail(ErrorKind::invalid_input, fmt::format("{}.name is '{}', the genesis file names it '{}'", location,
                                                         endpoint.name, committee[i].name));
     if (const auto address = net::parse_public_address(endpoint.address); !address)
-      return fail(ErrorKind::invalid_input, fmt::format("{}.address: {}", place, address.error().message));
+      return fail(ErrorKind::invalid_input, fmt::format("{}.address: {}", location, address.error().message));
   }
   return {};
 }
@@ -68,7 +68,7 @@ Result<NetworkFile> read_network_file(const std::filesystem::path& path, const p
   std::string text(size, '\0');
   std::ifstream in(path, std::ios::binary);
   if (!in.read(text.data(), static_cast<std::streamsize>(size)))
-    return fail(ErrorKind::io, fmt::format("cannot read {}: {}", path.string(), machine_says()));
+    return fail(ErrorKind::io, fmt::format("cannot read {}: {}", path.string(), errno_text()));
   auto file = parse_network_file(text, network);
   if (!file) return fail(file.error().kind, fmt::format("{} ({})", file.error().message, path.string()));
   return file;

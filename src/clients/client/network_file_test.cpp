@@ -31,13 +31,13 @@ class NetworkFileTest : public ::testing::Test {
 
   protocol::testing::TestNetwork net;
   NetworkFile file;
-  zef::testing::TempDirectory folder;
+  zef::testing::TempDirectory directory;
 };
 
 TEST_F(NetworkFileTest, is_read_as_it_was_written) {
-  ASSERT_TRUE(write_network_file(folder / "network.json", file));
-  ASSERT_TRUE(write_network_file(folder / "network.json", file));  // replaces
-  const auto read = read_network_file(folder / "network.json", net.network());
+  ASSERT_TRUE(write_network_file(directory / "network.json", file));
+  ASSERT_TRUE(write_network_file(directory / "network.json", file));  // replaces
+  const auto read = read_network_file(directory / "network.json", net.network());
   ASSERT_TRUE(read) << read.error().message;
   EXPECT_EQ(*read, file);
   EXPECT_EQ(addresses_of(*read)[3], (net::Address{"127.0.0.1", 7003}));
@@ -60,9 +60,9 @@ TEST_F(NetworkFileTest, says_what_is_wrong_where) {
 }
 
 TEST_F(NetworkFileTest, that_is_missing_or_no_json_is_refused) {
-  EXPECT_EQ(read_network_file(folder / "none.json", net.network()).error().kind, ErrorKind::not_found);
-  std::ofstream(folder / "bad.json") << "{";
-  EXPECT_EQ(read_network_file(folder / "bad.json", net.network()).error().kind, ErrorKind::invalid_input);
+  EXPECT_EQ(read_network_file(directory / "none.json", net.network()).error().kind, ErrorKind::not_found);
+  std::ofstream(directory / "bad.json") << "{";
+  EXPECT_EQ(read_network_file(directory / "bad.json", net.network()).error().kind, ErrorKind::invalid_input);
 }
 
 }  // namespace

@@ -86,7 +86,7 @@ Task<bool> complete_disclosed(QuorumDriver::Impl& driver, std::shared_ptr<Standi
 Task<Outcome<bool>> QuorumDriver::Impl::finish_bound(Uid account) {
   if (previous == nullptr) co_return false;
   const auto query = previous->ask_standings(account, std::nullopt);
-  ZEF_CO_TRY(co_await bring_all_into(account, std::nullopt, true));
+  ZEF_CO_TRY(co_await migrate_all(account, std::nullopt, true));
   ZEF_CO_TRY_ASSIGN(const auto& state, co_await query_account(account));
   if (!state.owner) co_return false;
   if (!state.pending) co_return co_await complete_disclosed(*this, query, state);
@@ -108,7 +108,7 @@ Task<Outcome<bool>> QuorumDriver::Impl::finish_bound(Uid account) {
                      "the account's owner has split the votes among several requests for one sequence number");
   if (for_others > 0) {  // that member had no bound, so the standings that are still missing may lift it everywhere
     co_await query->wait(query->deadline);
-    (void)co_await bring_all_into(account, std::nullopt, true);
+    (void)co_await migrate_all(account, std::nullopt, true);
     if (const auto now = co_await query_account(account); now && now->pending != state.pending)
       co_return co_await complete_disclosed(*this, query, *now);
   }

@@ -73,13 +73,13 @@ TEST_F(OrderFile, is_refused_after_any_edit) {
 }
 
 TEST_F(OrderFile, keeps_approvals_that_were_added_meanwhile) {
-  const zef::testing::TempDirectory folder;
+  const zef::testing::TempDirectory directory;
   DraftOrder first = approved_by(0);
   DraftOrder second = approved_by(1);
-  ASSERT_TRUE(write_order_file(folder / "order.json", first, net.id()));
-  ASSERT_TRUE(write_order_file(folder / "order.json", second, net.id()));
+  ASSERT_TRUE(write_order_file(directory / "order.json", first, net.id()));
+  ASSERT_TRUE(write_order_file(directory / "order.json", second, net.id()));
   EXPECT_TRUE(second.is_complete());
-  EXPECT_EQ(read_order_file(folder / "order.json", net.id()).value(), second);
+  EXPECT_EQ(read_order_file(directory / "order.json", net.id()).value(), second);
   first.request.operation = Skip{};
   EXPECT_FALSE(first.merge(second));
 }

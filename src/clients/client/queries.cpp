@@ -15,13 +15,13 @@ namespace zef::client {
 std::vector<Proof> QuorumDriver::Impl::verify_page(std::vector<Proof> proofs, const Uid& account, SequenceNumber from,
                                                    SequenceNumber to) {
   VerificationBatch batch(network, caches);
-  std::vector<std::size_t> places;
-  for (const Proof& proof : proofs) places.push_back(batch.add(proof));
+  std::vector<std::size_t> indexes;
+  for (const Proof& proof : proofs) indexes.push_back(batch.add(proof));
   batch.run();
   SequenceNumber next = from;
   std::size_t good = 0;
   for (; good < proofs.size() && next < to && proofs[good].account == account; ++good) {
-    const auto verified = batch.take_proof(places[good]);
+    const auto verified = batch.take_proof(indexes[good]);
     if (!verified || verified->requests().empty()) break;
     const SequenceNumber last = verified->requests().back().request->sequence_number;
     if (verified->requests().front().request->sequence_number > next || last < next) break;
@@ -267,7 +267,7 @@ Task<Outcome<AccountSummary>> QuorumDriver::Impl::query_account(Uid account) {
   const Weight more_than_f = network.committee.faulty_max() + 1;
   // Honest validators may each have executed a different number of requests, and only a client changes that.
   if (reported.weight >= network.committee.quorum() && reported.unknown_weight < more_than_f &&
-      backed_state(network, reported) == nullptr && co_await bring_up_to_date(account))
+      backed_state(network, reported) == nullptr && co_await catch_up_all(account))
     reported = co_await ask_states(account);
   const auto balance = supported_balance(network, reported, network.committee.quorum());
   if (!balance)

@@ -14,7 +14,7 @@ QuorumDriver::Impl::Impl(Executor& executor_in, Rng& rng_in, net::Transport& tra
       options(std::move(options_in)),
       caches(make_caches(network.committee, options.root_cache_entries, 4, 0)),
       roots(network.id, caches),
-      turnstile(executor, options.operations_max),
+      semaphore(executor, options.operations_max),
       signer(executor, network.id),
       behind(network.committee.size()),
       quiet(executor),
@@ -100,10 +100,10 @@ Task<Outcome<void>> QuorumDriver::await_funds(Uid account, SequenceNumber next, 
   co_return co_await with_newest([this]() -> Impl& { return now(); },
                                  [&](Impl& it) { return it.await_funds(account, next, needed); });
 }
-Task<std::optional<Request>> QuorumDriver::find_pending(RequestOrder question) {
+Task<std::optional<Request>> QuorumDriver::find_pending(RequestOrder query) {
   // What was signed before the account moved is told afterwards.
-  if (now().previous != nullptr) (void)co_await now().bring_all_into(question.request.account, std::nullopt, false);
-  co_return co_await now().find_pending(std::move(question));
+  if (now().previous != nullptr) (void)co_await now().migrate_all(query.request.account, std::nullopt, false);
+  co_return co_await now().find_pending(std::move(query));
 }
 Task<Outcome<ExecutionSummary>> QuorumDriver::execute(Proof proof) {
   return with_newest(
@@ -133,9 +133,9 @@ Task<Outcome<CertifiedCredit>> QuorumDriver::certify_credit(Uid recipient, Recei
   co_await now().learn_at_first();
   co_return co_await now().certify_credit(std::move(recipient), std::move(credit));
 }
-Task<Outcome<std::size_t>> QuorumDriver::bring_up_to_date(Uid account) {
+Task<Outcome<std::size_t>> QuorumDriver::catch_up(Uid account) {
   co_await now().learn_at_first();
-  co_return co_await now().bring_up_to_date(std::move(account));
+  co_return co_await now().catch_up_all(std::move(account));
 }
 Task<bool> QuorumDriver::finish_background(Duration limit, Stragglers stragglers) {
   const MonotonicTime deadline = executor().now() + limit;
@@ -151,7 +151,7 @@ std::size_t QuorumDriver::background_accounts() const {
 }
 
 Task<void> QuorumDriver::learn_epochs() { return now().learn_epochs(); }
-Task<bool> QuorumDriver::learn_epochs(Duration patience) { return now().learn_epochs(patience); }
+Task<bool> QuorumDriver::learn_epochs(Duration timeout) { return now().learn_epochs(timeout); }
 void QuorumDriver::on_epochs(std::function<void()> callback) { impl_->on_epochs = std::move(callback); }
 QuorumDriver& QuorumDriver::in(Epoch epoch) {
   Impl* one = impl_;
@@ -159,9 +159,9 @@ QuorumDriver& QuorumDriver::in(Epoch epoch) {
   if (!one->pinned) one->pinned.reset(new QuorumDriver(*one));
   return *one->pinned;
 }
-Task<Outcome<std::size_t>> QuorumDriver::bring_into_newest(Uid account, std::optional<Certificate> aborted,
+Task<Outcome<std::size_t>> QuorumDriver::migrate_to_newest(Uid account, std::optional<Certificate> aborted,
                                                            bool insist) {
-  return now().bring_all_into(std::move(account), std::move(aborted), insist);
+  return now().migrate_all(std::move(account), std::move(aborted), insist);
 }
 Task<std::vector<Refusal>> QuorumDriver::holds_on(Uid account) { return now().holds_on(std::move(account)); }
 Task<Outcome<bool>> QuorumDriver::finish_bound(Uid account) { return now().finish_bound(std::move(account)); }
@@ -171,10 +171,10 @@ Task<Outcome<Testimonies>> QuorumDriver::gather_testimonies(Proof proof, Epoch f
                                  [&](Impl& it) { return it.gather_testimonies(shared, from); });
 }
 Task<Outcome<void>> QuorumDriver::bear_out(Proof proof) { return now().bear_out(std::move(proof)); }
-Task<bool> QuorumDriver::bring_to(ValidatorConnection& validator, Uid account, SequenceNumber up_to) {
-  const Brought brought = co_await now().bring_account(validator, std::move(account), up_to,
-                                                       executor().now() + options().operation_time_max);
-  co_return !is_behind(brought);
+Task<bool> QuorumDriver::catch_up_validator(ValidatorConnection& validator, Uid account, SequenceNumber up_to) {
+  const CatchUpResult caught_up = co_await now().catch_up_account(validator, std::move(account), up_to,
+                                                                  executor().now() + options().operation_time_max);
+  co_return !is_behind(caught_up);
 }
 Task<bool> QuorumDriver::teach(ValidatorConnection& validator) { return now().teach(validator); }
 Task<std::vector<std::string>> QuorumDriver::teach_all() {

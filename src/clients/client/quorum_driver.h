@@ -148,7 +148,7 @@ class QuorumDriver {
   // Waits until a quorum reports `needed` at sequence number `next`, and delivers missing certificates meanwhile.
   [[nodiscard]] Task<Outcome<void>> await_funds(Uid account, SequenceNumber next, Balance needed);
   // The request that more than f weight has voted for, at the number of this order, for which nobody may ever vote.
-  [[nodiscard]] Task<std::optional<Request>> find_pending(RequestOrder question);
+  [[nodiscard]] Task<std::optional<Request>> find_pending(RequestOrder query);
   // S4: the distinct orders that validators keep for the account's next number, each authorised by its owner and
   // without `proof`. If `found` has a pending request, only the order of that one.
   [[nodiscard]] Task<std::vector<RequestOrder>> pending_orders(AskPending query, AccountSummary found);
@@ -168,7 +168,7 @@ class QuorumDriver {
 
   // Brings all validators as far as the best of them with this account (and, as needed, its parents); what remains
   // unreachable is counted in the result: how many validators agree in the end.
-  [[nodiscard]] Task<Outcome<std::size_t>> bring_up_to_date(Uid account);
+  [[nodiscard]] Task<Outcome<std::size_t>> catch_up(Uid account);
   // Waits for the background work to end, at most `limit`; whether it did.
   [[nodiscard]] Task<bool> finish_background(Duration limit, Stragglers stragglers = Stragglers::wanted);
   [[nodiscard]] std::size_t background_accounts() const;  // waiting, over all validators
@@ -177,7 +177,7 @@ class QuorumDriver {
   // Asks the validators for epochs that are not known here.
   [[nodiscard]] Task<void> learn_epochs();
   // The same, waiting so long for a quorum of them; whether one of the newest committee answered.
-  [[nodiscard]] Task<bool> learn_epochs(Duration patience);
+  [[nodiscard]] Task<bool> learn_epochs(Duration timeout);
   // Called whenever there is another one.
   void on_epochs(std::function<void()> callback);
   // A driver that stays with the committee of this epoch, for instances that it has to decide. Lives as long as this one.
@@ -191,7 +191,7 @@ class QuorumDriver {
   // other_pending: something has to be finished before, as Failure::refusal says: an instance that the account is locked into
   // (AccountLocked), or a request that validators voted for as an earlier release (PreviousRequestPending). unavailable: it
   // would be stuck there, as members are away that may free it; who insists moves it all the same.
-  [[nodiscard]] Task<Outcome<std::size_t>> bring_into_newest(Uid account,
+  [[nodiscard]] Task<Outcome<std::size_t>> migrate_to_newest(Uid account,
                                                              std::optional<Certificate> aborted = std::nullopt,
                                                              bool insist = false);
   // Why members of the committee before do not let the account leave their epoch, each reason once. One member's word each.
@@ -205,7 +205,16 @@ class QuorumDriver {
   // For who relies on a valid proof himself: it speaks for itself, or the newest committee testifies to it. Fails likewise.
   [[nodiscard]] Task<Outcome<void>> bear_out(Proof proof);
   // Any validator, in the committee or not, executes what the account did before that number; false: it has not come so far.
-  [[nodiscard]] Task<bool> bring_to(ValidatorConnection& validator, Uid account, SequenceNumber up_to);
+  [[nodiscard]] Task<bool> catch_up_validator(ValidatorConnection& validator, Uid account, SequenceNumber up_to);
+
+  // Released names.
+  [[nodiscard]] auto bring_up_to_date(Uid account) { return catch_up(std::move(account)); }
+  [[nodiscard]] auto bring_into_newest(Uid account, std::optional<Certificate> aborted = {}, bool insist = false) {
+    return migrate_to_newest(std::move(account), std::move(aborted), insist);
+  }
+  [[nodiscard]] auto bring_to(ValidatorConnection& validator, Uid account, SequenceNumber up_to) {
+    return catch_up_validator(validator, std::move(account), up_to);
+  }
 
   struct Impl;
 

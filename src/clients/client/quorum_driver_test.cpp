@@ -446,7 +446,7 @@ TEST_F(Quorum, background_work_ends_by_itself_when_nobody_answers) {
 TEST_F(Quorum, brings_everybody_up_to_date_on_request) {
   Chain chain(net.network, 0);
   for (int i = 0; i < 6; ++i) execute_on(chain.next(pay(bob, 1)), {static_cast<std::size_t>(2)});
-  const auto reached = net.run(quorum->bring_up_to_date(alice));
+  const auto reached = net.run(quorum->catch_up(alice));
   ASSERT_TRUE(reached) << reached.error().message;
   EXPECT_EQ(*reached, 4U);
   expect_equal_states();
@@ -456,7 +456,7 @@ TEST_F(Quorum, bringing_up_to_date_ignores_who_boasts) {
   Chain chain(net.network, 0);
   for (int i = 0; i < 6; ++i) execute_on(chain.next(pay(bob, 1)), {1, 2});
   net[0].set_fault(Fault::inventing);
-  const auto reached = net.run(quorum->bring_up_to_date(alice));
+  const auto reached = net.run(quorum->catch_up(alice));
   ASSERT_TRUE(reached) << reached.error().message;
   EXPECT_EQ(net[3].account(alice)->next, SequenceNumber(6));
 }

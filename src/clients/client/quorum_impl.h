@@ -12,21 +12,21 @@
 #include "base/backoff.h"
 #include "client/gathering.h"
 #include "client/order_signer.h"
+#include "client/priority_semaphore.h"
 #include "client/quorum_driver.h"
-#include "client/turnstile.h"
 #include "protocol/root_checks.h"
 
 namespace zef::client {
 
-enum class Brought {
+enum class CatchUpResult {
   already,    // the validator knew it all
   done,       // it was behind and no longer is
   unreached,  // it does not answer now, or an effect has not arrived yet: worth another attempt
   impossible  // the proofs are nowhere to be found, or it refuses them
 };
 
-[[nodiscard]] inline bool is_behind(Brought brought) {
-  return brought == Brought::unreached || brought == Brought::impossible;
+[[nodiscard]] inline bool is_behind(CatchUpResult caught_up) {
+  return caught_up == CatchUpResult::unreached || caught_up == CatchUpResult::impossible;
 }
 template <class... Kinds>
 [[nodiscard]] bool holds_any(const Refusal& refusal) {
@@ -58,7 +58,7 @@ struct QuorumDriver::Impl {
 
   // ---- submit.cpp
   Task<Outcome<Certificate>> submit(const RequestOrder& order);  // which outlives the task
-  Task<std::optional<Request>> find_pending(RequestOrder question);
+  Task<std::optional<Request>> find_pending(RequestOrder query);
   void request_vote(const std::shared_ptr<Submission>& submission, ValidatorConnection& validator);
   Outcome<Certificate> certificate_of(const std::shared_ptr<Submission>& submission);
   std::shared_ptr<Submission> make_submission(const RequestOrder& order);
@@ -67,7 +67,7 @@ struct QuorumDriver::Impl {
   void add_vote(const std::shared_ptr<Submission>& submission, Vote vote);
   void count_vote(const std::shared_ptr<Submission>& submission, SignedAnswer vote);
   Task<void> ask_again_for_vote(std::shared_ptr<Submission> submission, ValidatorConnection& validator,
-                                Complaint complaint);
+                                ValidatorError validator_error);
   Task<bool> help_to_vote(std::shared_ptr<Submission> submission, ValidatorConnection& validator, Refusal refusal,
                           bool first_time, MonotonicTime deadline);
 
@@ -81,9 +81,11 @@ struct QuorumDriver::Impl {
                       Result<Bytes> answer);
   void add_state(Execution& execution, const ValidatorConnection& validator, SignedAccountState&& answer);
   void end_push(const std::shared_ptr<Execution>& execution, const ValidatorConnection& validator);
-  Task<void> push_again(std::shared_ptr<Execution> execution, ValidatorConnection& validator, Complaint complaint);
+  Task<void> push_again(std::shared_ptr<Execution> execution, ValidatorConnection& validator,
+                        ValidatorError validator_error);
   // One attempt with all that the validator misses before it.
-  Task<Brought> deliver(ValidatorConnection& validator, std::shared_ptr<const Proof> proof, MonotonicTime deadline);
+  Task<CatchUpResult> deliver(ValidatorConnection& validator, std::shared_ptr<const Proof> proof,
+                              MonotonicTime deadline);
   void go_on_in_background(ValidatorConnection& validator, const std::shared_ptr<const Proof>& proof);
   void start_background(std::size_t validator);
   Task<void> work_in_background(std::size_t validator);
@@ -101,13 +103,14 @@ struct QuorumDriver::Impl {
   // ---- catch_up.cpp
   // Until the validator's `next` of this account is at least `up_to`; an account that it does not know is created by
   // its parents' chains first. up_to 0: only until it knows the account.
-  Task<Brought> bring_account(ValidatorConnection& validator, Uid account, SequenceNumber up_to,
-                              MonotonicTime deadline);
+  Task<CatchUpResult> catch_up_account(ValidatorConnection& validator, Uid account, SequenceNumber up_to,
+                                       MonotonicTime deadline);
   // The senders of credits that others list and this validator does not. `already`: nothing was missing.
-  Task<Brought> bring_credits(ValidatorConnection& validator, Uid account, MonotonicTime deadline);
-  Task<Brought> upload(ValidatorConnection& validator, std::shared_ptr<const Proof> proof, MonotonicTime deadline);
+  Task<CatchUpResult> catch_up_credits(ValidatorConnection& validator, Uid account, MonotonicTime deadline);
+  Task<CatchUpResult> upload(ValidatorConnection& validator, std::shared_ptr<const Proof> proof,
+                             MonotonicTime deadline);
   Task<std::vector<ReceivedCredit>> list_credits(ValidatorConnection& validator, Uid account, MonotonicTime deadline);
-  Task<Outcome<std::size_t>> bring_up_to_date(Uid account);
+  Task<Outcome<std::size_t>> catch_up_all(Uid account);
 
   // ---- funds.cpp
   Task<Outcome<void>> await_funds(Uid account, SequenceNumber next, Balance needed);
@@ -132,27 +135,28 @@ struct QuorumDriver::Impl {
   // Makes the committees of epochs that are known and were not yet.
   void follow();
   Task<void> learn_epochs();
-  Task<bool> learn_epochs(Duration patience);
+  Task<bool> learn_epochs(Duration timeout);
   void start_first_look();
   Task<void> learn_at_first();
   // The validator knows all that is known here.
   Task<bool> teach(ValidatorConnection& validator);
   // After a WrongEpoch: what it takes for the validator to speak of this account in this epoch.
-  Task<Brought> bring_along(ValidatorConnection& validator, Uid account, Epoch says, MonotonicTime deadline);
+  Task<CatchUpResult> migrate_account(ValidatorConnection& validator, Uid account, Epoch reported,
+                                      MonotonicTime deadline);
   // Into this epoch, by the standings of the committee before.
-  Task<Brought> move_account(ValidatorConnection& validator, Uid account, MonotonicTime deadline);
+  Task<CatchUpResult> move_account(ValidatorConnection& validator, Uid account, MonotonicTime deadline);
   // What this committee says of an account that leaves its epoch; concurrent callers share one query.
   std::shared_ptr<StandingsQuery> ask_standings(const Uid& account, const std::optional<Certificate>& aborted);
   // With what this committee has said so far, the next one could not tell which of two requests it may have certified.
   Task<bool> is_undecided(std::shared_ptr<StandingsQuery> query);
   Task<bool> ask_standing(StandingsQuery& query, ValidatorConnection& validator);
-  Task<Brought> show_standings(ValidatorConnection& validator, Uid account,
-                               std::map<ValidatorIndex, SignedStanding> standings, MonotonicTime deadline);
+  Task<CatchUpResult> show_standings(ValidatorConnection& validator, Uid account,
+                                     std::map<ValidatorIndex, SignedStanding> standings, MonotonicTime deadline);
   // Those that left are known for their places only.
   [[nodiscard]] std::size_t voters() const {
     return static_cast<std::size_t>(std::ranges::count_if(validators, [](const auto& it) { return it->weight() > 0; }));
   }
-  Task<Outcome<std::size_t>> bring_all_into(Uid account, std::optional<Certificate> aborted, bool insist);
+  Task<Outcome<std::size_t>> migrate_all(Uid account, std::optional<Certificate> aborted, bool insist);
   Task<std::vector<Refusal>> holds_on(Uid account);
 
   // ---- open_orders.cpp
@@ -167,9 +171,9 @@ struct QuorumDriver::Impl {
   [[nodiscard]] Duration until(MonotonicTime deadline) const {
     return std::max(deadline - executor.now(), Duration::zero());
   }
-  [[nodiscard]] bool past(MonotonicTime deadline) const { return executor.now() >= deadline; }
+  [[nodiscard]] bool has_passed(MonotonicTime deadline) const { return executor.now() >= deadline; }
   // The time that one question may take.
-  [[nodiscard]] Duration question_time(MonotonicTime deadline) const {
+  [[nodiscard]] Duration query_timeout(MonotonicTime deadline) const {
     return std::min(until(deadline), options.answer_time_max);
   }
   // For the reads of epochs and accounts, with which every operation begins: at one validator, and for a quorum.
@@ -188,7 +192,7 @@ struct QuorumDriver::Impl {
   RootCaches caches;
   RootChecks roots;                                  // of check_answers()
   std::vector<std::shared_ptr<Gathering>> to_check;  // at the end of the turn
-  Turnstile turnstile;
+  PrioritySemaphore semaphore;
   OrderSigner signer;
   DriverCounters counters;
   ProofSource* source = nullptr;

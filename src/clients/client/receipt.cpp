@@ -99,9 +99,9 @@ Result<CheckedReceipt> open_receipt(const Network& network, std::string_view tex
     return fail(ErrorKind::corrupt, "this receipt proves nothing: its epochs do not follow from the genesis");
   RootCaches caches = make_caches(network.committee, 1, 1, 0);
   VerificationBatch batch(network, caches);
-  const std::size_t place = batch.add(std::move(*proof));
+  const std::size_t index = batch.add(std::move(*proof));
   batch.run();
-  const auto verified = batch.take_proof(place);
+  const auto verified = batch.take_proof(index);
   if (!verified)
     return fail(ErrorKind::corrupt,
                 "this receipt proves nothing: it was changed, or no quorum of the network signed it");

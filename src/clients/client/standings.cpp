@@ -22,7 +22,7 @@ Task<bool> renew_standing(QuorumDriver::Impl& old, StandingsQuery& renewed, Sign
   if (stale.standing.next > sequence_number_last) co_return false;
   ValidatorConnection& member = *old.validators[stale.validator.value()];
   const SequenceNumber after(stale.standing.next.value() + 1);
-  if (is_behind(co_await old.bring_account(member, renewed.account, after, renewed.deadline))) co_return false;
+  if (is_behind(co_await old.catch_up_account(member, renewed.account, after, renewed.deadline))) co_return false;
   co_return co_await old.ask_standing(renewed, member);
 }
 
@@ -63,34 +63,35 @@ std::vector<std::string> unheard(const QuorumDriver::Impl& committee, const Stan
   return names;
 }
 
-Task<Brought> show_fewer(QuorumDriver::Impl& driver, ValidatorConnection& validator, Uid account, Standings standings,
-                         MonotonicTime deadline) {
-  Brought brought = Brought::impossible;
-  while (brought == Brought::impossible) {
+Task<CatchUpResult> show_fewer(QuorumDriver::Impl& driver, ValidatorConnection& validator, Uid account,
+                               Standings standings, MonotonicTime deadline) {
+  CatchUpResult caught_up = CatchUpResult::impossible;
+  while (caught_up == CatchUpResult::impossible) {
     standings.erase(std::ranges::max_element(standings, {}, [](const auto& one) { return one.second.standing.next; }));
     if (!are_quorum(*driver.previous, standings)) break;
-    brought = co_await driver.show_standings(validator, account, standings, deadline);
+    caught_up = co_await driver.show_standings(validator, account, standings, deadline);
   }
-  co_return brought;
+  co_return caught_up;
 }
 
-Task<Brought> show_without_approvals(QuorumDriver::Impl& driver, ValidatorConnection& validator, Uid account,
-                                     Standings standings, MonotonicTime deadline) {
+Task<CatchUpResult> show_without_approvals(QuorumDriver::Impl& driver, ValidatorConnection& validator, Uid account,
+                                           Standings standings, MonotonicTime deadline) {
   QuorumDriver::Impl& old = *driver.previous;
   const auto renewed = std::make_shared<StandingsQuery>(driver.executor);
   renewed->account = account;
   renewed->deadline = std::min(deadline, driver.executor.now() + driver.options.query_time_max);
   renewed->standings = without_approvals(standings);
-  if (renewed->standings.size() == standings.size() || mutant("no_retry_without_groups")) co_return Brought::impossible;
+  if (renewed->standings.size() == standings.size() || mutant("no_retry_without_groups"))
+    co_return CatchUpResult::impossible;
   const auto suffice = [&] { return are_quorum(old, without_approvals(renewed->standings)); };
   for (const auto& [index, standing] : standings)
     if (has_approvals(standing.standing) && !suffice())
       renewed->start(old.scope, renew_standing(old, *renewed, standing));
   co_await renewed->wait(renewed->deadline, suffice);
-  if (!suffice()) co_return Brought::impossible;
+  if (!suffice()) co_return CatchUpResult::impossible;
   standings = without_approvals(renewed->standings);
-  const Brought brought = co_await driver.show_standings(validator, account, standings, deadline);
-  if (brought != Brought::impossible) co_return brought;
+  const CatchUpResult caught_up = co_await driver.show_standings(validator, account, standings, deadline);
+  if (caught_up != CatchUpResult::impossible) co_return caught_up;
   co_return co_await show_fewer(driver, validator, account, std::move(standings), deadline);
 }
 

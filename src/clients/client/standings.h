@@ -34,11 +34,11 @@ struct StandingsQuery : Broadcast {
 Task<bool> supply_signature(QuorumDriver::Impl& driver, RequestOrder order);
 
 // Leaves out the standings with the highest `next`, one by one: they may claim more than can be shown.
-Task<Brought> show_fewer(QuorumDriver::Impl& driver, ValidatorConnection& validator, Uid account, Standings standings,
-                         MonotonicTime deadline);
+Task<CatchUpResult> show_fewer(QuorumDriver::Impl& driver, ValidatorConnection& validator, Uid account,
+                               Standings standings, MonotonicTime deadline);
 // S5: a validator without shared accounts refuses standings that name a group order, and a liar can put one into the
 // standing of any account. A quorum without such an order proves that none was certified.
-Task<Brought> show_without_approvals(QuorumDriver::Impl& driver, ValidatorConnection& validator, Uid account,
-                                     Standings standings, MonotonicTime deadline);
+Task<CatchUpResult> show_without_approvals(QuorumDriver::Impl& driver, ValidatorConnection& validator, Uid account,
+                                           Standings standings, MonotonicTime deadline);
 
 }  // namespace zef::client

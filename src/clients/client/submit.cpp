@@ -45,27 +45,28 @@ Task<bool> QuorumDriver::Impl::help_to_vote(std::shared_ptr<Submission> submissi
                                             Refusal refusal, bool first_time, MonotonicTime deadline) {
   const Request& request = submission->request();
   if (std::holds_alternative<InsufficientFunds>(refusal)) {
-    const Brought brought = co_await bring_credits(validator, request.account, deadline);
-    co_return brought == Brought::done || brought == Brought::unreached;
+    const CatchUpResult caught_up = co_await catch_up_credits(validator, request.account, deadline);
+    co_return caught_up == CatchUpResult::done || caught_up == CatchUpResult::unreached;
   }
   if (const auto* epoch = std::get_if<WrongEpoch>(&refusal)) {
-    const Brought brought = co_await bring_along(validator, request.account, epoch->current, deadline);
+    const CatchUpResult caught_up = co_await migrate_account(validator, request.account, epoch->current, deadline);
     if (following) submission->finish();  // its committee goes on
-    co_return brought == Brought::done || brought == Brought::unreached;
+    co_return caught_up == CatchUpResult::done || caught_up == CatchUpResult::unreached;
   }
   // E12: it may be a bound, which all standings of the previous epoch narrow.
   if (std::holds_alternative<PreviousRequestPending>(refusal) && previous != nullptr && first_time)
-    co_return co_await move_account(validator, request.account, deadline) == Brought::done;
+    co_return co_await move_account(validator, request.account, deadline) == CatchUpResult::done;
   const auto* number = std::get_if<UnexpectedSequenceNumber>(&refusal);
   // An old owner's validator says InvalidOwner before it looks at the number (R3 before R4).
   const bool may_lag =
       holds_any<InactiveAccount, InvalidOwner>(refusal) || (number && number->expected < request.sequence_number);
   if (!may_lag) co_return false;
-  const Brought brought = co_await bring_account(validator, request.account, request.sequence_number, deadline);
+  const CatchUpResult caught_up =
+      co_await catch_up_account(validator, request.account, request.sequence_number, deadline);
   // `already`: somebody else brought it up to date between refusal and look-up. Of InvalidOwner that is one
   // possibility, the other is that the key is wrong: once is enough to tell.
-  co_return brought == Brought::done || brought == Brought::unreached ||
-      (brought == Brought::already && (first_time || !std::holds_alternative<InvalidOwner>(refusal)));
+  co_return caught_up == CatchUpResult::done || caught_up == CatchUpResult::unreached ||
+      (caught_up == CatchUpResult::already && (first_time || !std::holds_alternative<InvalidOwner>(refusal)));
 }
 
 void QuorumDriver::Impl::add_vote(const std::shared_ptr<Submission>& submission, Vote vote) {
@@ -94,20 +95,20 @@ void QuorumDriver::Impl::on_first_vote(const std::shared_ptr<Submission>& submis
 
 // After a first answer that was no vote.
 Task<void> QuorumDriver::Impl::ask_again_for_vote(std::shared_ptr<Submission> submission,
-                                                  ValidatorConnection& validator, Complaint complaint) {
+                                                  ValidatorConnection& validator, ValidatorError validator_error) {
   Backoff delays = backoff();
   int helps = 0;
   bool last_word = false;
   while (true) {
     Duration delay = delays.take(rng);
-    if (const auto* error = std::get_if<Error>(&complaint)) {
+    if (const auto* error = std::get_if<Error>(&validator_error)) {
       submission->verdict.add_silent(error->message);
       if (error->kind == ErrorKind::corrupt) {  // it lies: nothing more is asked of it
         ++counters.votes_dropped;
         break;
       }
     } else {
-      const Refusal refusal = std::get<Refusal>(std::move(complaint));
+      const Refusal refusal = std::get<Refusal>(std::move(validator_error));
       if (is_transient(refusal)) {
         submission->verdict.add_silent(describe(refusal));
         delay = std::max(delay, asked_delay(refusal));
@@ -124,11 +125,11 @@ Task<void> QuorumDriver::Impl::ask_again_for_vote(std::shared_ptr<Submission> su
     }
     if (submission->finished) co_return;
     co_await pause(delay, submission->deadline);
-    if (submission->finished || past(submission->deadline)) break;
-    auto vote = co_await ask_for_vote(submission, validator, question_time(submission->deadline));
+    if (submission->finished || has_passed(submission->deadline)) break;
+    auto vote = co_await ask_for_vote(submission, validator, query_timeout(submission->deadline));
     if (submission->finished) co_return;
     if (vote) co_return add_vote(submission, std::move(*vote));
-    complaint = std::move(vote.error());
+    validator_error = std::move(vote.error());
   }
   --submission->running;
   // More than f weight says so (at least one honest validator), or nobody is left.
@@ -145,8 +146,8 @@ std::shared_ptr<Submission> QuorumDriver::Impl::make_submission(const RequestOrd
   return submission;
 }
 
-Task<std::optional<Request>> QuorumDriver::Impl::find_pending(RequestOrder question) {
-  const auto submission = make_submission(question);
+Task<std::optional<Request>> QuorumDriver::Impl::find_pending(RequestOrder query) {
+  const auto submission = make_submission(query);
   Verdict verdict(network);
   std::set<ValidatorIndex> responded;
   Weight without_request = 0;
@@ -168,14 +169,14 @@ Task<std::optional<Request>> QuorumDriver::Impl::find_pending(RequestOrder quest
 }
 
 void QuorumDriver::Impl::request_vote(const std::shared_ptr<Submission>& submission, ValidatorConnection& validator) {
-  validator.ask_encoded(submission->query, question_time(submission->deadline),
+  validator.ask_encoded(submission->query, query_timeout(submission->deadline),
                         [its = submission, &validator](Result<Bytes> answer) {
                           its->driver.on_first_vote(its, validator, std::move(answer));
                         });
 }
 
 Task<Outcome<Certificate>> QuorumDriver::Impl::submit(const RequestOrder& order) {
-  const auto pass = co_await turnstile.enter(false);
+  const auto pass = co_await semaphore.enter(false);
   const auto submission = make_submission(order);
   submission->running = voters();
   for (auto& validator : validators)

@@ -16,11 +16,11 @@ namespace {
 constexpr std::size_t roots = 16;
 
 // The most that validators of more than f weight have executed at least.
-std::uint64_t executed_by_some_honest(const Network& network, const std::vector<Standing>& standings) {
+std::uint64_t executed_by_some_honest(const Network& network, const std::vector<ValidatorStatus>& statuses) {
   std::vector<std::pair<std::uint64_t, Weight>> all;
-  for (std::size_t i = 0; i < standings.size(); ++i)
-    if (standings[i].totals)
-      all.emplace_back(standings[i].totals->executed,
+  for (std::size_t i = 0; i < statuses.size(); ++i)
+    if (statuses[i].totals)
+      all.emplace_back(statuses[i].totals->executed,
                        network.committee.find(ValidatorIndex(static_cast<std::uint16_t>(i)))->weight);
   std::ranges::sort(all, std::greater<>{});
   Weight weight = 0;
@@ -42,30 +42,30 @@ Survey::Survey(Executor& executor, net::Transport& transport, const Network& net
         executor, transport, network, caches_, ValidatorIndex(static_cast<std::uint16_t>(i)), addresses[i]));
 }
 
-Task<> Survey::ask_totals(std::size_t index, Duration time_max, Standing& standing) {
+Task<> Survey::ask_totals(std::size_t index, Duration time_max, ValidatorStatus& status) {
   ValidatorConnection& validator = *validators_[index];
   const MonotonicTime asked = executor_.now();
   auto totals = co_await validator.totals(time_max);
-  standing.latency = executor_.now() - asked;
+  status.latency = executor_.now() - asked;
   if (totals)
-    standing.totals = *totals;
+    status.totals = *totals;
   else
-    standing.trouble = describe_complaint(totals.error());
+    status.trouble = describe_validator_error(totals.error());
 }
 
 // The epoch never ends, so this changes nothing and is refused: as Unavailable by a validator that has lost votes. Any other
 // refusal comes from one that works.
-Task<> Survey::probe_vote(std::size_t index, Duration time_max, Standing& standing) {
+Task<> Survey::probe_vote(std::size_t index, Duration time_max, ValidatorStatus& status) {
   const AskStanding query{Uid::genesis(0), Epoch(std::numeric_limits<std::uint64_t>::max()), {}};
   const auto answer = co_await validators_[index]->ask(query, time_max);
   const auto* refused = answer ? std::get_if<Refused>(&*answer) : nullptr;
   if (const auto* unavailable = refused != nullptr ? std::get_if<Unavailable>(&refused->why) : nullptr)
-    standing.unfit = unavailable->why;
-  else if (!answer && standing.unfit.empty())
-    standing.unfit = "no response to a request for a vote: " + answer.error().message;
+    status.unfit = unavailable->why;
+  else if (!answer && status.unfit.empty())
+    status.unfit = "no response to a request for a vote: " + answer.error().message;
 }
 
-Task<> Survey::probe_key(std::size_t index, Duration time_max, Standing& standing) {
+Task<> Survey::probe_key(std::size_t index, Duration time_max, ValidatorStatus& status) {
   ValidatorConnection& validator = *validators_[index];
   Nonce nonce{};  // the time, so that a recorded response does not count
   std::ranges::copy(codec::encode(static_cast<std::uint64_t>(executor_.wall_now().time_since_epoch().count())),
@@ -75,71 +75,70 @@ Task<> Survey::probe_key(std::size_t index, Duration time_max, Standing& standin
   if (state)
     memories_[index].signed_at = executor_.now();
   else if (const auto* unavailable = std::get_if<Unavailable>(std::get_if<Refusal>(&state.error())))
-    standing.unfit = unavailable->why;
+    status.unfit = unavailable->why;
   else if (validator.counters().bad_signatures > bad_signatures)
-    standing.unfit =
-        fmt::format("it does not sign with the key that has this seat in epoch {}", network_.epoch.value());
-  else if (standing.unfit.empty())
-    standing.unfit = "no signed response: " + describe_complaint(state.error());
+    status.unfit = fmt::format("it does not sign with the key that has this seat in epoch {}", network_.epoch.value());
+  else if (status.unfit.empty())
+    status.unfit = "no signed response: " + describe_validator_error(state.error());
 }
 
-Task<> Survey::ask(std::size_t index, Duration time_max, SurveyEconomy economy, Standing& standing) {
-  standing = {};
-  standing.name = validators_[index]->info().name;
-  standing.address = net::to_string(validators_[index]->address());
+Task<> Survey::ask(std::size_t index, Duration time_max, SurveyEconomy economy, ValidatorStatus& status) {
+  status = {};
+  status.name = validators_[index]->info().name;
+  status.address = net::to_string(validators_[index]->address());
   Memory& memory = memories_[index];
   const auto lasts = [this](std::optional<MonotonicTime> at, Duration time) {
     return at && executor_.now() - *at < time;
   };
-  standing.spared = economy.resting == index ||
-                    (net::is_http(validators_[index]->address()) && lasts(memory.voted_at, economy.hosted_lasts));
-  if (standing.spared) co_return;
+  status.spared = economy.resting == index ||
+                  (net::is_http(validators_[index]->address()) && lasts(memory.voted_at, economy.hosted_lasts));
+  if (status.spared) co_return;
   const std::size_t probes = lasts(memory.signed_at, economy.signature_lasts) ? 2 : 3;
   co_await in_parallel(executor_, probes, probes, [&](std::size_t i) {
-    if (i == 0) return ask_totals(index, time_max, standing);
-    return i == 1 ? probe_vote(index, time_max, standing) : probe_key(index, time_max, standing);
+    if (i == 0) return ask_totals(index, time_max, status);
+    return i == 1 ? probe_vote(index, time_max, status) : probe_key(index, time_max, status);
   });
-  if (standing.votes())
+  if (status.votes())
     memory.voted_at = executor_.now();
   else
     memory.signed_at = memory.voted_at = std::nullopt;
 }
 
-bool Survey::is_quorum(const std::vector<Standing>& standings, bool counts_spared) const {
+bool Survey::is_quorum(const std::vector<ValidatorStatus>& statuses, bool counts_spared) const {
   Weight voting = 0;
-  for (std::size_t i = 0; i < standings.size(); ++i)
-    if (standings[i].votes() && (counts_spared || !standings[i].spared)) voting += validators_[i]->weight();
+  for (std::size_t i = 0; i < statuses.size(); ++i)
+    if (statuses[i].votes() && (counts_spared || !statuses[i].spared)) voting += validators_[i]->weight();
   return voting >= network_.committee.quorum();
 }
 
 // Once a validator fails, old results no longer make a quorum, and a silent one that is needed gets time to start.
-Task<> Survey::ask_hosted_again(Duration time_max, SurveyEconomy economy, std::vector<Standing>& standings) {
+Task<> Survey::ask_hosted_again(Duration time_max, SurveyEconomy economy, std::vector<ValidatorStatus>& statuses) {
   bool any_fails = false;
-  for (std::size_t i = 0; i < standings.size(); ++i) any_fails |= validators_[i]->weight() > 0 && !standings[i].votes();
-  const bool needed = any_fails && !is_quorum(standings, /*counts_spared=*/false);
+  for (std::size_t i = 0; i < statuses.size(); ++i) any_fails |= validators_[i]->weight() > 0 && !statuses[i].votes();
+  const bool needed = any_fails && !is_quorum(statuses, /*counts_spared=*/false);
   std::vector<std::size_t> again;
-  for (std::size_t i = 0; i < standings.size(); ++i) {
+  for (std::size_t i = 0; i < statuses.size(); ++i) {
     if (!net::is_http(validators_[i]->address()) || economy.resting == i) continue;
-    const bool may_be_starting = economy.awaits_starts && !standings[i].responds() && !memories_[i].failed;
-    if (standings[i].spared ? needed : may_be_starting && (needed || economy.own == i)) again.push_back(i);
+    const bool may_be_starting = economy.awaits_starts && !statuses[i].responds() && !memories_[i].failed;
+    if (statuses[i].spared ? needed : may_be_starting && (needed || economy.own == i)) again.push_back(i);
   }
-  const Duration patience = economy.awaits_starts ? std::max(time_max, cold_start_time_max - time_max) : time_max;
+  const Duration timeout = economy.awaits_starts ? std::max(time_max, cold_start_time_max - time_max) : time_max;
   economy.hosted_lasts = {};
   co_await in_parallel(executor_, again.size(), again.size(),
-                       [&](std::size_t i) { return ask(again[i], patience, economy, standings[again[i]]); });
+                       [&](std::size_t i) { return ask(again[i], timeout, economy, statuses[again[i]]); });
 }
 
-Task<NetworkStandings> Survey::look(Duration time_max, SurveyEconomy economy) {
-  NetworkStandings all;
+Task<CommitteeStatus> Survey::look(Duration time_max, SurveyEconomy economy) {
+  CommitteeStatus all;
   all.validators.resize(validators_.size());
   co_await in_parallel(executor_, validators_.size(), validators_.size(),
                        [&](std::size_t i) { return ask(i, time_max, economy, all.validators[i]); });
   co_await ask_hosted_again(time_max, economy, all.validators);
   const std::uint64_t executed = executed_by_some_honest(network_, all.validators);
   for (std::size_t i = 0; i < all.validators.size(); ++i) {
-    Standing& standing = all.validators[i];
-    memories_[i].failed = !standing.votes();
-    if (standing.totals) standing.behind = executed - std::min(executed, standing.totals->executed);
+    ValidatorStatus& status = all.validators[i];
+    memories_[i].failed = !status.votes();
+    if (status.totals) status.behind = executed - std::min(executed, status.totals->executed);
   }
   all.quorum = is_quorum(all.validators, /*counts_spared=*/true);
   co_return all;
@@ -152,7 +151,7 @@ Task<> Survey::ask_epochs(std::size_t index, Duration time_max) {
       if (!protocol::learn(network_, decision)) break;
 }
 
-Task<> Survey::learn_epochs(NetworkStandings seen, Duration time_max) {
+Task<> Survey::learn_epochs(CommitteeStatus seen, Duration time_max) {
   std::vector<std::size_t> responding;
   for (std::size_t i = 0; i < seen.validators.size(); ++i)
     if (seen.validators[i].totals) responding.push_back(i);

@@ -13,7 +13,7 @@
 
 namespace zef::client {
 
-struct Standing {
+struct ValidatorStatus {
   std::string name;
   std::string address;
   std::optional<Totals> totals;  // nothing: it did not answer
@@ -27,9 +27,9 @@ struct Standing {
   [[nodiscard]] bool votes() const { return responds() && unfit.empty(); }
 };
 
-struct NetworkStandings {
-  std::vector<Standing> validators;  // in the order of the committee
-  bool quorum = false;               // enough of them vote for payments to be confirmed
+struct CommitteeStatus {
+  std::vector<ValidatorStatus> validators;  // in the order of the committee
+  bool quorum = false;                      // enough of them vote for payments to be confirmed
 };
 
 // What a repeated survey spares the validators. A result that showed trouble is never reused.
@@ -48,9 +48,9 @@ class Survey {
          const std::vector<net::Address>& addresses);
 
   // Asks all at once, for at most `time_max`. Hosted validators on which the result depends may be asked again.
-  [[nodiscard]] Task<NetworkStandings> look(Duration time_max, SurveyEconomy economy = {});
+  [[nodiscard]] Task<CommitteeStatus> look(Duration time_max, SurveyEconomy economy = {});
   // Adds to the network the certified epochs that the validators which responded know beyond it.
-  [[nodiscard]] Task<> learn_epochs(NetworkStandings seen, Duration time_max);
+  [[nodiscard]] Task<> learn_epochs(CommitteeStatus seen, Duration time_max);
 
  private:
   struct Memory {
@@ -58,13 +58,13 @@ class Survey {
     std::optional<MonotonicTime> voted_at;  // when it last passed all probes
     bool failed = false;                    // in the last look, so the next one does not wait for a cold start
   };
-  Task<> ask(std::size_t index, Duration time_max, SurveyEconomy economy, Standing& standing);
-  [[nodiscard]] bool is_quorum(const std::vector<Standing>& standings, bool counts_spared) const;
-  Task<> ask_hosted_again(Duration time_max, SurveyEconomy economy, std::vector<Standing>& standings);
-  Task<> ask_totals(std::size_t index, Duration time_max, Standing& standing);
+  Task<> ask(std::size_t index, Duration time_max, SurveyEconomy economy, ValidatorStatus& status);
+  [[nodiscard]] bool is_quorum(const std::vector<ValidatorStatus>& statuses, bool counts_spared) const;
+  Task<> ask_hosted_again(Duration time_max, SurveyEconomy economy, std::vector<ValidatorStatus>& statuses);
+  Task<> ask_totals(std::size_t index, Duration time_max, ValidatorStatus& status);
   Task<> ask_epochs(std::size_t index, Duration time_max);
-  Task<> probe_vote(std::size_t index, Duration time_max, Standing& standing);
-  Task<> probe_key(std::size_t index, Duration time_max, Standing& standing);
+  Task<> probe_vote(std::size_t index, Duration time_max, ValidatorStatus& status);
+  Task<> probe_key(std::size_t index, Duration time_max, ValidatorStatus& status);
 
   Executor& executor_;
   const Network& network_;
@@ -72,5 +72,9 @@ class Survey {
   std::vector<std::unique_ptr<ValidatorConnection>> validators_;
   std::vector<Memory> memories_;
 };
+
+// Released names.
+using Standing = ValidatorStatus;
+using NetworkStandings = CommitteeStatus;
 
 }  // namespace zef::client

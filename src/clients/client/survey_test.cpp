@@ -15,16 +15,16 @@ using ::testing::ElementsAre;
 
 class SurveyTest : public ::testing::Test {
  protected:
-  NetworkStandings look() { return net.run(survey.look(std::chrono::seconds(1))); }
+  CommitteeStatus look() { return net.run(survey.look(std::chrono::seconds(1))); }
   // Each executes so many requests of an account of its own, of which the others hear nothing.
   void execute(std::size_t validator, std::size_t count) {
     Chain chain(net.network, validator);
     for (std::size_t i = 0; i < count; ++i)
       static_cast<void>(net[validator].answer(SubmitProof{chain.proof(pay(protocol::Uid::genesis(4), 1))}));
   }
-  static std::vector<std::uint64_t> behind(const NetworkStandings& seen) {
+  static std::vector<std::uint64_t> behind(const CommitteeStatus& seen) {
     std::vector<std::uint64_t> all;
-    for (const Standing& one : seen.validators) all.push_back(one.behind);
+    for (const ValidatorStatus& one : seen.validators) all.push_back(one.behind);
     return all;
   }
 
@@ -36,7 +36,7 @@ TEST_F(SurveyTest, says_how_far_each_lags_behind_what_more_than_one_third_has_ex
   execute(0, 9);  // a lonely boast, perhaps
   execute(1, 5);
   execute(2, 2);
-  const NetworkStandings seen = look();
+  const CommitteeStatus seen = look();
   EXPECT_TRUE(seen.quorum);
   EXPECT_THAT(behind(seen), ElementsAre(0, 0, 3, 5));
   EXPECT_EQ(seen.validators[0].totals->executed, 9);
@@ -46,7 +46,7 @@ TEST_F(SurveyTest, says_who_does_not_answer_and_whether_the_others_suffice) {
   net.set_away(1, true);
   EXPECT_TRUE(look().quorum);
   net[2].set_fault(Fault::garbage);
-  const NetworkStandings seen = look();
+  const CommitteeStatus seen = look();
   EXPECT_FALSE(seen.quorum);
   EXPECT_TRUE(seen.validators[0].totals);
   EXPECT_FALSE(seen.validators[1].totals);
@@ -85,7 +85,7 @@ TEST_F(SurveyTest, does_not_count_a_validator_that_responds_but_cannot_sign_or_v
   for (const auto& addresses : {without_key.addresses(), without_votes.addresses()}) {
     Survey other(net.executor, *net.transport, net.network.network(), addresses);
     for (int i = 0; i < 2; ++i) {  // a failure is never taken for a signature that lasts
-      const NetworkStandings seen =
+      const CommitteeStatus seen =
           net.run(other.look(std::chrono::seconds(1), {.signature_lasts = std::chrono::hours(1)}));
       EXPECT_TRUE(seen.validators[0].responds());
       EXPECT_EQ(seen.validators[0].unfit, "it cannot");
@@ -97,7 +97,7 @@ TEST_F(SurveyTest, does_not_count_a_validator_that_responds_but_cannot_sign_or_v
 TEST_F(SurveyTest, counts_only_a_signature_of_the_seated_key) {
   net.set_away(1, true);
   net[0].set_fault(Fault::bad_signature);
-  const NetworkStandings seen = look();
+  const CommitteeStatus seen = look();
   EXPECT_EQ(seen.validators[0].unfit, "it does not sign with the key that has this seat in epoch 0");
   EXPECT_FALSE(seen.quorum);
 }

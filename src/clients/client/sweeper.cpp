@@ -183,8 +183,8 @@ Task<std::set<Uid>> Sweeper::find_lagging() {
 
 // Accounts that only few have open, and behind: there the old keys could still speak for them. Or somebody made them up, so a
 // round in which nothing is settled is the last one. Whether any was.
-Task<bool> Sweeper::settle_strays(std::size_t place, std::vector<Uid> accounts) {
-  ValidatorConnection& validator = quorum_.validator(place);
+Task<bool> Sweeper::settle_strays(std::size_t index, std::vector<Uid> accounts) {
+  ValidatorConnection& validator = quorum_.validator(index);
   std::size_t settled = 0;
   for (std::size_t first = 0; first < accounts.size(); first += options_.at_once) {
     const std::size_t before = settled;
@@ -199,25 +199,25 @@ Task<bool> Sweeper::settle_strays(std::size_t place, std::vector<Uid> accounts) 
 Task<void> Sweeper::settle_stray(ValidatorConnection& validator, Uid account, std::size_t& settled) {
   co_await pace_.turn();
   const auto known = co_await quorum_.query_account(account);
-  if (known && known->closed && co_await quorum_.bring_to(validator, account, known->next)) ++settled;
+  if (known && known->closed && co_await quorum_.catch_up_validator(validator, account, known->next)) ++settled;
   const auto parent = account.parent();
   if (known || known.error().kind != FailureKind::not_found || !parent) co_return;
-  (void)co_await quorum_.bring_up_to_date(*parent);
+  (void)co_await quorum_.catch_up(*parent);
   if (co_await quorum_.query_account(account)) ++settled;
 }
 
 Task<void> Sweeper::move(Uid account) {
   co_await pace_.turn();
-  const auto brought = co_await quorum_.bring_into_newest(account, std::nullopt, insists_);
-  std::string why = brought ? moved_by(*brought) : brought.error().message;
-  if (!brought && brought.error().refusal) {
+  const auto caught_up = co_await quorum_.migrate_to_newest(account, std::nullopt, insists_);
+  std::string why = caught_up ? moved_by(*caught_up) : caught_up.error().message;
+  if (!caught_up && caught_up.error().refusal) {
     // Members may hold it for different locks, and one may invent its reason.
     for (Refusal& held : co_await quorum_.holds_on(account)) {
       why = co_await free_held(account, std::move(held));
       if (why.empty()) break;
     }
   }
-  const bool moved = is_behind(account) && (why.empty() || brought.value_or(0) > 0);
+  const bool moved = is_behind(account) && (why.empty() || caught_up.value_or(0) > 0);
   if (!why.empty()) why_.emplace(std::move(account), std::move(why));
   if (!moved) co_return;
   ++report_.moved;
@@ -339,14 +339,14 @@ Task<std::string> Sweeper::free_locked(Uid account, Request request, std::option
   const auto view = co_await instances_.end(into->instance, *options_.member, options_.instance_time_max);
   if (!view) co_return view.error().message;
   ++report_.ended;
-  const auto place = view->place_of(account);
-  const auto proof = place ? decided_proof(*view, *place) : std::nullopt;
+  const auto index = view->index_of(account);
+  const auto proof = index ? decided_proof(*view, *index) : std::nullopt;
   if (proof) {
     if (const auto executed = co_await old.execute(*proof); !executed) co_return executed.error().message;
   }
-  const auto brought = co_await quorum_.bring_into_newest(account, proof ? std::nullopt : view->decided, true);
-  if (!brought) co_return brought.error().message;
-  co_return moved_by(*brought);
+  const auto caught_up = co_await quorum_.migrate_to_newest(account, proof ? std::nullopt : view->decided, true);
+  if (!caught_up) co_return caught_up.error().message;
+  co_return moved_by(*caught_up);
 }
 
 }  // namespace zef::client

@@ -67,7 +67,7 @@ class Sweeper {
   void report_progress(double share_of_scope);
   [[nodiscard]] bool has_all_shards() const { return scope_.end - scope_.first == shard_count; }
   Task<std::set<Uid>> find_lagging();
-  Task<bool> settle_strays(std::size_t place, std::vector<Uid> accounts);
+  Task<bool> settle_strays(std::size_t index, std::vector<Uid> accounts);
   Task<void> settle_stray(ValidatorConnection& validator, Uid account, std::size_t& settled);
   [[nodiscard]] bool is_behind(const Uid& account) const;
   [[nodiscard]] std::string moved_by(std::size_t validators) const;  // what is wrong with that; empty: nothing

@@ -24,12 +24,12 @@ struct TestimonyQuery : Broadcast {
                                {.abandoned = [this] { return enough.has_value(); }});
     const auto* refused = answer ? std::get_if<Refused>(&*answer) : nullptr;
     if (!answer || (refused != nullptr && is_transient(refused->why))) co_return false;
-    const auto* said = std::get_if<SignedTestimony>(&*answer);
-    if (said == nullptr ||
-        !verify_signed(network, driver.caches.validators, validator.info().public_key, wanted, said->signature))
+    const auto* reported = std::get_if<SignedTestimony>(&*answer);
+    if (reported == nullptr ||
+        !verify_signed(network, driver.caches.validators, validator.info().public_key, wanted, reported->signature))
       co_return driver.following == nullptr;
     Committee& ours = committees[network.epoch];
-    ours.signatures.emplace(validator.index(), said->signature);
+    ours.signatures.emplace(validator.index(), reported->signature);
     ours.weight += validator.weight();
     if (ours.weight > network.committee.faulty_max() && !enough) {
       enough = Testimonies{.epoch = network.epoch, .signatures = {}};

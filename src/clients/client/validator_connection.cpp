@@ -24,9 +24,9 @@ Error explain_refusal(ByteView body) {
 
 }  // namespace
 
-std::string describe_complaint(const Complaint& complaint) {
-  if (const auto* error = std::get_if<Error>(&complaint)) return error->message;
-  return describe(std::get<Refusal>(complaint));
+std::string describe_validator_error(const ValidatorError& validator_error) {
+  if (const auto* error = std::get_if<Error>(&validator_error)) return error->message;
+  return describe(std::get<Refusal>(validator_error));
 }
 
 ValidatorConnection::ValidatorConnection(Executor& executor, net::Transport& transport, const Network& network,
@@ -74,16 +74,16 @@ Result<Answer> ValidatorConnection::read_answer(Result<Bytes> body) {
               fmt::format("{} returned an undecodable response: {}", info_->name, codec::to_string(answer.error())));
 }
 
-std::unexpected<Complaint> ValidatorConnection::misbehaved(std::uint64_t ConnectionCounters::* counter,
-                                                           std::string_view what) {
+std::unexpected<ValidatorError> ValidatorConnection::misbehaved(std::uint64_t ConnectionCounters::* counter,
+                                                                std::string_view what) {
   ++(counters_.*counter);
-  return std::unexpected<Complaint>(Error{ErrorKind::corrupt, fmt::format("{} {}", info_->name, what)});
+  return std::unexpected<ValidatorError>(Error{ErrorKind::corrupt, fmt::format("{} {}", info_->name, what)});
 }
 
 template <class T>
 Asked<T> ValidatorConnection::expect(Result<Answer> answer) {
-  if (!answer) return std::unexpected<Complaint>(std::move(answer.error()));
-  if (auto* refused = std::get_if<Refused>(&*answer)) return std::unexpected<Complaint>(std::move(refused->why));
+  if (!answer) return std::unexpected<ValidatorError>(std::move(answer.error()));
+  if (auto* refused = std::get_if<Refused>(&*answer)) return std::unexpected<ValidatorError>(std::move(refused->why));
   if (auto* wanted = std::get_if<T>(&*answer)) return std::move(*wanted);
   return misbehaved(&ConnectionCounters::unexpected, "returned a response to another query");
 }
@@ -101,7 +101,7 @@ Asked<Vote> ValidatorConnection::read_vote(Result<Answer> answer, const Value& v
   const Request* request = request_in(voted.vote.value);
   const Request* asked = request_in(value);
   if (request != nullptr && asked != nullptr && *request == *asked && epoch_of(voted.vote.value) != epoch_of(value))
-    return std::unexpected<Complaint>(Refusal(WrongEpoch{epoch_of(voted.vote.value)}));
+    return std::unexpected<ValidatorError>(Refusal(WrongEpoch{epoch_of(voted.vote.value)}));
   if (voted.vote.value != value && !mutant("vote_for_other_value"))
     return misbehaved(&ConnectionCounters::wrong_values, "voted for another value");
   return std::move(voted.vote);

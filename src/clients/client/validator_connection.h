@@ -23,10 +23,10 @@ namespace zef::client {
 inline constexpr Duration cold_start_time_max = std::chrono::seconds(40);
 
 // Why a validator gave nothing to go on: it did not answer (or not sensibly), or it refused.
-using Complaint = std::variant<Error, Refusal>;
+using ValidatorError = std::variant<Error, Refusal>;
 template <class T>
-using Asked = std::expected<T, Complaint>;
-[[nodiscard]] std::string describe_complaint(const Complaint& complaint);
+using Asked = std::expected<T, ValidatorError>;
+[[nodiscard]] std::string describe_validator_error(const ValidatorError& validator_error);
 
 struct ConnectionCounters {
   std::uint64_t asked = 0;
@@ -102,7 +102,7 @@ class ValidatorConnection {
   template <class T>
   Asked<T> expect(Result<Answer> answer);
   Asked<AccountState> check_state(Asked<SignedAccountState> state);
-  std::unexpected<Complaint> misbehaved(std::uint64_t ConnectionCounters::* counter, std::string_view what);
+  std::unexpected<ValidatorError> misbehaved(std::uint64_t ConnectionCounters::* counter, std::string_view what);
 
   Executor* executor_;
   const Network* network_;
@@ -114,5 +114,9 @@ class ValidatorConnection {
   net::RpcClient rpc_;
   ConnectionCounters counters_;
 };
+
+// Released names.
+using Complaint = ValidatorError;
+[[nodiscard]] inline std::string describe_complaint(const Complaint& error) { return describe_validator_error(error); }
 
 }  // namespace zef::client

@@ -166,7 +166,7 @@ Task<Outcome<WrittenCheque>> Cheques::write(Uid from, Amount amount) {
   ZEF_CO_TRY(check_ready());
   ZEF_CO_TRY_ASSIGN(const auto& sample, sample_child(from));
   ZEF_CO_TRY(cheque_funding(impl_.quorum->network(), sample, amount));
-  const Turnstile::Pass turn = co_await impl_.turn_to_pay(from);
+  const PrioritySemaphore::Pass turn = co_await impl_.turn_to_pay(from);
   ZEF_CO_TRY(co_await finish_pending_of(impl_, from));
   ZEF_CO_TRY(co_await require_newest_epoch(*impl_.quorum));
   ZEF_CO_TRY_ASSIGN(auto& earlier, co_await resume_writing(from, amount));

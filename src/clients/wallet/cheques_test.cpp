@@ -178,7 +178,7 @@ TEST_F(ChequeTest, a_locked_cheque_is_not_open_and_its_writer_recovers_it_after_
   for (const auto& end : {claim(bob, link), cancel(alice, link.cheque)})
     EXPECT_THAT(end.error().message, ::testing::HasSubstr("a holder of its link has locked cheque 4/0 into"));
 
-  ASSERT_TRUE(net.run(holder->drive(instance, Wish::abort, std::chrono::seconds(60))));
+  ASSERT_TRUE(net.run(holder->drive(instance, DesiredDecision::abort, std::chrono::seconds(60))));
   EXPECT_EQ(claim(bob, link).value().kind, EndKind::spent);
   EXPECT_EQ(states(alice).at(link.cheque), ChequeState::spent);
   EXPECT_EQ(cancel(alice, link.cheque).value().kind, EndKind::refunded);
@@ -190,7 +190,7 @@ TEST_F(ChequeTest, an_aborted_lock_in_the_writers_history_is_no_cheque) {
   const std::vector<Leg> legs{{a, b, Amount(2000)}, {b, a, Amount(1000)}};
   const Uid instance = net.run(alice->propose_settlement(a, {a, b}, legs)).value();
   ASSERT_TRUE(net.run(alice->accept(instance, a)));
-  ASSERT_TRUE(net.run(alice->drive(instance, Wish::abort, std::chrono::seconds(60))));
+  ASSERT_TRUE(net.run(alice->drive(instance, DesiredDecision::abort, std::chrono::seconds(60))));
   EXPECT_TRUE(states(backup).empty());
   EXPECT_EQ(cancel(backup, Uid({4, 1})).error().kind, FailureKind::not_found);
 }

@@ -51,7 +51,7 @@ TEST_F(Discovering, finds_what_a_copy_swapped_for_without_an_owner_index) {
   Person desktop(alice, folder / "desktop");
   const Uid swap = propose_and_lock();
   ASSERT_TRUE(net.run(bob->accept(swap, c)));
-  ASSERT_TRUE(net.run(alice->drive(swap, Wish::confirm, std::chrono::seconds(60)))->finished);
+  ASSERT_TRUE(net.run(alice->drive(swap, DesiredDecision::confirm, std::chrono::seconds(60)))->finished);
   for (const auto& validator : net.validators) validator->set_early(true);
   EXPECT_EQ(net.run(desktop->discover())->coverage, Coverage::unsupported);
   EXPECT_EQ(net.run(desktop->sync(a))->found, std::vector{c});
@@ -62,7 +62,7 @@ TEST_F(Discovering, applies_a_decision_that_was_made_without_the_wallet) {
   const Uid swap = propose_and_lock();
   EXPECT_TRUE(net.run(alice->finish_decided())->empty());
   ASSERT_TRUE(net.run(bob->accept(swap, c)));
-  ASSERT_TRUE(net.run(bob->drive(swap, Wish::abort, std::chrono::seconds(60)))->finished);
+  ASSERT_TRUE(net.run(bob->drive(swap, DesiredDecision::abort, std::chrono::seconds(60)))->finished);
   EXPECT_EQ(net.run(alice->finish_decided())->size(), 1U);
   EXPECT_TRUE(alice->instances()->at(0).finished);
   EXPECT_FALSE(alice->account(a)->locked_into);

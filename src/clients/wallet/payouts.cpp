@@ -62,7 +62,7 @@ Task<Outcome<Completed>> Payouts::sign(std::span<const Payout> batch, Operation 
 
 Task<Outcome<std::optional<Completed>>> Payouts::pay_batch(std::span<const Payout> payouts, std::size_t& count) {
   constexpr int attempts_max = 32;
-  const Turnstile::Pass turn = co_await impl_.turn_to_pay(from_);
+  const PrioritySemaphore::Pass turn = co_await impl_.turn_to_pay(from_);
   ZEF_CO_TRY(co_await finish_pending());
   for (int attempt = 0; attempt < attempts_max; ++attempt) {
     ZEF_CO_TRY_ASSIGN(const std::size_t unused, or_storage(count_unused(payouts)));

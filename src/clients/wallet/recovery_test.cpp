@@ -44,7 +44,7 @@ class Recovering : public ::testing::Test {
     const auto about = net.run((*again)->inspect(swap));
     EXPECT_TRUE(about) << about.error().message;
     EXPECT_EQ((*again)->instances()->at(0).locked, std::vector{a});
-    const auto driven = net.run((*again)->drive(swap, Wish::abort, std::chrono::seconds(60)));
+    const auto driven = net.run((*again)->drive(swap, DesiredDecision::abort, std::chrono::seconds(60)));
     EXPECT_TRUE(driven && driven->finished) << (driven ? driven->why : driven.error().message);
     const auto paid = net.run((*again)->transfer(a, to(b, 1)));
     EXPECT_TRUE(paid) << paid.error().message;
@@ -112,7 +112,7 @@ TEST_F(Recovering, finds_what_came_by_a_swap) {
   ASSERT_TRUE(swap) << swap.error().message;
   ASSERT_TRUE(net.run(alice->accept(*swap, a)));
   ASSERT_TRUE(net.run(bob->accept(*swap, c)));
-  const auto driven = net.run(alice->drive(*swap, Wish::confirm, std::chrono::seconds(60)));
+  const auto driven = net.run(alice->drive(*swap, DesiredDecision::confirm, std::chrono::seconds(60)));
   ASSERT_TRUE(driven && driven->finished);
   const Recovery found = recover_all(alice, {.accounts = {a}});
   EXPECT_THAT(uids_of(found), ElementsAre(c));

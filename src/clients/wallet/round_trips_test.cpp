@@ -121,7 +121,7 @@ TEST_F(RoundTrips, of_a_swap) {
   alice.restart();
   EXPECT_EQ(trips(alice->accept(swap, b)), 9);
   alice.restart();
-  EXPECT_EQ(trips(alice->drive(swap, Wish::confirm, std::chrono::seconds(30))), 11);
+  EXPECT_EQ(trips(alice->drive(swap, DesiredDecision::confirm, std::chrono::seconds(30))), 11);
 }
 
 TEST_F(RoundTrips, of_an_approval) {

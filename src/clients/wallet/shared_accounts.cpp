@@ -96,7 +96,7 @@ Task<Outcome<Step>> SharedAccounts::plan_skip(Uid account) {
 }
 
 Task<Outcome<Completed>> SharedAccounts::run(Uid account, Step step) {
-  const Turnstile::Pass turn = co_await impl_.turn_to_pay(account);
+  const PrioritySemaphore::Pass turn = co_await impl_.turn_to_pay(account);
   ZEF_CO_TRY_ASSIGN(const auto& driver, impl_.signer_of(account));
   if (step.number) co_return co_await driver->skip(*step.number);
   driver->tag_transfers(false);  // equal descriptions by two copies are better one

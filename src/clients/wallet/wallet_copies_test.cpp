@@ -121,7 +121,7 @@ struct LostLocks : ::testing::TestWithParam<std::size_t> {
   }
   void move_accounts(const std::optional<Certificate>& aborted) {
     for (const Uid& account : {Uid::genesis(7), a})
-      ASSERT_TRUE(net.run(others->bring_into_newest(account, aborted, true)));
+      ASSERT_TRUE(net.run(others->migrate_to_newest(account, aborted, true)));
   }
   void sweep() {
     Sweeper::Options options;
@@ -189,7 +189,7 @@ TEST_P(LostLocks, end_when_the_other_party_aborted_in_the_same_epoch) {
   const auto lock =
       net.run(net.account(*others, 1)->lock_into(instance, SequenceNumber(0), delegate.public_key(), start));
   InstanceDriver instances(*others);
-  ASSERT_TRUE(net.run(instances.drive(instance, {{Uid::genesis(1), &delegate}}, {lock.value()}, Wish::abort,
+  ASSERT_TRUE(net.run(instances.drive(instance, {{Uid::genesis(1), &delegate}}, {lock.value()}, DesiredDecision::abort,
                                       std::chrono::seconds(60))));
   expect_pays();
 }
@@ -226,7 +226,7 @@ INSTANTIATE_TEST_SUITE_P(Votes, OwnLocks, ::testing::Values(1, 2, 3));
 TEST_P(OwnLocks, end_with_a_transfer_after_a_sweep) { expect_pays(); }
 
 TEST_P(OwnLocks, end_with_an_abort_after_a_sweep) {
-  const auto report = net.run(restored->drive(instance, Wish::abort, std::chrono::seconds(60)));
+  const auto report = net.run(restored->drive(instance, DesiredDecision::abort, std::chrono::seconds(60)));
   ASSERT_EQ(report.has_value(), GetParam() > 1);
   if (!report)  // the account moved without an abort, so the instance is undecided
     EXPECT_EQ(report.error().message, "account 0 is not locked into instance 7/0");

@@ -15,7 +15,7 @@ struct Receiving : ::testing::Test {
     shown.decisions.push_back(net.change({2, 3}));
     for (const auto& validator : net.validators) ASSERT_TRUE(validator->answer(Query(shown)).has_value());
     net.run(payers->learn_epochs());
-    for (const Uid& account : {alice->uid(), b}) ASSERT_TRUE(net.run(payers->bring_into_newest(account)));
+    for (const Uid& account : {alice->uid(), b}) ASSERT_TRUE(net.run(payers->migrate_to_newest(account)));
   }
   void expect_refused(const Proof& proof, FailureKind kind) {
     const auto received = net.run(bob->receive(proof));

@@ -27,11 +27,11 @@ Task<Outcome<StoredInstance>> Wallet::Impl::with_certificates(Uid instance) {
 }
 
 // For a member of a shared account whose delegate is another member: it can only wait.
-Task<Outcome<InstanceView>> Wallet::Impl::await_decision(StoredInstance stored, Wish wish, Duration time) {
+Task<Outcome<InstanceView>> Wallet::Impl::await_decision(StoredInstance stored, DesiredDecision wish, Duration time) {
   const StoredLock& lock = stored.locks.front();
   const std::string who = fmt::format("only the member who proposed the lock (key {}) acts for account {} there",
                                       lock.delegate.hex(), lock.account.text());
-  if (wish == Wish::abort)
+  if (wish == DesiredDecision::abort)
     co_return failed(FailureKind::other_pending, fmt::format("this wallet cannot abort instance {}: {}; ask that "
                                                              "member or another participant",
                                                              stored.instance.text(), who));
@@ -45,7 +45,7 @@ Task<Outcome<InstanceView>> Wallet::Impl::await_decision(StoredInstance stored, 
 }
 
 // The view that is decided; what is decided is in the file when this returns.
-Task<Outcome<InstanceView>> Wallet::Impl::decide(StoredInstance stored, Wish wish, Duration time) {
+Task<Outcome<InstanceView>> Wallet::Impl::decide(StoredInstance stored, DesiredDecision wish, Duration time) {
   std::vector<Certificate> certificates;
   for (const StoredLock& lock : stored.locks)
     if (lock.certificate) certificates.push_back(*lock.certificate);
@@ -76,7 +76,7 @@ Task<Outcome<InstanceView>> Wallet::Impl::decide(StoredInstance stored, Wish wis
 
 // The chain of an account of this wallet goes on with what was decided for it.
 Task<Outcome<void>> Wallet::Impl::settle(InstanceView view, StoredLock lock) {
-  auto proof = decided_proof(view, *view.place_of(lock.account));
+  auto proof = decided_proof(view, *view.index_of(lock.account));
   ZEF_CO_TRY_ASSIGN(const auto& driver, driver_of(lock.account));
   if (!proof && driver->chain().next > lock.number) co_return Outcome<void>{};  // skipped in a later epoch (E9)
   if (!proof)
@@ -89,7 +89,7 @@ Task<Outcome<void>> Wallet::Impl::settle(InstanceView view, StoredLock lock) {
 
 // The account that a confirmed swap gives for this one: executed, and in the file with the delegate as its owner.
 Task<Outcome<void>> Wallet::Impl::take_received(InstanceView view, StoredLock lock) {
-  const std::size_t place = received_place(view.terms, *view.place_of(lock.account));
+  const std::size_t place = received_index(view.terms, *view.index_of(lock.account));
   const Proof proof = *decided_proof(view, place);
   const auto requests = requests_of(network, proof);
   ZEF_CHECK(requests);
@@ -108,7 +108,7 @@ Task<Outcome<void>> Wallet::Impl::take_received(InstanceView view, StoredLock lo
   co_return Outcome<void>{};
 }
 
-Task<Outcome<DriveReport>> Wallet::Impl::drive(Uid instance, Wish wish, Duration time) {
+Task<Outcome<DriveReport>> Wallet::Impl::drive(Uid instance, DesiredDecision wish, Duration time) {
   if (!quorum) co_return failed(FailureKind::unavailable, not_connected);
   if (!vault) co_return failed(FailureKind::invalid, still_locked);
   const MonotonicTime deadline = executor.now() + time;
@@ -138,7 +138,7 @@ Task<Outcome<DriveReport>> Wallet::Impl::drive(Uid instance, Wish wish, Duration
       if (auto done = co_await take_received(*view, lock); !done) co_return open(done.error());
     if (swapped) {
       report.received.push_back(
-          view->terms.accounts[received_place(view->terms, *view->place_of(lock.account))].account);
+          view->terms.accounts[received_index(view->terms, *view->index_of(lock.account))].account);
       report.given.push_back(lock.account);
     }
     ZEF_CO_TRY(or_storage(co_await file->save_settled(instance, lock.account)));
@@ -159,8 +159,9 @@ Task<Outcome<std::vector<DriveReport>>> Wallet::finish_decided() {
     if (entry.finished || entry.locked.empty()) continue;
     const auto about = co_await inspect(entry.instance);
     if (about && !about->decided) continue;
-    auto driven = about ? co_await drive(entry.instance, Wish::confirm, impl_->quorum->options().query_time_max)
-                        : std::unexpected(about.error());
+    auto driven =
+        about ? co_await drive(entry.instance, DesiredDecision::confirm, impl_->quorum->options().query_time_max)
+              : std::unexpected(about.error());
     if (driven && !driven->finished) driven = failed(FailureKind::unavailable, driven->why);
     if (driven)
       finished.push_back(std::move(*driven));
@@ -171,7 +172,7 @@ Task<Outcome<std::vector<DriveReport>>> Wallet::finish_decided() {
   co_return finished;
 }
 
-Task<Outcome<DriveReport>> Wallet::drive(Uid instance, Wish wish, Duration time) {
+Task<Outcome<DriveReport>> Wallet::drive(Uid instance, DesiredDecision wish, Duration time) {
   return impl_->drive(std::move(instance), wish, time);
 }
 

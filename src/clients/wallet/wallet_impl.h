@@ -9,7 +9,7 @@
 #include <set>
 #include <unordered_map>
 
-#include "client/turnstile.h"
+#include "client/priority_semaphore.h"
 #include "wallet/storage_failure.h"
 #include "wallet/wallet.h"
 #include "wallet/wallet_file.h"
@@ -124,7 +124,7 @@ struct Wallet::Impl {
 
   // ---- wallet_transfer.cpp
   // Transfers of one account run in turn, because each sets how the account's driver tags it.
-  Task<Turnstile::Pass> turn_to_pay(const Uid& from);
+  Task<PrioritySemaphore::Pass> turn_to_pay(const Uid& from);
 
   // ---- wallet_instances.cpp
   Task<Outcome<Uid>> propose(Uid from, std::vector<Uid> accounts, Functionality functionality);
@@ -144,10 +144,10 @@ struct Wallet::Impl {
   Task<bool> stands_at(Uid account, SequenceNumber number, Hash head);
 
   // ---- wallet_drive.cpp
-  Task<Outcome<DriveReport>> drive(Uid instance, Wish wish, Duration time);
+  Task<Outcome<DriveReport>> drive(Uid instance, DesiredDecision wish, Duration time);
   Task<Outcome<StoredInstance>> with_certificates(Uid instance);
-  Task<Outcome<InstanceView>> decide(StoredInstance stored, Wish wish, Duration time);
-  Task<Outcome<InstanceView>> await_decision(StoredInstance stored, Wish wish, Duration time);
+  Task<Outcome<InstanceView>> decide(StoredInstance stored, DesiredDecision wish, Duration time);
+  Task<Outcome<InstanceView>> await_decision(StoredInstance stored, DesiredDecision wish, Duration time);
   Task<Outcome<void>> settle(InstanceView view, StoredLock lock);
   Task<Outcome<void>> take_received(InstanceView view, StoredLock lock);
 
@@ -163,10 +163,10 @@ struct Wallet::Impl {
   std::unique_ptr<InstanceDriver> instances;
   // Of transfer_once():
   std::set<std::string> references_under_way;
-  std::map<Uid, std::unique_ptr<Turnstile>> paying;  // one place each
+  std::map<Uid, std::unique_ptr<PrioritySemaphore>> paying;  // one place each
   struct CatchingUp {
     explicit CatchingUp(Executor& executor) : turns(executor, 1) {}
-    Turnstile turns;
+    PrioritySemaphore turns;
     MonotonicTime current_at = MonotonicTime::min();  // when the last successful one started
   };
   std::map<Uid, CatchingUp> catching_up;

@@ -107,7 +107,7 @@ InstanceShare share_of(const StartInstance& terms, std::size_t place) {
   InstanceShare share{.account = terms.accounts[place].account};
   const auto* payments = std::get_if<AtomicPayments>(&terms.functionality);
   if (!payments) {
-    share.receives = terms.accounts[received_place(terms, place)].account;
+    share.receives = terms.accounts[received_index(terms, place)].account;
     return share;
   }
   for (const Leg& leg : payments->legs) {
@@ -205,7 +205,7 @@ Task<Outcome<InstanceReport>> Wallet::Impl::inspect(Uid instance) {
   ZEF_CO_TRY_ASSIGN(auto& stored, or_storage(file->instance(instance)));
   const std::vector<StoredLock> locks = stored ? stored->locks : std::vector<StoredLock>{};
   for (const StoredLock& lock : locks)
-    if (const auto place = view.place_of(lock.account); place && lock.certificate)
+    if (const auto place = view.index_of(lock.account); place && lock.certificate)
       view.locks[*place] = lock.certificate;
   if (stored && stored->decided)
     view.decided = stored->decided;

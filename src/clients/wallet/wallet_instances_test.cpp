@@ -31,7 +31,7 @@ class Swaps : public ::testing::Test {
     const auto accepted = net.run(who->accept(instance, account));
     ASSERT_TRUE(accepted) << accepted.error().message;
   }
-  Outcome<DriveReport> drive(Person& who, const Uid& instance, Wish wish, Duration time = seconds(120)) {
+  Outcome<DriveReport> drive(Person& who, const Uid& instance, DesiredDecision wish, Duration time = seconds(120)) {
     return net.run(who->drive(instance, wish, time));
   }
   void expect_decided(const Outcome<DriveReport>& report, const Decision& decision) {
@@ -80,8 +80,8 @@ TEST_F(Swaps, two_people_swap_their_accounts) {
   must_accept(alice, swap, a);
   must_accept(bob, swap, b);  // knows the number only
   TaskScope scope;
-  const Running one(scope, alice->drive(swap, Wish::confirm, seconds(60)));
-  const Running other(scope, bob->drive(swap, Wish::confirm, seconds(60)));
+  const Running one(scope, alice->drive(swap, DesiredDecision::confirm, seconds(60)));
+  const Running other(scope, bob->drive(swap, DesiredDecision::confirm, seconds(60)));
   let_run([&] { return one.done() && other.done(); });
   expect_decided(one.result(), confirmed);
   expect_decided(other.result(), confirmed);
@@ -116,7 +116,7 @@ TEST_F(Swaps, five_people_settle_at_once) {
   EXPECT_THAT(report->steps, Contains(InstanceStep::confirm));
   TaskScope scope;
   std::vector<Running<Outcome<DriveReport>>> running;
-  for (Person* one : people) running.emplace_back(scope, (*one)->drive(*uid, Wish::confirm, seconds(60)));
+  for (Person* one : people) running.emplace_back(scope, (*one)->drive(*uid, DesiredDecision::confirm, seconds(60)));
   let_run([&] { return std::ranges::all_of(running, [](const auto& one) { return one.done(); }); });
   for (const auto& one : running) expect_decided(one.result(), confirmed);
   expect_all_equal();
@@ -136,16 +136,16 @@ TEST_F(Swaps, who_vanishes_after_locking_keeps_nobody_and_loses_nothing) {
   must_accept(alice, swap, a);
   must_accept(carol, swap, c);
   carol.crash();
-  const auto waiting = drive(alice, swap, Wish::confirm, seconds(5));
+  const auto waiting = drive(alice, swap, DesiredDecision::confirm, seconds(5));
   ASSERT_TRUE(waiting) << waiting.error().message;
   EXPECT_FALSE(waiting->decided);
   EXPECT_THAT(waiting->why, HasSubstr("not locked yet: 1"));
-  expect_decided(drive(alice, swap, Wish::abort), aborted);
+  expect_decided(drive(alice, swap, DesiredDecision::abort), aborted);
   expect_pays(alice, a);
   // Carol's account is free as well, though she did nothing; she learns of it when she comes back.
   for (std::size_t v = 0; v < 4; ++v) EXPECT_EQ(net[v].account(c)->next, SequenceNumber(1));
   carol.start();
-  const auto back = drive(carol, swap, Wish::confirm);
+  const auto back = drive(carol, swap, DesiredDecision::confirm);
   expect_decided(back, aborted);
   expect_pays(carol, c);
   const auto late = net.run(bob->accept(swap, b));
@@ -162,14 +162,14 @@ TEST_F(Swaps, of_whom_all_locked_one_may_vanish) {
   must_accept(alice, swap, a);
   must_accept(bob, swap, b);
   bob.crash();
-  expect_decided(drive(alice, swap, Wish::confirm), confirmed);
+  expect_decided(drive(alice, swap, DesiredDecision::confirm), confirmed);
   expect_pays(alice, b);
   bob.start();
   const auto report = net.run(bob->inspect(swap));
   ASSERT_TRUE(report);
   EXPECT_EQ(report->decided, confirmed);
   EXPECT_THAT(report->steps, ElementsAre(InstanceStep::finish));
-  expect_decided(drive(bob, swap, Wish::abort), confirmed);  // too late to abort
+  expect_decided(drive(bob, swap, DesiredDecision::abort), confirmed);  // too late to abort
   expect_pays(bob, a);
   EXPECT_FALSE(owned(bob, b));
   expect_all_equal();
@@ -182,8 +182,8 @@ TEST_F(Swaps, wishes_that_differ_end_in_one_decision) {
   must_accept(alice, swap, a);
   must_accept(bob, swap, b);
   TaskScope scope;
-  const Running one(scope, alice->drive(swap, Wish::confirm, seconds(300)));
-  const Running other(scope, bob->drive(swap, Wish::abort, seconds(300)));
+  const Running one(scope, alice->drive(swap, DesiredDecision::confirm, seconds(300)));
+  const Running other(scope, bob->drive(swap, DesiredDecision::abort, seconds(300)));
   let_run([&] { return one.done() && other.done(); });
   ASSERT_TRUE(one.result() && other.result());
   EXPECT_TRUE(one.result()->finished) << one.result()->why;
@@ -197,7 +197,7 @@ TEST_F(Swaps, both_accounts_may_be_of_one_wallet) {
   const Uid swap = must_propose_swap(alice, {a, b});
   must_accept(alice, swap, a);
   must_accept(alice, swap, b);
-  expect_decided(drive(alice, swap, Wish::confirm), confirmed);
+  expect_decided(drive(alice, swap, DesiredDecision::confirm), confirmed);
   EXPECT_TRUE(owned(alice, a));
   EXPECT_TRUE(owned(alice, b));
   expect_pays(alice, a);
@@ -224,14 +224,14 @@ TEST_F(Swaps, are_proposed_by_somebody_who_takes_no_part) {
   EXPECT_FALSE(seen->parties[0].mine);
   must_accept(bob, *swap, b);
   must_accept(alice, *swap, a);
-  expect_decided(drive(bob, *swap, Wish::confirm), confirmed);
-  expect_decided(drive(alice, *swap, Wish::confirm), confirmed);
+  expect_decided(drive(bob, *swap, DesiredDecision::confirm), confirmed);
+  expect_decided(drive(alice, *swap, DesiredDecision::confirm), confirmed);
   const auto entries = carol->instances();
   ASSERT_TRUE(entries);
   ASSERT_EQ(entries->size(), 1U);
   EXPECT_TRUE(entries->front().proposed_here);
   EXPECT_TRUE(entries->front().terms);
-  const auto none = drive(carol, *swap, Wish::abort);
+  const auto none = drive(carol, *swap, DesiredDecision::abort);
   ASSERT_FALSE(none);
   EXPECT_THAT(none.error().message, HasSubstr("no account of this wallet"));
   expect_all_equal();
@@ -252,7 +252,7 @@ TEST_F(Swaps, a_locked_account_does_nothing_else) {
     must_accept(alice, swap, a);  // the same lock again
     alice.restart();
   }
-  expect_decided(drive(alice, swap, Wish::abort), aborted);
+  expect_decided(drive(alice, swap, DesiredDecision::abort), aborted);
   EXPECT_FALSE(alice->account(a)->locked_into);
   expect_pays(alice, a);
   expect_all_equal();
@@ -287,7 +287,7 @@ TEST_F(Swaps, nobody_locks_before_the_others_stand_at_their_numbers) {
   const auto late = net.run(alice->accept(swap, a));
   ASSERT_FALSE(late);
   EXPECT_THAT(late.error().message, HasSubstr("too late to join"));
-  expect_decided(drive(bob, swap, Wish::abort), aborted);
+  expect_decided(drive(bob, swap, DesiredDecision::abort), aborted);
   expect_all_equal();
 }
 
@@ -299,7 +299,7 @@ TEST_F(Swaps, what_is_no_instance_is_told) {
     ASSERT_FALSE(seen) << uid.text();
     EXPECT_EQ(seen.error().kind, FailureKind::not_found);
     EXPECT_FALSE(net.run(alice->accept(uid, a)));
-    EXPECT_FALSE(drive(alice, uid, Wish::abort));
+    EXPECT_FALSE(drive(alice, uid, DesiredDecision::abort));
   }
   EXPECT_FALSE(net.run(alice->propose_swap(a, {a})));
   EXPECT_FALSE(net.run(alice->propose_swap(a, {b, b})));
@@ -315,8 +315,8 @@ TEST_F(Swaps, a_silent_validator_holds_up_nobody) {
   const Uid swap = must_propose_swap(alice, {a, b});
   must_accept(alice, swap, a);
   must_accept(bob, swap, b);
-  expect_decided(drive(alice, swap, Wish::confirm), confirmed);
-  expect_decided(drive(bob, swap, Wish::confirm), confirmed);
+  expect_decided(drive(alice, swap, DesiredDecision::confirm), confirmed);
+  expect_decided(drive(bob, swap, DesiredDecision::confirm), confirmed);
   expect_pays(alice, b);
   expect_honest_votes();
 }
@@ -327,13 +327,13 @@ TEST_F(Swaps, without_a_quorum_it_says_so_and_goes_on_later) {
   must_accept(alice, swap, a);
   net.set_away(0, true);
   net.set_away(1, true);
-  const auto stuck = drive(alice, swap, Wish::abort, seconds(10));
+  const auto stuck = drive(alice, swap, DesiredDecision::abort, seconds(10));
   ASSERT_TRUE(stuck) << stuck.error().message;
   EXPECT_FALSE(stuck->decided);
   EXPECT_FALSE(stuck->why.empty());
   net.set_away(0, false);
   net.set_away(1, false);
-  expect_decided(drive(alice, swap, Wish::abort), aborted);
+  expect_decided(drive(alice, swap, DesiredDecision::abort), aborted);
 }
 
 // A validator was away while accounts, an instance and what follows from it came to be, each out of the other.
@@ -349,12 +349,12 @@ TEST_F(Swaps, a_validator_that_was_away_learns_a_whole_genealogy) {
   ASSERT_TRUE(swap) << swap.error().message;
   must_accept(alice, *swap, grandchild->uid);
   must_accept(bob, *swap, b);
-  expect_decided(drive(bob, *swap, Wish::confirm), confirmed);
-  expect_decided(drive(alice, *swap, Wish::confirm), confirmed);
+  expect_decided(drive(bob, *swap, DesiredDecision::confirm), confirmed);
+  expect_decided(drive(alice, *swap, DesiredDecision::confirm), confirmed);
   const auto aborts = net.run(bob->propose_swap(grandchild->uid, {grandchild->uid, c}));
   ASSERT_TRUE(aborts) << aborts.error().message;
   must_accept(bob, *aborts, grandchild->uid);
-  expect_decided(drive(bob, *aborts, Wish::abort), aborted);
+  expect_decided(drive(bob, *aborts, DesiredDecision::abort), aborted);
   const auto last = net.run(bob->open_account(grandchild->uid, Amount(10)));
   ASSERT_TRUE(last) << last.error().message;
   alice.restart();  // nothing goes on in the background: only what people do brings the validator up to date
@@ -366,7 +366,7 @@ TEST_F(Swaps, a_validator_that_was_away_learns_a_whole_genealogy) {
   expect_pays(alice, b);
   net.set_away(0, false);
   for (const Uid& uid : {a, b, child->uid, grandchild->uid, last->uid}) {
-    const auto reached = net.run(alice.quorum().bring_up_to_date(uid));
+    const auto reached = net.run(alice.quorum().catch_up(uid));
     ASSERT_TRUE(reached) << uid.text();
     EXPECT_EQ(*reached, 4U) << uid.text();
   }
@@ -382,8 +382,8 @@ TEST_F(Swaps, a_validator_that_was_away_takes_part_in_an_instance_that_it_does_n
   net.set_away(3, false);
   net.set_away(0, true);
   must_accept(bob, swap, b);
-  expect_decided(drive(bob, swap, Wish::confirm), confirmed);
-  expect_decided(drive(alice, swap, Wish::confirm), confirmed);
+  expect_decided(drive(bob, swap, DesiredDecision::confirm), confirmed);
+  expect_decided(drive(alice, swap, DesiredDecision::confirm), confirmed);
   net.set_away(0, false);
   expect_pays(alice, b);
   expect_all_equal();
@@ -400,8 +400,8 @@ TEST(SwapFees, are_paid_by_each_account_for_what_it_executes) {
   ASSERT_TRUE(swap) << swap.error().message;
   ASSERT_TRUE(net.run(alice->accept(*swap, a)));
   ASSERT_TRUE(net.run(bob->accept(*swap, b)));
-  const auto one = net.run(alice->drive(*swap, Wish::confirm, seconds(60)));
-  const auto other = net.run(bob->drive(*swap, Wish::confirm, seconds(60)));
+  const auto one = net.run(alice->drive(*swap, DesiredDecision::confirm, seconds(60)));
+  const auto other = net.run(bob->drive(*swap, DesiredDecision::confirm, seconds(60)));
   ASSERT_TRUE(one && one->finished && other && other->finished);
   for (auto* wallet : {&alice, &bob})
     for (const AccountView& view : *(*wallet)->accounts())
@@ -439,7 +439,7 @@ class SwapCrashes : public ::testing::Test {
     static_cast<void>(co_await wallet.propose_swap(Uid::genesis(0), {Uid::genesis(0), Uid::genesis(1)}));
     ended = true;
   }
-  static Task<void> join(Wallet& wallet, Uid swap, Uid account, Wish wish, bool& ended) {
+  static Task<void> join(Wallet& wallet, Uid swap, Uid account, DesiredDecision wish, bool& ended) {
     const auto accepted = co_await wallet.accept(swap, account);
     if (accepted) static_cast<void>(co_await wallet.drive(swap, wish, seconds(60)));
     ended = true;
@@ -453,7 +453,7 @@ class SwapCrashes : public ::testing::Test {
   }
   // After the crash: whatever it was doing ends with this call, and both sides are left with one account each.
   static void expect_ends(LocalNetwork& net, Person& alice, Person& bob, const Uid& swap, const Uid& account,
-                          Wish wish) {
+                          DesiredDecision wish) {
     const auto entries = bob->instances();
     ASSERT_TRUE(entries);
     if (entries->empty() || entries->front().locked.empty()) {
@@ -463,8 +463,8 @@ class SwapCrashes : public ::testing::Test {
     const auto one = net.run(bob->drive(swap, wish, seconds(120)));
     ASSERT_TRUE(one) << one.error().message;
     ASSERT_TRUE(one->finished) << one->why;
-    if (wish == Wish::confirm) EXPECT_EQ(one->decided, Decision(Confirmed{}));
-    const auto other = net.run(alice->drive(swap, Wish::confirm, seconds(120)));
+    if (wish == DesiredDecision::confirm) EXPECT_EQ(one->decided, Decision(Confirmed{}));
+    const auto other = net.run(alice->drive(swap, DesiredDecision::confirm, seconds(120)));
     ASSERT_TRUE(other) << other.error().message;
     ASSERT_TRUE(other->finished) << other->why;
     EXPECT_EQ(one->decided, other->decided);
@@ -487,7 +487,7 @@ class SwapCrashes : public ::testing::Test {
       EXPECT_EQ(validator->totals().conflicts, 0U);
     }
   }
-  void crash_while_joining(Wish wish) {
+  void crash_while_joining(DesiredDecision wish) {
     bool ended = false;
     std::size_t steps = 0;
     for (; !ended && !HasFailure(); steps += stride) {
@@ -506,8 +506,8 @@ class SwapCrashes : public ::testing::Test {
   }
 };
 
-TEST_F(SwapCrashes, at_every_step_of_a_confirmation_lead_to_it) { crash_while_joining(Wish::confirm); }
-TEST_F(SwapCrashes, at_every_step_of_an_abort_lead_to_one_decision) { crash_while_joining(Wish::abort); }
+TEST_F(SwapCrashes, at_every_step_of_a_confirmation_lead_to_it) { crash_while_joining(DesiredDecision::confirm); }
+TEST_F(SwapCrashes, at_every_step_of_an_abort_lead_to_one_decision) { crash_while_joining(DesiredDecision::abort); }
 
 TEST_F(SwapCrashes, at_every_step_of_a_proposal_leave_one_or_none) {
   bool ended = false;
@@ -525,7 +525,7 @@ TEST_F(SwapCrashes, at_every_step_of_a_proposal_leave_one_or_none) {
     EXPECT_TRUE(entries->front().terms);
     const auto accepted = net.run(alice->accept(entries->front().instance, a));
     ASSERT_TRUE(accepted) << accepted.error().message;
-    const auto out = net.run(alice->drive(entries->front().instance, Wish::abort, seconds(60)));
+    const auto out = net.run(alice->drive(entries->front().instance, DesiredDecision::abort, seconds(60)));
     ASSERT_TRUE(out && out->finished);
   }
 }
@@ -550,7 +550,7 @@ TEST_F(SwapCrashes, writes_that_fail_stop_there_and_are_made_up_for_later) {
     bob.restart();
     const auto accepted = net.run(bob->accept(*swap, b));
     if (accepted) {
-      const auto driven = net.run(bob->drive(*swap, Wish::confirm, seconds(60)));
+      const auto driven = net.run(bob->drive(*swap, DesiredDecision::confirm, seconds(60)));
       EXPECT_FALSE(driven && driven->finished);
       if (!driven) EXPECT_EQ(driven.error().kind, FailureKind::storage) << driven.error().message;
     } else {
@@ -559,7 +559,7 @@ TEST_F(SwapCrashes, writes_that_fail_stop_there_and_are_made_up_for_later) {
     bob.crash();
     ASSERT_TRUE((*database)->run("DROP TRIGGER full"));
     bob.start();
-    expect_ends(net, alice, bob, *swap, b, Wish::confirm);
+    expect_ends(net, alice, bob, *swap, b, DesiredDecision::confirm);
     if (HasFailure()) break;
   }
 }

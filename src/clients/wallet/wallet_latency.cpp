@@ -62,7 +62,7 @@ Task<Outcome<void>> Wallet::catch_up(Uid from) {
 
   // One synchronisation serves all callers that were waiting when it started.
   Impl::CatchingUp& shared = impl_->catching_up.try_emplace(from, impl_->executor).first->second;
-  const Turnstile::Pass turn = co_await shared.turns.enter(false);
+  const PrioritySemaphore::Pass turn = co_await shared.turns.enter(false);
   if (shared.current_at > began) co_return Outcome<void>{};
   const MonotonicTime started = impl_->executor.now();
   SyncReport report;

@@ -206,7 +206,7 @@ class Rekey {
 
   Task<Outcome<DriveReport>> abort(Uid instance) {
     ZEF_CO_TRY_ASSIGN(const auto& about, co_await impl_.inspect(instance));  // takes over the locks of other copies
-    auto driven = co_await impl_.drive(instance, Wish::abort, time_);
+    auto driven = co_await impl_.drive(instance, DesiredDecision::abort, time_);
     if (!driven && driven.error().kind == FailureKind::invalid)
       co_return failed(FailureKind::other_pending,
                        "the key that acts for the account there is not in this wallet, so "

@@ -158,7 +158,7 @@ TEST_F(Rekeying, aborts_a_swap_that_another_copy_joined) {
 TEST_F(Rekeying, moves_what_a_confirmed_swap_delivered) {
   const Uid swap = propose_and_lock(alice);
   ASSERT_TRUE(net.run(bob->accept(swap, c)));
-  ASSERT_TRUE(net.run(bob->drive(swap, Wish::confirm, std::chrono::seconds(60)))->finished);
+  ASSERT_TRUE(net.run(bob->drive(swap, DesiredDecision::confirm, std::chrono::seconds(60)))->finished);
   begin();
   EXPECT_TRUE(finish().finished());
   expect_moved({b, c});

@@ -184,7 +184,7 @@ Task<Outcome<Completed>> run_referenced(Wallet& wallet, Wallet::Impl& impl, Uid 
     co_return failed(FailureKind::unavailable,
                      fmt::format("the payment '{}' is in progress; retry in a moment", reference));
   const AtExit under_way([&] { impl.references_under_way.erase(reference); });
-  const Turnstile::Pass turn = co_await impl.turn_to_pay(from);
+  const PrioritySemaphore::Pass turn = co_await impl.turn_to_pay(from);
   ZEF_CO_TRY(impl.signer_of(from));
   ReferencedTransfer payment(wallet, impl, std::move(from), std::move(transfer), reference, everything,
                              std::move(check));
@@ -193,21 +193,21 @@ Task<Outcome<Completed>> run_referenced(Wallet& wallet, Wallet::Impl& impl, Uid 
 
 }  // namespace
 
-Task<Turnstile::Pass> Wallet::Impl::turn_to_pay(const Uid& from) {
+Task<PrioritySemaphore::Pass> Wallet::Impl::turn_to_pay(const Uid& from) {
   auto& turns = paying[from];
-  if (!turns) turns = std::make_unique<Turnstile>(executor, 1);
+  if (!turns) turns = std::make_unique<PrioritySemaphore>(executor, 1);
   return turns->enter(false);
 }
 
 Task<Outcome<Completed>> Wallet::transfer(Uid from, std::vector<Payment> payments) {
-  const Turnstile::Pass turn = co_await impl_->turn_to_pay(from);
+  const PrioritySemaphore::Pass turn = co_await impl_->turn_to_pay(from);
   ZEF_CO_TRY_ASSIGN(const auto& driver, impl_->signer_of(from));
   driver->tag_transfers(is_copy());
   co_return co_await driver->transfer(std::move(payments));
 }
 
 Task<Outcome<Proof>> Wallet::transfer_unconfirmed(Uid from, std::vector<Payment> payments) {
-  const Turnstile::Pass turn = co_await impl_->turn_to_pay(from);
+  const PrioritySemaphore::Pass turn = co_await impl_->turn_to_pay(from);
   ZEF_CO_TRY_ASSIGN(const auto& driver, impl_->signer_of(from));
   ZEF_CO_TRY_ASSIGN(auto& transfer, transfer_of(payments));
   driver->tag_transfers(is_copy());

@@ -17,7 +17,7 @@ namespace zef::metrics {
 void describe(Figures& page, const worker::Metrics& worker, const worker::StageClock& stages);
 void describe(Figures& page, const balancer::Balancer::Metrics& balancer);
 void describe(Figures& page, const controller::ControllerStatus& controller);
-void describe(Figures& page, const client::NetworkStandings& network);
+void describe(Figures& page, const client::CommitteeStatus& network);
 void describe(Figures& page, const costs::Rates& rates);
 // `trouble`: the store does not serve now.
 void describe(Figures& page, const store::StoreMetrics& store, const store::HedgeMetrics& hedges, bool trouble);

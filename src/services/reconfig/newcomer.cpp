@@ -28,11 +28,11 @@ protocol::Network with_seats(const protocol::Network& newest, const protocol::Ne
   return proposed;
 }
 
-Task<client::Outcome<client::LevelReport>> catch_up(client::QuorumDriver& quorum, net::Transport& transport,
-                                                    protocol::NewEpoch next, protocol::ValidatorIndex index,
-                                                    double accounts_per_second) {
+Task<client::Outcome<client::CatchUpReport>> catch_up(client::QuorumDriver& quorum, net::Transport& transport,
+                                                      protocol::NewEpoch next, protocol::ValidatorIndex index,
+                                                      double accounts_per_second) {
   NewcomerLink link(quorum, transport, next, index);
-  co_return co_await client::bring_level(quorum, link.connection, accounts_per_second);
+  co_return co_await client::catch_up_newcomer(quorum, link.connection, accounts_per_second);
 }
 
 Task<bool> show_epochs(client::QuorumDriver& quorum, net::Transport& transport, protocol::NewEpoch next,

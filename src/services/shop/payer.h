@@ -13,7 +13,7 @@
 #include <map>
 #include <set>
 
-#include "client/turnstile.h"
+#include "client/priority_semaphore.h"
 #include "rest/router.h"
 #include "shop/key_uses.h"
 #include "shop/refund_index.h"
@@ -98,8 +98,8 @@ class Payer {
   std::set<std::string> token_names_;      // present and earlier ones
   std::map<std::string, Call> in_flight_;  // by key
   std::size_t reports_ = 0;
-  std::map<protocol::Uid, client::Turnstile> refunding_;  // one refund at a time per account
-  TaskScope scope_;                                       // last: its tasks use all of the above
+  std::map<protocol::Uid, client::PrioritySemaphore> refunding_;  // one refund at a time per account
+  TaskScope scope_;                                               // last: its tasks use all of the above
 };
 
 }  // namespace zef::shop

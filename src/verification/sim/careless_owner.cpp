@@ -106,7 +106,7 @@ Task<bool> CarelessOwner::abort_as(client::ChainState other, Uid instance, Proof
   const auto lock = co_await wallet.lock_into(instance, SequenceNumber(0), key.public_key(), std::move(start));
   if (!lock) co_return false;
   client::InstanceDriver instances(process_.quorum);
-  const auto view = co_await instances.drive(instance, {{other.account, &key}}, {*lock}, client::Wish::abort,
+  const auto view = co_await instances.drive(instance, {{other.account, &key}}, {*lock}, client::DesiredDecision::abort,
                                              std::chrono::seconds(4));
   co_return view.has_value();
 }

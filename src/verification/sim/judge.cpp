@@ -203,7 +203,7 @@ Task<void> Judge::bring_up(const std::vector<Uid>& accounts, std::size_t& at, st
       differ |= next && *next != chronicles_[v]->next_of(account);
       next = chronicles_[v]->next_of(account);
     }
-    if (differ) (void)co_await quorum_.bring_up_to_date(account);
+    if (differ) (void)co_await quorum_.catch_up(account);
   }
   --left;
 }

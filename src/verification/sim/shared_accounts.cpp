@@ -105,7 +105,7 @@ Task<void> SharedAccounts::move_dormant(ClientProcess& process, std::size_t outd
       break;
     }
     co_await process.quorum.learn_epochs();
-    (void)co_await process.quorum.bring_into_newest(account);
+    (void)co_await process.quorum.migrate_to_newest(account);
     co_await sleep_for(process.executor, std::chrono::seconds(1));
   }
   if (world_.judge.has_entered(outdated, account))

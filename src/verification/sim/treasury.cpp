@@ -211,8 +211,8 @@ Task<Outcome<void>> Treasury::lock_and_abort(Process& process, AccountDriver& dr
   client::InstanceDriver instances(process.quorum);
   ZEF_CO_TRY_ASSIGN(const auto& view,
                     co_await instances.drive(instance, {{account(), &world_.members.key(delegate_member)}}, {lock},
-                                             client::Wish::abort, std::chrono::seconds(4)));
-  auto skip = client::decided_proof(view, *view.place_of(account()));
+                                             client::DesiredDecision::abort, std::chrono::seconds(4)));
+  auto skip = client::decided_proof(view, *view.index_of(account()));
   if (!skip) co_return client::failed(FailureKind::unavailable, "the instance is aborted without this lock");
   ZEF_CO_TRY(co_await driver.settle(std::move(*skip)));
   close_file(nullptr);

@@ -454,7 +454,8 @@ Task<bool> User::get_out(Process& process, AccountDriver& driver, std::size_t at
   }
   const crypto::SigningKey key = crypto::SigningKey::from_seed(seed->second);
   (void)co_await process.instances.show_locks(instance, {*driver.lock()});  // so that the others see it
-  const client::Wish wish = attempts < 2 && process.rng.chance(850'000) ? client::Wish::confirm : client::Wish::abort;
+  const client::DesiredDecision wish =
+      attempts < 2 && process.rng.chance(850'000) ? client::DesiredDecision::confirm : client::DesiredDecision::abort;
   const auto view = co_await process.instances.drive(instance, {{driver.uid(), &key}}, {*driver.lock()}, wish,
                                                      std::chrono::seconds(4));
   if (!view) {
@@ -462,7 +463,7 @@ Task<bool> User::get_out(Process& process, AccountDriver& driver, std::size_t at
                          view.error().message);
     co_return false;
   }
-  const std::size_t place = *view->place_of(driver.uid());
+  const std::size_t place = *view->index_of(driver.uid());
   const auto proof = client::decided_proof(*view, place);
   if (!proof) co_return false;
   const bool confirmed = std::holds_alternative<Confirmed>(*view->decision());
@@ -478,7 +479,7 @@ Task<bool> User::get_out(Process& process, AccountDriver& driver, std::size_t at
 void User::receive_account(Process& process, const client::InstanceView& view, std::size_t place) {
   if (!std::holds_alternative<AtomicSwap>(view.terms.functionality)) return;
   const auto& decided = std::get<Commit>(view.decided->value.kind);
-  const std::size_t from = client::received_place(view.terms, place);
+  const std::size_t from = client::received_index(view.terms, place);
   const Request& derived = decided.requests[from];
   const auto* change = std::get_if<ChangeOwner>(&derived.operation);
   if (!change || disk_.accounts.contains(derived.account) || !disk_.keys.contains(change->new_owner)) return;

@@ -123,9 +123,9 @@ std::vector<std::string> notes_on(const StatusView& view) {
 
 double milliseconds_text(Duration time) { return std::chrono::duration<double, std::milli>(time).count(); }
 
-Table table_of(const client::NetworkStandings& network) {
+Table table_of(const client::CommitteeStatus& network) {
   Table table({{"validator"}, {"address"}, {"latency", true}, {"executed", true}, {"behind", true}, {"state"}});
-  for (const client::Standing& one : network.validators) {
+  for (const client::ValidatorStatus& one : network.validators) {
     if (!one.totals) {
       table.add({one.name, one.address, "", "", "", one.spared ? "not queried, so that it can rest" : one.trouble});
       continue;
@@ -163,7 +163,7 @@ codec::Json json_of(const StatusView& view) {
   object["processes"] = std::move(processes);
   if (!view.network) return object;
   codec::Json validators = codec::Json::array();
-  for (const client::Standing& one : view.network->validators) {
+  for (const client::ValidatorStatus& one : view.network->validators) {
     codec::Json entry = {
         {"name", one.name}, {"address", one.address}, {"answers", one.responds()}, {"votes", one.votes()}};
     if (view.seen.peers.at(validators.size()).resting) entry.update({{"answers", nullptr}, {"votes", nullptr}});

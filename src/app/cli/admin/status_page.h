@@ -13,11 +13,11 @@
 namespace zef::cli {
 
 struct StatusView {
-  std::string title;                                  // which validator
-  health::Observation seen{};                         // its workers are `members`, in the same order
-  std::vector<controller::FleetMember> members{};     // by name
-  std::vector<costs::ProcessInfo> processes{};        // that seem alive, by the registry in the store
-  std::optional<client::NetworkStandings> network{};  // nothing: the committee is unknown
+  std::string title;                                 // which validator
+  health::Observation seen{};                        // its workers are `members`, in the same order
+  std::vector<controller::FleetMember> members{};    // by name
+  std::vector<costs::ProcessInfo> processes{};       // that seem alive, by the registry in the store
+  std::optional<client::CommitteeStatus> network{};  // nothing: the committee is unknown
   std::optional<std::uint32_t> store_format{};
 };
 

@@ -68,9 +68,9 @@ Task<bool> NetworkAccess::reaches_own_address(Duration time_max, std::string sto
 }
 
 Task<> NetworkAccess::look(Duration time_max, client::SurveyEconomy economy, StatusView& view) {
-  client::NetworkStandings standings = co_await survey_->look(time_max, economy);
+  client::CommitteeStatus standings = co_await survey_->look(time_max, economy);
   // The store may have missed the epoch that gave a seat another key or address.
-  if (!std::ranges::all_of(standings.validators, &client::Standing::votes)) {
+  if (!std::ranges::all_of(standings.validators, &client::ValidatorStatus::votes)) {
     const auto own_key =
         own_ ? std::optional(network_.find(surveyed_)->committee.validators()[*own_].public_key) : std::nullopt;
     co_await survey_->learn_epochs(standings, time_max);
@@ -82,7 +82,7 @@ Task<> NetworkAccess::look(Duration time_max, client::SurveyEconomy economy, Sta
   view.network = std::move(standings);
   view.seen.quorum = view.network->quorum;
   view.seen.peers.clear();
-  for (const client::Standing& one : view.network->validators)
+  for (const client::ValidatorStatus& one : view.network->validators)
     view.seen.peers.push_back({.name = one.name,
                                .address = one.address,
                                .own = own_ == view.seen.peers.size(),

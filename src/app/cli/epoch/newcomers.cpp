@@ -18,13 +18,13 @@ using namespace terminal;
 
 namespace {
 
-codec::Json level_as_json(const std::string& name, const client::LevelReport& report) {
+codec::Json level_as_json(const std::string& name, const client::CatchUpReport& report) {
   codec::Json left = codec::Json::array();
   for (const auto& one : report.left) left.push_back({{"account", one.account.text()}, {"why", one.why}});
   return {{"name", name}, {"compared", report.compared}, {"brought", report.brought}, {"left", std::move(left)}};
 }
 
-void print_level(const std::string& name, const client::LevelReport& report) {
+void print_level(const std::string& name, const client::CatchUpReport& report) {
   print_out("{}: {} accounts compared with the committee, {} brought up to date\n", visible(name),
             grouped(report.compared), grouped(report.brought));
   for (const auto& one : report.left) print_out("  account {} differs: {}\n", one.account.text(), visible(one.why));

@@ -9,7 +9,7 @@ using namespace terminal;
 
 namespace {
 
-using client::Wish;
+using client::DesiredDecision;
 using protocol::Uid;
 using wallet::DriveReport;
 using wallet::InstanceReport;
@@ -67,13 +67,14 @@ ExitCode out_of_time(const InstanceFlags& flags, const DriveReport& driven, cons
 }
 
 // Drives and tells. `wished` is the decision that counts as success.
-ExitCode drive(WalletSession& session, const InstanceFlags& flags, const Uid& instance, Wish wish, const Uid* locked) {
-  const auto driven = session.run(wish == Wish::confirm ? "waiting for the decision" : "aborting",
+ExitCode drive(WalletSession& session, const InstanceFlags& flags, const Uid& instance, DesiredDecision wish,
+               const Uid* locked) {
+  const auto driven = session.run(wish == DesiredDecision::confirm ? "waiting for the decision" : "aborting",
                                   session.wallet->drive(instance, wish, std::chrono::seconds(flags.seconds)));
   if (!driven) return report(driven.error(), flags.json);
   if (!driven->decided || !driven->finished) return out_of_time(flags, *driven, locked);
   const bool confirmed = std::holds_alternative<protocol::Confirmed>(*driven->decided);
-  const bool ok = confirmed == (wish == Wish::confirm);
+  const bool ok = confirmed == (wish == DesiredDecision::confirm);
   const std::string text = decision_text(flags, *driven);
   flags.print(drive_json(*driven, ok), ok ? text : "");
   if (!ok) print_err("zef: {}{}", confirmed ? "too late to abort: " : "", text);
@@ -168,7 +169,7 @@ Result<ExitCode> accept_instance(const InstanceFlags& flags) {
   if (!about) return report(about.error(), flags.json);
   const std::vector<Uid> locked = signed_into(session, instance);
   // Decided: the wallet does what is left of it, if it took part, whichever account is named.
-  if (about->decided && !locked.empty()) return drive(session, flags, instance, Wish::confirm, &locked[0]);
+  if (about->decided && !locked.empty()) return drive(session, flags, instance, DesiredDecision::confirm, &locked[0]);
   if (about->decided)
     return report_invalid(flags, fmt::format("{} {} is already {} and can no longer be joined",
                                              name_of_kind(flags.swap), flags.instance, in_words(about->decided)));
@@ -179,7 +180,8 @@ Result<ExitCode> accept_instance(const InstanceFlags& flags) {
   std::vector<Uid> open;
   for (const auto& share : about->shares)
     if (!share.locked && !contains(accounts, share.account)) open.push_back(share.account);
-  if (!flags.no_wait && open.empty()) return drive(session, flags, instance, Wish::confirm, &accounts.front());
+  if (!flags.no_wait && open.empty())
+    return drive(session, flags, instance, DesiredDecision::confirm, &accounts.front());
   return flags.print(
       {{"ok", true},
        {"instance", instance.text()},
@@ -201,7 +203,7 @@ Result<ExitCode> abort_instance(const InstanceFlags& flags) {
   if (signed_into(session, instance).empty())
     return report_invalid(
         flags, fmt::format("nothing to abort: no account of this wallet is locked into {}", instance.text()));
-  return drive(session, flags, instance, Wish::abort, nullptr);
+  return drive(session, flags, instance, DesiredDecision::abort, nullptr);
 }
 
 }  // namespace zef::cli

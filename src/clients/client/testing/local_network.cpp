@@ -203,9 +203,9 @@ Answer TestValidator::on(const SubmitOrder& query) {
   if (const Epoch epoch = shard_of_account(request.account).votes_in(request.account); !has_seat(epoch))
     return Refused{WrongEpoch{rules_.newest().epoch}};
   VerificationBatch batch(rules_, caches_);
-  const std::size_t place = batch.add(query.order);
+  const std::size_t index = batch.add(query.order);
   batch.run();
-  const auto verified = batch.take_order(place);
+  const auto verified = batch.take_order(index);
   if (!verified) return Refused{verified.error()};
   Shard& shard = shard_of_account(request.account);
   const auto outcome = shard.handle(*verified);
@@ -221,9 +221,9 @@ Answer TestValidator::on(const SubmitOrder& query) {
 Answer TestValidator::execute(const Proof& proof, const Testimonies* testimonies) {
   if (fault_ == Fault::busy) return Refused{Overloaded{10}};
   VerificationBatch batch(rules_, caches_);
-  const std::size_t place = batch.add(proof);
+  const std::size_t index = batch.add(proof);
   batch.run();
-  const auto verified = batch.take_proof(place);
+  const auto verified = batch.take_proof(index);
   if (!verified) return Refused{verified.error()};
   const auto outcome =
       shard_of_account(proof.account)
@@ -396,9 +396,9 @@ Answer TestValidator::on_instance(InstanceMessage message) {
   Shard& shard = shard_of_account(uid);
   if (auto refusal = shard.look_up(message)) return Refused{std::move(*refusal)};
   VerificationBatch batch(rules_, caches_);
-  const std::size_t place = batch.add(std::move(message));
+  const std::size_t index = batch.add(std::move(message));
   batch.run();
-  const auto verified = batch.take_instance_message(place);
+  const auto verified = batch.take_instance_message(index);
   if (!verified) return Refused{verified.error()};
   auto outcome = shard.handle(*verified, executor_.now());
   took(outcome.records);
@@ -433,12 +433,12 @@ std::unique_ptr<QuorumDriver> LocalNetwork::driver(DriverOptions options) {
 
 Adoption LocalNetwork::change(const std::vector<std::size_t>& replaced, const std::optional<FeeSchedule>& fees) {
   std::vector<std::string> seats;
-  for (const std::size_t place : committee) seats.push_back(net::to_string(validators[place]->address()));
+  for (const std::size_t index : committee) seats.push_back(net::to_string(validators[index]->address()));
   const Epoch next(network.network().newest().epoch.value() + 1);
-  for (const std::size_t place : replaced) {
-    committee[place] = validators.size();
-    validators.push_back(std::make_unique<TestValidator>(executor, *transport, network, place, next));
-    seats[place] = net::to_string(validators.back()->address());
+  for (const std::size_t index : replaced) {
+    committee[index] = validators.size();
+    validators.push_back(std::make_unique<TestValidator>(executor, *transport, network, index, next));
+    seats[index] = net::to_string(validators.back()->address());
   }
   Adoption decision = network.next_epoch(replaced, fees, seats);
   ZEF_CHECK(learn(network.network(), decision));

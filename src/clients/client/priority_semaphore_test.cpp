@@ -1,4 +1,4 @@
-#include "client/turnstile.h"
+#include "client/priority_semaphore.h"
 
 #include <gtest/gtest.h>
 
@@ -11,12 +11,12 @@ namespace {
 
 struct TurnstileTest : ::testing::Test {
   zef::testing::ManualExecutor executor;
-  Turnstile turnstile{executor, 2};
+  PrioritySemaphore semaphore{executor, 2};
   std::string log;
   Event go_on{executor};
 
   Task<void> pass(char name, bool finishes) {
-    const auto place = co_await turnstile.enter(finishes);
+    const auto position = co_await semaphore.enter(finishes);
     log += name;
     co_await go_on.wait();
   }

@@ -13,12 +13,12 @@ bool fulfil(const StartInstance& terms, const std::vector<Request>& requests) {
   if (requests.size() != terms.accounts.size()) return false;
   std::vector<Request> locks = requests;
   std::vector<const Request*> in_order;
-  for (std::size_t place = 0; place < locks.size(); ++place) {
-    const auto* received = std::get_if<ChangeOwner>(&requests[received_place(terms, place)].operation);
-    locks[place].account = terms.accounts[place].account;
-    locks[place].sequence_number = terms.accounts[place].sequence_number;
-    locks[place].operation = LockInto{terms.new_id, received != nullptr ? received->new_owner : PublicKey{}};
-    in_order.push_back(&locks[place]);
+  for (std::size_t index = 0; index < locks.size(); ++index) {
+    const auto* received = std::get_if<ChangeOwner>(&requests[received_index(terms, index)].operation);
+    locks[index].account = terms.accounts[index].account;
+    locks[index].sequence_number = terms.accounts[index].sequence_number;
+    locks[index].operation = LockInto{terms.new_id, received != nullptr ? received->new_owner : PublicKey{}};
+    in_order.push_back(&locks[index]);
   }
   return confirmed_requests(terms, in_order) == requests;
 }
@@ -30,25 +30,25 @@ Task<bool> InstanceDriver::Impl::is_confirmed(InstanceView view) {
   const Commit& commit = commit_of(*view.decided);
   if (!std::holds_alternative<Confirmed>(commit.proposal.decision) || !fulfil(view.terms, commit.requests))
     co_return false;
-  for (std::size_t place = 0; place < view.locks.size(); ++place)
-    if (!co_await quorum.bear_out(*decided_proof(view, place))) co_return false;
+  for (std::size_t index = 0; index < view.locks.size(); ++index)
+    if (!co_await quorum.bear_out(*decided_proof(view, index))) co_return false;
   co_return true;
 }
 
-Task<Outcome<InstanceView>> InstanceDriver::Impl::as_of_today(Uid instance, Outcome<InstanceView> told) {
+Task<Outcome<InstanceView>> InstanceDriver::Impl::as_of_today(Uid instance, Outcome<InstanceView> reported) {
   const Network& today = quorum.network();
-  if (told && (!told->decided || speaks_for_itself(today, today.epoch, *told->decided))) co_return told;
+  if (reported && (!reported->decided || speaks_for_itself(today, today.epoch, *reported->decided))) co_return reported;
   const auto start = co_await start_proof(instance);
-  if (!start || find_start(*start, instance)->epoch == today.epoch) co_return told;
-  InstanceView view = told ? *told : empty_view(instance, *start);
+  if (!start || find_start(*start, instance)->epoch == today.epoch) co_return reported;
+  InstanceView view = reported ? *reported : empty_view(instance, *start);
   std::vector<Certificate> decisions;
-  for (std::size_t place = 0; place < view.locks.size(); ++place) {
-    const Participant& one = view.terms.accounts[place];
+  for (std::size_t index = 0; index < view.locks.size(); ++index) {
+    const Participant& one = view.terms.accounts[index];
     const auto proof = co_await quorum.fetch_proof(one.account, one.sequence_number);
     const auto* commit = proof ? std::get_if<Commit>(&proof->certificate.value.kind) : nullptr;
     if (commit == nullptr || commit->proposal.instance != instance) continue;
     decisions.push_back(proof->certificate);
-    if (proof->lock) view.locks[place] = *proof->lock;
+    if (proof->lock) view.locks[index] = *proof->lock;
   }
   if (view.decided) decisions.push_back(*view.decided);
   // An abort leaves no trace in accounts that were not locked, so it is what remains.
@@ -60,7 +60,7 @@ Task<Outcome<InstanceView>> InstanceDriver::Impl::as_of_today(Uid instance, Outc
   }
   view.decided = std::move(aborted);
   if (view.decided) co_return view;
-  if (!told) co_return told;
+  if (!reported) co_return reported;
   co_return failed(FailureKind::unavailable, fmt::format("a retired committee reports that instance {} is confirmed, "
                                                          "but too few current validators attest it: try again",
                                                          instance.text()));

@@ -1,4 +1,4 @@
-#include "client/leveller.h"
+#include "client/newcomer_catch_up.h"
 
 #include <fmt/core.h>
 
@@ -18,19 +18,19 @@ constexpr std::size_t catch_ups_at_once = 256;
 constexpr int catch_up_attempts_max = 3;
 constexpr std::size_t failures_max = 256;  // in a row: it is not about these accounts, then
 
-class Leveller {
+class NewcomerCatchUp {
  public:
-  Leveller(QuorumDriver& quorum, ValidatorConnection& newcomer, double accounts_per_second)
+  NewcomerCatchUp(QuorumDriver& quorum, ValidatorConnection& newcomer, double accounts_per_second)
       : quorum_(quorum), newcomer_(newcomer), pace_(quorum.executor(), accounts_per_second) {}
 
-  Task<Outcome<LevelReport>> run() {
+  Task<Outcome<CatchUpReport>> run() {
     co_await quorum_.learn_epochs();
     // Each generation opens the next, so no list of the accounts that were compared is needed.
     for (std::size_t depth = 1;; ++depth) {
       const std::uint64_t accounts = co_await wait_for_openings();
       bool any = false;
       for (const CensusScope& scope : split_shards(accounts, census_accounts_max)) {
-        ZEF_CO_TRY_ASSIGN(const bool found, co_await level_generation(depth, scope));
+        ZEF_CO_TRY_ASSIGN(const bool found, co_await catch_up_generation(depth, scope));
         any |= found;
       }
       if (!any) co_return std::move(report_);
@@ -61,7 +61,7 @@ class Leveller {
   }
 
   // Whether the scope has accounts of this depth or a greater one.
-  Task<Outcome<bool>> level_generation(std::size_t depth, CensusScope scope) {
+  Task<Outcome<bool>> catch_up_generation(std::size_t depth, CensusScope scope) {
     const auto open =
         co_await list_accounts(quorum_, newcomer_, Epoch(quorum_.network().epoch.value() + 1), std::move(scope));
     if (!open)
@@ -111,12 +111,12 @@ class Leveller {
     const bool lacks = its && its->next < theirs->next;
     while (its && its->next < theirs->next) {  // a long past takes several times
       const SequenceNumber before = its->next;
-      (void)co_await quorum_.bring_to(newcomer_, account, theirs->next);
+      (void)co_await quorum_.catch_up_validator(newcomer_, account, theirs->next);
       its = co_await newcomer_.account(account, {}, quorum_.options().query_time_max);
       if (its && its->next <= before)
         co_return fmt::format("{} refuses operation {} of the account", newcomer_.info().name, before.value());
     }
-    if (!its) co_return describe_complaint(its.error());
+    if (!its) co_return describe_validator_error(its.error());
     if (lacks) ++report_.brought;
     if (!co_await has_executed_too(*its, *theirs))
       co_return fmt::format("{} has executed a different request than the committee: start again with an empty store",
@@ -137,16 +137,16 @@ class Leveller {
   QuorumDriver& quorum_;
   ValidatorConnection& newcomer_;
   Pace pace_;
-  LevelReport report_;
+  CatchUpReport report_;
   std::size_t failures_ = 0;
 };
 
 }  // namespace
 
-Task<Outcome<LevelReport>> bring_level(QuorumDriver& quorum, ValidatorConnection& newcomer,
-                                       double accounts_per_second) {
-  Leveller leveller(quorum, newcomer, accounts_per_second);
-  co_return co_await leveller.run();
+Task<Outcome<CatchUpReport>> catch_up_newcomer(QuorumDriver& quorum, ValidatorConnection& newcomer,
+                                               double accounts_per_second) {
+  NewcomerCatchUp catch_up(quorum, newcomer, accounts_per_second);
+  co_return co_await catch_up.run();
 }
 
 }  // namespace zef::client
