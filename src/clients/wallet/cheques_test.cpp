@@ -169,7 +169,7 @@ TEST_F(ChequeTest, a_claim_reports_payments_into_the_cheque) {
 TEST_F(ChequeTest, a_locked_cheque_is_not_open_and_its_writer_recovers_it_after_the_abort) {
   const ChequeLink link = write(alice, a, 50'000);
   ASSERT_GT(balance(link.cheque), 0);
-  Person holder(net, folder / "holder", 0, 0);
+  Person holder(net, directory / "holder", 0, 0);
   ASSERT_TRUE(holder->import_key(link.key) && net.run(holder->adopt(link.cheque)));
   const std::vector<Leg> legs{{link.cheque, a, Amount(45'000)}, {b, a, Amount(1000)}};
   const Uid instance = net.run(alice->propose_settlement(a, {link.cheque, b}, legs)).value();
@@ -186,7 +186,7 @@ TEST_F(ChequeTest, a_locked_cheque_is_not_open_and_its_writer_recovers_it_after_
 }
 
 TEST_F(ChequeTest, an_aborted_lock_in_the_writers_history_is_no_cheque) {
-  Person backup(alice, folder / "backup");
+  Person backup(alice, directory / "backup");
   const std::vector<Leg> legs{{a, b, Amount(2000)}, {b, a, Amount(1000)}};
   const Uid instance = net.run(alice->propose_settlement(a, {a, b}, legs)).value();
   ASSERT_TRUE(net.run(alice->accept(instance, a)));
@@ -258,7 +258,7 @@ TEST_F(ChequeTest, bad_input_signs_nothing) {
 }
 
 TEST_F(ChequeTest, synchronising_neither_adds_nor_spends_a_cheque) {
-  Person copy(alice, folder / "copy");
+  Person copy(alice, directory / "copy");
   const ChequeLink link = write(alice, a);
   for (Person* who : {&alice, &copy}) {
     ASSERT_TRUE(net.run((*who)->sync(a)) && net.run((*who)->discover()));
@@ -270,7 +270,7 @@ TEST_F(ChequeTest, synchronising_neither_adds_nor_spends_a_cheque) {
 
 TEST_F(ChequeTest, an_older_backup_finds_all_cheques_and_reuses_no_key) {
   ASSERT_FALSE(net.run(writing(alice, a, 2'000'000'000)));  // leaves a draft, which the backup has too
-  Person backup(alice, folder / "backup");
+  Person backup(alice, directory / "backup");
   const ChequeLink open = write(alice, a);
   const ChequeLink claimed = write(alice, a);
   ASSERT_TRUE(claim(bob, claimed));
@@ -291,7 +291,7 @@ TEST_F(ChequeTest, an_older_backup_finds_all_cheques_and_reuses_no_key) {
 }
 
 TEST_F(ChequeTest, copies_that_write_the_same_amount_at_once_get_different_cheques) {
-  Person copy(alice, folder / "copy");
+  Person copy(alice, directory / "copy");
   slow_down();
   std::set<Uid> cheques;
   std::set<PublicKey> keys;
@@ -393,7 +393,7 @@ TEST_F(ChequeTest, without_a_quorum_a_claim_is_no_payment) {
 }
 
 TEST_F(ChequeTest, a_rekey_cancels_the_cheques_of_the_old_phrase) {
-  Person thief(alice, folder / "thief");
+  Person thief(alice, directory / "thief");
   const ChequeLink own = write(alice, a);
   const ChequeLink thiefs = write(thief, b);
   ASSERT_TRUE(claim(bob, write(alice, a)));

@@ -14,13 +14,13 @@ Result<std::int64_t> number_in(const Statement& row) { return row.integer(0); }
 class Databases : public ::testing::Test {
  protected:
   void SetUp() override {
-    std::ofstream(folder_ / "db").flush();
-    auto opened = Database::open(folder_ / "db");
+    std::ofstream(directory_ / "db").flush();
+    auto opened = Database::open(directory_ / "db");
     ASSERT_TRUE(opened) << opened.error().message;
     database_ = std::move(*opened);
     ASSERT_TRUE(database_->run("CREATE TABLE things (number INTEGER PRIMARY KEY, name TEXT, data BLOB) STRICT"));
   }
-  zef::testing::TempDirectory folder_;
+  zef::testing::TempDirectory directory_;
   std::unique_ptr<Database> database_;
 };
 

@@ -19,16 +19,16 @@ class Discovering : public ::testing::Test {
     return swap;
   }
 
-  zef::testing::TempDirectory folder;
+  zef::testing::TempDirectory directory;
   LocalNetwork net{{.fees = protocol::testing::test_fees}};
   const Uid a = Uid::genesis(4);
   const Uid c = Uid::genesis(6);
-  Person alice{net, folder / "alice", 4, 1};
-  Person bob{net, folder / "bob", 6, 1};
+  Person alice{net, directory / "alice", 4, 1};
+  Person bob{net, directory / "bob", 6, 1};
 };
 
 TEST_F(Discovering, adds_an_account_of_a_key_that_another_copy_made) {
-  Person desktop(alice, folder / "desktop");
+  Person desktop(alice, directory / "desktop");
   const Uid gift = open_for(*alice->make_key(), 5000);
   EXPECT_EQ(net.run(desktop->discover())->added, std::vector{gift});
   EXPECT_TRUE(net.run(desktop->transfer(gift, to(c, 10))));
@@ -48,7 +48,7 @@ TEST_F(Discovering, limits_dust_but_not_money) {
 }
 
 TEST_F(Discovering, finds_what_a_copy_swapped_for_without_an_owner_index) {
-  Person desktop(alice, folder / "desktop");
+  Person desktop(alice, directory / "desktop");
   const Uid swap = propose_and_lock();
   ASSERT_TRUE(net.run(bob->accept(swap, c)));
   ASSERT_TRUE(net.run(alice->drive(swap, DesiredDecision::confirm, std::chrono::seconds(60)))->finished);

@@ -9,8 +9,8 @@ namespace zef::wallet {
 
 Outcome<Request> advance(const Network& network, ChainState& chain, const Step& step) {
   ZEF_TRY_ASSIGN(auto& request, next_request(network, chain, step.operation));
-  if (const auto ruled = check_rules(network, chain, request, std::nullopt); !ruled)
-    return failed(kind_of(ruled.error()), describe(ruled.error()), ruled.error());
+  if (const auto checked = check_rules(network, chain, request, std::nullopt); !checked)
+    return failed(kind_of(checked.error()), describe(checked.error()), checked.error());
   chain = chain_after(network, chain, request);
   return std::move(request);
 }

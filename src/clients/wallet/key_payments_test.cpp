@@ -70,7 +70,7 @@ TEST_F(KeyPaymentTest, a_refused_payment_opens_no_account) {
 }
 
 TEST_F(KeyPaymentTest, a_reference_pays_once_across_crashes_and_backups) {
-  Person backup(alice, folder / "backup");
+  Person backup(alice, directory / "backup");
   slow_down();
   std::uint64_t count = 0;
   for (bool finished = false; !finished; ++count) {
@@ -98,7 +98,7 @@ TEST_F(KeyPaymentTest, an_interrupted_payment_without_a_reference_is_resumed) {
 }
 
 TEST_F(KeyPaymentTest, concurrent_copies_pay_twice_unless_they_share_a_reference) {
-  Person copy(alice, folder / "copy");
+  Person copy(alice, directory / "copy");
   slow_down();
   for (const char* reference : {"", "shared"}) {
     payment.reference = reference;

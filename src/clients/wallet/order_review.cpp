@@ -183,8 +183,8 @@ Task<Outcome<OrderReview>> SharedAccounts::review(DraftOrder order) {
   ZEF_CO_TRY(co_await review_lock(order, review));
   ZEF_CO_TRY(co_await review_epoch(request, review));
   ZEF_CO_TRY_ASSIGN(const auto& start, co_await start_for(request.operation));
-  if (const auto ruled = check_rules(quorum.network(), chain, request, start); !ruled)
-    co_return failed(kind_of(ruled.error()), "validators would refuse the order: " + describe(ruled.error()));
+  if (const auto checked = check_rules(quorum.network(), chain, request, start); !checked)
+    co_return failed(kind_of(checked.error()), "validators would refuse the order: " + describe(checked.error()));
   if (const auto* lock = std::get_if<LockInto>(&request.operation))
     review.fee = fee_of_lock(quorum.network(), started_by(*find_start(*start, lock->instance)), request);
   if (std::holds_alternative<CloseAccount>(request.operation) && review.balance > review.fee.value()) {

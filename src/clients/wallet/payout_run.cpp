@@ -42,8 +42,8 @@ Task<Outcome<std::map<Uid, Failure>>> PayoutRun::refused_recipients(std::span<co
 std::optional<Refusal> PayoutRun::broken_rule(const Payment& payment) const {
   const ChainState chain{.account = from_, .balance = Amount::max};
   const Request request{quorum_.network().epoch, from_, chain.next, chain.head, Transfer{{payment}}};
-  const auto ruled = check_rules(quorum_.network(), chain, request, std::nullopt);
-  return ruled ? std::nullopt : std::optional(ruled.error());
+  const auto checked = check_rules(quorum_.network(), chain, request, std::nullopt);
+  return checked ? std::nullopt : std::optional(checked.error());
 }
 
 Task<Outcome<PayoutPlan>> PayoutRun::plan(std::vector<Payout> payouts) {

@@ -34,7 +34,7 @@ TEST_F(Batches, pay_each_row_once_across_a_crash_at_any_step) {
 }
 
 TEST_F(Batches, pay_each_row_once_when_copies_race_with_overlapping_lists) {
-  Person copy(alice, folder / "copy");
+  Person copy(alice, directory / "copy");
   for (const auto& validator : net.validators)
     validator->set_delays([this] { return tick * static_cast<int>(net.rng.below(20)); });
   for (int first = 0; first < 100; first += 10) {
@@ -48,7 +48,7 @@ TEST_F(Batches, pay_each_row_once_when_copies_race_with_overlapping_lists) {
 }
 
 TEST_F(Batches, are_found_row_by_row_by_a_restored_backup) {
-  Person backup(alice, folder / "backup");
+  Person backup(alice, directory / "backup");
   ASSERT_TRUE(net.run(pay_all(alice, rows(0, 7))));
   PayoutRun dry(backup.wallet(), backup.quorum(), a, {.dry_run = true});
   EXPECT_EQ(net.run(dry.plan(rows(0, 9)))->paid, 7U);
@@ -62,7 +62,7 @@ TEST_F(Batches, are_found_row_by_row_by_a_restored_backup) {
 }
 
 TEST_F(Batches, are_found_in_a_history_that_an_earlier_release_has_fetched) {
-  Person backup(alice, folder / "backup");
+  Person backup(alice, directory / "backup");
   ASSERT_TRUE(net.run(pay_all(alice, rows(0, 3))));
   for (int i = 0; i < 65; ++i) ASSERT_TRUE(net.run(alice->transfer(a, to(Uid::genesis(6), 1000))));
   ASSERT_TRUE(net.run(backup->sync(a)));
@@ -100,7 +100,7 @@ TEST_F(Batches, fail_only_the_payouts_that_are_invalid_or_unfunded) {
 }
 
 TEST_F(Batches, stop_before_a_recipient_that_has_closed_since_the_plan) {
-  Person carol(net, folder / "carol", 6, 1);
+  Person carol(net, directory / "carol", 6, 1);
   std::vector<Payout> payouts = rows(0, 200);
   payouts.back().payment.recipient = Account{Uid::genesis(6)};
   PayoutRun run(alice.wallet(), alice.quorum(), a, {});

@@ -17,11 +17,11 @@ class Recipients : public ::testing::Test {
     return checked ? std::nullopt : std::optional(checked.error().kind);
   }
 
-  zef::testing::TempDirectory folder;
+  zef::testing::TempDirectory directory;
   LocalNetwork net;
   const Uid own = Uid::genesis(0);
   const Uid child = *Uid::parse("0/0");
-  Person alice{net, folder / "alice", 0, 1};
+  Person alice{net, directory / "alice", 0, 1};
 };
 
 TEST_F(Recipients, an_unopened_account_needs_consent) {

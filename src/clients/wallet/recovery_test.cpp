@@ -34,11 +34,11 @@ class Recovering : public ::testing::Test {
     const Recovery::Account& one = found.accounts.at(0);
     std::vector<NewAccount> accounts;
     accounts.push_back({a, keys.key(one.number), one.chain, "", one.number});
-    EXPECT_TRUE(Wallet::create(folder / "again", net.network.id(), test_passphrase(), std::move(accounts),
+    EXPECT_TRUE(Wallet::create(directory / "again", net.network.id(), test_passphrase(), std::move(accounts),
                                net.executor.wall_now(), crypto::seal_parameters_min, **alice->phrase()));
     alice.crash();
     const auto quorum = net.driver();
-    auto again = Wallet::open(folder / "again", net.executor, net.network.network());
+    auto again = Wallet::open(directory / "again", net.executor, net.network.network());
     EXPECT_TRUE(again && (*again)->unlock(test_passphrase()));
     (*again)->connect(*quorum);
     const auto about = net.run((*again)->inspect(swap));
@@ -56,11 +56,11 @@ class Recovering : public ::testing::Test {
     return uids;
   }
 
-  zef::testing::TempDirectory folder;
+  zef::testing::TempDirectory directory;
   LocalNetwork net;
   Genesis genesis = net.network.genesis();
-  Person alice{net, folder / "alice", 0, 2};
-  Person bob{net, folder / "bob", 2, 1};
+  Person alice{net, directory / "alice", 0, 2};
+  Person bob{net, directory / "bob", 2, 1};
   const Uid a = Uid::genesis(0);
   const Uid b = Uid::genesis(1);
   const Uid c = Uid::genesis(2);
@@ -88,11 +88,11 @@ TEST_F(Recovering, walks_from_the_genesis_to_all_that_the_phrase_opened) {
   const PhraseKeys keys(**alice->phrase());
   for (const auto& one : found.accounts)
     accounts.push_back({one.chain.account, keys.key(one.number), one.chain, "", one.number});
-  ASSERT_TRUE(Wallet::create(folder / "again", net.network.id(), test_passphrase(), std::move(accounts),
+  ASSERT_TRUE(Wallet::create(directory / "again", net.network.id(), test_passphrase(), std::move(accounts),
                              net.executor.wall_now(), crypto::seal_parameters_min, **alice->phrase()));
   alice.crash();
   const auto quorum = net.driver();
-  auto again = Wallet::open(folder / "again", net.executor, net.network.network());
+  auto again = Wallet::open(directory / "again", net.executor, net.network.network());
   ASSERT_TRUE(again);
   ASSERT_TRUE((*again)->unlock(test_passphrase()));
   (*again)->connect(*quorum);

@@ -68,7 +68,7 @@ TEST_F(RoundTrips, until_the_certificate_after_a_quote) {
 }
 
 TEST_F(RoundTrips, of_a_sole_signer_that_has_seen_another_signer) {
-  Person copy(alice, folder / "copy");
+  Person copy(alice, directory / "copy");
   copy->act_as_sole_signer();
   EXPECT_EQ(trips(copy->transfer(a, to(b, 500))), 4);
   ASSERT_TRUE(net.run(alice->sync(a)));

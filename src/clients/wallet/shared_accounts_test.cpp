@@ -41,12 +41,12 @@ struct SharedWallets : ::testing::Test {
   }
   std::vector<Step> pay(std::uint64_t amount) { return {{protocol::testing::pay(Uid::genesis(7), amount)}}; }
 
-  zef::testing::TempDirectory folder;
+  zef::testing::TempDirectory directory;
   LocalNetwork net{{.fees = {.base = 1}}};
   const Uid shared = Uid::genesis(0);
-  Person alice{net, folder / "alice", 0, 1};
-  Person bob{net, folder / "bob", 1, 1};
-  Person carol{net, folder / "carol", 2, 1};
+  Person alice{net, directory / "alice", 0, 1};
+  Person bob{net, directory / "bob", 1, 1};
+  Person carol{net, directory / "carol", 2, 1};
   std::vector<PublicKey> keys{alice->make_key().value(), bob->make_key().value(), carol->make_key().value()};
   Group group = make_group(keys, 2).value();
 };
@@ -113,8 +113,8 @@ TEST_F(SharedWallets, have_format_4_also_after_a_new_phrase) {
   ASSERT_TRUE(bob->begin_rekey(crypto::RecoveryPhrase::generate()));
   alice.crash();
   bob.crash();
-  EXPECT_EQ(Database::open(folder / "alice").value()->pragma("user_version").value(), 4);
-  EXPECT_EQ(Database::open(folder / "bob").value()->pragma("user_version").value(), 4);
+  EXPECT_EQ(Database::open(directory / "alice").value()->pragma("user_version").value(), 4);
+  EXPECT_EQ(Database::open(directory / "bob").value()->pragma("user_version").value(), 4);
   bob.start();
   EXPECT_EQ(bob->history(shared).value().size(), 1U);
 }

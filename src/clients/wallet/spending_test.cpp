@@ -20,11 +20,11 @@ class SpendingRules : public ::testing::Test {
     ASSERT_TRUE(net.run(alice->transfer(own, to(other, all.value() - static_cast<std::uint64_t>(left)))));
   }
 
-  zef::testing::TempDirectory folder;
+  zef::testing::TempDirectory directory;
   LocalNetwork net{{.fees = {.base = 5, .per_byte = 1}}};
   const Uid own = Uid::genesis(0);
   const Uid other = Uid::genesis(1);
-  Person alice{net, folder / "alice", 0, 1};
+  Person alice{net, directory / "alice", 0, 1};
   Spending spending{alice.wallet(), alice.quorum(), own};
 };
 
@@ -102,8 +102,8 @@ TEST_F(SpendingRules, one_unopened_recipient_among_several_needs_consent) {
 }
 
 TEST_F(SpendingRules, everything_repeats_only_a_payment_of_the_whole_balance_also_in_a_backup) {
-  Person restored(alice, folder / "restored");
-  Person bob(net, folder / "bob", 1, 1);
+  Person restored(alice, directory / "restored");
+  Person bob(net, directory / "bob", 1, 1);
   ASSERT_TRUE(net.run(alice->transfer_once(own, to(other, 10), "part")));
   Spending referenced(alice.wallet(), alice.quorum(), own, {.referenced = true});
   const Payment all = *net.run(referenced.everything(payment(1)))->payment;
@@ -127,7 +127,7 @@ TEST_F(SpendingRules, everything_repeats_only_a_payment_of_the_whole_balance_als
 }
 
 TEST_F(SpendingRules, a_reference_pays_once_whether_the_amount_is_stated_or_everything) {
-  Person restored(alice, folder / "restored");
+  Person restored(alice, directory / "restored");
   ASSERT_TRUE(net.run(alice->transfer_all_once(own, payment(10), "r")));
   EXPECT_TRUE(net.run(restored->transfer_once(own, to(other, 10), "r")).value().acknowledged.empty());
   Spending referenced(alice.wallet(), alice.quorum(), own, {.referenced = true});

@@ -356,7 +356,7 @@ class Wallet {
   // does what the decision says. Whatever the others do, `time` and a quorum suffice; when time is over (it is looked
   // at between operations) the report says what is missing. Repeating it is harmless, and goes on after a crash. A wish
   // to abort may find it confirmed already.
-  [[nodiscard]] Task<Outcome<DriveReport>> drive(Uid instance, DesiredDecision wish, Duration time);
+  [[nodiscard]] Task<Outcome<DriveReport>> drive(Uid instance, DesiredDecision desired, Duration time);
   // Applies the decisions of instances that hold an account of this wallet and were decided without it. Returns those
   // instances. The first failure is reported, the others are tried.
   [[nodiscard]] Task<Outcome<std::vector<DriveReport>>> finish_decided();

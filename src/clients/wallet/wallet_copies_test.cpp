@@ -14,19 +14,19 @@ using namespace testing;
 
 struct CopyMarks : ::testing::Test {
   [[nodiscard]] std::unique_ptr<Wallet> open(const std::string& name, const WalletUse& use = {}) {
-    return Wallet::open(folder / name, net.executor, net.network.network(), use).value();
+    return Wallet::open(directory / name, net.executor, net.network.network(), use).value();
   }
   [[nodiscard]] Balance balance(const Uid& account) { return net.run(alice.quorum().query_account(account))->balance; }
 
-  zef::testing::TempDirectory folder;
+  zef::testing::TempDirectory directory;
   LocalNetwork net{{.fees = {.base = 1, .per_byte = 1}}};
   const Uid a = Uid::genesis(0);
   const Uid b = Uid::genesis(1);
-  Person alice{net, folder / "alice", 0, 1};
+  Person alice{net, directory / "alice", 0, 1};
 };
 
 TEST_F(CopyMarks, are_on_a_backup_and_not_on_its_original) {
-  ASSERT_TRUE(alice->backup(folder / "backup"));
+  ASSERT_TRUE(alice->backup(directory / "backup"));
   alice.restart();
   EXPECT_FALSE(alice->is_copy());
   EXPECT_EQ(tag_of(net.run(alice->transfer(a, to(b, 5))).value().request.operation), nullptr);
@@ -35,8 +35,8 @@ TEST_F(CopyMarks, are_on_a_backup_and_not_on_its_original) {
 
 TEST_F(CopyMarks, appear_on_another_inode_until_they_are_cleared) {
   alice.crash();
-  std::filesystem::copy_file(folder / "alice", folder / "copied");
-  std::filesystem::rename(folder / "alice", folder / "renamed");
+  std::filesystem::copy_file(directory / "alice", directory / "copied");
+  std::filesystem::rename(directory / "alice", directory / "renamed");
   EXPECT_FALSE(open("renamed")->is_copy());
   EXPECT_TRUE(open("copied")->is_copy());
   EXPECT_TRUE(open("copied")->is_copy());
@@ -46,15 +46,16 @@ TEST_F(CopyMarks, appear_on_another_inode_until_they_are_cleared) {
 
 TEST_F(CopyMarks, appear_on_another_machine) {
   alice.crash();
-  ASSERT_TRUE(Database::open(folder / "alice").value()->run("UPDATE copy_mark SET location = location || 'elsewhere'"));
+  ASSERT_TRUE(
+      Database::open(directory / "alice").value()->run("UPDATE copy_mark SET location = location || 'elsewhere'"));
   EXPECT_TRUE(open("alice")->is_copy());
 }
 
 TEST_F(CopyMarks, are_not_on_a_file_of_an_earlier_release_but_on_its_later_copies) {
   alice.crash();
-  ASSERT_TRUE(Database::open(folder / "alice").value()->run("DROP TABLE copy_mark"));
+  ASSERT_TRUE(Database::open(directory / "alice").value()->run("DROP TABLE copy_mark"));
   EXPECT_FALSE(open("alice")->is_copy());
-  std::filesystem::copy_file(folder / "alice", folder / "copied");
+  std::filesystem::copy_file(directory / "alice", directory / "copied");
   EXPECT_TRUE(open("copied")->is_copy());
 }
 
@@ -138,12 +139,12 @@ struct LostLocks : ::testing::TestWithParam<std::size_t> {
     EXPECT_EQ(net.run(others->query_account(Uid::genesis(2)))->balance, 1'000'005);
   }
 
-  zef::testing::TempDirectory folder;
+  zef::testing::TempDirectory directory;
   LocalNetwork net;
   const Uid a = Uid::genesis(0);
   const crypto::SigningKey delegate = protocol::testing::test_key(9);
   std::unique_ptr<QuorumDriver> others = net.driver();
-  Person restored{net, folder / "restored", 0, 1};
+  Person restored{net, directory / "restored", 0, 1};
   Uid instance;
   Proof start;
 };

@@ -24,10 +24,10 @@ struct Receiving : ::testing::Test {
     EXPECT_TRUE(bob->history(b)->empty());
   }
 
-  zef::testing::TempDirectory folder;
+  zef::testing::TempDirectory directory;
   LocalNetwork net;
   const Uid b = Uid::genesis(1);
-  Person bob{net, folder / "bob", 1, 1};
+  Person bob{net, directory / "bob", 1, 1};
   std::unique_ptr<QuorumDriver> payers = net.driver();
   std::unique_ptr<AccountDriver> alice = net.account(*payers, 0);
   const Proof invented = protocol::testing::Chain(net.network, 0).proof(protocol::testing::pay(b, 900'000));

@@ -27,11 +27,12 @@ Task<Outcome<StoredInstance>> Wallet::Impl::with_certificates(Uid instance) {
 }
 
 // For a member of a shared account whose delegate is another member: it can only wait.
-Task<Outcome<InstanceView>> Wallet::Impl::await_decision(StoredInstance stored, DesiredDecision wish, Duration time) {
+Task<Outcome<InstanceView>> Wallet::Impl::await_decision(StoredInstance stored, DesiredDecision desired,
+                                                         Duration time) {
   const StoredLock& lock = stored.locks.front();
   const std::string who = fmt::format("only the member who proposed the lock (key {}) acts for account {} there",
                                       lock.delegate.hex(), lock.account.text());
-  if (wish == DesiredDecision::abort)
+  if (desired == DesiredDecision::abort)
     co_return failed(FailureKind::other_pending, fmt::format("this wallet cannot abort instance {}: {}; ask that "
                                                              "member or another participant",
                                                              stored.instance.text(), who));
@@ -45,7 +46,7 @@ Task<Outcome<InstanceView>> Wallet::Impl::await_decision(StoredInstance stored, 
 }
 
 // The view that is decided; what is decided is in the file when this returns.
-Task<Outcome<InstanceView>> Wallet::Impl::decide(StoredInstance stored, DesiredDecision wish, Duration time) {
+Task<Outcome<InstanceView>> Wallet::Impl::decide(StoredInstance stored, DesiredDecision desired, Duration time) {
   std::vector<Certificate> certificates;
   for (const StoredLock& lock : stored.locks)
     if (lock.certificate) certificates.push_back(*lock.certificate);
@@ -63,13 +64,13 @@ Task<Outcome<InstanceView>> Wallet::Impl::decide(StoredInstance stored, DesiredD
       keys.push_back(std::move(*key));
       delegates.push_back({lock.account, &keys.back()});
     }
-    ZEF_CO_TRY_ASSIGN(view, co_await (delegates.empty() ? await_decision(stored, wish, time)
+    ZEF_CO_TRY_ASSIGN(view, co_await (delegates.empty() ? await_decision(stored, desired, time)
                                                         : instances->drive(stored.instance, std::move(delegates),
-                                                                           certificates, wish, time)));
+                                                                           certificates, desired, time)));
   }
   for (const Certificate& certificate : certificates)
-    if (const auto place = index_of_lock(view.terms, std::get<Lock>(certificate.value.kind).request))
-      view.locks[*place] = certificate;
+    if (const auto index = index_of_lock(view.terms, std::get<Lock>(certificate.value.kind).request))
+      view.locks[*index] = certificate;
   if (!stored.decided) ZEF_CO_TRY(or_storage(co_await file->save_decided(stored.instance, *view.decided)));
   co_return std::move(view);
 }
@@ -89,8 +90,8 @@ Task<Outcome<void>> Wallet::Impl::settle(InstanceView view, StoredLock lock) {
 
 // The account that a confirmed swap gives for this one: executed, and in the file with the delegate as its owner.
 Task<Outcome<void>> Wallet::Impl::take_received(InstanceView view, StoredLock lock) {
-  const std::size_t place = received_index(view.terms, *view.index_of(lock.account));
-  const Proof proof = *decided_proof(view, place);
+  const std::size_t index = received_index(view.terms, *view.index_of(lock.account));
+  const Proof proof = *decided_proof(view, index);
   const auto requests = requests_of(network, proof);
   ZEF_CHECK(requests);
   const Request& request = *requests->back().request;  // the one that the decision executes
@@ -108,7 +109,7 @@ Task<Outcome<void>> Wallet::Impl::take_received(InstanceView view, StoredLock lo
   co_return Outcome<void>{};
 }
 
-Task<Outcome<DriveReport>> Wallet::Impl::drive(Uid instance, DesiredDecision wish, Duration time) {
+Task<Outcome<DriveReport>> Wallet::Impl::drive(Uid instance, DesiredDecision desired, Duration time) {
   if (!quorum) co_return failed(FailureKind::unavailable, not_connected);
   if (!vault) co_return failed(FailureKind::invalid, still_locked);
   const MonotonicTime deadline = executor.now() + time;
@@ -123,7 +124,7 @@ Task<Outcome<DriveReport>> Wallet::Impl::drive(Uid instance, DesiredDecision wis
 
   auto stored = co_await with_certificates(instance);
   if (!stored) co_return open(stored.error());
-  const auto view = co_await decide(*stored, wish, left());
+  const auto view = co_await decide(*stored, desired, left());
   if (!view) co_return open(view.error());
   report.decided = view->decision();
   // Its own accounts first: one of this wallet may be what another one receives.
@@ -172,8 +173,8 @@ Task<Outcome<std::vector<DriveReport>>> Wallet::finish_decided() {
   co_return finished;
 }
 
-Task<Outcome<DriveReport>> Wallet::drive(Uid instance, DesiredDecision wish, Duration time) {
-  return impl_->drive(std::move(instance), wish, time);
+Task<Outcome<DriveReport>> Wallet::drive(Uid instance, DesiredDecision desired, Duration time) {
+  return impl_->drive(std::move(instance), desired, time);
 }
 
 }  // namespace zef::wallet

@@ -380,12 +380,12 @@ Result<std::vector<StoredEvent>> WalletFile::events(const Uid& uid, std::size_t 
   auto next_executed = executed.step();
   auto next_received = received.step();
   std::vector<StoredEvent> events;
-  for (std::size_t place = 0; place < skip + limit; ++place) {
+  for (std::size_t index = 0; index < skip + limit; ++index) {
     ZEF_TRY(next_executed);
     ZEF_TRY(next_received);
     if (!*next_executed && !*next_received) break;
     const bool is_executed = *next_executed && (!*next_received || executed.integer(1) >= received.integer(4));
-    if (place >= skip) {
+    if (index >= skip) {
       ZEF_TRY_ASSIGN(auto& event,
                      is_executed ? executed_event(uid, SequenceNumber(static_cast<std::uint64_t>(executed.integer(0))))
                                  : received_event(uid, received));

@@ -29,11 +29,11 @@ class WalletSecrets : public ::testing::Test {
         .value();
   }
 
-  zef::testing::TempDirectory folder;
+  zef::testing::TempDirectory directory;
   LocalNetwork net;
   const Uid a = Uid::genesis(0);
   const Uid b = Uid::genesis(1);
-  Person alice{net, folder / "alice", 0, 1};
+  Person alice{net, directory / "alice", 0, 1};
 };
 
 TEST_F(WalletSecrets, a_new_passphrase_leaves_no_old_ciphertext) {
@@ -63,13 +63,13 @@ TEST_F(WalletSecrets, a_passphrase_is_removed_and_added) {
 }
 
 TEST_F(WalletSecrets, a_restored_backup_ignores_the_log_of_a_killed_process) {
-  ASSERT_TRUE(alice->backup(folder / "backup"));
+  ASSERT_TRUE(alice->backup(directory / "backup"));
   ASSERT_TRUE(net.run(alice->transfer(a, to(b, 1))));
   const std::string wal = alice.file().string() + "-wal";
   const Bytes left = content_of(wal);
   ASSERT_FALSE(left.empty());
   alice.crash();
-  std::filesystem::rename(folder / "backup", alice.file());
+  std::filesystem::rename(directory / "backup", alice.file());
   ASSERT_TRUE(files::write_file(wal, left, 0600));
   alice.start();
   EXPECT_TRUE(alice->is_copy());
@@ -78,17 +78,17 @@ TEST_F(WalletSecrets, a_restored_backup_ignores_the_log_of_a_killed_process) {
 }
 
 TEST_F(WalletSecrets, a_backup_has_what_the_running_shop_has_committed) {
-  const std::filesystem::path state = folder / "elsewhere";
+  const std::filesystem::path state = directory / "elsewhere";
   ASSERT_TRUE(alice->set_shop_file(state));
-  ASSERT_TRUE(alice->backup(folder / "early"));
-  EXPECT_FALSE(std::filesystem::exists(folder / "early.shop"));
+  ASSERT_TRUE(alice->backup(directory / "early"));
+  EXPECT_FALSE(std::filesystem::exists(directory / "early.shop"));
   ASSERT_TRUE(files::write_file(state, {}, 0600));
   const auto shop = Database::open(state);
   ASSERT_TRUE((*shop)->run("PRAGMA journal_mode = WAL; PRAGMA user_version = 77"));
-  ASSERT_TRUE(alice->backup(folder / "backup"));
-  EXPECT_EQ((*Database::open(folder / "backup.shop"))->pragma("user_version"), 77);
-  const auto restored = Wallet::open(folder / "backup", net.executor, net.network.network());
-  EXPECT_EQ((*restored)->shop_file().value(), folder / "backup.shop");
+  ASSERT_TRUE(alice->backup(directory / "backup"));
+  EXPECT_EQ((*Database::open(directory / "backup.shop"))->pragma("user_version"), 77);
+  const auto restored = Wallet::open(directory / "backup", net.executor, net.network.network());
+  EXPECT_EQ((*restored)->shop_file().value(), directory / "backup.shop");
 }
 
 }  // namespace

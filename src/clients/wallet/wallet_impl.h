@@ -139,15 +139,15 @@ struct Wallet::Impl {
   // Locks that another copy of this wallet has signed, with keys that are known here: this one can finish them, too.
   Task<Outcome<void>> take_locks(const InstanceView& view);
   Outcome<void> check_ready(const InstanceReport& report, const Uid& account);
-  Task<void> look_at_party(std::shared_ptr<Parties> parties, std::size_t place);
+  Task<void> look_at_party(std::shared_ptr<Parties> parties, std::size_t index);
   // Whether a certificate says that the account stood at that number with that head.
   Task<bool> stands_at(Uid account, SequenceNumber number, Hash head);
 
   // ---- wallet_drive.cpp
-  Task<Outcome<DriveReport>> drive(Uid instance, DesiredDecision wish, Duration time);
+  Task<Outcome<DriveReport>> drive(Uid instance, DesiredDecision desired, Duration time);
   Task<Outcome<StoredInstance>> with_certificates(Uid instance);
-  Task<Outcome<InstanceView>> decide(StoredInstance stored, DesiredDecision wish, Duration time);
-  Task<Outcome<InstanceView>> await_decision(StoredInstance stored, DesiredDecision wish, Duration time);
+  Task<Outcome<InstanceView>> decide(StoredInstance stored, DesiredDecision desired, Duration time);
+  Task<Outcome<InstanceView>> await_decision(StoredInstance stored, DesiredDecision desired, Duration time);
   Task<Outcome<void>> settle(InstanceView view, StoredLock lock);
   Task<Outcome<void>> take_received(InstanceView view, StoredLock lock);
 

@@ -85,10 +85,10 @@ Task<bool> Wallet::Impl::stands_at(Uid account, SequenceNumber number, Hash head
       *requests, [&](const auto& item) { return item.request->sequence_number.value() == last && item.hash == head; });
 }
 
-Task<void> Wallet::Impl::look_at_party(std::shared_ptr<Parties> parties, std::size_t place) {
-  const Participant& named = parties->view.terms.accounts[place];
-  InstanceParty& party = parties->parties[place];
-  party = {.account = named.account, .number = named.sequence_number, .locked = parties->view.locks[place].has_value()};
+Task<void> Wallet::Impl::look_at_party(std::shared_ptr<Parties> parties, std::size_t index) {
+  const Participant& named = parties->view.terms.accounts[index];
+  InstanceParty& party = parties->parties[index];
+  party = {.account = named.account, .number = named.sequence_number, .locked = parties->view.locks[index].has_value()};
   const auto summary = co_await quorum->query_account(named.account);
   if (!summary && summary.error().kind != FailureKind::not_found) parties->failure = summary.error();
   if (!summary) co_return;
@@ -103,11 +103,11 @@ Task<void> Wallet::Impl::look_at_party(std::shared_ptr<Parties> parties, std::si
 
 namespace {
 
-InstanceShare share_of(const StartInstance& terms, std::size_t place) {
-  InstanceShare share{.account = terms.accounts[place].account};
+InstanceShare share_of(const StartInstance& terms, std::size_t index) {
+  InstanceShare share{.account = terms.accounts[index].account};
   const auto* payments = std::get_if<AtomicPayments>(&terms.functionality);
   if (!payments) {
-    share.receives = terms.accounts[received_index(terms, place)].account;
+    share.receives = terms.accounts[received_index(terms, index)].account;
     return share;
   }
   for (const Leg& leg : payments->legs) {
@@ -165,16 +165,16 @@ void advise(InstanceReport& report, bool unsettled) {
 Task<Outcome<void>> Wallet::Impl::show_forgotten_locks(InstanceView& view) {
   if (!vault || view.decided) co_return Outcome<void>{};
   std::vector<Certificate> found;
-  for (std::size_t place = 0; place < view.terms.accounts.size(); ++place) {
-    const Uid account = view.terms.accounts[place].account;
+  for (std::size_t index = 0; index < view.terms.accounts.size(); ++index) {
+    const Uid account = view.terms.accounts[index].account;
     ZEF_CO_TRY_ASSIGN(const auto& mine, or_storage(file->account(account)));
     ZEF_CO_TRY_ASSIGN(const auto& shared, or_storage(group_of(*file, account)));
-    if (view.locks[place] || !mine || !(mine->has_key || shared) || mine->chain.closed) continue;
+    if (view.locks[index] || !mine || !(mine->has_key || shared) || mine->chain.closed) continue;
     ZEF_CO_TRY_ASSIGN(const auto& driver, driver_of(account));
     ZEF_CO_TRY_ASSIGN(auto& lock, co_await driver->find_lock(view.instance, view.start));
     if (!lock) continue;
     found.push_back(*lock);
-    view.locks[place] = std::move(*lock);
+    view.locks[index] = std::move(*lock);
   }
   if (found.empty()) co_return Outcome<void>{};
   co_return co_await instances->show_locks(view.instance, std::move(found));
@@ -205,8 +205,8 @@ Task<Outcome<InstanceReport>> Wallet::Impl::inspect(Uid instance) {
   ZEF_CO_TRY_ASSIGN(auto& stored, or_storage(file->instance(instance)));
   const std::vector<StoredLock> locks = stored ? stored->locks : std::vector<StoredLock>{};
   for (const StoredLock& lock : locks)
-    if (const auto place = view.index_of(lock.account); place && lock.certificate)
-      view.locks[*place] = lock.certificate;
+    if (const auto index = view.index_of(lock.account); index && lock.certificate)
+      view.locks[*index] = lock.certificate;
   if (stored && stored->decided)
     view.decided = stored->decided;
   else if (stored && view.decided)  // fails beside another process, which loses nothing
@@ -214,7 +214,7 @@ Task<Outcome<InstanceReport>> Wallet::Impl::inspect(Uid instance) {
 
   const std::size_t count = view.terms.accounts.size();
   const auto parties = std::make_shared<Parties>(Parties{view, std::vector<InstanceParty>(count)});
-  co_await in_parallel(executor, count, count, [&](std::size_t place) { return look_at_party(parties, place); });
+  co_await in_parallel(executor, count, count, [&](std::size_t index) { return look_at_party(parties, index); });
   if (parties->failure) co_return std::unexpected(*parties->failure);
 
   InstanceReport report{.instance = instance,
@@ -225,8 +225,8 @@ Task<Outcome<InstanceReport>> Wallet::Impl::inspect(Uid instance) {
                         .decided = view.decision()};
   if (const auto* payments = std::get_if<AtomicPayments>(&view.terms.functionality))
     report.legs.assign(payments->legs.begin(), payments->legs.end());
-  for (std::size_t place = 0; place < report.parties.size(); ++place) {
-    InstanceParty& party = report.parties[place];
+  for (std::size_t index = 0; index < report.parties.size(); ++index) {
+    InstanceParty& party = report.parties[index];
     const bool signed_in = std::ranges::find(locks, party.account, &StoredLock::account) != locks.end();
     ZEF_CO_TRY_ASSIGN(const auto& mine, or_storage(file->account(party.account)));
     // Once it is decided, only what this wallet locked has a share. A confirmed swap has changed the owners.
@@ -235,7 +235,7 @@ Task<Outcome<InstanceReport>> Wallet::Impl::inspect(Uid instance) {
     party.mine =
         signed_in || (!swapped && mine && (mine->has_key || shared) && (report.decided || !mine->chain.closed));
     if (report.decided ? signed_in : party.mine) {
-      report.shares.push_back(share_of(view.terms, place));
+      report.shares.push_back(share_of(view.terms, index));
       report.shares.back().locked = party.locked;
     }
     if (!report.decided && !party.locked) report.waits_for.push_back(party.account);

@@ -18,7 +18,7 @@ using ::testing::HasSubstr;
 class Swaps : public ::testing::Test {
  protected:
   Person& person(std::uint64_t first, std::uint64_t count = 1) {
-    people_.push_back(std::make_unique<Person>(net, folder / ("wallet" + std::to_string(first)), first, count));
+    people_.push_back(std::make_unique<Person>(net, directory / ("wallet" + std::to_string(first)), first, count));
     return *people_.back();
   }
   void let_run(const std::function<bool()>& done) { net.executor.run_while_not(done); }
@@ -31,8 +31,8 @@ class Swaps : public ::testing::Test {
     const auto accepted = net.run(who->accept(instance, account));
     ASSERT_TRUE(accepted) << accepted.error().message;
   }
-  Outcome<DriveReport> drive(Person& who, const Uid& instance, DesiredDecision wish, Duration time = seconds(120)) {
-    return net.run(who->drive(instance, wish, time));
+  Outcome<DriveReport> drive(Person& who, const Uid& instance, DesiredDecision desired, Duration time = seconds(120)) {
+    return net.run(who->drive(instance, desired, time));
   }
   void expect_decided(const Outcome<DriveReport>& report, const Decision& decision) {
     ASSERT_TRUE(report) << report.error().message;
@@ -55,12 +55,12 @@ class Swaps : public ::testing::Test {
   }
   void expect_honest_votes() {
     for (auto& validator : net.validators) {
-      for (const auto& [place, hashes] : validator->voted()) EXPECT_EQ(hashes.size(), 1U) << place.first.text();
-      for (const auto& [place, decisions] : validator->precommitted()) EXPECT_EQ(decisions.size(), 1U);
+      for (const auto& [index, hashes] : validator->voted()) EXPECT_EQ(hashes.size(), 1U) << index.first.text();
+      for (const auto& [index, decisions] : validator->precommitted()) EXPECT_EQ(decisions.size(), 1U);
     }
   }
 
-  zef::testing::TempDirectory folder;
+  zef::testing::TempDirectory directory;
   LocalNetwork net;
   const Uid a = Uid::genesis(0);
   const Uid b = Uid::genesis(1);
@@ -390,10 +390,10 @@ TEST_F(Swaps, a_validator_that_was_away_takes_part_in_an_instance_that_it_does_n
 }
 
 TEST(SwapFees, are_paid_by_each_account_for_what_it_executes) {
-  zef::testing::TempDirectory folder;
+  zef::testing::TempDirectory directory;
   LocalNetwork net({.validators = 4, .accounts = 8, .fees = protocol::testing::test_fees});
-  Person alice(net, folder / "alice", 4, 1);
-  Person bob(net, folder / "bob", 5, 1);
+  Person alice(net, directory / "alice", 4, 1);
+  Person bob(net, directory / "bob", 5, 1);
   const Uid a = Uid::genesis(4);
   const Uid b = Uid::genesis(5);
   const auto swap = net.run(alice->propose_swap(a, {a, b}));
@@ -410,12 +410,12 @@ TEST(SwapFees, are_paid_by_each_account_for_what_it_executes) {
 }
 
 TEST(SwapFiles, of_the_first_format_are_taken_over) {
-  zef::testing::TempDirectory folder;
+  zef::testing::TempDirectory directory;
   LocalNetwork net;
-  Person alice(net, folder / "w", 0, 1);
+  Person alice(net, directory / "w", 0, 1);
   alice.crash();
   {
-    const auto database = Database::open(folder / "w");
+    const auto database = Database::open(directory / "w");
     ASSERT_TRUE(database);
     ASSERT_TRUE((*database)->run("DROP TABLE locks; DROP TABLE instances; PRAGMA user_version = 1"));
   }
@@ -439,9 +439,9 @@ class SwapCrashes : public ::testing::Test {
     static_cast<void>(co_await wallet.propose_swap(Uid::genesis(0), {Uid::genesis(0), Uid::genesis(1)}));
     ended = true;
   }
-  static Task<void> join(Wallet& wallet, Uid swap, Uid account, DesiredDecision wish, bool& ended) {
+  static Task<void> join(Wallet& wallet, Uid swap, Uid account, DesiredDecision desired, bool& ended) {
     const auto accepted = co_await wallet.accept(swap, account);
-    if (accepted) static_cast<void>(co_await wallet.drive(swap, wish, seconds(60)));
+    if (accepted) static_cast<void>(co_await wallet.drive(swap, desired, seconds(60)));
     ended = true;
   }
   static void run_and_crash(LocalNetwork& net, Person& who, Task<void> task, const bool& ended, std::size_t steps) {
@@ -453,17 +453,17 @@ class SwapCrashes : public ::testing::Test {
   }
   // After the crash: whatever it was doing ends with this call, and both sides are left with one account each.
   static void expect_ends(LocalNetwork& net, Person& alice, Person& bob, const Uid& swap, const Uid& account,
-                          DesiredDecision wish) {
+                          DesiredDecision desired) {
     const auto entries = bob->instances();
     ASSERT_TRUE(entries);
     if (entries->empty() || entries->front().locked.empty()) {
       const auto accepted = net.run(bob->accept(swap, account));
       ASSERT_TRUE(accepted) << accepted.error().message;
     }
-    const auto one = net.run(bob->drive(swap, wish, seconds(120)));
+    const auto one = net.run(bob->drive(swap, desired, seconds(120)));
     ASSERT_TRUE(one) << one.error().message;
     ASSERT_TRUE(one->finished) << one->why;
-    if (wish == DesiredDecision::confirm) EXPECT_EQ(one->decided, Decision(Confirmed{}));
+    if (desired == DesiredDecision::confirm) EXPECT_EQ(one->decided, Decision(Confirmed{}));
     const auto other = net.run(alice->drive(swap, DesiredDecision::confirm, seconds(120)));
     ASSERT_TRUE(other) << other.error().message;
     ASSERT_TRUE(other->finished) << other->why;
@@ -482,25 +482,25 @@ class SwapCrashes : public ::testing::Test {
       EXPECT_EQ(owned, 1U);
     }
     for (auto& validator : net.validators) {
-      for (const auto& [place, hashes] : validator->seen_orders()) EXPECT_EQ(hashes.size(), 1U);
-      for (const auto& [place, decisions] : validator->precommitted()) EXPECT_EQ(decisions.size(), 1U);
+      for (const auto& [index, hashes] : validator->seen_orders()) EXPECT_EQ(hashes.size(), 1U);
+      for (const auto& [index, decisions] : validator->precommitted()) EXPECT_EQ(decisions.size(), 1U);
       EXPECT_EQ(validator->totals().conflicts, 0U);
     }
   }
-  void crash_while_joining(DesiredDecision wish) {
+  void crash_while_joining(DesiredDecision desired) {
     bool ended = false;
     std::size_t steps = 0;
     for (; !ended && !HasFailure(); steps += stride) {
       SCOPED_TRACE("crash after " + std::to_string(steps) + " steps");
-      zef::testing::TempDirectory folder;
+      zef::testing::TempDirectory directory;
       LocalNetwork net;
-      Person alice(net, folder / "alice", 0, 1);
-      Person bob(net, folder / "bob", 1, 1);
+      Person alice(net, directory / "alice", 0, 1);
+      Person bob(net, directory / "bob", 1, 1);
       const auto swap = net.run(alice->propose_swap(a, {a, b}));
       ASSERT_TRUE(swap);
       ASSERT_TRUE(net.run(alice->accept(*swap, a)));
-      run_and_crash(net, bob, join(bob.wallet(), *swap, b, wish, ended), ended, steps);
-      expect_ends(net, alice, bob, *swap, b, wish);
+      run_and_crash(net, bob, join(bob.wallet(), *swap, b, desired, ended), ended, steps);
+      expect_ends(net, alice, bob, *swap, b, desired);
     }
     EXPECT_GT(steps, 20 * stride);
   }
@@ -513,9 +513,9 @@ TEST_F(SwapCrashes, at_every_step_of_a_proposal_leave_one_or_none) {
   bool ended = false;
   for (std::size_t steps = 0; !ended && !HasFailure(); steps += 2) {
     SCOPED_TRACE("crash after " + std::to_string(steps) + " steps");
-    zef::testing::TempDirectory folder;
+    zef::testing::TempDirectory directory;
     LocalNetwork net;
-    Person alice(net, folder / "alice", 0, 1);
+    Person alice(net, directory / "alice", 0, 1);
     run_and_crash(net, alice, propose(alice.wallet(), ended), ended, steps);
     ASSERT_TRUE(net.run(alice->finish_pending()));
     const auto entries = alice->instances();
@@ -537,14 +537,14 @@ TEST_F(SwapCrashes, writes_that_fail_stop_there_and_are_made_up_for_later) {
                                            "UPDATE ON accounts", "UPDATE ON requests", "INSERT ON accounts"};
   for (const std::string& write : writes) {
     SCOPED_TRACE(write);
-    zef::testing::TempDirectory folder;
+    zef::testing::TempDirectory directory;
     LocalNetwork net;
-    Person alice(net, folder / "alice", 0, 1);
-    Person bob(net, folder / "bob", 1, 1);
+    Person alice(net, directory / "alice", 0, 1);
+    Person bob(net, directory / "bob", 1, 1);
     const auto swap = net.run(alice->propose_swap(a, {a, b}));
     ASSERT_TRUE(swap);
     ASSERT_TRUE(net.run(alice->accept(*swap, a)));
-    const auto database = Database::open(folder / "bob");
+    const auto database = Database::open(directory / "bob");
     ASSERT_TRUE(database);
     ASSERT_TRUE((*database)->run("CREATE TRIGGER full BEFORE " + write + " BEGIN SELECT RAISE(FAIL, 'no room'); END"));
     bob.restart();

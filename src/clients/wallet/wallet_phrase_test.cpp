@@ -20,7 +20,7 @@ using ::testing::HasSubstr;
 
 class Phrases : public ::testing::Test {
  protected:
-  Person person(const std::string& name = "w") { return {net, folder / name, 0, 1}; }
+  Person person(const std::string& name = "w") { return {net, directory / name, 0, 1}; }
   static PhraseKeys keys_of(Person& who) { return PhraseKeys(**who->phrase()); }
   // Makes the file one of an earlier version.
   void make_old(Person& who, int format) {
@@ -40,18 +40,18 @@ class Phrases : public ::testing::Test {
     return database ? (*database)->pragma("user_version").value_or(-1) : -1;
   }
   void copy(const std::filesystem::path& from, const std::string& to) {
-    std::filesystem::copy_file(from, folder / to);
-    ASSERT_EQ(::chmod((folder / to).c_str(), 0600), 0);
+    std::filesystem::copy_file(from, directory / to);
+    ASSERT_EQ(::chmod((directory / to).c_str(), 0600), 0);
   }
   std::unique_ptr<Wallet> open(const std::string& name, QuorumDriver* through = nullptr) {
-    auto wallet = Wallet::open(folder / name, net.executor, net.network.network());
+    auto wallet = Wallet::open(directory / name, net.executor, net.network.network());
     ZEF_CHECK(wallet);
     ZEF_CHECK((*wallet)->unlock(test_passphrase()));
     if (through) (*wallet)->connect(*through);
     return std::move(*wallet);
   }
 
-  zef::testing::TempDirectory folder;
+  zef::testing::TempDirectory directory;
   LocalNetwork net;
   const Uid a = Uid::genesis(0);
   const Uid b = Uid::genesis(1);
@@ -171,16 +171,16 @@ TEST_F(Phrases, backup_is_whole_while_the_wallet_is_in_use) {
   EXPECT_EQ(alice->unsaved_keys(), 1U);
   const auto beside = Wallet::open(alice.file(), net.executor, net.network.network(), {.only_look = true});
   ASSERT_TRUE(beside);
-  const auto made = (*beside)->backup(folder / "backup");
+  const auto made = (*beside)->backup(directory / "backup");
   ASSERT_TRUE(made) << made.error().message;
   EXPECT_EQ(alice->unsaved_keys(), 0U);
   EXPECT_FALSE((*beside)->set_label(a, "mine"));  // still only looks
   ASSERT_TRUE(net.run(alice->transfer(a, to(b, 1))));
 
   struct stat info{};
-  ASSERT_EQ(::stat((folder / "backup").c_str(), &info), 0);
+  ASSERT_EQ(::stat((directory / "backup").c_str(), &info), 0);
   EXPECT_EQ(info.st_mode & 0777U, 0600U);
-  EXPECT_EQ(alice->backup(folder / "backup").error().kind, ErrorKind::refused);
+  EXPECT_EQ(alice->backup(directory / "backup").error().kind, ErrorKind::refused);
   alice.crash();
   const auto quorum = net.driver();
   const auto wallet = open("backup", quorum.get());
@@ -191,20 +191,20 @@ TEST_F(Phrases, backup_is_whole_while_the_wallet_is_in_use) {
 
 TEST_F(Phrases, backup_without_room_leaves_nothing) {
   Person alice = person();
-  std::filesystem::create_directory(folder / "stick");
+  std::filesystem::create_directory(directory / "stick");
   const auto ignored = std::signal(SIGXFSZ, SIG_IGN);
   rlimit old{};
   ASSERT_EQ(::getrlimit(RLIMIT_FSIZE, &old), 0);
   const rlimit small{8192, old.rlim_max};
   ASSERT_EQ(::setrlimit(RLIMIT_FSIZE, &small), 0);
-  const auto made = alice->backup(folder / "stick/backup");
+  const auto made = alice->backup(directory / "stick/backup");
   ::setrlimit(RLIMIT_FSIZE, &old);
   std::signal(SIGXFSZ, ignored);
   ASSERT_FALSE(made);
   EXPECT_EQ(made.error().kind, ErrorKind::io);
-  EXPECT_THAT(made.error().message, HasSubstr((folder / "stick/backup") + ":"));
-  EXPECT_TRUE(std::filesystem::is_empty(folder / "stick"));
-  EXPECT_EQ(alice->backup(folder / "none/backup").error().kind, ErrorKind::io);
+  EXPECT_THAT(made.error().message, HasSubstr((directory / "stick/backup") + ":"));
+  EXPECT_TRUE(std::filesystem::is_empty(directory / "stick"));
+  EXPECT_EQ(alice->backup(directory / "none/backup").error().kind, ErrorKind::io);
 }
 
 }  // namespace

@@ -36,21 +36,21 @@ class Wallets : public ::testing::Test {
       accounts.push_back({Uid::genesis(i), net.key(i),
                           genesis_chain(net.network.genesis(), net.network.network(), i, true),
                           "account " + std::to_string(i)});
-    const auto created = Wallet::create(folder / name, net.network.id(), passphrase(), std::move(accounts),
+    const auto created = Wallet::create(directory / name, net.network.id(), passphrase(), std::move(accounts),
                                         net.executor.wall_now(), crypto::seal_parameters_min);
     ASSERT_TRUE(created) << created.error().message;
   }
   // By account a, which is alone in its wallet.
   std::unique_ptr<Wallet> copy_from_before_six_payments(QuorumDriver* through) {
     create("w", 0, 1);
-    std::filesystem::copy_file(folder / "w", folder / "copy");
-    std::filesystem::permissions(folder / "copy", std::filesystem::perms(0600));
+    std::filesystem::copy_file(directory / "w", directory / "copy");
+    std::filesystem::permissions(directory / "copy", std::filesystem::perms(0600));
     const auto wallet = open("w", quorum.get());
     for (int i = 0; i < 6; ++i) EXPECT_TRUE(net.run(wallet->transfer(a, to(b, 1))));
     return open("copy", through);
   }
   std::unique_ptr<Wallet> open(const std::string& name, QuorumDriver* through = nullptr, bool unlocked = true) {
-    auto wallet = Wallet::open(folder / name, net.executor, net.network.network());
+    auto wallet = Wallet::open(directory / name, net.executor, net.network.network());
     EXPECT_TRUE(wallet) << (wallet ? "" : wallet.error().message);
     if (!wallet) return nullptr;
     if (unlocked) EXPECT_TRUE((*wallet)->unlock(passphrase()));
@@ -58,19 +58,19 @@ class Wallets : public ::testing::Test {
     return std::move(*wallet);
   }
   Error open_error(const std::string& name) {
-    auto wallet = Wallet::open(folder / name, net.executor, net.network.network());
+    auto wallet = Wallet::open(directory / name, net.executor, net.network.network());
     EXPECT_FALSE(wallet);
     return wallet ? Error{} : wallet.error();
   }
   void expect_one_request_per_number() {
     for (auto& validator : net.validators) {
-      for (const auto& [place, hashes] : validator->seen_orders())
-        EXPECT_EQ(hashes.size(), 1U) << place.first.text() << " " << place.second.value();
-      for (const auto& [place, hashes] : validator->voted()) EXPECT_EQ(hashes.size(), 1U);
+      for (const auto& [index, hashes] : validator->seen_orders())
+        EXPECT_EQ(hashes.size(), 1U) << index.first.text() << " " << index.second.value();
+      for (const auto& [index, hashes] : validator->voted()) EXPECT_EQ(hashes.size(), 1U);
     }
   }
 
-  zef::testing::TempDirectory folder;
+  zef::testing::TempDirectory directory;
   LocalNetwork net;
   std::unique_ptr<QuorumDriver> quorum = net.driver();
   const Uid a = Uid::genesis(0);
@@ -294,7 +294,7 @@ TEST_F(Wallets, a_page_of_history_is_a_part_of_all) {
       ASSERT_TRUE(net.run(wallet->sync(a)));
     }
   }
-  const auto file = *WalletFile::open(folder / "w", net.executor, net.network.id());
+  const auto file = *WalletFile::open(directory / "w", net.executor, net.network.id());
   const auto amounts = [&](std::size_t limit, std::size_t skip) {
     std::vector<std::uint64_t> result;
     for (const StoredEvent& event : *file->events(a, skip, limit))
@@ -315,7 +315,7 @@ TEST_F(Wallets, a_page_of_history_is_a_part_of_all) {
 
 TEST_F(Wallets, a_proof_of_several_requests_is_kept_once_and_found_for_each) {
   create("w", 0, 1);
-  const auto file = *WalletFile::open(folder / "w", net.executor, net.network.id());
+  const auto file = *WalletFile::open(directory / "w", net.executor, net.network.id());
   protocol::testing::Chain chain(net.network, 0);
   std::vector<Request> requests;
   for (std::uint64_t i = 0; i < 6; ++i) requests.push_back(chain.next(protocol::testing::pay(b, 1 + i)));
@@ -360,11 +360,11 @@ TEST_P(Crashes, at_every_step_leave_a_wallet_that_finishes_and_signs_nothing_twi
   }
   bool ended = false;
   for (std::size_t steps = 0; !ended; ++steps) {
-    zef::testing::TempDirectory folder;
-    std::filesystem::copy_file(origin / "w", folder / "w");
+    zef::testing::TempDirectory directory;
+    std::filesystem::copy_file(origin / "w", directory / "w");
     LocalNetwork net({.validators = 4, .accounts = 4});
     const auto reopen = [&](QuorumDriver& quorum) {
-      auto wallet = Wallet::open(folder / "w", net.executor, net.network.network());
+      auto wallet = Wallet::open(directory / "w", net.executor, net.network.network());
       ZEF_CHECK(wallet);
       ZEF_CHECK((*wallet)->unlock(passphrase()));
       (*wallet)->connect(quorum);
@@ -400,7 +400,7 @@ TEST_P(Crashes, at_every_step_leave_a_wallet_that_finishes_and_signs_nothing_twi
       }
     }
     for (auto& validator : net.validators) {
-      for (const auto& [place, hashes] : validator->seen_orders()) ASSERT_EQ(hashes.size(), 1U) << steps << " steps";
+      for (const auto& [index, hashes] : validator->seen_orders()) ASSERT_EQ(hashes.size(), 1U) << steps << " steps";
       EXPECT_EQ(validator->totals().conflicts, 0U);
     }
   }
@@ -414,7 +414,7 @@ TEST_F(Wallets, a_second_request_for_a_number_is_refused_by_the_file_itself) {
     for (const std::size_t i : {0, 1}) net[i].set_fault(Fault::busy);  // they answer, and do not vote
     ASSERT_FALSE(net.run(wallet->transfer(a, to(b, 300))));            // pending
   }
-  auto database = Database::open(folder / "w");
+  auto database = Database::open(directory / "w");
   ASSERT_TRUE(database);
   const auto second =
       (*database)->run("INSERT INTO requests SELECT uid, number, x'00', x'00', NULL, 0, 0 FROM requests");
@@ -444,7 +444,7 @@ TEST_F(Wallets, a_pending_request_is_finished_before_the_next) {
 TEST_F(Wallets, of_another_network_are_refused) {
   create("w", 0, 1);
   LocalNetwork other({.seed = 9});
-  const auto wallet = Wallet::open(folder / "w", other.executor, other.network.network());
+  const auto wallet = Wallet::open(directory / "w", other.executor, other.network.network());
   ASSERT_FALSE(wallet);
   EXPECT_EQ(wallet.error().kind, ErrorKind::refused);
   EXPECT_THAT(wallet.error().message, HasSubstr(other.network.id().hex()));
@@ -478,7 +478,7 @@ TEST_F(Wallets, the_same_payment_after_a_crash_pays_once) {
 TEST_F(Wallets, who_only_looks_goes_on_beside_another_process) {
   create("w", 0, 2);
   const auto wallet = open("w", quorum.get());
-  const auto beside = Wallet::open(folder / "w", net.executor, net.network.network(), {.only_look = true});
+  const auto beside = Wallet::open(directory / "w", net.executor, net.network.network(), {.only_look = true});
   ASSERT_TRUE(beside) << beside.error().message;
   ASSERT_TRUE(net.run(wallet->transfer(a, to(b, 300))));
   EXPECT_EQ((*beside)->accounts()->size(), 2U);
@@ -495,7 +495,7 @@ TEST_F(Wallets, changes_wait_for_another_process) {
     wallet.reset();
   };
   const auto open_waiting = [&](const WalletUse& use) {
-    return Wallet::open(folder / "w", net.executor, net.network.network(), use);
+    return Wallet::open(directory / "w", net.executor, net.network.network(), use);
   };
 
   const auto impatient = open_waiting({.wait_max = std::chrono::milliseconds(1)});
@@ -511,12 +511,12 @@ TEST_F(Wallets, changes_wait_for_another_process) {
 
 TEST_F(Wallets, a_new_one_does_not_take_what_an_old_one_left) {
   create("w", 0, 1);
-  std::filesystem::rename(folder / "w", folder / "moved");
-  std::ofstream(folder / "w-wal") << "changes";
-  const auto made = Wallet::create(folder / "w", net.network.id(), passphrase(), {}, net.executor.wall_now());
+  std::filesystem::rename(directory / "w", directory / "moved");
+  std::ofstream(directory / "w-wal") << "changes";
+  const auto made = Wallet::create(directory / "w", net.network.id(), passphrase(), {}, net.executor.wall_now());
   ASSERT_FALSE(made);
   EXPECT_EQ(made.error().kind, ErrorKind::refused);
-  EXPECT_TRUE(std::filesystem::exists(folder / "w-wal"));
+  EXPECT_TRUE(std::filesystem::exists(directory / "w-wal"));
 }
 
 TEST_F(Wallets, only_one_process_has_it_open) {
@@ -528,7 +528,7 @@ TEST_F(Wallets, only_one_process_has_it_open) {
   const pid_t child = ::fork();
   ASSERT_GE(child, 0);
   if (child == 0) {
-    const auto wallet = Wallet::open(folder / "w", net.executor, net.network.network());
+    const auto wallet = Wallet::open(directory / "w", net.executor, net.network.network());
     char byte = wallet ? 'y' : 'n';
     if (::write(ready[1], &byte, 1) != 1) ::_exit(1);
     ::close(quit[1]);
@@ -548,7 +548,7 @@ TEST_F(Wallets, only_one_process_has_it_open) {
 
 TEST_F(Wallets, never_replace_a_file) {
   create("w", 0, 1);
-  const auto again = Wallet::create(folder / "w", net.network.id(), passphrase(), {}, net.executor.wall_now(),
+  const auto again = Wallet::create(directory / "w", net.network.id(), passphrase(), {}, net.executor.wall_now(),
                                     crypto::seal_parameters_min);
   ASSERT_FALSE(again);
   EXPECT_EQ(again.error().kind, ErrorKind::refused);
@@ -557,26 +557,26 @@ TEST_F(Wallets, never_replace_a_file) {
 TEST_F(Wallets, readable_by_others_are_refused) {
   create("w", 0, 1);
   struct stat info{};
-  ASSERT_EQ(::stat((folder / "w").c_str(), &info), 0);
+  ASSERT_EQ(::stat((directory / "w").c_str(), &info), 0);
   EXPECT_EQ(info.st_mode & 0777U, 0600U);
-  ASSERT_EQ(::chmod((folder / "w").c_str(), 0644), 0);
+  ASSERT_EQ(::chmod((directory / "w").c_str(), 0644), 0);
   EXPECT_THAT(open_error("w").message, HasSubstr("chmod 600"));
 }
 
 TEST_F(Wallets, missing_or_foreign_files_are_told_apart) {
   EXPECT_EQ(open_error("none").kind, ErrorKind::not_found);
-  std::ofstream(folder / "text") << "this is no database, but it is long enough to be read as one"
-                                 << std::string(4096, 'x');
-  ASSERT_EQ(::chmod((folder / "text").c_str(), 0600), 0);
+  std::ofstream(directory / "text") << "this is no database, but it is long enough to be read as one"
+                                    << std::string(4096, 'x');
+  ASSERT_EQ(::chmod((directory / "text").c_str(), 0600), 0);
   EXPECT_EQ(open_error("text").kind, ErrorKind::corrupt);
-  std::ofstream(folder / "empty").close();
-  ASSERT_EQ(::chmod((folder / "empty").c_str(), 0600), 0);
+  std::ofstream(directory / "empty").close();
+  ASSERT_EQ(::chmod((directory / "empty").c_str(), 0600), 0);
   EXPECT_EQ(open_error("empty").kind, ErrorKind::invalid_input);
 }
 
 TEST_F(Wallets, damaged_files_say_so) {
   create("w", 0, 4);
-  std::fstream file(folder / "w", std::ios::in | std::ios::out | std::ios::binary);
+  std::fstream file(directory / "w", std::ios::in | std::ios::out | std::ios::binary);
   file.seekp(4096);
   file << std::string(4096, '\xa5');
   file.close();
@@ -587,7 +587,7 @@ TEST_F(Wallets, damaged_files_say_so) {
 
 TEST_F(Wallets, a_full_disk_fails_the_operation_before_anything_is_sent) {
   create("w", 0, 1);
-  auto file = WalletFile::open(folder / "w", net.executor, net.network.id());
+  auto file = WalletFile::open(directory / "w", net.executor, net.network.id());
   ASSERT_TRUE(file);
   // The database's own limit gives the very error of a disk without room.
   ASSERT_TRUE((*file)->database().run("PRAGMA max_page_count = 1"));  // as many as there are
@@ -605,7 +605,7 @@ TEST_F(Wallets, a_full_disk_fails_the_operation_before_anything_is_sent) {
 
 TEST_F(Wallets, no_key_stands_in_the_file_in_clear) {
   create("w", 0, 1);
-  std::ifstream in(folder / "w", std::ios::binary);
+  std::ifstream in(directory / "w", std::ios::binary);
   const std::string content((std::istreambuf_iterator<char>(in)), {});
   EXPECT_EQ(content.find(as_text(net.network.account_key(0).seed())), std::string::npos);
   EXPECT_NE(content.find(as_text(net.network.account_key(0).public_key().view())), std::string::npos);

@@ -28,12 +28,12 @@ class References : public ::testing::Test {
   }
 
   static constexpr std::uint64_t tag = 1;  // the unit that a tag burns
-  zef::testing::TempDirectory folder;
+  zef::testing::TempDirectory directory;
   LocalNetwork net;
   const Uid a = Uid::genesis(0);
   const Uid b = Uid::genesis(1);
   const Uid c = Uid::genesis(2);
-  Person alice{net, folder / "alice", 0, 2};
+  Person alice{net, directory / "alice", 0, 2};
 };
 
 TEST_F(References, the_same_one_pays_once) {
@@ -121,7 +121,7 @@ TEST_F(References, take_over_the_same_payment_that_was_signed_without_one) {
 }
 
 TEST_F(References, pay_once_from_an_older_backup) {
-  Person restored(alice, folder / "restored");
+  Person restored(alice, directory / "restored");
   const Request first = pay("invoice 7", 300).value().request;
   ASSERT_TRUE(pay("invoice 8", 300));
   const auto again = net.run(restored->transfer_once(a, to(b, 300), "invoice 7"));
@@ -134,7 +134,7 @@ TEST_F(References, pay_once_from_an_older_backup) {
 }
 
 TEST_F(References, a_backup_does_not_report_an_abandoned_payment_as_unpaid) {
-  Person restored(alice, folder / "restored");
+  Person restored(alice, directory / "restored");
   abandon_after_one_vote("refund", 300);
   const auto found = net.run(restored->recall_reference(a, "refund")).value();
   EXPECT_TRUE(found && found->done);
@@ -142,7 +142,7 @@ TEST_F(References, a_backup_does_not_report_an_abandoned_payment_as_unpaid) {
 }
 
 TEST_F(References, a_history_check_sees_a_payment_that_is_completed_just_before_signing) {
-  Person restored(alice, folder / "restored");
+  Person restored(alice, directory / "restored");
   abandon_after_one_vote("refund", 300);
   const Wallet::HistoryCheck is_first = [&]() -> Task<Outcome<void>> {
     if (restored->account(a)->chain.next == SequenceNumber(0)) co_return Outcome<void>{};
@@ -155,7 +155,7 @@ TEST_F(References, a_history_check_sees_a_payment_that_is_completed_just_before_
 }
 
 TEST_F(References, find_the_payment_that_emptied_the_account) {
-  Person restored(alice, folder / "restored");
+  Person restored(alice, directory / "restored");
   ASSERT_TRUE(pay("all", 1'000'000 - tag));
   EXPECT_TRUE(net.run(restored->transfer_once(a, to(b, 1'000'000 - tag), "all")).value().acknowledged.empty());
 }
@@ -163,7 +163,7 @@ TEST_F(References, find_the_payment_that_emptied_the_account) {
 TEST_F(References, pay_once_from_a_backup_whenever_the_original_was_lost) {
   for (std::size_t i = 0; i < net.validators.size(); ++i)
     net[i].set_delays([] { return std::chrono::microseconds(400); });
-  Person restored(alice, folder / "restored");
+  Person restored(alice, directory / "restored");
   for (std::uint64_t ticks = 0; ticks < 20; ++ticks) {
     const std::string reference = "invoice " + std::to_string(ticks);
     ASSERT_TRUE(net.run(alice->sync(a)));
@@ -180,7 +180,7 @@ TEST_F(References, pay_once_from_a_backup_whenever_the_original_was_lost) {
 }
 
 TEST_F(References, pay_once_if_a_copy_has_completed_the_abandoned_order) {
-  Person copy(alice, folder / "copy");
+  Person copy(alice, directory / "copy");
   abandon_after_one_vote("invoice 7", 300);
   ASSERT_TRUE(net.run(copy->transfer(a, to(c, 1))));
   EXPECT_EQ(pay("invoice 7", 300).value().request.sequence_number, SequenceNumber(0));

@@ -32,13 +32,13 @@ class PayerAndNewcomer : public ::testing::Test {
   }
 
   static constexpr Duration tick = std::chrono::microseconds(400);
-  zef::testing::TempDirectory folder;
+  zef::testing::TempDirectory directory;
   LocalNetwork net{{.balance = 1'000'000'000, .fees = protocol::testing::test_fees}};
   std::unique_ptr<QuorumDriver> observer = net.driver();
   const Uid a = Uid::genesis(4);
   const Uid b = Uid::genesis(5);
-  Person alice{net, folder / "alice", 4, 2};
-  Person bob{net, folder / "bob", 0, 0};
+  Person alice{net, directory / "alice", 4, 2};
+  Person bob{net, directory / "bob", 0, 0};
 };
 
 }  // namespace zef::wallet::testing
