@@ -18,11 +18,11 @@ void Events::add(const SignedAccountState& now, std::optional<std::uint64_t> aft
                                                .peer = peer,
                                                .stream = {executor_, std::move(stream)},
                                                .known = after.value_or(now.state.received),
-                                               .told = {}});
+                                               .sent = {}});
   open_.emplace(reader.id, &reader);
   sources_.add(peer, reader.id);
   std::string text;
-  tell_state(reader, now, text);
+  send_state(reader, now, text);
   if (readers.size() == 1) scope_.spawn(watch(account));
 }
 
@@ -48,23 +48,23 @@ Task<> Events::watch(Uid account) {
 }
 
 // `text` is made once for all readers.
-void Events::tell_state(Reader& reader, const SignedAccountState& now, std::string& text) {
-  if (reader.known != now.state.received || reader.told == now.state) return;
+void Events::send_state(Reader& reader, const SignedAccountState& now, std::string& text) {
+  if (reader.known != now.state.received || reader.sent == now.state) return;
   if (text.empty()) text = rest::event_text(reader.known, "state", codec::to_json(now).dump());
   reader.stream.send(text);
-  reader.told = now.state;
+  reader.sent = now.state;
 }
 
 Task<> Events::look(const Uid& account, Readers& readers) {
   const auto answer = co_await ask_(QueryAccount{account, {}});
   const auto* now = answer ? std::get_if<SignedAccountState>(&*answer) : nullptr;
   if (now == nullptr) co_return;
-  co_await tell_credits(account, readers, now->state.received);
+  co_await send_credits(account, readers, now->state.received);
   std::string text;
-  for (Reader& reader : readers) tell_state(reader, *now, text);
+  for (Reader& reader : readers) send_state(reader, *now, text);
 }
 
-Task<> Events::tell_credits(const Uid& account, Readers& readers, std::uint64_t until) {
+Task<> Events::send_credits(const Uid& account, Readers& readers, std::uint64_t until) {
   while (true) {
     std::uint64_t from = until;
     for (const Reader& reader : readers)

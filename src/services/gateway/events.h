@@ -50,14 +50,14 @@ class Events {
     std::string peer;
     rest::EventStream stream;
     std::uint64_t known = 0;                     // credits
-    std::optional<protocol::AccountState> told;  // the newest state
+    std::optional<protocol::AccountState> sent;  // the newest state
   };
   using Readers = std::list<Reader>;
 
   Task<> watch(protocol::Uid account);
   Task<> look(const protocol::Uid& account, Readers& readers);
-  Task<> tell_credits(const protocol::Uid& account, Readers& readers, std::uint64_t until);
-  static void tell_state(Reader& reader, const protocol::SignedAccountState& now, std::string& text);
+  Task<> send_credits(const protocol::Uid& account, Readers& readers, std::uint64_t until);
+  static void send_state(Reader& reader, const protocol::SignedAccountState& now, std::string& text);
   void end(Reader& reader);
 
   Executor& executor_;

@@ -32,7 +32,7 @@ class EventsTest : public ::testing::Test {
  protected:
   // A validator with one account.
   Task<std::optional<Answer>> answer(Query query) {
-    ++questions_;
+    ++queries_;
     if (silent_) co_return std::nullopt;
     if (const auto* page = std::get_if<QueryReceived>(&query)) {
       ReceivedPage result{.credits = {}, .next = page->from, .total = credits_};
@@ -62,7 +62,7 @@ class EventsTest : public ::testing::Test {
   zef::testing::ManualExecutor executor_;
   std::uint64_t credits_ = 3;
   Balance balance_ = 0;
-  std::uint64_t questions_ = 0;
+  std::uint64_t queries_ = 0;
   bool silent_ = false;
   Events events_{executor_, [this](Query query) { return answer(std::move(query)); }, {.streams_max = 2, .page = 2}};
 };
@@ -106,17 +106,17 @@ TEST_F(EventsTest, many_readers_cost_one_question_and_leave_one_by_one) {
   EXPECT_FALSE(events_.admits("10.0.0.1:2"));
   executor_.advance(seconds(1));
   EXPECT_THAT(ids(*other), ElementsAre("1", "2", "3"));
-  const std::uint64_t before = questions_;
+  const std::uint64_t before = queries_;
   executor_.advance(seconds(1));
-  EXPECT_EQ(questions_, before + 1);
+  EXPECT_EQ(queries_, before + 1);
   one->open = false;
   executor_.advance(seconds(1));
   EXPECT_EQ(events_.streams(), 1U);
   other->open = false;
   executor_.advance(seconds(2));
-  const std::uint64_t after = questions_;
+  const std::uint64_t after = queries_;
   executor_.advance(seconds(60));
-  EXPECT_EQ(questions_, after);
+  EXPECT_EQ(queries_, after);
 }
 
 }  // namespace

@@ -46,7 +46,7 @@ struct Gateway::State {
         options(std::move(o)),
         router(service_of(options)),
         upstream(l, transport, options.balancers,
-                 {.queries_max = options.questions_max, .response_time_max = options.answer_time_max}),
+                 {.queries_max = options.queries_max, .response_time_max = options.answer_time_max}),
         events(l, [this](const Query& query) { return decoded(upstream.poll(codec::encode(query))); },
                {.period = options.events_period, .streams_max = options.events_max}),
         operator_view(l, options.operator_view) {
@@ -60,7 +60,7 @@ struct Gateway::State {
                 .summary = "The validator's status, for its operator",
                 .needs_token = true},
                [this](const rest::Request& request, rest::Reply reply) {
-                 scope.spawn(tell_operator(request.header("authorization"), std::move(reply)));
+                 scope.spawn(serve_operator(request.header("authorization"), std::move(reply)));
                });
     router.serve_files([this](std::string_view path) { return page_at(path, options.page); });
   }
@@ -105,27 +105,27 @@ struct Gateway::State {
     handler(request, std::move(reply));
   }
 
-  Task<> tell_operator(std::string authorization, rest::Reply reply) {
+  Task<> serve_operator(std::string authorization, rest::Reply reply) {
     reply.send(co_await operator_view.look(std::move(authorization)));
   }
 
   void on_query(const Route& route, const rest::Request& request, rest::Reply reply) {
-    auto question = understand(route, request);
-    if (!question) return reply.send(std::unexpected(std::move(question.error())));
-    Bytes query = codec::encode(question->query);
+    auto pending = understand(route, request);
+    if (!pending) return reply.send(std::unexpected(std::move(pending.error())));
+    Bytes query = codec::encode(pending->query);
     // Only short queries shape their response, and a decoded one takes many times its size.
-    if (query.size() > kept_query_bytes_max) question->query = QueryNetwork{};
-    scope.spawn(serve(request.peer, std::move(*question), std::move(query), std::move(reply)));
+    if (query.size() > kept_query_bytes_max) pending->query = QueryNetwork{};
+    scope.spawn(serve(request.peer, std::move(*pending), std::move(query), std::move(reply)));
   }
 
-  Task<> serve(std::string peer, Question question, Bytes query, rest::Reply reply) {
+  Task<> serve(std::string peer, RoutedQuery request, Bytes query, rest::Reply reply) {
     const MonotonicTime began = loop.now();
-    const auto said = co_await upstream.ask(std::move(peer), std::move(query));
-    if (!std::holds_alternative<AwaitReceived>(question.query)) metrics.latency.add(loop.now() - began);
-    if (said) co_return reply.send(page_of(question, *said));
+    const auto reported = co_await upstream.ask(std::move(peer), std::move(query));
+    if (!std::holds_alternative<AwaitReceived>(request.query)) metrics.latency.add(loop.now() - began);
+    if (reported) co_return reply.send(page_of(request, *reported));
     ++metrics.unanswered;
-    digest.warning("the validator does not respond", {{"why", said.error().message}});
-    reply.send(said.error().kind == ErrorKind::invalid_input
+    digest.warning("the validator does not respond", {{"why", reported.error().message}});
+    reply.send(reported.error().kind == ErrorKind::invalid_input
                    ? rest::problem(413, "TooLong", "the query is too long for the validator")
                    : no_answer());
   }
@@ -134,9 +134,9 @@ struct Gateway::State {
     return decoded(upstream.ask(peer, codec::encode(query)));
   }
   static Task<std::optional<Answer>> decoded(Task<Result<Bytes>> call) {
-    const auto said = co_await std::move(call);
-    if (!said) co_return std::nullopt;
-    auto answer = codec::decode<Answer>(*said);
+    const auto reported = co_await std::move(call);
+    if (!reported) co_return std::nullopt;
+    auto answer = codec::decode<Answer>(*reported);
     co_return answer ? std::optional(std::move(*answer)) : std::nullopt;
   }
 
@@ -182,7 +182,7 @@ Result<net::Address> Gateway::start() {
   ZEF_TRY_ASSIGN(auto& server, net::HttpServer::serve(state_->loop, state_->options.address, state_->router.handler(),
                                                       {.connections_max = state_->options.connections_max,
                                                        .body_bytes_max = body_bytes_max,
-                                                       .door = state_->options.door}));
+                                                       .door = state_->options.listener}));
   state_->server = std::move(server);
   return state_->server->address();
 }

@@ -20,15 +20,15 @@ namespace zef::gateway {
 
 struct Options {
   net::Address address;
-  net::ListenerOptions door{};
+  net::ListenerOptions listener{};
   std::vector<net::Address> balancers;  // of the validator; one that does not answer is left for another
   std::string version;                  // of the program
   PageOptions page;
   OperatorOptions operator_view{};
   Duration answer_time_max = std::chrono::seconds(20);  // a balancer holds a question for 15 while a worker is replaced
   std::size_t connections_max = 8192;
-  std::size_t questions_max = 4096;  // in flight; beyond, the heaviest clients get 503
-  std::size_t events_max = 5000;     // streams of events
+  std::size_t queries_max = 4096;  // in flight; beyond, the heaviest clients get 503
+  std::size_t events_max = 5000;   // streams of events
   Duration events_period = std::chrono::seconds(1);
 };
 

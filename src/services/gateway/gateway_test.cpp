@@ -87,10 +87,10 @@ TEST_F(GatewayTest, the_description_names_every_route_and_refers_to_nothing_that
   for (const Route& route : routes()) EXPECT_TRUE(description["paths"].contains(route.endpoint.path));
   EXPECT_TRUE(description["paths"].contains(events_endpoint().path));
   const std::string text = description.dump();
-  const std::string place = "#/components/schemas/";
+  const std::string location = "#/components/schemas/";
   std::size_t references = 0;
-  for (std::size_t at = text.find(place); at != std::string::npos; at = text.find(place, at + 1), ++references) {
-    const std::size_t from = at + place.size();
+  for (std::size_t at = text.find(location); at != std::string::npos; at = text.find(location, at + 1), ++references) {
+    const std::size_t from = at + location.size();
     EXPECT_TRUE(description["components"]["schemas"].contains(text.substr(from, text.find('"', from) - from)));
   }
   EXPECT_GT(references, 50U);

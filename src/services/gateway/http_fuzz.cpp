@@ -12,13 +12,13 @@ struct FuzzedGateway {
     zef::log::set_level(zef::log::Level::error);
     ZEF_CHECK(gateway.start());
   }
-  zef::testing::TempDirectory folder;
+  zef::testing::TempDirectory directory;
   zef::net::Loop loop;
   zef::gateway::testing::FakeBalancer balancer{loop};
   zef::gateway::Gateway gateway{loop,
                                 balancer.transport(),
                                 {.address = {},
-                                 .door = {.socket = folder / "http"},
+                                 .listener = {.socket = directory / "http"},
                                  .balancers = {balancer.address()},
                                  .version = "1",
                                  .page = {}}};
@@ -28,6 +28,6 @@ struct FuzzedGateway {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   static FuzzedGateway fuzzed;
-  (void)zef::rest::testing::exchange(fuzzed.loop, fuzzed.folder / "http", {data, size});
+  (void)zef::rest::testing::exchange(fuzzed.loop, fuzzed.directory / "http", {data, size});
   return 0;
 }

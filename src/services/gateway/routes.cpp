@@ -185,22 +185,22 @@ struct StatusOf {
 };
 
 // Where the next page of a list is.
-std::optional<std::string> next_page(const Question& question, const Answer& answer) {
+std::optional<std::string> next_page(const RoutedQuery& query, const Answer& answer) {
   const auto link = [&](std::uint64_t from, std::uint32_t limit) {
-    return fmt::format("<{}?from={}&limit={}>; rel=\"next\"", question.path, from, limit);
+    return fmt::format("<{}?from={}&limit={}>; rel=\"next\"", query.path, from, limit);
   };
   const auto* executed = std::get_if<ExecutedPage>(&answer);
-  const auto* asked_executed = std::get_if<QueryExecuted>(&question.query);
+  const auto* asked_executed = std::get_if<QueryExecuted>(&query.query);
   if (executed != nullptr && asked_executed != nullptr && executed->more_from)
     return link(executed->more_from->value(), asked_executed->limit);
   const auto* received = std::get_if<ReceivedPage>(&answer);
-  const auto* asked_received = std::get_if<QueryReceived>(&question.query);
+  const auto* asked_received = std::get_if<QueryReceived>(&query.query);
   if (received != nullptr && asked_received != nullptr && received->next < received->total)
     return link(received->next, asked_received->limit);
   // The other route that returns OwnedPages takes its cursors in the body.
-  if (const auto* owned = std::get_if<OwnedPages>(&answer); owned != nullptr && !question.route->any_answer)
+  if (const auto* owned = std::get_if<OwnedPages>(&answer); owned != nullptr && !query.route->any_answer)
     if (const OwnedPage& page = owned->pages.front(); page.more && !page.accounts.empty())
-      return fmt::format("<{}?after={}:{}>; rel=\"next\"", question.path, page.accounts.back().magnitude,
+      return fmt::format("<{}?after={}:{}>; rel=\"next\"", query.path, page.accounts.back().magnitude,
                          page.accounts.back().account.text());
   return std::nullopt;
 }
@@ -274,13 +274,13 @@ std::expected<Uid, Problem> account_in(const rest::Request& request) {
   return bad_request(fmt::format("'{}' is not an account: accounts are written like 3 or 3/0/17", request.argument));
 }
 
-std::expected<Question, Problem> understand(const Route& route, const rest::Request& request) {
+std::expected<RoutedQuery, Problem> understand(const Route& route, const rest::Request& request) {
   ZEF_TRY_ASSIGN(auto& understood, route.understand(request));
-  return Question{.query = std::move(understood),
-                  .route = &route,
-                  .path = request.target.substr(0, request.target.find('?')),
-                  .form = request.header("accept").contains(bcs_type) ? Form::bcs : Form::json,
-                  .known_tag = request.header("if-none-match")};
+  return RoutedQuery{.query = std::move(understood),
+                     .route = &route,
+                     .path = request.target.substr(0, request.target.find('?')),
+                     .form = request.header("accept").contains(bcs_type) ? Form::bcs : Form::json,
+                     .known_tag = request.header("if-none-match")};
 }
 
 Problem problem_of(const Refusal& refusal) {
@@ -293,34 +293,34 @@ Problem problem_of(const Refusal& refusal) {
   return problem;
 }
 
-net::Page page_of(const Question& question, ByteView bytes) {
+net::Page page_of(const RoutedQuery& query, ByteView bytes) {
   const auto answer = codec::decode<Answer>(bytes);
   if (!answer)
     return rest::page_of(
         Problem{.status = 502, .kind = "UnknownAnswer", .detail = "the validator returned an unknown response"});
   if (const auto* refused = std::get_if<Refused>(&*answer)) {
     net::Page page = rest::page_of(problem_of(refused->why));
-    if (question.form == Form::json) return page;
+    if (query.form == Form::json) return page;
     page.content_type = bcs_type;
     page.body = std::string(as_text(bytes));
     return page;
   }
 
-  net::Page page{.content_type = std::string(question.form == Form::bcs ? bcs_type : json_type), .body = {}};
-  if (const auto next = next_page(question, *answer)) page.headers.emplace_back("Link", *next);
+  net::Page page{.content_type = std::string(query.form == Form::bcs ? bcs_type : json_type), .body = {}};
+  if (const auto next = next_page(query, *answer)) page.headers.emplace_back("Link", *next);
   if (const auto* state = std::get_if<SignedAccountState>(&*answer)) {
     const std::string tag = tag_of(*state);
     page.headers.emplace_back("ETag", tag);
-    if (std::holds_alternative<QueryAccount>(question.query) && question.known_tag.contains(tag)) {
+    if (std::holds_alternative<QueryAccount>(query.query) && query.known_tag.contains(tag)) {
       page.status = 304;
       return page;
     }
   }
-  if (question.form == Form::bcs) {
+  if (query.form == Form::bcs) {
     page.body = std::string(as_text(bytes));
     return page;
   }
-  if (question.route->any_answer)
+  if (query.route->any_answer)
     codec::write_json(page.body, *answer);
   else
     std::visit([&page](const auto& it) { codec::write_json(page.body, it); }, *answer);

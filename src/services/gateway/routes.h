@@ -28,17 +28,17 @@ struct Route {
 
 enum class Form { json, bcs };
 
-struct Question {
+struct RoutedQuery {
   protocol::Query query;
   const Route* route;
   std::string path;  // without its query
   Form form = Form::json;
   std::string known_tag;  // If-None-Match
 };
-[[nodiscard]] std::expected<Question, Problem> understand(const Route& route, const rest::Request& request);
+[[nodiscard]] std::expected<RoutedQuery, Problem> understand(const Route& route, const rest::Request& request);
 
 // `answer`: BCS(Answer).
-[[nodiscard]] net::Page page_of(const Question& question, ByteView answer);
+[[nodiscard]] net::Page page_of(const RoutedQuery& query, ByteView answer);
 [[nodiscard]] Problem problem_of(const protocol::Refusal& refusal);
 
 // The account in the request's path.

@@ -22,8 +22,8 @@ using ::testing::HasSubstr;
 const std::string bcs = "application/octet-stream";
 
 // Through a router, as in the gateway.
-std::expected<Question, Problem> understand(const net::HttpRequest& request) {
-  std::optional<std::expected<Question, Problem>> result;
+std::expected<RoutedQuery, Problem> understand(const net::HttpRequest& request) {
+  std::optional<std::expected<RoutedQuery, Problem>> result;
   rest::Router router({});
   for (const Route& route : routes())
     router.add(route.endpoint, [&](const rest::Request& it, rest::Reply) { result = gateway::understand(route, it); });
@@ -37,19 +37,19 @@ std::expected<Question, Problem> understand(const net::HttpRequest& request) {
 
 template <class T>
 T asked(const net::HttpRequest& request) {
-  const auto question = understand(request);
-  EXPECT_TRUE(question) << request.target << ": " << question.error().detail;
-  return question ? std::get<T>(question->query) : T();
+  const auto query = understand(request);
+  EXPECT_TRUE(query) << request.target << ": " << query.error().detail;
+  return query ? std::get<T>(query->query) : T();
 }
 Problem refused(const net::HttpRequest& request) {
-  const auto question = understand(request);
-  EXPECT_FALSE(question) << request.target;
-  return question ? Problem() : question.error();
+  const auto query = understand(request);
+  EXPECT_FALSE(query) << request.target;
+  return query ? Problem() : query.error();
 }
-Question question_of(const net::HttpRequest& request) {
-  auto question = understand(request);
-  EXPECT_TRUE(question);
-  return std::move(*question);
+RoutedQuery query_of(const net::HttpRequest& request) {
+  auto query = understand(request);
+  EXPECT_TRUE(query);
+  return std::move(*query);
 }
 std::string header(const net::Page& page, std::string_view name) {
   for (const auto& [key, value] : page.headers)
@@ -127,32 +127,32 @@ TEST(GatewayRoutes, answers_are_json_or_the_validators_own_bytes) {
   state.state.balance = 5;
   const Bytes answer = codec::encode(Answer(state));
   net::HttpRequest request = get("/v1/accounts/3");
-  const net::Page page = page_of(question_of(request), answer);
+  const net::Page page = page_of(query_of(request), answer);
   EXPECT_EQ(Json::parse(page.body)["state"]["balance"], "5");
   request.headers["accept"] = bcs;
-  EXPECT_EQ(page_of(question_of(request), answer).body, as_text(answer));
+  EXPECT_EQ(page_of(query_of(request), answer).body, as_text(answer));
 
   state.state.nonce.bytes[0] = 1;  // says the same in another answer
   request.headers["if-none-match"] = header(page, "ETag");
-  EXPECT_EQ(page_of(question_of(request), codec::encode(Answer(state))).status, 304U);
+  EXPECT_EQ(page_of(query_of(request), codec::encode(Answer(state))).status, 304U);
   state.state.balance = 6;
-  EXPECT_EQ(page_of(question_of(request), codec::encode(Answer(state))).status, 200U);
+  EXPECT_EQ(page_of(query_of(request), codec::encode(Answer(state))).status, 200U);
 }
 
 TEST(GatewayRoutes, pages_link_to_the_next_one) {
-  const Question question = question_of(get("/v1/accounts/3/credits?from=5&limit=1"));
+  const RoutedQuery query = query_of(get("/v1/accounts/3/credits?from=5&limit=1"));
   ReceivedPage page{.credits = {{}}, .next = 6, .total = 7};
-  EXPECT_EQ(header(page_of(question, codec::encode(Answer(page))), "Link"),
+  EXPECT_EQ(header(page_of(query, codec::encode(Answer(page))), "Link"),
             "</v1/accounts/3/credits?from=6&limit=1>; rel=\"next\"");
   page.total = 6;
-  EXPECT_EQ(header(page_of(question, codec::encode(Answer(page))), "Link"), "");
+  EXPECT_EQ(header(page_of(query, codec::encode(Answer(page))), "Link"), "");
 }
 
 TEST(GatewayRoutes, the_accounts_of_a_key_are_paged_by_the_last_entry) {
   const std::string path = "/v1/owners/" + std::string(64, 'a') + "/accounts";
   const OwnedAccount last{Uid({3, 0, 17}), 12};
   const Bytes answer = codec::encode(Answer(OwnedPages{{OwnedPage{{last}, true}}, shard_count}));
-  EXPECT_EQ(header(page_of(question_of(get(path)), answer), "Link"), "<" + path + "?after=12:3/0/17>; rel=\"next\"");
+  EXPECT_EQ(header(page_of(query_of(get(path)), answer), "Link"), "<" + path + "?after=12:3/0/17>; rel=\"next\"");
   const OwnerCursor cursor = asked<QueryOwned>(get(path + "?after=12:3/0/17")).owners.at(0);
   EXPECT_EQ(cursor.owner.hex(), std::string(64, 'a'));
   EXPECT_EQ(cursor.after, last);
@@ -162,15 +162,15 @@ TEST(GatewayRoutes, the_accounts_of_a_key_are_paged_by_the_last_entry) {
 }
 
 TEST(GatewayRoutes, refusals_are_problems_with_all_that_a_client_needs) {
-  const Question question = question_of(get("/v1/accounts/3"));
-  const net::Page page = page_of(question, codec::encode(Answer(Refused{Overloaded{1500}})));
+  const RoutedQuery query = query_of(get("/v1/accounts/3"));
+  const net::Page page = page_of(query, codec::encode(Answer(Refused{Overloaded{1500}})));
   EXPECT_EQ(page.status, 503U);
   EXPECT_EQ(header(page, "Retry-After"), "2");
   const Json problem = Json::parse(page.body);
   EXPECT_EQ(problem["type"], "urn:zefchain:problem:Overloaded");
   EXPECT_EQ(problem["refusal"]["Overloaded"]["retry_after_ms"], 1500);
   const std::string evil = "\x1b[31m<b>\xff";  // stays text
-  const net::Page other = page_of(question, codec::encode(Answer(Refused{Malformed{evil}})));
+  const net::Page other = page_of(query, codec::encode(Answer(Refused{Malformed{evil}})));
   EXPECT_EQ(other.status, 400U);
   EXPECT_FALSE(Json::parse(other.body).is_discarded());
 }
@@ -186,9 +186,9 @@ TEST(GroupRoutes, take_a_group_order_and_return_it_to_a_member) {
   EXPECT_THAT(refused(post("/v1/orders", without_approvals.dump())).detail, HasSubstr("'approvals' of 'approved'"));
 
   const AskPending query = board.ask(net.uid(0), SequenceNumber(0), 2);
-  const Question question = question_of(post("/v1/pending", codec::to_json(query).dump()));
-  EXPECT_EQ(codec::encode(question.query), codec::encode(Query(query)));
-  EXPECT_EQ(Json::parse(page_of(question, codec::encode(Answer(PendingOrder{order}))).body)["order"], json);
+  const RoutedQuery request = query_of(post("/v1/pending", codec::to_json(query).dump()));
+  EXPECT_EQ(codec::encode(request.query), codec::encode(Query(query)));
+  EXPECT_EQ(Json::parse(page_of(request, codec::encode(Answer(PendingOrder{order}))).body)["order"], json);
 }
 
 }  // namespace

@@ -106,7 +106,7 @@ Result<SingleValidator::Options> single_options(const SingleFlags& flags, Proces
   options.balancer.server.connections_max = flags.connections_max + gateway::Upstream::connections;
   options.balancer.hold_time_max = std::chrono::milliseconds(flags.hold_ms);
   options.gateway = {.address = http.address,
-                     .door = http.door,
+                     .listener = http.door,
                      .version = std::string(version.number),
                      .page = std::move(page),
                      .answer_time_max = options.balancer.hold_time_max + options.balancer.answer_time_max,
