@@ -14,8 +14,8 @@ class Takeover : public Handlers {
  protected:
   Takeover() {
     create_invoice();
-    EXPECT_TRUE(services_.session->wallet->backup(services_.folder / "copy"));
-    copy_ = wallet::Wallet::open(services_.folder / "copy", net_.executor, net_.network.network()).value();
+    EXPECT_TRUE(services_.session->wallet->backup(services_.directory / "copy"));
+    copy_ = wallet::Wallet::open(services_.directory / "copy", net_.executor, net_.network.network()).value();
     EXPECT_TRUE(copy_->unlock(wallet::testing::test_passphrase()));
     copy_->connect(*quorum_);
   }

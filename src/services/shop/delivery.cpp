@@ -35,13 +35,13 @@ void record_attempt(Delivery& delivery, const Attempt& attempt, const RetryPolic
   const Duration delay = policy.delay_min * (std::int64_t{1} << std::min(delivery.attempts, doublings_max));
   delivery.next_attempt = now + std::max(std::min(delay, policy.delay_max), attempt.retry_after);
   ++delivery.attempts;
-  const bool keeps_place = attempt.kind == busy && delivery.status == DeliveryStatus::pending &&
-                           delivery.attempts < policy.busy_attempts_max;
+  const bool keeps_position = attempt.kind == busy && delivery.status == DeliveryStatus::pending &&
+                              delivery.attempts < policy.busy_attempts_max;
   if (attempt.kind == delivered)
     delivery.status = DeliveryStatus::delivered;
   else if (delivery.attempts >= policy.attempts_max)
     delivery.status = DeliveryStatus::failed;
-  else if (!keeps_place)
+  else if (!keeps_position)
     delivery.status = DeliveryStatus::retrying;
 }
 

@@ -243,7 +243,7 @@ struct Faucet final : Service {
     ZEF_CO_TRY_ASSIGN(auto& made,
                       net::HttpServer::serve(
                           session.loop, options.address, routes.handler(),
-                          {.connections_max = 1024, .body_bytes_max = grant_body_bytes_max, .door = options.door}));
+                          {.connections_max = 1024, .body_bytes_max = grant_body_bytes_max, .door = options.listener}));
     server = std::move(made);
     co_return server->address();
   }

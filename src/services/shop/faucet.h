@@ -10,7 +10,7 @@ namespace zef::shop {
 
 struct FaucetOptions {
   net::Address address;
-  net::ListenerOptions door{};
+  net::ListenerOptions listener{};
   std::string version{};         // of the program
   protocol::Uid account;         // that pays
   protocol::Amount gives;        // to each

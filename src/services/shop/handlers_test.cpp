@@ -264,7 +264,7 @@ TEST_F(Handlers, after_a_restore_events_keep_their_keys_and_order_and_a_stale_cu
 TEST_F(Handlers, a_new_state_file_does_not_reuse_the_ids_of_a_lost_one) {
   customer_pays(4, 30, "");
   services_.stop();
-  std::filesystem::remove(services_.folder / "wallet.shop");
+  std::filesystem::remove(services_.directory / "wallet.shop");
   services_.start();
   customer_pays(5, 30, "");
   EXPECT_EQ(ask_shop(get("/v1/events?after=1")).status(), 409U);

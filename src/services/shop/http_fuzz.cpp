@@ -7,7 +7,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   zef::log::set_level(zef::log::Level::error);
   static zef::shop::testing::Services services(zef::protocol::Amount(10'000));
   for (const char* socket : {"shop", "faucet"})
-    (void)zef::rest::testing::exchange(services.session->loop, services.folder / socket, {data, size},
+    (void)zef::rest::testing::exchange(services.session->loop, services.directory / socket, {data, size},
                                        [] { services.net.executor.advance(std::chrono::milliseconds(10)); });
   return 0;
 }

@@ -18,14 +18,14 @@ const std::string secret(32, 'x');
 class RightsTest : public ::testing::Test {
  protected:
   Result<Rights> read(const std::string& text, ::mode_t mode = 0600) {
-    EXPECT_TRUE(files::write_file(folder_ / "tokens", as_bytes(text), mode));
-    return Rights::read(folder_ / "tokens", {});
+    EXPECT_TRUE(files::write_file(directory_ / "tokens", as_bytes(text), mode));
+    return Rights::read(directory_ / "tokens", {});
   }
   std::string entry(const std::string& name, const std::string& token) {
     return R"({"name": ")" + name + R"(", "token": ")" + token +
            R"(", "invoices": true, "pay_from": ["0"], "a_day": 5})";
   }
-  zef::testing::TempDirectory folder_;
+  zef::testing::TempDirectory directory_;
 };
 
 TEST_F(RightsTest, finds_who_asks) {

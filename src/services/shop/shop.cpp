@@ -61,7 +61,7 @@ class Shop final : public Service {
                                                          {.connections_max = 1024,
                                                           .body_bytes_max = body_bytes_max,
                                                           .unsent_bytes_max = 16U << 20,
-                                                          .door = options_.door}));
+                                                          .door = options_.listener}));
     server_ = std::move(made);
     co_return server_->address();
   }

@@ -19,7 +19,7 @@ namespace zef::shop {
 
 struct ShopOptions {
   net::Address address;
-  net::ListenerOptions door{};
+  net::ListenerOptions listener{};
   std::string version{};                          // of the program
   Duration look_every = std::chrono::seconds(1);  // at the validators, for what has arrived
   std::optional<Webhooks::Options> webhooks{};

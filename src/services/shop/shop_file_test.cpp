@@ -32,7 +32,7 @@ class ShopFileTest : public ::testing::Test {
   void SetUp() override { open(); }
   void open() {
     file_.reset();
-    auto opened = ShopFile::open(folder_ / "w.shop", {});
+    auto opened = ShopFile::open(directory_ / "w.shop", {});
     ASSERT_TRUE(opened) << opened.error().message;
     file_ = std::move(*opened);
   }
@@ -51,7 +51,7 @@ class ShopFileTest : public ::testing::Test {
     return found;
   }
 
-  zef::testing::TempDirectory folder_;
+  zef::testing::TempDirectory directory_;
   std::unique_ptr<ShopFile> file_;
   const Uid till_ = Uid::genesis(3);
   const WallTime now_{std::chrono::seconds(1'700'000'000)};
@@ -170,14 +170,14 @@ TEST_F(ShopFileTest, invoices_are_listed_newest_first_in_pages) {
 
 TEST_F(ShopFileTest, a_plain_copy_of_the_open_file_is_complete) {
   add_invoice("a");
-  std::filesystem::copy_file(folder_ / "w.shop", folder_ / "copy");
-  EXPECT_TRUE(ShopFile::open(folder_ / "copy", {}).value()->invoice("a"));
+  std::filesystem::copy_file(directory_ / "w.shop", directory_ / "copy");
+  EXPECT_TRUE(ShopFile::open(directory_ / "copy", {}).value()->invoice("a"));
 }
 
 TEST_F(ShopFileTest, a_file_of_format_1_is_migrated) {
   file_.reset();
-  ASSERT_TRUE(files::write_file(folder_ / "w.shop", {}, 0600));
-  ASSERT_TRUE(wallet::Database::open(folder_ / "w.shop").value()->run(R"(
+  ASSERT_TRUE(files::write_file(directory_ / "w.shop", {}, 0600));
+  ASSERT_TRUE(wallet::Database::open(directory_ / "w.shop").value()->run(R"(
     PRAGMA journal_mode = WAL; PRAGMA application_id = 1514489427; PRAGMA user_version = 1;
     CREATE TABLE settings(name TEXT PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID;
     CREATE TABLE events(id INTEGER PRIMARY KEY AUTOINCREMENT, account TEXT NOT NULL, sender TEXT NOT NULL,
@@ -225,10 +225,10 @@ TEST_F(ShopFileTest, a_token_spends_no_more_than_it_may_in_a_day) {
 }
 
 TEST_F(ShopFileTest, another_file_is_refused) {
-  ASSERT_TRUE(files::write_file(folder_ / "text", as_bytes("no database at all, but a text of some length"), 0600));
-  EXPECT_FALSE(ShopFile::open(folder_ / "text", {}));
-  ASSERT_TRUE(wallet::Database::open(folder_ / "w.shop").value()->run("PRAGMA user_version = 9"));
-  EXPECT_EQ(ShopFile::open(folder_ / "w.shop", {}).error().kind, ErrorKind::invalid_input);
+  ASSERT_TRUE(files::write_file(directory_ / "text", as_bytes("no database at all, but a text of some length"), 0600));
+  EXPECT_FALSE(ShopFile::open(directory_ / "text", {}));
+  ASSERT_TRUE(wallet::Database::open(directory_ / "w.shop").value()->run("PRAGMA user_version = 9"));
+  EXPECT_EQ(ShopFile::open(directory_ / "w.shop", {}).error().kind, ErrorKind::invalid_input);
 }
 
 TEST_F(ShopFileTest, a_refund_counts_only_against_payments_that_may_have_preceded_it) {

@@ -58,11 +58,11 @@ class Handlers : public ::testing::Test {
   std::uint64_t operations_of_the_shop() {
     return services_.net[0].account(protocol::Uid::genesis(0)).value().next.value();
   }
-  void back_up() { ASSERT_TRUE(services_.session->wallet->backup(services_.folder / "backup")); }
+  void back_up() { ASSERT_TRUE(services_.session->wallet->backup(services_.directory / "backup")); }
   void restore(const std::vector<std::string>& token_names = {"shop"}) {
     services_.stop();
     for (const std::string suffix : {"", ".shop"})
-      std::filesystem::copy_file(services_.folder / ("backup" + suffix), services_.folder / ("wallet" + suffix),
+      std::filesystem::copy_file(services_.directory / ("backup" + suffix), services_.directory / ("wallet" + suffix),
                                  std::filesystem::copy_options::overwrite_existing);
     services_.start(token_names);
   }

@@ -36,8 +36,8 @@ void Services::stop() {
 }
 
 void Services::start(const std::vector<std::string>& token_names, std::set<protocol::Uid> ignored) {
-  session = std::make_unique<MemorySession>(net, folder / "wallet");
-  file = ShopFile::open(folder / "wallet.shop", session->network.id).value();
+  session = std::make_unique<MemorySession>(net, directory / "wallet");
+  file = ShopFile::open(directory / "wallet.shop", session->network.id).value();
   codec::Json tokens;
   for (const std::string& name : token_names)
     tokens.push_back({{"name", name},
@@ -45,14 +45,14 @@ void Services::start(const std::vector<std::string>& token_names, std::set<proto
                       {"invoices", true},
                       {"pay_from", codec::Json::array({name == "other" ? "1" : "0"})},
                       {"a_day", 100}});
-  ZEF_CHECK(files::write_file(folder / "tokens", as_bytes(tokens.dump()), 0600));
-  shop = make_shop(*session, *file, Rights::read(folder / "tokens", session->network.id).value(),
+  ZEF_CHECK(files::write_file(directory / "tokens", as_bytes(tokens.dump()), 0600));
+  shop = make_shop(*session, *file, Rights::read(directory / "tokens", session->network.id).value(),
                    ShopOptions{.address = {},
-                               .door = {.socket = folder / "shop"},
+                               .listener = {.socket = directory / "shop"},
                                .look_every = std::chrono::milliseconds(20),
                                .ignored = std::move(ignored)});
   faucet = make_faucet(*session, FaucetOptions{.address = {},
-                                               .door = {.socket = folder / "faucet"},
+                                               .listener = {.socket = directory / "faucet"},
                                                .account = protocol::Uid::genesis(1),
                                                .gives = protocol::Amount(1000),
                                                .a_day = faucet_a_day_,

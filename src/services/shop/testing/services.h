@@ -28,7 +28,7 @@ class Services {
   // Waits for the response.
   rest::testing::Recorded ask(rest::Router& router, net::HttpRequest request);
 
-  zef::testing::TempDirectory folder;
+  zef::testing::TempDirectory directory;
   client::testing::LocalNetwork net{{.fees = protocol::testing::test_fees}};
   std::unique_ptr<wallet::Session> session;
   std::unique_ptr<ShopFile> file;
