@@ -153,7 +153,7 @@ class CrashTest {
     std::uint64_t executed = 0;
     for (const client::ChainState& chain : load_.chains()) executed += chain.next.value();
     const MonotonicTime give_up = rig_.loop.now() + check_time_max;
-    while (report.faults.empty() && report.figures.requests < executed) {
+    while (report.faults.empty() && report.statistics.requests < executed) {
       report = (co_await auditor.advance()).value().sources.front();
       if (report.error || rig_.loop.now() > give_up) {
         problems_.push_back(fmt::format("the books of validator {} are not whole: {}", validator,
@@ -162,7 +162,7 @@ class CrashTest {
       }
       co_await sleep_for(rig_.loop, 500ms);
     }
-    audited_ += report.figures.requests;
+    audited_ += report.statistics.requests;
     for (const audit::Fault& fault : report.faults)
       problems_.push_back(fmt::format("audit of validator {}: {} in {}, account {}: {}", validator, fault.rule,
                                       fault.file, fault.account, fault.what));

@@ -294,10 +294,10 @@ class HostedDrill : public Testbed {
     ZEF_CO_TRY_ASSIGN(const auto& audited, co_await audit_buckets(loop, store_, *network));
     const audit::Verdict verdict = audited.verdict();
     must(result_, verdict == audit::Verdict::clean, fmt::format("the audit is {}", audit::name_of(verdict)));
-    must(result_, audited.figures.age == 0, "the last head before the rest is not proven");
+    must(result_, audited.statistics.age == 0, "the last head before the rest is not proven");
     for (const std::string& gap : audited.gaps) result_.wrong.push_back(gap);
-    must(result_, audited.figures.requests == acknowledged,
-         fmt::format("{} of {} operations were published", audited.figures.requests, acknowledged));
+    must(result_, audited.statistics.requests == acknowledged,
+         fmt::format("{} of {} operations were published", audited.statistics.requests, acknowledged));
     must(result_, !contents.lost_votes, "an instance recorded its successor's votes as lost");
     must(result_, signed_twice_ == 0, fmt::format("{} conflicts got two votes", signed_twice_));
     must(result_, requests_at_rest_ == 0, fmt::format("{} store requests were made at rest", requests_at_rest_));

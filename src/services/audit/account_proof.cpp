@@ -27,7 +27,7 @@ Task<Knowledge> AccountAudit::knowledge_of(const Claim& claim, Source& claimant)
 
 Task<Result<AccountProof>> AccountAudit::prove() {
   AccountRecord record = work_.accounts.load(work_.only.value());
-  const Uid& account = record.place.account;
+  const Uid& account = record.key.account;
   if (const auto parent = account.parent()) {
     const auto fact = co_await find_anywhere(*parent, account.parts().back(), nullptr);
     const auto* open = fact ? std::get_if<OpenAccount>(&fact->operation) : nullptr;
@@ -38,10 +38,10 @@ Task<Result<AccountProof>> AccountAudit::prove() {
   std::map<SourceId, std::uint64_t> heads;  // that the verdicts describe
   for (const Source& source : sources_) {
     if (source.state() == nullptr || source.has_faults()) continue;
-    const Figures figures = source.report().figures;
-    heads[source.state()->replay.id] = figures.head;
+    const Statistics metrics = source.report().statistics;
+    heads[source.state()->replay.id] = metrics.head;
     is_known |= source.state()->replay.last.coverage.rows > 0;
-    counters.requests = std::max(counters.requests, figures.requests);
+    counters.requests = std::max(counters.requests, metrics.requests);
   }
   Balance income = work_.accounts.genesis_balance(account);
   std::optional<std::pair<Uid, std::uint64_t>> counted;

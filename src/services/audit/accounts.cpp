@@ -42,14 +42,14 @@ Balance Accounts::genesis_balance(const Uid& uid) const {
   return is_genesis(uid) ? genesis_.accounts[uid.parts()[0]].balance.value() : 0;
 }
 
-AccountRecord Accounts::load(const AccountPlace& place) {
-  auto record = records_.get(key_of(place));
+AccountRecord Accounts::load(const AccountKey& key) {
+  auto record = records_.get(key_of(key));
   if (!record) {
-    record.emplace().income = genesis_balance(place.account);
-    if (is_genesis(place.account))
-      record->opening = {Hash{network_.id.bytes}, genesis_.accounts[place.account.parts()[0]].owner};
+    record.emplace().income = genesis_balance(key.account);
+    if (is_genesis(key.account))
+      record->opening = {Hash{network_.id.bytes}, genesis_.accounts[key.account.parts()[0]].owner};
   }
-  record->place = place;
+  record->key = key;
   return std::move(*record);
 }
 
@@ -59,23 +59,23 @@ void Accounts::store(AccountRecord& record) {
     if (std::exchange(view.superseded, differs) != differs)
       differs ? ++superseded_[view.source] : --superseded_[view.source];
   }
-  records_.put(key_of(record.place), record);
+  records_.put(key_of(record.key), record);
 }
 
 std::optional<AccountRecord> Accounts::above(ByteView key) {
   auto row = records_.above(key);
   if (!row) return std::nullopt;
-  row->value.place = KeyReader(row->key).place();
+  row->value.key = KeyReader(row->key).account_key();
   return std::move(row->value);
 }
 
 void Accounts::append(AccountRecord& record, const Fact& fact) {
-  facts_.append(0, record.place, record.facts, fact);
+  facts_.append(0, record.key, record.facts, fact);
   record.last = fact.after;
 }
 
 const Fact& Accounts::fact(const AccountRecord& record, std::uint64_t number) {
-  return facts_.at(0, record.place, record.facts, number);
+  return facts_.at(0, record.key, record.facts, number);
 }
 
 Totals Accounts::totals_after(const AccountRecord& record, std::uint64_t requests) {
@@ -89,26 +89,26 @@ std::optional<PublicKey> Accounts::changed_owner(const AccountRecord& record, co
   return change == nullptr ? PublicKey() : change->new_owner;  // nullptr only if the file has failed
 }
 
-void Accounts::append(const AccountPlace& place, View& view, const ReceivedCredit& credit) {
+void Accounts::append(const AccountKey& key, View& view, const ReceivedCredit& credit) {
   view.credited += credit.amount.value();
-  receipts_.append(view.source, place, view.receipts, {credit, view.credited});
+  receipts_.append(view.source, key, view.receipts, {credit, view.credited});
 }
 
-const Receipt& Accounts::receipt(const AccountPlace& place, const View& view, std::uint64_t arrival) {
-  return receipts_.at(view.source, place, view.receipts, arrival);
+const Receipt& Accounts::receipt(const AccountKey& key, const View& view, std::uint64_t arrival) {
+  return receipts_.at(view.source, key, view.receipts, arrival);
 }
 
-Balance Accounts::credited_after(const AccountPlace& place, const View& view, std::uint64_t credits) {
+Balance Accounts::credited_after(const AccountKey& key, const View& view, std::uint64_t credits) {
   if (credits == view.receipts.size) return view.credited;
-  return credits == 0 ? 0 : receipt(place, view, credits - 1).total;
+  return credits == 0 ? 0 : receipt(key, view, credits - 1).total;
 }
 
 bool Accounts::has_ended(const AccountRecord& record) {
   if (record.last.closed || record.opening) return record.last.closed;
-  const auto parent = record.place.account.parent();
+  const auto parent = record.key.account.parent();
   if (!parent) return true;
-  const AccountRecord creator = load(place_of(*parent));
-  const std::uint64_t number = record.place.account.parts().back();
+  const AccountRecord creator = load(account_key_of(*parent));
+  const std::uint64_t number = record.key.account.parts().back();
   if (number >= creator.facts.size) return has_ended(creator);
   return !std::holds_alternative<OpenAccount>(fact(creator, number).operation);
 }

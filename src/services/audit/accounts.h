@@ -58,7 +58,7 @@ struct View {
   std::uint64_t funded_by = 0;  // 1 + the arrival of the credit by the only request that can open the account; 0: none
   // The last heads that added history, each with the counters before it; oldest first.
   std::vector<std::pair<std::uint64_t, Counters>> changes;
-  // How far the books of one scan reach (shelf_reader.h).
+  // How far the books of one scan reach (book_set_reader.h).
   std::uint64_t scan = 0;
   Counters scanned;
   std::optional<Counters> row;
@@ -81,7 +81,7 @@ struct Opening {
 };
 
 struct AccountRecord {
-  AccountPlace place;  // the key
+  AccountKey key;  // the key
   ListTail facts;
   Totals last;
   protocol::Hash origin;  // that the first request names
@@ -105,11 +105,11 @@ class Accounts {
   Accounts(StateFile& file, const protocol::Genesis& genesis, const protocol::Network& network);
 
   // An account that was never stored is in its initial state.
-  [[nodiscard]] AccountRecord load(const AccountPlace& place);
+  [[nodiscard]] AccountRecord load(const AccountKey& key);
   void store(AccountRecord& record);
   // Stored accounts in their order: the first one from a shard on, and the one after another.
   [[nodiscard]] std::optional<AccountRecord> first(protocol::ShardId from = {}) { return above(key_of(from.value())); }
-  [[nodiscard]] std::optional<AccountRecord> after(const AccountRecord& record) { return above(key_of(record.place)); }
+  [[nodiscard]] std::optional<AccountRecord> after(const AccountRecord& record) { return above(key_of(record.key)); }
 
   // References are valid until the next call.
   void append(AccountRecord& record, const Fact& fact);
@@ -118,9 +118,9 @@ class Accounts {
   // Nothing: the account still has the owner for whom it was opened.
   [[nodiscard]] std::optional<protocol::PublicKey> changed_owner(const AccountRecord& record, const Totals& totals);
 
-  void append(const AccountPlace& place, View& view, const protocol::ReceivedCredit& credit);
-  [[nodiscard]] const Receipt& receipt(const AccountPlace& place, const View& view, std::uint64_t arrival);
-  [[nodiscard]] protocol::Balance credited_after(const AccountPlace& place, const View& view, std::uint64_t credits);
+  void append(const AccountKey& key, View& view, const protocol::ReceivedCredit& credit);
+  [[nodiscard]] const Receipt& receipt(const AccountKey& key, const View& view, std::uint64_t arrival);
+  [[nodiscard]] protocol::Balance credited_after(const AccountKey& key, const View& view, std::uint64_t credits);
 
   [[nodiscard]] bool is_genesis(const protocol::Uid& uid) const;
   [[nodiscard]] protocol::Balance genesis_balance(const protocol::Uid& uid) const;  // 0 for other accounts

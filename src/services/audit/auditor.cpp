@@ -57,7 +57,7 @@ Knowledge Auditor::State::knowledge_of(const Claim& claim, const SourceState& so
     return {.fees = source.replay.fees.share_of(work.network, claim.account),
             .ledger_fees = work.header.ledger.fees.share_of(work.network, claim.account),
             .supply = work.supply};
-  if (!sender || sender->place.account != claim.sender) sender = work.accounts.load(place_of(claim.sender));
+  if (!sender || sender->key.account != claim.sender) sender = work.accounts.load(account_key_of(claim.sender));
   if (claim.number >= sender->facts.size) return {.impossible = work.accounts.has_ended(*sender)};
   const View* view = sender->view_of(claim.source);
   const bool published = view != nullptr && claim.number < view->requests;
@@ -113,7 +113,7 @@ Result<Auditor> Auditor::open(Executor& executor, const Genesis& genesis, const 
   auto state = std::make_unique<State>(environment, options);
   ZEF_TRY(state->work.load());
   if (locations.size() > 1) state->work.delay_max = options.delay_max;
-  if (options.account) state->work.only = place_of(*options.account);
+  if (options.account) state->work.only = account_key_of(*options.account);
   for (Location& location : locations) {
     state->urls.push_back(location.url);
     if (state->source_at(location.url) == nullptr) state->sources.emplace_back(state->work, std::move(location));

@@ -37,13 +37,13 @@ books::AccountRow genesis_row(const TestNetwork& net, const Uid& account) {
 // Each account pays the next.
 std::vector<books::AccountSegment> past_of(const TestNetwork& net, std::size_t chain_length) {
   const std::size_t accounts = net.genesis().accounts.size();
-  std::vector<books::AccountSegment> chapters(accounts);
+  std::vector<books::AccountSegment> segments(accounts);
   std::vector<Value> values;
   std::vector<std::pair<std::size_t, std::vector<Request>>> chains;
   for (std::size_t i = 0; i < accounts; ++i) {
     protocol::testing::Chain chain(net, i);
-    chapters[i].account = net.uid(i);
-    books::AccountSegment& next = chapters[(i + 1) % accounts];
+    segments[i].account = net.uid(i);
+    books::AccountSegment& next = segments[(i + 1) % accounts];
     for (std::size_t n = 0; n < requests_of_each; ++n) {
       if (n % chain_length == 0) chains.emplace_back(i, std::vector<Request>());
       chains.back().second.push_back(chain.next(protocol::testing::pay(net.uid((i + 1) % accounts), 1 + n)));
@@ -57,10 +57,10 @@ std::vector<books::AccountSegment> past_of(const TestNetwork& net, std::size_t c
     requests.pop_back();
     Proof proof{.account = net.uid(chains[i].first), .earlier = {}, .certificate = certificates[i], .lock = {}};
     proof.earlier.assign(requests.begin(), requests.end());
-    chapters[chains[i].first].executed.push_back(books::certified_of(proof, {}));
+    segments[chains[i].first].executed.push_back(books::certified_of(proof, {}));
   }
-  std::ranges::sort(chapters, {}, [](const auto& it) { return std::pair(shard_of(it.account), it.account); });
-  return chapters;
+  std::ranges::sort(segments, {}, [](const auto& it) { return std::pair(shard_of(it.account), it.account); });
+  return segments;
 }
 
 Task<Result<store::Content>> give(store::Content bytes) { co_return bytes; }
@@ -101,7 +101,7 @@ void measure(benchmark::State& state, const TestNetwork& net, const WriteGroup& 
   for (auto _ : state) {
     testing::LocalAudit audit(net, {buckets});
     ZEF_CHECK(audit.advance() && audit.report.verdict() == Verdict::clean);
-    requests += audit.figures().requests;
+    requests += audit.statistics().requests;
   }
   state.SetItemsProcessed(static_cast<std::int64_t>(requests));
 }
@@ -111,10 +111,10 @@ void audit_payments(benchmark::State& state) {
   const TestNetwork net({.accounts = accounts_or(state.range(1))});
   const auto past = past_of(net, static_cast<std::size_t>(state.range(0)));
   measure(state, net, [&](std::size_t group, books::BookWriter& book, books::TableWriter& table) {
-    for (const books::AccountSegment& chapter : past) {
-      if (ledger::group_of(shard_of(chapter.account)) != group) continue;
-      book.add(chapter);
-      table.add(genesis_row(net, chapter.account));
+    for (const books::AccountSegment& segment : past) {
+      if (ledger::group_of(shard_of(segment.account)) != group) continue;
+      book.add(segment);
+      table.add(genesis_row(net, segment.account));
     }
   });
 }

@@ -60,13 +60,13 @@ TEST_P(AuditorSeeds, an_honest_validator_raises_no_alarm_at_any_moment) {
   for (LocalAudit* audit : {&fresh, &following}) {
     ASSERT_TRUE(audit->advance());
     EXPECT_EQ(audit->faults(), "");
-    const Figures figures = audit->figures();
-    EXPECT_EQ(figures.requests, validator.core().totals().executed);
-    EXPECT_EQ(figures.proven_head, figures.newest_head);
-    EXPECT_EQ(figures.superseded + figures.behind, 0U);
+    const Statistics statistics = audit->statistics();
+    EXPECT_EQ(statistics.requests, validator.core().totals().executed);
+    EXPECT_EQ(statistics.proven_head, statistics.newest_head);
+    EXPECT_EQ(statistics.superseded + statistics.behind, 0U);
     EXPECT_EQ(ledger_of(*audit), validator.rows());
     EXPECT_EQ(audit->report.verdict(), Verdict::clean);
-    EXPECT_GE(figures.states, validator.core().totals().accounts);
+    EXPECT_GE(statistics.states, validator.core().totals().accounts);
   }
 }
 

@@ -27,8 +27,8 @@ View& Reading::view_in(AccountRecord& record) const {
   return record.views.emplace_back(View{.source = source.replay.id});
 }
 
-RuleResult<VerifiedProof> take_proof_of(const Uid& account, VerificationBatch& batch, std::size_t place) {
-  auto verified = batch.take_proof(place);
+RuleResult<VerifiedProof> take_proof_of(const Uid& account, VerificationBatch& batch, std::size_t index) {
+  auto verified = batch.take_proof(index);
   if (!verified || verified->proof().account == account) return verified;
   return std::unexpected(InvalidCertificate{"the certificate belongs to account " + verified->proof().account.text()});
 }
@@ -45,7 +45,7 @@ BookChecker::BookChecker(const Reading& reading, const books::Index& index, Scan
 void BookChecker::add(books::BlockParser& parser) {
   if (queued_account_ != parser.account()) {
     queued_account_ = parser.account();
-    steps_.emplace_back(AccountPlace{parser.shard(), parser.account()});
+    steps_.emplace_back(AccountKey{parser.shard(), parser.account()});
     ++queued_requests_;
   }
   if (const auto* certified = std::get_if<books::Certified>(&parser.entry())) {
@@ -64,7 +64,7 @@ void BookChecker::add(books::BlockParser& parser) {
 void BookChecker::flush() {
   batch_.run();
   for (const Step& step : steps_)
-    std::visit(Overload{[this](const AccountPlace& place) { begin_account(place); },
+    std::visit(Overload{[this](const AccountKey& key) { begin_account(key); },
                         [this](std::size_t proof) { check_proof(proof); },
                         [this](const books::NumberedCredit& credit) { check_credit(credit); }},
                step);
@@ -80,20 +80,20 @@ BookChecker::Outcome BookChecker::finish() {
 }
 
 void BookChecker::blame(std::string_view rule, std::string what) {
-  reading_.source.faults.add({reading_.certified.path_of(books::book_key(index_.hash())), record_.place.account.text(),
+  reading_.source.faults.add({reading_.certified.path_of(books::book_key(index_.hash())), record_.key.account.text(),
                               std::string(rule), std::move(what)});
   broken_ = true;
 }
 
-void BookChecker::begin_account(const AccountPlace& place) {
+void BookChecker::begin_account(const AccountKey& key) {
   if (view_ != nullptr) work_.accounts.store(record_);
-  record_ = work_.accounts.load(place);
+  record_ = work_.accounts.load(key);
   view_ = &reading_.view_in(record_);
   broken_ = false;
   last_credit_.reset();
   if (std::exchange(view_->scan, scan_.id) != scan_.id) view_->scanned = {};
   // Readers of single accounts rely on the filter.
-  if (!index_.may_contain(place.account)) blame("book", "the book's Bloom filter omits the account");
+  if (!index_.may_contain(key.account)) blame("book", "the book's Bloom filter omits the account");
 }
 
 // Whether all entries before this one were read.
@@ -114,10 +114,10 @@ void BookChecker::count(std::uint64_t Counters::* kind, std::uint64_t number) {
   if (number < view_->scanned.*kind) return;
   view_->scanned.*kind = number + 1;
   SipHash hash({work_.header.digest_key.first, work_.header.digest_key.second});
-  for (const std::uint64_t part : record_.place.account.parts()) hash.add(part);
+  for (const std::uint64_t part : record_.key.account.parts()) hash.add(part);
   hash.add(number << 1 | (kind == &Counters::requests ? 1 : 0));
   const std::uint64_t fingerprint = hash.finish();
-  const ShardId shard = record_.place.shard;
+  const ShardId shard = record_.key.shard;
   const bool is_new = number == view_->counters().*kind;
   if (is_new || (scan_.restated & bit_of(shard)) != 0) outcome_.counted[slot_of(shard)] += fingerprint;
   if (!is_new) return;
@@ -135,8 +135,8 @@ void BookChecker::count_votes(const Certificate& certificate) {
   for (const auto& [validator, signature] : certificate.votes) ++votes.by_validator[validator.value()];
 }
 
-void BookChecker::check_proof(std::size_t place) {
-  const auto verified = take_proof_of(record_.place.account, batch_, place);
+void BookChecker::check_proof(std::size_t index) {
+  const auto verified = take_proof_of(record_.key.account, batch_, index);
   if (broken_) return;
   if (!verified && reading_.unreadable_epoch && std::holds_alternative<WrongEpoch>(verified.error())) {
     outcome_.needs_epoch = broken_ = true;
@@ -189,10 +189,10 @@ void BookChecker::check_request(const Item& item) {
 
 void BookChecker::check_credit(const books::NumberedCredit& entry) {
   const auto& [arrival, credit] = entry;
-  const AccountPlace& place = record_.place;
+  const AccountKey& key = record_.key;
   if (broken_ || !follows(&Counters::credits, arrival)) return;
   if (arrival < view_->receipts.size) {
-    if (work_.accounts.receipt(place, *view_, arrival).credit == credit) return count(&Counters::credits, arrival);
+    if (work_.accounts.receipt(key, *view_, arrival).credit == credit) return count(&Counters::credits, arrival);
     return blame("credit", fmt::format("credit {} is published twice with different contents", arrival));
   }
   // Other repetitions are found by the review, after they have taken disk space.
@@ -203,11 +203,11 @@ void BookChecker::check_credit(const books::NumberedCredit& entry) {
     return blame("supply",
                  fmt::format("credit {} is {}, which exceeds the total supply", arrival, credit.amount.value()));
   count(&Counters::credits, arrival);
-  work_.accounts.append(place, *view_, credit);
+  work_.accounts.append(key, *view_, credit);
   ++replay_.last.counts.credits;
-  if (credit.sequence_number.value() == place.account.parts().back() && credit.sender == place.account.parent())
+  if (credit.sequence_number.value() == key.account.parts().back() && credit.sender == key.account.parent())
     view_->funded_by = arrival + 1;
-  work_.claims.add_credit(Claim::Kind::received, replay_.id, reading_.head(), place, credit);
+  work_.claims.add_credit(Claim::Kind::received, replay_.id, reading_.head(), key, credit);
 }
 
 }  // namespace zef::audit

@@ -38,7 +38,7 @@ struct Scan {
 // The one place where a certificate from a book becomes trusted. After batch.run().
 [[nodiscard]] protocol::RuleResult<protocol::VerifiedProof> take_proof_of(const protocol::Uid& account,
                                                                           protocol::VerificationBatch& batch,
-                                                                          std::size_t place);
+                                                                          std::size_t index);
 
 [[nodiscard]] std::string why_invalid(const protocol::Refusal& refusal);  // without advice for wallets
 
@@ -60,11 +60,11 @@ class BookChecker {
 
  private:
   using Item = protocol::VerifiedProof::Item;
-  using Step = std::variant<AccountPlace, std::size_t, books::NumberedCredit>;  // size_t: a proof in the batch
+  using Step = std::variant<AccountKey, std::size_t, books::NumberedCredit>;  // size_t: a proof in the batch
 
   void flush();
-  void begin_account(const AccountPlace& place);
-  void check_proof(std::size_t place);
+  void begin_account(const AccountKey& key);
+  void check_proof(std::size_t index);
   void check_request(const Item& item);
   void report_conflict(const Item& item, const Fact& known);
   void check_credit(const books::NumberedCredit& entry);

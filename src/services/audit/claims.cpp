@@ -58,7 +58,7 @@ bool overtakes(const Claim& received, const Claim& sent) {
 
 }  // namespace
 
-void Claims::add_credit(Claim::Kind kind, SourceId source, std::uint64_t since, const AccountPlace& recipient,
+void Claims::add_credit(Claim::Kind kind, SourceId source, std::uint64_t since, const AccountKey& recipient,
                         const ReceivedCredit& credit) {
   added_.add(source, 0U, recipient.shard.value(), credit.sender, ~credit.sequence_number.value(), recipient.account,
              credit.amount.value(), suffix_of(kind, since));

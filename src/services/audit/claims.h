@@ -38,7 +38,7 @@ class Claims {
   explicit Claims(StateFile& file) : unanswered_(file, "claim") {}
 
   // `kind`: sent or received.
-  void add_credit(Claim::Kind kind, SourceId source, std::uint64_t since, const AccountPlace& recipient,
+  void add_credit(Claim::Kind kind, SourceId source, std::uint64_t since, const AccountKey& recipient,
                   const protocol::ReceivedCredit& credit);
   // Any other kind; `sender` and `number` follow from the account.
   void add(const Claim& claim);

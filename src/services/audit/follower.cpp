@@ -30,35 +30,35 @@ Task<Result<void>> Follower::follow(store::ObjectStore& certified) {
   PublicReader reader(parts_.executor, certified, "certified");
   ZEF_CO_TRY_ASSIGN(const NewestHead& newest, co_await require_newest_head(reader, parts_.network));
   for (;;) {
-    const std::uint64_t accounts = figures_.accounts;
+    const std::uint64_t accounts = metrics_.accounts;
     left_out_ = 0;
     ZEF_CO_TRY(co_await read_all(reader, newest.head->head));
-    ZEF_CO_TRY(co_await bring_waiting());
-    if (left_out_ == 0 || figures_.accounts == accounts) break;
+    ZEF_CO_TRY(co_await catch_up_waiting());
+    if (left_out_ == 0 || metrics_.accounts == accounts) break;
     co_await sleep_for(parts_.executor, 4 * pause);  // some may be open then
   }
-  figures_.waiting = waiting_.size() + left_out_;
+  metrics_.waiting = waiting_.size() + left_out_;
   co_return Result<void>{};
 }
 
 Task<Result<void>> Follower::read_all(PublicReader& reader, books::Head head) {
   for (std::size_t group = 0; group < head.catalogs.size(); ++group) {
     ZEF_CO_TRY_ASSIGN(const auto& catalog, co_await read_catalog(reader, head, group));
-    for (const books::BookSet& shelf : catalog.book_sets)
-      for (const books::PublicBook& book : shelf.books) ZEF_CO_TRY(co_await read_book(reader, catalog, book));
+    for (const books::BookSet& book_set : catalog.book_sets)
+      for (const books::PublicBook& book : book_set.books) ZEF_CO_TRY(co_await read_book(reader, catalog, book));
   }
   co_return Result<void>{};
 }
 
 // What was executed before opens accounts, a little later.
-Task<Result<void>> Follower::bring_waiting() {
+Task<Result<void>> Follower::catch_up_waiting() {
   for (int i = 0; i < follow_tries_max && !waiting_.empty(); ++i) {
     const std::size_t before = waiting_.size();
     co_await sleep_for(parts_.executor, pause);
     std::map<Uid, Executed> all;
     for (auto& [uid, waiting] : std::exchange(waiting_, {})) all.emplace(uid, std::move(waiting.executed));
     waiting_bytes_ = 0;
-    ZEF_CO_TRY(co_await bring_all(std::move(all)));
+    ZEF_CO_TRY(co_await catch_up_all(std::move(all)));
     if (waiting_.size() == before && i > 3) break;
   }
   co_return Result<void>{};
@@ -82,17 +82,17 @@ Task<Result<void>> Follower::read_book(PublicReader& reader, const books::Catalo
       bytes += memory_of(*certified);
       accounts[parser.account()].push_back(std::move(*certified));
       if (accounts.size() < accounts_max && bytes < batch_bytes_max) continue;
-      ZEF_CO_TRY(co_await bring_all(std::exchange(accounts, {})));
+      ZEF_CO_TRY(co_await catch_up_all(std::exchange(accounts, {})));
       bytes = 0;
     }
   }
-  ZEF_CO_TRY(co_await bring_all(std::move(accounts)));
+  ZEF_CO_TRY(co_await catch_up_all(std::move(accounts)));
   if (left_out_ == left_out) read_.insert(book.hash);
-  ++figures_.books;
+  ++metrics_.books;
   co_return Result<void>{};
 }
 
-Task<Result<void>> Follower::bring_all(std::map<Uid, Executed> accounts) {
+Task<Result<void>> Follower::catch_up_all(std::map<Uid, Executed> accounts) {
   std::vector<std::pair<Uid, Executed>> all;
   for (auto& [uid, executed] : accounts) {
     auto waiting = waiting_.extract(uid);
@@ -105,13 +105,13 @@ Task<Result<void>> Follower::bring_all(std::map<Uid, Executed> accounts) {
   }
   Result<void> outcome;
   co_await in_parallel(parts_.executor, all.size(), accounts_at_a_time,
-                       [&](std::size_t i) { return bring_one(all[i].first, std::move(all[i].second), outcome); });
+                       [&](std::size_t i) { return catch_up_one(all[i].first, std::move(all[i].second), outcome); });
   co_return outcome;
 }
 
-Task<void> Follower::bring_one(Uid account, Executed executed, Result<void>& outcome) {
+Task<void> Follower::catch_up_one(Uid account, Executed executed, Result<void>& outcome) {
   if (!outcome) co_return;
-  const auto step = co_await bring(account, executed);
+  const auto step = co_await catch_up(account, executed);
   if (!step)
     outcome = std::unexpected(step.error());
   else if (*step == Step::waits)
@@ -130,7 +130,7 @@ void Follower::keep(Uid account, Executed executed) {
 }
 
 // The newest first: the answer says how far the validator is, and so what comes next.
-Task<Result<Follower::Step>> Follower::bring(const Uid& account, const Executed& executed) {
+Task<Result<Follower::Step>> Follower::catch_up(const Uid& account, const Executed& executed) {
   const auto end_of = [](const books::Certified& it) {
     const auto numbers = books::numbers_of(it);
     return numbers ? numbers->end : SequenceNumber();
@@ -140,7 +140,7 @@ Task<Result<Follower::Step>> Follower::bring(const Uid& account, const Executed&
   bool is_new = false;
   std::optional<SequenceNumber> before;
   for (int tries = 0; tries < follow_tries_max;) {
-    ++figures_.proofs;
+    ++metrics_.proofs;
     ZEF_CO_TRY_ASSIGN(const auto& answer, co_await parts_.submit(books::proof_of(parts_.network.id, account, *next)));
     const auto* state = std::get_if<SignedAccountState>(&answer);
     const auto* refused = std::get_if<Refused>(&answer);
@@ -150,7 +150,7 @@ Task<Result<Follower::Step>> Follower::bring(const Uid& account, const Executed&
     if (state != nullptr || missing != nullptr) {
       const SequenceNumber has = state != nullptr ? state->state.next : missing->next;
       if (has >= end) {
-        if (is_new) ++figures_.accounts;
+        if (is_new) ++metrics_.accounts;
         co_return Step::done;
       }
       is_new = true;

@@ -26,13 +26,13 @@ class Follower {
     const protocol::Network& network;
     Submit submit;
   };
-  struct Figures {
+  struct Metrics {
     std::uint64_t books = 0;     // that were read
     std::uint64_t proofs = 0;    // that it was shown
     std::uint64_t accounts = 0;  // that had something new for it
     std::uint64_t waiting = 0;   // accounts that it does not know yet, or of which something is missing
     static constexpr auto fields =
-        codec::fields<&Figures::books, &Figures::proofs, &Figures::accounts, &Figures::waiting>;
+        codec::fields<&Metrics::books, &Metrics::proofs, &Metrics::accounts, &Metrics::waiting>;
   };
   // `waiting_bytes_max`: of operations that are kept in memory until their account is open. Books with more of them are
   // read again.
@@ -43,7 +43,7 @@ class Follower {
   // All that is new in the public bucket of a validator (books/public_files.h). Errors: the bucket cannot be read, or is
   // of another network; the validator does not answer.
   Task<Result<void>> follow(store::ObjectStore& certified);
-  [[nodiscard]] const Figures& figures() const { return figures_; }
+  [[nodiscard]] const Metrics& metrics() const { return metrics_; }
 
  private:
   using Executed = std::vector<books::Certified>;
@@ -52,11 +52,11 @@ class Follower {
 
   Task<Result<void>> read_all(PublicReader& reader, books::Head head);
   Task<Result<void>> read_book(PublicReader& reader, const books::Catalog& catalog, books::PublicBook book);
-  Task<Result<void>> bring_all(std::map<protocol::Uid, Executed> accounts);
-  Task<Result<void>> bring_waiting();
+  Task<Result<void>> catch_up_all(std::map<protocol::Uid, Executed> accounts);
+  Task<Result<void>> catch_up_waiting();
   void keep(protocol::Uid account, Executed executed);
-  Task<void> bring_one(protocol::Uid account, Executed executed, Result<void>& outcome);
-  Task<Result<Step>> bring(const protocol::Uid& account, const Executed& executed);
+  Task<void> catch_up_one(protocol::Uid account, Executed executed, Result<void>& outcome);
+  Task<Result<Step>> catch_up(const protocol::Uid& account, const Executed& executed);
 
   Parts parts_;
   std::set<protocol::Hash> read_;  // books, and those that they were merged from
@@ -68,7 +68,7 @@ class Follower {
   std::size_t waiting_bytes_max_;
   std::size_t waiting_bytes_ = 0;
   std::uint64_t left_out_ = 0;  // accounts for which there was no room
-  Figures figures_;
+  Metrics metrics_;
 };
 
 }  // namespace zef::audit

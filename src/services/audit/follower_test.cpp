@@ -70,7 +70,7 @@ TEST(Follower, brings_a_validator_that_knows_nothing_up_to_date_and_then_only_wh
   const auto first = executor.run_until(follower.follow(*certified));
   ASSERT_TRUE(first) << first.error().message;
   EXPECT_EQ(target.lacks(source.core()), "");
-  EXPECT_EQ(follower.figures().waiting, 0U);
+  EXPECT_EQ(follower.metrics().waiting, 0U);
 
   const std::size_t before = target.submitted;
   source.live(60);
@@ -96,8 +96,8 @@ TEST(Follower, reads_books_again_when_it_has_no_room_for_accounts_that_are_not_o
     const auto done = executor.run_until(follower.follow(*certified));
     ASSERT_TRUE(done) << done.error().message;
     EXPECT_EQ(target.lacks(source.core()), "");
-    EXPECT_EQ(follower.figures().waiting, 0U);
-    books[has_room ? 0 : 1] = follower.figures().books;
+    EXPECT_EQ(follower.metrics().waiting, 0U);
+    books[has_room ? 0 : 1] = follower.metrics().books;
   }
   EXPECT_GT(books[1], books[0]);
 }

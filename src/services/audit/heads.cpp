@@ -14,7 +14,7 @@ using namespace protocol;
 
 namespace {
 
-constexpr std::size_t shelf_books_max = 16'384;
+constexpr std::size_t book_set_books_max = 16'384;
 constexpr int head_probes_max = 4096;  // a source that never runs out of heads is audited as far as this leads
 
 Result<void> learn_epoch(const Network& network, Epoch epoch, ByteView bytes) {
@@ -192,7 +192,7 @@ Task<Result<books::Catalog>> read_catalog(PublicReader& certified, const books::
   // The head is of a known version, and names this file.
   if (!catalog) co_return certified.about(key, {ErrorKind::corrupt, catalog.error().message});
   if (std::ranges::any_of(catalog->book_sets,
-                          [](const books::BookSet& shelf) { return shelf.books.size() > shelf_books_max; }))
+                          [](const books::BookSet& book_set) { return book_set.books.size() > book_set_books_max; }))
     co_return certified.about(key, {ErrorKind::corrupt, "a shelf exceeds the limit of 16,384 books"});
   co_return catalog;
 }

@@ -39,9 +39,9 @@ std::vector<Delivery> deliveries_of(const Request& request, const Hash& hash) {
   std::vector<Delivery> deliveries;
   for (const Effect& effect : effects_of(request, hash)) {
     if (const auto* credit = std::get_if<Credit>(&effect))
-      deliveries.push_back({place_of(credit->recipient), credit->amount, std::nullopt});
+      deliveries.push_back({account_key_of(credit->recipient), credit->amount, std::nullopt});
     else if (const Open* open = opening(effect))
-      deliveries.push_back({place_of(open->new_id),
+      deliveries.push_back({account_key_of(open->new_id),
                             open->funding > Amount(0) ? std::optional(open->funding) : std::nullopt,
                             Opening{hash, open->new_owner}});
   }
@@ -92,7 +92,7 @@ std::optional<Problem> Ledger::append(AccountRecord& record, const VerifiedProof
     return std::nullopt;
   }
   enter(request, deliveries);
-  if (!is_funded(record)) doubt(record.place);
+  if (!is_funded(record)) doubt(record.key);
   return std::nullopt;
 }
 
@@ -105,32 +105,32 @@ void Ledger::enter(const Request& request, const std::vector<Delivery>& deliveri
 }
 
 // An empty delivery has settle() check the account.
-void Ledger::doubt(const AccountPlace& place) {
-  if (std::exchange(doubted_, place) != place) deliveries_.add(place, 0U, 0U);
+void Ledger::doubt(const AccountKey& key) {
+  if (std::exchange(doubted_, key) != key) deliveries_.add(key, 0U, 0U);
 }
 
 bool Ledger::is_funded(const AccountRecord& record) {
   if (record.accepted() == 0) return true;
   if (!record.opening || record.opening->origin != record.origin) return false;
   const Balance lacking = accounts_.totals_after(record, record.accepted()).spent - record.income;
-  return lacking <= 0 || lacking <= sums_.fees.share_of(network_, record.place.account);
+  return lacking <= 0 || lacking <= sums_.fees.share_of(network_, record.key.account);
 }
 
 void Ledger::store_and_check(AccountRecord& record) {
   accounts_.store(record);
-  if (!is_funded(record)) unfunded_.put(key_of(record.place));
+  if (!is_funded(record)) unfunded_.put(key_of(record.key));
 }
 
 void Ledger::reinstate_all() {
   for (auto row = withdrawn_.first(); row; row = withdrawn_.above(row->key)) {
-    AccountRecord record = accounts_.load(KeyReader(row->key).place());
+    AccountRecord record = accounts_.load(KeyReader(row->key).account_key());
     for (; record.withdrawn > 0; --record.withdrawn) {
       const Fact& fact = accounts_.fact(record, record.accepted());
-      const Request request = fact.request(record.place.account, record.accepted());
+      const Request request = fact.request(record.key.account, record.accepted());
       enter(request, deliveries_of(request, fact.after.head));
     }
     accounts_.store(record);
-    doubt(record.place);
+    doubt(record.key);
   }
   withdrawn_.clear();
 }
@@ -139,8 +139,8 @@ Task<Result<void>> Ledger::deliver_all(Pace& pace) {
   Sorter sorted = std::exchange(deliveries_, Sorter());
   doubted_.reset();
   for (ByteView next = sorted.next(); !next.empty();) {
-    AccountRecord record = accounts_.load(KeyReader(next).place());
-    for (const Bytes key = key_of(record.place); as_text(next).starts_with(as_text(key)); next = sorted.next()) {
+    AccountRecord record = accounts_.load(KeyReader(next).account_key());
+    for (const Bytes key = key_of(record.key); as_text(next).starts_with(as_text(key)); next = sorted.next()) {
       KeyReader delivery(next.subspan(key.size()));
       record.credits += delivery.number();
       record.income += delivery.number();
@@ -153,8 +153,8 @@ Task<Result<void>> Ledger::deliver_all(Pace& pace) {
 }
 
 void Ledger::withdraw_last(AccountRecord record) {
-  if (record.withdrawn++ == 0) withdrawn_.put(key_of(record.place));
-  const Request request = accounts_.fact(record, record.accepted()).request(record.place.account, record.accepted());
+  if (record.withdrawn++ == 0) withdrawn_.put(key_of(record.key));
+  const Request request = accounts_.fact(record, record.accepted()).request(record.key.account, record.accepted());
   --sums_.requests;
   sums_.fees.add(request.epoch, -Balance{fee_of(network_, request).value()});
   accounts_.store(record);
@@ -175,13 +175,13 @@ Task<Result<void>> Ledger::settle(Pace& pace) {
   ZEF_CO_TRY(co_await deliver_all(pace));
   do {
     while (const auto row = unfunded_.first()) {
-      AccountRecord record = accounts_.load(KeyReader(row->key).place());
+      AccountRecord record = accounts_.load(KeyReader(row->key).account_key());
       is_funded(record) ? unfunded_.erase(row->key) : withdraw_last(std::move(record));
       if (pace.due()) co_await pace.report(ledger_step, 0, 0);
     }
     // Every withdrawal also lowers the fee income.
     for (const Uid& account : reward_accounts(network_)) {
-      AccountRecord record = accounts_.load(place_of(account));
+      AccountRecord record = accounts_.load(account_key_of(account));
       store_and_check(record);
     }
   } while (unfunded_.first());
@@ -191,7 +191,7 @@ Task<Result<void>> Ledger::settle(Pace& pace) {
 std::map<SourceId, Ledger::Waiting> Ledger::waiting() {
   std::map<SourceId, Waiting> all;
   for (auto row = withdrawn_.first(); row; row = withdrawn_.above(row->key)) {
-    const AccountRecord record = accounts_.load(KeyReader(row->key).place());
+    const AccountRecord record = accounts_.load(KeyReader(row->key).account_key());
     for (const View& view : record.views) {
       if (view.requests <= record.accepted()) continue;
       Waiting& its = all[view.source];
@@ -204,7 +204,7 @@ std::map<SourceId, Ledger::Waiting> Ledger::waiting() {
 }
 
 books::AccountRow Ledger::state_of(const AccountRecord& record) {
-  const Balance fees = sums_.fees.share_of(network_, record.place.account);
+  const Balance fees = sums_.fees.share_of(network_, record.key.account);
   books::AccountRow state = state_after(accounts_, record, {record.accepted(), record.credits}, record.income + fees);
   state.fees = fees;
   return state;
@@ -212,7 +212,7 @@ books::AccountRow Ledger::state_of(const AccountRecord& record) {
 
 books::AccountRow state_after(Accounts& accounts, const AccountRecord& record, Counters counters, Balance income) {
   const Totals totals = accounts.totals_after(record, counters.requests);
-  books::AccountRow state{.account = record.place.account,
+  books::AccountRow state{.account = record.key.account,
                           .owner = accounts.changed_owner(record, totals),
                           .closed = totals.closed,
                           .balance = totals.closed ? 0 : income - totals.spent,

@@ -17,7 +17,7 @@ namespace zef::audit {
 
 // What a request does to another account: it credits it, opens it, or both.
 struct Delivery {
-  AccountPlace recipient;
+  AccountKey recipient;
   std::optional<protocol::Amount> amount;
   std::optional<Opening> opening;
 };
@@ -68,7 +68,7 @@ class Ledger {
 
  private:
   void enter(const protocol::Request& request, const std::vector<Delivery>& deliveries);
-  void doubt(const AccountPlace& place);
+  void doubt(const AccountKey& key);
   void reinstate_all();
   Task<Result<void>> deliver_all(Pace& pace);
   void withdraw_last(AccountRecord record);
@@ -78,10 +78,10 @@ class Ledger {
   Accounts& accounts_;
   const protocol::Network& network_;
   Sums& sums_;
-  Table<> withdrawn_;                    // accounts with requests that wait
-  Table<> unfunded_;                     // the work list of settle()
-  Sorter deliveries_;                    // place, whether it credits, amount, the opening if any
-  std::optional<AccountPlace> doubted_;  // last
+  Table<> withdrawn_;                  // accounts with requests that wait
+  Table<> unfunded_;                   // the work list of settle()
+  Sorter deliveries_;                  // place, whether it credits, amount, the opening if any
+  std::optional<AccountKey> doubted_;  // last
   bool has_grown_ = false;
 };
 

@@ -12,9 +12,9 @@ constexpr std::uint64_t caused = UINT64_MAX;  // in place of an arrival, after w
 // Adds to `credits`: recipient, sender, number, amount, and the arrival or `caused`.
 Task<Result<void>> visit_accounts(Workspace& work, SourceId order, const LedgerVisitor& visitor, Sorter& credits) {
   for (std::uint64_t i = 0; i < work.genesis.accounts.size(); ++i)  // some may not be stored
-    ZEF_CO_TRY(visitor.account(work.ledger.state_of(work.accounts.load(place_of(Uid::genesis(i))))));
+    ZEF_CO_TRY(visitor.account(work.ledger.state_of(work.accounts.load(account_key_of(Uid::genesis(i))))));
   for (auto record = work.accounts.first(); record; record = work.accounts.after(*record)) {
-    const Uid& account = record->place.account;
+    const Uid& account = record->key.account;
     if (!work.accounts.is_genesis(account) && (record->opening || record->credits > 0))
       ZEF_CO_TRY(visitor.account(work.ledger.state_of(*record)));
     Hash previous = record->origin;
@@ -29,7 +29,7 @@ Task<Result<void>> visit_accounts(Workspace& work, SourceId order, const LedgerV
     }
     const View* view = record->view_of(order);
     for (std::uint64_t arrival = 0; view != nullptr && arrival < view->receipts.size; ++arrival) {
-      const ReceivedCredit& credit = work.accounts.receipt(record->place, *view, arrival).credit;
+      const ReceivedCredit& credit = work.accounts.receipt(record->key, *view, arrival).credit;
       credits.add(account, credit.sender, credit.sequence_number.value(), credit.amount.value(), arrival);
     }
     if (work.pace.due()) co_await work.pace.report(export_step, credits.bytes_added(), 0);

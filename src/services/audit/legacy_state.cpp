@@ -67,7 +67,7 @@ Result<void> import_audit(Workspace& work, std::string_view url, ByteView bytes)
   skip_file_lists(reader, version);
   for (std::size_t left = reader.length(); left > 0 && !reader.error(); --left)
     if (const auto account = codec::read<LegacyAccount>(reader); account.next > 0 || account.received > 0)
-      work.earlier.put(key_of(chain.id, place_of(account.uid)),
+      work.earlier.put(key_of(chain.id, account_key_of(account.uid)),
                        {{account.next, account.received}, account.head, account.credited});
   if (const auto error = reader.error()) return fail(ErrorKind::corrupt, std::string(codec::to_string(*error)));
   return {};
@@ -94,7 +94,7 @@ std::optional<Problem> compare_account(Workspace& work, const AccountRecord& rec
                                        view.requests, view.receipts.size)};
   if (requests > 0 && work.accounts.totals_after(record, requests).head != earlier.head)
     return Problem{"twice", fmt::format("request {} differs from the certified request audited earlier", requests - 1)};
-  if (work.accounts.genesis_balance(record.place.account) + work.accounts.credited_after(record.place, view, credits) !=
+  if (work.accounts.genesis_balance(record.key.account) + work.accounts.credited_after(record.key, view, credits) !=
       earlier.income)
     return Problem{"back", fmt::format("the account's first {} credits differ from those audited earlier", credits)};
   return std::nullopt;
@@ -127,10 +127,10 @@ void compare_with_legacy_state(Workspace& work, SourceState& source) {
   for (auto row = work.earlier.above(first); row; row = work.earlier.above(row->key)) {
     KeyReader key(row->key);
     if (key.number() != source.chain.id) break;
-    const AccountRecord record = work.accounts.load(key.place());
+    const AccountRecord record = work.accounts.load(key.account_key());
     const View* view = record.view_of(source.replay.id);
     if (auto problem = compare_account(work, record, view != nullptr ? *view : View(), row->value))
-      source.faults.add({"certified/" + books::head_key(source.chain.newest.number), record.place.account.text(),
+      source.faults.add({"certified/" + books::head_key(source.chain.newest.number), record.key.account.text(),
                          std::string(problem->rule), std::move(problem->what)});
   }
   work.earlier.erase(first, key_of(source.chain.id + 1));

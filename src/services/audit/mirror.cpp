@@ -77,7 +77,7 @@ Task<Result<void>> Mirror::copy(File file) {
   const bool is_damaged = !there && there.error().kind == store::StoreErrorKind::corrupt;
   if (!there && !is_damaged) co_return std::unexpected(store::to_error(std::move(there.error())));
   if (there && *there && is_whole(file, (*there)->bytes)) {
-    ++figures_.kept;
+    ++metrics_.kept;
     whole_.emplace(file.kind, file.hash);
     co_return Result<void>();
   }
@@ -88,7 +88,7 @@ Task<Result<void>> Mirror::copy(File file) {
   if (!is_whole(file, bytes)) co_return fail(ErrorKind::corrupt, from.path_of(file.key) + ": the object is damaged");
   if (is_damaged) ZEF_CO_TRY(checked(co_await to.del(file.key)));
   ZEF_CO_TRY(co_await put(to, file.key, store::content(std::move(bytes))));
-  ++(existed ? figures_.repaired : figures_.copied);
+  ++(existed ? metrics_.repaired : metrics_.copied);
   whole_.emplace(file.kind, file.hash);
   co_return Result<void>();
 }
@@ -104,14 +104,14 @@ Task<Result<void>> Mirror::copy_listed(const books::Catalog& catalog, Listed lis
   co_return co_await copy({kind, object_key(listed), listed.hash, listed.bytes});
 }
 
-Task<Result<void>> Mirror::copy_shelves(books::Head head) {
+Task<Result<void>> Mirror::copy_book_sets(books::Head head) {
   for (std::size_t group = 0; group < head.catalogs.size(); ++group) {
     const std::optional<Hash>& hash = head.catalogs[group];
     if (!hash || whole_.contains({Kind::plain, *hash})) continue;
     ZEF_CO_TRY_ASSIGN(const auto& catalog, co_await read_catalog(certified_, head, group));
-    for (const books::BookSet& shelf : catalog.book_sets) {
-      for (const books::PublicBook& book : shelf.books) ZEF_CO_TRY(co_await copy_listed(catalog, book));
-      if (const auto& table = shelf.table) ZEF_CO_TRY(co_await copy_listed(catalog, *table));
+    for (const books::BookSet& book_set : catalog.book_sets) {
+      for (const books::PublicBook& book : book_set.books) ZEF_CO_TRY(co_await copy_listed(catalog, book));
+      if (const auto& table = book_set.table) ZEF_CO_TRY(co_await copy_listed(catalog, *table));
     }
     // The catalog comes after what it names.
     ZEF_CO_TRY(co_await copy({Kind::plain, books::catalog_key(*hash), *hash, catalog_bytes_max}));
@@ -122,11 +122,11 @@ Task<Result<void>> Mirror::copy_shelves(books::Head head) {
 Task<Result<void>> Mirror::copy_rounds(PublicHead newest) {
   ZEF_CO_TRY_ASSIGN(const std::uint64_t oldest,
                     co_await oldest_head_within(certified_, parts_.network, newest, clean_age_max));
-  ZEF_CO_TRY(co_await copy_shelves(newest.head));
+  ZEF_CO_TRY(co_await copy_book_sets(newest.head));
   for (HeadId id = newest.previous(); id.number >= oldest;) {
     ZEF_CO_TRY_ASSIGN(const auto& head, co_await read_linked_head(certified_, parts_.network, id, oldest, id.number));
     source_lacks_file_ = false;
-    if (auto done = co_await copy_shelves(head.head); !done && !source_lacks_file_) co_return done;
+    if (auto done = co_await copy_book_sets(head.head); !done && !source_lacks_file_) co_return done;
     id = head.previous();
   }
   co_return Result<void>();
@@ -158,12 +158,12 @@ Task<Result<HeadId>> Mirror::own_newest(const NewestHead& source) {
 // Follows the source's chain backwards and notes what the mirror lacks. Returns a head that contradicts the mirror.
 Task<Result<std::optional<PublicHead>>> Mirror::compare_heads(const NewestHead& newest) {
   ZEF_CO_TRY_ASSIGN(const HeadId last, co_await own_newest(newest));
-  figures_.behind = last.number - std::min(last.number, newest.head->id.number);
+  metrics_.behind = last.number - std::min(last.number, newest.head->id.number);
   PublicHead later = *newest.head;  // which names `id`, or is it
   for (HeadId id = later.id; id.number > 0; id = later.previous()) {
     ZEF_CO_TRY_ASSIGN(auto& own, co_await own_head(books::head_key(id.number)));
     if (own && own->id == id) {
-      ++figures_.kept;
+      ++metrics_.kept;
       later = std::move(*own);
       continue;
     }
@@ -174,7 +174,7 @@ Task<Result<std::optional<PublicHead>>> Mirror::compare_heads(const NewestHead& 
     if (!head && !is_absence(head.error())) co_return std::unexpected(head.error());
     if (!head && (last.number == 0 || id.number < last.number)) break;
     if (!head) {
-      figures_.unlinked = id.number;
+      metrics_.unlinked = id.number;
       co_return co_await find_contradiction(certified_, parts_.network, *newest.key, last);
     }
     lacking_.push_back(id);
@@ -207,19 +207,19 @@ Task<Result<void>> Mirror::copy_all(PublicHead newest) {
   co_return co_await put(parts_.to_certified, std::string(books::newest_head_key), content_of(newest));
 }
 
-Task<Result<Mirror::Figures>> Mirror::run() {
+Task<Result<Mirror::Metrics>> Mirror::run() {
   ZEF_CO_TRY_ASSIGN(const NewestHead& newest, co_await require_newest_head(certified_, parts_.network));
-  figures_.head = newest.head->id.number;
+  metrics_.head = newest.head->id.number;
   ZEF_CO_TRY_ASSIGN(const auto& fork, co_await compare_heads(newest));
   if (const std::optional<PublicHead>& evidence = fork) {
     const std::string key = evidence_key(evidence->id.hash);
-    figures_.fork = "certified/" + key;
+    metrics_.fork = "certified/" + key;
     ZEF_CO_TRY(co_await put(parts_.to_certified, key, content_of(*evidence)));
-  } else if (figures_.behind == 0 && figures_.unlinked == 0) {
+  } else if (metrics_.behind == 0 && metrics_.unlinked == 0) {
     ZEF_CO_TRY(co_await copy_all(*newest.head));
   }
-  figures_.bytes = certified_.bytes() + states_.bytes();
-  co_return figures_;
+  metrics_.bytes = certified_.bytes() + states_.bytes();
+  co_return metrics_;
 }
 
 }  // namespace zef::audit

@@ -26,7 +26,7 @@ class Mirror {
   };
   explicit Mirror(Parts parts) : parts_(parts) {}
 
-  struct Figures {
+  struct Metrics {
     std::uint64_t head = 0;
     std::uint64_t copied = 0;
     std::uint64_t repaired = 0;
@@ -36,11 +36,11 @@ class Mirror {
     std::string fork;            // where the source's contradicting head was stored; empty: there is no fork
     std::uint64_t behind = 0;    // heads that the mirror has and the source lacks
     std::uint64_t unlinked = 0;  // a head that the source lacks between the mirror's newest and its own
-    static constexpr auto fields = codec::fields<&Figures::head, &Figures::copied, &Figures::repaired, &Figures::kept,
-                                                 &Figures::bytes, &Figures::fork, &Figures::behind, &Figures::unlinked>;
+    static constexpr auto fields = codec::fields<&Metrics::head, &Metrics::copied, &Metrics::repaired, &Metrics::kept,
+                                                 &Metrics::bytes, &Metrics::fork, &Metrics::behind, &Metrics::unlinked>;
   };
   // Once. Errors: refused (the mirror holds another key or network), and those of reading and writing.
-  Task<Result<Figures>> run();
+  Task<Result<Metrics>> run();
 
  private:
   enum class Kind : std::uint8_t { plain, book, table };
@@ -55,7 +55,7 @@ class Mirror {
   Task<Result<void>> put(store::ObjectStore& to, std::string key, store::Content bytes);
   template <class Listed>
   Task<Result<void>> copy_listed(const books::Catalog& catalog, Listed listed);
-  Task<Result<void>> copy_shelves(books::Head head);
+  Task<Result<void>> copy_book_sets(books::Head head);
   Task<Result<void>> copy_rounds(PublicHead newest);
   Task<Result<std::optional<PublicHead>>> own_head(std::string key);
   Task<Result<HeadId>> own_newest(const NewestHead& source);
@@ -70,7 +70,7 @@ class Mirror {
   std::vector<HeadId> lacking_;                      // newest first
   std::set<std::pair<Kind, protocol::Hash>> whole_;  // files that this run has checked or copied
   bool source_lacks_file_ = false;                   // the cause of the last error
-  Figures figures_;
+  Metrics metrics_;
 };
 
 }  // namespace zef::audit

@@ -12,7 +12,7 @@ using books::testing::PublicValidator;
 
 class MirrorTest : public ::testing::Test {
  protected:
-  Result<Mirror::Figures> run() {
+  Result<Mirror::Metrics> run() {
     const auto open = [&](const auto& state) { return store::make_memory_store(executor_, state); };
     const auto from_certified = open(validator_.certified());
     const auto from_states = open(validator_.states());

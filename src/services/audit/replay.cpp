@@ -1,6 +1,6 @@
 #include "audit/replay.h"
 
-#include "audit/shelf_reader.h"
+#include "audit/book_set_reader.h"
 
 namespace zef::audit {
 
@@ -27,7 +27,7 @@ Task<Result<void>> enter_head(Reading& reading, const books::Head& head) {
 Task<Result<Coverage>> read_group(const Reading& reading, const books::Head& head, std::size_t group) {
   if (const auto& only = reading.work.only; only && ledger::group_of(only->shard) != group) co_return Coverage();
   ZEF_CO_TRY_ASSIGN(auto& catalog, co_await read_catalog(reading.certified, head, group));
-  co_return co_await read_shelves(reading, std::move(catalog));
+  co_return co_await read_book_sets(reading, std::move(catalog));
 }
 
 // What a file that could not be used means: nothing, a fault, or an error.
@@ -104,8 +104,9 @@ std::optional<ProvenHead> find_proven_head(Workspace& work, ReplayState& replay,
   std::optional<std::uint64_t> next_read_at;
   for (auto record = record_before(work, replay, replay.last.number + 1); record;
        record = record_before(work, replay, record->number)) {
-    const Figures figures = figures_of(work, *record);
-    const bool is_complete = record->whole && figures.unpublished + figures.without_row + figures.oversized == 0;
+    const Statistics statistics = statistics_of(work, *record);
+    const bool is_complete =
+        record->whole && statistics.unpublished + statistics.without_row + statistics.oversized == 0;
     if (record->number == replay.proven || (is_complete && record->number < unproven)) {
       replay.proven = record->number;
       work.heads.erase(key_of(replay.id, 0U), key_of(replay.id, replay.proven - 1));
@@ -119,7 +120,7 @@ std::optional<ProvenHead> find_proven_head(Workspace& work, ReplayState& replay,
   return std::nullopt;
 }
 
-Figures figures_of(const Workspace& work, const HeadRecord& head) {
+Statistics statistics_of(const Workspace& work, const HeadRecord& head) {
   const std::uint64_t genesis_rows =
       work.only ? work.accounts.is_genesis(work.only->account) : work.genesis.accounts.size();
   return {.head = head.number,

@@ -25,6 +25,6 @@ struct ProvenHead {
 [[nodiscard]] std::optional<ProvenHead> find_proven_head(Workspace& work, ReplayState& replay, std::uint64_t unproven);
 
 // The counts that describe one head, apart from its claims.
-[[nodiscard]] Figures figures_of(const Workspace& work, const HeadRecord& head);
+[[nodiscard]] Statistics statistics_of(const Workspace& work, const HeadRecord& head);
 
 }  // namespace zef::audit

@@ -66,24 +66,24 @@ Task<Result<std::optional<RequestFinder::Found>>> RequestFinder::find(PublicRead
     catalog_hash_ = head.catalogs[group];
     nearby_.clear();
   }
-  const books::BookSet* shelf = books::book_set_with(catalog_, shard);
-  if (shelf == nullptr || number > SequenceNumber::max) co_return std::nullopt;
+  const books::BookSet* book_set = books::book_set_with(catalog_, shard);
+  if (book_set == nullptr || number > SequenceNumber::max) co_return std::nullopt;
   const books::Wanted wanted{std::move(account), true, number};
   std::vector<std::uint64_t> lengths;
-  for (const books::PublicBook& book : shelf->books) lengths.push_back(book.bytes);
+  for (const books::PublicBook& book : book_set->books) lengths.push_back(book.bytes);
   books::Search search(lengths);
   auto found = find_nearby(wanted);
   for (int step = 0; step < bisections_max && !found; ++step) {
-    const auto place = search.next();
-    if (!place) break;
-    ZEF_CO_TRY_ASSIGN(const Direction direction, co_await search_book(shelf->books[*place], wanted));
+    const auto index = search.next();
+    if (!index) break;
+    ZEF_CO_TRY_ASSIGN(const Direction direction, co_await search_book(book_set->books[*index], wanted));
     search.is_not_there(direction);
     found = find_nearby(wanted);
   }
   std::set<Hash> searched;
-  for (const std::size_t place : search.left()) {
-    if (found || !searched.insert(shelf->books[place].hash).second) continue;
-    ZEF_CO_TRY(co_await search_book(shelf->books[place], wanted));
+  for (const std::size_t index : search.left()) {
+    if (found || !searched.insert(book_set->books[index].hash).second) continue;
+    ZEF_CO_TRY(co_await search_book(book_set->books[index], wanted));
     found = find_nearby(wanted);
   }
   co_return found;

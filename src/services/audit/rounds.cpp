@@ -13,15 +13,15 @@ namespace {
 Outline::Group outline_of(books::Catalog catalog, const std::optional<Hash>& hash) {
   Outline::Group group{.catalog = hash};
   std::map<Hash, std::uint64_t> files;
-  for (books::BookSet& shelf : catalog.book_sets) {
-    for (const books::PublicBook& book : shelf.books) files[book.hash] = book.bytes;
-    if (shelf.table) files[shelf.table->hash] = shelf.table->bytes;
+  for (books::BookSet& book_set : catalog.book_sets) {
+    for (const books::PublicBook& book : book_set.books) files[book.hash] = book.bytes;
+    if (book_set.table) files[book_set.table->hash] = book_set.table->bytes;
     // A shelf does not change for one shard when another leaves it.
-    const std::vector<ShardId> shards = std::exchange(shelf.shards, {});
-    const auto fingerprint = codec::Reader(crypto::sha256(codec::encode(shelf)).view()).fixed<std::uint64_t>();
+    const std::vector<ShardId> shards = std::exchange(book_set.shards, {});
+    const auto fingerprint = codec::Reader(crypto::sha256(codec::encode(book_set)).view()).fixed<std::uint64_t>();
     for (const ShardId shard : shards) {
       group.fingerprints[slot_of(shard)] = fingerprint;
-      group.seen[slot_of(shard)] = shelf.seen;
+      group.seen[slot_of(shard)] = book_set.seen;
     }
   }
   for (const auto& [file, bytes] : files) group.bytes += bytes;

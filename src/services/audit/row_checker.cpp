@@ -59,10 +59,10 @@ std::optional<Problem> check_owner(const Reading& reading, const AccountRecord& 
 
 }  // namespace
 
-std::optional<Problem> check_row(const Reading& reading, const AccountPlace& place, const books::AccountRow& row,
+std::optional<Problem> check_row(const Reading& reading, const AccountKey& key, const books::AccountRow& row,
                                  bool is_new) {
   Workspace& work = reading.work;
-  AccountRecord record = work.accounts.load(place);
+  AccountRecord record = work.accounts.load(key);
   const bool is_blank = row == books::AccountRow{.account = row.account} && !work.accounts.is_genesis(row.account);
   if (is_blank && record.view_of(reading.source.replay.id) == nullptr) return std::nullopt;  // it shows no account
   View& view = reading.view_in(record);
@@ -79,8 +79,8 @@ std::optional<Problem> check_row(const Reading& reading, const AccountPlace& pla
   if (row.fees < 0 || row.fees > claimed_fees_max ||
       (row.fees > 0 && !std::ranges::binary_search(reward_accounts(work.network), row.account)))
     return wrong_state("the table row has fees that this account cannot have earned");
-  const Balance income = work.accounts.genesis_balance(row.account) +
-                         work.accounts.credited_after(place, view, counters.credits) + row.fees;
+  const Balance income =
+      work.accounts.genesis_balance(row.account) + work.accounts.credited_after(key, view, counters.credits) + row.fees;
   if (const Balance expected = row.closed ? 0 : income - totals.spent; row.balance != expected)
     return wrong_state(fmt::format("the table row's balance is {}, but the history gives {}",
                                    codec::to_decimal(row.balance), codec::to_decimal(expected)));

@@ -7,7 +7,7 @@
 namespace zef::audit {
 
 // `is_new`: the previous head had another table, so the row must not be behind that head's books.
-[[nodiscard]] std::optional<Problem> check_row(const Reading& reading, const AccountPlace& place,
+[[nodiscard]] std::optional<Problem> check_row(const Reading& reading, const AccountKey& key,
                                                const books::AccountRow& row, bool is_new);
 
 }  // namespace zef::audit

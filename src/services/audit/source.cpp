@@ -213,9 +213,9 @@ Task<std::optional<Fact>> Source::find_request(RequestFinder& finder, Uid accoun
   if (!found) note(std::unexpected(found.error()));
   if (!found || !*found) co_return std::nullopt;
   VerificationBatch batch(work_.network, work_.caches);
-  const std::size_t place = batch.add(books::proof_of(work_.network.id, account, (*found)->certified));
+  const std::size_t index = batch.add(books::proof_of(work_.network.id, account, (*found)->certified));
   batch.run();
-  if (auto verified = take_proof_of(account, batch, place))
+  if (auto verified = take_proof_of(account, batch, index))
     found_ = std::move(*verified);
   else if (newest_.unreadable_epoch && std::holds_alternative<WrongEpoch>(verified.error()))
     error_ = newest_.unreadable_epoch;

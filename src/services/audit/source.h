@@ -58,7 +58,7 @@ class Source {
   Task<Result<std::uint64_t>> start_within(std::uint64_t rounds);
   Task<Result<void>> replay_from(std::uint64_t head);
   Task<Result<void>> replay_new();
-  [[nodiscard]] std::vector<std::string> gaps(const Figures& newest) const;
+  [[nodiscard]] std::vector<std::string> gaps(const Statistics& newest) const;
 
   Workspace& work_;
   Location location_;
@@ -75,7 +75,7 @@ class Source {
   std::optional<std::string> unlinked_;  // a head of this key that missing heads separate from the newest
 
   // Of the last review:
-  Figures waiting_;           // the counts of claims and accounts
+  Statistics waiting_;        // the counts of claims and accounts
   Faults overdue_claims_;     // a later run may find their answers
   bool corroborated_ = true;  // every waiting claim
   std::uint64_t withdrawn_ = 0;

@@ -38,13 +38,13 @@ bool Source::is_stalled() const {
   return proven_->next_read_at && *proven_->next_read_at + await_seconds_max <= unix_seconds(work_.executor);
 }
 
-std::vector<std::string> Source::gaps(const Figures& newest) const {
+std::vector<std::string> Source::gaps(const Statistics& newest) const {
   if (has_unknown_key())
     return {"no key of a known epoch has signed these heads; if this is a newcomer, audit it after its adoption"};
   const bool is_young = proven_ && proven_->age <= clean_age_max;
   const bool stalled = is_young && is_stalled();
   std::vector<std::string> all =
-      gaps_of(is_young && !stalled ? Figures{.evidence = newest.evidence, .oversized = newest.oversized} : newest);
+      gaps_of(is_young && !stalled ? Statistics{.evidence = newest.evidence, .oversized = newest.oversized} : newest);
   if (!is_young) all.push_back(fmt::format("no head of the last {} rounds is proven", clean_age_max));
   if (stalled)
     all.push_back(fmt::format("the head after {} has been unproven for over an hour", proven_->record.number));
@@ -62,37 +62,38 @@ std::vector<std::string> Source::gaps(const Figures& newest) const {
 
 SourceReport Source::report() const {
   SourceReport report{.url = url(), .error = error_};
-  Figures& figures = report.figures = figures_of(work_, state_ != nullptr ? state_->replay.last : HeadRecord());
-  for (const auto count :
-       {&Figures::under_way, &Figures::late, &Figures::open, &Figures::overdrawn, &Figures::unproven_fees})
-    figures.*count = waiting_.*count;
+  Statistics& statistics = report.statistics =
+      statistics_of(work_, state_ != nullptr ? state_->replay.last : HeadRecord());
+  for (const auto count : {&Statistics::under_way, &Statistics::late, &Statistics::open, &Statistics::overdrawn,
+                           &Statistics::unproven_fees})
+    statistics.*count = waiting_.*count;
   for (const Faults& faults : {state_ != nullptr ? state_->faults : Faults(), damage_, overdue_claims_}) {
-    figures.faults += faults.count;
+    statistics.faults += faults.count;
     report.faults.insert(report.faults.end(), faults.listed.begin(), faults.listed.end());
   }
   if (newest_.stray && is_damage(*newest_.stray)) {
-    ++figures.faults;
+    ++statistics.faults;
     report.faults.push_back(fault_of(*newest_.stray));
   } else if (!report.error) {
     report.error = newest_.stray;
   }
-  if (figures.faults == 0 && !report.error) report.gaps = gaps(figures);
-  if (figures.faults == 0 && proven_) {
-    if (report.gaps.empty() && !report.error) figures = figures_of(work_, proven_->record);
-    figures.proven_head = proven_->record.number;
-    figures.age = proven_->age;
+  if (statistics.faults == 0 && !report.error) report.gaps = gaps(statistics);
+  if (statistics.faults == 0 && proven_) {
+    if (report.gaps.empty() && !report.error) statistics = statistics_of(work_, proven_->record);
+    statistics.proven_head = proven_->record.number;
+    statistics.age = proven_->age;
     report.proven_read_at = proven_->record.read_at;
   }
   if (certified_) {
-    figures.bytes = certified_->bytes() + states_->bytes();
-    figures.gets = certified_->gets() + states_->gets();
+    statistics.bytes = certified_->bytes() + states_->bytes();
+    statistics.gets = certified_->gets() + states_->gets();
   }
   if (state_ == nullptr || !state_->chain.key) return report;
   const ReplayState& replay = state_->replay;
-  figures.books = replay.books;
-  figures.newest_head = state_->chain.newest.number;
-  figures.behind = work_.header.ledger.requests - (replay.last.counts.requests - withdrawn_);
-  if (!work_.only) figures.superseded = work_.accounts.superseded(replay.id);
+  statistics.books = replay.books;
+  statistics.newest_head = state_->chain.newest.number;
+  statistics.behind = work_.header.ledger.requests - (replay.last.counts.requests - withdrawn_);
+  if (!work_.only) statistics.superseded = work_.accounts.superseded(replay.id);
   report.key = state_->chain.key;
   report.name = name_of_key(work_.network, state_->chain.validator, *report.key);
   report.retired = is_retired();

@@ -21,7 +21,7 @@ TEST_F(SourceTest, a_fork_behind_missing_heads_is_never_clean) {
   ASSERT_TRUE(mirror(bucket_, copy));
   Bucket twin(net_);
   twin.publish();
-  twin.chapters = bucket_.chapters;
+  twin.segments = bucket_.segments;
   for (int i = 0; i < 70; ++i) twin.publish();
   std::filesystem::copy(directory_ / "state", directory_ / "before");
   for (const std::uint64_t number : {3, 1, 2}) {
@@ -47,7 +47,7 @@ TEST_F(SourceTest, a_resumed_audit_follows_a_mirror_that_has_only_recent_files) 
     }
     ASSERT_TRUE(mirror(bucket_, copy));
     EXPECT_EQ(resume(copy), "clean");
-    EXPECT_EQ(figures().requests, 70 * i);
+    EXPECT_EQ(statistics().requests, 70 * i);
   }
   EXPECT_EQ(copy.certified->list("heads/", "", 1000).value().size(), 140U);
   EXPECT_LE(copy.certified->list("books/", "", 1000).value().size(), 20U);
@@ -100,7 +100,7 @@ TEST_F(SourceTest, an_invalid_copy_of_the_head_is_ignored) {
        {Bytes{2, 0}, Bytes{1, 0}, Bytes(), foreign.certified->get("head", std::nullopt).value()->bytes}) {
     Bucket::put(*bucket_.certified, "head", hint);
     EXPECT_EQ(audit(), "clean");
-    EXPECT_EQ(figures().head, 9U);
+    EXPECT_EQ(statistics().head, 9U);
   }
 }
 
@@ -114,7 +114,7 @@ TEST_F(SourceTest, unsigned_bytes_of_one_source_do_not_end_the_audit_of_others) 
       other.publish();
       static_cast<void>(watch.advance());
       EXPECT_NE(watch.report.sources[0].verdict(), Verdict::clean);
-      EXPECT_EQ(watch.figures(1).proven_head, other.head.number);
+      EXPECT_EQ(watch.statistics(1).proven_head, other.head.number);
       EXPECT_FALSE(watch.auditor.has_lasting_fault());
       ASSERT_TRUE(bucket_.certified->del(key));
     }
@@ -194,7 +194,7 @@ TEST_F(SourceTest, a_denial_is_an_error_and_the_next_pass_continues) {
     prefix = "nothing/";
     report_ = executor.run_until(auditor.advance()).value();
     EXPECT_EQ(summary(), "clean");
-    EXPECT_EQ(figures().requests, 1U);
+    EXPECT_EQ(statistics().requests, 1U);
   }
 }
 

@@ -42,9 +42,9 @@ std::vector<std::pair<bool, std::string>> files_of_newest(const Buckets& buckets
   for (std::size_t group = 0; group < ledger::group_count; ++group) {
     files.emplace_back(true, books::catalog_key(head.catalogs[group].value()));
     const auto catalog = books::open_catalog(head, group, get(*buckets.certified, files.back().second).value()).value();
-    for (const books::BookSet& shelf : catalog.book_sets) {
-      for (const auto& book : shelf.books) files.emplace_back(true, books::book_key(book.hash));
-      if (shelf.table) files.emplace_back(false, books::table_key(shelf.table->hash));
+    for (const books::BookSet& book_set : catalog.book_sets) {
+      for (const auto& book : book_set.books) files.emplace_back(true, books::book_key(book.hash));
+      if (book_set.table) files.emplace_back(false, books::table_key(book_set.table->hash));
     }
   }
   return files;
@@ -99,7 +99,7 @@ INSTANTIATE_TEST_SUITE_P(Seeds, Mirrors, ::testing::Range<std::uint64_t>(1, 1 + 
 class FalsePast {
  public:
   FalsePast(PublicValidator& validator, std::uint64_t seed)
-      : chapters_(validator.past()), rows_(validator.rows()), random_(seed) {}
+      : segments_(validator.past()), rows_(validator.rows()), random_(seed) {}
 
   // Signed by the validator, and seen by all its workers, so that nothing is open.
   [[nodiscard]] Buckets publish() const {
@@ -154,8 +154,8 @@ class FalsePast {
     books::BookWriter book(
         {.network = tampered_network().id(), .validator = {}, .group = group, .tier = 0, .merged = {}});
     books::TableWriter table({.network = tampered_network().id(), .validator = {}, .group = group});
-    for (const AccountSegment& chapter : in_order(chapters_))
-      if (is_here(chapter.account)) book.add(chapter);
+    for (const AccountSegment& segment : in_order(segments_))
+      if (is_here(segment.account)) book.add(segment);
     for (const AccountRow& row : in_order(rows_))
       if (is_here(row.account)) table.add(row);
     part.table = std::move(table).finish();
@@ -172,12 +172,12 @@ class FalsePast {
   }
 
   std::size_t below(std::size_t bound) { return random_() % bound; }
-  AccountSegment& some_chapter() { return chapters_[below(chapters_.size())]; }
+  AccountSegment& some_segment() { return segments_[below(segments_.size())]; }
   AccountRow& row_of(const Uid& account) { return *std::ranges::find(rows_, account, &AccountRow::account); }
   // By value: the credit may be one of the chapter's own, which moves when the list grows.
-  void add_credit(AccountSegment& chapter, ReceivedCredit credit) {
-    chapter.received.push_back(credit);
-    change(chapter.account, credit.amount.value(), 1);
+  void add_credit(AccountSegment& segment, ReceivedCredit credit) {
+    segment.received.push_back(credit);
+    change(segment.account, credit.amount.value(), 1);
   }
   // So that the state still follows from what the account is said to have received.
   void change(const Uid& account, Balance balance, int received = 0) {
@@ -187,42 +187,42 @@ class FalsePast {
   }
 
   bool credit_nobody_paid(bool from_a_request) {
-    const Uid sender = some_chapter().account;
+    const Uid sender = some_segment().account;
     const std::uint64_t next = row_of(sender).next.value();
     if (from_a_request && next == 0) return false;
     const std::uint64_t number = from_a_request ? below(next) : next + below(9);
-    add_credit(some_chapter(), {sender, SequenceNumber(number), Amount(1'000'000 + below(9))});
+    add_credit(some_segment(), {sender, SequenceNumber(number), Amount(1'000'000 + below(9))});
     return true;
   }
   bool other_amount() {
-    AccountSegment& chapter = some_chapter();
-    if (chapter.received.empty()) return false;
-    Amount& amount = chapter.received[below(chapter.received.size())].amount;
+    AccountSegment& segment = some_segment();
+    if (segment.received.empty()) return false;
+    Amount& amount = segment.received[below(segment.received.size())].amount;
     amount = Amount(amount.value() + 1);
-    change(chapter.account, 1);
+    change(segment.account, 1);
     return true;
   }
   bool credit_twice() {
-    AccountSegment& chapter = some_chapter();
-    if (chapter.received.empty()) return false;
-    add_credit(chapter, chapter.received[below(chapter.received.size())]);
+    AccountSegment& segment = some_segment();
+    if (segment.received.empty()) return false;
+    add_credit(segment, segment.received[below(segment.received.size())]);
     return true;
   }
   // Not the last one that its sender paid into the shard: that one might still be under way.
   bool hide_credit() {
-    AccountSegment& chapter = some_chapter();
-    if (chapter.received.empty()) return false;
-    const auto at = chapter.received.begin() + static_cast<std::ptrdiff_t>(below(chapter.received.size()));
+    AccountSegment& segment = some_segment();
+    if (segment.received.empty()) return false;
+    const auto at = segment.received.begin() + static_cast<std::ptrdiff_t>(below(segment.received.size()));
     const ReceivedCredit hidden = *at;  // NOLINT(performance-unnecessary-copy-initialization): used after the erase
-    const bool is_last = std::ranges::none_of(chapters_, [&](const AccountSegment& other) {
-      return shard_of(other.account) == shard_of(chapter.account) &&
+    const bool is_last = std::ranges::none_of(segments_, [&](const AccountSegment& other) {
+      return shard_of(other.account) == shard_of(segment.account) &&
              std::ranges::any_of(other.received, [&](const ReceivedCredit& credit) {
                return credit.sender == hidden.sender && credit.sequence_number > hidden.sequence_number;
              });
     });
     if (is_last) return false;
-    chapter.received.erase(at);
-    change(chapter.account, -Balance{hidden.amount.value()}, -1);
+    segment.received.erase(at);
+    change(segment.account, -Balance{hidden.amount.value()}, -1);
     return true;
   }
   bool other_state() {
@@ -244,13 +244,13 @@ class FalsePast {
     return true;
   }
   // The newest request of some account, if it is one that a quorum certified by itself.
-  books::Chain* newest_chain(AccountSegment& chapter) {
-    return chapter.executed.empty() ? nullptr : std::get_if<books::Chain>(&chapter.executed.back());
+  books::Chain* newest_chain(AccountSegment& segment) {
+    return segment.executed.empty() ? nullptr : std::get_if<books::Chain>(&segment.executed.back());
   }
   // Only with the keys of a quorum.
   bool other_request() {
-    AccountSegment& chapter = some_chapter();
-    books::Chain* chain = newest_chain(chapter);
+    AccountSegment& segment = some_segment();
+    books::Chain* chain = newest_chain(segment);
     if (chain == nullptr) return false;
     const Operation old = chain->operations.back();
     const auto* transfer = std::get_if<Transfer>(&old);
@@ -258,36 +258,36 @@ class FalsePast {
     Transfer other = *transfer;
     other.payments[0].amount = Amount(other.payments[0].amount.value() + 1);
     chain->operations.back() = std::move(other);
-    certify(chapter);
-    AccountRow& row = row_of(chapter.account);
+    certify(segment);
+    AccountRow& row = row_of(segment.account);
     if (!row.closed) row.balance -= 1;
     return true;
   }
-  void certify(AccountSegment& chapter) {
-    const Proof proof = books::proof_of(tampered_network().id(), chapter.account, chapter.executed.back());
+  void certify(AccountSegment& segment) {
+    const Proof proof = books::proof_of(tampered_network().id(), segment.account, segment.executed.back());
     const Request& last = std::get<Confirm>(proof.certificate.value.kind).request;
-    std::get<books::Chain>(chapter.executed.back()).votes = tampered_network().proof(last).certificate.votes;
-    AccountRow& row = row_of(chapter.account);
+    std::get<books::Chain>(segment.executed.back()).votes = tampered_network().proof(last).certificate.votes;
+    AccountRow& row = row_of(segment.account);
     row.head = hash_of(tampered_network().id(), last);
     row.next = SequenceNumber(last.sequence_number.value() + 1);
   }
   bool take_request_back() {
-    AccountSegment& chapter = some_chapter();
-    books::Chain* chain = newest_chain(chapter);
-    if (chain == nullptr || chain->operations.size() < 2 || row_of(chapter.account).closed) return false;
-    const Proof proof = books::proof_of(tampered_network().id(), chapter.account, *chain);
+    AccountSegment& segment = some_segment();
+    books::Chain* chain = newest_chain(segment);
+    if (chain == nullptr || chain->operations.size() < 2 || row_of(segment.account).closed) return false;
+    const Proof proof = books::proof_of(tampered_network().id(), segment.account, *chain);
     const Request last = std::get<Confirm>(proof.certificate.value.kind).request;
     const auto* transfer = std::get_if<Transfer>(&last.operation);
     if (transfer == nullptr || std::holds_alternative<Burn>(transfer->payments[0].recipient)) return false;
     chain->operations.pop_back();
-    certify(chapter);
-    change(chapter.account, Balance{amount_spent(last)->value()} + fee_of(tampered_network().network(), last).value());
+    certify(segment);
+    change(segment.account, Balance{amount_spent(last)->value()} + fee_of(tampered_network().network(), last).value());
     return true;
   }
   bool other_votes() {
-    AccountSegment& chapter = some_chapter();
-    if (chapter.executed.empty()) return false;
-    auto* chain = std::get_if<books::Chain>(&chapter.executed[below(chapter.executed.size())]);
+    AccountSegment& segment = some_segment();
+    if (segment.executed.empty()) return false;
+    auto* chain = std::get_if<books::Chain>(&segment.executed[below(segment.executed.size())]);
     if (chain == nullptr) return false;
     switch (below(3)) {
       case 0: chain->votes.pop_back(); break;
@@ -297,25 +297,25 @@ class FalsePast {
     return true;
   }
   bool skip_requests() {
-    AccountSegment& chapter = some_chapter();
-    if (chapter.executed.size() < 2) return false;
-    chapter.executed.erase(chapter.executed.begin() + static_cast<std::ptrdiff_t>(below(chapter.executed.size() - 1)));
+    AccountSegment& segment = some_segment();
+    if (segment.executed.size() < 2) return false;
+    segment.executed.erase(segment.executed.begin() + static_cast<std::ptrdiff_t>(below(segment.executed.size() - 1)));
     return true;
   }
   bool account_from_nowhere() {
-    const Uid parent = some_chapter().account;
+    const Uid parent = some_segment().account;
     const Uid uid = parent.child(SequenceNumber(below(2 * row_of(parent).next.value() + 2)));
-    if (std::ranges::find(chapters_, uid, &AccountSegment::account) != chapters_.end()) return false;
+    if (std::ranges::find(segments_, uid, &AccountSegment::account) != segments_.end()) return false;
     if (std::ranges::find(rows_, uid, &AccountRow::account) != rows_.end()) return false;
     protocol::testing::Chain chain(tampered_network(), uid, crypto::sha256(codec::encode(uid)),
                                    tampered_network().account_key(1));
-    AccountSegment& chapter = chapters_.emplace_back();
-    chapter.account = uid;
-    chapter.executed.push_back(books::certified_of(chain.proof(protocol::testing::skip()), {}));
+    AccountSegment& segment = segments_.emplace_back();
+    segment.account = uid;
+    segment.executed.push_back(books::certified_of(chain.proof(protocol::testing::skip()), {}));
     return true;
   }
 
-  std::vector<AccountSegment> chapters_;
+  std::vector<AccountSegment> segments_;
   std::vector<AccountRow> rows_;
   std::mt19937_64 random_;
 };

@@ -12,26 +12,26 @@ std::string_view name_of(Verdict verdict) {
   return names.at(static_cast<std::size_t>(verdict));
 }
 
-std::vector<std::string> gaps_of(const Figures& figures) {
+std::vector<std::string> gaps_of(const Statistics& statistics) {
   std::vector<std::string> gaps;
   const auto note = [&](std::uint64_t count, std::string_view what) {
     if (count > 0) gaps.push_back(fmt::format("{}: {}", what, count));
   };
-  note(figures.unpublished, "shards that are not published");
-  note(figures.without_row, "genesis accounts that are missing from the tables");
-  note(figures.open, "credits or accounts whose certified cause is not published");
-  note(figures.under_way, "credits that were sent but are not published as received");
-  note(figures.late, "of those, credits that are older than the recipient's newest shelf");
-  note(figures.overdrawn, "accounts that have spent more than they received in the published history");
-  note(figures.unproven_fees, "rows that claim more fees than the audited requests have paid");
-  note(figures.evidence, "evidence records that show equivocation by more than a third of the committee");
-  note(figures.oversized, "table rows with a balance above the supply");
+  note(statistics.unpublished, "shards that are not published");
+  note(statistics.without_row, "genesis accounts that are missing from the tables");
+  note(statistics.open, "credits or accounts whose certified cause is not published");
+  note(statistics.under_way, "credits that were sent but are not published as received");
+  note(statistics.late, "of those, credits that are older than the recipient's newest shelf");
+  note(statistics.overdrawn, "accounts that have spent more than they received in the published history");
+  note(statistics.unproven_fees, "rows that claim more fees than the audited requests have paid");
+  note(statistics.evidence, "evidence records that show equivocation by more than a third of the committee");
+  note(statistics.oversized, "table rows with a balance above the supply");
   return gaps;
 }
 
 Verdict SourceReport::verdict() const {
-  if (figures.faults > 0) return Verdict::faulty;
-  return figures.proven_head > 0 && gaps.empty() && !error ? Verdict::clean : Verdict::incomplete;
+  if (statistics.faults > 0) return Verdict::faulty;
+  return statistics.proven_head > 0 && gaps.empty() && !error ? Verdict::clean : Verdict::incomplete;
 }
 
 Verdict Report::verdict() const {
@@ -40,9 +40,9 @@ Verdict Report::verdict() const {
   return worst;
 }
 
-std::uint64_t Report::sum(std::uint64_t Figures::* figure) const {
+std::uint64_t Report::sum(std::uint64_t Statistics::* counter) const {
   std::uint64_t sum = 0;
-  for (const SourceReport& source : sources) sum += source.figures.*figure;
+  for (const SourceReport& source : sources) sum += source.statistics.*counter;
   return sum;
 }
 

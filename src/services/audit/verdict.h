@@ -42,7 +42,7 @@ struct Faults {
 
 // With a clean verdict, `head` is the proven head; otherwise the newest. The counts up to `states` and from `under_way`
 // to `oversized` describe that head.
-struct Figures {
+struct Statistics {
   std::uint64_t head = 0;
   std::uint64_t accounts = 0;
   std::uint64_t requests = 0;
@@ -67,17 +67,18 @@ struct Figures {
   std::uint64_t age = 0;         // of the proven head, in rounds
   std::uint64_t behind = 0;      // requests of the ledger that the newest head lacks
   std::uint64_t superseded = 0;  // rows whose counters differ from the ledger's
-  friend bool operator==(const Figures&, const Figures&) = default;
+  friend bool operator==(const Statistics&, const Statistics&) = default;
   static constexpr auto fields =
-      codec::fields<&Figures::head, &Figures::accounts, &Figures::requests, &Figures::certificates, &Figures::credits,
-                    &Figures::states, &Figures::books, &Figures::bytes, &Figures::gets, &Figures::under_way,
-                    &Figures::late, &Figures::open, &Figures::unpublished, &Figures::without_row, &Figures::overdrawn,
-                    &Figures::unproven_fees, &Figures::evidence, &Figures::oversized, &Figures::faults,
-                    &Figures::proven_head, &Figures::newest_head, &Figures::age, &Figures::behind,
-                    &Figures::superseded>;
+      codec::fields<&Statistics::head, &Statistics::accounts, &Statistics::requests, &Statistics::certificates,
+                    &Statistics::credits, &Statistics::states, &Statistics::books, &Statistics::bytes,
+                    &Statistics::gets, &Statistics::under_way, &Statistics::late, &Statistics::open,
+                    &Statistics::unpublished, &Statistics::without_row, &Statistics::overdrawn,
+                    &Statistics::unproven_fees, &Statistics::evidence, &Statistics::oversized, &Statistics::faults,
+                    &Statistics::proven_head, &Statistics::newest_head, &Statistics::age, &Statistics::behind,
+                    &Statistics::superseded>;
 };
 // What the counts show to be unproven, one sentence for each kind.
-[[nodiscard]] std::vector<std::string> gaps_of(const Figures& figures);
+[[nodiscard]] std::vector<std::string> gaps_of(const Statistics& statistics);
 
 // How often one member's vote is in the certificates of one epoch that a source has kept.
 struct VoteShare {
@@ -98,7 +99,7 @@ struct SourceReport {
   std::string name;                        // that the key had last; empty without a key
   std::optional<protocol::PublicKey> key;  // nothing: no known key has signed a head
   bool retired = false;                    // the key is no member of the newest known committee
-  Figures figures;
+  Statistics statistics;
   std::optional<std::uint64_t> proven_read_at;  // when the proven head was first read, in Unix seconds
   std::vector<Fault> faults;                    // the first ones
   std::vector<std::string> gaps;                // why the verdict is not clean
@@ -115,7 +116,7 @@ struct Report {
   bool quorum = false;                // the clean sources are a quorum of the newest known committee
 
   [[nodiscard]] Verdict verdict() const;  // the worst
-  [[nodiscard]] std::uint64_t sum(std::uint64_t Figures::* figure) const;
+  [[nodiscard]] std::uint64_t sum(std::uint64_t Statistics::* counter) const;
   // Of the first source that has one, with its URL.
   [[nodiscard]] std::optional<Error> error() const;
 };

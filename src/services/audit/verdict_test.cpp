@@ -53,8 +53,8 @@ TEST_F(VerdictTest, a_claim_is_unproven_for_59_rounds_and_then_overdue_however_i
                                                : "overdue: ";
     for (const std::string& found : {audit(), audit_account(1), resume(bucket_)})
       EXPECT_THAT(found, StartsWith(expected)) << age;
-    EXPECT_EQ(figures().proven_head, age < overdue_age ? 1U : 0U);
-    EXPECT_EQ(figures().requests, age < clean_age_max ? 0 : age + 1) << "a clean report describes the proven head";
+    EXPECT_EQ(statistics().proven_head, age < overdue_age ? 1U : 0U);
+    EXPECT_EQ(statistics().requests, age < clean_age_max ? 0 : age + 1) << "a clean report describes the proven head";
   }
 }
 
@@ -98,11 +98,11 @@ TEST_F(VerdictTest, age_counts_rounds_for_any_number_of_workers) {
       bucket_.publish();
     }
   EXPECT_EQ(resume(bucket_), "clean");
-  EXPECT_EQ(std::pair(figures().head, figures().newest_head), std::pair(1UL, 49UL));
+  EXPECT_EQ(std::pair(statistics().head, statistics().newest_head), std::pair(1UL, 49UL));
   bucket_.receive(net_.uid(2), net_.uid(0), 0, 5);
   bucket_.publish();
   EXPECT_EQ(resume(bucket_), "clean");
-  EXPECT_EQ(std::pair(figures().head, figures().age), std::pair(50UL, 0UL));
+  EXPECT_EQ(std::pair(statistics().head, statistics().age), std::pair(50UL, 0UL));
 }
 
 TEST_F(VerdictTest, a_liar_that_stops_publishing_is_clean_for_an_hour_only) {
@@ -138,7 +138,7 @@ TEST_F(VerdictTest, a_retired_key_stays_clean_only_if_other_sources_corroborate_
   EXPECT_EQ(verdict_an_hour_later(), Verdict::incomplete);
   Bucket::put(*other.certified, ledger::epoch_key(Epoch(1)), codec::encode(net_.next_epoch({0})));
   EXPECT_EQ(verdict_an_hour_later(), Verdict::clean);
-  EXPECT_EQ(watch.figures().proven_head, 1U);
+  EXPECT_EQ(watch.statistics().proven_head, 1U);
 
   bucket_.rows[1].fees = 5;
   bucket_.rows[1].balance += 5;
@@ -186,16 +186,16 @@ TEST_F(VerdictTest, spending_of_a_missed_payment_waits_for_any_source_and_is_nev
   transfer(bucket_, carol, 2'000'000, 3);
   for (std::uint64_t i = 0; i <= overdue_age; ++i) bucket_.publish();
   EXPECT_THAT(resume(bucket_), HasSubstr("spent more than"));
-  EXPECT_EQ(std::pair(figures().overdrawn, figures().behind), std::pair(2UL, 0UL));
+  EXPECT_EQ(std::pair(statistics().overdrawn, statistics().behind), std::pair(2UL, 0UL));
   EXPECT_EQ(audit({bucket_, other}, {.state_file = directory_ / "state"}), "clean");
-  EXPECT_EQ(std::pair(figures(0).behind, figures(1).behind), std::pair(1UL, 3UL));
+  EXPECT_EQ(std::pair(statistics(0).behind, statistics(1).behind), std::pair(1UL, 3UL));
 }
 
 TEST_F(VerdictTest, an_account_proof_takes_the_longest_chain_and_all_credits_once) {
   Bucket second(net_, 1), third(net_, 2);
   protocol::testing::Chain bob(net_, 1);
   for (int i = 0; i < 40; ++i) transfer(bucket_, bob, 900'000, 0);
-  second.chapters = bucket_.chapters;
+  second.segments = bucket_.segments;
   for (int i = 0; i < 40; ++i) transfer(second, alice_, 900'000, 1);
   for (Bucket* source : {&bucket_, &second, &third}) source->publish();
   EXPECT_THAT(audit_account(0), HasSubstr("exceeds the supply"));
@@ -218,7 +218,7 @@ TEST_F(VerdictTest, a_blank_row_counts_as_no_account_but_gets_a_verdict) {
   bucket_.rows.push_back({.account = net_.uid(999)});
   bucket_.publish();
   EXPECT_EQ(audit(), "clean");
-  EXPECT_EQ(figures().accounts, net_.genesis().accounts.size());
+  EXPECT_EQ(statistics().accounts, net_.genesis().accounts.size());
   EXPECT_EQ(audit_account(999), "clean");
   EXPECT_EQ(proof_, bucket_.rows.back());
 }
@@ -227,7 +227,7 @@ TEST_F(VerdictTest, an_old_table_is_superseded_and_a_new_one_must_not_be_behind_
   for (int i = 0; i < 2; ++i) transfer(bucket_, alice_, 5);
   for (int i = 0; i < 2; ++i) bucket_.publish();
   for (int i = 0; i < 2; ++i) EXPECT_EQ(resume(bucket_), "clean");
-  EXPECT_EQ(figures().superseded, 2U);
+  EXPECT_EQ(statistics().superseded, 2U);
   bucket_.rows[2].received = 1;
   bucket_.rows[2].balance += 5;
   bucket_.publish();
@@ -241,13 +241,13 @@ TEST_F(VerdictTest, history_that_was_removed_or_rewritten_is_a_fault) {
   transfer(bucket_, alice_, 5);
   bucket_.publish();
   EXPECT_EQ(resume(bucket_), "clean");
-  bucket_.chapters.clear();
+  bucket_.segments.clear();
   bucket_.publish();
   for (const std::string& found : {audit(), resume(bucket_)}) EXPECT_THAT(found, StartsWith("back: history shrank"));
   Bucket rewritten(net_);
   for (const std::uint64_t amount : {5, 6}) {
     protocol::testing::Chain again(net_, 0);
-    rewritten.chapters.clear();
+    rewritten.segments.clear();
     rewritten.execute(net_.uid(0), again.proof(pay(net_.uid(2), amount)));
     rewritten.publish();
   }
@@ -262,7 +262,7 @@ TEST_F(VerdictTest, a_fork_is_found_in_the_middle_of_a_history) {
   for (const std::uint64_t amount : {5, 9}) transfer(forked, other, amount);
   for (Bucket* source : {&bucket_, &longer, &forked}) source->publish();
   EXPECT_THAT(audit({bucket_, longer, forked}), StartsWith("differ: request 1 is"));
-  EXPECT_EQ(figures(0).faults + figures(1).faults, 0U);
+  EXPECT_EQ(statistics(0).faults + statistics(1).faults, 0U);
   EXPECT_EQ(report_.sources[1].verdict(), Verdict::incomplete) << "being read first proves nothing";
   EXPECT_EQ(std::pair(report_.sources[1].votes[0].votes, report_.sources[1].votes[3].votes), std::pair(50UL, 0UL));
 }

@@ -41,7 +41,7 @@ struct Coverage {
   void add(const Coverage& other);
 };
 
-// What was read of one group's shelves (shelf_reader.h). A file's id covers all that the catalog says about it.
+// What was read of one group's shelves (book_set_reader.h). A file's id covers all that the catalog says about it.
 struct Inventory {
   struct Portion {  // of a book, in one shard
     protocol::ShardId shard;
@@ -145,7 +145,7 @@ struct Workspace : Environment {
   SourceState& add_source(std::string_view url);
 
   const protocol::Balance supply = protocol::supply_of(genesis);
-  std::optional<AccountPlace> only;   // the one account that is audited; nothing: all
+  std::optional<AccountKey> only;     // the one account that is audited; nothing: all
   std::optional<Duration> delay_max;  // Auditor::Options
   Pace pace;
   StateFile file;

@@ -404,7 +404,7 @@ TEST_F(OnDemandTest, lives_shorter_than_the_period_of_publication_publish) {
   short_life();
   audit::testing::LocalAudit auditor(net, buckets.at("certified"), buckets.at("states"));
   ASSERT_TRUE(auditor.advance());
-  EXPECT_EQ(auditor.figures().requests, 2U);
+  EXPECT_EQ(auditor.statistics().requests, 2U);
   EXPECT_EQ(auditor.faults(), "");
 }
 

@@ -71,7 +71,7 @@ TEST_F(PublicationTest, an_idle_validator_publishes_nothing_new) {
   validator.executor().advance(seconds(6));
   audit::testing::LocalAudit audit(net, buckets["certified"], buckets["states"]);
   ASSERT_TRUE(audit.advance());
-  EXPECT_EQ(audit.figures().requests, 21U);
+  EXPECT_EQ(audit.statistics().requests, 21U);
   EXPECT_EQ(audit.report.verdict(), audit::Verdict::clean);
 }
 
@@ -83,7 +83,7 @@ TEST_F(PublicationTest, a_clean_stop_publishes) {
   for (const char* name : {"w0", "w1"}) ASSERT_TRUE(validator.executor().run_until(validator.find(name)->drain()));
   audit::testing::LocalAudit audit(net, buckets["certified"], buckets["states"]);
   ASSERT_TRUE(audit.advance());
-  EXPECT_EQ(audit.figures().requests, 3U);
+  EXPECT_EQ(audit.statistics().requests, 3U);
   EXPECT_EQ(audit.report.verdict(), audit::Verdict::clean);
 }
 
@@ -116,12 +116,12 @@ TEST_F(PublicationTest, an_audit_finds_nothing_wrong_whoever_dies_and_wherever_s
   audit::testing::LocalAudit last(net, buckets["certified"], buckets["states"]);
   ASSERT_TRUE(last.advance());
   EXPECT_EQ(last.faults(), "");
-  EXPECT_EQ(last.figures().proven_head, last.figures().newest_head);
-  EXPECT_EQ(last.figures().requests, 480U);
+  EXPECT_EQ(last.statistics().proven_head, last.statistics().newest_head);
+  EXPECT_EQ(last.statistics().requests, 480U);
   std::uint64_t received = 0;
   for (std::uint64_t i = 0; i < 16; ++i) received += validator.account(net.uid(i))->received;
   EXPECT_EQ(received, 480U);
-  EXPECT_EQ(last.figures().credits, received);
+  EXPECT_EQ(last.statistics().credits, received);
 }
 
 TEST_F(PublicationTest, who_follows_reads_each_book_once_while_books_merge) {
@@ -148,11 +148,11 @@ TEST_F(PublicationTest, who_follows_reads_each_book_once_while_books_merge) {
       const auto hash = Hash::parse_hex(key.substr(key.find('/') + 1));
       ++(books::Index::decode(bytes, *hash)->title().merged.empty() ? as_written : merged);
     }
-    if (round == 0) books_at_first = following.figures().books;
+    if (round == 0) books_at_first = following.statistics().books;
     pay_some(8);
   }
   EXPECT_GT(merged, 10U);
-  EXPECT_EQ(following.figures().books - books_at_first, as_written + merged);
+  EXPECT_EQ(following.statistics().books - books_at_first, as_written + merged);
 }
 
 }  // namespace

@@ -50,8 +50,8 @@ void count_proofs(benchmark::State& state, const TestNetwork& net, const audit::
   for (std::size_t i = 0; i < 10; ++i) {
     audit::testing::LocalAudit audit(net, {buckets}, {.account = net.uid(i * accounts / 10)});
     ZEF_CHECK(audit.advance() && audit.report.verdict() == audit::Verdict::clean);
-    gets = std::max(gets, audit.figures().gets);
-    bytes = std::max(bytes, audit.figures().bytes);
+    gets = std::max(gets, audit.statistics().gets);
+    bytes = std::max(bytes, audit.statistics().bytes);
   }
   state.counters["account_gets"] = static_cast<double>(gets);
   state.counters["account_KB"] = static_cast<double>(bytes) / 1e3;
@@ -76,7 +76,7 @@ void watch_for_a_day(benchmark::State& state) {
     audit::testing::LocalAudit audit(net, certified, states);
     std::size_t next = 0;
     std::optional<Published> before;
-    audit::Figures at_first;
+    audit::Statistics at_first;
     for (int minute = 0; minute < 25 * 60; ++minute) {
       std::vector<Request> requests;
       for (std::int64_t i = 0; i < state.range(0); ++i, ++next)
@@ -91,11 +91,11 @@ void watch_for_a_day(benchmark::State& state) {
         ZEF_CHECK(audit.advance().has_value() && audit.faults().empty());
         if (before) continue;
         before = look_at(*certified, *states);
-        at_first = audit.figures();
+        at_first = audit.statistics();
       }
     }
     const Published after = look_at(*certified, *states);
-    const audit::Figures metrics = audit.figures();
+    const audit::Statistics metrics = audit.statistics();
     const double told = static_cast<double>(after.books + after.tables - before->books - before->tables);
     const double rest = static_cast<double>(after.rest - before->rest);
     const double read = static_cast<double>(metrics.bytes - at_first.bytes);

@@ -108,7 +108,7 @@ TEST_F(ZombieTest, does_not_publish_old_books_over_its_successors) {
   validator.executor().advance(seconds(12));
   audit::testing::LocalAudit auditor(net, buckets.at("certified"), buckets.at("states"));
   ASSERT_TRUE(auditor.advance());
-  ASSERT_EQ(auditor.figures().requests, 2U);
+  ASSERT_EQ(auditor.statistics().requests, 2U);
   validator.crash("w0");  // so that any further head is the zombie's
   const std::size_t before = heads();
 

@@ -39,7 +39,7 @@ void audit_all(Schedule& schedule, SimExecutor& machine, const protocol::Genesis
     for (const audit::Fault& fault : report.faults)
       journal.violation("audit", name,
                         fmt::format("{} in {}, account {}: {}", fault.rule, fault.file, fault.account, fault.what));
-    journal.count("operations audited", report.figures.requests);
+    journal.count("operations audited", report.statistics.requests);
   }
 }
 

@@ -76,7 +76,7 @@ void add_local_sources(FollowFlags& flags, const client::Endpoint& to) {
       flags.from.push_back(its.string());
 }
 
-void print_figures(const audit::Follower::Figures& figures, bool json) {
+void print_figures(const audit::Follower::Metrics& figures, bool json) {
   if (json) return print_json(codec::to_json(figures));
   print_out(
       "{} books read, {} certificates submitted, {} accounts updated{}\n", grouped(figures.books),
@@ -111,16 +111,16 @@ std::optional<Error> follow_all(net::Loop& loop, Rng& rng, std::vector<Source>& 
   };
   std::vector<Source*> waiting;  // for openings that a later source may have
   for (Source& source : sources)
-    if (follow_one(source) && source.follower.figures().waiting > 0 && &source != &sources.back())
+    if (follow_one(source) && source.follower.metrics().waiting > 0 && &source != &sources.back())
       waiting.push_back(&source);
   for (Source* source : waiting) follow_one(*source);
   return first;
 }
 
-audit::Follower::Figures sum_of(const std::vector<Source>& sources) {
-  audit::Follower::Figures sum;
+audit::Follower::Metrics sum_of(const std::vector<Source>& sources) {
+  audit::Follower::Metrics sum;
   for (const Source& source : sources) {
-    const audit::Follower::Figures& own = source.follower.figures();
+    const audit::Follower::Metrics& own = source.follower.metrics();
     sum.books += own.books;
     sum.proofs += own.proofs;
     sum.accounts += own.accounts;

@@ -66,7 +66,7 @@ Result<ExitCode> watch_sources(const AuditFlags& flags, AuditSession& session) {
     last = exit_code_for(report);
     decltype(shown) summary;
     for (const audit::SourceReport& it : report.sources)
-      summary.emplace_back(it.figures.newest_head, it.figures.proven_head, it.figures.faults, it.verdict(),
+      summary.emplace_back(it.statistics.newest_head, it.statistics.proven_head, it.statistics.faults, it.verdict(),
                            it.error.has_value());
     if (std::exchange(shown, summary) != summary || session.auditor().has_lasting_fault())
       ZEF_TRY(show_report(flags, report));
@@ -82,9 +82,10 @@ Result<void> await_newest(const AuditFlags& flags, AuditSession& session, AuditR
     bool waits = false;
     for (std::size_t i = 0; i < first.size(); ++i) {
       audit::SourceReport& source = report.sources[i];
-      if (source.figures.proven_head >= first[i].figures.newest_head || source.figures.faults > 0 || source.error)
+      if (source.statistics.proven_head >= first[i].statistics.newest_head || source.statistics.faults > 0 ||
+          source.error)
         continue;
-      source.gaps.push_back(fmt::format("head {} is not proven yet", first[i].figures.newest_head));
+      source.gaps.push_back(fmt::format("head {} is not proven yet", first[i].statistics.newest_head));
       waits = true;
     }
     if (!waits || report.faults() > 0 || session.loop().now() >= deadline) return {};

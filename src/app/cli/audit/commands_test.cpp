@@ -179,7 +179,7 @@ TEST_F(AuditCommand, tells_what_it_cannot_audit) {
 
 TEST(AuditReport, shows_what_others_wrote_as_text_only) {
   AuditReport report{{}, "00", "<b>", 1};
-  report.sources.push_back({.url = "\"><script>", .name = "a&b", .figures = {.faults = 1}, .faults = {{}}});
+  report.sources.push_back({.url = "\"><script>", .name = "a&b", .statistics = {.faults = 1}, .faults = {{}}});
   report.sources[0].faults[0].what = "<img src=x>";
   const std::string page = to_html(report);
   for (const char* text : {"<b>", "<script>", "<img", "a&b"}) EXPECT_EQ(page.find(text), std::string::npos) << text;

@@ -60,7 +60,7 @@ audit::LedgerVisitor AuditExport::writer() {
 }
 
 Result<void> AuditExport::finish(const audit::Report& report) {
-  ZEF_TRY(database_->run("INSERT INTO audit VALUES (?, ?)", report.sources.front().figures.head,
+  ZEF_TRY(database_->run("INSERT INTO audit VALUES (?, ?)", report.sources.front().statistics.head,
                          audit::name_of(report.verdict())));
   ZEF_TRY(database_->run("COMMIT;"));
   unfinished_.clear();

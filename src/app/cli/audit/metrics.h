@@ -18,7 +18,7 @@ inline void describe_audit(metrics::Figures& page, const audit::Report& report, 
   std::set<std::string_view> urls;
   for (const audit::SourceReport& source : report.sources) {
     if (!urls.insert(source.url).second) continue;
-    const audit::Figures& figures = source.figures;
+    const audit::Statistics& figures = source.statistics;
     const auto gauge = [&](std::string_view name, std::string_view help, metrics::Sample value) {
       page.gauge(name, help, value, {{"source", source.url}, {"peer", source.name}});
     };

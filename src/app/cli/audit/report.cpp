@@ -19,16 +19,16 @@ namespace {
 constexpr std::size_t faults_shown = 20;
 constexpr std::uint64_t bar_width = 20;
 
-using Column = std::pair<std::string_view, std::uint64_t audit::Figures::*>;
+using Column = std::pair<std::string_view, std::uint64_t audit::Statistics::*>;
 constexpr std::array columns{
-    Column{"head", &audit::Figures::head},         Column{"accounts", &audit::Figures::accounts},
-    Column{"requests", &audit::Figures::requests}, Column{"credits", &audit::Figures::credits},
-    Column{"states", &audit::Figures::states},     Column{"in flight", &audit::Figures::under_way},
-    Column{"open", &audit::Figures::open},         Column{"behind", &audit::Figures::behind},
-    Column{"faults", &audit::Figures::faults}};
+    Column{"head", &audit::Statistics::head},         Column{"accounts", &audit::Statistics::accounts},
+    Column{"requests", &audit::Statistics::requests}, Column{"credits", &audit::Statistics::credits},
+    Column{"states", &audit::Statistics::states},     Column{"in flight", &audit::Statistics::under_way},
+    Column{"open", &audit::Statistics::open},         Column{"behind", &audit::Statistics::behind},
+    Column{"faults", &audit::Statistics::faults}};
 
 std::string rate_of(const AuditReport& report) {
-  const std::uint64_t requests = report.sum(&audit::Figures::requests);
+  const std::uint64_t requests = report.sum(&audit::Statistics::requests);
   const double rate = report.seconds > 0 ? static_cast<double>(requests) / report.seconds : 0;
   return fmt::format("{} requests in {:.1f} s, {} per second", grouped(requests), report.seconds,
                      grouped(static_cast<std::uint64_t>(rate)));
@@ -39,7 +39,7 @@ std::string conclusion_of(const AuditReport& report) {
   switch (report.verdict()) {
     case audit::Verdict::clean:
       return std::string("No faults: every request, credit and state follows from the genesis.") +
-             (report.sum(&audit::Figures::age) == 0 ? "" : " Heads after the proven ones await their answers.") +
+             (report.sum(&audit::Statistics::age) == 0 ? "" : " Heads after the proven ones await their answers.") +
              (report.quorum ? "" : " The sources are not a quorum, so they may omit payments.");
     case audit::Verdict::incomplete:
       return "Incomplete: nothing wrong was found, but the listed items are unproven. Audit again after the next "
@@ -59,7 +59,7 @@ std::optional<std::uint64_t> age_seconds(const AuditReport& report, const Source
 
 std::vector<std::string> verdict_lines(const AuditReport& report, const SourceReport& source) {
   std::vector<std::string> lines;
-  if (const audit::Figures& figures = source.figures; figures.proven_head > 0) {
+  if (const audit::Statistics& figures = source.statistics; figures.proven_head > 0) {
     lines.push_back(fmt::format("proven through head {}, {} round{} old", figures.proven_head, figures.age,
                                 figures.age == 1 ? "" : "s"));
     if (const auto seconds = age_seconds(report, source))
@@ -70,7 +70,7 @@ std::vector<std::string> verdict_lines(const AuditReport& report, const SourceRe
   return lines;
 }
 
-std::string shards_covered(const audit::Figures& figures) {
+std::string shards_covered(const audit::Statistics& figures) {
   return fmt::format("{}/{}", protocol::shard_count - figures.unpublished, protocol::shard_count);
 }
 
@@ -95,9 +95,9 @@ std::string findings_text(const AuditReport& report, const SourceReport& validat
   for (const audit::Fault& fault : std::span(validator.faults).first(shown))
     text += fmt::format("{}: {}{}{}: {}\n  {}\n", name, fault.rule, fault.account.empty() ? "" : ", account ",
                         fault.account, visible(fault.what), visible(fault.file));
-  if (shown < validator.figures.faults)
-    text +=
-        fmt::format("{}: and {} more; --json and --html list them\n", name, grouped(validator.figures.faults - shown));
+  if (shown < validator.statistics.faults)
+    text += fmt::format("{}: and {} more; --json and --html list them\n", name,
+                        grouped(validator.statistics.faults - shown));
   for (const std::string& line : verdict_lines(report, validator)) text += fmt::format("{}: {}\n", name, visible(line));
   for (const std::string& gap : validator.gaps) text += fmt::format("{}: {}\n", name, gap);
   return text;
@@ -110,8 +110,8 @@ codec::Json verdict_json(audit::Verdict verdict, const std::optional<Error>& err
 }
 
 codec::Json source_json(const AuditReport& report, const SourceReport& source) {
-  codec::Json entry = codec::to_json(source.figures);
-  entry.update({{"fault_count", source.figures.faults},
+  codec::Json entry = codec::to_json(source.statistics);
+  entry.update({{"fault_count", source.statistics.faults},
                 {"url", source.url},
                 {"validator", source.name},
                 {"key", source.key ? source.key->hex() : ""},
@@ -169,14 +169,14 @@ codec::Json to_json(const AuditReport& report, const books::AccountRow& state) {
   const SourceReport& first = report.sources.front();
   codec::Json json{{"account", state.account.text()},
                    {"validator", first.name},
-                   {"head", first.figures.head},
-                   {"proven_head", first.figures.proven_head},
-                   {"newest_head", first.figures.newest_head},
+                   {"head", first.statistics.head},
+                   {"proven_head", first.statistics.proven_head},
+                   {"newest_head", first.statistics.newest_head},
                    {"certified_next", state.next.value()},
                    {"certified_hash", (state.next.value() == 0 ? protocol::Hash() : state.head).hex()},
                    {"credits", state.received},
-                   {"gets", report.sum(&audit::Figures::gets)},
-                   {"bytes", report.sum(&audit::Figures::bytes)},
+                   {"gets", report.sum(&audit::Statistics::gets)},
+                   {"bytes", report.sum(&audit::Statistics::bytes)},
                    {"gaps", report.gaps},
                    {"faults", codec::Json::array()}};
   if (report.faults() == 0)
@@ -203,8 +203,8 @@ std::string to_text(const AuditReport& report, const books::AccountRow& state) {
   }
   for (const SourceReport& source : report.sources) text += findings_text(report, source);
   for (const std::string& gap : report.gaps) text += gap + "\n";
-  return text + fmt::format("{}\n{} GETs, {} bytes\n", conclusion_of(report), report.sum(&audit::Figures::gets),
-                            grouped(report.sum(&audit::Figures::bytes)));
+  return text + fmt::format("{}\n{} GETs, {} bytes\n", conclusion_of(report), report.sum(&audit::Statistics::gets),
+                            grouped(report.sum(&audit::Statistics::bytes)));
 }
 
 std::string to_text(const AuditReport& report) {
@@ -212,8 +212,8 @@ std::string to_text(const AuditReport& report) {
   for (const auto& [title, figure] : columns) titles.push_back({std::string(title), true});
   Table table(std::move(titles));
   for (const SourceReport& validator : report.sources) {
-    std::vector<std::string> cells{visible(label_of(validator)), shards_covered(validator.figures)};
-    for (const auto& [title, figure] : columns) cells.push_back(grouped(validator.figures.*figure));
+    std::vector<std::string> cells{visible(label_of(validator)), shards_covered(validator.statistics)};
+    for (const auto& [title, figure] : columns) cells.push_back(grouped(validator.statistics.*figure));
     table.add(std::move(cells));
   }
   std::string text = table.text() + "\n";
@@ -240,9 +240,9 @@ std::string to_html(const AuditReport& report) {
   page += "</tr>\n";
   for (const SourceReport& validator : report.sources) {
     page += fmt::format("<tr><td>{}<br><code>{}</code></td><td class=\"n\">{}</td>", escaped(validator.name),
-                        escaped(validator.url), shards_covered(validator.figures));
+                        escaped(validator.url), shards_covered(validator.statistics));
     for (const auto& [title, figure] : columns)
-      page += fmt::format("<td class=\"n\">{}</td>", grouped(validator.figures.*figure));
+      page += fmt::format("<td class=\"n\">{}</td>", grouped(validator.statistics.*figure));
     page += "</tr>\n";
   }
   page += "</table></div>\n";

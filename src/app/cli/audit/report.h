@@ -16,7 +16,7 @@ struct AuditReport : audit::Report {
   double seconds = 0;
   std::optional<std::uint64_t> now;  // in Unix seconds, if ages are also shown in seconds
 
-  [[nodiscard]] std::uint64_t faults() const { return sum(&audit::Figures::faults); }
+  [[nodiscard]] std::uint64_t faults() const { return sum(&audit::Statistics::faults); }
   // Set if there is nothing to report but errors.
   [[nodiscard]] std::optional<Error> total_failure() const;
 };

@@ -13,12 +13,12 @@
 namespace zef::audit {
 
 // The order of books, tables and the state file.
-struct AccountPlace {
+struct AccountKey {
   protocol::ShardId shard;
   protocol::Uid account;
-  friend auto operator<=>(const AccountPlace&, const AccountPlace&) = default;
+  friend auto operator<=>(const AccountKey&, const AccountKey&) = default;
 };
-[[nodiscard]] inline AccountPlace place_of(const protocol::Uid& account) {
+[[nodiscard]] inline AccountKey account_key_of(const protocol::Uid& account) {
   return {protocol::shard_of(account), account};
 }
 
@@ -45,9 +45,9 @@ class Key {
     for (const std::uint64_t part : uid.parts()) add(part);
     bytes_[size_++] = 0;
   }
-  void add(const AccountPlace& place) {
-    add(place.shard.value());
-    add(place.account);
+  void add(const AccountKey& account_key) {
+    add(account_key.shard.value());
+    add(account_key.account);
   }
   void add(ByteView raw) {
     ZEF_CHECK(size_ + raw.size() < bytes_max);
@@ -80,7 +80,7 @@ class KeyReader : public codec::Reader {
     return protocol::Uid(parts);
   }
   protocol::ShardId shard() { return protocol::ShardId(static_cast<std::uint16_t>(number())); }
-  AccountPlace place() { return {shard(), uid()}; }
+  AccountKey account_key() { return {shard(), uid()}; }
 };
 
 }  // namespace zef::audit

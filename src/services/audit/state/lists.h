@@ -19,19 +19,19 @@ class Lists {
   Lists(StateFile& file, std::string_view name) : file_(file), chunks_(file, name) {}
 
   // A list is identified by a number and an account.
-  void append(std::uint64_t id, const AccountPlace& place, ListTail& tail, const Entry& entry) {
+  void append(std::uint64_t id, const AccountKey& key, ListTail& tail, const Entry& entry) {
     codec::encode_into(tail.entries, entry);
     ++tail.size;
     if (tail.entries.size() < chunk_bytes) return;
-    chunks_.put(key_of(id, place, std::exchange(tail.first, tail.size)), tail.entries);
+    chunks_.put(key_of(id, key, std::exchange(tail.first, tail.size)), tail.entries);
     tail.entries.clear();
   }
 
   // `position` is below tail.size. Valid until the next call.
-  const Entry& at(std::uint64_t id, const AccountPlace& place, const ListTail& tail, std::uint64_t position) {
-    if (id != id_ || place != place_ || position - first_ >= entries_.size()) {
+  const Entry& at(std::uint64_t id, const AccountKey& key, const ListTail& tail, std::uint64_t position) {
+    if (id != id_ || key != key_ || position - first_ >= entries_.size()) {
       id_ = id;
-      place_ = place;
+      key_ = key;
       load(tail, position);
     }
     return entries_[position - first_];
@@ -48,9 +48,9 @@ class Lists {
     };
     if (position >= tail.first) {
       decode(tail.first, tail.entries);
-    } else if (const auto chunk = chunks_.at_most(key_of(id_, place_, position))) {
+    } else if (const auto chunk = chunks_.at_most(key_of(id_, key_, position))) {
       KeyReader key(chunk->key);
-      if (key.number() == id_ && key.place() == place_) decode(key.number(), chunk->value);
+      if (key.number() == id_ && key.account_key() == key_) decode(key.number(), chunk->value);
     }
     if (position - first_ < entries_.size()) return;
     file_.note_damage();
@@ -62,7 +62,7 @@ class Lists {
   Table<Bytes> chunks_;
   // The chunk that was read last:
   std::uint64_t id_ = 0;
-  AccountPlace place_;
+  AccountKey key_;
   std::uint64_t first_ = 0;
   std::vector<Entry> entries_;
 };

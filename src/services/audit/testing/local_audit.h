@@ -47,7 +47,9 @@ struct LocalAudit {
     if (const auto error = report.error()) return std::unexpected(*error);
     return {};
   }
-  [[nodiscard]] const Figures& figures(std::size_t source = 0) const { return report.sources.at(source).figures; }
+  [[nodiscard]] const Statistics& statistics(std::size_t source = 0) const {
+    return report.sources.at(source).statistics;
+  }
   // One line for each fault.
   [[nodiscard]] std::string faults() const {
     std::string text;

@@ -27,13 +27,13 @@ struct Bucket : Buckets {
                       .head = protocol::Hash{net.id().bytes}});
   }
   void execute(const protocol::Uid& account, const protocol::Proof& proof) {
-    chapter(account).executed.emplace_back(proof);
+    segment(account).executed.emplace_back(proof);
   }
   void receive(const protocol::Uid& account, const protocol::Uid& sender, std::uint64_t number, std::uint64_t amount) {
-    chapter(account).received.push_back({sender, protocol::SequenceNumber(number), protocol::Amount(amount)});
+    segment(account).received.push_back({sender, protocol::SequenceNumber(number), protocol::Amount(amount)});
   }
-  books::AccountSegment& chapter(const protocol::Uid& account) {
-    books::AccountSegment& found = chapters[{shard_of(account), account}];
+  books::AccountSegment& segment(const protocol::Uid& account) {
+    books::AccountSegment& found = segments[{shard_of(account), account}];
     found.account = account;
     return found;
   }
@@ -42,24 +42,24 @@ struct Bucket : Buckets {
     std::vector<books::AccountRow> sorted = rows;
     std::ranges::sort(sorted, {}, [](const books::AccountRow& row) { return shard_of(row.account); });
     for (std::uint32_t group = 0; group < groups; ++group) {
-      books::BookSet shelf{.seen = seen[group]};
+      books::BookSet book_set{.seen = seen[group]};
       for (std::size_t i = 0; i < books::group_shards; ++i)
-        shelf.shards.emplace_back(static_cast<std::uint16_t>(group * books::group_shards + i));
+        book_set.shards.emplace_back(static_cast<std::uint16_t>(group * books::group_shards + i));
       books::BookWriter book({net.id(), head.validator, group, 0, {}});
-      for (const auto& [place, content] : chapters)
-        if (ledger::group_of(place.first) == group) book.add(content);
+      for (const auto& [index, content] : segments)
+        if (ledger::group_of(index.first) == group) book.add(content);
       if (!book.empty()) {
         const books::WrittenBook written = std::move(book).finish();
-        shelf.books.push_back({written.hash, written.index_bytes, written.bytes.size(), 0});
+        book_set.books.push_back({written.hash, written.index_bytes, written.bytes.size(), 0});
         put(*certified, books::book_key(written.hash), written.bytes);
       }
       books::TableWriter table({net.id(), head.validator, group});
       for (const books::AccountRow& row : sorted)
         if (ledger::group_of(shard_of(row.account)) == group) table.add(row);
       const books::WrittenTable written = std::move(table).finish();
-      shelf.table = {written.hash, written.index_bytes, written.bytes.size()};
+      book_set.table = {written.hash, written.index_bytes, written.bytes.size()};
       put(*states, books::table_key(written.hash), written.bytes);
-      const Bytes catalog = codec::encode(books::Catalog{1, net.id(), head.validator, group, {shelf}});
+      const Bytes catalog = codec::encode(books::Catalog{1, net.id(), head.validator, group, {book_set}});
       head.catalogs[group] = crypto::sha256(catalog);
       put(*certified, books::catalog_key(crypto::sha256(catalog)), catalog);
     }
@@ -79,7 +79,7 @@ struct Bucket : Buckets {
 
   const protocol::testing::TestNetwork& net;
   books::Head head;
-  std::map<std::pair<protocol::ShardId, protocol::Uid>, books::AccountSegment> chapters;
+  std::map<std::pair<protocol::ShardId, protocol::Uid>, books::AccountSegment> segments;
   std::vector<books::AccountRow> rows;
   const crypto::SigningKey* key = nullptr;  // instead of the seat's first
   std::vector<std::uint64_t> seen = std::vector<std::uint64_t>(ledger::group_count);
@@ -105,9 +105,11 @@ class VerdictFixture : public ::testing::Test {
   std::string audit() { return audit({bucket_}); }
   std::string resume(const Buckets& source) { return audit({source}, {.state_file = directory_ / "state"}); }
   std::string audit_account(std::uint64_t account) { return audit({bucket_}, {.account = net_.uid(account)}); }
-  [[nodiscard]] const Figures& figures(std::size_t source = 0) const { return report_.sources.at(source).figures; }
+  [[nodiscard]] const Statistics& statistics(std::size_t source = 0) const {
+    return report_.sources.at(source).statistics;
+  }
 
-  Result<Mirror::Figures> mirror(const Buckets& from, const Buckets& to) {
+  Result<Mirror::Metrics> mirror(const Buckets& from, const Buckets& to) {
     zef::testing::ManualExecutor executor;
     std::vector<std::unique_ptr<store::ObjectStore>> stores;
     for (const auto& state : {from.certified, from.states, to.certified, to.states})

@@ -1,4 +1,4 @@
-#include "audit/shelf_reader.h"
+#include "audit/book_set_reader.h"
 
 #include <fmt/format.h>
 
@@ -19,9 +19,9 @@ namespace {
 
 constexpr int book_attempts_max = 8;  // for books that are not listed oldest first
 
-class ShelfReader {
+class BookSetReader {
  public:
-  ShelfReader(const Reading& reading, books::Catalog catalog) : reading_(reading), catalog_(std::move(catalog)) {}
+  BookSetReader(const Reading& reading, books::Catalog catalog) : reading_(reading), catalog_(std::move(catalog)) {}
 
   Task<Result<Coverage>> run() {
     const Bytes key = key_of(replay_.id, catalog_.group);
@@ -49,9 +49,9 @@ class ShelfReader {
     return ledger::shard_in(catalog_.group, static_cast<std::size_t>(slot));
   }
   [[nodiscard]] bool is_faulty() const { return reading_.source.faults.count > faults_before_; }
-  [[nodiscard]] ShardMask mask_of(const books::BookSet& shelf) const {
+  [[nodiscard]] ShardMask mask_of(const books::BookSet& book_set) const {
     ShardMask mask = 0;
-    for (const ShardId shard : shelf.shards) mask |= bit_of(shard);
+    for (const ShardId shard : book_set.shards) mask |= bit_of(shard);
     return work_.only ? mask & bit_of(work_.only->shard) : mask;
   }
   [[nodiscard]] bool is_wanted(ShardId shard, const Uid& account, ShardMask mask) const {
@@ -80,11 +80,11 @@ class ShelfReader {
   void take_stock() {
     std::map<std::uint64_t, ShardMask> listed;
     std::array<std::uint64_t, books::group_shards> tables{};
-    for (const books::BookSet& shelf : catalog_.book_sets) {
-      const ShardMask mask = mask_of(shelf);
+    for (const books::BookSet& book_set : catalog_.book_sets) {
+      const ShardMask mask = mask_of(book_set);
       covered_ |= mask;
-      for (const books::PublicBook& book : shelf.books) listed[id_of(book)] |= mask;
-      for (const ShardId shard : shelf.shards) tables[slot_of(shard)] = shelf.table ? id_of(*shelf.table) : 0;
+      for (const books::PublicBook& book : book_set.books) listed[id_of(book)] |= mask;
+      for (const ShardId shard : book_set.shards) tables[slot_of(shard)] = book_set.table ? id_of(*book_set.table) : 0;
     }
     for (auto& [id, book] : books_) keep_only(book, listed[id]);
     std::erase_if(books_, [](const auto& entry) { return entry.second.read == 0; });
@@ -117,12 +117,12 @@ class ShelfReader {
       const ShardId shard = shard_at(std::countr_zero(mask));
       Fault fault{reading_.certified.path_of(books::head_key(reading_.head())), "", "back",
                   "history has left the books"};
-      for (auto record = work_.accounts.first(shard); record && record->place.shard == shard;
+      for (auto record = work_.accounts.first(shard); record && record->key.shard == shard;
            record = work_.accounts.after(*record)) {
         const View* view = record->view_of(replay_.id);
         const Counters left = view != nullptr && view->scan == replay_.scans ? view->scanned : Counters();
         if (view == nullptr || left == view->counters()) continue;
-        fault.account = record->place.account.text();
+        fault.account = record->key.account.text();
         fault.what = fmt::format("history shrank from {} requests and {} credits to {} and {}", view->requests,
                                  view->receipts.size, left.requests, left.credits);
         break;
@@ -139,7 +139,7 @@ class ShelfReader {
     if (!index.may_contain(work_.only->account)) return {};
     const auto blocks = std::views::iota(std::size_t{0}, index.block_count());
     const auto first_of = [&](std::size_t block) {
-      return AccountPlace{index.first_of(block).shard, index.first_of(block).account};
+      return AccountKey{index.first_of(block).shard, index.first_of(block).account};
     };
     return {books::last_before(blocks, [&](std::size_t block) { return first_of(block) < *work_.only; }),
             books::last_before(blocks, [&](std::size_t block) { return first_of(block) <= *work_.only; }) + 1};
@@ -203,12 +203,12 @@ class ShelfReader {
     co_return Result<void>();
   }
 
-  Task<Result<void>> read_books(const books::BookSet& shelf) {
-    ZEF_CO_TRY(co_await scan_books(shelf.books, mask_of(shelf), false));
-    const ShardMask doubtful = unbalanced() & mask_of(shelf);
+  Task<Result<void>> read_books(const books::BookSet& book_set) {
+    ZEF_CO_TRY(co_await scan_books(book_set.books, mask_of(book_set), false));
+    const ShardMask doubtful = unbalanced() & mask_of(book_set);
     if (doubtful == 0 || is_faulty()) co_return Result<void>();
     for (auto& [id, book] : books_) keep_only(book, ~doubtful);
-    ZEF_CO_TRY(co_await scan_books(shelf.books, doubtful, true));
+    ZEF_CO_TRY(co_await scan_books(book_set.books, doubtful, true));
     if (!is_faulty()) report_loss(unbalanced() & doubtful);
     co_return Result<void>();
   }
@@ -225,19 +225,19 @@ class ShelfReader {
     const std::size_t first = one_block ? blocks.index().block_of(work_.only->account) : 0;
     const std::size_t end = one_block ? first + 1 : blocks.index().block_count();
     std::array<Coverage, books::group_shards> counts{};
-    std::optional<AccountPlace> previous;
+    std::optional<AccountKey> previous;
     for (std::size_t block = first; block < end && !is_faulty(); ++block) {
       ZEF_CO_TRY_ASSIGN(const auto& rows, co_await blocks.read(block, end));
-      if (std::exchange(previous, place_of(rows.back().account)) >= place_of(rows.front().account))
+      if (std::exchange(previous, account_key_of(rows.back().account)) >= account_key_of(rows.front().account))
         co_return blocks.named<void>(ledger::corrupt("accounts are not in ascending order across blocks"));
       for (const books::AccountRow& row : rows) {
-        const AccountPlace place = place_of(row.account);
-        if (!is_wanted(place.shard, row.account, mask)) continue;
-        const std::size_t slot = slot_of(place.shard);
+        const AccountKey key = account_key_of(row.account);
+        if (!is_wanted(key.shard, row.account, mask)) continue;
+        const std::size_t slot = slot_of(key.shard);
         counts[slot].add({.rows = 1,
                           .genesis_rows = work_.accounts.is_genesis(row.account),
                           .oversized_rows = row.balance > work_.supply});
-        if (auto problem = check_row(reading_, place, row, shards_[slot].table_since == reading_.head()))
+        if (auto problem = check_row(reading_, key, row, shards_[slot].table_since == reading_.head()))
           reading_.source.faults.add({reading_.states.path_of(object_key(listed)), row.account.text(),
                                       std::string(problem->rule), std::move(problem->what)});
       }
@@ -252,9 +252,9 @@ class ShelfReader {
     take_stock();
     ++replay_.scans;  // a shard without a shelf has no books to scan
     report_loss(unbalanced() & ~covered_);
-    for (const books::BookSet& shelf : catalog_.book_sets) {
-      ZEF_CO_TRY(co_await read_books(shelf));
-      if (shelf.table && !is_faulty()) ZEF_CO_TRY(co_await read_table(*shelf.table, mask_of(shelf)));
+    for (const books::BookSet& book_set : catalog_.book_sets) {
+      ZEF_CO_TRY(co_await read_books(book_set));
+      if (book_set.table && !is_faulty()) ZEF_CO_TRY(co_await read_table(*book_set.table, mask_of(book_set)));
     }
     co_return Result<void>();
   }
@@ -271,8 +271,8 @@ class ShelfReader {
 
 }  // namespace
 
-Task<Result<Coverage>> read_shelves(const Reading& reading, books::Catalog catalog) {
-  ShelfReader reader(reading, std::move(catalog));
+Task<Result<Coverage>> read_book_sets(const Reading& reading, books::Catalog catalog) {
+  BookSetReader reader(reading, std::move(catalog));
   co_return co_await reader.run();
 }
 

@@ -13,6 +13,6 @@
 namespace zef::audit {
 
 // A false entry is added to the source's faults; a damaged or unreadable file is an error. Either ends the reading.
-[[nodiscard]] Task<Result<Coverage>> read_shelves(const Reading& reading, books::Catalog catalog);
+[[nodiscard]] Task<Result<Coverage>> read_book_sets(const Reading& reading, books::Catalog catalog);
 
 }  // namespace zef::audit
