@@ -11,7 +11,7 @@
 #include <string>
 
 #include "controller/driver.h"
-#include "costs/process_register.h"
+#include "costs/process_registry.h"
 #include "daemon/anchor_setup.h"
 #include "daemon/server_flags.h"
 #include "daemon/server_pages.h"
@@ -62,7 +62,7 @@ struct ServerWork {
   std::uint64_t cold_hits = 0, cold_misses = 0;
 };
 
-// Lists a process, with its resource usage, in the registry in the store (costs/process_register.h). Construct it once
+// Lists a process, with its resource usage, in the registry in the store (costs/process_registry.h). Construct it once
 // the process serves, and await end() after all other work.
 class ServerRole {
  public:

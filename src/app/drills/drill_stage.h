@@ -6,7 +6,7 @@
 
 #include <set>
 
-#include "costs/process_register.h"
+#include "costs/process_registry.h"
 #include "drills/drill_load.h"
 #include "drills/testbed.h"
 #include "localnet/fleet_access.h"

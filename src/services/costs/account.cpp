@@ -26,7 +26,7 @@ Duration covered(std::vector<Span> spans) {
 
 }  // namespace
 
-Account account_between(const Register& all, WallTime from, WallTime to) {
+Account account_between(const Registry& all, WallTime from, WallTime to) {
   Account account;
   std::vector<Span> spans;
   const auto ran = [&](WallTime begin, WallTime end) {
@@ -54,7 +54,7 @@ std::string_view name_of(Mode mode) {
   return mode == Mode::single ? "single" : mode == Mode::pool ? "pool" : "machines";
 }
 
-Mode mode_of(const Register& all) {
+Mode mode_of(const Registry& all) {
   const ProcessInfo* newest = nullptr;
   for (const ProcessInfo& process : all.processes)
     if ((process.role == "worker" || process.role == single_role) && (newest == nullptr || process.seen > newest->seen))
@@ -64,7 +64,7 @@ Mode mode_of(const Register& all) {
   return ledger::is_pool_worker(newest->name) ? Mode::pool : Mode::machines;
 }
 
-Account account_since(const Register& all, WallTime from, WallTime now) {
+Account account_since(const Registry& all, WallTime from, WallTime now) {
   Account account = account_between(all, from);
   if (mode_of(all) != Mode::single) return account;
   WallTime first = std::ranges::min(all.processes, {}, &ProcessInfo::began).began;

@@ -1,7 +1,7 @@
 // What a validator has used, as its register tells it: in all, and for how long. Pure.
 #pragma once
 
-#include "costs/process_register.h"
+#include "costs/process_registry.h"
 
 namespace zef::costs {
 
@@ -12,14 +12,14 @@ struct Account {
 };
 
 // Between two whole hours, as far as the history has them apart.
-[[nodiscard]] Account account_between(const Register& all, WallTime from, WallTime to = WallTime::max());
+[[nodiscard]] Account account_between(const Registry& all, WallTime from, WallTime to = WallTime::max());
 
 [[nodiscard]] std::string_view name_of(Mode mode);
 // Of the worker that was heard of last.
-[[nodiscard]] Mode mode_of(const Register& all);
+[[nodiscard]] Mode mode_of(const Registry& all);
 
 // From a whole hour until now. For a single process, the time includes its rests, during which its books stay stored.
-[[nodiscard]] Account account_since(const Register& all, WallTime from, WallTime now);
+[[nodiscard]] Account account_since(const Registry& all, WallTime from, WallTime now);
 
 // The history without roles, from the oldest on.
 [[nodiscard]] std::vector<UsagePeriod> join_roles(const std::vector<UsagePeriod>& history);

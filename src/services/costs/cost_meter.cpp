@@ -11,7 +11,7 @@ constexpr Duration attention = std::chrono::seconds(1);  // to whether it falls 
 
 }  // namespace
 
-std::optional<Rates> rates_of(const Register& all, const Prices& prices, WallTime now) {
+std::optional<Rates> rates_of(const Registry& all, const Prices& prices, WallTime now) {
   using std::chrono::hours;
   const Account account = account_between(all, std::chrono::floor<hours>(now) - hours(1));
   if (account.time == Duration::zero()) return std::nullopt;
@@ -42,7 +42,7 @@ Task<> CostMeter::run() {
       next = executor_.now() + std::min(options_.first, options_.every);
     } else if (executor_.now() >= *next) {
       // Trouble with the store is told elsewhere; what was known stays, with its time.
-      if (const auto all = co_await read_register(store_))
+      if (const auto all = co_await read_registry(store_))
         rates_ = rates_of(*all, options_.prices, executor_.wall_now());
       next = executor_.now() + options_.every;
     }

@@ -14,7 +14,7 @@
 #include "base/task.h"
 #include "costs/bill.h"
 #include "costs/price_sheet.h"
-#include "costs/process_register.h"
+#include "costs/process_registry.h"
 #include "store/object_store.h"
 
 namespace zef::costs {
@@ -40,7 +40,7 @@ struct Rates {
   std::optional<double> cache_hit_rate{};
 };
 // Of this hour and the one before, as `zef costs --hours 2` has them. Nothing if no process ran in them for a while. Pure.
-[[nodiscard]] std::optional<Rates> rates_of(const Register& all, const Prices& prices, WallTime now);
+[[nodiscard]] std::optional<Rates> rates_of(const Registry& all, const Prices& prices, WallTime now);
 
 class CostMeter {
  public:

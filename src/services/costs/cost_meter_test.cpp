@@ -28,7 +28,7 @@ double dollars(const Rates& rates, std::string_view price) {
 }
 
 // Half an hour of one worker, which ended at half past ten.
-Register half_an_hour(const Usage& used) {
+Registry half_an_hour(const Usage& used) {
   const WallTime ten = WallTime(hours(24 * 365 * 50 + 10));
   ProcessInfo process;
   process.role = "worker";
@@ -39,7 +39,7 @@ Register half_an_hour(const Usage& used) {
 const WallTime eleven = WallTime(hours(24 * 365 * 50 + 11));
 
 TEST(Rates, are_those_of_an_hour_by_class_of_cost) {
-  const Register all = half_an_hour({.puts = 1'000'000, .lists = 7, .operations = 2'000'000, .fees = 300});
+  const Registry all = half_an_hour({.puts = 1'000'000, .lists = 7, .operations = 2'000'000, .fees = 300});
   const auto rates = rates_of(all, {.sheet = sheet(), .bill = {.cores_min = 2}, .unit_dollars = 0.01}, eleven);
   ASSERT_TRUE(rates);
   EXPECT_DOUBLE_EQ(dollars(*rates, "million_puts"), 10);

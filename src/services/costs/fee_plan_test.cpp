@@ -99,7 +99,7 @@ INSTANTIATE_TEST_SUITE_P(Units, CheapestFees,
 
 TEST(Account, counts_the_time_in_which_anything_ran) {
   const WallTime noon{hours(24 * 20'000 + 12)};
-  Register all;
+  Registry all;
   const auto ran = [&](WallTime from, WallTime to) { all.processes.push_back({.began = from, .seen = to}); };
   ran(noon, noon + hours(2));
   ran(noon + hours(1), noon + hours(3));
@@ -206,7 +206,7 @@ TEST(FeePlan, breaks_even_where_the_fees_pay_for_the_machines) {
 
 TEST(Account, of_a_single_process_includes_its_rests) {
   const WallTime noon{hours(24 * 20'000 + 12)};
-  Register all;
+  Registry all;
   all.processes.push_back({.role = std::string(single_role), .began = noon, .seen = noon + std::chrono::minutes(6)});
   all.history.push_back({.role = all.processes[0].role, .from = noon, .used = {.run_ms = 360'000, .kept_mb_s = 360}});
   EXPECT_EQ(mode_of(all), Mode::single);

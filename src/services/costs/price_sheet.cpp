@@ -23,17 +23,17 @@ struct Fault {
   std::string what;
 };
 
-void check_keys(const Json& object, const std::string& place, std::initializer_list<std::string_view> allowed) {
-  if (!object.is_object()) throw Fault{place + ": expected an object"};
+void check_keys(const Json& object, const std::string& location, std::initializer_list<std::string_view> allowed) {
+  if (!object.is_object()) throw Fault{location + ": expected an object"};
   for (const auto& [key, value] : object.items())
     if (std::ranges::find(allowed, key) == allowed.end())
       throw Fault{
-          fmt::format("{}: unknown field \"{}\"; the valid fields are {}", place, key, fmt::join(allowed, ", "))};
+          fmt::format("{}: unknown field \"{}\"; the valid fields are {}", location, key, fmt::join(allowed, ", "))};
 }
 
-std::string text_at(const Json& object, const std::string& place, const char* key) {
+std::string text_at(const Json& object, const std::string& location, const char* key) {
   const auto found = object.find(key);
-  if (found == object.end() || !found->is_string()) throw Fault{fmt::format("{}.{}: expected a string", place, key)};
+  if (found == object.end() || !found->is_string()) throw Fault{fmt::format("{}.{}: expected a string", location, key)};
   return found->get<std::string>();
 }
 
@@ -45,17 +45,17 @@ bool is_date(std::string_view text) {  // YYYY, YYYY-MM, YYYY-MM-DD
   return true;
 }
 
-Price price_from(const Json& json, const std::string& place) {
-  check_keys(json, place, {"dollars", "date", "source"});
+Price price_from(const Json& json, const std::string& location) {
+  check_keys(json, location, {"dollars", "date", "source"});
   const auto dollars = json.find("dollars");
   if (dollars == json.end() || !dollars->is_number() || !(dollars->get<double>() >= 0) ||
       !std::isfinite(dollars->get<double>()))
-    throw Fault{place + ".dollars: expected a number that is not negative, such as 0.0004"};
+    throw Fault{location + ".dollars: expected a number that is not negative, such as 0.0004"};
   Price price{.dollars = dollars->get<double>(),
-              .date = text_at(json, place, "date"),
-              .source = text_at(json, place, "source")};
-  if (!is_date(price.date)) throw Fault{place + ".date: expected YYYY-MM-DD, YYYY-MM, YYYY or \"\""};
-  if (price.source.empty()) throw Fault{place + ".source: expected the source of the price, such as a URL"};
+              .date = text_at(json, location, "date"),
+              .source = text_at(json, location, "source")};
+  if (!is_date(price.date)) throw Fault{location + ".date: expected YYYY-MM-DD, YYYY-MM, YYYY or \"\""};
+  if (price.source.empty()) throw Fault{location + ".source: expected the source of the price, such as a URL"};
   return price;
 }
 

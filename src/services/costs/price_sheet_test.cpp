@@ -41,19 +41,19 @@ TEST(PriceSheet, is_read_as_editors_save_it) {
 }
 
 TEST(PriceSheet, refuses_what_makes_no_sense_and_says_where) {
-  const auto says = [](const std::string& message, std::string_view what) {
+  const auto reported = [](const std::string& message, std::string_view what) {
     EXPECT_NE(message.find(what), std::string::npos) << message;
   };
-  says(refusal("0.02", "-1"), "prices.core_hour.dollars: expected a number that is not negative");
-  says(refusal("0.02", "\"0,02\""), "prices.core_hour.dollars");
-  says(refusal("core_hour", "cpu_hour"), "unknown price \"cpu_hour\"");
-  says(refusal("2026-06", "June"), "prices.core_hour.date");
-  says(refusal("my contract", ""), "prices.core_hour.source");
-  says(refusal("prices-1", "prices-2"), "its format is not");
-  says(refusal("\"title\"", "\"name\""), "unknown field \"name\"");
-  says(refusal("}}}", "}}"), "not valid JSON");
-  says(parse_price_sheet("x", "\xff\xfe{").error().message, "UTF-16");
-  says(find_price_sheet("no-such").error().message, "s3-standard");
+  reported(refusal("0.02", "-1"), "prices.core_hour.dollars: expected a number that is not negative");
+  reported(refusal("0.02", "\"0,02\""), "prices.core_hour.dollars");
+  reported(refusal("core_hour", "cpu_hour"), "unknown price \"cpu_hour\"");
+  reported(refusal("2026-06", "June"), "prices.core_hour.date");
+  reported(refusal("my contract", ""), "prices.core_hour.source");
+  reported(refusal("prices-1", "prices-2"), "its format is not");
+  reported(refusal("\"title\"", "\"name\""), "unknown field \"name\"");
+  reported(refusal("}}}", "}}"), "not valid JSON");
+  reported(parse_price_sheet("x", "\xff\xfe{").error().message, "UTF-16");
+  reported(find_price_sheet("no-such").error().message, "s3-standard");
 }
 
 TEST(PriceSheet, is_chosen_by_the_address_of_a_store) {

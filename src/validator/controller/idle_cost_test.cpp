@@ -6,7 +6,7 @@
 #include "controller/fleet.h"
 #include "costs/cost_meter.h"
 #include "costs/load_model.h"
-#include "costs/process_register.h"
+#include "costs/process_registry.h"
 #include "store/metered_store.h"
 #include "store/watched_store.h"
 #include "worker/testing/test_validator.h"

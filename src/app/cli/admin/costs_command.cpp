@@ -51,7 +51,7 @@ std::string dollars(double sum) {
 struct Report {
   std::string title;
   Prices prices;
-  Register known;
+  Registry known;
   Account account;
   Mode mode = Mode::machines;
   Bill bill;
@@ -219,7 +219,7 @@ Result<void> show_costs(const CostsFlags& flags) {
   ZEF_TRY_ASSIGN(report.prices, flags.prices.open(url));
   StoreAccess access;
   ZEF_TRY(access.reach(url));
-  ZEF_TRY_ASSIGN(report.known, access.run(read_register(access.store())));
+  ZEF_TRY_ASSIGN(report.known, access.run(read_registry(access.store())));
   report.now = access.loop.wall_now();
   report.mode = mode_of(report.known);
   report.prices.bill.scales_to_zero = report.mode == Mode::single;

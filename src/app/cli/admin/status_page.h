@@ -7,7 +7,7 @@
 
 #include "client/survey.h"
 #include "controller/fleet.h"
-#include "costs/process_register.h"
+#include "costs/process_registry.h"
 #include "health/diagnosis.h"
 
 namespace zef::cli {

@@ -85,7 +85,7 @@ StatusReader::StatusReader(FleetAccess& access, NetworkAccess* network, std::str
 
 // The store is in single mode if a `zef validator` has started or woken since the newest worker did.
 Task<Result<void>> StatusReader::read_processes(StatusView& view) {
-  ZEF_CO_TRY_ASSIGN(const auto& known, co_await costs::read_register(store_));
+  ZEF_CO_TRY_ASSIGN(const auto& known, co_await costs::read_registry(store_));
   const costs::ProcessInfo* newest = nullptr;
   view.processes.clear();
   for (const costs::ProcessInfo& process : known.processes) {

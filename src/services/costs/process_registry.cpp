@@ -1,4 +1,4 @@
-#include "costs/process_register.h"
+#include "costs/process_registry.h"
 
 #include <algorithm>
 #include <tuple>
@@ -32,7 +32,7 @@ ProcessRecord::ProcessRecord(Executor& executor, Rng& rng, store::ObjectStore& s
       rng_(rng),
       store_(store),
       options_(std::move(options)),
-      key_(RegisterPage::key_of(options_.role, options_.name)),
+      key_(RegistryPage::key_of(options_.role, options_.name)),
       began_(executor.now()) {
   rng.fill(me_.id.bytes);
   me_.role = options_.role;
@@ -43,7 +43,7 @@ ProcessRecord::ProcessRecord(Executor& executor, Rng& rng, store::ObjectStore& s
 Task<> ProcessRecord::run() {
   Backoff pauses(options_.first, options_.every);
   for (;;) {
-    co_await tell();
+    co_await flush();
     co_await sleep_for(executor_, pauses.take(rng_));
   }
 }
@@ -53,12 +53,12 @@ Task<void> ProcessRecord::end(Duration time_max) {
   page_.reset();  // a write of it may be under way
   me_.ended = true;
   const auto done = std::make_shared<Event>(executor_);
-  scope_.spawn(tell_last(done));
+  scope_.spawn(flush_last(done));
   co_await done->wait_for(time_max);
 }
 
-Task<> ProcessRecord::tell_last(std::shared_ptr<Event> done) {
-  co_await tell();
+Task<> ProcessRecord::flush_last(std::shared_ptr<Event> done) {
+  co_await flush();
   done->set();
 }
 
@@ -70,7 +70,7 @@ Task<bool> ProcessRecord::read_page() {
   page_.emplace();
   if (!*got) co_return true;
   tag_ = std::move((*got)->tag);
-  auto decoded = RegisterPage::decode(key_, (*got)->bytes);
+  auto decoded = RegistryPage::decode(key_, (*got)->bytes);
   if (!decoded && decoded.error().kind == ErrorKind::refused) {
     given_up_ = true;
     log::info("costs", "this process will not record its resource usage: {}", decoded.error().message);
@@ -85,7 +85,7 @@ Task<bool> ProcessRecord::read_page() {
   co_return true;
 }
 
-Task<void> ProcessRecord::tell() {
+Task<void> ProcessRecord::flush() {
   Backoff pauses(std::chrono::milliseconds(50), std::chrono::seconds(2));
   for (int tries = 0; tries < tries_max && !given_up_; ++tries) {
     if (!co_await read_page()) co_return;
@@ -98,8 +98,8 @@ Task<void> ProcessRecord::tell() {
       me_.used.hosted_ms = me_.used.run_ms;
       me_.used.hosted_cpu_us = me_.used.cpu_us;
     }
-    RegisterPage next = *page_;
-    next.note(me_, told_);
+    RegistryPage next = *page_;
+    next.note(me_, reported_);
     ProcessId nonce;
     rng_.fill(nonce.bytes);
     auto bytes = store::content(next.encode(nonce));
@@ -119,22 +119,22 @@ Task<void> ProcessRecord::tell() {
     if (written) {
       page_ = std::move(next);
       tag_ = std::move(written);
-      told_ = me_.used;
+      reported_ = me_.used;
       co_return;
     }
     co_await sleep_for(executor_, pauses.take(rng_));
   }
 }
 
-Task<Result<Register>> read_register(store::ObjectStore& store) {
-  const auto keys = co_await store.list(std::string(RegisterPage::prefix), "", RegisterPage::count * 2);
+Task<Result<Registry>> read_registry(store::ObjectStore& store) {
+  const auto keys = co_await store.list(std::string(RegistryPage::prefix), "", RegistryPage::count * 2);
   if (!keys) co_return std::unexpected(store::to_error(keys.error()));
-  Register all;
+  Registry all;
   for (const std::string& key : *keys) {
     const auto got = co_await store.get(key);
     if (!got) co_return std::unexpected(store::to_error(got.error()));
     if (!*got) continue;
-    const auto page = RegisterPage::decode(key, (*got)->bytes);
+    const auto page = RegistryPage::decode(key, (*got)->bytes);
     if (!page) {
       log::warning("costs", "{}; skipping the resource usage recorded in it", page.error().message);
       continue;

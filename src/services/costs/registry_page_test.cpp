@@ -1,4 +1,4 @@
-#include "costs/register_page.h"
+#include "costs/registry_page.h"
 
 #include <gtest/gtest.h>
 
@@ -26,8 +26,8 @@ std::uint64_t puts_of(const std::vector<UsagePeriod>& history) {
   return sum;
 }
 
-TEST(RegisterPage, adds_what_is_new_to_the_hour_in_which_it_is_told) {
-  RegisterPage page;
+TEST(RegistryPage, adds_what_is_new_to_the_hour_in_which_it_is_told) {
+  RegistryPage page;
   page.note(worker(1, noon + minutes(5), 10), {});
   page.note(worker(1, noon + minutes(15), 12), {});
   page.note(worker(1, noon + minutes(65), 20), {});
@@ -38,22 +38,22 @@ TEST(RegisterPage, adds_what_is_new_to_the_hour_in_which_it_is_told) {
   EXPECT_EQ(history[1].from, noon + hours(1));
 }
 
-TEST(RegisterPage, counts_nothing_twice_when_the_same_is_told_again) {
-  RegisterPage page;
+TEST(RegistryPage, counts_nothing_twice_when_the_same_is_told_again) {
+  RegistryPage page;
   const ProcessInfo same = worker(1, noon, 10);
   page.note(same, {});
   page.note(same, {});  // whoever told it did not learn that it had got through
   EXPECT_EQ(puts_of(page.history()), 10U);
 }
 
-TEST(RegisterPage, goes_on_where_a_process_was_that_it_has_forgotten) {
-  RegisterPage page;
+TEST(RegistryPage, goes_on_where_a_process_was_that_it_has_forgotten) {
+  RegistryPage page;
   page.note(worker(1, noon, 15), {.puts = 10});
   EXPECT_EQ(puts_of(page.history()), 5U);
 }
 
-TEST(RegisterPage, joins_hours_into_days_and_forgets_days_without_losing_any_between) {
-  RegisterPage page;
+TEST(RegistryPage, joins_hours_into_days_and_forgets_days_without_losing_any_between) {
+  RegistryPage page;
   std::uint64_t puts = 0;
   for (int hour = 0; hour < 24 * 30; ++hour) page.note(worker(1, noon + hours(hour), ++puts), {});
   EXPECT_EQ(puts_of(page.history()), puts);
@@ -64,8 +64,8 @@ TEST(RegisterPage, joins_hours_into_days_and_forgets_days_without_losing_any_bet
   EXPECT_EQ(puts_of(page.history()), 1U);
 }
 
-TEST(RegisterPage, forgets_processes_that_have_long_been_silent_and_never_holds_too_many) {
-  RegisterPage page;
+TEST(RegistryPage, forgets_processes_that_have_long_been_silent_and_never_holds_too_many) {
+  RegistryPage page;
   page.note(worker(1, noon, 1), {});
   page.note(worker(2, noon + hours(24 * 8), 1), {});
   ASSERT_EQ(page.processes().size(), 1U);
@@ -75,11 +75,11 @@ TEST(RegisterPage, forgets_processes_that_have_long_been_silent_and_never_holds_
     crashing.id.bytes[1] = static_cast<std::uint8_t>(i >> 8);
     page.note(crashing, {});
   }
-  EXPECT_EQ(page.processes().size(), RegisterPage::processes_max);
+  EXPECT_EQ(page.processes().size(), RegistryPage::processes_max);
   EXPECT_EQ(puts_of(page.history()), 1002U);
 }
 
-TEST(RegisterPage, keeps_quantities_and_facts_of_later_releases) {
+TEST(RegistryPage, keeps_quantities_and_facts_of_later_releases) {
   // Written by a release that knows one quantity more, and not all of ours.
   Bytes bytes = codec::encode(std::uint32_t{1});
   const auto append = [&bytes](const Bytes& more) { bytes.insert(bytes.end(), more.begin(), more.end()); };
@@ -91,7 +91,7 @@ TEST(RegisterPage, keeps_quantities_and_facts_of_later_releases) {
   append(codec::encode(static_cast<std::uint64_t>(24 * 20'000 + 12) * 3'600'000));
   append(codec::encode(std::uint32_t{1}));
   append(codec::encode(std::vector<std::uint64_t>{3, 44}));
-  auto page = RegisterPage::decode("processes/0", bytes);
+  auto page = RegistryPage::decode("processes/0", bytes);
   ASSERT_TRUE(page) << page.error().message;
   page->note(worker(1, noon, 2), {});
   EXPECT_EQ(puts_of(page->history()), 5U);
@@ -101,7 +101,7 @@ TEST(RegisterPage, keeps_quantities_and_facts_of_later_releases) {
 }
 
 // What a store may hold: a page that a release wrote which knew these quantities.
-TEST(RegisterPage, keeps_its_format) {
+TEST(RegistryPage, keeps_its_format) {
   const auto bytes = from_hex(
       "01000000"                          // version
       "000102030405060708090a0b0c0d0e0f"  // of the last write
@@ -129,7 +129,7 @@ TEST(RegisterPage, keeps_its_format) {
       "0300000000000000"
       "0700000000000000");
   ASSERT_TRUE(bytes);
-  const auto page = RegisterPage::decode("processes/0", *bytes);
+  const auto page = RegistryPage::decode("processes/0", *bytes);
   ASSERT_TRUE(page) << page.error().message;
   ASSERT_EQ(page->processes().size(), 1U);
   const ProcessInfo process = page->processes()[0];
@@ -141,9 +141,9 @@ TEST(RegisterPage, keeps_its_format) {
   EXPECT_EQ(page->history()[0].used, (Usage{.puts = 3, .fees = 7}));
 }
 
-TEST(RegisterPage, tells_a_later_release_from_damage) {
-  Bytes bytes = RegisterPage().encode({});
-  const auto kind = [](const Bytes& of) { return RegisterPage::decode("processes/0", of).error().kind; };
+TEST(RegistryPage, tells_a_later_release_from_damage) {
+  Bytes bytes = RegistryPage().encode({});
+  const auto kind = [](const Bytes& of) { return RegistryPage::decode("processes/0", of).error().kind; };
   bytes[0] = 2;
   EXPECT_EQ(kind(bytes), ErrorKind::refused);
   bytes[0] = 1;

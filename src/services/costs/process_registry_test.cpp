@@ -1,4 +1,4 @@
-#include "costs/process_register.h"
+#include "costs/process_registry.h"
 
 #include <gtest/gtest.h>
 
@@ -25,7 +25,7 @@ class ProcessRegister : public ::testing::Test {
   ProcessRecord::Options options(const std::string& name, std::uint64_t& puts) {
     return {.role = "worker", .name = name, .usage = [&puts] { return Usage{.puts = puts}; }};
   }
-  Register read() { return executor.run_until(read_register(store)).value(); }
+  Registry read() { return executor.run_until(read_registry(store)).value(); }
   std::uint64_t all_puts() {
     std::uint64_t sum = 0;
     for (const UsagePeriod& period : read().history) sum += period.used.puts;
@@ -105,7 +105,7 @@ TEST_F(ProcessRegister, costs_an_idle_process_less_than_ten_puts_an_hour) {
 
 TEST_F(ProcessRegister, begins_a_damaged_page_anew_and_leaves_one_of_a_later_release_alone) {
   std::uint64_t puts = 5;
-  const std::string key = RegisterPage::key_of("worker", "w0");
+  const std::string key = RegistryPage::key_of("worker", "w0");
   (void)executor.run_until(store.put_if_absent(key, store::content({9, 0, 0, 0, 1})));
   ProcessRecord record(executor, rng, store, options("w0", puts));
   record.start();

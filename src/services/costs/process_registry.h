@@ -1,4 +1,4 @@
-// Writing a process into the register of its validator, and reading all of it (register_page.h says what stands there).
+// Writing a process into the register of its validator, and reading all of it (registry_page.h says what stands there).
 //
 // Cost: a PUT when a process begins, some more in its first minutes, one every 10 minutes, and one at its end; with
 // each a GET if another process has written the page meanwhile. That is 0.001 $ a day for a process at 5 $ for a
@@ -14,7 +14,7 @@
 #include "base/executor.h"
 #include "base/result.h"
 #include "base/task.h"
-#include "costs/register_page.h"
+#include "costs/registry_page.h"
 #include "store/metered_store.h"
 #include "store/object_store.h"
 
@@ -45,8 +45,8 @@ class ProcessRecord {
 
  private:
   Task<> run();
-  Task<> tell_last(std::shared_ptr<Event> done);
-  Task<void> tell();
+  Task<> flush_last(std::shared_ptr<Event> done);
+  Task<void> flush();
   Task<bool> read_page();  // false: it cannot be written now
 
   Executor& executor_;
@@ -56,19 +56,19 @@ class ProcessRecord {
   const std::string key_;
   const MonotonicTime began_;
   ProcessInfo me_;
-  Usage told_;                        // what the register has certainly heard of
-  std::optional<RegisterPage> page_;  // as last read or written; nothing: it is to be read
+  Usage reported_;                    // what the register has certainly heard of
+  std::optional<RegistryPage> page_;  // as last read or written; nothing: it is to be read
   std::optional<store::Tag> tag_;     // of the page; nothing: there is none yet
   bool given_up_ = false;             // the page is of a later release
   TaskScope scope_;                   // last: its tasks use everything above
 };
 
-struct Register {
+struct Registry {
   std::vector<ProcessInfo> processes;  // by role and name, the newest first
   std::vector<UsagePeriod> history;    // from the oldest on, one for each role and time
 };
 // Damaged pages are left out, and logged. Errors: as the store says.
-[[nodiscard]] Task<Result<Register>> read_register(store::ObjectStore& store);
+[[nodiscard]] Task<Result<Registry>> read_registry(store::ObjectStore& store);
 
 // Whether a process is alive, as far as the register knows: one that was killed is missed after some time.
 [[nodiscard]] bool seems_alive(const ProcessInfo& process, WallTime now);

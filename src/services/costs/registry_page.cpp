@@ -1,4 +1,4 @@
-#include "costs/register_page.h"
+#include "costs/registry_page.h"
 
 #include <fmt/core.h>
 
@@ -29,24 +29,24 @@ WallTime to_time(std::uint64_t ms) {
 
 }  // namespace
 
-std::string RegisterPage::key_of(std::string_view role, std::string_view name) {
+std::string RegistryPage::key_of(std::string_view role, std::string_view name) {
   const crypto::Hash hash = crypto::sha256(to_bytes(fmt::format("{}/{}", role, name)));
   static_assert(count == 16);
   return fmt::format("{}{:x}", prefix, hash.bytes[0] % count);
 }
 
-RegisterPage::RegisterPage() {
+RegistryPage::RegistryPage() {
   for (const Measure& measure : measures) stored_.names.emplace_back(measure.name);
 }
 
-Result<RegisterPage> RegisterPage::decode(std::string_view key, ByteView bytes) {
+Result<RegistryPage> RegistryPage::decode(std::string_view key, ByteView bytes) {
   const auto version = codec::decode<std::uint32_t>(bytes.first(std::min<std::size_t>(bytes.size(), 4)));
   if (version && *version > page_version)
     return fail(ErrorKind::refused,
                 fmt::format("{} was written by a newer release (format version {})", key, *version));
   auto stored = codec::decode<Stored>(bytes);
   if (!stored || stored->version != page_version) return fail(ErrorKind::corrupt, fmt::format("{} is damaged", key));
-  RegisterPage page;
+  RegistryPage page;
   page.stored_ = std::move(*stored);
   for (const Measure& measure : measures)
     if (std::ranges::find(page.stored_.names, measure.name) == page.stored_.names.end())
@@ -54,13 +54,13 @@ Result<RegisterPage> RegisterPage::decode(std::string_view key, ByteView bytes) 
   return page;
 }
 
-Bytes RegisterPage::encode(const ProcessId& nonce) const {
+Bytes RegistryPage::encode(const ProcessId& nonce) const {
   Stored stored = stored_;
   stored.nonce = nonce;
   return codec::encode(stored);
 }
 
-std::vector<std::uint64_t> RegisterPage::to_row(const Usage& used) const {
+std::vector<std::uint64_t> RegistryPage::to_row(const Usage& used) const {
   std::vector<std::uint64_t> row(stored_.names.size());
   for (const auto& [name, member] : measures) {
     const auto at = std::ranges::find(stored_.names, name);
@@ -69,7 +69,7 @@ std::vector<std::uint64_t> RegisterPage::to_row(const Usage& used) const {
   return row;
 }
 
-Usage RegisterPage::from_row(const std::vector<std::uint64_t>& row) const {
+Usage RegistryPage::from_row(const std::vector<std::uint64_t>& row) const {
   Usage used;
   for (const auto& [name, member] : measures) {
     const auto at = static_cast<std::size_t>(std::ranges::find(stored_.names, name) - stored_.names.begin());
@@ -78,10 +78,10 @@ Usage RegisterPage::from_row(const std::vector<std::uint64_t>& row) const {
   return used;
 }
 
-void RegisterPage::note(const ProcessInfo& process, const Usage& told) {
+void RegistryPage::note(const ProcessInfo& process, const Usage& reported) {
   const std::uint64_t now = to_ms(process.seen);
   auto known = std::ranges::find(stored_.processes, process.id, &Process::id);
-  const Usage before = known == stored_.processes.end() ? told : from_row(known->used);
+  const Usage before = known == stored_.processes.end() ? reported : from_row(known->used);
   add(process.role, now - now % hour_ms, 1, to_row(since(before, process.used)));
   if (known == stored_.processes.end()) known = stored_.processes.emplace(known);
   *known = {.id = process.id,
@@ -95,7 +95,7 @@ void RegisterPage::note(const ProcessInfo& process, const Usage& told) {
   forget_old(now);
 }
 
-void RegisterPage::add(const std::string& role, std::uint64_t from_ms, std::uint32_t hours,
+void RegistryPage::add(const std::string& role, std::uint64_t from_ms, std::uint32_t hours,
                        const std::vector<std::uint64_t>& more) {
   auto period = std::ranges::find_if(stored_.history, [&](const Period& one) {
     return one.from_ms == from_ms && one.hours == hours && one.role == role;
@@ -106,7 +106,7 @@ void RegisterPage::add(const std::string& role, std::uint64_t from_ms, std::uint
   for (std::size_t i = 0; i < more.size(); ++i) period->used[i] += more[i];
 }
 
-void RegisterPage::forget_old(std::uint64_t now_ms) {
+void RegistryPage::forget_old(std::uint64_t now_ms) {
   const auto older_than = [now_ms](std::uint64_t time, std::uint64_t age) { return time + age <= now_ms; };
   // A day takes its hours together, so that nobody sees a part of it twice as old as the rest.
   std::vector<Period> hours;
@@ -126,7 +126,7 @@ void RegisterPage::forget_old(std::uint64_t now_ms) {
     stored_.processes.erase(std::ranges::min_element(stored_.processes, {}, &Process::seen_ms));
 }
 
-std::vector<ProcessInfo> RegisterPage::processes() const {
+std::vector<ProcessInfo> RegistryPage::processes() const {
   std::vector<ProcessInfo> all;
   for (const Process& one : stored_.processes)
     all.push_back({.id = one.id,
@@ -140,7 +140,7 @@ std::vector<ProcessInfo> RegisterPage::processes() const {
   return all;
 }
 
-std::vector<UsagePeriod> RegisterPage::history() const {
+std::vector<UsagePeriod> RegistryPage::history() const {
   std::vector<UsagePeriod> all;
   for (const Period& one : stored_.history)
     all.push_back({.role = one.role,

@@ -5,7 +5,7 @@
 // page has few writers; they change it by compare-and-set. What a process has used is noted as the difference to what
 // the page says of it already: a write of which nobody knows whether it happened is simply made again.
 //
-// Format (BCS): see register_page.cpp. Quantities stand under their names, once in each page, so that later
+// Format (BCS): see registry_page.cpp. Quantities stand under their names, once in each page, so that later
 // releases can add some; who does not know one keeps it as it is. So it is with what is told of a process.
 //
 // Bounds: hours are kept for 3 days, then they are added to their days; days for 400. Processes that ended or fell
@@ -53,7 +53,7 @@ struct UsagePeriod {
   Usage used{};
 };
 
-class RegisterPage {
+class RegistryPage {
  public:
   static constexpr std::size_t count = 16;
   static constexpr std::size_t processes_max = 256;
@@ -61,14 +61,14 @@ class RegisterPage {
   static constexpr std::string_view prefix = "processes/";
 
   // Errors: refused (of a later release: leave it alone), corrupt.
-  [[nodiscard]] static Result<RegisterPage> decode(std::string_view key, ByteView bytes);
-  RegisterPage();
+  [[nodiscard]] static Result<RegistryPage> decode(std::string_view key, ByteView bytes);
+  RegistryPage();
   // `nonce`: of this write, so that no two writes are the same bytes.
   [[nodiscard]] Bytes encode(const ProcessId& nonce) const;
 
   // Notes what the process says of itself, and adds what it has used since the page last heard of it; `told`: what it
   // has told before, for a page that has forgotten it.
-  void note(const ProcessInfo& process, const Usage& told);
+  void note(const ProcessInfo& process, const Usage& reported);
 
   [[nodiscard]] std::vector<ProcessInfo> processes() const;
   [[nodiscard]] std::vector<UsagePeriod> history() const;
