@@ -32,7 +32,7 @@ protocol::NewEpoch Peers::unchanged() const { return protocol::same_again(networ
 std::string Peers::why_not_ready(protocol::NewEpoch next, protocol::ValidatorIndex index) {
   for (std::size_t i = 0; i < next.seats.size(); ++i)  // only seats with weight are queried
     next.seats[i].validator.weight = i == index.value() ? 1 : 0;
-  return run(reconfig::ask_if_ready(loop, *transport, network.newest(), std::move(next))).at(0).trouble;
+  return run(reconfig::ask_if_ready(loop, *transport, network.newest(), std::move(next))).at(0).error;
 }
 
 void Peers::pause(Duration time) {

@@ -40,7 +40,7 @@ TEST(ScaledFees, change_a_payment_by_the_percentage_to_the_nearest_unit) {
 }
 
 struct Drafts : ::testing::Test {
-  zef::testing::TempDirectory folder;
+  zef::testing::TempDirectory directory;
   protocol::testing::TestNetwork net;
   NewEpoch now = same_again(net.network(), {"a:1", "b:1", "c:1", "d:1"});
   NewEpoch next;
@@ -54,7 +54,7 @@ struct Drafts : ::testing::Test {
   [[nodiscard]] std::string name(std::size_t index) const { return now.seats[index].validator.name; }
   std::string described() {
     descriptor.signature = key.sign(signed_bytes_of(descriptor));
-    const std::string path = folder / "a=b@c.json";
+    const std::string path = directory / "a=b@c.json";
     std::ofstream(path) << text_of(descriptor);
     return path;
   }
@@ -138,9 +138,9 @@ TEST_F(Drafts, warn_of_fees_that_the_operator_cannot_spend) {
 TEST_F(Drafts, need_a_quorum_of_the_new_committee_by_weight) {
   std::vector<SeatReadiness> seats;
   for (const Seat& seat : now.seats) seats.push_back({.seat = seat});
-  seats[0].trouble = "does not respond";
+  seats[0].error = "does not respond";
   EXPECT_TRUE(has_ready_quorum(seats));
-  seats[1].trouble = "does not respond";
+  seats[1].error = "does not respond";
   EXPECT_FALSE(has_ready_quorum(seats));
   seats[2].seat.validator.weight = 4;
   EXPECT_TRUE(has_ready_quorum(seats));

@@ -127,12 +127,12 @@ bool reward_is_unspendable(const Descriptor& descriptor) {
 }
 
 bool is_same_address(const std::string& one, const std::string& other) {
-  const auto place = [](const std::string& text) {
+  const auto position = [](const std::string& text) {
     net::Address address = net::parse_public_address(text).value_or(net::Address{text, 0});
     for (char& c : address.host) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
     return std::pair(address.host == "localhost" ? "127.0.0.1" : address.host, address.port);
   };
-  return place(one) == place(other);
+  return position(one) == position(other);
 }
 
 }  // namespace zef::reconfig

@@ -85,8 +85,8 @@ std::optional<protocol::Adoption> EpochProposal::decision(const protocol::Networ
 std::string missing_from(const EpochProposal::Votes& votes, const protocol::Committee& committee) {
   std::string names;
   for (const protocol::ValidatorInfo& validator : committee.validators()) {
-    const protocol::ValidatorIndex place = *committee.index_of(validator.public_key);
-    if (validator.weight > 0 && std::ranges::none_of(votes, [&](const auto& vote) { return vote.first == place; }))
+    const protocol::ValidatorIndex seat = *committee.index_of(validator.public_key);
+    if (validator.weight > 0 && std::ranges::none_of(votes, [&](const auto& vote) { return vote.first == seat; }))
       names += (names.empty() ? "" : ", ") + validator.name;
   }
   return names;

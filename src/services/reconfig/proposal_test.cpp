@@ -22,11 +22,11 @@ class Proposals : public ::testing::Test {
     return proposal;
   }
   Result<EpochProposal> saved_and_read(const EpochProposal& proposal) {
-    ZEF_TRY(write_proposal(folder / "next.json", proposal));
-    return read_proposal(folder / "next.json", net.network());
+    ZEF_TRY(write_proposal(directory / "next.json", proposal));
+    return read_proposal(directory / "next.json", net.network());
   }
 
-  zef::testing::TempDirectory folder;
+  zef::testing::TempDirectory directory;
   protocol::testing::TestNetwork net;
   const NewEpoch next = net.next_epoch({3}).what.next;
 };

@@ -27,17 +27,17 @@ Task<std::expected<T, std::string>> ask(Executor& executor, net::RpcClient& vali
                                                : "sends a response that this release does not understand");
 }
 
-Task<std::string> find_trouble(Executor& executor, net::Transport& transport, const protocol::Network& newest,
-                               protocol::ValidatorIndex place, protocol::Seat seat, std::uint64_t& executed) {
+Task<std::string> find_error(Executor& executor, net::Transport& transport, const protocol::Network& newest,
+                             protocol::ValidatorIndex seat_index, protocol::Seat seat, std::uint64_t& executed) {
   const auto address = net::parse_public_address(seat.address);
   if (!address) co_return "cannot be reached: " + address.error().message;
   net::RpcClient validator(executor, transport, *address);
   const auto info = co_await ask<protocol::NetworkInfo>(executor, validator, protocol::QueryNetwork{});
   if (!info) co_return info.error();
   if (info->network != newest.id) co_return fmt::format("belongs to another network, {}", info->network.hex());
-  if (info->validator != place)
+  if (info->validator != seat_index)
     co_return fmt::format("uses the store of validator index {}, but the proposal assigns index {}",
-                          info->validator.value(), place.value());
+                          info->validator.value(), seat_index.value());
   // Any account will do: what is said of it is signed.
   const auto state = co_await ask<protocol::SignedAccountState>(
       executor, validator, protocol::QueryAccount{.account = protocol::Uid::genesis(0), .nonce = {}});
@@ -59,8 +59,8 @@ Task<std::string> find_trouble(Executor& executor, net::Transport& transport, co
 }
 
 Task<void> look_at_seat(Executor& executor, net::Transport& transport, const protocol::Network& newest,
-                        protocol::ValidatorIndex place, SeatReadiness& seat) {
-  seat.trouble = co_await find_trouble(executor, transport, newest, place, seat.seat, seat.executed);
+                        protocol::ValidatorIndex seat_index, SeatReadiness& seat) {
+  seat.error = co_await find_error(executor, transport, newest, seat_index, seat.seat, seat.executed);
 }
 
 }  // namespace
@@ -68,14 +68,14 @@ Task<void> look_at_seat(Executor& executor, net::Transport& transport, const pro
 Task<std::vector<SeatReadiness>> ask_if_ready(Executor& executor, net::Transport& transport,
                                               const protocol::Network& newest, protocol::NewEpoch next) {
   std::vector<SeatReadiness> all;
-  std::vector<protocol::ValidatorIndex> places;
+  std::vector<protocol::ValidatorIndex> seats;
   for (std::size_t i = 0; i < next.seats.size(); ++i) {
     if (next.seats[i].validator.weight == 0) continue;
-    all.push_back({.seat = next.seats[i], .trouble = {}, .executed = 0});
-    places.emplace_back(static_cast<std::uint16_t>(i));
+    all.push_back({.seat = next.seats[i], .error = {}, .executed = 0});
+    seats.emplace_back(static_cast<std::uint16_t>(i));
   }
   co_await in_parallel(executor, all.size(), all.size(),
-                       [&](std::size_t i) { return look_at_seat(executor, transport, newest, places[i], all[i]); });
+                       [&](std::size_t i) { return look_at_seat(executor, transport, newest, seats[i], all[i]); });
   co_return all;
 }
 
@@ -84,7 +84,7 @@ bool has_ready_quorum(const std::vector<SeatReadiness>& seats) {
   unsigned __int128 ready = 0;
   for (const SeatReadiness& one : seats) {
     members.push_back(one.seat.validator);
-    if (one.trouble.empty()) ready += one.seat.validator.weight;
+    if (one.error.empty()) ready += one.seat.validator.weight;
   }
   return ready >= protocol::Committee(std::move(members)).quorum();
 }

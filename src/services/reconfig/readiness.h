@@ -14,7 +14,7 @@ namespace zef::reconfig {
 
 struct SeatReadiness {
   protocol::Seat seat;
-  std::string trouble;         // empty: it is ready
+  std::string error;           // empty: it is ready
   std::uint64_t executed = 0;  // operations, as it says
 };
 

@@ -209,9 +209,9 @@ Result<void> check_ready(const protocol::Network& newest, const protocol::NewEpo
   const auto transport = client::make_transport(loop);
   const auto seats = net::run_flow(loop, reconfig::ask_if_ready(loop, *transport, newest, next));
   for (const reconfig::SeatReadiness& one : seats)
-    if (!one.trouble.empty())
+    if (!one.error.empty())
       print_hazards(
-          {fmt::format("{} at {} is not ready: it {}", one.seat.validator.name, one.seat.address, one.trouble)});
+          {fmt::format("{} at {} is not ready: it {}", one.seat.validator.name, one.seat.address, one.error)});
   if (reconfig::has_ready_quorum(seats)) return {};
   return fail(
       ErrorKind::unavailable,

@@ -85,8 +85,8 @@ void require_support(WalletSession& session, const std::vector<Support>& support
       net::run_flow(session.loop, client::check_group_support(*session.quorum, protocol::Uid::genesis(0)));
   if (!current && current.error().kind == client::FailureKind::invalid) return;
   for (std::size_t i = 0; i < seats.size(); ++i)
-    if (support[i].state == Support::State::no && seats[i].trouble.empty())
-      seats[i].trouble = support[i].why + ", and the current committee may have shared accounts";
+    if (support[i].state == Support::State::no && seats[i].error.empty())
+      seats[i].error = support[i].why + ", and the current committee may have shared accounts";
 }
 
 Result<ExitCode> ready(const EpochFlags& flags) {
@@ -105,16 +105,16 @@ Result<ExitCode> ready(const EpochFlags& flags) {
     const bool known = support[i].state != Support::State::unknown;
     const bool shares = support[i].state == Support::State::yes;
     const std::string& name = one.seat.validator.name;
-    if (!one.trouble.empty()) awaited.push_back(name);
+    if (!one.error.empty()) awaited.push_back(name);
     table.add({name, visible(one.seat.address), grouped(one.executed),
                !known   ? "unknown"
                : shares ? "yes"
                         : "no",
-               one.trouble.empty() ? "yes" : "no: " + visible(one.trouble)});
+               one.error.empty() ? "yes" : "no: " + visible(one.error)});
     validators.push_back({{"name", name},
                           {"address", one.seat.address},
-                          {"ready", one.trouble.empty()},
-                          {"trouble", one.trouble},
+                          {"ready", one.error.empty()},
+                          {"trouble", one.error},
                           {"executed", one.executed},
                           {"shared_accounts", known ? codec::Json(shares) : codec::Json()}});
   }
