@@ -84,7 +84,7 @@ Task<Result<void>> Reader::read(std::string since) {
         reads_in_flight));
   for (const Part& part : parts) {
     // Whatever follows has no line that is older than this.
-    tell_before(shifted(part.newest, -chunk_time_max));
+    emit_before(shifted(part.newest, -chunk_time_max));
     if (part.lines) {
       take(part, *part.lines);
       continue;
@@ -102,27 +102,27 @@ Task<Result<void>> Reader::read(std::string since) {
     else
       keep_first(outcome, fail(ErrorKind::corrupt, fmt::format("skipped {}: {}", key, lines.error().message)));
   }
-  tell_before("");
+  emit_before("");
   co_return outcome;
 }
 
 void Reader::take(const Part& part, std::string_view lines) {
-  std::size_t& told = bytes_told_[{part.source, part.name}];
-  while (told < lines.size()) {
-    const std::size_t end = std::min(lines.find('\n', told), lines.size());
-    const std::string_view line = lines.substr(told, end - told);
-    told = end + 1;
+  std::size_t& reported = bytes_emitted_[{part.source, part.name}];
+  while (reported < lines.size()) {
+    const std::size_t end = std::min(lines.find('\n', reported), lines.size());
+    const std::string_view line = lines.substr(reported, end - reported);
+    reported = end + 1;
     if (const std::string_view time = time_of(line); !time.empty())
       waiting_.push_back({std::string(time), lines_read_++, part.source, std::string(line)});
   }
 }
 
-void Reader::tell_before(const std::string& time) {
+void Reader::emit_before(const std::string& time) {
   std::ranges::sort(waiting_, {}, [](const Line& line) { return std::tie(line.time, line.order); });
   const auto end = time.empty() ? waiting_.end() : std::ranges::lower_bound(waiting_, time, {}, &Line::time);
   for (auto line = waiting_.begin(); line != end; ++line) {
     const auto json = codec::Json::parse(line->raw, nullptr, false);
-    if (json.is_object() && wanted_.matches(json)) tell_(sources_[line->source].label, line->raw, json);
+    if (json.is_object() && wanted_.matches(json)) on_line_(sources_[line->source].label, line->raw, json);
   }
   waiting_.erase(waiting_.begin(), end);
 }

@@ -25,10 +25,10 @@ class Reader {
     store::ObjectStore* store = nullptr;  // outlives the reader
     std::filesystem::path spool;          // empty: none on this machine
   };
-  using Tell = std::function<void(const std::string& source, const std::string& raw, const codec::Json& line)>;
+  using OnLine = std::function<void(const std::string& source, const std::string& raw, const codec::Json& line)>;
 
-  Reader(Executor& executor, std::vector<Source> sources, Wanted wanted, Tell tell)
-      : executor_(executor), sources_(std::move(sources)), wanted_(std::move(wanted)), tell_(std::move(tell)) {}
+  Reader(Executor& executor, std::vector<Source> sources, Wanted wanted, OnLine on_line)
+      : executor_(executor), sources_(std::move(sources)), wanted_(std::move(wanted)), on_line_(std::move(on_line)) {}
 
   // Tells what it has not told yet of the time from `since` on (a text; not before that of `wanted`). What can be read
   // is told even if there is an error: unavailable, io, ..., corrupt (a damaged object is left out).
@@ -50,13 +50,13 @@ class Reader {
   Task<Result<void>> list(std::size_t source, const std::string& since, std::vector<Part>& parts);
   void look_into_spool(std::size_t source, std::vector<Part>& parts, Result<void>& outcome) const;
   void take(const Part& part, std::string_view lines);
-  void tell_before(const std::string& time);  // "": all
+  void emit_before(const std::string& time);  // "": all
 
   Executor& executor_;
   std::vector<Source> sources_;
   Wanted wanted_;
-  Tell tell_;
-  std::map<std::pair<std::size_t, ChunkName>, std::size_t> bytes_told_;
+  OnLine on_line_;
+  std::map<std::pair<std::size_t, ChunkName>, std::size_t> bytes_emitted_;
   std::set<std::pair<std::size_t, ChunkName>> finished_;  // objects that were read
   std::vector<Line> waiting_;
   std::uint64_t lines_read_ = 0;

@@ -17,7 +17,7 @@ using namespace testing;
 const log::Process balancer{"balancer", "balancer"};
 
 struct ReaderTest : ::testing::Test {
-  zef::testing::TempDirectory folder;
+  zef::testing::TempDirectory directory;
   zef::testing::ManualExecutor executor;
   std::shared_ptr<store::MemoryState> bucket = std::make_shared<store::MemoryState>();
   store::MeteredStore store{store::make_memory_store(executor, bucket), executor};
@@ -35,7 +35,7 @@ struct ReaderTest : ::testing::Test {
   Reader reader(Wanted wanted = {}) {
     return {
         executor,
-        {{"", &store, folder.path()}},
+        {{"", &store, directory.path()}},
         std::move(wanted),
         [this](const std::string&, const std::string&, const codec::Json& line) { told.push_back(line["message"]); }};
   }
@@ -51,14 +51,14 @@ using Messages = std::vector<std::string>;
 TEST_F(ReaderTest, lines_of_all_processes_come_in_the_order_of_time) {
   const auto one = open_spool({});
   const auto other = open_spool({}, "fedcba9876543210", balancer);
-  const auto living = open_spool({.folder = folder.path()}, "aaaaaaaaaaaaaaaa");
+  const auto running = open_spool({.directory = directory.path()}, "aaaaaaaaaaaaaaaa");
   Messages expected;
   for (int i = 0; i < 300; ++i) {  // two hours and a half
     const WallTime time = noon + i * 30s;
-    say(i % 3 == 0   ? *one
-        : i % 3 == 1 ? *other
-                     : *living,
-        time, std::to_string(i), {}, log::Level::info, i % 3 == 1 ? balancer : worker_0);
+    print(i % 3 == 0   ? *one
+          : i % 3 == 1 ? *other
+                       : *running,
+          time, std::to_string(i), {}, log::Level::info, i % 3 == 1 ? balancer : worker_0);
     expected.push_back(std::to_string(i));
   }
   ship(*one);
@@ -72,7 +72,7 @@ TEST_F(ReaderTest, lines_of_all_processes_come_in_the_order_of_time) {
 
 TEST_F(ReaderTest, only_what_the_time_needs_is_read) {
   const auto spool = open_spool({});
-  for (int hour = 0; hour < 48; ++hour) say(*spool, noon + hour * 1h, std::to_string(hour));
+  for (int hour = 0; hour < 48; ++hour) print(*spool, noon + hour * 1h, std::to_string(hour));
   ship(*spool);
   ASSERT_EQ(bucket->object_count(), 48U);
   Reader some = reader({.since = log::to_text(noon + 10h), .until = log::to_text(noon + 12h)});
@@ -81,13 +81,13 @@ TEST_F(ReaderTest, only_what_the_time_needs_is_read) {
 }
 
 TEST_F(ReaderTest, a_line_that_is_shipped_between_two_looks_is_told_once) {
-  const auto spool = open_spool({.folder = folder.path()});
+  const auto spool = open_spool({.directory = directory.path()});
   Reader following = reader();
-  say(*spool, noon, "one");
+  print(*spool, noon, "one");
   EXPECT_EQ(read(following), Messages{"one"});
-  say(*spool, noon + 1s, "two");
+  print(*spool, noon + 1s, "two");
   ship(*spool);
-  say(*spool, noon + 2s, "three");
+  print(*spool, noon + 2s, "three");
   EXPECT_EQ(read(following), (Messages{"two", "three"}));
   ship(*spool);
   EXPECT_EQ(read(following), Messages{});
@@ -95,7 +95,7 @@ TEST_F(ReaderTest, a_line_that_is_shipped_between_two_looks_is_told_once) {
 
 TEST_F(ReaderTest, a_damaged_object_hides_no_other) {
   const auto spool = open_spool({});
-  for (int hour = 0; hour < 3; ++hour) say(*spool, noon + hour * 1h, std::to_string(hour));
+  for (int hour = 0; hour < 3; ++hour) print(*spool, noon + hour * 1h, std::to_string(hour));
   ship(*spool);
   const std::string damaged = executor.run_until(store.list("logs/", "", 10)).value()[1];
   bucket->damage(damaged, to_bytes("?"));

@@ -4,7 +4,7 @@ namespace zef::logs {
 namespace {
 
 constexpr std::size_t expired_keys_per_list = 1000;  // what stores list at a time
-constexpr Duration store_patience = std::chrono::seconds(10);
+constexpr Duration store_timeout = std::chrono::seconds(10);
 
 }  // namespace
 
@@ -42,7 +42,7 @@ Task<> Shipper::ship(bool all) {
     if (co_await put(chunk))
       spool_.settle(chunk->name);
     else
-      co_await sleep_for(executor_, store_patience);
+      co_await sleep_for(executor_, store_timeout);
   }
 }
 

@@ -18,7 +18,7 @@ using namespace testing;
 using zef::testing::IdleTime;
 
 struct ShipperTest : ::testing::Test {
-  zef::testing::TempDirectory folder;
+  zef::testing::TempDirectory directory;
   zef::testing::ManualExecutor executor;
   zef::testing::SeededRng rng{1};
   std::shared_ptr<store::MemoryState> bucket = std::make_shared<store::MemoryState>();
@@ -42,36 +42,36 @@ struct ShipperTest : ::testing::Test {
 using Messages = std::vector<std::string>;
 
 TEST_F(ShipperTest, what_is_due_comes_into_the_store_by_itself) {
-  const auto spool = open_spool({.folder = folder.path()});
+  const auto spool = open_spool({.directory = directory.path()});
   Shipper shipper(executor, rng, *store, *spool, {});
   shipper.start();
-  say(*spool, noon, "hello", executor.now());
+  print(*spool, noon, "hello", executor.now());
   executor.run_while_not([&] { return bucket->object_count() == 1; });
   EXPECT_GE(executor.now().time_since_epoch(), 5min);
   EXPECT_EQ(read(), Messages{"hello"});
-  say(*spool, noon, "goodbye", executor.now());
+  print(*spool, noon, "goodbye", executor.now());
   finish(executor, shipper);
   EXPECT_EQ(read(), (Messages{"hello", "goodbye"}));
-  EXPECT_TRUE(std::filesystem::is_empty(folder.path()));
+  EXPECT_TRUE(std::filesystem::is_empty(directory.path()));
 }
 
 TEST_F(ShipperTest, the_last_words_of_a_dead_process_are_shipped_once_by_the_next) {
   {
-    const auto dead = open_spool({.folder = folder.path()});
-    say(*dead, noon, "last words");
+    const auto dead = open_spool({.directory = directory.path()});
+    print(*dead, noon, "last words");
     // It died after the store had taken them, and before it knew.
     const auto chunk = dead->due({}, true);
     (void)executor.run_until(
         store->put_if_absent(key_of({log::to_text(chunk->newest), chunk->name}), store::content(pack(chunk->lines))));
   }
   {
-    const auto another = open_spool({.folder = folder.path()}, "aaaaaaaaaaaaaaaa");
-    say(*another, noon + 1s, "mine, too");
+    const auto another = open_spool({.directory = directory.path()}, "aaaaaaaaaaaaaaaa");
+    print(*another, noon + 1s, "mine, too");
   }
-  const auto spool = open_spool({.folder = folder.path()}, "fedcba9876543210");
+  const auto spool = open_spool({.directory = directory.path()}, "fedcba9876543210");
   Shipper shipper(executor, rng, *store, *spool, {});
   shipper.start();
-  executor.run_while_not([&] { return std::filesystem::is_empty(folder.path()); });
+  executor.run_while_not([&] { return std::filesystem::is_empty(directory.path()); });
   EXPECT_EQ(read(), (Messages{"last words", "mine, too"}));
   EXPECT_EQ(bucket->object_count(), 2U);
 }
@@ -98,13 +98,13 @@ TEST_F(ShipperTest, old_chunks_are_deleted_and_nothing_else) {
 TEST_F(ShipperTest, the_end_does_not_wait_for_a_store_that_is_away) {
   store::FaultyStore away(*store, executor, rng, {});
   away.fail_all(store::StoreError{store::StoreErrorKind::unavailable, "away"});
-  const auto spool = open_spool({.folder = folder.path()});
+  const auto spool = open_spool({.directory = directory.path()});
   Shipper shipper(executor, rng, away, *spool, {});
   shipper.start();
-  say(*spool, noon, "later");
+  print(*spool, noon, "later");
   executor.run_until(shipper.finish(2s));
-  EXPECT_FALSE(std::filesystem::is_empty(folder.path())) << "the next process ships it";
-  EXPECT_EQ(read({}, folder.path()), Messages{"later"}) << "and it can be read meanwhile";
+  EXPECT_FALSE(std::filesystem::is_empty(directory.path())) << "the next process ships it";
+  EXPECT_EQ(read({}, directory.path()), Messages{"later"}) << "and it can be read meanwhile";
 }
 
 }  // namespace

@@ -24,9 +24,9 @@ std::optional<ChunkName> name_of_file(const std::filesystem::path& path) {
   return ChunkName::parse(std::string_view(file).substr(0, file.size() - spool_suffix.size()));
 }
 
-std::vector<std::filesystem::path> files_in(const std::filesystem::path& folder, std::error_code& error) {
+std::vector<std::filesystem::path> files_in(const std::filesystem::path& directory, std::error_code& error) {
   std::vector<std::filesystem::path> found;
-  for (auto entry = std::filesystem::directory_iterator(folder, error);
+  for (auto entry = std::filesystem::directory_iterator(directory, error);
        !error && entry != std::filesystem::directory_iterator(); entry.increment(error))
     if (name_of_file(entry->path())) found.push_back(entry->path());
   std::ranges::sort(found);
@@ -63,7 +63,7 @@ void note_time(WaitingChunk& chunk, WallTime time) {
 }  // namespace
 
 Result<std::unique_ptr<Spool>> Spool::open(const log::Process& who, std::string process, Options options) {
-  if (!options.folder.empty()) ZEF_TRY(files::make_directory(options.folder));
+  if (!options.directory.empty()) ZEF_TRY(files::make_directory(options.directory));
   return std::unique_ptr<Spool>(new Spool(who, std::move(process), std::move(options)));
 }
 
@@ -76,9 +76,10 @@ void Spool::add(log::Level level, WallTime time, std::string_view json, Monotoni
   append(time, json);
   ++open_->count;
   if (file_failed_ && !failed_before)
-    tell(time,
-         "cannot write to the spool directory: log lines that are not yet shipped will be lost when this process exits",
-         {{"folder", options_.folder.string()}});
+    report(
+        time,
+        "cannot write to the spool directory: log lines that are not yet shipped will be lost when this process exits",
+        {{"folder", options_.directory.string()}});
   const MonotonicTime due = now + (level >= log::Level::warning ? options_.soon : options_.later);
   due_ = due_ ? std::min(*due_, due) : due;
   while (bytes_ > options_.bytes_max && closed_.size() > (handed_out_ ? 1U : 0U)) drop_oldest(time);
@@ -100,15 +101,15 @@ void Spool::append(WallTime time, std::string_view json) {
 void Spool::begin_chunk() {
   open_ = std::make_unique<WaitingChunk>();
   open_->name = {plain_name(who_.role), plain_name(who_.name), process_, next_number_++};
-  if (options_.folder.empty()) return;
-  open_->path = options_.folder / (open_->name.text() + std::string(spool_suffix));
+  if (options_.directory.empty()) return;
+  open_->path = options_.directory / (open_->name.text() + std::string(spool_suffix));
   open_->file = files::Descriptor(
       ::open(open_->path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0640));
   // Whoever looks for what is left over holds the lock of an empty file for no longer than a look at it.
   if (!open_->file.valid() || ::flock(open_->file.get(), LOCK_EX) != 0) file_failed_ = true;
 }
 
-void Spool::tell(WallTime time, std::string_view message, std::vector<log::Field> fields) {
+void Spool::report(WallTime time, std::string_view message, std::vector<log::Field> fields) {
   append(time, log::to_json({log::Level::warning, time, "logs", message, fields}, who_));
 }
 
@@ -120,9 +121,9 @@ void Spool::drop_oldest(WallTime time) {
   remove(*dropped);
   if (missing_.lines == 0) missing_.from = dropped->oldest;
   missing_.lines += dropped->count;
-  tell(time, "dropped log lines because the store did not accept them in time",
-       {{"lines", missing_.lines}, {"from", log::to_text(missing_.from)}, {"to", log::to_text(dropped->newest)}});
-  missing_.told_in = open_->name.number;
+  report(time, "dropped log lines because the store did not accept them in time",
+         {{"lines", missing_.lines}, {"from", log::to_text(missing_.from)}, {"to", log::to_text(dropped->newest)}});
+  missing_.reported_in = open_->name.number;
 }
 
 std::shared_ptr<const WaitingChunk> Spool::due(MonotonicTime now, bool all) {
@@ -139,7 +140,7 @@ void Spool::settle(const ChunkName& name) {
   const std::scoped_lock lock(mutex_);
   handed_out_.reset();
   if (closed_.empty() || closed_.front()->name != name) return;
-  if (name.number >= missing_.told_in) missing_ = {};
+  if (name.number >= missing_.reported_in) missing_ = {};
   bytes_ -= closed_.front()->lines.size();
   remove(*closed_.front());
   closed_.pop_front();
@@ -152,8 +153,8 @@ void Spool::remove(const WaitingChunk& chunk) {
 
 std::shared_ptr<const WaitingChunk> Spool::take_left_over() const {
   std::error_code ignored;
-  if (options_.folder.empty()) return nullptr;
-  for (const std::filesystem::path& path : files_in(options_.folder, ignored)) {
+  if (options_.directory.empty()) return nullptr;
+  for (const std::filesystem::path& path : files_in(options_.directory, ignored)) {
     auto file = lock_left_over(path);
     if (!file) continue;
     auto chunk = std::make_shared<WaitingChunk>();
@@ -172,14 +173,14 @@ std::shared_ptr<const WaitingChunk> Spool::take_left_over() const {
   return nullptr;
 }
 
-Result<std::vector<SpooledLines>> read_spool(const std::filesystem::path& folder) {
+Result<std::vector<SpooledLines>> read_spool(const std::filesystem::path& directory) {
   std::error_code error;
   std::vector<SpooledLines> found;
-  for (const std::filesystem::path& path : files_in(folder, error))
+  for (const std::filesystem::path& path : files_in(directory, error))
     if (const auto bytes = files::read_file(path, chunk_bytes_max))  // else it was shipped a moment ago
       found.push_back({*name_of_file(path), whole_lines(*bytes)});
   if (error && error != std::errc::no_such_file_or_directory)
-    return fail(ErrorKind::io, fmt::format("cannot read {}: {}", folder.string(), error.message()));
+    return fail(ErrorKind::io, fmt::format("cannot read {}: {}", directory.string(), error.message()));
   return found;
 }
 

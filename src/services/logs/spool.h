@@ -37,7 +37,7 @@ struct WaitingChunk {
 class Spool {
  public:
   struct Options {
-    std::filesystem::path folder{};  // empty: none
+    std::filesystem::path directory{};  // empty: none
     std::size_t chunk_bytes = 1U << 20;
     std::size_t bytes_max = 16U << 20;
     Duration soon = std::chrono::seconds(10);  // after a warning or an error
@@ -64,7 +64,7 @@ class Spool {
   Spool(const log::Process& who, std::string process, Options options);
   void append(WallTime time, std::string_view json);
   // A line of our own, as nothing may be logged here.
-  void tell(WallTime time, std::string_view message, std::vector<log::Field> fields);
+  void report(WallTime time, std::string_view message, std::vector<log::Field> fields);
   void begin_chunk();
   void drop_oldest(WallTime time);
 
@@ -73,7 +73,7 @@ class Spool {
   struct Missing {
     std::uint64_t lines = 0;
     WallTime from;
-    std::uint64_t told_in = 0;  // number of the chunk
+    std::uint64_t reported_in = 0;  // number of the chunk
   };
 
   const log::Process who_;
@@ -95,6 +95,6 @@ struct SpooledLines {
   ChunkName name;
   std::string lines;
 };
-[[nodiscard]] Result<std::vector<SpooledLines>> read_spool(const std::filesystem::path& folder);
+[[nodiscard]] Result<std::vector<SpooledLines>> read_spool(const std::filesystem::path& directory);
 
 }  // namespace zef::logs

@@ -23,8 +23,8 @@ inline std::string line_at(WallTime time, std::string_view message, log::Level l
   return log::to_json({.level = level, .time = time, .room = "test", .message = message, .fields = {}}, who);
 }
 
-inline void say(Spool& spool, WallTime time, std::string_view message, MonotonicTime now = {},
-                log::Level level = log::Level::info, const log::Process& who = worker_0) {
+inline void print(Spool& spool, WallTime time, std::string_view message, MonotonicTime now = {},
+                  log::Level level = log::Level::info, const log::Process& who = worker_0) {
   spool.add(level, time, line_at(time, message, level, who), now);
 }
 
