@@ -143,7 +143,7 @@ void diagnose_clocks(const std::vector<WorkerSeen>& workers, Purpose purpose, Fi
 }
 
 bool own_address_works(const Observation& seen) {
-  return std::ranges::any_of(seen.peers, [](const PeerSeen& peer) { return peer.own && peer.trouble.empty(); });
+  return std::ranges::any_of(seen.peers, [](const PeerSeen& peer) { return peer.own && peer.error.empty(); });
 }
 
 void diagnose_single(const Observation& seen, Findings& found) {
@@ -160,7 +160,7 @@ void diagnose_single(const Observation& seen, Findings& found) {
                            single.state == resting ? "the single process is at rest" : "the single process serves"));
 }
 
-bool was_seen_voting(const PeerSeen& peer) { return peer.trouble.empty() && !peer.resting; }
+bool was_seen_voting(const PeerSeen& peer) { return peer.error.empty() && !peer.resting; }
 
 void diagnose_peers(const Observation& seen, Purpose purpose, Findings& found) {
   // Before its first start, a validator is not expected to respond, and its network may not have started either.
@@ -168,14 +168,14 @@ void diagnose_peers(const Observation& seen, Purpose purpose, Findings& found) {
   const bool explained = root_failure(found) != nullptr;
   std::vector<std::string> down;
   for (const PeerSeen& peer : seen.peers) {
-    if (!peer.trouble.empty()) down.push_back(peer.name);
-    if (!peer.trouble.empty() && !peer.own)
+    if (!peer.error.empty()) down.push_back(peer.name);
+    if (!peer.error.empty() && !peer.own)
       found.push_back(
-          warning(Cause::peer_down, fmt::format("{} at {} does not vote: {}", peer.name, peer.address, peer.trouble)));
-    if (!peer.trouble.empty() && peer.own && expected && !explained)
+          warning(Cause::peer_down, fmt::format("{} at {} does not vote: {}", peer.name, peer.address, peer.error)));
+    if (!peer.error.empty() && peer.own && expected && !explained)
       found.push_back(
           failure(Cause::own_address_silent,
-                  fmt::format("clients get no vote from this validator at {}: {}", peer.address, peer.trouble)));
+                  fmt::format("clients get no vote from this validator at {}: {}", peer.address, peer.error)));
     if (peer.own && peer.behind > behind_max)
       found.push_back(
           warning(Cause::validator_lags, fmt::format("this validator is {} requests behind the others", peer.behind)));

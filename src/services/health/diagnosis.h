@@ -58,7 +58,7 @@ struct PeerSeen {
   std::string name;
   std::string address{};
   bool own = false;
-  std::string trouble{};  // why it cannot help to confirm a payment; empty: it can
+  std::string error{};  // why it cannot help to confirm a payment; empty: it can
   std::uint64_t behind = 0;
   std::uint64_t conflicts = 0;
   bool resting = false;  // it is ready and its address is open, but it was not asked for a vote

@@ -52,7 +52,7 @@ TEST_F(Diagnosis, finds_nothing_in_a_healthy_validator) {
 
 TEST_F(Diagnosis, names_a_shared_fault_once_and_not_its_effects) {
   all_workers_have({"signer", "connection refused"});
-  seen.peers[0].trouble = "timeout";
+  seen.peers[0].error = "timeout";
   EXPECT_THAT(status(), ElementsAre("failure signer_unavailable"));
   EXPECT_THAT(root_message(), HasSubstr("w0, w1 cannot sign"));
   EXPECT_THAT(root_message(), HasSubstr("connection refused"));
@@ -96,8 +96,7 @@ TEST_F(Diagnosis, only_warns_of_a_silent_worker_without_shards) {
 }
 
 TEST_F(Diagnosis, lets_the_doctor_pass_a_validator_before_its_first_start) {
-  seen = {
-      .shards = 1024, .orphans = 1024, .started = false, .peers = {{.name = "a", .own = true, .trouble = "refused"}}};
+  seen = {.shards = 1024, .orphans = 1024, .started = false, .peers = {{.name = "a", .own = true, .error = "refused"}}};
   EXPECT_THAT(doctor(), ElementsAre("warning not_started", "warning no_quorum"));
   EXPECT_THAT(status(), ElementsAre("failure not_started", "failure no_quorum"));
 }
@@ -126,9 +125,9 @@ TEST_F(Diagnosis, does_not_believe_the_name_that_a_dead_controller_left) {
 }
 
 TEST_F(Diagnosis, fails_without_a_quorum_or_its_own_address_but_not_for_one_peer) {
-  seen.peers[1].trouble = "refused";
+  seen.peers[1].error = "refused";
   EXPECT_THAT(doctor(), ElementsAre("warning peer_down"));
-  seen.peers[0].trouble = "refused";
+  seen.peers[0].error = "refused";
   seen.quorum = false;
   EXPECT_THAT(status(), ElementsAre("failure own_address_silent", "failure no_quorum", "warning peer_down"));
 }

@@ -86,7 +86,7 @@ Task<> NetworkAccess::look(Duration time_max, client::SurveyEconomy economy, Sta
     view.seen.peers.push_back({.name = one.name,
                                .address = one.address,
                                .own = own_ == view.seen.peers.size(),
-                               .trouble = one.responds() ? one.unfit : one.trouble,
+                               .error = one.responds() ? one.unfit : one.trouble,
                                .behind = one.behind,
                                .conflicts = one.totals ? one.totals->conflicts : 0,
                                .resting = economy.resting == view.seen.peers.size()});

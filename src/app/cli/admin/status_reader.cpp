@@ -160,8 +160,8 @@ Task<Result<void>> StatusReader::read_lease(Depth depth, StatusView& view) {
 // The survey has woken a single process that had never registered: its entry follows within moments.
 Task<Result<void>> StatusReader::find_woken_process(StatusView& view) {
   constexpr int tries_max = 4;
-  const bool served = std::ranges::any_of(
-      view.seen.peers, [](const health::PeerSeen& peer) { return peer.own && peer.trouble.empty(); });
+  const bool served =
+      std::ranges::any_of(view.seen.peers, [](const health::PeerSeen& peer) { return peer.own && peer.error.empty(); });
   if (view.seen.single || !served || !no_worker_responds(view.seen)) co_return Result<void>{};
   for (int i = 0; i < tries_max && !view.seen.single; ++i) {
     if (i > 0) co_await sleep_for(access_.loop, std::chrono::milliseconds(500));
@@ -243,7 +243,7 @@ Task<> ControllerView::watch_network() {
     }
     co_await parts_.network->look(survey_time_max, economy, view_);
     const bool own_fails = std::ranges::any_of(
-        view_.seen.peers, [](const health::PeerSeen& peer) { return peer.own && !peer.trouble.empty(); });
+        view_.seen.peers, [](const health::PeerSeen& peer) { return peer.own && !peer.error.empty(); });
     co_await sleep_for(parts_.loop, view_.seen.quorum && !own_fails ? period : period_while_failing);
   }
 }
