@@ -154,8 +154,8 @@ std::string labels_text(const prometheus::MetricFamily& family) {
 }
 
 std::string metrics_section(std::string_view title, std::string_view introduction,
-                            const std::function<void(metrics::Figures&)>& describe) {
-  metrics::Figures figures({});
+                            const std::function<void(metrics::Exposition&)>& describe) {
+  metrics::Exposition figures({});
   describe(figures);
   std::string section =
       fmt::format("\n## {}\n\n{}| Metric | Type | Labels | Description |\n| --- | --- | --- | --- |\n", title,
@@ -173,7 +173,7 @@ std::string metrics_section(std::string_view title, std::string_view introductio
 // Every optional value is set, so that the metrics which depend on it appear.
 std::string metrics_page() {
   using metrics::describe;
-  using metrics::Figures;
+  using metrics::Exposition;
   std::string page = page_heading(
       "Metrics reference",
       "Servers export these metrics in the Prometheus text format, at `/metrics` on the address given by `--metrics`. "
@@ -184,22 +184,22 @@ std::string metrics_page() {
   page += metrics_section(
       "Worker, balancer and controller",
       "The two expiry times appear only if the process has a TLS certificate or temporary store credentials.",
-      [](Figures& figures) {
+      [](Exposition& figures) {
         daemon::describe_process(figures, {.certificate_end = WallTime(), .credentials_end = WallTime()});
         describe(figures, store::StoreMetrics(), store::HedgeMetrics(), false);
       });
   page += metrics_section("Worker", "The `zef_log` metrics describe the write-ahead log (WAL), not the service logs.",
-                          [](Figures& figures) {
+                          [](Exposition& figures) {
                             daemon::describe_faults(figures, {});
                             describe(figures, worker::Metrics(), worker::StageClock());
                           });
   page += metrics_section("Balancer", "Each balancer counts only the queries that it handles itself.",
-                          [](Figures& figures) { describe(figures, balancer::Balancer::Metrics()); });
+                          [](Exposition& figures) { describe(figures, balancer::Balancer::Metrics()); });
   page += metrics_section(
       "Controller",
       "The `zef_network` metrics need `--genesis` and `--network`; their `peer` label is a validator's name. Only the "
       "leader exports the `zef_cost` metrics.",
-      [](Figures& figures) {
+      [](Exposition& figures) {
         controller::ControllerStatus status;
         status.leads = true;
         describe(figures, status);
@@ -212,28 +212,28 @@ std::string metrics_page() {
       });
   page += metrics_section("Single process",
                           "`zef validator` exports these metrics beside those of its roles and the `zef_cost` metrics.",
-                          [](Figures& figures) { daemon::describe_single(figures, {}); });
+                          [](Exposition& figures) { daemon::describe_single(figures, {}); });
   page += metrics_section("Signer", "`zef signer` exports these metrics.",
-                          [](Figures& figures) { daemon::describe_signer(figures, {}); });
-  page += metrics_section("Gateway", "`zef gateway` exports these metrics.", [](Figures& figures) {
+                          [](Exposition& figures) { daemon::describe_signer(figures, {}); });
+  page += metrics_section("Gateway", "`zef gateway` exports these metrics.", [](Exposition& figures) {
     daemon::describe_service(figures, "gateway", {});
     cli::describe_gateway(figures, {});
   });
-  page +=
-      metrics_section("Shop", "`zef wallet serve` exports these metrics if `--metrics` is set.", [](Figures& figures) {
-        daemon::describe_service(figures, "shop", {});
-        cli::describe_health(figures, shop::health_of(shop::ShopStatus{}));
-      });
+  page += metrics_section("Shop", "`zef wallet serve` exports these metrics if `--metrics` is set.",
+                          [](Exposition& figures) {
+                            daemon::describe_service(figures, "shop", {});
+                            cli::describe_health(figures, shop::health_of(shop::ShopStatus{}));
+                          });
   page += metrics_section(
       "Auditor",
       "`zef audit --watch` exports these metrics if `--metrics` is set. `source` is a URL, and `peer` its validator's "
       "name.",
-      [](Figures& figures) { cli::describe_audit(figures, {.sources = {{.proven_read_at = 0}}}, 0, 0); });
-  return page +
-         metrics_section("Faucet", "`zef faucet` exports these metrics if `--metrics` is set.", [](Figures& figures) {
-           daemon::describe_service(figures, "faucet", {});
-           cli::describe_health(figures, shop::health_of(shop::FaucetStatus{}));
-         });
+      [](Exposition& figures) { cli::describe_audit(figures, {.sources = {{.proven_read_at = 0}}}, 0, 0); });
+  return page + metrics_section("Faucet", "`zef faucet` exports these metrics if `--metrics` is set.",
+                                [](Exposition& figures) {
+                                  daemon::describe_service(figures, "faucet", {});
+                                  cli::describe_health(figures, shop::health_of(shop::FaucetStatus{}));
+                                });
 }
 
 // ---- exit statuses

@@ -6,7 +6,7 @@
 
 namespace zef::cli {
 
-inline void describe_health(metrics::Figures& page, const shop::Health& health) {
+inline void describe_health(metrics::Exposition& page, const shop::Health& health) {
   for (const shop::Gauge& gauge : health.gauges) page.gauge(gauge.name, gauge.help, gauge.value);
 }
 
@@ -16,7 +16,7 @@ inline void describe_health(metrics::Figures& page, const shop::Health& health) 
                                                                          std::string role, shop::Service& service) {
   return daemon::ServiceMetrics::open(
       loop, flags, std::move(role), service.router(),
-      [&service](metrics::Figures& page) { describe_health(page, service.health()); },
+      [&service](metrics::Exposition& page) { describe_health(page, service.health()); },
       [&service] { return service.health().obstacle; });
 }
 

@@ -39,7 +39,7 @@ Result<std::unique_ptr<net::HttpServer>> listen_for_metrics(net::Loop& loop, con
                                  net::HttpServer::listen(loop, address, std::move(pages), net::HttpServer::Options()));
 }
 
-net::Page metrics_response(const metrics::Figures& figures) {
+net::Page metrics_response(const metrics::Exposition& figures) {
   return {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = figures.text()};
 }
 
@@ -50,7 +50,7 @@ Result<void> ServerPages::open(const MetricsFlags& flags) {
   return {};
 }
 
-void ServerPages::serving(std::function<void(metrics::Figures&)> describe, std::function<std::string()> look,
+void ServerPages::serving(std::function<void(metrics::Exposition&)> describe, std::function<std::string()> look,
                           std::function<codec::Json()> tell) {
   describe_ = std::move(describe);
   look_ = std::move(look);
@@ -113,7 +113,7 @@ net::Page ServerPages::page(std::string_view path) {
   return {.status = 404, .body = "not found; the endpoints are /metrics, /healthz and /readyz\n"};
 }
 
-void describe_process(metrics::Figures& page, const ProcessState& state) {
+void describe_process(metrics::Exposition& page, const ProcessState& state) {
   page.gauge("zef_build_info", "Always 1; the labels identify the build of the running program", 1,
              {{"version", std::string(version.number)},
               {"commit", std::string(version.commit)},
@@ -137,7 +137,7 @@ void describe_process(metrics::Figures& page, const ProcessState& state) {
                metrics::seconds(state.credentials_end->time_since_epoch()));
 }
 
-void describe_faults(metrics::Figures& page, const std::vector<ledger::peer::Fault>& faults) {
+void describe_faults(metrics::Exposition& page, const std::vector<ledger::peer::Fault>& faults) {
   std::map<std::string, bool> causes{
       {"store", false}, {"signer", false}, {"lost_votes", false}, {"publication", false}, {"damage", false}};
   for (const ledger::peer::Fault& fault : faults) causes[fault.cause] = true;
@@ -145,7 +145,7 @@ void describe_faults(metrics::Figures& page, const std::vector<ledger::peer::Fau
     page.gauge("zef_fault", "1 while the worker has a fault with this cause; otherwise 0", present, {{"cause", cause}});
 }
 
-metrics::Figures ServerPages::figures() const {
+metrics::Exposition ServerPages::figures() const {
   ProcessState state{
       .serving = state_.empty(), .ready = why_unready().empty(), .credentials_end = parts_.store.keys_end()};
   for (const net::PublicTlsFiles& files : parts_.certificates) {
@@ -155,7 +155,7 @@ metrics::Figures ServerPages::figures() const {
     const WallTime usable_until = end && net::TlsContext::load(files).has_value() ? *end : WallTime();
     state.certificate_end = std::min(usable_until, state.certificate_end.value_or(usable_until));
   }
-  metrics::Figures page({{"role", parts_.role}, {"name", parts_.name}});
+  metrics::Exposition page({{"role", parts_.role}, {"name", parts_.name}});
   describe_process(page, state);
   metrics::describe(page, parts_.store.metrics(), parts_.store.hedges(), !parts_.store.known_outage().empty());
   if (health_.known) describe_faults(page, health_.known());

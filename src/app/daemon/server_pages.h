@@ -21,7 +21,7 @@
 
 #include "base/task.h"
 #include "ledger/peer_messages.h"
-#include "metrics/figures.h"
+#include "metrics/exposition.h"
 #include "net/certificates.h"
 #include "net/http_server.h"
 #include "store/server_store.h"
@@ -40,7 +40,7 @@ struct MetricsFlags {
 [[nodiscard]] Result<std::unique_ptr<net::HttpServer>> listen_for_metrics(
     net::Loop& loop, const std::string& listen, std::function<net::Page(std::string_view path)> pages);
 // A response in Prometheus' text format.
-[[nodiscard]] net::Page metrics_response(const metrics::Figures& figures);
+[[nodiscard]] net::Page metrics_response(const metrics::Exposition& figures);
 
 struct ProcessState {
   bool serving = false;
@@ -49,9 +49,9 @@ struct ProcessState {
   std::optional<WallTime> credentials_end;  // of the store; nothing: they do not expire
 };
 // Adds the metrics that worker, balancer and controller have in common.
-void describe_process(metrics::Figures& page, const ProcessState& state);
+void describe_process(metrics::Exposition& page, const ProcessState& state);
 // Adds zef_fault: one series for each known cause, and for any other cause in `faults`.
-void describe_faults(metrics::Figures& page, const std::vector<ledger::peer::Fault>& faults);
+void describe_faults(metrics::Exposition& page, const std::vector<ledger::peer::Fault>& faults);
 
 class ServerPages {
  public:
@@ -69,7 +69,7 @@ class ServerPages {
   [[nodiscard]] Result<void> open(const MetricsFlags& flags);
   // From now on it serves; `describe` adds its figures to a page. `look`: what people see at /, as HTML;
   // `tell`: the same for programs.
-  void serving(std::function<void(metrics::Figures&)> describe, std::function<std::string()> look = {},
+  void serving(std::function<void(metrics::Exposition&)> describe, std::function<std::string()> look = {},
                std::function<codec::Json()> tell = {});
   void draining() { state_ = "is draining"; }
 
@@ -92,7 +92,7 @@ class ServerPages {
   [[nodiscard]] std::string address() const { return server_ ? net::to_string(server_->address()) : std::string(); }
 
  private:
-  [[nodiscard]] metrics::Figures figures() const;
+  [[nodiscard]] metrics::Exposition figures() const;
   [[nodiscard]] std::vector<ledger::peer::Fault> faults() const;
   [[nodiscard]] std::string why_unready() const;  // lines; empty: it is ready
   void check_if_due();
@@ -100,7 +100,7 @@ class ServerPages {
 
   Parts parts_;
   std::string state_ = "is starting";  // empty: serves
-  std::function<void(metrics::Figures&)> describe_;
+  std::function<void(metrics::Exposition&)> describe_;
   std::function<std::string()> look_;
   std::function<codec::Json()> tell_;
   HealthSource health_;

@@ -10,22 +10,22 @@ void ServiceMetricsFlags::add_to(CLI::App& app) {
                  "Address for /metrics and /healthz, as HOST:PORT or 'off'. Port 0: any free port");
 }
 
-void describe_service(metrics::Figures& page, const std::string& role, const rest::RequestCounts& counts) {
+void describe_service(metrics::Exposition& page, const std::string& role, const rest::RequestCounts& counts) {
   page.gauge("zef_build_info", "Always 1; the labels identify the build of the running program", 1,
              {{"version", std::string(version.number)}, {"commit", std::string(version.commit)}});
   describe_requests(page, role, counts);
 }
 
-void describe_requests(metrics::Figures& page, const std::string& role, const rest::RequestCounts& counts) {
+void describe_requests(metrics::Exposition& page, const std::string& role, const rest::RequestCounts& counts) {
   page.counter("zef_" + role + "_requests_total", "HTTP requests received from clients", counts.requests);
   page.counter("zef_" + role + "_problems_total", "HTTP requests answered with an error (problem details)",
                counts.problems);
 }
 
 Result<ServiceMetrics> ServiceMetrics::open(net::Loop& loop, const ServiceMetricsFlags& flags, std::string role,
-                                            const rest::Router& router, std::function<void(metrics::Figures&)> more,
+                                            const rest::Router& router, std::function<void(metrics::Exposition&)> more,
                                             std::function<std::string()> obstacle) {
-  const auto describe = [role, &router, more = std::move(more)](metrics::Figures& page) {
+  const auto describe = [role, &router, more = std::move(more)](metrics::Exposition& page) {
     describe_service(page, role, router.counts());
     if (more) more(page);
   };
@@ -33,7 +33,7 @@ Result<ServiceMetrics> ServiceMetrics::open(net::Loop& loop, const ServiceMetric
 }
 
 Result<ServiceMetrics> ServiceMetrics::open(net::Loop& loop, const ServiceMetricsFlags& flags, std::string role,
-                                            std::function<void(metrics::Figures&)> describe,
+                                            std::function<void(metrics::Exposition&)> describe,
                                             std::function<std::string()> obstacle) {
   const auto pages = [role = std::move(role), describe = std::move(describe),
                       obstacle = std::move(obstacle)](std::string_view path) -> net::Page {
@@ -43,7 +43,7 @@ Result<ServiceMetrics> ServiceMetrics::open(net::Loop& loop, const ServiceMetric
     }
     if (path == "/healthz") return {.body = "ok\n"};
     if (path != "/metrics") return {.status = 404, .body = "not found; the endpoints are /metrics and /healthz\n"};
-    metrics::Figures page({{"role", role}, {"name", role}});
+    metrics::Exposition page({{"role", role}, {"name", role}});
     describe(page);
     return metrics_response(page);
   };

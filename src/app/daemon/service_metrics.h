@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "metrics/figures.h"
+#include "metrics/exposition.h"
 #include "rest/router.h"
 #include "terminal/command.h"
 
@@ -19,10 +19,10 @@ struct ServiceMetricsFlags {
 };
 
 // Adds the metrics that gateway, shop and faucet have in common.
-void describe_service(metrics::Figures& page, const std::string& role, const rest::RequestCounts& counts);
+void describe_service(metrics::Exposition& page, const std::string& role, const rest::RequestCounts& counts);
 
 // Of those, the counts of requests.
-void describe_requests(metrics::Figures& page, const std::string& role, const rest::RequestCounts& counts);
+void describe_requests(metrics::Exposition& page, const std::string& role, const rest::RequestCounts& counts);
 
 class ServiceMetrics {
  public:
@@ -31,11 +31,11 @@ class ServiceMetrics {
   // Errors: invalid_input, io (a busy port).
   [[nodiscard]] static Result<ServiceMetrics> open(net::Loop& loop, const ServiceMetricsFlags& flags, std::string role,
                                                    const rest::Router& router,
-                                                   std::function<void(metrics::Figures&)> more = {},
+                                                   std::function<void(metrics::Exposition&)> more = {},
                                                    std::function<std::string()> obstacle = {});
   // For a process that serves no requests.
   [[nodiscard]] static Result<ServiceMetrics> open(net::Loop& loop, const ServiceMetricsFlags& flags, std::string role,
-                                                   std::function<void(metrics::Figures&)> describe,
+                                                   std::function<void(metrics::Exposition&)> describe,
                                                    std::function<std::string()> obstacle = {});
   // "127.0.0.1:40001"; empty: it is off.
   [[nodiscard]] std::string address() const { return server_ ? net::to_string(server_->address()) : std::string(); }

@@ -1,12 +1,12 @@
 // The metrics of `zef signer` (docs/operate/signer.md).
 #pragma once
 
-#include "metrics/figures.h"
+#include "metrics/exposition.h"
 #include "signer/gate.h"
 
 namespace zef::daemon {
 
-inline void describe_signer(metrics::Figures& page, const signer::Gate::Metrics& now) {
+inline void describe_signer(metrics::Exposition& page, const signer::Gate::Metrics& now) {
   page.gauge("zef_signer_key_usable", "1 if the signer's newest signature with its key succeeded; otherwise 0",
              now.key_usable);
   page.counter("zef_signer_signatures_total", "Signatures that the signer made for workers", now.signatures);

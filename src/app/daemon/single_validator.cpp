@@ -292,7 +292,7 @@ SingleValidator::Metrics SingleValidator::metrics() const {
   return {.awake = life_.worker() != nullptr, .backing_off = backing_off(), .life = life_.metrics()};
 }
 
-void describe_single(metrics::Figures& page, const SingleValidator::Metrics& now) {
+void describe_single(metrics::Exposition& page, const SingleValidator::Metrics& now) {
   page.gauge("zef_validator_awake", "1 while the validator's worker serves; otherwise 0", now.awake);
   page.gauge("zef_validator_backing_off",
              "1 while the process refuses queries because another instance took over or a wake failed; otherwise 0",

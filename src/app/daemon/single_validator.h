@@ -125,6 +125,6 @@ class SingleValidator {
 };
 
 // Adds the metrics that only `zef validator` has.
-void describe_single(metrics::Figures& page, const SingleValidator::Metrics& now);
+void describe_single(metrics::Exposition& page, const SingleValidator::Metrics& now);
 
 }  // namespace zef::daemon

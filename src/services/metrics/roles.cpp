@@ -3,7 +3,7 @@
 namespace zef::metrics {
 namespace {
 
-void describe_payments(Figures& page, const worker::Metrics& worker) {
+void describe_payments(Exposition& page, const worker::Metrics& worker) {
   const protocol::Totals& totals = worker.totals;
   page.gauge("zef_worker_accounts", "Accounts in the shards that this worker owns", totals.accounts);
   page.gauge("zef_worker_effects_waiting",
@@ -26,7 +26,7 @@ void describe_payments(Figures& page, const worker::Metrics& worker) {
              worker.lost_votes);
 }
 
-void describe_log(Figures& page, const worker::Metrics& worker) {
+void describe_log(Exposition& page, const worker::Metrics& worker) {
   page.counter("zef_log_slots_total", "Slots written to the write-ahead log (WAL)", worker.log.segments);
   page.counter("zef_log_records_total", "Records written to the WAL", worker.log.records);
   page.counter("zef_log_bytes_total", "Bytes of records written to the WAL, before compression", worker.log.bytes);
@@ -39,7 +39,7 @@ void describe_log(Figures& page, const worker::Metrics& worker) {
              worker.answers_waiting);
 }
 
-void describe_saving(Figures& page, const worker::Metrics& worker) {
+void describe_saving(Exposition& page, const worker::Metrics& worker) {
   page.gauge("zef_checkpoint_age_seconds",
              "Seconds since the last checkpoint of the shard group that has gone longest without one",
              seconds(worker.oldest_checkpoint));
@@ -79,7 +79,7 @@ void describe_saving(Figures& page, const worker::Metrics& worker) {
 
 }  // namespace
 
-void describe(Figures& page, const worker::Metrics& worker, const worker::StageClock& stages) {
+void describe(Exposition& page, const worker::Metrics& worker, const worker::StageClock& stages) {
   page.gauge("zef_worker_serving", "1 if the worker is serving client queries; otherwise 0", worker.serving);
   page.gauge("zef_worker_shards", "Shards that this worker serves", worker.shards);
   page.gauge("zef_worker_shards_leaving",
@@ -101,7 +101,7 @@ void describe(Figures& page, const worker::Metrics& worker, const worker::StageC
   describe_saving(page, worker);
 }
 
-void describe(Figures& page, const balancer::Balancer::Metrics& balancer) {
+void describe(Exposition& page, const balancer::Balancer::Metrics& balancer) {
   page.counter("zef_balancer_queries_total", "Queries received from clients", balancer.queries);
   page.counter("zef_balancer_refused_total",
                "Queries that the balancer refused itself, because they were malformed or the client must retry later",
@@ -117,7 +117,7 @@ void describe(Figures& page, const balancer::Balancer::Metrics& balancer) {
   page.gauge("zef_balancer_held_bytes", "Bytes of memory held by queries in flight", balancer.held_bytes);
 }
 
-void describe(Figures& page, const controller::ControllerStatus& controller) {
+void describe(Exposition& page, const controller::ControllerStatus& controller) {
   page.gauge("zef_controller_leads", "1 if this controller holds the leader lease; 0 if it is a standby",
              controller.leads);
   page.gauge(
@@ -140,7 +140,7 @@ void describe(Figures& page, const controller::ControllerStatus& controller) {
                controller.failovers_begun);
 }
 
-void describe(Figures& page, const client::CommitteeStatus& network) {
+void describe(Exposition& page, const client::CommitteeStatus& network) {
   page.gauge("zef_network_quorum",
              "1 if a quorum of validators signs and votes, so payments can become final; otherwise 0", network.quorum);
   for (const client::ValidatorStatus& one : network.validators) {
@@ -157,7 +157,7 @@ void describe(Figures& page, const client::CommitteeStatus& network) {
   }
 }
 
-void describe(Figures& page, const costs::Rates& rates) {
+void describe(Exposition& page, const costs::Rates& rates) {
   for (const costs::Rates::Class& one : rates.classes)
     page.gauge("zef_cost_dollars_per_hour", "Running cost of the validator in dollars per hour, by price sheet item",
                one.dollars, {{"class", std::string(one.price)}});
@@ -172,8 +172,8 @@ void describe(Figures& page, const costs::Rates& rates) {
              seconds(rates.until.time_since_epoch()));
 }
 
-void describe(Figures& page, const store::StoreMetrics& store, const store::HedgeMetrics& hedges, bool trouble) {
-  page.gauge("zef_store_trouble", "1 if the object store is unreachable or rejects writes; otherwise 0", trouble);
+void describe(Exposition& page, const store::StoreMetrics& store, const store::HedgeMetrics& hedges, bool error) {
+  page.gauge("zef_store_trouble", "1 if the object store is unreachable or rejects writes; otherwise 0", error);
   const std::pair<const char*, const store::RequestMetrics*> all[] = {
       {"put", &store.put}, {"get", &store.get}, {"list", &store.list}, {"delete", &store.del}};
   for (const auto& [name, requests] : all) {

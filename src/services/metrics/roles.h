@@ -7,19 +7,19 @@
 #include "client/survey.h"
 #include "controller/controller.h"
 #include "costs/cost_meter.h"
-#include "metrics/figures.h"
+#include "metrics/exposition.h"
 #include "store/hedging_store.h"
 #include "store/metered_store.h"
 #include "worker/worker.h"
 
 namespace zef::metrics {
 
-void describe(Figures& page, const worker::Metrics& worker, const worker::StageClock& stages);
-void describe(Figures& page, const balancer::Balancer::Metrics& balancer);
-void describe(Figures& page, const controller::ControllerStatus& controller);
-void describe(Figures& page, const client::CommitteeStatus& network);
-void describe(Figures& page, const costs::Rates& rates);
+void describe(Exposition& page, const worker::Metrics& worker, const worker::StageClock& stages);
+void describe(Exposition& page, const balancer::Balancer::Metrics& balancer);
+void describe(Exposition& page, const controller::ControllerStatus& controller);
+void describe(Exposition& page, const client::CommitteeStatus& network);
+void describe(Exposition& page, const costs::Rates& rates);
 // `trouble`: the store does not serve now.
-void describe(Figures& page, const store::StoreMetrics& store, const store::HedgeMetrics& hedges, bool trouble);
+void describe(Exposition& page, const store::StoreMetrics& store, const store::HedgeMetrics& hedges, bool error);
 
 }  // namespace zef::metrics

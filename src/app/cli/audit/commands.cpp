@@ -48,7 +48,7 @@ Result<ExitCode> show_report(const AuditFlags& flags, const AuditReport& report)
 
 Result<ExitCode> watch_sources(const AuditFlags& flags, AuditSession& session) {
   AuditReport report;
-  const auto describe = [&](metrics::Figures& page) {
+  const auto describe = [&](metrics::Exposition& page) {
     describe_audit(page, report, report.now.value_or(0), audit::unix_seconds(session.loop()));
   };
   ZEF_TRY_ASSIGN(const auto& pages, daemon::ServiceMetrics::open(session.loop(), flags.metrics, "auditor", describe));

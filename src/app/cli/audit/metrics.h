@@ -4,12 +4,12 @@
 #include <set>
 
 #include "audit/verdict.h"
-#include "metrics/figures.h"
+#include "metrics/exposition.h"
 
 namespace zef::cli {
 
 // `now` and `passed_at` are Unix seconds.
-inline void describe_audit(metrics::Figures& page, const audit::Report& report, std::uint64_t passed_at,
+inline void describe_audit(metrics::Exposition& page, const audit::Report& report, std::uint64_t passed_at,
                            std::uint64_t now) {
   page.gauge("zef_audit_last_pass_timestamp_seconds",
              "Unix time at which the auditor last finished a pass; 0 during the first", passed_at);

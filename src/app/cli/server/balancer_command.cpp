@@ -57,7 +57,7 @@ Task<Result<ExitCode>> serve_balancer(Process& process, balancer::Balancer& bala
   TaskScope scope;
   scope.spawn(learn_network(process.loop, *process.store, balancer, shipping));
   process.stop.serving();
-  pages.serving([&balancer](metrics::Figures& page) { metrics::describe(page, balancer.metrics()); });
+  pages.serving([&balancer](metrics::Exposition& page) { metrics::describe(page, balancer.metrics()); });
   codec::Json ready{{"ready", true}, {"client", net::to_string(address)}, {"metrics", pages.address()}};
   if (balancer.tls_address()) ready["client_tls"] = net::to_string(*balancer.tls_address());
   print_json(ready);

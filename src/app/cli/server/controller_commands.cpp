@@ -127,7 +127,7 @@ Task<Result<ExitCode>> serve_controller(ControllerProcess& process, controller::
                           .measures = [&controller] { return controller.status().leads; },
                           .every = milliseconds(flags.prices.every_ms)});
   meter.start();
-  const auto describe = [&controller, &view, &meter](metrics::Figures& page) {
+  const auto describe = [&controller, &view, &meter](metrics::Exposition& page) {
     metrics::describe(page, controller.status());
     if (view.network) metrics::describe(page, *view.network);
     if (meter.rates()) metrics::describe(page, *meter.rates());

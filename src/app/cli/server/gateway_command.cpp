@@ -112,7 +112,7 @@ Result<void> run_gateway(const GatewayFlags& flags, const Startup& startup) {
                                                           : net::Page{.body = "serves\n"});
                        });
   ZEF_TRY_ASSIGN(const auto& pages, ServiceMetrics::open(loop, flags.metrics, "gateway", gateway.router(),
-                                                         [&gateway](metrics::Figures& into) {
+                                                         [&gateway](metrics::Exposition& into) {
                                                            describe_gateway(into, gateway.metrics());
                                                          }));
   ZEF_TRY_ASSIGN(const auto& real, gateway.start());
@@ -159,7 +159,7 @@ Result<gateway::PageOptions> WebFlags::page(const std::filesystem::path& genesis
   return page;
 }
 
-void describe_gateway(metrics::Figures& page, const gateway::Gateway::Metrics& now) {
+void describe_gateway(metrics::Exposition& page, const gateway::Gateway::Metrics& now) {
   page.counter("zef_gateway_unanswered_total", "HTTP requests that no balancer answered", now.unanswered);
   page.latency("zef_gateway_answer_seconds", "Seconds from sending a query to the validator to receiving its response",
                now.latency);

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "gateway/gateway.h"
-#include "metrics/figures.h"
+#include "metrics/exposition.h"
 #include "terminal/command.h"
 
 namespace zef::cli {
@@ -18,6 +18,6 @@ struct WebFlags {
   [[nodiscard]] Result<gateway::PageOptions> page(const std::filesystem::path& genesis_file) const;
 };
 
-void describe_gateway(metrics::Figures& page, const gateway::Gateway::Metrics& now);
+void describe_gateway(metrics::Exposition& page, const gateway::Gateway::Metrics& now);
 
 }  // namespace zef::cli

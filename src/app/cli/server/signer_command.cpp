@@ -59,7 +59,7 @@ Task<Result<std::optional<ledger::StoreId>>> admit_store(SignerProcess& process,
 Task<Result<ExitCode>> serve_signer(SignerProcess& process, signer::Gate& gate, pid_t key_process) {
   ZEF_CO_TRY_ASSIGN(const auto& address, gate.start());
   process.stop.serving();
-  process.pages->serving([&gate](metrics::Figures& page) { describe_signer(page, gate.metrics()); });
+  process.pages->serving([&gate](metrics::Exposition& page) { describe_signer(page, gate.metrics()); });
   process.pages->ready_unless([&gate] { return gate.key_error(); });
   print_json({{"ready", true},
               {"client", net::to_string(address)},

@@ -167,7 +167,7 @@ Task<Result<ExitCode>> serve_worker(Process& process, worker::Worker& worker, co
   ZEF_CO_TRY(co_await worker.start());
   process.stop.serving();
   process.pages->serving(
-      [&worker](metrics::Figures& page) { metrics::describe(page, worker.metrics(), worker.stages()); });
+      [&worker](metrics::Exposition& page) { metrics::describe(page, worker.metrics(), worker.stages()); });
   process.pages->watch({.known = [&worker] { return worker.faults(); },
                         .check = [&worker](Duration fresh_for) { return worker.check_health(fresh_for); }});
   ServerRole role(process, "worker", flags.tuning.options.name, [&worker] { return work_of(worker); });

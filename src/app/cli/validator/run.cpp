@@ -119,7 +119,7 @@ Task<Result<void>> serve_single(Process& process, SingleValidator& validator, co
   ZEF_CO_TRY_ASSIGN(const auto& real, validator.listen());
   ZEF_CO_TRY(co_await validator.start());
   process.stop.serving();
-  process.pages->serving([&validator](metrics::Figures& page) {
+  process.pages->serving([&validator](metrics::Exposition& page) {
     describe_single(page, validator.metrics());
     if (const worker::Worker* worker = validator.worker()) metrics::describe(page, worker->metrics(), worker->stages());
     if (const auto rates = validator.cost_rates()) metrics::describe(page, *rates);

@@ -1,4 +1,4 @@
-#include "metrics/figures.h"
+#include "metrics/exposition.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -9,7 +9,7 @@ namespace {
 using ::testing::HasSubstr;
 
 TEST(Figures, are_written_as_prometheus_reads_them) {
-  Figures page({{"role", "worker"}, {"name", "w0"}});
+  Exposition page({{"role", "worker"}, {"name", "w0"}});
   page.counter("zef_turns_total", "Turns", 12);
   page.gauge("zef_wait_seconds", "Waits", 0.5, {{"for", "say \"when\"\n"}});
   page.counter("zef_turns_total", {}, 3, {{"kind", "idle"}});
@@ -28,7 +28,7 @@ TEST(Figures, count_latencies_in_growing_buckets) {
   summary.add(std::chrono::microseconds(3));
   summary.add(std::chrono::milliseconds(5));
   summary.add(std::chrono::hours(1));
-  Figures page({});
+  Exposition page({});
   page.latency("zef_answer_seconds", "Answers", summary);
   const std::string text = page.text();
   EXPECT_THAT(text, HasSubstr("zef_answer_seconds_bucket{le=\"0.000128\"} 1\n"));

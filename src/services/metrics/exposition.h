@@ -25,9 +25,9 @@ struct Sample {
   double value;
 };
 
-class Figures {
+class Exposition {
  public:
-  explicit Figures(Labels common) : common_(std::move(common)) {}  // stand at every figure
+  explicit Exposition(Labels common) : common_(std::move(common)) {}  // stand at every figure
 
   // A name that comes again, with other labels, needs no help text.
   void counter(std::string_view name, std::string_view help, Sample sample, const Labels& labels = {});

@@ -1,4 +1,4 @@
-#include "metrics/figures.h"
+#include "metrics/exposition.h"
 
 #include <prometheus/text_serializer.h>
 
@@ -7,8 +7,8 @@
 
 namespace zef::metrics {
 
-prometheus::ClientMetric& Figures::add(std::string_view name, std::string_view help, prometheus::MetricType type,
-                                       const Labels& labels) {
+prometheus::ClientMetric& Exposition::add(std::string_view name, std::string_view help, prometheus::MetricType type,
+                                          const Labels& labels) {
   auto family = std::ranges::find(families_, name, &prometheus::MetricFamily::name);
   if (family == families_.end())
     family = families_.insert(families_.end(), {std::string(name), std::string(help), type, {}});
@@ -18,17 +18,17 @@ prometheus::ClientMetric& Figures::add(std::string_view name, std::string_view h
   return metric;
 }
 
-void Figures::counter(std::string_view name, std::string_view help, Sample sample, const Labels& labels) {
+void Exposition::counter(std::string_view name, std::string_view help, Sample sample, const Labels& labels) {
   add(name, help, prometheus::MetricType::Counter, labels).counter.value = sample.value;
 }
 
-void Figures::gauge(std::string_view name, std::string_view help, Sample sample, const Labels& labels) {
+void Exposition::gauge(std::string_view name, std::string_view help, Sample sample, const Labels& labels) {
   add(name, help, prometheus::MetricType::Gauge, labels).gauge.value = sample.value;
 }
 
 // The same buckets at all times, as Prometheus wants: from 0.1 ms to a minute and more.
-void Figures::latency(std::string_view name, std::string_view help, const LatencySummary& summary,
-                      const Labels& labels) {
+void Exposition::latency(std::string_view name, std::string_view help, const LatencySummary& summary,
+                         const Labels& labels) {
   constexpr std::size_t first = 7, last = 26;  // 2^7 us, 2^26 us
   auto& histogram = add(name, help, prometheus::MetricType::Histogram, labels).histogram;
   histogram.sample_count = summary.count();
@@ -40,6 +40,6 @@ void Figures::latency(std::string_view name, std::string_view help, const Latenc
   }
 }
 
-std::string Figures::text() const { return prometheus::TextSerializer().Serialize(families_); }
+std::string Exposition::text() const { return prometheus::TextSerializer().Serialize(families_); }
 
 }  // namespace zef::metrics
