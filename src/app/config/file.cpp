@@ -73,7 +73,7 @@ std::string_view advice_for(std::string_view line, std::string_view cause) {
 
 }  // namespace
 
-std::string File::place_of(const Entry& entry) const { return fmt::format("{}:{}", path.string(), entry.line); }
+std::string File::location_of(const Entry& entry) const { return fmt::format("{}:{}", path.string(), entry.line); }
 
 Result<File> parse_file(std::filesystem::path path, std::string_view content) {
   auto text = codec::plain_text(content);

@@ -30,7 +30,7 @@ struct File {
   std::string text;            // UTF-8
   std::vector<Entry> entries;  // by line; a table has an entry of its own
 
-  [[nodiscard]] std::string place_of(const Entry& entry) const;  // "zef.toml:12"
+  [[nodiscard]] std::string location_of(const Entry& entry) const;  // "zef.toml:12"
 };
 
 // Errors: invalid_input, as "PATH:LINE: cause".

@@ -24,7 +24,7 @@ Result<void> replace_value(File& file, const Entry& entry, const std::string& va
   if (!parse_file(file.path, line) || !line.substr(0, equals).contains(entry.key))
     return fail(ErrorKind::invalid_input, fmt::format("{}: write '{}' and its value on one line of their own, then "
                                                       "repeat this command",
-                                                      file.place_of(entry), entry.key));
+                                                      file.location_of(entry), entry.key));
   file.text.replace(start + equals, line.size() - equals, "= " + value);
   return {};
 }

@@ -119,7 +119,7 @@ Result<std::optional<Setting>> from_variable(const Flag& flag, const std::string
 std::optional<Setting> from_file(const Flag& flag, const std::string& table, const std::string& key, const File& file) {
   for (const Entry& entry : file.entries) {
     if (entry.table != table || entry.key != key || entry.kind == Entry::Kind::table) continue;
-    Setting setting{.key = flag.key, .values = entry.values, .origin = file.place_of(entry)};
+    Setting setting{.key = flag.key, .values = entry.values, .origin = file.location_of(entry)};
     for (std::string& value : setting.values)
       if (!value.empty() && is_path(flag, value)) value = (file.path.parent_path() / value).string();
     return setting;
@@ -215,7 +215,7 @@ std::vector<std::string> Schema::problems_of(const File& file) const {
   std::vector<std::string> problems;
   for (const Entry& entry : file.entries)
     if (const std::string problem = problem_of(entry); !problem.empty())
-      problems.push_back(fmt::format("{}: {}", file.place_of(entry), problem));
+      problems.push_back(fmt::format("{}: {}", file.location_of(entry), problem));
   return problems;
 }
 
@@ -328,7 +328,7 @@ std::vector<std::string> misplaced_settings(const Command& command, const File& 
         flag_named(command, entry.key) != nullptr && !set.contains(entry.key))
       messages.push_back(
           fmt::format("{}: 'zef validator' ignores '{}' in [{}]: set it in [validator], or above the first table",
-                      file.place_of(entry), entry.key, entry.table));
+                      file.location_of(entry), entry.key, entry.table));
   return messages;
 }
 
