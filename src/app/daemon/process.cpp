@@ -80,10 +80,11 @@ Result<std::unique_ptr<controller::Driver>> open_driver(net::Loop& loop, const s
   return controller::KubernetesDriver::make(loop, std::move(options));
 }
 
-Result<std::unique_ptr<net::Transport>> open_internal(net::Loop& loop, const std::filesystem::path& folder,
+Result<std::unique_ptr<net::Transport>> open_internal(net::Loop& loop, const std::filesystem::path& directory,
                                                       const std::string& name) {
   return net::make_tls_transport(
-      loop, {.ca = folder / "ca.pem", .certificate = folder / (name + ".pem"), .key = folder / (name + ".key")});
+      loop,
+      {.ca = directory / "ca.pem", .certificate = directory / (name + ".pem"), .key = directory / (name + ".key")});
 }
 
 }  // namespace zef::daemon

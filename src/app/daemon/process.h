@@ -91,7 +91,7 @@ class ServerRole {
 
 // Mutual TLS with the other processes of a validator, by NAME.pem and NAME.key in the folder, which also has ca.pem.
 [[nodiscard]] Result<std::unique_ptr<net::Transport>> open_internal(net::Loop& loop,
-                                                                    const std::filesystem::path& folder,
+                                                                    const std::filesystem::path& directory,
                                                                     const std::string& name);
 
 }  // namespace zef::daemon

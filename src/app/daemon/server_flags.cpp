@@ -53,30 +53,30 @@ void HttpFlags::add_to(CLI::App& app, const std::string& purpose) {
                  "PEM file, with mode 0600, that holds the private key for --certificate");
 }
 
-Result<HttpFlags::Place> HttpFlags::open(Executor& executor) const {
-  Place place;
+Result<HttpFlags::Listener> HttpFlags::open(Executor& executor) const {
+  Listener listener;
   if (certificate.certificate.empty() != certificate.key.empty())
     return invalid_usage("--certificate and --certificate-key must be used together");
-  place.door.socket = socket;
+  listener.listener.socket = socket;
   if (!certificate.key.empty()) {
     if (!socket.empty()) return invalid_usage("--socket does not support TLS: remove --certificate, or use --listen");
-    ZEF_TRY_ASSIGN(place.door.tls, net::TlsKeys::open(executor, certificate));
+    ZEF_TRY_ASSIGN(listener.listener.tls, net::TlsKeys::open(executor, certificate));
   }
-  if (!socket.empty()) return place;
-  ZEF_TRY_ASSIGN(place.address, listen_address("--listen", listen));
-  return place;
+  if (!socket.empty()) return listener;
+  ZEF_TRY_ASSIGN(listener.address, listen_address("--listen", listen));
+  return listener;
 }
 
-std::string HttpFlags::Place::address_text(const net::Address& real) const {
-  return door.socket.empty() ? net::to_string(real) : door.socket.string();
+std::string HttpFlags::Listener::address_text(const net::Address& real) const {
+  return listener.socket.empty() ? net::to_string(real) : listener.socket.string();
 }
-std::string HttpFlags::Place::url(const net::Address& real) const {
-  if (!door.socket.empty()) return "http://localhost";  // as curl --unix-socket wants it
-  return (door.tls ? "https://" : "http://") + net::to_string(real);
+std::string HttpFlags::Listener::url(const net::Address& real) const {
+  if (!listener.socket.empty()) return "http://localhost";  // as curl --unix-socket wants it
+  return (listener.tls ? "https://" : "http://") + net::to_string(real);
 }
-bool HttpFlags::Place::in_clear_for_all() const {
+bool HttpFlags::Listener::in_clear_for_all() const {
   const std::string& host = address.host;
-  return door.socket.empty() && !door.tls && !host.starts_with("127.") && host != "::1" && host != "localhost";
+  return listener.socket.empty() && !listener.tls && !host.starts_with("127.") && host != "::1" && host != "localhost";
 }
 
 Result<net::Address> listen_address(std::string_view flag, const std::string& text) {

@@ -37,14 +37,14 @@ struct HttpFlags {
   net::PublicTlsFiles certificate;
   void add_to(CLI::App& app, const std::string& purpose);  // like "Address for the HTTP API"
 
-  struct Place {
+  struct Listener {
     net::Address address;
-    net::ListenerOptions door;
+    net::ListenerOptions listener;
     [[nodiscard]] std::string url(const net::Address& real) const;           // "https://127.0.0.1:8080"
     [[nodiscard]] std::string address_text(const net::Address& real) const;  // "127.0.0.1:8080", or the socket's path
     [[nodiscard]] bool in_clear_for_all() const;                             // who is on the way can read what is sent
   };
-  [[nodiscard]] Result<Place> open(Executor& executor) const;
+  [[nodiscard]] Result<Listener> open(Executor& executor) const;
 };
 
 // The first line of a private file: a token, or another secret of a server. Errors: refused (others may read it), not_found.

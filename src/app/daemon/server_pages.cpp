@@ -39,8 +39,8 @@ Result<std::unique_ptr<net::HttpServer>> listen_for_metrics(net::Loop& loop, con
                                  net::HttpServer::listen(loop, address, std::move(pages), net::HttpServer::Options()));
 }
 
-net::Page metrics_response(const metrics::Exposition& figures) {
-  return {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = figures.text()};
+net::Page metrics_response(const metrics::Exposition& metrics) {
+  return {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = metrics.text()};
 }
 
 Result<void> ServerPages::open(const MetricsFlags& flags) {
@@ -51,10 +51,10 @@ Result<void> ServerPages::open(const MetricsFlags& flags) {
 }
 
 void ServerPages::serving(std::function<void(metrics::Exposition&)> describe, std::function<std::string()> look,
-                          std::function<codec::Json()> tell) {
+                          std::function<codec::Json()> report) {
   describe_ = std::move(describe);
   look_ = std::move(look);
-  tell_ = std::move(tell);
+  status_json_ = std::move(report);
   state_.clear();
 }
 
@@ -70,10 +70,10 @@ std::vector<ledger::peer::Fault> ServerPages::faults() const {
 std::string ServerPages::why_unready() const {
   if (!state_.empty()) return fmt::format("{} {} {}\n", parts_.role, parts_.name, state_);
   std::vector<ledger::peer::Fault> found = faults();
-  if (std::string trouble = parts_.needs_store ? parts_.store.known_outage() : "";
-      !trouble.empty() && std::ranges::count(found, "store", &ledger::peer::Fault::cause) == 0)
-    found.push_back({"store", std::move(trouble)});
-  std::string lines = trouble_ ? trouble_() : "";
+  if (std::string error = parts_.needs_store ? parts_.store.known_outage() : "";
+      !error.empty() && std::ranges::count(found, "store", &ledger::peer::Fault::cause) == 0)
+    found.push_back({"store", std::move(error)});
+  std::string lines = error_ ? error_() : "";
   if (!lines.empty()) lines += "\n";
   for (const ledger::peer::Fault& fault : found)
     if (health::stops_payments(fault.cause)) lines += fmt::format("{}: {}\n", fault.cause, fault.detail);
@@ -97,7 +97,7 @@ Task<> ServerPages::check() {
 
 net::Page ServerPages::page(std::string_view path) {
   if (path == "/metrics" || path == "/readyz") check_if_due();
-  if (path == "/metrics") return metrics_response(figures());
+  if (path == "/metrics") return metrics_response(metrics());
   if (path == "/healthz") return {.body = "ok\n"};
   if (path == "/readyz") {
     if (std::string why = why_unready(); !why.empty())
@@ -105,9 +105,9 @@ net::Page ServerPages::page(std::string_view path) {
     return {.body = resting_ ? "rests\n" : "serves\n", .headers = identity_};
   }
   if (path == "/" && look_) return {.content_type = "text/html; charset=utf-8", .body = look_()};
-  if (path == "/status.json" && tell_)
+  if (path == "/status.json" && status_json_)
     return {.content_type = "application/json",
-            .body = tell_().dump(-1, ' ', false, codec::Json::error_handler_t::replace) + "\n"};
+            .body = status_json_().dump(-1, ' ', false, codec::Json::error_handler_t::replace) + "\n"};
   if (path == "/")
     return {.body = fmt::format("{} {}: see /metrics, /healthz and /readyz\n", parts_.role, parts_.name)};
   return {.status = 404, .body = "not found; the endpoints are /metrics, /healthz and /readyz\n"};
@@ -145,7 +145,7 @@ void describe_faults(metrics::Exposition& page, const std::vector<ledger::peer::
     page.gauge("zef_fault", "1 while the worker has a fault with this cause; otherwise 0", present, {{"cause", cause}});
 }
 
-metrics::Exposition ServerPages::figures() const {
+metrics::Exposition ServerPages::metrics() const {
   ProcessState state{
       .serving = state_.empty(), .ready = why_unready().empty(), .credentials_end = parts_.store.keys_end()};
   for (const net::PublicTlsFiles& files : parts_.certificates) {

@@ -40,7 +40,7 @@ struct MetricsFlags {
 [[nodiscard]] Result<std::unique_ptr<net::HttpServer>> listen_for_metrics(
     net::Loop& loop, const std::string& listen, std::function<net::Page(std::string_view path)> pages);
 // A response in Prometheus' text format.
-[[nodiscard]] net::Page metrics_response(const metrics::Exposition& figures);
+[[nodiscard]] net::Page metrics_response(const metrics::Exposition& metrics);
 
 struct ProcessState {
   bool serving = false;
@@ -70,7 +70,7 @@ class ServerPages {
   // From now on it serves; `describe` adds its figures to a page. `look`: what people see at /, as HTML;
   // `tell`: the same for programs.
   void serving(std::function<void(metrics::Exposition&)> describe, std::function<std::string()> look = {},
-               std::function<codec::Json()> tell = {});
+               std::function<codec::Json()> report = {});
   void draining() { state_ = "is draining"; }
 
   struct HealthSource {
@@ -81,7 +81,7 @@ class ServerPages {
   // From now on /readyz and the metrics report the source's faults. An empty source ends this and drops a test in flight.
   void watch(HealthSource source);
   // /readyz also fails while `trouble` returns a text.
-  void ready_unless(std::function<std::string()> trouble) { trouble_ = std::move(trouble); }
+  void ready_unless(std::function<std::string()> error) { error_ = std::move(error); }
   // Added to every response of /readyz.
   void identify(std::string header, std::string value) { identity_ = {{std::move(header), std::move(value)}}; }
   // At rest a process is ready, and is tested only if a fault is known.
@@ -92,7 +92,7 @@ class ServerPages {
   [[nodiscard]] std::string address() const { return server_ ? net::to_string(server_->address()) : std::string(); }
 
  private:
-  [[nodiscard]] metrics::Exposition figures() const;
+  [[nodiscard]] metrics::Exposition metrics() const;
   [[nodiscard]] std::vector<ledger::peer::Fault> faults() const;
   [[nodiscard]] std::string why_unready() const;  // lines; empty: it is ready
   void check_if_due();
@@ -102,9 +102,9 @@ class ServerPages {
   std::string state_ = "is starting";  // empty: serves
   std::function<void(metrics::Exposition&)> describe_;
   std::function<std::string()> look_;
-  std::function<codec::Json()> tell_;
+  std::function<codec::Json()> status_json_;
   HealthSource health_;
-  std::function<std::string()> trouble_;
+  std::function<std::string()> error_;
   std::vector<std::pair<std::string, std::string>> identity_;
   bool resting_ = false;
   Duration check_every_{};                // zero: never

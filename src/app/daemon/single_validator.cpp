@@ -12,7 +12,7 @@
 namespace zef::daemon {
 namespace {
 
-using LifeState = worker::OnDemand::State;
+using ActivationState = worker::OnDemand::State;
 
 constexpr Duration single_drain_time_max = std::chrono::seconds(2);  // of each kind of port
 
@@ -31,18 +31,18 @@ std::string causes_only(const std::string& lines) {
 SingleValidator::SingleValidator(Parts parts, Options options)
     : parts_(parts),
       options_(std::move(options)),
-      life_({parts.process.loop, parts.process.rng, parts.process.store->store(), *transport_, *transport_},
-            parts.genesis, parts.key, life_options(),
-            {.on_awake = [this](worker::Worker& /*worker*/) { on_awake(); },
-             .on_gone = [this](worker::Worker& /*worker*/) { on_gone(); }}),
+      on_demand_({parts.process.loop, parts.process.rng, parts.process.store->store(), *transport_, *transport_},
+                 parts.genesis, parts.key, on_demand_options(),
+                 {.on_awake = [this](worker::Worker& /*worker*/) { on_awake(); },
+                  .on_gone = [this](worker::Worker& /*worker*/) { on_gone(); }}),
       balancer_(parts.process.loop, parts.process.rng, parts.process.store->store(), *transport_, balancer_options()) {
   balancer_.know_network(protocol::Network(parts.genesis).id);
   ServerPages& pages = *parts.process.pages;
   pages.watch({.known = [this] { return faults(); },
-               .check = [this](Duration fresh_for) { return life_.check_health(fresh_for); }});
+               .check = [this](Duration fresh_for) { return on_demand_.check_health(fresh_for); }});
   pages.ready_unless([this] {
     // To a worker, a store that was deleted looks like a takeover.
-    if (life_.metrics().losses > 0)
+    if (on_demand_.metrics().losses > 0)
       if (const std::string missing = parts_.process.store->missing_directory(); !missing.empty())
         return "store: " + missing;
     return lost() ? "backing_off: " + public_cause() : std::string();
@@ -51,11 +51,11 @@ SingleValidator::SingleValidator(Parts parts, Options options)
 
 SingleValidator::~SingleValidator() { parts_.process.pages->watch({}); }
 
-worker::OnDemand::Options SingleValidator::life_options() {
-  worker::OnDemand::Options life = options_.life;
-  life.worker.name = "w0";
-  life.worker.client_address = life.worker.internal_address = inside_address();
-  return life;
+worker::OnDemand::Options SingleValidator::on_demand_options() {
+  worker::OnDemand::Options on_demand = options_.on_demand;
+  on_demand.worker.name = "w0";
+  on_demand.worker.client_address = on_demand.worker.internal_address = inside_address();
+  return on_demand;
 }
 
 balancer::Options SingleValidator::balancer_options() {
@@ -79,13 +79,13 @@ Result<SingleValidator::Addresses> SingleValidator::listen() {
 }
 
 Task<Result<void>> SingleValidator::start() {
-  ZEF_CO_TRY(co_await life_.start());
+  ZEF_CO_TRY(co_await on_demand_.start());
   if (const std::string leak = co_await parts_.process.store->leak(); !leak.empty()) log::error("store", "{}", leak);
   store::ServerStore& server = *parts_.process.store;
   ServerPages& pages = *parts_.process.pages;
   ZEF_CO_TRY_ASSIGN(const auto& mark, co_await store_mark(server.store()));
   pages.identify(store_mark_header, mark);
-  if (life_.state() == LifeState::resting) {  // otherwise its wake registers it
+  if (on_demand_.state() == ActivationState::resting) {  // otherwise its wake registers it
     const SingleNote note{parts_.process.loop.wall_now(), pages.address()};
     if (const auto noted = co_await write_single_note(server.without_retries(), note); !noted)
       log::warning("store", "'zef status' cannot find this process before its first wake: {}", noted.error().message);
@@ -98,7 +98,7 @@ Task<Result<void>> SingleValidator::start() {
 
 Task<Result<void>> SingleValidator::rest_for_good() {
   // Everything acknowledged is durable, and the next wake completes what is left undone.
-  if (const auto rested = co_await life_.stop(); !rested) log::warning("cli", "{}", rested.error().message);
+  if (const auto rested = co_await on_demand_.stop(); !rested) log::warning("cli", "{}", rested.error().message);
   while (recording_) co_await changed_.wait();
   co_return Result<void>{};
 }
@@ -126,11 +126,11 @@ std::optional<protocol::Refusal> SingleValidator::on_query() {
 }
 
 Task<> SingleValidator::enter() {
-  if (life_.state() != LifeState::stopped && !backing_off()) watch_store();
-  const auto visit = co_await life_.enter();
+  if (on_demand_.state() != ActivationState::stopped && !backing_off()) watch_store();
+  const auto visit = co_await on_demand_.enter();
   entering_ = false;
   refused_ = !visit;
-  visit ? route_to(life_.worker()) : go_quiet();
+  visit ? route_to(on_demand_.worker()) : go_quiet();
 }
 
 void SingleValidator::route_to(const worker::Worker* worker) {
@@ -143,11 +143,11 @@ void SingleValidator::route_to(const worker::Worker* worker) {
 
 void SingleValidator::on_awake() {
   watch_store();  // a health check may have woken it
-  living_ = life_.worker();
+  active_worker_ = on_demand_.worker();
   options_.costs.measures = [this] { return costs_wanted_; };
   meter_.emplace(parts_.process.loop, parts_.process.store->store(), options_.costs).start();
   while_awake_.spawn(serve_scrub_requests(parts_.process.loop, parts_.process.store->store(), [this] {
-    if (worker::Worker* worker = life_.worker()) worker->scrub_soon();
+    if (worker::Worker* worker = on_demand_.worker()) worker->scrub_soon();
   }));
   if (!std::exchange(recording_, true)) scope_.spawn(keep_records());
 }
@@ -156,34 +156,35 @@ void SingleValidator::on_gone() {
   if (const std::string missing = parts_.process.store->missing_directory(); !missing.empty())
     log::error("store", "the store was deleted or moved: {}", missing);
   route_to(nullptr);
-  if (signer_ != nullptr && living_ != nullptr) {
-    const auto last = living_->faults();
+  if (signer_ != nullptr && active_worker_ != nullptr) {
+    const auto last = active_worker_->faults();
     const auto fault = std::ranges::find(last, "signer", &ledger::peer::Fault::cause);
-    signer_trouble_ = fault == last.end() ? "" : fault->detail;
+    signer_error_ = fault == last.end() ? "" : fault->detail;
   }
   earlier_work_ = work();
-  living_ = nullptr;
+  active_worker_ = nullptr;
   if (meter_ && meter_->rates()) last_rates_ = meter_->rates();
   meter_.reset();
   while_awake_.clear();
   changed_.set();
   changed_.reset();
-  scope_.spawn(after_life());
+  scope_.spawn(after_stop());
 }
 
 // ---- the other users of the store
 
 // When the life cycle has destroyed the worker and settled its own state.
-Task<> SingleValidator::after_life() {
+Task<> SingleValidator::after_stop() {
   co_await sleep_for(parts_.process.loop, Duration::zero());
   constexpr Duration seal_poll_period = std::chrono::milliseconds(20);  // it seals the log last, and tells nobody
-  while (life_.state() == LifeState::falling_asleep) co_await sleep_for(parts_.process.loop, seal_poll_period);
+  while (on_demand_.state() == ActivationState::falling_asleep)
+    co_await sleep_for(parts_.process.loop, seal_poll_period);
   go_quiet();
 }
 
 ServerWork SingleValidator::work() const {
-  ServerWork sum = living_ != nullptr ? options_.work_of(*living_) : earlier_work_;
-  if (living_ != nullptr) {
+  ServerWork sum = active_worker_ != nullptr ? options_.work_of(*active_worker_) : earlier_work_;
+  if (active_worker_ != nullptr) {
     sum.operations += earlier_work_.operations;
     sum.fees += earlier_work_.fees;
     sum.cold_hits += earlier_work_.cold_hits;
@@ -197,12 +198,12 @@ ServerWork SingleValidator::work() const {
 // One registry entry for each wake. The next wake does not wait for the end of the previous entry.
 Task<> SingleValidator::keep_records() {
   Process& process = parts_.process;
-  while (recorded_wakes_ < life_.metrics().wakes) {
-    recorded_wakes_ = life_.metrics().wakes;
+  while (recorded_wakes_ < on_demand_.metrics().wakes) {
+    recorded_wakes_ = on_demand_.metrics().wakes;
     ServerRole role(process, "validator", "w0", [this] { return work(); }, recorded_);
     LogShipping shipping(parts_.logs, process.loop, process.rng, process.store->store(), /*short_lived=*/true);
     shipping.start();
-    while (living_ != nullptr) co_await changed_.wait();
+    while (active_worker_ != nullptr) co_await changed_.wait();
     co_await shipping.finish();
     co_await role.end();
     recorded_ = role.recorded();
@@ -220,8 +221,9 @@ void SingleValidator::watch_store() {
 }
 
 void SingleValidator::go_quiet() {
-  const LifeState now = life_.state();
-  const bool has_worker = now == LifeState::waking || now == LifeState::awake || now == LifeState::falling_asleep;
+  const ActivationState now = on_demand_.state();
+  const bool has_worker =
+      now == ActivationState::waking || now == ActivationState::awake || now == ActivationState::falling_asleep;
   if (!started_ || has_worker || recording_ || entering_) return;
   watching_store_ = false;
   parts_.process.store->stop_watching();
@@ -233,21 +235,21 @@ void SingleValidator::go_quiet() {
 // An awake worker watches its signer itself.
 Task<> SingleValidator::watch_signer() {
   for (;; co_await sleep_for(parts_.process.loop, std::chrono::seconds(2))) {
-    if (life_.worker() != nullptr) continue;
+    if (on_demand_.worker() != nullptr) continue;
     const auto responds = co_await signer_->ping();
-    signer_trouble_ = responds ? "" : responds.error().message;
+    signer_error_ = responds ? "" : responds.error().message;
   }
 }
 
 std::vector<ledger::peer::Fault> SingleValidator::faults() const {
-  std::vector<ledger::peer::Fault> all = life_.faults();
-  if (life_.worker() == nullptr && !signer_trouble_.empty()) all.push_back({"signer", signer_trouble_});
+  std::vector<ledger::peer::Fault> all = on_demand_.faults();
+  if (on_demand_.worker() == nullptr && !signer_error_.empty()) all.push_back({"signer", signer_error_});
   return all;
 }
 
 std::string_view SingleValidator::state() const {
-  const LifeState now = life_.state();
-  if (backing_off() || (now != LifeState::resting && now != LifeState::backing_off)) return name_of(now);
+  const ActivationState now = on_demand_.state();
+  if (backing_off() || (now != ActivationState::resting && now != ActivationState::backing_off)) return name_of(now);
   return !started_ ? "starting" : watching_store_ ? "falling_asleep" : "resting";
 }
 
@@ -255,11 +257,11 @@ std::string SingleValidator::public_cause() const {
   if (!backing_off()) return "this instance is stopping, or is waiting for its store";
   return fmt::format("{}; this instance refuses queries for another {} s",
                      lost() ? "another instance has taken over" : "the last wake failed",
-                     std::chrono::ceil<std::chrono::seconds>(life_.retry_after()).count());
+                     std::chrono::ceil<std::chrono::seconds>(on_demand_.retry_after()).count());
 }
 
 bool SingleValidator::lost() const {
-  return backing_off() && std::ranges::count(life_.faults(), "store", &ledger::peer::Fault::cause) == 0;
+  return backing_off() && std::ranges::count(on_demand_.faults(), "store", &ledger::peer::Fault::cause) == 0;
 }
 
 void SingleValidator::add_health_routes() {
@@ -277,7 +279,7 @@ void SingleValidator::add_health_routes() {
         reply.send(rest::json_page({{"mode", "single"},
                                     {"state", state()},
                                     {"cause", backing_off() ? public_cause() : ""},
-                                    {"wakes", life_.metrics().wakes}}));
+                                    {"wakes", on_demand_.metrics().wakes}}));
       });
 }
 
@@ -289,7 +291,7 @@ std::optional<costs::Rates> SingleValidator::cost_rates() {
 }
 
 SingleValidator::Metrics SingleValidator::metrics() const {
-  return {.awake = life_.worker() != nullptr, .backing_off = backing_off(), .life = life_.metrics()};
+  return {.awake = on_demand_.worker() != nullptr, .backing_off = backing_off(), .on_demand = on_demand_.metrics()};
 }
 
 void describe_single(metrics::Exposition& page, const SingleValidator::Metrics& now) {
@@ -297,9 +299,9 @@ void describe_single(metrics::Exposition& page, const SingleValidator::Metrics& 
   page.gauge("zef_validator_backing_off",
              "1 while the process refuses queries because another instance took over or a wake failed; otherwise 0",
              now.backing_off);
-  page.counter("zef_validator_wakes_total", "Times that the process has taken over the shards", now.life.wakes);
+  page.counter("zef_validator_wakes_total", "Times that the process has taken over the shards", now.on_demand.wakes);
   page.counter("zef_validator_failed_wakes_total", "Wakes that failed, and lives that another instance ended",
-               now.life.failed_wakes + now.life.losses);
+               now.on_demand.failed_wakes + now.on_demand.losses);
 }
 
 }  // namespace zef::daemon

@@ -34,9 +34,9 @@ class SingleValidator {
     const crypto::Signer& key;
   };
   struct Options {
-    worker::OnDemand::Options life;  // but for the worker's name and addresses
-    balancer::Options balancer;      // an empty host: no plain binary port
-    gateway::Options gateway;        // but for the balancers
+    worker::OnDemand::Options on_demand;  // but for the worker's name and addresses
+    balancer::Options balancer;           // an empty host: no plain binary port
+    gateway::Options gateway;             // but for the balancers
     std::function<ServerWork(const worker::Worker&)> work_of;
     costs::CostMeter::Options costs;  // but for `measures`
   };
@@ -46,7 +46,7 @@ class SingleValidator {
   };
   struct Metrics {
     bool awake = false, backing_off = false;
-    worker::OnDemand::Metrics life;
+    worker::OnDemand::Metrics on_demand;
   };
 
   SingleValidator(Parts parts, Options options);
@@ -63,18 +63,18 @@ class SingleValidator {
   [[nodiscard]] Task<Result<void>> stop();
 
   [[nodiscard]] Metrics metrics() const;
-  [[nodiscard]] const worker::Worker* worker() const { return life_.worker(); }  // nullptr unless awake
-  [[nodiscard]] ledger::WorkerId worker_id() const { return life_.worker_id(); }
+  [[nodiscard]] const worker::Worker* worker() const { return on_demand_.worker(); }  // nullptr unless awake
+  [[nodiscard]] ledger::WorkerId worker_id() const { return on_demand_.worker_id(); }
   // Measuring reads the store, so it begins after the first call and pauses at rest. A result lasts for an hour of rest.
   [[nodiscard]] std::optional<costs::Rates> cost_rates();
   [[nodiscard]] const balancer::Balancer& balancer() const { return balancer_; }
   [[nodiscard]] gateway::Gateway& gateway() { return *gateway_; }
 
  private:
-  worker::OnDemand::Options life_options();
+  worker::OnDemand::Options on_demand_options();
   balancer::Options balancer_options();
   void add_health_routes();
-  [[nodiscard]] bool backing_off() const { return life_.retry_after() > Duration::zero(); }
+  [[nodiscard]] bool backing_off() const { return on_demand_.retry_after() > Duration::zero(); }
   [[nodiscard]] bool lost() const;  // it backs off because of another instance
   [[nodiscard]] std::string_view state() const;
   [[nodiscard]] std::string public_cause() const;
@@ -88,7 +88,7 @@ class SingleValidator {
   Task<> watch_signer();
   [[nodiscard]] std::vector<ledger::peer::Fault> faults() const;
 
-  Task<> after_life();
+  Task<> after_stop();
   Task<> keep_records();
   [[nodiscard]] ServerWork work() const;
   void watch_store();
@@ -99,21 +99,21 @@ class SingleValidator {
   Options options_;
   net::MemoryNetwork memory_{parts_.process.loop};
   std::unique_ptr<net::Transport> transport_ = memory_.transport(parts_.outside);
-  worker::OnDemand life_;
+  worker::OnDemand on_demand_;
   balancer::Balancer balancer_;
   std::unique_ptr<gateway::Gateway> gateway_;
 
   std::optional<ledger::WorkerId> routed_to_;
   const signer::RemoteSigner* signer_ = dynamic_cast<const signer::RemoteSigner*>(&parts_.key);  // nullptr: none
-  std::string signer_trouble_;
+  std::string signer_error_;
   bool started_ = false;
   bool entering_ = false;       // a query waits for the worker, and the balancer holds all others
   bool refused_ = false;        // the outcome of the last enter()
   bool watching_store_ = true;  // as Process::open_store() leaves it
 
-  const worker::Worker* living_ = nullptr;  // from its wake until it is destroyed
-  ServerWork earlier_work_;                 // of the workers before it
-  costs::Usage recorded_;                   // by the registry entries of earlier wakes
+  const worker::Worker* active_worker_ = nullptr;  // from its wake until it is destroyed
+  ServerWork earlier_work_;                        // of the workers before it
+  costs::Usage recorded_;                          // by the registry entries of earlier wakes
   std::uint64_t recorded_wakes_ = 0;
   bool recording_ = false;
   bool costs_wanted_ = false;

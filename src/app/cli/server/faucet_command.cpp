@@ -46,7 +46,7 @@ Result<void> run_faucet(const FaucetFlags& given) {
   ServerSignals stop(session->loop);
   shop::FaucetOptions options = given.options;
   options.address = place.address;
-  options.listener = place.door;
+  options.listener = place.listener;
   options.version = version.number;
   options.account = *account;
   options.gives = protocol::Amount(given.gives);

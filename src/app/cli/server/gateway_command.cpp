@@ -99,7 +99,7 @@ Result<void> run_gateway(const GatewayFlags& flags, const Startup& startup) {
   const auto transport = resumes ? client::make_transport(loop) : net::make_tcp_transport(loop);
   gateway::Gateway gateway(loop, *transport,
                            {.address = place.address,
-                            .listener = place.door,
+                            .listener = place.listener,
                             .balancers = std::move(balancers),
                             .version = std::string(version.number),
                             .page = std::move(page),

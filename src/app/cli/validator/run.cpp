@@ -88,13 +88,13 @@ Result<HttpFlags> http_flags_of(const SingleFlags& flags) {
 }
 
 Result<SingleValidator::Options> single_options(const SingleFlags& flags, Process& process,
-                                                const HttpFlags::Place& http, gateway::PageOptions page) {
+                                                const HttpFlags::Listener& http, gateway::PageOptions page) {
   SingleValidator::Options options{.work_of = work_of};
-  options.life.worker = flags.tuning.options_for(process, flags.store, flags.key.is_in_memory());
-  options.life.worker.raise_format = flags.raise_format;
-  options.life.idle_time = std::chrono::seconds(flags.rest_after_s);
-  options.life.admit = [&flags, &process] { return flags.guard.admit(process.loop, *process.store); };
-  options.life.worker.check_anchor = [&flags, &process] {
+  options.on_demand.worker = flags.tuning.options_for(process, flags.store, flags.key.is_in_memory());
+  options.on_demand.worker.raise_format = flags.raise_format;
+  options.on_demand.idle_time = std::chrono::seconds(flags.rest_after_s);
+  options.on_demand.admit = [&flags, &process] { return flags.guard.admit(process.loop, *process.store); };
+  options.on_demand.worker.check_anchor = [&flags, &process] {
     return admit_anchored(process.loop, *process.store, "", flags.guard.wait_for_store);
   };
   if (flags.listen != "off") {
@@ -106,7 +106,7 @@ Result<SingleValidator::Options> single_options(const SingleFlags& flags, Proces
   options.balancer.server.connections_max = flags.connections_max + gateway::Upstream::connections;
   options.balancer.hold_time_max = std::chrono::milliseconds(flags.hold_ms);
   options.gateway = {.address = http.address,
-                     .listener = http.door,
+                     .listener = http.listener,
                      .version = std::string(version.number),
                      .page = std::move(page),
                      .answer_time_max = options.balancer.hold_time_max + options.balancer.answer_time_max,
@@ -115,7 +115,7 @@ Result<SingleValidator::Options> single_options(const SingleFlags& flags, Proces
   return options;
 }
 
-Task<Result<void>> serve_single(Process& process, SingleValidator& validator, const HttpFlags::Place& http) {
+Task<Result<void>> serve_single(Process& process, SingleValidator& validator, const HttpFlags::Listener& http) {
   ZEF_CO_TRY_ASSIGN(const auto& real, validator.listen());
   ZEF_CO_TRY(co_await validator.start());
   process.stop.serving();

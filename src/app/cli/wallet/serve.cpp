@@ -95,7 +95,7 @@ Result<ExitCode> run_shop(const ServeFlags& given) {
   ServerSignals stop(session->loop);
   const auto shop = shop::make_shop(*session, *file, std::move(rights),
                                     {.address = place.address,
-                                     .listener = place.door,
+                                     .listener = place.listener,
                                      .version = std::string(version.number),
                                      .webhooks = std::move(webhooks),
                                      .checkout = given.checkout,
