@@ -9,7 +9,7 @@
 #include "client/account_driver.h"
 #include "client/transport.h"
 #include "drills/steady_pace.h"
-#include "localnet/network_folder.h"
+#include "localnet/network_directory.h"
 #include "net/flow.h"
 #include "net/system_rng.h"
 
@@ -18,7 +18,7 @@ namespace {
 
 class SteadyLoad {
  public:
-  SteadyLoad(net::Loop& loop, const localnet::NetworkFolder& directory, ByteView seed)
+  SteadyLoad(net::Loop& loop, const localnet::NetworkDirectory& directory, ByteView seed)
       : loop_(loop),
         network_(directory.genesis),
         transport_(client::make_transport(loop)),
@@ -69,10 +69,10 @@ Result<void> run(const std::vector<std::string>& words) {
     return fail(ErrorKind::invalid_input, "usage: zef_steady_load create DIR ACCOUNTS | pay DIR RATE");
   net::Loop loop;
   if (words[0] == "create") {
-    ZEF_TRY(localnet::NetworkFolder::open(words[1], {.accounts = number, .wallet = false}, {}, loop.wall_now()));
+    ZEF_TRY(localnet::NetworkDirectory::open(words[1], {.accounts = number, .wallet = false}, {}, loop.wall_now()));
     return {};
   }
-  ZEF_TRY_ASSIGN(const auto& directory, localnet::NetworkFolder::open(words[1], {}, {}, loop.wall_now()));
+  ZEF_TRY_ASSIGN(const auto& directory, localnet::NetworkDirectory::open(words[1], {}, {}, loop.wall_now()));
   ZEF_TRY_ASSIGN(const auto& seed, directory.read_seed());
   SteadyLoad load(loop, directory, seed.view());
   return net::run_flow(loop, load.run(static_cast<double>(number)));

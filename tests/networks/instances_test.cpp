@@ -26,7 +26,7 @@ class Instances : public ::testing::Test {
     rig_ = std::move(*opened);
     const auto started = net::run_flow(rig_->loop, rig_->network->start());
     ASSERT_TRUE(started) << started.error().message;
-    const auto passphrase = crypto::passphrase_from_file(rig_->network->folder().passphrase_path());
+    const auto passphrase = crypto::passphrase_from_file(rig_->network->directory().passphrase_path());
     ASSERT_TRUE(passphrase);
     const Network& network = rig_->network->network();
     std::vector<wallet::NewAccount> accounts;

@@ -24,7 +24,7 @@ constexpr std::size_t history_max = 100'000;
 
 void make_wallet(Rig& rig, const std::filesystem::path& file, std::uint64_t account, Problems& problems) {
   const localnet::LocalNetwork& network = *rig.network;
-  const auto passphrase = crypto::passphrase_from_file(network.folder().passphrase_path());
+  const auto passphrase = crypto::passphrase_from_file(network.directory().passphrase_path());
   ZEF_CHECK(passphrase);
   std::vector<wallet::NewAccount> accounts;
   accounts.push_back({Uid::genesis(account), network.account_key(account),
@@ -39,9 +39,9 @@ Task<WalletRun> run_wallet(Rig& rig, std::filesystem::path file, std::vector<std
   const localnet::LocalNetwork& network = *rig.network;
   command.insert(command.begin(), "wallet");
   for (std::string argument :
-       {std::string("--wallet"), file.string(), std::string("--genesis"), network.folder().genesis_path().string(),
-        std::string("--network"), network.folder().network_path().string(), std::string("--passphrase-file"),
-        network.folder().passphrase_path().string(), std::string("--json")})
+       {std::string("--wallet"), file.string(), std::string("--genesis"), network.directory().genesis_path().string(),
+        std::string("--network"), network.directory().network_path().string(), std::string("--passphrase-file"),
+        network.directory().passphrase_path().string(), std::string("--json")})
     command.push_back(std::move(argument));
   auto child = localnet::ChildProcess::spawn(command, file.string() + ".log");
   WalletRun run;

@@ -61,7 +61,7 @@ void restart_profiles(LocalNetwork& network, const BenchFlags& flags) {
 }
 
 Result<std::unique_ptr<wallet::Wallet>> open_wallet(Testbed& stage) {
-  const NetworkFolder& files = stage.network->folder();
+  const NetworkDirectory& files = stage.network->directory();
   ZEF_TRY_ASSIGN(const auto& passphrase, crypto::passphrase_from_file(files.passphrase_path()));
   ZEF_TRY_ASSIGN(auto& opened, wallet::Wallet::open(files.wallet_path(), stage.loop, stage.network->network()));
   ZEF_TRY(opened->unlock(passphrase));

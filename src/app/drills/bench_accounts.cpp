@@ -88,7 +88,7 @@ class AccountsBench : public Testbed {
   }
 
   Task<Result<void>> fill_store() {
-    const std::string url = network->folder().store_url(0);
+    const std::string url = network->directory().store_url(0);
     const std::size_t path_at = url.find("//") + 2;
     const std::string path = url.substr(path_at, url.find('?') - path_at);
     store::FileOptions unsynced;
@@ -174,8 +174,8 @@ class AccountsBench : public Testbed {
     ZEF_CO_TRY_ASSIGN(const auto& ports, localnet::free_ports(1, rng));
     connect({"127.0.0.1", ports.front()});
     flags.insert(flags.end(),
-                 {"--store", network->folder().store_url(0), "--listen", net::to_string(client_->address())});
-    ZEF_CO_TRY_ASSIGN(auto& made, SingleProcess::start(loop, *http_, network->folder(), std::move(flags)));
+                 {"--store", network->directory().store_url(0), "--listen", net::to_string(client_->address())});
+    ZEF_CO_TRY_ASSIGN(auto& made, SingleProcess::start(loop, *http_, network->directory(), std::move(flags)));
     single_ = std::move(made);
     ZEF_CO_TRY(co_await single_->wait_for_state("resting"));
     co_await sleep_for(loop, 1s);  // for the probe of the store

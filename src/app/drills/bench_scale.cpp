@@ -124,7 +124,7 @@ Result<void> bench_scale(const ScaleFlags& flags) {
   net::Loop loop;
   net::SystemRng rng;
   StopSignals stop(loop);
-  ZEF_TRY_ASSIGN(const auto& scratch, localnet::ScratchFolder::make("bench"));
+  ZEF_TRY_ASSIGN(const auto& scratch, localnet::ScratchDirectory::make("bench"));
   const ScaleContext context{loop, rng, scratch->path(), flags.rounds, [&stop] { return stop.asked().is_set(); }};
   ZEF_TRY_ASSIGN(const auto& report, measure_scale(context, flags));
   const ScaleTable workers = scale_table(report, groups_by_workers(flags));

@@ -32,7 +32,7 @@ double processor_us_of(pid_t process) {
   return static_cast<double>(time.tv_sec) * 1e6 + static_cast<double>(time.tv_nsec) / 1e3;
 }
 
-std::string store_url(const ScratchFolder& folder) { return "file://" + (folder.path() / "store").string(); }
+std::string store_url(const ScratchDirectory& folder) { return "file://" + (folder.path() / "store").string(); }
 
 }  // namespace
 
@@ -59,7 +59,7 @@ Result<std::unique_ptr<CoreSigner>> CoreSigner::start(net::Loop& loop, const pro
 
 Result<void> CoreSigner::make_folder(net::Loop& loop, const protocol::Genesis& genesis, const crypto::SigningKey& key,
                                      ledger::WorkerId worker) {
-  ZEF_TRY_ASSIGN(auto& folder, ScratchFolder::make("signer"));
+  ZEF_TRY_ASSIGN(auto& folder, ScratchDirectory::make("signer"));
   folder_ = std::move(folder);
   const std::filesystem::path& dir = folder_->path();
   ZEF_TRY(client::write_genesis(dir / "genesis.json", genesis));

@@ -9,7 +9,7 @@
 #include "crypto/keys.h"
 #include "ledger/ids.h"
 #include "localnet/child_process.h"
-#include "localnet/scratch_folder.h"
+#include "localnet/scratch_directory.h"
 #include "net/loop.h"
 #include "protocol/genesis.h"
 #include "signer/remote_signer.h"
@@ -32,7 +32,7 @@ class CoreSigner {
                            ledger::WorkerId worker);
   Result<net::Address> wait_until_ready();
 
-  std::unique_ptr<localnet::ScratchFolder> folder_;
+  std::unique_ptr<localnet::ScratchDirectory> folder_;
   std::optional<localnet::ChildProcess> process_;
   pid_t key_process_ = 0;
   std::unique_ptr<net::Transport> transport_;

@@ -37,7 +37,7 @@ struct DemoRun : Testbed {
 };
 
 Result<void> open_wallet(DemoRun& stage) {
-  const NetworkFolder& folder = stage.network->folder();
+  const NetworkDirectory& folder = stage.network->directory();
   ZEF_TRY_ASSIGN(auto& wallet, wallet::Wallet::open(folder.wallet_path(), stage.loop, stage.network->network()));
   stage.wallet = std::move(wallet);
   ZEF_TRY_ASSIGN(const auto& passphrase, crypto::passphrase_from_file(folder.passphrase_path()));

@@ -9,7 +9,7 @@
 #include "drills/single_process.h"
 #include "ledger/shard_map.h"
 #include "localnet/local_network.h"
-#include "localnet/scratch_folder.h"
+#include "localnet/scratch_directory.h"
 #include "localnet/store_pin.h"
 #include "net/flow.h"
 #include "net/system_rng.h"
@@ -37,7 +37,7 @@ class ElasticAct {
 
   // A worker counts as busy with 10 queries per second, which even a slow machine reaches, and the autoscaler decides within a second.
   Result<void> open() {
-    ZEF_TRY_ASSIGN(auto& scratch, localnet::ScratchFolder::make("demo-elastic"));
+    ZEF_TRY_ASSIGN(auto& scratch, localnet::ScratchDirectory::make("demo-elastic"));
     scratch_ = std::move(scratch);
     ZEF_TRY_ASSIGN(auto& network, localnet::LocalNetwork::open(
                                       loop_, scratch_->path(),
@@ -67,7 +67,7 @@ class ElasticAct {
   }
 
   Task<Result<void>> grow() {
-    ZEF_CO_TRY_ASSIGN(const auto& store, store::open_store(loop_, network_->folder().store_url(0)));
+    ZEF_CO_TRY_ASSIGN(const auto& store, store::open_store(loop_, network_->directory().store_url(0)));
     say_(fmt::format("   the load rises to {:.0f} payments per second; 1 worker serves", rate));
     load_->set_rate(rate);
     load_->start();
@@ -86,7 +86,7 @@ class ElasticAct {
   }
 
   Task<Result<void>> rest_and_wake() {
-    const localnet::NetworkFolder& folder = network_->folder();
+    const localnet::NetworkDirectory& folder = network_->directory();
     ZEF_CO_TRY_ASSIGN(const auto& id, localnet::read_store_pin(folder, 0));
     ZEF_CO_TRY_ASSIGN(const auto& single,
                       SingleProcess::start(
@@ -126,7 +126,7 @@ class ElasticAct {
   net::Loop& loop_;
   std::function<void(const std::string&)> say_;
   net::SystemRng rng_;
-  std::unique_ptr<localnet::ScratchFolder> scratch_;
+  std::unique_ptr<localnet::ScratchDirectory> scratch_;
   std::unique_ptr<localnet::LocalNetwork> network_;
   std::unique_ptr<http::Client> http_;
   std::unique_ptr<net::Transport> transport_ = client::make_transport(loop_);

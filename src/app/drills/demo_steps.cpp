@@ -145,7 +145,7 @@ Task<std::map<Uid, std::string>> Demo::workers_of_accounts() {
   std::map<Uid, std::string> workers;
   store::OpenOptions options;
   options.file.threads = 1;
-  auto opened = store::open_store(loop_, network_.folder().store_url(0), options);
+  auto opened = store::open_store(loop_, network_.directory().store_url(0), options);
   if (!succeeded(opened)) co_return workers;
   const auto map = co_await ledger::read_map(loop_, **opened);
   if (!succeeded(map)) co_return workers;

@@ -105,7 +105,7 @@ Task<DrillResult> move(DrillStage& stage) {
 
 Task<DrillResult> scale(DrillStage& stage) {
   DrillResult result;
-  const std::filesystem::path file = stage.network->folder().worker_count_path(0);
+  const std::filesystem::path file = stage.network->directory().worker_count_path(0);
   const auto wanted = [&] { return static_cast<std::size_t>(controller::read_worker_count(file).value_or(0)); };
   stage.note(fmt::format("load increased {:.0f}-fold", load_factor));
   stage.load->set_rate(stage.flags.rate * load_factor);

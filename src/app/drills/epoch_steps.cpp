@@ -25,14 +25,14 @@ void add(std::vector<std::string>& words, const std::vector<std::string>& more) 
 EpochSteps::EpochSteps(Executor& executor, localnet::LocalNetwork& network)
     : executor_(executor),
       network_(network),
-      genesis_{"--genesis", network.folder().genesis_path().string()},
-      addresses_{"--network", network.folder().network_path().string()} {
+      genesis_{"--genesis", network.directory().genesis_path().string()},
+      addresses_{"--network", network.directory().network_path().string()} {
   for (std::size_t i = 0; i < network.size(); ++i) members_.push_back(i);
 }
 
 EpochSteps::Words EpochSteps::key_of(std::size_t validator) const {
-  return {"--key", network_.folder().key_path(validator).string(), "--passphrase-file",
-          network_.folder().passphrase_path().string()};
+  return {"--key", network_.directory().key_path(validator).string(), "--passphrase-file",
+          network_.directory().passphrase_path().string()};
 }
 
 Task<Result<void>> EpochSteps::run(Words command) const {
@@ -51,9 +51,9 @@ Task<Result<void>> EpochSteps::change(std::vector<std::size_t> places, std::vect
     ZEF_CO_TRY_ASSIGN(const auto& newcomer,
                       network_.add_newcomer(protocol::ValidatorIndex(static_cast<std::uint16_t>(place))));
     ZEF_CO_TRY(co_await network_.start_validator(newcomer));
-    add(changes, {"--replace",
-                  fmt::format("{}={}@{}", network_.genesis().validators[place].name,
-                              network_.folder().key_path(newcomer).string(), network_.validators()[newcomer].address)});
+    add(changes, {"--replace", fmt::format("{}={}@{}", network_.genesis().validators[place].name,
+                                           network_.directory().key_path(newcomer).string(),
+                                           network_.validators()[newcomer].address)});
     replaced.push_back(std::exchange(next[place], newcomer));
   }
   const std::string proposal = (network_.dir() / fmt::format("next-{}.json", ++proposals_)).string();
@@ -76,7 +76,7 @@ Task<Result<void>> EpochSteps::change(std::vector<std::size_t> places, std::vect
 
 Task<Result<void>> EpochSteps::vote(std::string command, std::string proposal) const {
   for (const std::size_t member : members_) {
-    Words words{"epoch", command, proposal, "--store", network_.folder().store_url(member)};
+    Words words{"epoch", command, proposal, "--store", network_.directory().store_url(member)};
     if (command == "approve") words.emplace_back("--yes");
     add(words, genesis_);
     add(words, key_of(member));

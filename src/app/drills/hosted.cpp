@@ -37,7 +37,7 @@ class HostedDrill : public Testbed {
     ZEF_TRY(open("drill", {.validators = 4, .workers = 1, .accounts = accounts, .wallet = false}));
     ZEF_TRY(store_.listen());
     ZEF_TRY_ASSIGN(const auto& id, run(set_up_store()));
-    platform_ = std::make_unique<StandInPlatform>(loop, network->folder(), store_);
+    platform_ = std::make_unique<StandInPlatform>(loop, network->directory(), store_);
     ZEF_TRY(platform_->listen({"--store", store_.url(StandInStore::private_bucket), "--store-id", id.hex()}));
     ZEF_TRY_ASSIGN(auto& cosigners, cosigner_keys());
     load_ = std::make_unique<DrillLoad>(DrillLoad::Parts{loop, rng, *clients, network->network(), network->genesis(),

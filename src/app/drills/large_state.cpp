@@ -6,7 +6,7 @@
 #include "ledger/objects.h"
 #include "ledger/seal.h"
 #include "ledger/store_id.h"
-#include "localnet/network_folder.h"
+#include "localnet/network_directory.h"
 #include "protocol/owned_pages.h"
 #include "shard/synthetic.h"
 #include "tables/compaction.h"

@@ -23,7 +23,7 @@ std::string text_in(std::string_view json, const char* key) {
 }  // namespace
 
 Result<std::unique_ptr<SingleProcess>> SingleProcess::start(net::Loop& loop, http::Client& http,
-                                                            const localnet::NetworkFolder& folder,
+                                                            const localnet::NetworkDirectory& folder,
                                                             std::vector<std::string> flags,
                                                             const std::vector<std::string>& environment) {
   net::SystemRng rng;

@@ -11,7 +11,7 @@
 
 #include "http/client.h"
 #include "localnet/child_process.h"
-#include "localnet/network_folder.h"
+#include "localnet/network_directory.h"
 #include "net/loop.h"
 
 namespace zef::drills {
@@ -20,7 +20,7 @@ class SingleProcess {
  public:
   // `flags` are added to those for the key, the genesis and the HTTP port. `environment`: NAME=VALUE. Errors: io.
   [[nodiscard]] static Result<std::unique_ptr<SingleProcess>> start(net::Loop& loop, http::Client& http,
-                                                                    const localnet::NetworkFolder& folder,
+                                                                    const localnet::NetworkDirectory& folder,
                                                                     std::vector<std::string> flags,
                                                                     const std::vector<std::string>& environment = {});
   SingleProcess(net::Loop& loop, http::Client& http, localnet::ChildProcess child, std::string url)

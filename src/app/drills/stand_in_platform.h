@@ -28,7 +28,7 @@ class StandInPlatform {
     Duration time{};
   };
 
-  StandInPlatform(net::Loop& loop, const localnet::NetworkFolder& folder, StandInStore& store)
+  StandInPlatform(net::Loop& loop, const localnet::NetworkDirectory& folder, StandInStore& store)
       : loop_(loop), folder_(folder), store_(store) {}
   // `flags`: of all instances.
   [[nodiscard]] Result<void> listen(std::vector<std::string> flags);
@@ -61,7 +61,7 @@ class StandInPlatform {
   std::vector<Instance*> routed();
 
   net::Loop& loop_;
-  const localnet::NetworkFolder& folder_;
+  const localnet::NetworkDirectory& folder_;
   StandInStore& store_;
   std::vector<std::string> flags_;
   std::unique_ptr<http::Client> http_;

@@ -9,7 +9,7 @@ Result<void> Testbed::open(std::string_view purpose, localnet::LocalNetworkOptio
                            const std::filesystem::path& dir) {
   if (options.store == "") options.store.reset();  // a network that exists keeps its store
   if (dir.empty() || options.store) {
-    ZEF_TRY_ASSIGN(auto& made, localnet::ScratchFolder::make(purpose));
+    ZEF_TRY_ASSIGN(auto& made, localnet::ScratchDirectory::make(purpose));
     scratch = std::move(made);
   }
   if (options.store) options.store = scratch->store_url(*options.store);
@@ -45,8 +45,8 @@ std::vector<crypto::SigningKey> Testbed::account_keys() const {
 }
 
 Result<crypto::SigningKey> Testbed::validator_key(std::size_t validator) const {
-  ZEF_TRY_ASSIGN(const auto& passphrase, crypto::passphrase_from_file(network->folder().passphrase_path()));
-  return crypto::read_sealed_file(network->folder().key_path(validator), passphrase);
+  ZEF_TRY_ASSIGN(const auto& passphrase, crypto::passphrase_from_file(network->directory().passphrase_path()));
+  return crypto::read_sealed_file(network->directory().key_path(validator), passphrase);
 }
 
 Result<std::vector<crypto::SigningKey>> Testbed::cosigner_keys() const {

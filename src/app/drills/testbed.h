@@ -11,7 +11,7 @@
 #include "drills/bench_load.h"
 #include "drills/stand_in_store.h"
 #include "localnet/local_network.h"
-#include "localnet/scratch_folder.h"
+#include "localnet/scratch_directory.h"
 #include "net/asio_transport.h"
 #include "net/system_rng.h"
 #include "terminal/command.h"
@@ -45,7 +45,7 @@ struct Testbed {
   net::SystemRng rng;
   terminal::StopSignals stop{loop};
   StandInStore stand_in{loop};
-  std::unique_ptr<localnet::ScratchFolder> scratch;
+  std::unique_ptr<localnet::ScratchDirectory> scratch;
   std::unique_ptr<localnet::LocalNetwork> network;
   std::unique_ptr<net::Transport> tcp = net::make_tcp_transport(loop);
   std::unique_ptr<net::Transport> clients = client::make_transport(loop);  // as wallets connect

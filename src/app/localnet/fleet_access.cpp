@@ -3,7 +3,7 @@
 #include <fmt/core.h>
 
 #include "daemon/process.h"
-#include "localnet/network_folder.h"
+#include "localnet/network_directory.h"
 
 namespace zef::localnet {
 
@@ -29,13 +29,13 @@ void FleetFlags::add_driver_to(CLI::App& app) {
 Result<FleetFlags> FleetFlags::completed() const {
   FleetFlags flags = *this;
   if (dir.empty()) return flags;
-  ZEF_TRY_ASSIGN(const auto& folder, NetworkFolder::view(flags.dir));
-  if (flags.validator >= folder.settings.validators)
+  ZEF_TRY_ASSIGN(const auto& directory, NetworkDirectory::view(flags.dir));
+  if (flags.validator >= directory.settings.validators)
     return fail(ErrorKind::invalid_input, fmt::format("--validator {}: this network has validators 0 to {}",
-                                                      flags.validator, folder.settings.validators - 1));
-  flags.store = folder.store_url(flags.validator);
-  flags.tls = folder.tls_path(flags.validator);
-  flags.workers_file = folder.worker_count_path(flags.validator);
+                                                      flags.validator, directory.settings.validators - 1));
+  flags.store = directory.store_url(flags.validator);
+  flags.tls = directory.tls_path(flags.validator);
+  flags.workers_file = directory.worker_count_path(flags.validator);
   return flags;
 }
 

@@ -33,7 +33,7 @@ Result<std::vector<protocol::Uid>> read_account_list(const std::filesystem::path
 
 }  // namespace
 
-Result<std::unique_ptr<LiveAccounts>> LiveAccounts::open(net::Loop& loop, const NetworkFolder& directory) {
+Result<std::unique_ptr<LiveAccounts>> LiveAccounts::open(net::Loop& loop, const NetworkDirectory& directory) {
   ZEF_TRY(files::make_directory(directory.live_path()));
   const std::filesystem::path seed_path = directory.live_path() / "seed";
   if (std::error_code ignored; !std::filesystem::exists(seed_path, ignored)) {
@@ -49,7 +49,7 @@ Result<std::unique_ptr<LiveAccounts>> LiveAccounts::open(net::Loop& loop, const 
   return accounts;
 }
 
-LiveAccounts::LiveAccounts(net::Loop& loop, const NetworkFolder& directory, crypto::SecretBytes seed)
+LiveAccounts::LiveAccounts(net::Loop& loop, const NetworkDirectory& directory, crypto::SecretBytes seed)
     : loop_(loop),
       directory_(directory),
       seed_(std::move(seed)),

@@ -9,7 +9,7 @@
 #pragma once
 
 #include "client/account_driver.h"
-#include "localnet/network_folder.h"
+#include "localnet/network_directory.h"
 #include "net/loop.h"
 #include "net/system_rng.h"
 #include "net/transport.h"
@@ -24,7 +24,7 @@ inline constexpr std::uint64_t live_balance_min = 1'000'000;
 class LiveAccounts {
  public:
   // Errors: io, corrupt.
-  [[nodiscard]] static Result<std::unique_ptr<LiveAccounts>> open(net::Loop& loop, const NetworkFolder& directory);
+  [[nodiscard]] static Result<std::unique_ptr<LiveAccounts>> open(net::Loop& loop, const NetworkDirectory& directory);
 
   // The role's accounts. Missing ones are opened, and those that are nearly empty are refilled if the sponsor can pay.
   // Errors: unavailable, refused (the sponsor cannot open an account), io, corrupt.
@@ -37,13 +37,13 @@ class LiveAccounts {
   [[nodiscard]] client::QuorumDriver& quorum() { return *quorum_; }
 
  private:
-  LiveAccounts(net::Loop& loop, const NetworkFolder& directory, crypto::SecretBytes seed);
+  LiveAccounts(net::Loop& loop, const NetworkDirectory& directory, crypto::SecretBytes seed);
   Task<Result<client::ChainState>> wait_until_open(protocol::Uid account);
   // Opens a new account if `account` is empty. Returns the account that was paid.
   Task<Result<protocol::Uid>> fund(std::optional<protocol::Uid> account, LiveRole role, protocol::Amount amount);
 
   net::Loop& loop_;
-  const NetworkFolder& directory_;
+  const NetworkDirectory& directory_;
   crypto::SecretBytes seed_;
   net::SystemRng rng_;
   protocol::Network network_;

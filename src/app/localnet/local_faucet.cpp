@@ -13,7 +13,7 @@ constexpr std::uint64_t faucet_grants_min = 20;  // that its allowance must cove
 constexpr Duration faucet_poll_period = std::chrono::milliseconds(100);
 constexpr Duration faucet_start_time_max = std::chrono::seconds(120);
 
-Result<void> create_faucet_wallet(const std::filesystem::path& path, const NetworkFolder& directory,
+Result<void> create_faucet_wallet(const std::filesystem::path& path, const NetworkDirectory& directory,
                                   wallet::NewAccount account, WallTime now) {
   if (std::error_code ignored; std::filesystem::exists(path, ignored)) return {};
   ZEF_TRY_ASSIGN(const auto& passphrase, crypto::passphrase_from_file(directory.passphrase_path()));
@@ -26,7 +26,7 @@ Result<void> create_faucet_wallet(const std::filesystem::path& path, const Netwo
 }  // namespace
 
 Task<Result<void>> LocalFaucet::start(LiveAccounts& accounts) {
-  const NetworkFolder& directory = network_.folder();
+  const NetworkDirectory& directory = network_.directory();
   ZEF_CO_TRY_ASSIGN(const auto& chains, co_await accounts.prepare(LiveRole::faucet, 1));
   const client::ChainState& chain = chains.front();
   const std::filesystem::path wallet = directory.live_path() / "faucet.sqlite";

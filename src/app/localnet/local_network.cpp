@@ -27,15 +27,15 @@ constexpr Duration follow_period = 200ms;  // of the files that say how many wor
 constexpr Duration start_time_max = 300s;  // replaying a long log takes its time
 constexpr std::size_t starting_max = 8;    // processes at a time, if a validator has no more
 
-Task<Result<ledger::StoreId>> set_up_store(Executor& executor, const NetworkFolder& folder, std::size_t index,
+Task<Result<ledger::StoreId>> set_up_store(Executor& executor, const NetworkDirectory& directory, std::size_t index,
                                            bool publish, store::ObjectStore& store, Rng& rng) {
-  ZEF_CO_TRY_ASSIGN(const auto& id, co_await pin_store(executor, folder, index, store, rng));
-  if (folder.is_newcomer(index)) {  // so that nobody can tell it of other epochs
-    const protocol::Network known(folder.genesis);
-    ZEF_CO_TRY(client::read_epochs_file(client::epochs_path(folder.network_path()), known));
+  ZEF_CO_TRY_ASSIGN(const auto& id, co_await pin_store(executor, directory, index, store, rng));
+  if (directory.is_newcomer(index)) {  // so that nobody can tell it of other epochs
+    const protocol::Network known(directory.genesis);
+    ZEF_CO_TRY(client::read_epochs_file(client::epochs_path(directory.network_path()), known));
     ZEF_CO_TRY(co_await ledger::write_epochs(store, known));
   }
-  const std::string url = "file://" + (folder.validator_path(index) / "public").string();
+  const std::string url = "file://" + (directory.validator_path(index) / "public").string();
   if (publish) ZEF_CO_TRY(co_await ledger::write_public_urls(store, {url + "/certified", url + "/states"}));
   co_return id;
 }
@@ -55,18 +55,18 @@ Result<void> prepare_count(const std::filesystem::path& file, const LocalNetwork
 Result<std::unique_ptr<LocalNetwork>> LocalNetwork::open(net::Loop& loop, std::filesystem::path dir,
                                                          const LocalNetworkOptions& options,
                                                          const LocalNetworkProgress& progress) {
-  ZEF_TRY_ASSIGN(auto& folder, NetworkFolder::open(dir, options, progress, loop.wall_now()));
-  ZEF_TRY_ASSIGN(const auto& ports, RunPorts::choose(folder, options));
-  if (options.gateway) ZEF_TRY(folder.make_operator_token());
-  ZEF_TRY(folder.record_faucet(ports.faucet_url));
-  std::unique_ptr<LocalNetwork> network(new LocalNetwork(loop, std::move(folder), options));
+  ZEF_TRY_ASSIGN(auto& directory, NetworkDirectory::open(dir, options, progress, loop.wall_now()));
+  ZEF_TRY_ASSIGN(const auto& ports, RunPorts::choose(directory, options));
+  if (options.gateway) ZEF_TRY(directory.make_operator_token());
+  ZEF_TRY(directory.record_faucet(ports.faucet_url));
+  std::unique_ptr<LocalNetwork> network(new LocalNetwork(loop, std::move(directory), options));
   network->options_.faucet = ports.faucet_url;
   while (network->size() < network->settings().validators) network->add_validator(ports);
   return network;
 }
 
-LocalNetwork::LocalNetwork(net::Loop& loop, NetworkFolder folder, LocalNetworkOptions options)
-    : loop_(loop), folder_(std::move(folder)), network_(folder_.genesis), options_(std::move(options)) {
+LocalNetwork::LocalNetwork(net::Loop& loop, NetworkDirectory directory, LocalNetworkOptions options)
+    : loop_(loop), directory_(std::move(directory)), network_(directory_.genesis), options_(std::move(options)) {
   loop.on_signals({SIGCHLD}, [this, still = std::weak_ptr(alive_)](int) {
     if (!still.expired()) poll();
   });
@@ -80,13 +80,13 @@ LocalNetwork::~LocalNetwork() {
 void LocalNetwork::add_validator(const RunPorts& ports) {
   const std::size_t index = size();
   Validator& validator = validators_.emplace_back();
-  for (ProcessPlan& plan : plan_validator(folder_, index, options_, ports))
-    validator.processes.emplace_back(loop_, folder_.endpoints.validators[index].name, std::move(plan),
+  for (ProcessPlan& plan : plan_validator(directory_, index, options_, ports))
+    validator.processes.emplace_back(loop_, directory_.endpoints.validators[index].name, std::move(plan),
                                      options_.restart_delay, [this] { schedule_poll(); });
 }
 
-Result<std::size_t> LocalNetwork::add_newcomer(protocol::ValidatorIndex place) {
-  ZEF_TRY(folder_.add_newcomer(place));
+Result<std::size_t> LocalNetwork::add_newcomer(protocol::ValidatorIndex seat) {
+  ZEF_TRY(directory_.add_newcomer(seat));
   add_validator({});
   return size() - 1;
 }
@@ -124,7 +124,7 @@ void LocalNetwork::poll() {
   }
   std::string targets = scrape_targets(validators());
   if (targets == scrape_targets_) return;
-  if (const auto written = files::write_file(folder_.scrape_targets_path(), as_bytes(targets)))
+  if (const auto written = files::write_file(directory_.scrape_targets_path(), as_bytes(targets)))
     scrape_targets_ = std::move(targets);
   else
     log::debug("localnet", "cannot write the scrape targets: {}", written.error().message);
@@ -150,7 +150,7 @@ Task<bool> LocalNetwork::wait_until_serving(Duration limit) {
 std::vector<ValidatorView> LocalNetwork::validators() const {
   std::vector<ValidatorView> views;
   for (std::size_t i = 0; i < size(); ++i) {
-    const client::Endpoint& endpoint = folder_.endpoints.validators[i];
+    const client::Endpoint& endpoint = directory_.endpoints.validators[i];
     ValidatorView& view = views.emplace_back(ValidatorView{endpoint.name, endpoint.address, validators_[i].up});
     for (const ManagedProcess& process : validators_[i].processes) {
       switch (process.plan.kind) {
@@ -176,7 +176,7 @@ ProcessUsage LocalNetwork::usage(ProcessKind kind) const {
 }
 
 crypto::SigningKey LocalNetwork::account_key(std::uint64_t account) const {
-  const auto seed = folder_.read_seed();
+  const auto seed = directory_.read_seed();
   ZEF_CHECK(seed);
   return derive_account_key(seed->view(), account);
 }
@@ -190,14 +190,14 @@ Task<Result<void>> LocalNetwork::prepare_store(std::size_t index) {
   net::SystemRng rng;
   store::OpenOptions how;
   how.file.threads = 1;
-  ZEF_CO_TRY_ASSIGN(auto& opened, store::open_store(loop_, folder_.store_url(index), how));
+  ZEF_CO_TRY_ASSIGN(auto& opened, store::open_store(loop_, directory_.store_url(index), how));
   const store::RetryPolicy patient{.deadline = 30s};
   store::RetryingStore store(std::move(opened), loop_, rng,
                              {.put = patient, .get = patient, .del = patient, .list = patient});
-  const auto id = co_await set_up_store(loop_, folder_, index, options_.publish, store, rng);
+  const auto id = co_await set_up_store(loop_, directory_, index, options_.publish, store, rng);
   if (!id)
-    co_return fail(id.error().kind, fmt::format("the store of {} ({}): {}", folder_.endpoints.validators[index].name,
-                                                folder_.store_url(index), id.error().message));
+    co_return fail(id.error().kind, fmt::format("the store of {} ({}): {}", directory_.endpoints.validators[index].name,
+                                                directory_.store_url(index), id.error().message));
   validator.store_checked = true;
   for (ManagedProcess& process : validator.processes) {
     std::vector<std::string>& words = process.plan.arguments;
@@ -216,7 +216,7 @@ void LocalNetwork::follow_counts() {
 
 // A worker that is not to run any more owns nothing by now, so it ends at once.
 void LocalNetwork::follow_count(std::size_t index) {
-  auto count = controller::read_worker_count(folder_.worker_count_path(index));
+  auto count = controller::read_worker_count(directory_.worker_count_path(index));
   if (!count) {
     if (news_ && count.error().message != count_error_) news_(count.error().message);
     count_error_ = count.error().message;
@@ -254,7 +254,7 @@ Task<Result<void>> LocalNetwork::wait_for_start(std::size_t index) {
 
 Task<Result<void>> LocalNetwork::start(Indices which) {
   for (const std::size_t index : which) ZEF_CO_TRY(co_await prepare_store(index));
-  for (const std::size_t index : which) ZEF_CO_TRY(prepare_count(folder_.worker_count_path(index), settings()));
+  for (const std::size_t index : which) ZEF_CO_TRY(prepare_count(directory_.worker_count_path(index), settings()));
   if (follow_timer_ == TimerId::none) follow_counts();
   const std::size_t at_a_time = std::max<std::size_t>(1, starting_max / (settings().workers + 2));
   for (std::size_t waited = 0, launched = 0; waited < which.size(); ++waited) {

@@ -1,4 +1,4 @@
-// A whole network on this machine: its folder (network_folder.h), and the processes of its validators as children of this one. What
+// A whole network on this machine: its folder (network_directory.h), and the processes of its validators as children of this one. What
 // `zef net up`, `zef demo`, `zef bench` and tests start.
 //
 // Processes: of each validator a balancer, a controller and the workers that the controller wants; a signer, if the
@@ -51,7 +51,7 @@ class LocalNetwork {
   [[nodiscard]] Task<Result<void>> start_validator(std::size_t validator) { return start({validator}); }
   // One more, which takes this place in the committee with a later epoch (docs/operate/reconfiguration.md); start_validator() starts it. Its
   // number here: the next one. It has neither signer nor gateway, and is gone from the network when it is opened again.
-  [[nodiscard]] Result<std::size_t> add_newcomer(protocol::ValidatorIndex place);
+  [[nodiscard]] Result<std::size_t> add_newcomer(protocol::ValidatorIndex seat);
   // As stop(). With SIGKILL: at once, as a crash.
   [[nodiscard]] Task<void> stop_validator(std::size_t validator, int signal = SIGTERM) {
     return stop({validator}, signal, stop_time_max);
@@ -59,22 +59,22 @@ class LocalNetwork {
   // Signals one process, which is then started again if it dies. False if it does not run.
   bool kill(std::size_t validator, std::string_view process, int signal = SIGKILL);  // "balancer", "w0", ...
   bool kill_worker(std::size_t validator, std::size_t worker, int signal = SIGKILL) {
-    return kill(validator, folder_.worker_name(worker), signal);
+    return kill(validator, directory_.worker_name(worker), signal);
   }
   // Waits until every process of every validator that is meant to run serves; whether that came in time.
   [[nodiscard]] Task<bool> wait_until_serving(Duration limit);
 
   void on_news(LocalNetworkNews news) { news_ = std::move(news); }
 
-  [[nodiscard]] const NetworkFolder& folder() const { return folder_; }
-  [[nodiscard]] const std::filesystem::path& dir() const { return folder_.dir; }
-  [[nodiscard]] bool is_new() const { return folder_.is_new; }  // made by this open()
-  [[nodiscard]] const LocalNetworkSettings& settings() const { return folder_.settings; }
+  [[nodiscard]] const NetworkDirectory& directory() const { return directory_; }
+  [[nodiscard]] const std::filesystem::path& dir() const { return directory_.dir; }
+  [[nodiscard]] bool is_new() const { return directory_.is_new; }  // made by this open()
+  [[nodiscard]] const LocalNetworkSettings& settings() const { return directory_.settings; }
   [[nodiscard]] const std::string& faucet_url() const { return options_.faucet; }  // empty: none is offered
-  [[nodiscard]] const protocol::Genesis& genesis() const { return folder_.genesis; }
+  [[nodiscard]] const protocol::Genesis& genesis() const { return directory_.genesis; }
   [[nodiscard]] const protocol::Network& network() const { return network_; }
   // Of the balancers, in the order of the genesis; then of newcomers.
-  [[nodiscard]] std::vector<net::Address> addresses() const { return client::addresses_of(folder_.endpoints); }
+  [[nodiscard]] std::vector<net::Address> addresses() const { return client::addresses_of(directory_.endpoints); }
   // Of a genesis account of a network without a wallet.
   [[nodiscard]] crypto::SigningKey account_key(std::uint64_t account) const;
 
@@ -92,7 +92,7 @@ class LocalNetwork {
   using Indices = std::vector<std::size_t>;
   static constexpr Duration stop_time_max = std::chrono::seconds(20);
 
-  LocalNetwork(net::Loop& loop, NetworkFolder folder, LocalNetworkOptions options);
+  LocalNetwork(net::Loop& loop, NetworkDirectory directory, LocalNetworkOptions options);
   void add_validator(const RunPorts& ports);
   [[nodiscard]] Indices all() const;
   void schedule_poll();
@@ -108,7 +108,7 @@ class LocalNetwork {
   Task<bool> wait_for_all(Indices which, std::function<bool(const ManagedProcess&)> holds, MonotonicTime give_up);
 
   net::Loop& loop_;
-  NetworkFolder folder_;
+  NetworkDirectory directory_;
   protocol::Network network_;
   LocalNetworkOptions options_;       // of this run
   std::deque<Validator> validators_;  // newcomers are added while others run

@@ -23,7 +23,7 @@ std::string network_table(const LocalNetwork& network) {
   }
   if (gateways.empty()) return table.text();
   return table.text() + gateways +
-         fmt::format("\noperator token for the web UI: {}\n", network.folder().operator_token_path().string());
+         fmt::format("\noperator token for the web UI: {}\n", network.directory().operator_token_path().string());
 }
 
 codec::Json network_json(const LocalNetwork& network) {
@@ -45,18 +45,18 @@ codec::Json network_json(const LocalNetwork& network) {
   codec::Json json = {{"ready", true},
                       {"dir", network.dir().string()},
                       {"network", network.network().id.hex()},
-                      {"genesis", network.folder().genesis_path().string()},
-                      {"network_file", network.folder().network_path().string()},
-                      {"passphrase_file", network.folder().passphrase_path().string()},
+                      {"genesis", network.directory().genesis_path().string()},
+                      {"network_file", network.directory().network_path().string()},
+                      {"passphrase_file", network.directory().passphrase_path().string()},
                       {"accounts", network.settings().accounts},
                       {"new", network.is_new()},
                       {"validators", std::move(validators)}};
   if (const ValidatorView first = network.validators().front(); first.gateway) {
     json["gateway"] = "http://" + first.gateway->address;
-    json["operator_token_file"] = network.folder().operator_token_path().string();
+    json["operator_token_file"] = network.directory().operator_token_path().string();
   }
   if (!network.faucet_url().empty()) json["faucet"] = network.faucet_url();
-  if (network.settings().wallet) json["wallet"] = network.folder().wallet_path().string();
+  if (network.settings().wallet) json["wallet"] = network.directory().wallet_path().string();
   return json;
 }
 

@@ -34,42 +34,43 @@ std::string loopback(std::uint16_t port) { return fmt::format("127.0.0.1:{}", po
 
 // One validator, for one run.
 struct Planner {
-  const NetworkFolder& folder;
+  const NetworkDirectory& directory;
   std::size_t index;
   const LocalNetworkOptions& options;
   const RunPorts& ports;
-  const LocalNetworkSettings& settings = folder.settings;
+  const LocalNetworkSettings& settings = directory.settings;
 
   [[nodiscard]] ProcessPlan plan(ProcessKind kind, const std::string& name,
                                  std::initializer_list<Words> arguments) const {
-    ProcessPlan made{kind, name, folder.log_path(index, name)};
+    ProcessPlan made{kind, name, directory.log_path(index, name)};
     for (const Words& part : arguments) made.arguments.insert(made.arguments.end(), part.begin(), part.end());
     return made;
   }
   [[nodiscard]] Words with_store() const {
-    return {"--store",         folder.store_url(index),
+    return {"--store",         directory.store_url(index),
             "--store-threads", std::to_string(settings.store_threads),
-            "--log-spool",     folder.log_spool_path(index).string(),
+            "--log-spool",     directory.log_spool_path(index).string(),
             "--log-level",     options.log_level};
   }
   [[nodiscard]] Words with_key() const {
-    return {"--key", folder.key_path(index).string(), "--passphrase-file", folder.passphrase_path().string()};
+    return {"--key", directory.key_path(index).string(), "--passphrase-file", directory.passphrase_path().string()};
   }
   [[nodiscard]] Words with_network() const {
-    return {"--genesis", folder.genesis_path().string(), "--tls", folder.tls_path(index).string()};
+    return {"--genesis", directory.genesis_path().string(), "--tls", directory.tls_path(index).string()};
   }
-  [[nodiscard]] std::string balancer_address() const { return folder.endpoints.validators[index].address; }
+  [[nodiscard]] std::string balancer_address() const { return directory.endpoints.validators[index].address; }
 
   [[nodiscard]] ProcessPlan balancer() const {
     return plan(ProcessKind::balancer, "balancer", {{"balancer", "--listen", balancer_address()}, with_store()});
   }
 
   [[nodiscard]] ProcessPlan controller() const {
-    const Words workers = {
-        "--workers-file", folder.worker_count_path(index).string(), "--workers-min", std::to_string(settings.workers),
-        "--workers-max",  std::to_string(settings.workers_max),     "--network",     folder.network_path().string()};
+    const Words workers = {"--workers-file", directory.worker_count_path(index).string(),
+                           "--workers-min",  std::to_string(settings.workers),
+                           "--workers-max",  std::to_string(settings.workers_max),
+                           "--network",      directory.network_path().string()};
     // Nobody bills for reading a disk, and people who try something out want to see soon what it costs.
-    const Words costs = folder.store_url(index).starts_with("file:") ? Words{"--costs-ms", "10000"} : Words();
+    const Words costs = directory.store_url(index).starts_with("file:") ? Words{"--costs-ms", "10000"} : Words();
     const Words pages = ports.controllers.empty() ? Words() : Words{"--metrics", loopback(ports.controllers[index])};
     return plan(ProcessKind::controller, "controller",
                 {{"controller"}, with_network(), workers, costs, pages, with_store(), options.controller_flags});
@@ -86,20 +87,20 @@ struct Planner {
     return plan(ProcessKind::gateway, "gateway",
                 {{"gateway", "--listen", loopback(ports.gateways[index]), "--balancer", balancer_address()},
                  Words{"--controller", "http://" + loopback(ports.controllers[index])},
-                 Words{"--operator-token-file", folder.operator_token_path().string()},
-                 {"--log-level", options.log_level, "--genesis", folder.genesis_path().string()},
+                 Words{"--operator-token-file", directory.operator_token_path().string()},
+                 {"--log-level", options.log_level, "--genesis", directory.genesis_path().string()},
                  ports.faucet_url.empty() ? Words() : Words{"--faucet", ports.faucet_url},
                  others});
   }
 
   [[nodiscard]] ProcessPlan worker(std::size_t number) const {
-    const std::string name = folder.worker_name(number);
+    const std::string name = directory.worker_name(number);
     const Words own = {"--name", name, "--listen", "127.0.0.1:0", "--internal-listen", "127.0.0.1:0"};
     const Words periods = {"--fee-period-ms",       std::to_string(settings.fee_period_ms),
                            "--flush-delay-ms",      std::to_string(settings.flush_delay_ms),
                            "--checkpoint-every-ms", std::to_string(settings.checkpoint_every_ms)};
     const Words publish = options.publish ? Words{"--publish-every-ms", "3000"} : Words();
-    const Words comes_later = folder.is_newcomer(index) ? Words{"--newcomer"} : Words();
+    const Words comes_later = directory.is_newcomer(index) ? Words{"--newcomer"} : Words();
     const Words key = ports.signers.empty() ? with_key() : Words{"--signer", loopback(ports.signers[index])};
     return plan(
         ProcessKind::worker, name,
@@ -109,20 +110,20 @@ struct Planner {
 
 }  // namespace
 
-Result<RunPorts> RunPorts::choose(const NetworkFolder& folder, const LocalNetworkOptions& options) {
-  const std::size_t validators = folder.settings.validators;
+Result<RunPorts> RunPorts::choose(const NetworkDirectory& directory, const LocalNetworkOptions& options) {
+  const std::size_t validators = directory.settings.validators;
   RunPorts ports;
   ports.faucet_url = options.faucet;
   if (!options.signer && !options.gateway && !options.own_faucet) return ports;
-  ZEF_TRY_ASSIGN(auto& kept, options.gateway ? kept_ports(folder.gateways_path(), validators) : Ports());
+  ZEF_TRY_ASSIGN(auto& kept, options.gateway ? kept_ports(directory.gateways_path(), validators) : Ports());
   // The network's own processes do not listen yet, so their ports look free.
   net::SystemRng rng;
   auto found = free_ports(5 * validators + 1, rng);
   if (!found) return std::unexpected(found.error());
   std::erase_if(*found, [&](std::uint16_t port) {
     return std::ranges::find(kept, port) != kept.end() ||
-           std::ranges::find(folder.endpoints.validators, loopback(port), &client::Endpoint::address) !=
-               folder.endpoints.validators.end();
+           std::ranges::find(directory.endpoints.validators, loopback(port), &client::Endpoint::address) !=
+               directory.endpoints.validators.end();
   });
   const auto take = [&found, validators] {
     std::vector<std::uint16_t> some(found->end() - static_cast<std::ptrdiff_t>(validators), found->end());
@@ -134,17 +135,17 @@ Result<RunPorts> RunPorts::choose(const NetworkFolder& folder, const LocalNetwor
   if (!options.gateway) return ports;
   ports.controllers = take();
   ports.gateways = kept.empty() ? take() : std::move(kept);
-  ZEF_TRY(files::write_file(folder.gateways_path(), as_bytes(codec::Json(ports.gateways).dump() + "\n")));
+  ZEF_TRY(files::write_file(directory.gateways_path(), as_bytes(codec::Json(ports.gateways).dump() + "\n")));
   return ports;
 }
 
-std::vector<ProcessPlan> plan_validator(const NetworkFolder& folder, std::size_t validator,
+std::vector<ProcessPlan> plan_validator(const NetworkDirectory& directory, std::size_t validator,
                                         const LocalNetworkOptions& options, const RunPorts& ports) {
-  const Planner planner{.folder = folder, .index = validator, .options = options, .ports = ports};
+  const Planner planner{.directory = directory, .index = validator, .options = options, .ports = ports};
   std::vector<ProcessPlan> plans{planner.balancer(), planner.controller()};
   if (!ports.signers.empty()) plans.push_back(planner.signer());
   if (!ports.gateways.empty()) plans.push_back(planner.gateway());
-  for (std::size_t i = 0; i < folder.settings.workers_max; ++i) plans.push_back(planner.worker(i));
+  for (std::size_t i = 0; i < directory.settings.workers_max; ++i) plans.push_back(planner.worker(i));
   return plans;
 }
 

@@ -1,7 +1,7 @@
 // What the processes of a local network are started with. Values only.
 #pragma once
 
-#include "localnet/network_folder.h"
+#include "localnet/network_directory.h"
 
 namespace zef::localnet {
 
@@ -13,7 +13,7 @@ struct RunPorts {
   std::string faucet_url;                  // the one given in the options, or that of the network's own; may be empty
 
   // Gateways keep theirs from run to run, as browsers keep a wallet for each address. Errors: io, corrupt.
-  [[nodiscard]] static Result<RunPorts> choose(const NetworkFolder& folder, const LocalNetworkOptions& options);
+  [[nodiscard]] static Result<RunPorts> choose(const NetworkDirectory& directory, const LocalNetworkOptions& options);
 };
 
 // In the order in which they are stopped.
@@ -27,7 +27,7 @@ struct ProcessPlan {
 };
 
 // In the order in which they are started; with as many workers as there may be.
-[[nodiscard]] std::vector<ProcessPlan> plan_validator(const NetworkFolder& folder, std::size_t validator,
+[[nodiscard]] std::vector<ProcessPlan> plan_validator(const NetworkDirectory& directory, std::size_t validator,
                                                       const LocalNetworkOptions& options, const RunPorts& ports);
 
 }  // namespace zef::localnet

@@ -4,8 +4,8 @@
 
 namespace zef::localnet {
 
-Result<std::optional<ledger::StoreId>> read_store_pin(const NetworkFolder& folder, std::size_t validator) {
-  const std::filesystem::path path = folder.store_id_path(validator);
+Result<std::optional<ledger::StoreId>> read_store_pin(const NetworkDirectory& directory, std::size_t validator) {
+  const std::filesystem::path path = directory.store_id_path(validator);
   if (std::error_code ignored; !std::filesystem::exists(path, ignored)) return std::nullopt;
   constexpr std::uint64_t bytes_max = 256;
   ZEF_TRY_ASSIGN(const auto& text, files::read_file(path, bytes_max));
@@ -13,22 +13,22 @@ Result<std::optional<ledger::StoreId>> read_store_pin(const NetworkFolder& folde
   return fail(ErrorKind::corrupt, path.string() + " does not contain a store ID; restore the file from a copy");
 }
 
-Task<Result<ledger::StoreId>> pin_store(Executor& executor, const NetworkFolder& folder, std::size_t validator,
+Task<Result<ledger::StoreId>> pin_store(Executor& executor, const NetworkDirectory& directory, std::size_t validator,
                                         store::ObjectStore& store, Rng& rng) {
-  ZEF_CO_TRY_ASSIGN(const auto& pin, read_store_pin(folder, validator));
+  ZEF_CO_TRY_ASSIGN(const auto& pin, read_store_pin(directory, validator));
   if (pin) {
     ZEF_CO_TRY(co_await ledger::check_store_id(store, *pin));
     co_return *pin;
   }
   // An earlier release left no pin, but it wrote the number of workers before it started any.
-  if (std::error_code ignored; std::filesystem::exists(folder.worker_count_path(validator), ignored))
+  if (std::error_code ignored; std::filesystem::exists(directory.worker_count_path(validator), ignored))
     ZEF_CO_TRY(co_await ledger::assign_store_id(store, rng));
   std::vector<std::string> names;
-  for (std::size_t i = 0; i < folder.settings.workers; ++i) names.push_back(folder.worker_name(i));
-  const ledger::StoreIdentity identity{folder.settings.network, folder.endpoints.validators[validator].index};
+  for (std::size_t i = 0; i < directory.settings.workers; ++i) names.push_back(directory.worker_name(i));
+  const ledger::StoreIdentity identity{directory.settings.network, directory.endpoints.validators[validator].index};
   const auto id = co_await ledger::set_up_store(executor, store, rng, identity, std::move(names));
   if (!id) co_return id;
-  ZEF_CO_TRY(files::write_file(folder.store_id_path(validator), as_bytes(id->hex() + "\n")));
+  ZEF_CO_TRY(files::write_file(directory.store_id_path(validator), as_bytes(id->hex() + "\n")));
   co_return id;
 }
 

@@ -5,16 +5,17 @@
 #pragma once
 
 #include "ledger/store_id.h"
-#include "localnet/network_folder.h"
+#include "localnet/network_directory.h"
 
 namespace zef::localnet {
 
 // Nothing: this release has not started the validator yet. Errors: corrupt, io.
-[[nodiscard]] Result<std::optional<ledger::StoreId>> read_store_pin(const NetworkFolder& folder, std::size_t validator);
+[[nodiscard]] Result<std::optional<ledger::StoreId>> read_store_pin(const NetworkDirectory& directory,
+                                                                    std::size_t validator);
 
 // Returns the id that the validator's processes must be given. Errors: refused (the validator has run before, and this
 // is not its store), corrupt, io, and those of the store.
-Task<Result<ledger::StoreId>> pin_store(Executor& executor, const NetworkFolder& folder, std::size_t validator,
+Task<Result<ledger::StoreId>> pin_store(Executor& executor, const NetworkDirectory& directory, std::size_t validator,
                                         store::ObjectStore& store, Rng& rng);
 
 }  // namespace zef::localnet

@@ -5,7 +5,7 @@
 #include "cli/admin/status_page.h"
 #include "cli/admin/status_reader.h"
 #include "cli/commands.h"
-#include "localnet/network_folder.h"
+#include "localnet/network_directory.h"
 #include "net/flow.h"
 
 namespace zef::cli {
@@ -89,7 +89,7 @@ Task<Result<void>> wait_for_workers(FleetAccess& access, int first, int end) {
 Result<void> start_workers(const OperatorFlags& flags) {
   std::optional<int> workers_max;  // of a local network
   if (!flags.dir.empty()) {
-    ZEF_TRY_ASSIGN(const auto& folder, NetworkFolder::view(flags.dir));
+    ZEF_TRY_ASSIGN(const auto& folder, NetworkDirectory::view(flags.dir));
     workers_max = static_cast<int>(folder.settings.workers_max);
   }
   ZEF_TRY_ASSIGN(const auto& access, open_reachable(flags));

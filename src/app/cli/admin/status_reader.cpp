@@ -9,7 +9,7 @@
 #include "daemon/single_note.h"
 #include "health/redactor.h"
 #include "ledger/store_id.h"
-#include "localnet/network_folder.h"
+#include "localnet/network_directory.h"
 #include "net/flow.h"
 #include "store/errors.h"
 
@@ -58,7 +58,7 @@ Result<void> InspectionFlags::complete() {
   if (store.empty())
     return invalid_usage("specify a local network with --dir, or a validator with --store or --config");
   if (dir.empty()) return {};
-  ZEF_TRY_ASSIGN(const auto& folder, localnet::NetworkFolder::view(dir));
+  ZEF_TRY_ASSIGN(const auto& folder, localnet::NetworkDirectory::view(dir));
   if (genesis.empty()) genesis = folder.genesis_path();
   if (network.empty()) network = folder.network_path();
   return {};

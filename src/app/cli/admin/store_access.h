@@ -2,7 +2,7 @@
 #pragma once
 
 #include "daemon/store_access.h"
-#include "localnet/network_folder.h"
+#include "localnet/network_directory.h"
 #include "terminal/command.h"
 
 namespace zef::cli {
@@ -20,7 +20,7 @@ struct NamedStore {
   if (dir.empty() == url.empty())
     return terminal::invalid_usage("specify either a local network with --dir or a validator's store with --store");
   if (dir.empty()) return std::vector<NamedStore>{{"", url, {}}};
-  ZEF_TRY_ASSIGN(const auto& folder, localnet::NetworkFolder::view(dir));
+  ZEF_TRY_ASSIGN(const auto& folder, localnet::NetworkDirectory::view(dir));
   const std::uint64_t count = folder.settings.validators;
   if (validator >= count)
     return terminal::invalid_usage("--validator {}: this network has validators 0 to {}", *validator, count - 1);

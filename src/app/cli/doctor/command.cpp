@@ -1,6 +1,6 @@
 #include "cli/commands.h"
 #include "cli/doctor/bundle.h"
-#include "localnet/network_folder.h"
+#include "localnet/network_directory.h"
 
 namespace zef::cli {
 
@@ -17,7 +17,7 @@ Result<void> complete_for_doctor(DoctorFlags& flags) {
   if (!flags.bundle.empty()) ZEF_TRY(require_absent(flags.bundle));
   ZEF_TRY(flags.complete());
   if (flags.dir.empty() || !flags.key.key.empty() || !flags.signer.empty()) return {};
-  ZEF_TRY_ASSIGN(const auto& folder, localnet::NetworkFolder::view(flags.dir));
+  ZEF_TRY_ASSIGN(const auto& folder, localnet::NetworkDirectory::view(flags.dir));
   flags.key.key = folder.key_path(flags.validator);
   flags.key.passphrase.file = folder.passphrase_path();
   flags.newcomer = true;  // a local network starts its newcomers without being told

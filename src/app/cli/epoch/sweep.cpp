@@ -7,7 +7,7 @@
 #include "cli/epoch/flags.h"
 #include "client/sweeper.h"
 #include "daemon/validator_key.h"
-#include "localnet/network_folder.h"
+#include "localnet/network_directory.h"
 #include "reconfig/swept.h"
 
 namespace zef::cli {
@@ -32,7 +32,7 @@ std::size_t remaining_founder(const protocol::Network& network) {
 // The key that ends abandoned instances. A local network supplies one by default.
 Result<std::optional<crypto::SigningKey>> member_key(SweepFlags flags, const protocol::Network& network) {
   if (flags.key.key.empty() && !flags.network.dir.empty()) {
-    ZEF_TRY_ASSIGN(const auto& folder, localnet::NetworkFolder::view(flags.network.dir));
+    ZEF_TRY_ASSIGN(const auto& folder, localnet::NetworkDirectory::view(flags.network.dir));
     flags.key.key = folder.key_path(remaining_founder(network)).string();
     flags.key.passphrase.file = folder.passphrase_path();
   }

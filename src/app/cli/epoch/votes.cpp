@@ -9,7 +9,7 @@
 #include "daemon/process.h"
 #include "ledger/epochs.h"
 #include "ledger/voting.h"
-#include "localnet/network_folder.h"
+#include "localnet/network_directory.h"
 #include "localnet/store_pin.h"
 #include "signer/remote_signer.h"
 #include "worker/lost_votes_record.h"
@@ -106,7 +106,7 @@ Result<std::vector<Voter>> voters_of(const VoterFlags& flags) {
   if (flags.dir.empty())
     return std::vector<Voter>{{flags.store, flags.guard, flags.key, /*may_have_left=*/false, {}, flags.anchor}};
   std::vector<Voter> voters;
-  ZEF_TRY_ASSIGN(const auto& folder, localnet::NetworkFolder::view(flags.dir));
+  ZEF_TRY_ASSIGN(const auto& folder, localnet::NetworkDirectory::view(flags.dir));
   for (std::size_t i = 0; i < folder.settings.validators; ++i) {
     daemon::KeyFlags key{.key = folder.key_path(i).string(), .passphrase = {}};
     key.passphrase.file = folder.passphrase_path();
@@ -142,7 +142,7 @@ void VoterFlags::add_to(CLI::App& app) {
 Result<Ballots> Ballots::open(const VoterFlags& given) {
   VoterFlags flags = given;
   if (!flags.dir.empty()) {
-    ZEF_TRY_ASSIGN(const auto& folder, localnet::NetworkFolder::view(flags.dir));
+    ZEF_TRY_ASSIGN(const auto& folder, localnet::NetworkDirectory::view(flags.dir));
     flags.genesis = folder.genesis_path();
     flags.network = folder.network_path();
   }

@@ -1,4 +1,4 @@
-#include "localnet/scratch_folder.h"
+#include "localnet/scratch_directory.h"
 
 #include <fmt/core.h>
 
@@ -10,25 +10,25 @@ namespace zef::localnet {
 
 namespace fs = std::filesystem;
 
-Result<std::unique_ptr<ScratchFolder>> ScratchFolder::make(std::string_view what) {
+Result<std::unique_ptr<ScratchDirectory>> ScratchDirectory::make(std::string_view what) {
   std::error_code error;
   const fs::path base = fs::temp_directory_path(error);
   std::string name = ((error ? fs::path("/tmp") : base) / fmt::format("zef-{}-XXXXXX", what)).string();
   if (::mkdtemp(name.data()) == nullptr)
     return fail(ErrorKind::io,
                 fmt::format("cannot create the temporary directory {}; set TMPDIR to a writable directory", name));
-  auto folder = std::make_unique<ScratchFolder>();
-  folder->path_ = name;
-  return folder;
+  auto directory = std::make_unique<ScratchDirectory>();
+  directory->path_ = name;
+  return directory;
 }
 
-ScratchFolder::~ScratchFolder() {
+ScratchDirectory::~ScratchDirectory() {
   std::error_code ignored;
   if (!path_.empty()) fs::remove_all(path_, ignored);
   if (!store_.empty()) fs::remove_all(store_, ignored);
 }
 
-std::string ScratchFolder::store_url(const std::string& asked) {
+std::string ScratchDirectory::store_url(const std::string& asked) {
   const std::string url = store::part_of_store(asked, path_.filename().string());
   if (const auto directory = store::directory_of_store(url)) store_ = *directory;
   return url;

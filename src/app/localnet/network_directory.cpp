@@ -1,4 +1,4 @@
-#include "localnet/network_folder.h"
+#include "localnet/network_directory.h"
 
 #include <fmt/core.h>
 
@@ -197,8 +197,8 @@ crypto::SigningKey derive_account_key(ByteView seed, std::uint64_t account) {
   return crypto::SigningKey::from_seed(crypto::sha256(message).view());
 }
 
-Result<NetworkFolder> NetworkFolder::open(const fs::path& dir, const LocalNetworkOptions& options,
-                                          const LocalNetworkProgress& progress, WallTime now) {
+Result<NetworkDirectory> NetworkDirectory::open(const fs::path& dir, const LocalNetworkOptions& options,
+                                                const LocalNetworkProgress& progress, WallTime now) {
   std::error_code error;
   const fs::path absolute = fs::absolute(dir, error).lexically_normal();
   if (error || dir.empty()) return fail(ErrorKind::invalid_input, "specify a directory for the network");
@@ -217,28 +217,28 @@ Result<NetworkFolder> NetworkFolder::open(const fs::path& dir, const LocalNetwor
                 fmt::format("another process uses {}; stop it first, or use another directory", absolute.string()));
   if (!lock) return std::unexpected(lock.error());
 
-  NetworkFolder folder(absolute, std::move(*lock));
+  NetworkDirectory directory(absolute, std::move(*lock));
   // Looked at again under the lock: another process may just have made it.
   const bool is_made = fs::exists(absolute / "net.json", error);
-  ZEF_TRY(is_made ? folder.load(options) : folder.make(options, progress, now));
-  if (auto store = store::check_store_url(folder.store_url(0)); !store)
+  ZEF_TRY(is_made ? directory.load(options) : directory.make(options, progress, now));
+  if (auto store = store::check_store_url(directory.store_url(0)); !store)
     return fail(ErrorKind::invalid_input, "the directory's path is not valid in a store URL: " + store.error().message);
-  ZEF_TRY(apply_run_options(options, folder.settings));
-  for (std::size_t i = 0; i < folder.settings.validators; ++i) ZEF_TRY(folder.make_certificates(i));
-  return folder;
+  ZEF_TRY(apply_run_options(options, directory.settings));
+  for (std::size_t i = 0; i < directory.settings.validators; ++i) ZEF_TRY(directory.make_certificates(i));
+  return directory;
 }
 
-Result<NetworkFolder> NetworkFolder::view(const fs::path& dir) {
+Result<NetworkDirectory> NetworkDirectory::view(const fs::path& dir) {
   std::error_code error;
-  NetworkFolder folder(fs::absolute(dir, error).lexically_normal(), std::nullopt);
-  if (!fs::exists(folder.dir / "net.json", error))
+  NetworkDirectory directory(fs::absolute(dir, error).lexically_normal(), std::nullopt);
+  if (!fs::exists(directory.dir / "net.json", error))
     return fail(ErrorKind::not_found,
-                fmt::format("there is no network in {}; create one with 'zef net up --dir'", folder.dir.string()));
-  ZEF_TRY(folder.load_settings());
-  return folder;
+                fmt::format("there is no network in {}; create one with 'zef net up --dir'", directory.dir.string()));
+  ZEF_TRY(directory.load_settings());
+  return directory;
 }
 
-Result<void> NetworkFolder::load_settings() {
+Result<void> NetworkDirectory::load_settings() {
   const fs::path file = dir / "net.json";
   ZEF_TRY_ASSIGN(const auto& text, files::read_file(file, 1U << 20));
   auto parsed = codec::from_json<LocalNetworkSettings>(as_text(text));
@@ -253,7 +253,7 @@ Result<void> NetworkFolder::load_settings() {
   return {};
 }
 
-Result<void> NetworkFolder::load(const LocalNetworkOptions& options) {
+Result<void> NetworkDirectory::load(const LocalNetworkOptions& options) {
   ZEF_TRY(load_settings());
   ZEF_TRY_ASSIGN(genesis, client::read_known_genesis(genesis_path()));
   const protocol::Network network(genesis);
@@ -270,8 +270,8 @@ Result<void> NetworkFolder::load(const LocalNetworkOptions& options) {
   return check_same(options, settings, genesis, dir);
 }
 
-Result<void> NetworkFolder::make(const LocalNetworkOptions& options, const LocalNetworkProgress& progress,
-                                 WallTime now) {
+Result<void> NetworkDirectory::make(const LocalNetworkOptions& options, const LocalNetworkProgress& progress,
+                                    WallTime now) {
   ZEF_TRY_ASSIGN(settings, settings_of(options));
   ZEF_TRY(files::write_file(dir / "making", {}));
   ZEF_TRY(remove_half(dir));
@@ -309,18 +309,18 @@ Result<void> NetworkFolder::make(const LocalNetworkOptions& options, const Local
   return {};
 }
 
-Result<protocol::PublicKey> NetworkFolder::make_validator(std::size_t validator,
-                                                          const crypto::SecretBytes& passphrase) {
-  const fs::path folder = validator_path(validator);
-  for (const fs::path& made : {folder, folder / "logs"}) ZEF_TRY(files::make_directory(made));
+Result<protocol::PublicKey> NetworkDirectory::make_validator(std::size_t validator,
+                                                             const crypto::SecretBytes& passphrase) {
+  const fs::path directory = validator_path(validator);
+  for (const fs::path& made : {directory, directory / "logs"}) ZEF_TRY(files::make_directory(made));
   const auto key = crypto::SigningKey::generate();
   ZEF_TRY(crypto::write_sealed_file(key_path(validator), key, passphrase, seal_parameters));
-  ZEF_TRY(net::make_internal_ca(folder / "tls"));
+  ZEF_TRY(net::make_internal_ca(directory / "tls"));
   ZEF_TRY(make_certificates(validator));
   return key.public_key();
 }
 
-Result<void> NetworkFolder::make_certificates(std::size_t validator) {
+Result<void> NetworkDirectory::make_certificates(std::size_t validator) {
   std::vector<std::string> names{"controller", "signer"};
   for (std::size_t worker = 0; worker < settings.workers_max; ++worker) names.push_back(worker_name(worker));
   for (const std::string& name : names) {
@@ -331,21 +331,21 @@ Result<void> NetworkFolder::make_certificates(std::size_t validator) {
   return {};
 }
 
-Result<void> NetworkFolder::add_newcomer(protocol::ValidatorIndex place) {
+Result<void> NetworkDirectory::add_newcomer(protocol::ValidatorIndex seat) {
   const std::size_t number = endpoints.validators.size();
   ZEF_TRY_ASSIGN(const auto& passphrase, crypto::passphrase_from_file(passphrase_path()));
   ZEF_TRY(make_validator(number, passphrase));
   net::SystemRng rng;
   ZEF_TRY_ASSIGN(const auto& ports, free_ports(1, rng));
-  endpoints.validators.push_back({.index = place,
+  endpoints.validators.push_back({.index = seat,
                                   .name = fmt::format("validator-{}", number),
                                   .address = fmt::format("127.0.0.1:{}", ports.front())});
   return {};
 }
 
-Result<std::vector<crypto::SigningKey>> NetworkFolder::make_account_keys(std::uint64_t count,
-                                                                         const crypto::RecoveryPhrase& phrase,
-                                                                         const LocalNetworkProgress& progress) {
+Result<std::vector<crypto::SigningKey>> NetworkDirectory::make_account_keys(std::uint64_t count,
+                                                                            const crypto::RecoveryPhrase& phrase,
+                                                                            const LocalNetworkProgress& progress) {
   std::optional<crypto::SecretBytes> seed;
   if (!settings.wallet) {
     Bytes fresh(seed_bytes);
@@ -365,7 +365,7 @@ Result<std::vector<crypto::SigningKey>> NetworkFolder::make_account_keys(std::ui
   return keys;
 }
 
-Result<void> NetworkFolder::make_endpoints() {
+Result<void> NetworkDirectory::make_endpoints() {
   net::SystemRng rng;
   ZEF_TRY_ASSIGN(const auto& ports, free_ports(settings.validators, rng));
   endpoints.network = settings.network;
@@ -376,8 +376,8 @@ Result<void> NetworkFolder::make_endpoints() {
   return client::write_network_file(network_path(), endpoints);
 }
 
-Result<void> NetworkFolder::make_wallet(const crypto::SecretBytes& passphrase, std::vector<crypto::SigningKey> keys,
-                                        const crypto::RecoveryPhrase& phrase, WallTime now) {
+Result<void> NetworkDirectory::make_wallet(const crypto::SecretBytes& passphrase, std::vector<crypto::SigningKey> keys,
+                                           const crypto::RecoveryPhrase& phrase, WallTime now) {
   const protocol::Network network(genesis);
   std::vector<wallet::NewAccount> accounts;
   for (std::uint64_t i = 0; i < keys.size(); ++i)
@@ -391,27 +391,27 @@ Result<void> NetworkFolder::make_wallet(const crypto::SecretBytes& passphrase, s
                                 phrase);
 }
 
-fs::path NetworkFolder::genesis_path() const {
+fs::path NetworkDirectory::genesis_path() const {
   return dir / (settings.accounts > json_genesis_accounts_max ? "genesis.bcs" : "genesis.json");
 }
-fs::path NetworkFolder::validator_path(std::size_t validator) const {
+fs::path NetworkDirectory::validator_path(std::size_t validator) const {
   return dir / fmt::format("validator-{}", validator);
 }
-fs::path NetworkFolder::log_path(std::size_t validator, std::string_view process) const {
+fs::path NetworkDirectory::log_path(std::size_t validator, std::string_view process) const {
   return validator_path(validator) / "logs" / fmt::format("{}.log", process);
 }
-std::string NetworkFolder::store_url(std::size_t validator) const {
+std::string NetworkDirectory::store_url(std::size_t validator) const {
   if (settings.store.empty()) return "file://" + (validator_path(validator) / "store").string();
   return store::part_of_store(settings.store, fmt::format("validator-{}", validator));
 }
-Result<crypto::SecretBytes> NetworkFolder::read_seed() const {
+Result<crypto::SecretBytes> NetworkDirectory::read_seed() const {
   auto seed = crypto::read_private_file(dir / "accounts.seed", seed_bytes);
   if (seed && seed->size() != seed_bytes)
     return fail(ErrorKind::corrupt, (dir / "accounts.seed").string() + " is not 32 bytes long");
   return seed;
 }
 
-Result<void> NetworkFolder::record_faucet(const std::string& url) const {
+Result<void> NetworkDirectory::record_faucet(const std::string& url) const {
   const fs::path path = dir / "faucet.url";
   if (!url.empty()) return files::write_file(path, as_bytes(url + "\n"));
   std::error_code error;
@@ -420,7 +420,7 @@ Result<void> NetworkFolder::record_faucet(const std::string& url) const {
   return {};
 }
 
-Result<void> NetworkFolder::make_operator_token() const {
+Result<void> NetworkDirectory::make_operator_token() const {
   std::error_code ignored;
   if (fs::exists(operator_token_path(), ignored)) return {};
   return write_random_secret(operator_token_path());

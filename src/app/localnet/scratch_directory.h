@@ -10,14 +10,14 @@
 
 namespace zef::localnet {
 
-class ScratchFolder {
+class ScratchDirectory {
  public:
   // Its name begins with "zef-<what>-". Error: io.
-  [[nodiscard]] static Result<std::unique_ptr<ScratchFolder>> make(std::string_view what);
-  ScratchFolder() = default;
-  ScratchFolder(const ScratchFolder&) = delete;
-  ScratchFolder& operator=(const ScratchFolder&) = delete;
-  ~ScratchFolder();
+  [[nodiscard]] static Result<std::unique_ptr<ScratchDirectory>> make(std::string_view what);
+  ScratchDirectory() = default;
+  ScratchDirectory(const ScratchDirectory&) = delete;
+  ScratchDirectory& operator=(const ScratchDirectory&) = delete;
+  ~ScratchDirectory();
 
   // In the store that was asked for: stores belong to one network.
   [[nodiscard]] std::string store_url(const std::string& asked);

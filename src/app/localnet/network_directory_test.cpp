@@ -1,4 +1,4 @@
-#include "localnet/network_folder.h"
+#include "localnet/network_directory.h"
 
 #include <gtest/gtest.h>
 #include <sys/stat.h>
@@ -25,8 +25,8 @@ LocalNetworkOptions small() {
   return options;
 }
 
-Result<NetworkFolder> open(const fs::path& dir, const LocalNetworkOptions& options = {}) {
-  return NetworkFolder::open(dir, options, {}, WallTime(std::chrono::seconds(1)));
+Result<NetworkDirectory> open(const fs::path& dir, const LocalNetworkOptions& options = {}) {
+  return NetworkDirectory::open(dir, options, {}, WallTime(std::chrono::seconds(1)));
 }
 
 unsigned mode_of(const fs::path& path) {
@@ -35,25 +35,25 @@ unsigned mode_of(const fs::path& path) {
   return status.st_mode & 0777U;
 }
 
-TEST(NetworkFolder, a_new_folder_holds_a_whole_network) {
+TEST(NetworkDirectory, a_new_folder_holds_a_whole_network) {
   const TempDirectory temp;
-  const auto folder = open(temp.path() / "net", small());
-  ASSERT_TRUE(folder) << folder.error().message;
-  EXPECT_TRUE(folder->is_new);
-  EXPECT_EQ(folder->genesis.validators.size(), 2U);
-  EXPECT_EQ(folder->genesis.accounts.size(), 5U);
-  EXPECT_EQ(protocol::supply_of(folder->genesis), 3000);
-  EXPECT_EQ(folder->genesis.validators[1].reward_account.text(), "4");
+  const auto directory = open(temp.path() / "net", small());
+  ASSERT_TRUE(directory) << directory.error().message;
+  EXPECT_TRUE(directory->is_new);
+  EXPECT_EQ(directory->genesis.validators.size(), 2U);
+  EXPECT_EQ(directory->genesis.accounts.size(), 5U);
+  EXPECT_EQ(protocol::supply_of(directory->genesis), 3000);
+  EXPECT_EQ(directory->genesis.validators[1].reward_account.text(), "4");
   for (const char* file : {"genesis.json", "network.json", "net.json", "wallet.sqlite", "validator-1/tls/w0.pem"})
-    EXPECT_TRUE(fs::exists(folder->dir / file)) << file;
+    EXPECT_TRUE(fs::exists(directory->dir / file)) << file;
   for (const char* file : {"passphrase", "validator-0/key", "validator-0/tls/w0.key"})
-    EXPECT_EQ(mode_of(folder->dir / file), 0600U) << file;
-  EXPECT_EQ(mode_of(folder->dir), 0700U);
-  EXPECT_FALSE(fs::exists(folder->dir / "making"));
-  EXPECT_NE(folder->endpoints.validators[0].address, folder->endpoints.validators[1].address);
+    EXPECT_EQ(mode_of(directory->dir / file), 0600U) << file;
+  EXPECT_EQ(mode_of(directory->dir), 0700U);
+  EXPECT_FALSE(fs::exists(directory->dir / "making"));
+  EXPECT_NE(directory->endpoints.validators[0].address, directory->endpoints.validators[1].address);
 }
 
-TEST(NetworkFolder, opening_it_again_finds_the_same_network) {
+TEST(NetworkDirectory, opening_it_again_finds_the_same_network) {
   const TempDirectory temp;
   const auto id = open(temp.path(), small())->settings.network;
   {
@@ -65,27 +65,27 @@ TEST(NetworkFolder, opening_it_again_finds_the_same_network) {
   EXPECT_TRUE(open(temp.path(), small())) << "the same options do not contradict it";
 }
 
-TEST(NetworkFolder, a_newcomer_has_all_that_the_others_have_and_the_place_that_it_takes) {
+TEST(NetworkDirectory, a_newcomer_has_all_that_the_others_have_and_the_place_that_it_takes) {
   const TempDirectory temp;
   {
-    auto folder = open(temp.path(), small());
-    ASSERT_TRUE(folder) << folder.error().message;
-    const auto added = folder->add_newcomer(protocol::ValidatorIndex(1));
+    auto directory = open(temp.path(), small());
+    ASSERT_TRUE(directory) << directory.error().message;
+    const auto added = directory->add_newcomer(protocol::ValidatorIndex(1));
     ASSERT_TRUE(added) << added.error().message;
-    EXPECT_FALSE(folder->is_newcomer(1));
-    EXPECT_TRUE(folder->is_newcomer(2));
-    EXPECT_EQ(mode_of(folder->key_path(2)), 0600U);
-    EXPECT_TRUE(fs::exists(folder->tls_path(2) / "w0.pem"));
-    ASSERT_EQ(folder->endpoints.validators.size(), 3U);
-    EXPECT_EQ(folder->endpoints.validators[2].index, protocol::ValidatorIndex(1));
-    EXPECT_NE(folder->endpoints.validators[2].address, folder->endpoints.validators[1].address);
+    EXPECT_FALSE(directory->is_newcomer(1));
+    EXPECT_TRUE(directory->is_newcomer(2));
+    EXPECT_EQ(mode_of(directory->key_path(2)), 0600U);
+    EXPECT_TRUE(fs::exists(directory->tls_path(2) / "w0.pem"));
+    ASSERT_EQ(directory->endpoints.validators.size(), 3U);
+    EXPECT_EQ(directory->endpoints.validators[2].index, protocol::ValidatorIndex(1));
+    EXPECT_NE(directory->endpoints.validators[2].address, directory->endpoints.validators[1].address);
   }
   const auto again = open(temp.path());
   ASSERT_TRUE(again) << again.error().message;
   EXPECT_EQ(again->endpoints.validators.size(), 2U);
 }
 
-TEST(NetworkFolder, options_that_contradict_it_are_named) {
+TEST(NetworkDirectory, options_that_contradict_it_are_named) {
   const TempDirectory temp;
   ASSERT_TRUE(open(temp.path(), small()));
   LocalNetworkOptions options;
@@ -99,7 +99,7 @@ TEST(NetworkFolder, options_that_contradict_it_are_named) {
   EXPECT_FALSE(open(temp.path(), moved));
 }
 
-TEST(NetworkFolder, a_second_process_is_refused) {
+TEST(NetworkDirectory, a_second_process_is_refused) {
   const TempDirectory temp;
   const auto first = open(temp.path(), small());
   ASSERT_TRUE(first);
@@ -109,7 +109,7 @@ TEST(NetworkFolder, a_second_process_is_refused) {
   EXPECT_NE(second.error().message.find("another process uses"), std::string::npos);
 }
 
-TEST(NetworkFolder, a_folder_with_other_things_is_left_alone) {
+TEST(NetworkDirectory, a_folder_with_other_things_is_left_alone) {
   const TempDirectory temp;
   std::ofstream(temp / "letter.txt") << "dear";
   const auto opened = open(temp.path());
@@ -118,7 +118,7 @@ TEST(NetworkFolder, a_folder_with_other_things_is_left_alone) {
   EXPECT_EQ(std::distance(fs::directory_iterator(temp.path()), fs::directory_iterator()), 1);
 }
 
-TEST(NetworkFolder, an_interrupted_making_begins_again) {
+TEST(NetworkDirectory, an_interrupted_making_begins_again) {
   const TempDirectory temp;
   const auto id = open(temp.path(), small())->settings.network;
   fs::remove(temp.path() / "net.json");  // as if it had been killed before its last step
@@ -129,14 +129,14 @@ TEST(NetworkFolder, an_interrupted_making_begins_again) {
   EXPECT_NE(again->settings.network, id);
 }
 
-TEST(NetworkFolder, a_making_interrupted_at_its_first_step_begins_again) {
+TEST(NetworkDirectory, a_making_interrupted_at_its_first_step_begins_again) {
   const TempDirectory temp;
   std::ofstream(temp / "lock").close();
   std::ofstream(temp / "making.new").close();
   EXPECT_TRUE(open(temp.path(), small()));
 }
 
-TEST(NetworkFolder, a_genesis_of_another_network_is_refused) {
+TEST(NetworkDirectory, a_genesis_of_another_network_is_refused) {
   const TempDirectory one;
   const TempDirectory two;
   ASSERT_TRUE(open(one.path(), small()));
@@ -147,21 +147,21 @@ TEST(NetworkFolder, a_genesis_of_another_network_is_refused) {
   EXPECT_EQ(opened.error().kind, ErrorKind::refused);
 }
 
-TEST(NetworkFolder, without_a_wallet_keys_come_from_the_seed) {
+TEST(NetworkDirectory, without_a_wallet_keys_come_from_the_seed) {
   const TempDirectory temp;
   LocalNetworkOptions options = small();
   options.wallet = false;
-  const auto folder = open(temp.path(), options);
-  ASSERT_TRUE(folder) << folder.error().message;
-  EXPECT_FALSE(fs::exists(folder->wallet_path()));
+  const auto directory = open(temp.path(), options);
+  ASSERT_TRUE(directory) << directory.error().message;
+  EXPECT_FALSE(fs::exists(directory->wallet_path()));
   EXPECT_EQ(mode_of(temp.path() / "accounts.seed"), 0600U);
-  const auto seed = folder->read_seed();
+  const auto seed = directory->read_seed();
   ASSERT_TRUE(seed);
   for (std::uint64_t i = 0; i < 5; ++i)
-    EXPECT_EQ(derive_account_key(seed->view(), i).public_key(), folder->genesis.accounts[i].owner) << i;
+    EXPECT_EQ(derive_account_key(seed->view(), i).public_key(), directory->genesis.accounts[i].owner) << i;
 }
 
-TEST(NetworkFolder, numbers_and_stores_out_of_range_make_nothing) {
+TEST(NetworkDirectory, numbers_and_stores_out_of_range_make_nothing) {
   const TempDirectory temp;
   for (const auto& change : std::vector<std::function<void(LocalNetworkOptions&)>>{
            [](auto& o) { o.validators = 0; }, [](auto& o) { o.validators = 33; }, [](auto& o) { o.workers = 0; },
@@ -176,14 +176,14 @@ TEST(NetworkFolder, numbers_and_stores_out_of_range_make_nothing) {
   }
 }
 
-TEST(NetworkFolder, each_validator_has_a_store_of_its_own) {
+TEST(NetworkDirectory, each_validator_has_a_store_of_its_own) {
   const TempDirectory temp;
   LocalNetworkOptions options = small();
   options.store = "file://" + (temp / "stores");
-  const auto folder = open(temp.path() / "net", options);
-  ASSERT_TRUE(folder) << folder.error().message;
-  EXPECT_EQ(folder->store_url(0), *options.store + "/validator-0");
-  EXPECT_EQ(folder->store_url(1), *options.store + "/validator-1");
+  const auto directory = open(temp.path() / "net", options);
+  ASSERT_TRUE(directory) << directory.error().message;
+  EXPECT_EQ(directory->store_url(0), *options.store + "/validator-0");
+  EXPECT_EQ(directory->store_url(1), *options.store + "/validator-1");
   EXPECT_FALSE(fs::exists(temp.path() / "stores")) << "stores are touched when processes start";
 }
 

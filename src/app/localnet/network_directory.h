@@ -100,14 +100,15 @@ inline constexpr std::string_view local_network_format = "zefchain-local-network
 // `what` like "making keys"; `total` 0: unknown.
 using LocalNetworkProgress = std::function<void(std::string_view what, std::uint64_t done, std::uint64_t total)>;
 
-class NetworkFolder {
+class NetworkDirectory {
  public:
   // See LocalNetwork::open.
-  [[nodiscard]] static Result<NetworkFolder> open(const std::filesystem::path& dir, const LocalNetworkOptions& options,
-                                                  const LocalNetworkProgress& progress, WallTime now);
+  [[nodiscard]] static Result<NetworkDirectory> open(const std::filesystem::path& dir,
+                                                     const LocalNetworkOptions& options,
+                                                     const LocalNetworkProgress& progress, WallTime now);
 
   // Of a network that may run: takes no lock, makes nothing, and knows the settings only.
-  [[nodiscard]] static Result<NetworkFolder> view(const std::filesystem::path& dir);
+  [[nodiscard]] static Result<NetworkDirectory> view(const std::filesystem::path& dir);
 
   [[nodiscard]] std::filesystem::path genesis_path() const;
   [[nodiscard]] std::filesystem::path network_path() const { return dir / "network.json"; }
@@ -139,7 +140,7 @@ class NetworkFolder {
 
   // A validator that takes this place in the committee with a later epoch: its key, its certificates, and its address as the
   // last one of `endpoints`. Neither net.json nor network.json names it. Errors: io.
-  [[nodiscard]] Result<void> add_newcomer(protocol::ValidatorIndex place);
+  [[nodiscard]] Result<void> add_newcomer(protocol::ValidatorIndex seat);
 
   std::filesystem::path dir;  // absolute
   bool is_new = false;
@@ -148,7 +149,7 @@ class NetworkFolder {
   client::NetworkFile endpoints;
 
  private:
-  NetworkFolder(std::filesystem::path absolute, std::optional<files::FileLock> lock)
+  NetworkDirectory(std::filesystem::path absolute, std::optional<files::FileLock> lock)
       : dir(std::move(absolute)), lock_(std::move(lock)) {}
 
   Result<void> load_settings();
