@@ -31,8 +31,8 @@ Task<std::optional<Page>> read_page(Executor& executor, std::function<Task<clien
 
 }  // namespace
 
-bool is_overload(const client::ValidatorError& complaint) {
-  const auto* refusal = std::get_if<Refusal>(&complaint);
+bool is_overload(const client::ValidatorError& error) {
+  const auto* refusal = std::get_if<Refusal>(&error);
   return refusal != nullptr && std::holds_alternative<Overloaded>(*refusal);
 }
 
@@ -47,7 +47,7 @@ void Acknowledged::add(const Request& request) {
 
 Task<void> Acknowledged::compare(Executor& executor, client::ValidatorConnection& validator, Uid account,
                                  DrillFindings& found) const {
-  Past past = accounts_.contains(account) ? accounts_.at(account) : Past();
+  AccountHistory history = accounts_.contains(account) ? accounts_.at(account) : AccountHistory();
   std::vector<Hash> there;
   for (std::optional<SequenceNumber> from = SequenceNumber(0); from;) {
     const auto got = co_await read_page<ExecutedPage>(
@@ -59,11 +59,11 @@ Task<void> Acknowledged::compare(Executor& executor, client::ValidatorConnection
           if (item.request->sequence_number.value() == there.size()) there.push_back(item.hash);
     from = got->more_from;
   }
-  const auto [extra, missing] = std::ranges::mismatch(there, past.executed);
-  found.lost += static_cast<std::uint64_t>(past.executed.end() - missing);
+  const auto [extra, missing] = std::ranges::mismatch(there, history.executed);
+  found.lost += static_cast<std::uint64_t>(history.executed.end() - missing);
   found.duplicated += static_cast<std::uint64_t>(there.end() - extra);
 
-  Credits& expected = past.received;
+  Credits& expected = history.received;
   for (std::uint64_t from = 0;;) {
     const auto got = co_await read_page<ReceivedPage>(
         executor, [&] { return validator.received(account, from, page, recheck_time_max); }, found);

@@ -25,15 +25,15 @@ class Acknowledged {
 
  private:
   using Credits = std::map<std::pair<protocol::Uid, protocol::SequenceNumber>, protocol::Amount>;
-  struct Past {
+  struct AccountHistory {
     std::vector<protocol::Hash> executed;  // requests by number
     Credits received;
   };
   const protocol::Network& network_;
-  std::map<protocol::Uid, Past> accounts_;
+  std::map<protocol::Uid, AccountHistory> accounts_;
 };
 
 // To be told to come back later is no error.
-[[nodiscard]] bool is_overload(const client::ValidatorError& complaint);
+[[nodiscard]] bool is_overload(const client::ValidatorError& error);
 
 }  // namespace zef::drills

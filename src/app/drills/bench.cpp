@@ -269,7 +269,7 @@ void add_bench_command(Program& program) {
   add_bench_accounts_command(program, app);
   add_bench_core_command(program, app);
   add_bench_cost_command(program, app);
-  add_bench_past_command(program, app);
+  add_bench_history_command(program, app);
   add_bench_scale_command(program, app);
 }
 

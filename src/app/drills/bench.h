@@ -13,7 +13,7 @@ void add_bench_command(terminal::Program& program);
 void add_bench_accounts_command(terminal::Program& program, CLI::App& bench);
 void add_bench_core_command(terminal::Program& program, CLI::App& bench);
 void add_bench_cost_command(terminal::Program& program, CLI::App& bench);
-void add_bench_past_command(terminal::Program& program, CLI::App& bench);
+void add_bench_history_command(terminal::Program& program, CLI::App& bench);
 void add_bench_scale_command(terminal::Program& program, CLI::App& bench);
 
 }  // namespace zef::drills

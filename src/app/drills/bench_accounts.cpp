@@ -54,7 +54,7 @@ class AccountsBench : public Testbed {
     const auto wants = [this](const char* part) { return std::ranges::count(flags_.parts, part) > 0; };
     ZEF_CO_TRY(co_await network->start_validator(0));
     connect(network->addresses().front());
-    ZEF_CO_TRY(co_await pay_while(false, [this] { return active_turn_ < active; }));
+    ZEF_CO_TRY(co_await pay_while(false, [this] { return next_active_ < active; }));
     if (wants("failover")) ZEF_CO_TRY(co_await measure_failover());
     co_await network->stop();
     if (wants("wake")) ZEF_CO_TRY(co_await measure_wakes());
@@ -151,7 +151,7 @@ class AccountsBench : public Testbed {
   Pairs draw(bool cold, std::size_t count) {
     Pairs pairs;
     while (pairs.size() < count) {
-      const std::uint32_t from = state_->payer(cold ? cold_turn_++ : active_turn_++ % active),
+      const std::uint32_t from = state_->payer(cold ? next_cold_++ : next_active_++ % active),
                           to = state_->random_account();
       if (paying_.insert(from).second) pairs.emplace_back(from, cold ? to : state_->payer(to % active));
     }
@@ -292,7 +292,7 @@ class AccountsBench : public Testbed {
   std::unique_ptr<SingleProcess> single_;
   std::unique_ptr<net::RpcClient> client_;
   std::set<std::uint32_t> paying_;
-  std::uint64_t active_turn_ = 0, cold_turn_ = active, paid_ = 0;
+  std::uint64_t next_active_ = 0, next_cold_ = active, paid_ = 0;
   codec::Json results_;
 };
 

@@ -77,7 +77,7 @@ void add_bench_core_command(Program& program, CLI::App& bench) {
   add_number(app, "--accounts", flags->options.accounts, 16, 1'000'000,
              "Number of accounts; each makes one transfer per round");
   add_number(app, "--rounds", flags->options.rounds, 2, 1000, "Number of rounds; the first is a warm-up");
-  add_number(app, "--turn", flags->options.turn, 2, 65536, "Number of messages per worker tick");
+  add_number(app, "--turn", flags->options.tick_size, 2, 65536, "Number of messages per worker tick");
   add_number(app, "--vote-batches", flags->vote_batches, 1, 65536,
              "Number of votes that another validator signs together; one run per value");
   add_number(app, "--idle-accounts", flags->options.idle_accounts, 1000, 100'000'000,

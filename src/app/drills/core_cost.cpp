@@ -117,7 +117,7 @@ class Inside {
   }
 
   // One turn: these frames come in; whatever is durable leaves.
-  void turn(std::span<const Bytes> frames) {
+  void tick(std::span<const Bytes> frames) {
     stages_.enter(worker::Stage::decode);
     for (const Bytes& frame : frames) {
       auto query = codec::decode<Query>(frame);
@@ -281,15 +281,15 @@ Result<CoreBenchResult> run_core_bench(const CoreBenchOptions& options) {
   std::vector<double> by_libsodium;
   std::vector<double> by_many;
   std::vector<double> ratios;
-  const std::size_t half = std::max<std::size_t>(options.turn / 2, 1);
+  const std::size_t half = std::max<std::size_t>(options.tick_size / 2, 1);
   const auto run_round = [&] {
     const MadeTransfers::Part round = outside.next_round();
     const double begin = daemon::thread_processor_us();
     for (std::size_t at = 0; at < round.orders.size(); at += half) {
       const std::size_t count = std::min(half, round.orders.size() - at);
       // The orders of this part, and their certificates a turn later, as clients send them.
-      inside.turn(std::span(round.orders).subspan(at, count));
-      inside.turn(std::span(round.proofs).subspan(at, count));
+      inside.tick(std::span(round.orders).subspan(at, count));
+      inside.tick(std::span(round.proofs).subspan(at, count));
     }
     inside.finish();
     return (daemon::thread_processor_us() - begin) / static_cast<double>(options.accounts);

@@ -21,7 +21,7 @@ struct CoreBenchOptions {
   std::size_t accounts = 2048;          // each makes `rounds` transfers
   std::size_t rounds = 6;               // the first warms up and is not counted
   std::size_t vote_batch = 64;          // leaves in each batch signature of the other validators
-  std::size_t turn = 128;               // messages in one turn of the worker
+  std::size_t tick_size = 128;          // messages in one turn of the worker
   std::size_t idle_accounts = 200'000;  // for the memory of an account that does nothing
   bool signer = false;                  // the worker's key is in a process of its own, whose time counts too
 };

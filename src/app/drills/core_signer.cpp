@@ -32,20 +32,20 @@ double processor_us_of(pid_t process) {
   return static_cast<double>(time.tv_sec) * 1e6 + static_cast<double>(time.tv_nsec) / 1e3;
 }
 
-std::string store_url(const ScratchDirectory& folder) { return "file://" + (folder.path() / "store").string(); }
+std::string store_url(const ScratchDirectory& directory) { return "file://" + (directory.path() / "store").string(); }
 
 }  // namespace
 
 Result<std::unique_ptr<CoreSigner>> CoreSigner::start(net::Loop& loop, const protocol::Genesis& genesis,
                                                       const crypto::SigningKey& key, ledger::WorkerId worker) {
   std::unique_ptr<CoreSigner> out(new CoreSigner);
-  ZEF_TRY(out->make_folder(loop, genesis, key, worker));
-  const std::filesystem::path& dir = out->folder_->path();
+  ZEF_TRY(out->make_directory(loop, genesis, key, worker));
+  const std::filesystem::path& dir = out->directory_->path();
   ZEF_TRY_ASSIGN(
       auto& process,
       ChildProcess::spawn({"signer", "--genesis", (dir / "genesis.json").string(), "--key", (dir / "key").string(),
                            "--passphrase-file", (dir / "passphrase").string(), "--tls", (dir / "tls").string(),
-                           "--store", store_url(*out->folder_), "--signatures-per-second", "1000000"},
+                           "--store", store_url(*out->directory_), "--signatures-per-second", "1000000"},
                           dir / "signer.log"));
   out->process_.emplace(std::move(process));
   ZEF_TRY_ASSIGN(const auto& address, out->wait_until_ready());
@@ -57,11 +57,11 @@ Result<std::unique_ptr<CoreSigner>> CoreSigner::start(net::Loop& loop, const pro
   return out;
 }
 
-Result<void> CoreSigner::make_folder(net::Loop& loop, const protocol::Genesis& genesis, const crypto::SigningKey& key,
-                                     ledger::WorkerId worker) {
-  ZEF_TRY_ASSIGN(auto& folder, ScratchDirectory::make("signer"));
-  folder_ = std::move(folder);
-  const std::filesystem::path& dir = folder_->path();
+Result<void> CoreSigner::make_directory(net::Loop& loop, const protocol::Genesis& genesis,
+                                        const crypto::SigningKey& key, ledger::WorkerId worker) {
+  ZEF_TRY_ASSIGN(auto& directory, ScratchDirectory::make("signer"));
+  directory_ = std::move(directory);
+  const std::filesystem::path& dir = directory_->path();
   ZEF_TRY(client::write_genesis(dir / "genesis.json", genesis));
   ZEF_TRY(files::write_private_file(dir / "passphrase", as_bytes(signer_passphrase)));
   crypto::SecretBytes secret(signer_passphrase.size());
@@ -71,7 +71,7 @@ Result<void> CoreSigner::make_folder(net::Loop& loop, const protocol::Genesis& g
   ZEF_TRY(net::make_node_certificate(dir / "tls", "signer"));
 
   net::SystemRng rng;
-  ZEF_TRY_ASSIGN(auto& store, store::open_store(loop, store_url(*folder_), {}));
+  ZEF_TRY_ASSIGN(auto& store, store::open_store(loop, store_url(*directory_), {}));
   const protocol::Network network(genesis);
   const auto index = network.committee.index_of(key.public_key());
   ZEF_CHECK(index);

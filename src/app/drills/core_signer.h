@@ -28,11 +28,11 @@ class CoreSigner {
 
  private:
   CoreSigner() = default;
-  Result<void> make_folder(net::Loop& loop, const protocol::Genesis& genesis, const crypto::SigningKey& key,
-                           ledger::WorkerId worker);
+  Result<void> make_directory(net::Loop& loop, const protocol::Genesis& genesis, const crypto::SigningKey& key,
+                              ledger::WorkerId worker);
   Result<net::Address> wait_until_ready();
 
-  std::unique_ptr<localnet::ScratchDirectory> folder_;
+  std::unique_ptr<localnet::ScratchDirectory> directory_;
   std::optional<localnet::ChildProcess> process_;
   pid_t key_process_ = 0;
   std::unique_ptr<net::Transport> transport_;

@@ -33,78 +33,78 @@ struct DemoRun : Testbed {
   std::unique_ptr<Demo> demo;
   double seconds = 0;
 
-  void say(const std::string& text) const { flags.json ? print_err(text + "\n") : print_out(text + "\n"); }
+  void print(const std::string& text) const { flags.json ? print_err(text + "\n") : print_out(text + "\n"); }
 };
 
 Result<void> open_wallet(DemoRun& stage) {
-  const NetworkDirectory& folder = stage.network->directory();
-  ZEF_TRY_ASSIGN(auto& wallet, wallet::Wallet::open(folder.wallet_path(), stage.loop, stage.network->network()));
+  const NetworkDirectory& directory = stage.network->directory();
+  ZEF_TRY_ASSIGN(auto& wallet, wallet::Wallet::open(directory.wallet_path(), stage.loop, stage.network->network()));
   stage.wallet = std::move(wallet);
-  ZEF_TRY_ASSIGN(const auto& passphrase, crypto::passphrase_from_file(folder.passphrase_path()));
+  ZEF_TRY_ASSIGN(const auto& passphrase, crypto::passphrase_from_file(directory.passphrase_path()));
   stage.wallet->connect(*stage.quorum);
   return stage.wallet->unlock(passphrase);
 }
 
 Task<Result<void>> play_demo(DemoRun& stage) {
   const MonotonicTime began = stage.loop.now();
-  stage.say(fmt::format("Starting {} validators, each with a balancer and {} workers, and {} accounts in {}.",
-                        stage.flags.validators, stage.flags.workers, demo_accounts, stage.network->dir().string()));
+  stage.print(fmt::format("Starting {} validators, each with a balancer and {} workers, and {} accounts in {}.",
+                          stage.flags.validators, stage.flags.workers, demo_accounts, stage.network->dir().string()));
   ZEF_CO_TRY(co_await stage.network->start());
-  stage.say(network_table(*stage.network));
+  stage.print(network_table(*stage.network));
   ZEF_CO_TRY(open_wallet(stage));
   stage.demo = std::make_unique<Demo>(stage.loop, *stage.network, *stage.quorum, *stage.wallet, stage.flags.payments,
-                                      [&stage](const std::string& text) { stage.say(text); });
+                                      [&stage](const std::string& text) { stage.print(text); });
   co_await stage.demo->run();
   stage.seconds = seconds_since(stage.loop, began);
   co_return Result<void>{};
 }
 
-codec::Json figures_json(const DemoRun& stage) {
-  const DemoFigures& figures = stage.demo->figures();
-  codec::Json json = {{"ok", figures.all_held()},
-                      {"payments", figures.payments},
+codec::Json results_json(const DemoRun& stage) {
+  const DemoResults& results = stage.demo->results();
+  codec::Json json = {{"ok", results.all_held()},
+                      {"payments", results.payments},
                       {"seconds", rounded(stage.seconds)},
                       {"validators", stage.flags.validators},
                       {"workers", stage.flags.workers},
-                      {"killed", figures.killed},
-                      {"operations", figures.operations},
-                      {"payments_seconds", rounded(figures.payments_seconds)},
-                      {"accounts", figures.accounts},
-                      {"swaps", figures.swaps},
-                      {"settlements", figures.settlements},
-                      {"supply_ok", figures.supply_ok},
-                      {"heads_equal", figures.heads_equal},
-                      {"balances_equal", figures.balances_equal},
-                      {"nothing_lost", figures.nothing_lost},
-                      {"quiet", figures.quiet},
-                      {"payment_ok", figures.payment_ok},
-                      {"batch_ok", figures.batch_ok},
-                      {"child_ok", figures.child_ok},
-                      {"rotation_ok", figures.rotation_ok},
-                      {"double_spend_refused", figures.double_spend_refused},
-                      {"swap_ok", figures.swap_ok},
-                      {"settlement_ok", figures.settlement_ok},
-                      {"way_out_ok", figures.way_out_ok},
-                      {"validator_down_ok", figures.validator_down_ok},
-                      {"killed_worker_ok", figures.killed_worker_ok},
-                      {"elastic_ok", figures.elastic_ok},
-                      {"problems", figures.problems}};
-  if (stage.flags.keep || !stage.flags.dir.empty() || !figures.all_held()) json["dir"] = stage.network->dir().string();
+                      {"killed", results.killed},
+                      {"operations", results.operations},
+                      {"payments_seconds", rounded(results.payments_seconds)},
+                      {"accounts", results.accounts},
+                      {"swaps", results.swaps},
+                      {"settlements", results.settlements},
+                      {"supply_ok", results.supply_ok},
+                      {"heads_equal", results.heads_equal},
+                      {"balances_equal", results.balances_equal},
+                      {"nothing_lost", results.nothing_lost},
+                      {"quiet", results.quiet},
+                      {"payment_ok", results.payment_ok},
+                      {"batch_ok", results.batch_ok},
+                      {"child_ok", results.child_ok},
+                      {"rotation_ok", results.rotation_ok},
+                      {"double_spend_refused", results.double_spend_refused},
+                      {"swap_ok", results.swap_ok},
+                      {"settlement_ok", results.settlement_ok},
+                      {"way_out_ok", results.way_out_ok},
+                      {"validator_down_ok", results.validator_down_ok},
+                      {"killed_worker_ok", results.killed_worker_ok},
+                      {"elastic_ok", results.elastic_ok},
+                      {"problems", results.problems}};
+  if (stage.flags.keep || !stage.flags.dir.empty() || !results.all_held()) json["dir"] = stage.network->dir().string();
   if (stage.flags.keep) json["gateway"] = "http://" + stage.network->validators().front().gateway->address;
   return json;
 }
 
-std::string figures_line(const DemoRun& stage) {
-  const DemoFigures& figures = stage.demo->figures();
+std::string results_line(const DemoRun& stage) {
+  const DemoResults& results = stage.demo->results();
   const auto yes = [](bool holds) { return holds ? "yes" : "NO"; };
   return fmt::format(
       "{}: {} payments, {} operations, {} swap, {} settlement, {:.1f} s, {} validators, {} workers each, {} worker "
       "killed, supply exact: {}, "
       "heads equal: {}, balances equal: {}, nothing lost: {}, double spend refused: {}\n",
-      figures.all_held() ? "all checks passed" : "SOME CHECKS FAILED", grouped(figures.payments),
-      grouped(figures.operations), figures.swaps, figures.settlements, stage.seconds, stage.flags.validators,
-      stage.flags.workers, figures.killed, yes(figures.supply_ok), yes(figures.heads_equal),
-      yes(figures.balances_equal), yes(figures.nothing_lost), yes(figures.double_spend_refused));
+      results.all_held() ? "all checks passed" : "SOME CHECKS FAILED", grouped(results.payments),
+      grouped(results.operations), results.swaps, results.settlements, stage.seconds, stage.flags.validators,
+      stage.flags.workers, results.killed, yes(results.supply_ok), yes(results.heads_equal),
+      yes(results.balances_equal), yes(results.nothing_lost), yes(results.double_spend_refused));
 }
 
 std::string how_to_go_on(const LocalNetwork& network) {
@@ -135,21 +135,21 @@ Result<ExitCode> demo(const DemoFlags& flags) {
   const std::string dir = stage.network->dir().string();
   if (!stage.network->is_new())
     return fail(ErrorKind::invalid_input, dir + " already contains a network; the demo needs a new or empty directory");
-  stage.network->on_news([&stage](const std::string& line) { stage.say("   " + line); });
+  stage.network->on_news([&stage](const std::string& line) { stage.print("   " + line); });
   const auto played = stage.run(play_demo(stage));
   if (stage.stop.asked().is_set()) return fail(ErrorKind::cancelled, "the demo was interrupted");
-  const bool held = played && stage.demo->figures().all_held();
+  const bool held = played && stage.demo->results().all_held();
   if (stage.scratch && (flags.keep || !held)) stage.scratch->keep();
   if (!played)
     return fail(played.error().kind,
                 fmt::format("{}; the logs are in {}/validator-*/logs", played.error().message, dir));
 
   stage.wallet.reset();  // its file is free for others from here on
-  if (!held) stage.say(fmt::format("The logs are in {}/validator-*/logs.", dir));
+  if (!held) stage.print(fmt::format("The logs are in {}/validator-*/logs.", dir));
   if (!flags.keep) static_cast<void>(run_flow(stage.loop, stop_network(stage)));
-  flags.json ? print_json(figures_json(stage)) : print_out(figures_line(stage));
+  flags.json ? print_json(results_json(stage)) : print_out(results_line(stage));
   if (flags.keep) {
-    stage.say(how_to_go_on(*stage.network));
+    stage.print(how_to_go_on(*stage.network));
     static_cast<void>(run_flow(stage.loop, stop_network(stage)));
   }
   return held ? ExitCode::ok : ExitCode::failed;

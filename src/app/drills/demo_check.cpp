@@ -13,12 +13,12 @@ using protocol::AccountState;
 using protocol::Totals;
 using protocol::Uid;
 
-constexpr Duration question_time = 5s;
+constexpr Duration query_timeout = 5s;
 constexpr Duration check_period = 50ms;
 constexpr std::size_t accounts_at_once = 8;
 
 Task<void> ask_totals(client::QuorumDriver& quorum, std::size_t validator, std::vector<std::optional<Totals>>& out) {
-  auto totals = co_await quorum.validator(validator).totals(question_time);
+  auto totals = co_await quorum.validator(validator).totals(query_timeout);
   if (totals) out[validator] = *totals;
 }
 
@@ -33,7 +33,7 @@ Task<void> ask_state(client::QuorumDriver& quorum, std::size_t validator, Uid ac
                      std::vector<std::optional<AccountState>>& out) {
   client::Nonce nonce;
   quorum.rng().fill(nonce.bytes);
-  auto state = co_await quorum.validator(validator).account(account, nonce, question_time);
+  auto state = co_await quorum.validator(validator).account(account, nonce, query_timeout);
   if (state) out[validator] = std::move(*state);
 }
 

@@ -22,7 +22,7 @@ using namespace std::chrono_literals;
 
 class ElasticAct {
  public:
-  ElasticAct(net::Loop& loop, std::function<void(const std::string&)> say) : loop_(loop), say_(std::move(say)) {}
+  ElasticAct(net::Loop& loop, std::function<void(const std::string&)> print) : loop_(loop), print_(std::move(print)) {}
 
   Task<Result<void>> play() {
     ZEF_CO_TRY(open());
@@ -68,7 +68,7 @@ class ElasticAct {
 
   Task<Result<void>> grow() {
     ZEF_CO_TRY_ASSIGN(const auto& store, store::open_store(loop_, network_->directory().store_url(0)));
-    say_(fmt::format("   the load rises to {:.0f} payments per second; 1 worker serves", rate));
+    print_(fmt::format("   the load rises to {:.0f} payments per second; 1 worker serves", rate));
     load_->set_rate(rate);
     load_->start();
     const MonotonicTime began = loop_.now();
@@ -79,22 +79,22 @@ class ElasticAct {
       owners.clear();
       for (const ledger::ShardEntry& entry : map.entries) owners.insert(entry.owner);
     }
-    say_(fmt::format("   after {:.1f} s, {} workers serve", seconds_since(loop_, began), workers));
+    print_(fmt::format("   after {:.1f} s, {} workers serve", seconds_since(loop_, began), workers));
     co_await load_->stop();
     co_await network_->stop();
     co_return Result<void>{};
   }
 
   Task<Result<void>> rest_and_wake() {
-    const localnet::NetworkDirectory& folder = network_->directory();
-    ZEF_CO_TRY_ASSIGN(const auto& id, localnet::read_store_pin(folder, 0));
+    const localnet::NetworkDirectory& directory = network_->directory();
+    ZEF_CO_TRY_ASSIGN(const auto& id, localnet::read_store_pin(directory, 0));
     ZEF_CO_TRY_ASSIGN(const auto& single,
-                      SingleProcess::start(
-                          loop_, *http_, folder,
-                          {"--store", folder.store_url(0), "--store-id", id.value().hex(), "--listen",
-                           folder.endpoints.validators[0].address, "--rest-after-s", "1", "--fee-period-ms", "100"}));
+                      SingleProcess::start(loop_, *http_, directory,
+                                           {"--store", directory.store_url(0), "--store-id", id.value().hex(),
+                                            "--listen", directory.endpoints.validators[0].address, "--rest-after-s",
+                                            "1", "--fee-period-ms", "100"}));
     ZEF_CO_TRY(co_await single->wait_for_state("resting"));
-    say_(
+    print_(
         fmt::format("   the load ends after {} payments; one 'zef validator' replaces all processes, and rests without "
                     "using its store",
                     load_->acknowledged()));
@@ -112,19 +112,19 @@ class ElasticAct {
                      fmt::format("{} payments were lost, {} duplicated, and clients saw {} errors. {}", found->lost,
                                  found->duplicated, found->errors, found->first_error));
     ZEF_CO_TRY(co_await single->wait_for_state("resting"));
-    say_(fmt::format("   all {} payments are there, and the validator is at rest again", found->acknowledged));
+    print_(fmt::format("   all {} payments are there, and the validator is at rest again", found->acknowledged));
     co_return co_await single->stop();
   }
 
   Task<DrillFindings> pay_and_check() {
     const MonotonicTime began = loop_.now();
     co_await load_->pay(0);
-    say_(fmt::format("   one payment wakes it, and is final after {:.0f} ms", in_ms(loop_.now() - began)));
+    print_(fmt::format("   one payment wakes it, and is final after {:.0f} ms", in_ms(loop_.now() - began)));
     co_return co_await load_->check();
   }
 
   net::Loop& loop_;
-  std::function<void(const std::string&)> say_;
+  std::function<void(const std::string&)> print_;
   net::SystemRng rng_;
   std::unique_ptr<localnet::ScratchDirectory> scratch_;
   std::unique_ptr<localnet::LocalNetwork> network_;
@@ -135,8 +135,8 @@ class ElasticAct {
 
 }  // namespace
 
-Task<Result<void>> show_elasticity(net::Loop& loop, std::function<void(const std::string& text)> say) {
-  ElasticAct act(loop, std::move(say));
+Task<Result<void>> show_elasticity(net::Loop& loop, std::function<void(const std::string& text)> print) {
+  ElasticAct act(loop, std::move(print));
   co_return co_await act.play();
 }
 

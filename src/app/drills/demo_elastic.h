@@ -14,6 +14,6 @@
 namespace zef::drills {
 
 // An error says which step did not hold.
-[[nodiscard]] Task<Result<void>> show_elasticity(net::Loop& loop, std::function<void(const std::string& text)> say);
+[[nodiscard]] Task<Result<void>> show_elasticity(net::Loop& loop, std::function<void(const std::string& text)> print);
 
 }  // namespace zef::drills

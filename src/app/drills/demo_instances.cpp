@@ -28,12 +28,12 @@ Task<bool> Demo::join(Uid instance, Uid account) {
   co_return succeeded(accepted, "locking account " + account.text() + ": ");
 }
 
-Task<bool> Demo::decide(Uid instance, client::DesiredDecision wish, std::map<Uid, SequenceNumber> before) {
-  const auto driven = co_await wallet_.drive(instance, wish, decision_time_max);
+Task<bool> Demo::decide(Uid instance, client::DesiredDecision desired, std::map<Uid, SequenceNumber> before) {
+  const auto driven = co_await wallet_.drive(instance, desired, decision_time_max);
   if (!succeeded(driven, "deciding: ")) co_return false;
   if (!holds(driven->decided && driven->finished, "no decision: " + driven->why)) co_return false;
   const bool confirmed = std::holds_alternative<Confirmed>(*driven->decided);
-  if (!holds(confirmed == (wish == client::DesiredDecision::confirm),
+  if (!holds(confirmed == (desired == client::DesiredDecision::confirm),
              confirmed ? "the instance was confirmed instead of aborted"
                        : "the instance was aborted instead of confirmed"))
     co_return false;
@@ -55,8 +55,8 @@ Task<bool> Demo::decide(Uid instance, client::DesiredDecision wish, std::map<Uid
 
 Task<void> Demo::swap_accounts() {
   const std::vector<Uid> both = {account(8), account(9)};
-  say_(fmt::format("6. Atomic swap: accounts {} and {} are locked, then exchange owners.", both[0].text(),
-                   both[1].text()));
+  print_(fmt::format("6. Atomic swap: accounts {} and {} are locked, then exchange owners.", both[0].text(),
+                     both[1].text()));
   const auto before = positions(both);
   const auto old_first = wallet_.account(both[0]);
   const auto old_second = wallet_.account(both[1]);
@@ -68,10 +68,10 @@ Task<void> Demo::swap_accounts() {
   const auto second = co_await quorum_.query_account(both[1]);
   const bool changed = first && second && first->owner && second->owner && *first->owner != old_first->chain.owner &&
                        *second->owner != old_second->chain.owner;
-  figures_.swap_ok = holds(changed, "the owners did not change") && co_await wait_for_balance(both[0]) &&
+  results_.swap_ok = holds(changed, "the owners did not change") && co_await wait_for_balance(both[0]) &&
                      co_await wait_for_balance(both[1]);
-  figures_.swaps += figures_.swap_ok;
-  if (figures_.swap_ok) say_(fmt::format("   swap {} is confirmed: both accounts have new owners", instance->text()));
+  results_.swaps += results_.swap_ok;
+  if (results_.swap_ok) print_(fmt::format("   swap {} is confirmed: both accounts have new owners", instance->text()));
 }
 
 Task<void> Demo::settle_together() {
@@ -80,7 +80,7 @@ Task<void> Demo::settle_together() {
   std::vector<Leg> legs;
   for (std::size_t i = 0; i < accounts.size(); ++i)
     legs.push_back({accounts[i], accounts[(i + 1) % accounts.size()], Amount(1'000 * (i + 1))});
-  say_(fmt::format("7. Atomic settlement: {} accounts pay each other in a circle.", accounts.size()));
+  print_(fmt::format("7. Atomic settlement: {} accounts pay each other in a circle.", accounts.size()));
   const auto before = positions(accounts);
   const auto instance = co_await wallet_.propose_settlement(accounts[0], accounts, legs);
   if (!succeeded(instance, "proposing a settlement: ")) co_return;
@@ -89,24 +89,25 @@ Task<void> Demo::settle_together() {
   if (!co_await decide(*instance, client::DesiredDecision::confirm, before)) co_return;
   bool paid = true;
   for (const Uid& uid : accounts) paid = paid && co_await wait_for_balance(uid);
-  figures_.settlement_ok = paid;
-  figures_.settlements += paid;
-  if (paid) say_(fmt::format("   settlement {} is confirmed: all payments arrived", instance->text()));
+  results_.settlement_ok = paid;
+  results_.settlements += paid;
+  if (paid) print_(fmt::format("   settlement {} is confirmed: all payments arrived", instance->text()));
 }
 
 Task<void> Demo::get_out_of_waiting() {
   const std::vector<Uid> both = {account(15), account(16)};
-  say_(fmt::format("8. Abort: account {} locks into a settlement that account {} never accepts.", both[0].text(),
-                   both[1].text()));
+  print_(fmt::format("8. Abort: account {} locks into a settlement that account {} never accepts.", both[0].text(),
+                     both[1].text()));
   const auto before = positions(both);
   const auto instance = co_await wallet_.propose_settlement(
       both[0], both, {{both[0], both[1], Amount(5'000)}, {both[1], both[0], Amount(4'000)}});
   if (!succeeded(instance, "proposing a settlement: ")) co_return;
   if (!co_await join(*instance, both[0])) co_return;
   if (!co_await decide(*instance, client::DesiredDecision::abort, before)) co_return;
-  figures_.way_out_ok =
+  results_.way_out_ok =
       co_await pay(both[0], {Payment{Account{both[1]}, Amount(1'000), {}}}) && co_await wait_for_balance(both[0]);
-  if (figures_.way_out_ok) say_("   the settlement was aborted, no money was exchanged, and the account can pay again");
+  if (results_.way_out_ok)
+    print_("   the settlement was aborted, no money was exchanged, and the account can pay again");
 }
 
 }  // namespace zef::drills

@@ -37,7 +37,7 @@ std::vector<Payment> one_payment(const Uid& to, std::uint64_t amount) {
 
 }  // namespace
 
-bool DemoFigures::all_held() const {
+bool DemoResults::all_held() const {
   return payment_ok && batch_ok && child_ok && rotation_ok && double_spend_refused && swap_ok && settlement_ok &&
          way_out_ok && validator_down_ok && killed_worker_ok && quiet && supply_ok && heads_equal && balances_equal &&
          nothing_lost && elastic_ok && problems.empty();
@@ -78,13 +78,13 @@ std::vector<Uid> DemoBook::accounts() const {
 // ---- helpers
 
 Demo::Demo(net::Loop& loop, LocalNetwork& network, client::QuorumDriver& quorum, wallet::Wallet& wallet,
-           std::uint64_t payments, Say say)
+           std::uint64_t payments, Print print)
     : loop_(loop),
       network_(network),
       quorum_(quorum),
       wallet_(wallet),
       payments_(payments),
-      say_(std::move(say)),
+      print_(std::move(print)),
       book_(network.genesis(), network.network()) {}
 
 Uid Demo::account(std::uint64_t index) const { return Uid::genesis(index % network_.settings().accounts); }
@@ -92,15 +92,15 @@ std::string Demo::name_of(std::size_t validator) const { return network_.genesis
 
 bool Demo::holds(bool condition, std::string otherwise) {
   if (!condition) {
-    say_("   FAILED: " + otherwise);
-    figures_.problems.push_back(std::move(otherwise));
+    print_("   FAILED: " + otherwise);
+    results_.problems.push_back(std::move(otherwise));
   }
   return condition;
 }
 
 void Demo::enter(const Request& executed) {
   book_.enter(executed);
-  ++figures_.operations;
+  ++results_.operations;
 }
 
 bool Demo::done(const client::Outcome<client::Completed>& outcome, const std::string& what) {
@@ -111,7 +111,7 @@ bool Demo::done(const client::Outcome<client::Completed>& outcome, const std::st
 Task<bool> Demo::pay(Uid from, std::vector<client::Payment> payments) {
   const auto outcome = co_await wallet_.transfer(from, std::move(payments));
   if (!done(outcome, "payment from account " + from.text())) co_return false;
-  say_(fmt::format("   the payment is final; fee {}", grouped(outcome->fee.value())));
+  print_(fmt::format("   the payment is final; fee {}", grouped(outcome->fee.value())));
   co_return true;
 }
 
@@ -171,8 +171,8 @@ Task<void> Demo::run() {
   co_await go_on_without_a_validator();
   co_await kill_a_worker();
   co_await compare_validators();
-  say_("12. Elasticity: a separate validator grows with its load, and then scales to zero.");
-  figures_.elastic_ok = succeeded(co_await show_elasticity(loop_, say_));
+  print_("12. Elasticity: a separate validator grows with its load, and then scales to zero.");
+  results_.elastic_ok = succeeded(co_await show_elasticity(loop_, print_));
 }
 
 Task<void> Demo::pay_across_workers() {
@@ -183,40 +183,41 @@ Task<void> Demo::pay_across_workers() {
   for (std::uint64_t i = 1; i < network_.settings().accounts && workers.at(to) == workers.at(from); ++i)
     to = account(i);
   constexpr std::uint64_t amount = 25'000;
-  say_(fmt::format("1. Payment across workers: account {} (on {}) pays {} to account {} (on {}).", from.text(),
-                   workers.at(from), grouped(amount), to.text(), workers.at(to)));
-  figures_.payment_ok =
+  print_(fmt::format("1. Payment across workers: account {} (on {}) pays {} to account {} (on {}).", from.text(),
+                     workers.at(from), grouped(amount), to.text(), workers.at(to)));
+  results_.payment_ok =
       co_await pay(from, one_payment(to, amount)) && co_await wait_for_balance(to) && co_await wait_for_balance(from);
-  if (figures_.payment_ok)
-    say_(fmt::format("   account {} now holds {}, confirmed by a quorum", to.text(), grouped(book_.balance(to))));
+  if (results_.payment_ok)
+    print_(fmt::format("   account {} now holds {}, confirmed by a quorum", to.text(), grouped(book_.balance(to))));
 }
 
 Task<void> Demo::pay_many_at_once() {
-  say_(fmt::format("2. Batch: one transfer with {} payments, from account 1 to {} accounts.", batch_size, batch_size));
+  print_(
+      fmt::format("2. Batch: one transfer with {} payments, from account 1 to {} accounts.", batch_size, batch_size));
   std::vector<Payment> payments;
   for (std::size_t i = 0; i < batch_size; ++i)
     payments.push_back(Payment{Account{account(10 + i)}, Amount(100 + i), {}});
-  figures_.batch_ok = co_await pay(account(1), payments);
-  for (std::size_t i = 0; i < batch_size && figures_.batch_ok; ++i)
-    figures_.batch_ok = co_await wait_for_balance(account(10 + i));
-  if (figures_.batch_ok) say_("   all recipients were credited");
+  results_.batch_ok = co_await pay(account(1), payments);
+  for (std::size_t i = 0; i < batch_size && results_.batch_ok; ++i)
+    results_.batch_ok = co_await wait_for_balance(account(10 + i));
+  if (results_.batch_ok) print_("   all recipients were credited");
 }
 
 Task<void> Demo::open_child() {
   constexpr std::uint64_t funding = 50'000;
-  say_(fmt::format("3. New account: account 2 opens a child account with its own key and a balance of {}.",
-                   grouped(funding)));
+  print_(fmt::format("3. New account: account 2 opens a child account with its own key and a balance of {}.",
+                     grouped(funding)));
   const auto opened = co_await wallet_.open_account(account(2), Amount(funding), "child of 2");
   if (!succeeded(opened, "opening a child account: ")) co_return;
   enter(opened->completed.request);
-  say_(fmt::format("   account {} is open; it pays 1,000 to account 3", opened->uid.text()));
-  figures_.child_ok = co_await wait_for_balance(opened->uid) &&
+  print_(fmt::format("   account {} is open; it pays 1,000 to account 3", opened->uid.text()));
+  results_.child_ok = co_await wait_for_balance(opened->uid) &&
                       co_await pay(opened->uid, one_payment(account(3), 1'000)) &&
                       co_await wait_for_balance(opened->uid);
 }
 
 Task<void> Demo::rotate_key() {
-  say_("4. Key rotation: account 4 replaces its key, and an attacker tries the old one.");
+  print_("4. Key rotation: account 4 replaces its key, and an attacker tries the old one.");
   const crypto::SecretBytes passphrase(16);
   const auto sealed = wallet_.export_key(account(4), passphrase, crypto::seal_parameters_min);
   if (!succeeded(sealed)) co_return;
@@ -231,14 +232,15 @@ Task<void> Demo::rotate_key() {
   const auto answers = co_await ask_everybody(
       quorum_, sign_order(network_.network(), *old_key,
                           {first_epoch, view->uid, view->chain.next, view->chain.head, std::move(theft)}));
-  figures_.rotation_ok = holds(answers.refused == network_.size(),
+  results_.rotation_ok = holds(answers.refused == network_.size(),
                                fmt::format("{} validators accepted the old key", answers.votes.size()));
-  if (figures_.rotation_ok)
-    say_(fmt::format("   the new key works; all {} validators refuse the old one", answers.refused));
+  if (results_.rotation_ok)
+    print_(fmt::format("   the new key works; all {} validators refuse the old one", answers.refused));
 }
 
 Task<void> Demo::spend_twice() {
-  say_("5. Double spend: an owner signs two payments with one sequence number and sends them to different validators.");
+  print_(
+      "5. Double spend: an owner signs two payments with one sequence number and sends them to different validators.");
   const auto key = crypto::SigningKey::generate();
   const auto opened = co_await wallet_.open_account(account(5), Amount(100'000), "dishonest", key.public_key());
   if (!succeeded(opened, "opening an account: ")) co_return;
@@ -255,7 +257,7 @@ Task<void> Demo::spend_twice() {
         sign_order(network_.network(), key, {first_epoch, cheat, summary->next, summary->head, std::move(transfer)}));
   }
   auto tried = co_await try_double_spend(quorum_, orders[0], orders[1]);
-  say_(
+  print_(
       fmt::format("   votes for the first: {}; for the second: {}; {} validators refused the second because another "
                   "request is pending",
                   tried.first.votes.size(), tried.second.votes.size(), tried.second.refused_as_pending));
@@ -268,10 +270,10 @@ Task<void> Demo::spend_twice() {
   enter(orders[0].request);
   if (!co_await wait_for_everybody(cheat)) co_return;
   const auto again = co_await ask_everybody(quorum_, orders[1]);
-  figures_.double_spend_refused =
+  results_.double_spend_refused =
       holds(again.votes.empty() && again.refused == network_.size(), "the second payment received a vote later") &&
       co_await wait_for_balance(account(7)) && co_await wait_for_balance(account(8));
-  if (figures_.double_spend_refused) say_("   the first payment is final; the second can never be certified");
+  if (results_.double_spend_refused) print_("   the first payment is final; the second can never be certified");
 }
 
 Task<void> Demo::pay_without_a_validator(std::size_t index) {
@@ -281,21 +283,21 @@ Task<void> Demo::pay_without_a_validator(std::size_t index) {
 
 Task<void> Demo::go_on_without_a_validator() {
   const std::size_t victim = network_.size() - 1;
-  say_(fmt::format("9. Validator crash: all processes of {} are killed, and {} payments are made without it.",
-                   name_of(victim), payments_while_down));
+  print_(fmt::format("9. Validator crash: all processes of {} are killed, and {} payments are made without it.",
+                     name_of(victim), payments_while_down));
   co_await network_.stop_validator(victim, SIGKILL);
   const MonotonicTime began = loop_.now();
   co_await in_parallel(loop_, payments_while_down, payments_while_down / 2,
                        [this](std::size_t i) { return pay_without_a_validator(i); });
-  say_(fmt::format("   {} confirmed by the other {} validators in {:.1f} s; restarting {}", confirmed_down_,
-                   network_.size() - 1, seconds_since(loop_, began), name_of(victim)));
+  print_(fmt::format("   {} confirmed by the other {} validators in {:.1f} s; restarting {}", confirmed_down_,
+                     network_.size() - 1, seconds_since(loop_, began), name_of(victim)));
   const auto started = co_await network_.start_validator(victim);
   if (!succeeded(started)) co_return;
   bool up_to_date = true;
   for (std::size_t i = 0; i < payments_while_down && up_to_date; ++i)
     up_to_date = co_await wait_for_everybody(account(20 + i));
-  figures_.validator_down_ok = confirmed_down_ == payments_while_down && up_to_date;
-  if (figures_.validator_down_ok) say_("   the validator caught up from the clients' certificates");
+  results_.validator_down_ok = confirmed_down_ == payments_while_down && up_to_date;
+  if (results_.validator_down_ok) print_("   the validator caught up from the clients' certificates");
 }
 
 // One of the many. A payment that no quorum answered in time is finished later: it stays in the wallet until then.
@@ -306,7 +308,7 @@ Task<void> Demo::pay_one_of_many(std::size_t index, Progress& progress) {
   auto outcome = co_await wallet_.transfer(from, one_payment(to, 1 + index % 100));
   if (outcome) {
     enter(outcome->request);
-    ++figures_.payments;
+    ++results_.payments;
   } else {
     const auto before = wallet_.account(from);
     const auto pending = before ? before->pending : std::nullopt;
@@ -318,50 +320,50 @@ Task<void> Demo::pay_one_of_many(std::size_t index, Progress& progress) {
     }
     if (holds(finished, "a payment was not confirmed: " + outcome.error().message)) {
       enter(*pending);
-      ++figures_.payments;
+      ++results_.payments;
     }
   }
-  progress.update(figures_.payments, payments_);
-  if (figures_.killed == 0 && figures_.payments >= payments_ / 3) {
-    ++figures_.killed;
-    say_(fmt::format("   after {} payments: SIGKILL for worker w0 of {}", grouped(figures_.payments), name_of(1)));
-    if (!holds(network_.kill_worker(1, 0, SIGKILL), "the worker to be killed was not running")) figures_.killed = 0;
+  progress.update(results_.payments, payments_);
+  if (results_.killed == 0 && results_.payments >= payments_ / 3) {
+    ++results_.killed;
+    print_(fmt::format("   after {} payments: SIGKILL for worker w0 of {}", grouped(results_.payments), name_of(1)));
+    if (!holds(network_.kill_worker(1, 0, SIGKILL), "the worker to be killed was not running")) results_.killed = 0;
   }
 }
 
 Task<void> Demo::kill_a_worker() {
-  say_(fmt::format("10. Worker crash: a worker is killed during {} payments, {} at a time.", grouped(payments_),
-                   payments_at_once));
+  print_(fmt::format("10. Worker crash: a worker is killed during {} payments, {} at a time.", grouped(payments_),
+                     payments_at_once));
   Progress progress(loop_, "   payments confirmed");
   const MonotonicTime began = loop_.now();
   co_await in_parallel(loop_, payments_, payments_at_once, [&](std::size_t i) { return pay_one_of_many(i, progress); });
-  figures_.payments_seconds = seconds_since(loop_, began);
-  say_(fmt::format("   {} confirmed in {:.1f} s ({:.0f} per second)", grouped(figures_.payments),
-                   figures_.payments_seconds,
-                   static_cast<double>(figures_.payments) / std::max(figures_.payments_seconds, 0.001)));
+  results_.payments_seconds = seconds_since(loop_, began);
+  print_(fmt::format("   {} confirmed in {:.1f} s ({:.0f} per second)", grouped(results_.payments),
+                     results_.payments_seconds,
+                     static_cast<double>(results_.payments) / std::max(results_.payments_seconds, 0.001)));
   const bool serving = holds(co_await network_.wait_until_serving(restart_time_max), "a worker did not restart");
-  figures_.killed_worker_ok = serving && figures_.killed > 0 && figures_.payments == payments_;
+  results_.killed_worker_ok = serving && results_.killed > 0 && results_.payments == payments_;
 }
 
 Task<void> Demo::compare_validators() {
-  say_("11. Consistency: all validators are compared once nothing is in flight.");
+  print_("11. Consistency: all validators are compared once nothing is in flight.");
   co_await quorum_.finish_background(catch_up_time_max);
   const auto accounts = book_.accounts();
   co_await in_parallel(loop_, accounts.size(), 8, [&](std::size_t i) { return settle(accounts[i]); });
-  figures_.quiet = holds(co_await wait_until_quiet(quorum_, catch_up_time_max), "effects or fees are still in flight");
+  results_.quiet = holds(co_await wait_until_quiet(quorum_, catch_up_time_max), "effects or fees are still in flight");
   const Balance supply = supply_of(network_.genesis());
   const NetworkCheck check = co_await check_network(quorum_, supply, accounts);
-  figures_.accounts = check.accounts;
-  figures_.heads_equal = check.heads_equal;
-  figures_.balances_equal = check.balances_equal;
-  figures_.supply_ok = check.supply_ok;
+  results_.accounts = check.accounts;
+  results_.heads_equal = check.heads_equal;
+  results_.balances_equal = check.balances_equal;
+  results_.supply_ok = check.supply_ok;
   for (const std::string& difference : check.unequal) holds(false, difference);
 
-  figures_.nothing_lost = true;
+  results_.nothing_lost = true;
   for (const Uid& uid : accounts) {
     const auto states = co_await states_of(quorum_, uid);
     if (states[0] && states[0]->balance == book_.balance(uid)) continue;
-    figures_.nothing_lost = false;
+    results_.nothing_lost = false;
     holds(false, fmt::format("account {} holds {}, but its confirmed operations add up to {}", uid.text(),
                              states[0] ? grouped(states[0]->balance) : "nothing", grouped(book_.balance(uid))));
     break;
@@ -372,8 +374,8 @@ Task<void> Demo::compare_validators() {
     table.add({"   " + name_of(i), grouped(totals.executed), grouped(totals.balances), grouped(totals.burned),
                grouped(supply_in(totals))});
   }
-  say_(table.text() +
-       fmt::format("   {} accounts compared; the genesis supply is {}", check.accounts, grouped(supply)));
+  print_(table.text() +
+         fmt::format("   {} accounts compared; the genesis supply is {}", check.accounts, grouped(supply)));
 }
 
 }  // namespace zef::drills

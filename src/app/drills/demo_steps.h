@@ -17,7 +17,7 @@
 namespace zef::drills {
 
 // What the demo found out. A check that was not reached counts as failed.
-struct DemoFigures {
+struct DemoResults {
   std::uint64_t payments = 0;     // confirmed, of the many
   std::uint64_t operations = 0;   // confirmed in all
   double payments_seconds = 0;    // that the many took
@@ -62,12 +62,12 @@ class DemoBook {
 
 class Demo {
  public:
-  using Say = std::function<void(const std::string& text)>;
+  using Print = std::function<void(const std::string& text)>;
   Demo(net::Loop& loop, localnet::LocalNetwork& network, client::QuorumDriver& quorum, wallet::Wallet& wallet,
-       std::uint64_t payments, Say say);
+       std::uint64_t payments, Print print);
 
   [[nodiscard]] Task<void> run();
-  [[nodiscard]] const DemoFigures& figures() const { return figures_; }
+  [[nodiscard]] const DemoResults& results() const { return results_; }
 
  private:
   using Uid = protocol::Uid;
@@ -87,7 +87,7 @@ class Demo {
   // Locks the account, and tells of a failure.
   Task<bool> join(Uid instance, Uid account);
   // Leads it to this decision, and enters into the book what accounts have executed since `before`.
-  Task<bool> decide(Uid instance, client::DesiredDecision wish, std::map<Uid, protocol::SequenceNumber> before);
+  Task<bool> decide(Uid instance, client::DesiredDecision desired, std::map<Uid, protocol::SequenceNumber> before);
   std::map<Uid, protocol::SequenceNumber> positions(const std::vector<Uid>& accounts);
   Task<bool> pay(Uid from, std::vector<client::Payment> payments);
   Task<void> pay_one_of_many(std::size_t index, terminal::Progress& progress);
@@ -113,8 +113,8 @@ class Demo {
   client::QuorumDriver& quorum_;
   wallet::Wallet& wallet_;
   std::uint64_t payments_;
-  Say say_;
-  DemoFigures figures_;
+  Print print_;
+  DemoResults results_;
   DemoBook book_;
   std::uint64_t confirmed_down_ = 0;  // payments while a validator was down
 };

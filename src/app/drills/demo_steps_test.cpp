@@ -59,16 +59,16 @@ TEST(DemoBook, an_instance_costs_a_fee_and_is_no_account) {
   EXPECT_TRUE(book.balance(Uid::genesis(0)) == 10'000 - static_cast<Balance>(fee_of(network, request).value()));
 }
 
-TEST(DemoFigures, hold_only_if_every_check_was_reached) {
-  DemoFigures figures;
-  EXPECT_FALSE(figures.all_held());
-  figures.payment_ok = figures.batch_ok = figures.child_ok = figures.rotation_ok = figures.double_spend_refused =
-      figures.swap_ok = figures.settlement_ok = figures.way_out_ok = figures.validator_down_ok =
-          figures.killed_worker_ok = figures.quiet = figures.supply_ok = figures.heads_equal = figures.balances_equal =
-              figures.nothing_lost = figures.elastic_ok = true;
-  EXPECT_TRUE(figures.all_held());
-  figures.problems.emplace_back("something");
-  EXPECT_FALSE(figures.all_held());
+TEST(DemoResults, hold_only_if_every_check_was_reached) {
+  DemoResults results;
+  EXPECT_FALSE(results.all_held());
+  results.payment_ok = results.batch_ok = results.child_ok = results.rotation_ok = results.double_spend_refused =
+      results.swap_ok = results.settlement_ok = results.way_out_ok = results.validator_down_ok =
+          results.killed_worker_ok = results.quiet = results.supply_ok = results.heads_equal = results.balances_equal =
+              results.nothing_lost = results.elastic_ok = true;
+  EXPECT_TRUE(results.all_held());
+  results.problems.emplace_back("something");
+  EXPECT_FALSE(results.all_held());
 }
 
 TEST(DemoCheck, counts_what_is_under_way_as_supply) {

@@ -65,7 +65,7 @@ Task<DrillResult> crash(DrillStage& stage) {
          fmt::format("w{} did not restart", worker));
     co_await sleep_for(stage.loop, std::chrono::milliseconds(200 + stage.rng.below(1500)));
   }
-  result.figures = {{"killed", stage.flags.times}, {"longest_recovery_s", longest}};
+  result.results = {{"killed", stage.flags.times}, {"longest_recovery_s", longest}};
   co_return result;
 }
 
@@ -97,7 +97,7 @@ Task<DrillResult> move(DrillStage& stage) {
   if (const auto read = co_await stage.fleet().owners(); !read) result.wrong.push_back(read.error().message);
   for (std::size_t i = 0; i < entries.size(); ++i) moved += stage.fleet().map().entries[i].epoch > entries[i].epoch;
   must(result, moved == protocol::shard_count, fmt::format("{} of {} shards moved", moved, protocol::shard_count));
-  result.figures = {{"shards_moved", moved}};
+  result.results = {{"shards_moved", moved}};
   co_return result;
 }
 
@@ -110,8 +110,8 @@ Task<DrillResult> scale(DrillStage& stage) {
   stage.note(fmt::format("load increased {:.0f}-fold", load_factor));
   stage.load->set_rate(stage.flags.rate * load_factor);
   const MonotonicTime up = stage.loop.now();
-  const bool law_wants = co_await stage.wait_until([&] { return wanted() > 1; }, 60s);
-  must(result, law_wants, "the autoscaler requested no additional worker within a minute");
+  const bool autoscaler_wants = co_await stage.wait_until([&] { return wanted() > 1; }, 60s);
+  must(result, autoscaler_wants, "the autoscaler requested no additional worker within a minute");
   stage.note(fmt::format("the autoscaler requests {} workers", wanted()));
   const MonotonicTime wanted_at = stage.loop.now();
   must(result, co_await stage.wait_until([&] { return stage.serving() > 1; }, 60s),
@@ -127,7 +127,7 @@ Task<DrillResult> scale(DrillStage& stage) {
   const MonotonicTime down = stage.loop.now();
   must(result, co_await stage.wait_until([&] { return stage.worker_processes() == 1 && stage.serving() == 1; }, 180s),
        "the validator did not scale down to one worker within three minutes");
-  result.figures = {{"first_new_worker_serves_s", first_serves},
+  result.results = {{"first_new_worker_serves_s", first_serves},
                     {"grown_after_s", grown},
                     {"shrunk_after_s", seconds_since(stage.loop, down)},
                     {"grown_to", stage.flags.workers}};
@@ -151,7 +151,7 @@ Task<DrillResult> store_outage(DrillStage& stage) {
   const std::uint64_t then = stage.load->acknowledged();
   must(result, co_await stage.wait_until([&] { return stage.load->acknowledged() > then + stage.flags.accounts; }, 60s),
        "payments did not resume within a minute");
-  result.figures = {{"outage_s", stage.flags.outage_s}, {"acknowledged_meanwhile", meanwhile}};
+  result.results = {{"outage_s", stage.flags.outage_s}, {"acknowledged_meanwhile", meanwhile}};
   co_return result;
 }
 
@@ -226,7 +226,7 @@ Task<DrillResult> zombie(DrillStage& stage) {
   must(result, second_votes == 0, fmt::format("the zombie voted {} times after the takeover", second_votes));
   const auto lost = co_await stage.store().get("lost-votes");
   must(result, lost && !*lost, "the zombie recorded its successors' votes as lost");
-  result.figures = {{"orders_sent_to_the_zombie", baits.size()},
+  result.results = {{"orders_sent_to_the_zombie", baits.size()},
                     {"votes_of_the_zombie", second_votes},
                     {"answers_of_the_zombie", answers},
                     {"zombie_ended_after_s", ended}};

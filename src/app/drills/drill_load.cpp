@@ -19,8 +19,8 @@ constexpr Duration again_after = 100ms;
 constexpr Duration quiet_time_max = 60s;
 
 // Whether the validator says that it has not reached the request's sequence number.
-bool is_behind(const client::ValidatorError& complaint, const Request& request) {
-  const auto* refusal = std::get_if<Refusal>(&complaint);
+bool is_behind(const client::ValidatorError& error, const Request& request) {
+  const auto* refusal = std::get_if<Refusal>(&error);
   const auto* unexpected = std::get_if<UnexpectedSequenceNumber>(refusal);
   const auto* missing = std::get_if<MissingOperations>(refusal);
   return (unexpected != nullptr && unexpected->expected < request.sequence_number) ||
@@ -42,11 +42,11 @@ DrillLoad::DrillLoad(Parts parts)
 }
 
 // To be told to come back later is no error; how long it took in all is measured.
-void DrillLoad::wrong(const client::ValidatorError& complaint, const Request& request) {
-  if (stale_refusals_ && is_behind(complaint, request))
+void DrillLoad::wrong(const client::ValidatorError& error, const Request& request) {
+  if (stale_refusals_ && is_behind(error, request))
     ++*stale_refusals_;
-  else if (!is_overload(complaint))
-    found_.add_error(client::describe_validator_error(complaint));
+  else if (!is_overload(error))
+    found_.add_error(client::describe_validator_error(error));
 }
 
 void DrillLoad::waited(MonotonicTime since) {

@@ -68,7 +68,7 @@ class DrillLoad {
   [[nodiscard]] std::uint64_t stale_refusals() const { return stale_refusals_.value_or(0); }
 
  private:
-  void wrong(const client::ValidatorError& complaint, const protocol::Request& request);
+  void wrong(const client::ValidatorError& error, const protocol::Request& request);
   void waited(MonotonicTime since);
   client::ValidatorConnection& connection(std::size_t account) { return *connections_[account % connections_.size()]; }
 

@@ -28,7 +28,7 @@ terminal::ExitCode print_report(const std::string& drill, const DrillReport& rep
                       {"supply_ok", found.supply_ok},
                       {"wrong", report.result.wrong}};
   if (!found.first_error.empty()) json["first_error"] = found.first_error;
-  json.update(report.result.figures);
+  json.update(report.result.results);
   codec::Json timeline = codec::Json::array();
   for (const DrillEvent& event : report.timeline) timeline.push_back({{"at_s", event.at}, {"event", event.what}});
   json["timeline"] = std::move(timeline);

@@ -27,7 +27,7 @@ struct DrillFindings {
 
 // What a drill found besides what all have: for the report, and whether it is as it must be.
 struct DrillResult {
-  codec::Json figures = codec::Json::object();
+  codec::Json results = codec::Json::object();
   std::vector<std::string> wrong;
 };
 void must(DrillResult& result, bool holds, std::string what);

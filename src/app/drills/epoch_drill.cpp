@@ -46,7 +46,7 @@ struct EpochStage : Testbed {
 Task<Result<std::vector<double>>> change_epochs(EpochStage& stage, EpochSteps& steps) {
   struct Change {
     std::string what;
-    std::vector<std::size_t> places;
+    std::vector<std::size_t> indexes;
     std::vector<std::string> flags;
   };
   const Change changes[] = {{"replacing validator-3", {3}, {}},
@@ -57,7 +57,7 @@ Task<Result<std::vector<double>>> change_epochs(EpochStage& stage, EpochSteps& s
     co_await sleep_for(stage.loop, load_alone);
     const MonotonicTime began = stage.loop.now();
     stage.timeline.note(change.what);
-    ZEF_CO_TRY(co_await steps.change(change.places, change.flags));
+    ZEF_CO_TRY(co_await steps.change(change.indexes, change.flags));
     seconds.push_back(seconds_since(stage.loop, began));
     stage.timeline.note(fmt::format("all accounts are in epoch {}", seconds.size()));
     // The wallets have to hear of the epoch before one can pay in it.
@@ -71,12 +71,12 @@ Task<Result<std::vector<double>>> change_epochs(EpochStage& stage, EpochSteps& s
 // One more validator begins, as for a next epoch: all its accounts are still in the first one.
 Task<Result<Forger::Outcome>> deceive_newcomer(EpochStage& stage, const Forger& forger,
                                                std::vector<protocol::Uid> accounts) {
-  const protocol::ValidatorIndex place(2);
-  ZEF_CO_TRY_ASSIGN(const auto& added, stage.network->add_newcomer(place));
+  const protocol::ValidatorIndex seat(2);
+  ZEF_CO_TRY_ASSIGN(const auto& added, stage.network->add_newcomer(seat));
   ZEF_CO_TRY(co_await stage.network->start_validator(added));
   ZEF_CO_TRY_ASSIGN(const auto& address, net::parse_public_address(stage.network->validators()[added].address));
   protocol::RootCaches caches{crypto::RootCache(1), crypto::RootCache(1)};
-  client::ValidatorConnection newcomer(stage.loop, *stage.tcp, stage.network->network(), caches, place, address);
+  client::ValidatorConnection newcomer(stage.loop, *stage.tcp, stage.network->network(), caches, seat, address);
   co_return co_await forger.deceive(stage.loop, newcomer, std::move(accounts),
                                     protocol::Uid::genesis(stage.flags.accounts - 1));
 }
@@ -106,8 +106,8 @@ Task<Result<void>> forge(EpochStage& stage, const EpochSteps& steps, DrillResult
   must(result, outcome.accepted == 0, fmt::format("{} forged certificates were not refused", outcome.accepted));
   for (const protocol::Uid& account : outcome.changed)
     result.wrong.push_back(fmt::format("account {} changed when certificates were forged", account.text()));
-  result.figures["forged"] = outcome.sent;
-  result.figures["forged_accepted"] = outcome.accepted;
+  result.results["forged"] = outcome.sent;
+  result.results["forged_accepted"] = outcome.accepted;
   co_return Result<void>{};
 }
 
@@ -134,8 +134,8 @@ Task<Result<DrillReport>> play_epochs(EpochStage& stage) {
   }
   must(result, report.found.longest_gap < std::chrono::milliseconds(stage.flags.bearable_ms),
        "a payment took longer than --bearable-ms");
-  result.figures["payments_by_epoch"] = std::move(payments);
-  result.figures["changed_after_s"] = seconds;
+  result.results["payments_by_epoch"] = std::move(payments);
+  result.results["changed_after_s"] = seconds;
   report.timeline = stage.timeline.events();
   co_await stage.network->stop();
   co_return report;

@@ -45,16 +45,16 @@ Task<Result<void>> EpochSteps::run(Words command) const {
                  fmt::format("'zef {}' exited with status {}: {}", name, ended->exit_status, child.last_words()));
 }
 
-Task<Result<void>> EpochSteps::change(std::vector<std::size_t> places, std::vector<std::string> changes) {
+Task<Result<void>> EpochSteps::change(std::vector<std::size_t> indexes, std::vector<std::string> changes) {
   std::vector<std::size_t> next = members_, replaced;
-  for (const std::size_t place : places) {
+  for (const std::size_t index : indexes) {
     ZEF_CO_TRY_ASSIGN(const auto& newcomer,
-                      network_.add_newcomer(protocol::ValidatorIndex(static_cast<std::uint16_t>(place))));
+                      network_.add_newcomer(protocol::ValidatorIndex(static_cast<std::uint16_t>(index))));
     ZEF_CO_TRY(co_await network_.start_validator(newcomer));
-    add(changes, {"--replace", fmt::format("{}={}@{}", network_.genesis().validators[place].name,
+    add(changes, {"--replace", fmt::format("{}={}@{}", network_.genesis().validators[index].name,
                                            network_.directory().key_path(newcomer).string(),
                                            network_.validators()[newcomer].address)});
-    replaced.push_back(std::exchange(next[place], newcomer));
+    replaced.push_back(std::exchange(next[index], newcomer));
   }
   const std::string proposal = (network_.dir() / fmt::format("next-{}.json", ++proposals_)).string();
   Words draft{"epoch", "draft", "--out", proposal};

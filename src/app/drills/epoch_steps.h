@@ -17,7 +17,7 @@ class EpochSteps {
 
   // Newcomers take these places, and `changes` are further flags of `zef epoch draft`. Drafts, approves, follows, asks who is
   // ready, adopts, announces, sweeps; then those that were replaced stop.
-  [[nodiscard]] Task<Result<void>> change(std::vector<std::size_t> places, std::vector<std::string> changes);
+  [[nodiscard]] Task<Result<void>> change(std::vector<std::size_t> indexes, std::vector<std::string> changes);
 
   // Those that have left: their numbers in the local network.
   [[nodiscard]] const std::vector<std::size_t>& retired() const { return retired_; }

@@ -167,9 +167,9 @@ Task<DrillResult> flood(DrillStage& stage) {
   const std::vector<ValidatorView> validators = stage.network->validators();
   for (const ProcessView& worker : validators.front().workers) restarts += worker.restarts;
   must(result, restarts == 0, fmt::format("{} workers restarted", restarts));
-  result.figures = {{"p99_ms", latencies}, {"balancer_mib_max", memory >> 20}, {"workers_restarted", restarts}};
-  result.figures.update(over_http);
-  result.figures["large_responses"] = large;
+  result.results = {{"p99_ms", latencies}, {"balancer_mib_max", memory >> 20}, {"workers_restarted", restarts}};
+  result.results.update(over_http);
+  result.results["large_responses"] = large;
   co_return result;
 }
 

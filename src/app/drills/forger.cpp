@@ -56,7 +56,7 @@ Proof Forger::forge(Request request, Epoch certified) const {
   Proof proof{.account = request.account};
   proof.certificate.value = certified == request.epoch ? Value{Confirm{request}} : Value{Late{certified, request}};
   const Hash leaf = signing_leaf(network_.id, proof.certificate.value);
-  for (const auto& [place, key] : keys_) proof.certificate.votes.emplace_back(place, sign_leaf(network_, key, leaf));
+  for (const auto& [seat, key] : keys_) proof.certificate.votes.emplace_back(seat, sign_leaf(network_, key, leaf));
   return proof;
 }
 

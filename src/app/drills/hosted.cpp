@@ -66,7 +66,7 @@ class HostedDrill : public Testbed {
   static constexpr std::uint64_t conflicts_per_round = 5;
   static constexpr std::size_t round_trips_max = 20;
   static constexpr double dollars_max = 0.25;
-  static constexpr Duration patience = 1min;
+  static constexpr Duration timeout = 1min;
 
   Task<Result<ledger::StoreId>> set_up_store() {
     const auto bucket = store_.open_directly(StandInStore::private_bucket);
@@ -112,7 +112,7 @@ class HostedDrill : public Testbed {
 
   Task<Result<void>> wait_for_payments() {
     const std::uint64_t wanted = load_->acknowledged() + paying_accounts;
-    if (co_await wait_until([&] { return load_->acknowledged() >= wanted; }, patience)) co_return Result<void>{};
+    if (co_await wait_until([&] { return load_->acknowledged() >= wanted; }, timeout)) co_return Result<void>{};
     co_return fail(ErrorKind::unavailable, "payments did not continue within a minute");
   }
 
@@ -130,7 +130,7 @@ class HostedDrill : public Testbed {
   // Past the platform's front.
   Task<bool> votes_for(Instance& instance, protocol::RequestOrder order) {
     net::RpcClient direct(loop, *clients, *net::parse_public_address(instance.process->url()));
-    const auto body = co_await direct.call(codec::encode(protocol::Query(protocol::SubmitOrder{order})), patience);
+    const auto body = co_await direct.call(codec::encode(protocol::Query(protocol::SubmitOrder{order})), timeout);
     if (!body) co_return false;
     const auto response = codec::decode<protocol::Answer>(*body);
     co_return response&& std::holds_alternative<protocol::Voted>(*response);
@@ -164,7 +164,7 @@ class HostedDrill : public Testbed {
     timeline_.note(fmt::format("thawing instance {}: its clocks have stood still, and its wall clock jumps by {} days",
                                zombie->number, wall_jump / std::chrono::days(1)));
     platform_->thaw(*zombie, wall_jump);
-    if (!co_await wait_until([&] { return zombie_voted && zombie->refusals > 0; }, patience))
+    if (!co_await wait_until([&] { return zombie_voted && zombie->refusals > 0; }, timeout))
       co_return fail(ErrorKind::unavailable, "a thawed instance that had been replaced did not respond with 503");
     signed_twice_ += *zombie_voted;
     co_return co_await platform_->stop(*zombie);
@@ -184,7 +184,7 @@ class HostedDrill : public Testbed {
     TaskScope scope;
     scope.spawn(net::detail::keep_result(votes_for(*one, first), one_voted));
     const bool other_voted = co_await votes_for(*other, second);
-    if (!co_await wait_until([&] { return one_voted && other->refusals > 0; }, patience))
+    if (!co_await wait_until([&] { return one_voted && other->refusals > 0; }, timeout))
       co_return fail(ErrorKind::unavailable, "of two instances, the first loser did not take over again");
     signed_twice_ += *one_voted && other_voted;
     co_return co_await platform_->stop(*other);
@@ -203,7 +203,7 @@ class HostedDrill : public Testbed {
     const Wake before{.privately = store_.used_privately(), .publicly = store_.used_publicly()};
     co_await load_->pay(rng.below(paying_accounts));
     ZEF_CO_TRY_ASSIGN(Instance* const instance, platform_->current());
-    const MonotonicTime give_up = loop.now() + 2 * patience;
+    const MonotonicTime give_up = loop.now() + 2 * timeout;
     for (std::string state; (state = co_await instance->process->state()) != "resting";) {
       if (loop.now() >= give_up) co_return fail(ErrorKind::unavailable, "an idle instance did not come to rest");
       if (state == "awake" && store_.idle())
@@ -243,7 +243,7 @@ class HostedDrill : public Testbed {
     }
     with_publication += day;
     const auto [best, worst] = std::ranges::minmax(wakes, {}, [](const Wake& wake) { return wake.first.round_trips; });
-    result_.figures.update({{"round_trips_of_slowest_start", worst.first.round_trips},
+    result_.results.update({{"round_trips_of_slowest_start", worst.first.round_trips},
                             {"first_response_ms", in_ms(best.first.time)},
                             {"puts_per_day", day.puts},
                             {"gets_per_day", day.gets},
@@ -251,9 +251,9 @@ class HostedDrill : public Testbed {
     for (const std::string name : {"s3-standard", "gcs", "azure-hot", "r2"}) {
       ZEF_CO_TRY_ASSIGN(const auto& prices, costs::find_price_sheet(name));
       const double dollars = monthly_store_bill(day, store_.bytes(), prices);
-      result_.figures["dollars_per_month_" + name] = dollars;
+      result_.results["dollars_per_month_" + name] = dollars;
       if (name != "s3-standard") continue;
-      result_.figures["dollars_per_month_with_public_buckets"] =
+      result_.results["dollars_per_month_with_public_buckets"] =
           monthly_store_bill(with_publication, store_.bytes(), prices);
       must(result_, dollars < dollars_max,
            fmt::format("ten wakes per day cost ${:.3f} per month, not under ${}", dollars, dollars_max));
@@ -271,7 +271,7 @@ class HostedDrill : public Testbed {
     const std::size_t round_trips = platform_->first_response().value().round_trips;
     must(result_, round_trips <= round_trips_max,
          fmt::format("the first response took {} round trips, more than {}", round_trips, round_trips_max));
-    result_.figures["round_trips_to_first_response"] = round_trips;
+    result_.results["round_trips_to_first_response"] = round_trips;
   }
 
   // ---- what is left
@@ -283,9 +283,9 @@ class HostedDrill : public Testbed {
     if (!left.empty())
       result_.wrong.push_back(
           fmt::format("{} garbage objects survived two daily passes, such as {}", left.size(), left.front()));
-    result_.figures.update({{"garbage_after_the_load", before.garbage.size()},
+    result_.results.update({{"garbage_after_the_load", before.garbage.size()},
                             {"garbage_left_of_that", left.size()},
-                            {"lives", after.lives},
+                            {"lives", after.activations},
                             {"permanent_objects", after.permanent}});
   }
 
@@ -301,7 +301,7 @@ class HostedDrill : public Testbed {
     must(result_, !contents.lost_votes, "an instance recorded its successor's votes as lost");
     must(result_, signed_twice_ == 0, fmt::format("{} conflicts got two votes", signed_twice_));
     must(result_, requests_at_rest_ == 0, fmt::format("{} store requests were made at rest", requests_at_rest_));
-    result_.figures.update({{"instances", platform_->instances()},
+    result_.results.update({{"instances", platform_->instances()},
                             {"conflicts", conflicts_},
                             {"stale_refusals", load_->stale_refusals()},
                             {"signed_twice", signed_twice_},

@@ -32,14 +32,14 @@ Task<Result<StoreContents>> read_contents(net::Loop& loop, const StandInStore& s
   for (const std::string& key : *keys) {
     const std::string directory = key.substr(0, key.rfind('/')), name = key.substr(key.rfind('/') + 1);
     found.lost_votes |= key.starts_with("lost-votes");
-    found.lives += key.starts_with("workers/") && name == "head";
+    found.activations += key.starts_with("workers/") && name == "head";
     found.permanent += key.starts_with("formats/");
     if (key.starts_with("workers/") && directory.ends_with("/log")) logs[directory].push_back(key);
     if (key.starts_with("probe") || key.starts_with("logs/") ||
         (key.starts_with("checkpoints/") && !named_checkpoints.contains(name)))
       found.garbage.insert(key);
   }
-  found.permanent += found.lives + logs.size();
+  found.permanent += found.activations + logs.size();
   // A zombie may have written past the SEAL, so the head tells which slot that is.
   for (const auto& [directory, slots] : logs) {
     if (needed_logs.contains(directory)) continue;

@@ -18,8 +18,8 @@ struct StoreContents {
   // Of a validator at rest, what has to go in time: WAL slots that no shard needs, checkpoints that the map does not
   // name, objects of interrupted probes, and service logs.
   std::set<std::string> garbage;
-  std::size_t lives = 0;      // workers that have ever started
-  std::size_t permanent = 0;  // rule G2: heads, SEALs and formats
+  std::size_t activations = 0;  // workers that have ever started
+  std::size_t permanent = 0;    // rule G2: heads, SEALs and formats
   bool lost_votes = false;
 };
 [[nodiscard]] Task<Result<StoreContents>> read_contents(net::Loop& loop, const StandInStore& store);

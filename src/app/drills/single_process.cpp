@@ -12,7 +12,7 @@
 namespace zef::drills {
 namespace {
 
-constexpr Duration single_process_patience = std::chrono::minutes(1);
+constexpr Duration single_process_timeout = std::chrono::minutes(1);
 constexpr Duration single_process_poll = std::chrono::milliseconds(20);
 
 std::string text_in(std::string_view json, const char* key) {
@@ -23,16 +23,16 @@ std::string text_in(std::string_view json, const char* key) {
 }  // namespace
 
 Result<std::unique_ptr<SingleProcess>> SingleProcess::start(net::Loop& loop, http::Client& http,
-                                                            const localnet::NetworkDirectory& folder,
+                                                            const localnet::NetworkDirectory& directory,
                                                             std::vector<std::string> flags,
                                                             const std::vector<std::string>& environment) {
   net::SystemRng rng;
   ZEF_TRY_ASSIGN(const auto& ports, localnet::free_ports(1, rng));
   const std::string address = fmt::format("127.0.0.1:{}", ports.front());
   flags.insert(flags.begin(),
-               {"validator", "--http-listen", address, "--genesis", folder.genesis_path().string(), "--key",
-                folder.key_path(0).string(), "--passphrase-file", folder.passphrase_path().string()});
-  ZEF_TRY_ASSIGN(auto& child, localnet::ChildProcess::spawn(flags, folder.log_path(0, "validator"), environment));
+               {"validator", "--http-listen", address, "--genesis", directory.genesis_path().string(), "--key",
+                directory.key_path(0).string(), "--passphrase-file", directory.passphrase_path().string()});
+  ZEF_TRY_ASSIGN(auto& child, localnet::ChildProcess::spawn(flags, directory.log_path(0, "validator"), environment));
   return std::make_unique<SingleProcess>(loop, http, std::move(child), "http://" + address);
 }
 
@@ -47,7 +47,7 @@ void SingleProcess::signal(int number) {
 
 Task<Result<void>> SingleProcess::stop() {
   signal(SIGTERM);
-  const MonotonicTime give_up = loop_.now() + single_process_patience;
+  const MonotonicTime give_up = loop_.now() + single_process_timeout;
   while (!ended() && loop_.now() < give_up) co_await sleep_for(loop_, single_process_poll);
   if (ended() && ended()->exit_status == 0) co_return Result<void>{};
   co_return fail(ErrorKind::unavailable, "'zef validator' did not exit cleanly after SIGTERM: " + last_words());
@@ -64,7 +64,7 @@ Task<std::string> SingleProcess::state() {
 }
 
 Task<Result<void>> SingleProcess::wait_for_state(std::string wanted) {
-  const MonotonicTime give_up = loop_.now() + single_process_patience;
+  const MonotonicTime give_up = loop_.now() + single_process_timeout;
   while (co_await state() != wanted) {
     if (ended() || loop_.now() >= give_up)
       co_return fail(ErrorKind::unavailable,

@@ -20,7 +20,7 @@ class SingleProcess {
  public:
   // `flags` are added to those for the key, the genesis and the HTTP port. `environment`: NAME=VALUE. Errors: io.
   [[nodiscard]] static Result<std::unique_ptr<SingleProcess>> start(net::Loop& loop, http::Client& http,
-                                                                    const localnet::NetworkDirectory& folder,
+                                                                    const localnet::NetworkDirectory& directory,
                                                                     std::vector<std::string> flags,
                                                                     const std::vector<std::string>& environment = {});
   SingleProcess(net::Loop& loop, http::Client& http, localnet::ChildProcess child, std::string url)

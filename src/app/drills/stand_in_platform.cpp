@@ -48,7 +48,7 @@ net::Address StandInPlatform::address() const {
 Result<StandInPlatform::Instance*> StandInPlatform::start_instance() {
   if (crashes_.size() >= platform_crashes_max) return fail(ErrorKind::unavailable, crashes_.back());
   const std::size_t number = instances_.size() + 1;
-  const std::filesystem::path clock_file = folder_.validator_path(0) / fmt::format("clock-{}", number);
+  const std::filesystem::path clock_file = directory_.validator_path(0) / fmt::format("clock-{}", number);
   ZEF_TRY_ASSIGN(auto& clock, net::ClockShift::create(clock_file));
   clock->add({}, calendar_);
   std::vector<std::string> flags = flags_;
@@ -57,7 +57,7 @@ Result<StandInPlatform::Instance*> StandInPlatform::start_instance() {
   first_response_.reset();
   store_.begin_chain();
   ZEF_TRY_ASSIGN(auto& process,
-                 SingleProcess::start(loop_, *http_, folder_, std::move(flags), StandInStore::credentials()));
+                 SingleProcess::start(loop_, *http_, directory_, std::move(flags), StandInStore::credentials()));
   return &instances_.emplace_back(Instance{.number = number, .clock = std::move(clock), .process = std::move(process)});
 }
 
@@ -133,7 +133,7 @@ Task<> StandInPlatform::forward(net::HttpRequest request, std::unique_ptr<net::H
   while (loop_.now() < give_up && current()) {
     const std::vector<Instance*> all = routed();
     if (all.empty()) continue;
-    Instance& instance = *all[turn_++ % all.size()];
+    Instance& instance = *all[next_instance_++ % all.size()];
     const auto outcome = co_await ask(instance, request);
     const http::Response* const response = outcome && *outcome ? &**outcome : nullptr;
     if (response != nullptr && response->status != 503) {

@@ -28,8 +28,8 @@ class StandInPlatform {
     Duration time{};
   };
 
-  StandInPlatform(net::Loop& loop, const localnet::NetworkDirectory& folder, StandInStore& store)
-      : loop_(loop), folder_(folder), store_(store) {}
+  StandInPlatform(net::Loop& loop, const localnet::NetworkDirectory& directory, StandInStore& store)
+      : loop_(loop), directory_(directory), store_(store) {}
   // `flags`: of all instances.
   [[nodiscard]] Result<void> listen(std::vector<std::string> flags);
   [[nodiscard]] net::Address address() const;
@@ -61,12 +61,12 @@ class StandInPlatform {
   std::vector<Instance*> routed();
 
   net::Loop& loop_;
-  const localnet::NetworkDirectory& folder_;
+  const localnet::NetworkDirectory& directory_;
   StandInStore& store_;
   std::vector<std::string> flags_;
   std::unique_ptr<http::Client> http_;
   std::deque<Instance> instances_;
-  std::size_t turn_ = 0;
+  std::size_t next_instance_ = 0;
   Duration calendar_{};
   MonotonicTime last_start_;
   std::optional<FirstResponse> first_response_;

@@ -14,14 +14,14 @@ void SteadyPace::set_rate(double per_second) {
 }
 
 void SteadyPace::start() {
-  living_ = accounts_;
+  running_ = accounts_;
   for (std::size_t i = 0; i < accounts_; ++i) scope_.spawn(live(i));
 }
 
 Task<void> SteadyPace::stop() {
   over_ = true;
   rate_changed_.set();
-  while (living_ > 0) {
+  while (running_ > 0) {
     all_ended_.reset();
     co_await all_ended_.wait();
   }
@@ -43,7 +43,7 @@ Task<void> SteadyPace::live(std::size_t account) {
     last = std::max(last + period_, executor_.now() - period_);  // what was missed is not made up for
     co_await pay_(account);
   }
-  --living_;
+  --running_;
   all_ended_.set();
 }
 

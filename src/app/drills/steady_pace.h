@@ -31,7 +31,7 @@ class SteadyPace {
   std::function<Task<void>(std::size_t)> pay_;
   Duration period_{};  // between two operations of one account
   bool over_ = false;
-  std::size_t living_ = 0;
+  std::size_t running_ = 0;
   Event all_ended_;
   Event rate_changed_;
   TaskScope scope_;  // last: its tasks use everything above

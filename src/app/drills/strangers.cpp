@@ -24,7 +24,7 @@ Bytes frames_of(const protocol::Query& query, std::size_t count) {
 }  // namespace
 
 void Strangers::keep_asking(const protocol::Query& query, std::size_t connections, std::size_t under_way) {
-  question_ = codec::encode(query);
+  query_ = codec::encode(query);
   for (std::size_t i = 0; i < connections; ++i) {
     net::RpcClient& client =
         *clients_.emplace_back(std::make_unique<net::RpcClient>(executor_, transport_, validator_));
@@ -33,7 +33,7 @@ void Strangers::keep_asking(const protocol::Query& query, std::size_t connection
 }
 
 void Strangers::ask(net::RpcClient& client) {
-  client.call(question_, 60s, [this, &client](const Result<Bytes>& answer) {
+  client.call(query_, 60s, [this, &client](const Result<Bytes>& answer) {
     const auto decoded = answer ? codec::decode<protocol::Answer>(*answer) : std::unexpected(codec::DecodeError{});
     const auto* refused = decoded ? std::get_if<protocol::Refused>(&*decoded) : nullptr;
     if (!decoded)
@@ -46,8 +46,8 @@ void Strangers::ask(net::RpcClient& client) {
   });
 }
 
-void Strangers::ask_and_not_read(const protocol::Query& query, std::size_t connections, std::size_t questions) {
-  send_from(connections, frames_of(query, questions));
+void Strangers::ask_and_not_read(const protocol::Query& query, std::size_t connections, std::size_t queries) {
+  send_from(connections, frames_of(query, queries));
 }
 
 void Strangers::flood_every_way(const protocol::Query& query, const net::Address& gateway) {

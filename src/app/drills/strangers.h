@@ -23,7 +23,7 @@ class Strangers {
   // On so many connections, so many of this question under way at any time, whatever the answers say.
   void keep_asking(const protocol::Query& query, std::size_t connections, std::size_t under_way);
   // So many connections ask this question again and again, and read nothing.
-  void ask_and_not_read(const protocol::Query& query, std::size_t connections, std::size_t questions);
+  void ask_and_not_read(const protocol::Query& query, std::size_t connections, std::size_t queries);
   // Repeats the query without end over TCP and through the gateway, on connections that read and on others that do not.
   void flood_every_way(const protocol::Query& query, const net::Address& gateway);
   // So many connections send the first half of the longest frame, and no more.
@@ -42,7 +42,7 @@ class Strangers {
   Executor& executor_;
   net::Transport& transport_;
   net::Address validator_;
-  Bytes question_;
+  Bytes query_;
   std::vector<std::unique_ptr<net::RpcClient>> clients_;
   std::vector<RawFlood> senders_;
   Answers answers_;

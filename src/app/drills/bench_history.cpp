@@ -15,14 +15,14 @@ using namespace localnet;
 
 namespace {
 
-constexpr std::size_t past_validators = 4;
+constexpr std::size_t history_validators = 4;
 constexpr std::size_t vote_batch = 64;
 constexpr std::size_t part_accounts = 256;  // that pay together
 constexpr std::size_t parts_at_a_time = 8;
 constexpr Duration call_time_max = std::chrono::seconds(60);
 constexpr Duration replay_time_max = std::chrono::minutes(5);
 
-struct PastFlags {
+struct HistoryFlags {
   std::uint64_t operations = 200'000;
   std::uint64_t accounts = 2048;
   std::uint64_t steps = 5;
@@ -41,25 +41,25 @@ struct Step {
   std::optional<double> start_ms;   // after it was killed then
 };
 
-struct PastStage : Testbed {
-  explicit PastStage(const PastFlags& given) : flags(given) {}
-  const PastFlags& flags;
+struct HistoryStage : Testbed {
+  explicit HistoryStage(const HistoryFlags& given) : flags(given) {}
+  const HistoryFlags& flags;
   std::unique_ptr<MadeTransfers> transfers;
   std::unique_ptr<net::RpcClient> worker;
   std::uint64_t operations = 0;
   std::optional<Error> failure;
 };
 
-ProcessView worker_of(const PastStage& stage) { return stage.network->validators().front().workers.front(); }
+ProcessView worker_of(const HistoryStage& stage) { return stage.network->validators().front().workers.front(); }
 
-void connect(PastStage& stage) {
+void connect(HistoryStage& stage) {
   const auto address = net::parse_address(worker_of(stage).address);
   ZEF_CHECK(address);
   stage.worker = std::make_unique<net::RpcClient>(stage.loop, *stage.tcp, *address);
 }
 
 template <class Expected>
-Task<> ask(PastStage& stage, Bytes query) {
+Task<> ask(HistoryStage& stage, Bytes query) {
   const auto answer = co_await stage.worker->call(std::move(query), call_time_max);
   if (stage.failure) co_return;
   if (!answer) {
@@ -74,7 +74,7 @@ Task<> ask(PastStage& stage, Bytes query) {
 }
 
 // Transfers of each account of this part: the votes first, then the certificates; of chains the certificates only.
-Task<> pay(PastStage& stage, std::size_t from) {
+Task<> pay(HistoryStage& stage, std::size_t from) {
   if (stage.failure) co_return;
   const std::size_t count = std::min<std::size_t>(part_accounts, stage.flags.accounts - from);
   MadeTransfers::Part part = stage.flags.chain == 1 ? stage.transfers->next(from, count)
@@ -88,7 +88,7 @@ Task<> pay(PastStage& stage, std::size_t from) {
 }
 
 // All accounts pay in turns, until so many operations were executed in all.
-Task<Result<Step>> run_step(PastStage& stage, std::uint64_t until, Progress& progress) {
+Task<Result<Step>> run_step(HistoryStage& stage, std::uint64_t until, Progress& progress) {
   const std::uint64_t before = stage.operations;
   const std::uint64_t cpu = stage.network->usage(ProcessKind::worker).cpu_us;
   Step step;
@@ -109,7 +109,7 @@ Task<Result<Step>> run_step(PastStage& stage, std::uint64_t until, Progress& pro
   co_return step;
 }
 
-Task<Result<double>> restart(PastStage& stage) {
+Task<Result<double>> restart(HistoryStage& stage) {
   stage.worker.reset();
   stage.network->kill_worker(0, 0, SIGKILL);
   const pid_t before = worker_of(stage).pid;
@@ -123,7 +123,7 @@ Task<Result<double>> restart(PastStage& stage) {
   co_return ms;
 }
 
-Task<Result<std::vector<Step>>> measure_past(PastStage& stage) {
+Task<Result<std::vector<Step>>> measure_history(HistoryStage& stage) {
   ZEF_CO_TRY(co_await stage.network->start_validator(0));
   connect(stage);
   std::vector<Step> steps;
@@ -139,7 +139,7 @@ Task<Result<std::vector<Step>>> measure_past(PastStage& stage) {
   co_return steps;
 }
 
-void print_steps(const PastFlags& flags, const std::vector<Step>& steps) {
+void print_steps(const HistoryFlags& flags, const std::vector<Step>& steps) {
   constexpr double mb = 1e6;
   codec::Json rows = codec::Json::array();
   Table table({{"operations", true},
@@ -161,10 +161,10 @@ void print_steps(const PastFlags& flags, const std::vector<Step>& steps) {
   print_out(fmt::format("one worker with {} accounts\n\n{}", grouped(flags.accounts), table.text()));
 }
 
-Result<ExitCode> bench_past(const PastFlags& flags) {
-  PastStage stage(flags);
+Result<ExitCode> bench_history(const HistoryFlags& flags) {
+  HistoryStage stage(flags);
   // What is no longer needed leaves the store soon: the log of millions of operations is long.
-  ZEF_TRY(stage.open("bench", {.validators = past_validators,
+  ZEF_TRY(stage.open("bench", {.validators = history_validators,
                                .workers = 1,
                                .accounts = flags.accounts,
                                .store = flags.store,
@@ -174,17 +174,17 @@ Result<ExitCode> bench_past(const PastFlags& flags) {
   ZEF_TRY_ASSIGN(auto& voters, stage.cosigner_keys());
   stage.transfers = std::make_unique<MadeTransfers>(
       stage.network->network(), MadeTransfers::Keys{stage.account_keys(), std::move(voters)}, vote_batch);
-  ZEF_TRY_ASSIGN(const auto& steps, stage.run(measure_past(stage)));
+  ZEF_TRY_ASSIGN(const auto& steps, stage.run(measure_history(stage)));
   print_steps(flags, steps);
   return ExitCode::ok;
 }
 
 }  // namespace
 
-void add_bench_past_command(Program& program, CLI::App& bench) {
-  const auto flags = std::make_shared<PastFlags>();
+void add_bench_history_command(Program& program, CLI::App& bench) {
+  const auto flags = std::make_shared<HistoryFlags>();
   CLI::App& app = add_command(program, bench, "past", "Measure a worker's memory and restart time as its history grows",
-                              [flags] { return bench_past(*flags); });
+                              [flags] { return bench_history(*flags); });
   add_number(app, "--operations", flags->operations, 1, 1'000'000'000, "Minimum number of transfers to execute");
   add_number(app, "--accounts", flags->accounts, 16, 1'000'000, "Number of accounts, which pay in turn");
   add_number(app, "--steps", flags->steps, 1, 1000, "Number of memory measurements, spread evenly over the run");
