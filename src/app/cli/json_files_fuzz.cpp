@@ -14,14 +14,14 @@
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace zef;
-  static const zef::testing::TempDirectory folder;
+  static const zef::testing::TempDirectory directory;
   static const protocol::testing::TestNetwork net;
   const std::string_view text = as_text(ByteView(data, size));
   (void)client::parse_network_file(text, net.network());
   (void)client::check_receipt(net.network(), text);
   (void)reconfig::parse_descriptor(text);
   (void)costs::parse_price_sheet("fuzzed", text);
-  const std::string file = folder / "input.json";
+  const std::string file = directory / "input.json";
   std::ofstream(file, std::ios::binary) << text;
   std::filesystem::permissions(file, std::filesystem::perms::owner_read | std::filesystem::perms::owner_write);
   (void)client::read_genesis(file);

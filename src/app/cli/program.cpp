@@ -67,7 +67,7 @@ std::pair<std::string, const CLI::App*> diagnose(const CLI::App& program, Argume
 }
 
 // For people the last line on the screen, for programs an object on stdout too.
-int tell_error(const Error& error, bool json) {
+int print_error(const Error& error, bool json) {
   const std::string message = one_line(wallet::without_link_keys(error.message));  // errors quote arguments
   if (json) print_json({{"ok", false}, {"error", json_name_of(error.kind)}, {"message", message}});
   print_err("zef: {}\n", message);
@@ -78,7 +78,7 @@ int usage_error(const CLI::App& app, const std::string& what, bool json) {
   if (!json) print_err(help_of(app) + "\n");
   const std::string hint = fmt::format(
       fmt::runtime(json ? "--help shows the usage of '{}'" : "the usage of '{}' is above"), command_path(app));
-  return tell_error({ErrorKind::invalid_input, fmt::format("{} ({})", what, hint)}, json);
+  return print_error({ErrorKind::invalid_input, fmt::format("{} ({})", what, hint)}, json);
 }
 
 // "zef 1.2.3 (commit 0123456789ab of 2026-01-31)"
@@ -180,17 +180,17 @@ int run_command(int argc, const char* const* argv) {
     print_out("{}\n", asked.what());
     return 0;
   } catch (const CLI::ParseError& error) {
-    if (configuration->error) return tell_error(*configuration->error, json);
+    if (configuration->error) return print_error(*configuration->error, json);
     const auto [what, app] = diagnose(program.app, words, error);
     return usage_error(*app, what, json);
   }
-  if (configuration->error) return tell_error(*configuration->error, json);
+  if (configuration->error) return print_error(*configuration->error, json);
   if (!program.chosen) return usage_error(innermost(program.app), "a command is required", json);
-  if (const auto paths = check_paths(innermost(program.app)); !paths) return tell_error(paths.error(), json);
+  if (const auto paths = check_paths(innermost(program.app)); !paths) return print_error(paths.error(), json);
   // Before the command, so that none begins something that it cannot verify.
   const auto& path = crypto::chosen_verify_path();
   const auto code = path ? program.chosen() : std::unexpected(path.error());
-  return code ? static_cast<int>(*code) : tell_error(configuration->with_origins(code.error()), json);
+  return code ? static_cast<int>(*code) : print_error(configuration->with_origins(code.error()), json);
 }
 
 }  // namespace
@@ -200,7 +200,7 @@ void add_commands(Program& program) { register_commands(program); }
 int run_program(int argc, const char* const* argv) {
   const int status = run_command(argc, argv);
   const auto written = check_output();
-  return written || status != 0 ? status : tell_error(written.error(), false);
+  return written || status != 0 ? status : print_error(written.error(), false);
 }
 
 }  // namespace zef::cli

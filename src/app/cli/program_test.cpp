@@ -50,14 +50,14 @@ class Commands : public ::testing::Test {
 
   // A genesis of two validators and three accounts.
   Outcome create_genesis() {
-    return run({"genesis", "create", "--out", genesis, "--validators", "2", "--keys-dir", folder / "keys", "--accounts",
-                "3", "--balance", "500", "--wallet", folder / "wallet.sqlite", "--passphrase-file", passphrase,
-                "--json"});
+    return run({"genesis", "create", "--out", genesis, "--validators", "2", "--keys-dir", directory / "keys",
+                "--accounts", "3", "--balance", "500", "--wallet", directory / "wallet.sqlite", "--passphrase-file",
+                passphrase, "--json"});
   }
 
-  TempDirectory folder;
-  std::string passphrase = folder / "passphrase";
-  std::string genesis = folder / "genesis.json";
+  TempDirectory directory;
+  std::string passphrase = directory / "passphrase";
+  std::string genesis = directory / "genesis.json";
 };
 
 TEST(Program, unknown_flag_is_named_last_after_the_nearest_help) {
@@ -163,7 +163,7 @@ TEST(Program, help_goes_to_stdout_and_names_the_exit_statuses) {
 }
 
 TEST_F(Commands, a_key_is_made_shown_and_never_replaced) {
-  const std::string file = folder / "key";
+  const std::string file = directory / "key";
   const Outcome made = run({"keys", "create", file, "--passphrase-file", passphrase});
   ASSERT_EQ(made.status, 0) << made.err;
   struct stat status{};
@@ -181,7 +181,7 @@ TEST_F(Commands, a_key_is_made_shown_and_never_replaced) {
 }
 
 TEST_F(Commands, certificates_are_made_once_and_more_of_them_later) {
-  const std::filesystem::path tls(folder / "tls");
+  const std::filesystem::path tls(directory / "tls");
   const auto make = [&](const char* workers) {
     return run({"keys", "certificates", tls, "--workers", workers, "--json"});
   };
@@ -209,12 +209,12 @@ TEST_F(Commands, certificates_are_made_once_and_more_of_them_later) {
 }
 
 TEST_F(Commands, a_wrong_passphrase_and_one_that_others_may_read_are_refused) {
-  const std::string file = folder / "key";
+  const std::string file = directory / "key";
   ASSERT_EQ(run({"keys", "create", file, "--passphrase-file", passphrase}).status, 0);
-  write(folder / "other", "wrong\n", 0600);
-  EXPECT_EQ(run({"keys", "show", file, "--verify", "--passphrase-file", folder / "other"}).status, 4);
-  write(folder / "wide", "open sesame\n", 0644);
-  const Outcome wide = run({"keys", "show", file, "--verify", "--passphrase-file", folder / "wide"});
+  write(directory / "other", "wrong\n", 0600);
+  EXPECT_EQ(run({"keys", "show", file, "--verify", "--passphrase-file", directory / "other"}).status, 4);
+  write(directory / "wide", "open sesame\n", 0644);
+  const Outcome wide = run({"keys", "show", file, "--verify", "--passphrase-file", directory / "wide"});
   EXPECT_EQ(wide.status, 4);
   EXPECT_TRUE(wide.err.starts_with("zef: ")) << wide.err;
   EXPECT_EQ(wide.err.find('\n'), wide.err.size() - 1) << "one line: " << wide.err;
@@ -222,18 +222,18 @@ TEST_F(Commands, a_wrong_passphrase_and_one_that_others_may_read_are_refused) {
 
 TEST_F(Commands, a_passphrase_file_means_what_it_shows_and_opens_what_was_sealed_under_its_mark) {
   const std::string marked = "\xef\xbb\xbfopen sesame";
-  write(folder / "marked", marked + "\r\n", 0600);
+  write(directory / "marked", marked + "\r\n", 0600);
   const auto verify = [&](const std::string& key, const std::string& file) {
-    return run({"keys", "show", folder / key, "--verify", "--passphrase-file", file}).status;
+    return run({"keys", "show", directory / key, "--verify", "--passphrase-file", file}).status;
   };
-  ASSERT_EQ(run({"keys", "create", folder / "new", "--passphrase-file", folder / "marked"}).status, 0);
+  ASSERT_EQ(run({"keys", "create", directory / "new", "--passphrase-file", directory / "marked"}).status, 0);
   EXPECT_EQ(verify("new", passphrase), 0);
-  EXPECT_EQ(verify("new", folder / "marked"), 0);
+  EXPECT_EQ(verify("new", directory / "marked"), 0);
 
   crypto::SecretBytes secret(marked.size());
   std::ranges::copy(marked, secret.data());
-  ASSERT_TRUE(crypto::write_sealed_file(folder / "old", crypto::SigningKey::generate(), secret));
-  EXPECT_EQ(verify("old", folder / "marked"), 0);
+  ASSERT_TRUE(crypto::write_sealed_file(directory / "old", crypto::SigningKey::generate(), secret));
+  EXPECT_EQ(verify("old", directory / "marked"), 0);
   EXPECT_EQ(verify("old", passphrase), 4);
 }
 
@@ -247,7 +247,7 @@ TEST_F(Commands, genesis_create_makes_what_genesis_check_accepts) {
   EXPECT_EQ(json["validators"].size(), 2U);
   EXPECT_EQ(json["accounts"], 5);  // and two for the validators' fees
   EXPECT_EQ(json["supply"], "1500");
-  EXPECT_EQ(run({"keys", "show", folder / "keys/validator-1.key"}).out,
+  EXPECT_EQ(run({"keys", "show", directory / "keys/validator-1.key"}).out,
             json["validators"][1]["public_key"].get<std::string>() + "\n");
   EXPECT_EQ(create_genesis().status, 4) << "nothing is replaced";
 }
@@ -256,19 +256,19 @@ TEST_F(Commands, a_genesis_file_says_the_same_as_json_and_as_canonical_bytes) {
   ASSERT_EQ(create_genesis().status, 0);
   const auto read = client::read_genesis(genesis);
   ASSERT_TRUE(read);
-  const std::string bytes = folder / "genesis.bcs";
+  const std::string bytes = directory / "genesis.bcs";
   ASSERT_TRUE(client::write_genesis(bytes, *read));
   EXPECT_EQ(run({"genesis", "check", bytes}).out, run({"genesis", "check", genesis}).out);
 }
 
 TEST_F(Commands, wrong_genesis_files_are_refused_with_the_place) {
-  EXPECT_EQ(run({"genesis", "check", folder / "absent.json"}).status, 2);
+  EXPECT_EQ(run({"genesis", "check", directory / "absent.json"}).status, 2);
   write(genesis, "{\"network_name\": 7}", 0644);
   const Outcome typed = run({"genesis", "check", genesis});
   EXPECT_EQ(typed.status, 2);
   EXPECT_NE(typed.err.find("network_name"), std::string::npos) << typed.err;
-  write(folder / "genesis.bcs", "not canonical bytes", 0644);
-  EXPECT_EQ(run({"genesis", "check", folder / "genesis.bcs"}).status, 2);
+  write(directory / "genesis.bcs", "not canonical bytes", 0644);
+  EXPECT_EQ(run({"genesis", "check", directory / "genesis.bcs"}).status, 2);
 }
 
 TEST_F(Commands, a_genesis_without_validators_or_with_strange_keys_is_a_usage_error) {
@@ -281,7 +281,7 @@ TEST_F(Commands, a_genesis_without_validators_or_with_strange_keys_is_a_usage_er
 
 TEST_F(Commands, a_store_is_prepared_once_and_refused_to_another_validator) {
   ASSERT_EQ(create_genesis().status, 0);
-  const std::string url = "file://" + (folder / "store");
+  const std::string url = "file://" + (directory / "store");
   const auto init = [&](const std::string& validator) {
     return run({"store", "init", "--genesis", genesis, "--validator", validator, "--workers", "2", "--store", url});
   };
@@ -294,21 +294,21 @@ TEST_F(Commands, a_store_is_prepared_once_and_refused_to_another_validator) {
 }
 
 TEST_F(Commands, waiting_for_a_network_ends_with_the_time_given) {
-  EXPECT_EQ(run({"net", "wait", "--dir", folder / "none", "--seconds", "0"}).status, 2) << "no such network";
-  std::filesystem::create_directory(folder / "net");
-  write(folder / "net/net.json", "{}", 0644);
+  EXPECT_EQ(run({"net", "wait", "--dir", directory / "none", "--seconds", "0"}).status, 2) << "no such network";
+  std::filesystem::create_directory(directory / "net");
+  write(directory / "net/net.json", "{}", 0644);
   // Nothing listens on port 1.
-  write(folder / "net/network.json",
+  write(directory / "net/network.json",
         "{\"network\": \"" + std::string(64, '1') +
             "\", \"validators\": [{\"index\": 0, \"name\": \"a\", \"address\": \"127.0.0.1:1\"}]}",
         0644);
-  const Outcome outcome = run({"net", "wait", "--dir", folder / "net", "--seconds", "0"});
+  const Outcome outcome = run({"net", "wait", "--dir", directory / "net", "--seconds", "0"});
   EXPECT_EQ(outcome.status, 3);
   EXPECT_NE(outcome.err.find("a at 127.0.0.1:1"), std::string::npos) << outcome.err;
 }
 
 TEST_F(Commands, servers_refuse_addresses_and_stores_that_make_no_sense) {
-  const std::string url = "file://" + (folder / "store");
+  const std::string url = "file://" + (directory / "store");
   EXPECT_EQ(run({"balancer", "--store", url, "--listen", "nowhere"}).status, 2);
   EXPECT_EQ(run({"balancer", "--store", "floppy:"}).status, 2);
   EXPECT_EQ(run({"balancer", "--store", ""}).status, 2);
@@ -318,8 +318,8 @@ TEST_F(Commands, servers_refuse_addresses_and_stores_that_make_no_sense) {
 }
 
 TEST_F(Commands, a_balancer_does_not_serve_a_store_that_is_nobodys) {
-  std::filesystem::create_directory(folder / "store");
-  const Outcome outcome = run({"balancer", "--store", "file://" + (folder / "store"), "--store-wait-s", "0"});
+  std::filesystem::create_directory(directory / "store");
+  const Outcome outcome = run({"balancer", "--store", "file://" + (directory / "store"), "--store-wait-s", "0"});
   EXPECT_EQ(outcome.status, 4);
   EXPECT_EQ(outcome.out, "") << "it was ready";
   EXPECT_NE(outcome.err.find("zef store init"), std::string::npos) << outcome.err;

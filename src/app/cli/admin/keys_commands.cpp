@@ -83,7 +83,7 @@ Result<void> change_key_passphrase(const FileFlags& flags) {
 }
 
 struct CertificateFlags {
-  std::filesystem::path folder;
+  std::filesystem::path directory;
   std::size_t workers = 2;
   bool renew = false;
   std::uint32_t days = 3650;
@@ -92,11 +92,11 @@ struct CertificateFlags {
 
 Result<void> make_certificates(const CertificateFlags& flags) {
   const net::CertificateOptions options{.renew = flags.renew, .valid = std::chrono::days(flags.days)};
-  ZEF_TRY_ASSIGN(const auto& names, issue_certificates(flags.folder, flags.workers, options));
+  ZEF_TRY_ASSIGN(const auto& names, issue_certificates(flags.directory, flags.workers, options));
   if (flags.json)
-    print_json({{"folder", flags.folder.string()}, {"names", names}, {"pool", ledger::pool_certificate}});
+    print_json({{"folder", flags.directory.string()}, {"names", names}, {"pool", ledger::pool_certificate}});
   else
-    print_out("{} holds a CA and certificates for {}, and one for a pool of workers\n", flags.folder.string(),
+    print_out("{} holds a CA and certificates for {}, and one for a pool of workers\n", flags.directory.string(),
               fmt::join(names, ", "));
   return {};
 }
@@ -158,7 +158,7 @@ void add_keys_commands(Program& program) {
                                                "the workers, a pool, the controller and the signer",
                                                make_certificates);
   certificates
-      .add_option("directory", certified.folder,
+      .add_option("directory", certified.directory,
                   "Directory for the certificates. Existing files are kept unless --renew is given")
       ->required();
   add_ranged(certificates, "--workers", certified.workers, 1, 1024,

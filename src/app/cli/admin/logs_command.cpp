@@ -16,7 +16,7 @@ using namespace terminal;
 
 namespace {
 
-constexpr Duration look_at_folder = std::chrono::milliseconds(500);
+constexpr Duration inspect_directory = std::chrono::milliseconds(500);
 constexpr Duration look_over_network = std::chrono::seconds(5);  // a LIST each time
 // Lines may come to the store long after they were written: while it was away, or when their process had died.
 constexpr Duration late_max = std::chrono::hours(1);
@@ -105,13 +105,13 @@ bool nobody_reads() {
 }
 
 Task<Result<void>> follow_logs(Sources& sources, logs::Reader& reader, std::string since) {
-  const Duration period = sources.remote ? look_over_network : look_at_folder;
-  std::string trouble;  // told already
+  const Duration period = sources.remote ? look_over_network : inspect_directory;
+  std::string error;  // told already
   for (;;) {
     const auto read = co_await reader.read(std::exchange(since, {}));
     const std::string now = read ? "" : read.error().message;
-    if (!now.empty() && now != trouble) print_err("zef: {}; retrying\n", now);
-    trouble = now;
+    if (!now.empty() && now != error) print_err("zef: {}; retrying\n", now);
+    error = now;
     if (nobody_reads()) co_return Result<void>();
     co_await sleep_for(sources.loop, period);
     since = log::to_text(sources.loop.wall_now() - late_max);

@@ -89,8 +89,8 @@ Task<Result<void>> wait_for_workers(FleetAccess& access, int first, int end) {
 Result<void> start_workers(const OperatorFlags& flags) {
   std::optional<int> workers_max;  // of a local network
   if (!flags.dir.empty()) {
-    ZEF_TRY_ASSIGN(const auto& folder, NetworkDirectory::view(flags.dir));
-    workers_max = static_cast<int>(folder.settings.workers_max);
+    ZEF_TRY_ASSIGN(const auto& directory, NetworkDirectory::view(flags.dir));
+    workers_max = static_cast<int>(directory.settings.workers_max);
   }
   ZEF_TRY_ASSIGN(const auto& access, open_reachable(flags));
   if (!access->driver)

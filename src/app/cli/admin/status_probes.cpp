@@ -68,18 +68,18 @@ Task<bool> NetworkAccess::reaches_own_address(Duration time_max, std::string sto
 }
 
 Task<> NetworkAccess::look(Duration time_max, client::SurveyEconomy economy, StatusView& view) {
-  client::CommitteeStatus standings = co_await survey_->look(time_max, economy);
+  client::CommitteeStatus statuses = co_await survey_->look(time_max, economy);
   // The store may have missed the epoch that gave a seat another key or address.
-  if (!std::ranges::all_of(standings.validators, &client::ValidatorStatus::votes)) {
+  if (!std::ranges::all_of(statuses.validators, &client::ValidatorStatus::votes)) {
     const auto own_key =
         own_ ? std::optional(network_.find(surveyed_)->committee.validators()[*own_].public_key) : std::nullopt;
-    co_await survey_->learn_epochs(standings, time_max);
+    co_await survey_->learn_epochs(statuses, time_max);
     if (survey_newest_committee()) {
       if (own_key && !network_.newest().committee.is_member(*own_key)) own_ = economy.resting = std::nullopt;
-      standings = co_await survey_->look(time_max, economy);
+      statuses = co_await survey_->look(time_max, economy);
     }
   }
-  view.network = std::move(standings);
+  view.network = std::move(statuses);
   view.seen.quorum = view.network->quorum;
   view.seen.peers.clear();
   for (const client::ValidatorStatus& one : view.network->validators)
@@ -116,16 +116,16 @@ Task<> WorkerProbe::ask(const FleetMember& member, ledger::peer::AskHealth reque
         executor_, internal_, net::parse_address(member.head.internal_address).value_or(net::Address{}));
   if (!link.earlier_release) {
     const WallTime sent = executor_.wall_now();
-    const auto said = peer::decode_answer<peer::Health>(
+    const auto reported = peer::decode_answer<peer::Health>(
         co_await link.client->call(codec::encode(peer::PeerRequest(request)), time_max));
-    link.earlier_release = !said && said.error().kind == ErrorKind::corrupt;
-    if (!said && !link.earlier_release) seen.silence = said.error().message;
-    if (said && said->worker != member.head.worker) seen.silence = "another worker has its address";
-    if (said && seen.silence.empty()) {
-      for (const peer::Fault& fault : said->faults) seen.faults.push_back({fault.cause, fault.detail});
+    link.earlier_release = !reported && reported.error().kind == ErrorKind::corrupt;
+    if (!reported && !link.earlier_release) seen.silence = reported.error().message;
+    if (reported && reported->worker != member.head.worker) seen.silence = "another worker has its address";
+    if (reported && seen.silence.empty()) {
+      for (const peer::Fault& fault : reported->faults) seen.faults.push_back({fault.cause, fault.detail});
       seen.tested = true;
-      seen.clock_ahead = health::clock_ahead(sent, WallTime(milliseconds(said->clock_ms)), executor_.wall_now());
-      seen.leader_silent = milliseconds(said->leader_silent_ms);
+      seen.clock_ahead = health::clock_ahead(sent, WallTime(milliseconds(reported->clock_ms)), executor_.wall_now());
+      seen.leader_silent = milliseconds(reported->leader_silent_ms);
     }
   }
   if (!member.report && seen.silence.empty()) seen.silence = "its report is late";

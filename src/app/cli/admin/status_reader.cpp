@@ -58,9 +58,9 @@ Result<void> InspectionFlags::complete() {
   if (store.empty())
     return invalid_usage("specify a local network with --dir, or a validator with --store or --config");
   if (dir.empty()) return {};
-  ZEF_TRY_ASSIGN(const auto& folder, localnet::NetworkDirectory::view(dir));
-  if (genesis.empty()) genesis = folder.genesis_path();
-  if (network.empty()) network = folder.network_path();
+  ZEF_TRY_ASSIGN(const auto& directory, localnet::NetworkDirectory::view(dir));
+  if (genesis.empty()) genesis = directory.genesis_path();
+  if (network.empty()) network = directory.network_path();
   return {};
 }
 

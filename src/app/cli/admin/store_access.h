@@ -20,14 +20,14 @@ struct NamedStore {
   if (dir.empty() == url.empty())
     return terminal::invalid_usage("specify either a local network with --dir or a validator's store with --store");
   if (dir.empty()) return std::vector<NamedStore>{{"", url, {}}};
-  ZEF_TRY_ASSIGN(const auto& folder, localnet::NetworkDirectory::view(dir));
-  const std::uint64_t count = folder.settings.validators;
+  ZEF_TRY_ASSIGN(const auto& directory, localnet::NetworkDirectory::view(dir));
+  const std::uint64_t count = directory.settings.validators;
   if (validator >= count)
     return terminal::invalid_usage("--validator {}: this network has validators 0 to {}", *validator, count - 1);
   std::vector<NamedStore> stores;
   for (std::uint64_t i = 0; i < count; ++i)
     if (validator.value_or(i) == i)
-      stores.push_back({fmt::format("validator-{}", i), folder.store_url(i), folder.log_spool_path(i)});
+      stores.push_back({fmt::format("validator-{}", i), directory.store_url(i), directory.log_spool_path(i)});
   return stores;
 }
 

@@ -201,8 +201,8 @@ Result<void> write_configuration(const InitPlan& plan, const ValidatorInitFlags&
   return text == directory.file().text ? Result<void>() : directory.write(text);
 }
 
-void tell_next_steps(const ValidatorInitFlags& flags, const ValidatorDirectory& directory, const InitPlan& plan,
-                     const reconfig::Descriptor& descriptor) {
+void print_next_steps(const ValidatorInitFlags& flags, const ValidatorDirectory& directory, const InitPlan& plan,
+                      const reconfig::Descriptor& descriptor) {
   if (reconfig::reward_is_unspendable(descriptor))
     print_err("warning: {}. Create one with 'zef keys create', and run this command again with --reward-key\n",
               unspendable_reward(descriptor.name));
@@ -240,7 +240,7 @@ Result<void> init_validator(const ValidatorInitFlags& flags) {
   if (!plan.guard.id.empty() && !flags.address.empty())
     print_err("The ports in {} are unchanged: check that 'listen' matches the address.\n",
               visible(directory.config_path().string()));
-  tell_next_steps(flags, directory, plan, descriptor);
+  print_next_steps(flags, directory, plan, descriptor);
   return {};
 }
 

@@ -76,12 +76,12 @@ void add_local_sources(FollowFlags& flags, const client::Endpoint& to) {
       flags.from.push_back(its.string());
 }
 
-void print_figures(const audit::Follower::Metrics& figures, bool json) {
-  if (json) return print_json(codec::to_json(figures));
+void print_metrics(const audit::Follower::Metrics& metrics, bool json) {
+  if (json) return print_json(codec::to_json(metrics));
   print_out(
-      "{} books read, {} certificates submitted, {} accounts updated{}\n", grouped(figures.books),
-      grouped(figures.proofs), grouped(figures.accounts),
-      figures.waiting == 0 ? "" : fmt::format(", {} waiting for history that is not yet published", figures.waiting));
+      "{} books read, {} certificates submitted, {} accounts updated{}\n", grouped(metrics.books),
+      grouped(metrics.proofs), grouped(metrics.accounts),
+      metrics.waiting == 0 ? "" : fmt::format(", {} waiting for history that is not yet published", metrics.waiting));
 }
 
 struct Source {
@@ -165,7 +165,7 @@ Result<void> run_follow(const FollowFlags& given) {
   for (;;) {
     const std::optional<Error> error = follow_all(loop, rng, sources);
     const bool fails = error && !flags.watch;
-    if (!fails || !flags.json) print_figures(sum_of(sources), flags.json);
+    if (!fails || !flags.json) print_metrics(sum_of(sources), flags.json);
     if (fails) return std::unexpected(*error);
     if (!flags.watch) return {};
     (void)net::run_flow(loop, stop.asked().wait_for(std::chrono::seconds(flags.every)));

@@ -52,9 +52,9 @@ class AuditCommand : public ::testing::Test {
   }
   codec::Json json() const { return codec::Json::parse(out_); }
 
-  TempDirectory folder_;
-  std::string public_ = folder_ / "public";
-  std::string genesis_ = folder_ / "genesis.bcs";
+  TempDirectory directory_;
+  std::string public_ = directory_ / "public";
+  std::string genesis_ = directory_ / "genesis.bcs";
   TestNetwork net_{{.accounts = 12, .fees = protocol::testing::test_fees}};
   PublicValidator validator_;
   std::string out_;
@@ -62,13 +62,13 @@ class AuditCommand : public ::testing::Test {
 };
 
 TEST_F(AuditCommand, says_that_all_is_well_and_with_damage_that_it_is_not) {
-  ASSERT_EQ(run({public_, "--genesis", genesis_, "--json", "--html", folder_ / "report.html"}), 0) << err_;
+  ASSERT_EQ(run({public_, "--genesis", genesis_, "--json", "--html", directory_ / "report.html"}), 0) << err_;
   EXPECT_EQ(json()["ok"], true);
   EXPECT_EQ(json()["validators"][0]["requests"], validator_.core().totals().executed);
-  EXPECT_TRUE(std::filesystem::file_size(folder_ / "report.html") > 1000);
+  EXPECT_TRUE(std::filesystem::file_size(directory_ / "report.html") > 1000);
   const auto books = std::filesystem::directory_iterator(std::filesystem::path(public_) / "certified" / "catalogs");
   for (const auto& catalog : books) std::ofstream(catalog.path(), std::ios::app) << "x";
-  EXPECT_EQ(run({folder_ / "nothing", public_, "--genesis", genesis_}), 1) << "a fault outranks an error";
+  EXPECT_EQ(run({directory_ / "nothing", public_, "--genesis", genesis_}), 1) << "a fault outranks an error";
   EXPECT_NE(out_.find("catalog"), std::string::npos) << out_;
 }
 
@@ -81,7 +81,7 @@ TEST_F(AuditCommand, has_its_own_status_for_what_is_unproven_and_reports_who_vot
   for (std::uint64_t round = 0; round < audit::clean_age_max; ++round)
     for (const std::size_t worker : {0, 1}) validator_.publish(worker, false);
   put_files();
-  EXPECT_EQ(run({public_, folder_ / "nothing", "--genesis", genesis_, "--json"}), 2) << "an error outranks 8";
+  EXPECT_EQ(run({public_, directory_ / "nothing", "--genesis", genesis_, "--json"}), 2) << "an error outranks 8";
   EXPECT_EQ(json()["validators"][1]["error"], "not_found");
   EXPECT_EQ(run({public_, "--genesis", genesis_, "--json"}), 8) << err_;
   EXPECT_EQ(json()["ok"], false);
@@ -89,13 +89,13 @@ TEST_F(AuditCommand, has_its_own_status_for_what_is_unproven_and_reports_who_vot
   const codec::Json votes = json()["validators"][0]["votes"];
   EXPECT_EQ(votes[0]["votes"], votes[0]["certificates"]);
   EXPECT_EQ(votes[3]["votes"], 0);
-  EXPECT_EQ(run({"export", folder_ / "past.sqlite", public_, "--genesis", genesis_}), 8);
+  EXPECT_EQ(run({"export", directory_ / "past.sqlite", public_, "--genesis", genesis_}), 8);
   for (const char* text : {"not published as received: 1\n", "\nIncomplete: "})
     EXPECT_NE(out_.find(text), std::string::npos) << out_;
 }
 
 TEST_F(AuditCommand, goes_on_from_what_it_has_checked) {
-  const std::string file = folder_ / "checked";
+  const std::string file = directory_ / "checked";
   ASSERT_EQ(run({public_, "--genesis", genesis_, "--json", "--resume", file}), 0) << err_;
   const std::uint64_t first = json()["validators"][0]["bytes"];
   validator_.live(30);
@@ -107,7 +107,7 @@ TEST_F(AuditCommand, goes_on_from_what_it_has_checked) {
 }
 
 TEST_F(AuditCommand, finds_two_histories_of_one_validator_at_any_url_and_forgets_none) {
-  const std::string file = folder_ / "checked", other = folder_ / "other", rewritten = folder_ / "rewritten";
+  const std::string file = directory_ / "checked", other = directory_ / "other", rewritten = directory_ / "rewritten";
   ASSERT_EQ(run({public_, "--genesis", genesis_, "--resume", file}), 0) << err_;
   PublicValidator second(net_, {.workers = 1, .seed = 8, .index = protocol::ValidatorIndex(1)});
   second.settle();
@@ -125,7 +125,7 @@ TEST_F(AuditCommand, finds_two_histories_of_one_validator_at_any_url_and_forgets
 }
 
 TEST_F(AuditCommand, leaves_a_resume_file_alone_that_is_not_its_own) {
-  const std::string database = folder_ / "past.sqlite";
+  const std::string database = directory_ / "past.sqlite";
   ASSERT_EQ(run({"export", database, public_, "--genesis", genesis_}), 0) << err_;
   for (const std::string& file : {database, genesis_}) {
     const Bytes before = files::read_file(file, 1U << 24).value();
@@ -148,12 +148,12 @@ TEST_F(AuditCommand, proves_an_account) {
 }
 
 TEST_F(AuditCommand, copies_to_a_folder_that_can_be_audited) {
-  ASSERT_EQ(run({"mirror", public_, folder_ / "mirror", "--genesis", genesis_, "--json"}), 0) << err_;
-  EXPECT_EQ(run({folder_ / "mirror", "--genesis", genesis_}), 0) << out_ << err_;
+  ASSERT_EQ(run({"mirror", public_, directory_ / "mirror", "--genesis", genesis_, "--json"}), 0) << err_;
+  EXPECT_EQ(run({directory_ / "mirror", "--genesis", genesis_}), 0) << out_ << err_;
 }
 
 TEST_F(AuditCommand, exports_the_past_as_a_database) {
-  const std::string file = folder_ / "past.sqlite";
+  const std::string file = directory_ / "past.sqlite";
   ASSERT_EQ(run({"export", file, public_, "--genesis", genesis_}), 0) << err_;
   const auto database = wallet::Database::open(file).value();
   const auto count = [&](std::string_view sql) {
@@ -169,11 +169,11 @@ TEST_F(AuditCommand, exports_the_past_as_a_database) {
 }
 
 TEST_F(AuditCommand, tells_what_it_cannot_audit) {
-  EXPECT_EQ(run({folder_ / "nothing", "--genesis", genesis_}), 2);
+  EXPECT_EQ(run({directory_ / "nothing", "--genesis", genesis_}), 2);
   EXPECT_EQ(run({public_}), 2) << "no genesis";
   const TestNetwork other({.accounts = 12, .seed = 2});
-  write_bytes(folder_ / "other.bcs", codec::encode(other.genesis()));
-  EXPECT_EQ(run({public_, "--genesis", folder_ / "other.bcs"}), 4);
+  write_bytes(directory_ / "other.bcs", codec::encode(other.genesis()));
+  EXPECT_EQ(run({public_, "--genesis", directory_ / "other.bcs"}), 4);
   EXPECT_NE(err_.find("network"), std::string::npos) << err_;
 }
 

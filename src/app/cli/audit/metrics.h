@@ -18,19 +18,19 @@ inline void describe_audit(metrics::Exposition& page, const audit::Report& repor
   std::set<std::string_view> urls;
   for (const audit::SourceReport& source : report.sources) {
     if (!urls.insert(source.url).second) continue;
-    const audit::Statistics& figures = source.statistics;
+    const audit::Statistics& statistics = source.statistics;
     const auto gauge = [&](std::string_view name, std::string_view help, metrics::Sample value) {
       page.gauge(name, help, value, {{"source", source.url}, {"peer", source.name}});
     };
     gauge("zef_audit_clean", "1 if the source's verdict is clean; otherwise 0",
           source.verdict() == audit::Verdict::clean);
     gauge("zef_audit_readable", "1 if the last pass could read the source; otherwise 0", !source.error);
-    gauge("zef_audit_newest_head", "Number of the source's newest head", figures.newest_head);
+    gauge("zef_audit_newest_head", "Number of the source's newest head", statistics.newest_head);
     gauge("zef_audit_proven_head", "Number of the source's newest proven head; 0 if there is none",
-          figures.proven_head);
-    gauge("zef_audit_behind_requests", "Requests of the ledger that the source has not published", figures.behind);
+          statistics.proven_head);
+    gauge("zef_audit_behind_requests", "Requests of the ledger that the source has not published", statistics.behind);
     if (!source.proven_read_at) continue;
-    gauge("zef_audit_proven_age_rounds", "Publication rounds since the source's proven head", figures.age);
+    gauge("zef_audit_proven_age_rounds", "Publication rounds since the source's proven head", statistics.age);
     gauge("zef_audit_proven_age_seconds",
           "Seconds since the auditor first read the source's proven head; grows at rest too",
           now - std::min(now, *source.proven_read_at));

@@ -59,9 +59,9 @@ std::optional<std::uint64_t> age_seconds(const AuditReport& report, const Source
 
 std::vector<std::string> verdict_lines(const AuditReport& report, const SourceReport& source) {
   std::vector<std::string> lines;
-  if (const audit::Statistics& figures = source.statistics; figures.proven_head > 0) {
-    lines.push_back(fmt::format("proven through head {}, {} round{} old", figures.proven_head, figures.age,
-                                figures.age == 1 ? "" : "s"));
+  if (const audit::Statistics& statistics = source.statistics; statistics.proven_head > 0) {
+    lines.push_back(fmt::format("proven through head {}, {} round{} old", statistics.proven_head, statistics.age,
+                                statistics.age == 1 ? "" : "s"));
     if (const auto seconds = age_seconds(report, source))
       lines.back() += fmt::format(", first read {} s ago", *seconds);
   }
@@ -70,8 +70,8 @@ std::vector<std::string> verdict_lines(const AuditReport& report, const SourceRe
   return lines;
 }
 
-std::string shards_covered(const audit::Statistics& figures) {
-  return fmt::format("{}/{}", protocol::shard_count - figures.unpublished, protocol::shard_count);
+std::string shards_covered(const audit::Statistics& statistics) {
+  return fmt::format("{}/{}", protocol::shard_count - statistics.unpublished, protocol::shard_count);
 }
 
 // One line for each epoch.
@@ -209,11 +209,11 @@ std::string to_text(const AuditReport& report, const books::AccountRow& state) {
 
 std::string to_text(const AuditReport& report) {
   std::vector<Table::Column> titles{{"validator"}, {"shards", true}};
-  for (const auto& [title, figure] : columns) titles.push_back({std::string(title), true});
+  for (const auto& [title, counter] : columns) titles.push_back({std::string(title), true});
   Table table(std::move(titles));
   for (const SourceReport& validator : report.sources) {
     std::vector<std::string> cells{visible(label_of(validator)), shards_covered(validator.statistics)};
-    for (const auto& [title, figure] : columns) cells.push_back(grouped(validator.statistics.*figure));
+    for (const auto& [title, counter] : columns) cells.push_back(grouped(validator.statistics.*counter));
     table.add(std::move(cells));
   }
   std::string text = table.text() + "\n";
@@ -236,13 +236,13 @@ std::string to_html(const AuditReport& report) {
                   escaped(report.network_name), escaped(report.network),
                   report.verdict() == audit::Verdict::clean ? "good" : "bad", conclusion_of(report));
   page += "<div class=\"wide\"><table><tr><th>Validator</th><th class=\"n\">shards</th>";
-  for (const auto& [title, figure] : columns) page += fmt::format("<th class=\"n\">{}</th>", title);
+  for (const auto& [title, counter] : columns) page += fmt::format("<th class=\"n\">{}</th>", title);
   page += "</tr>\n";
   for (const SourceReport& validator : report.sources) {
     page += fmt::format("<tr><td>{}<br><code>{}</code></td><td class=\"n\">{}</td>", escaped(validator.name),
                         escaped(validator.url), shards_covered(validator.statistics));
-    for (const auto& [title, figure] : columns)
-      page += fmt::format("<td class=\"n\">{}</td>", grouped(validator.statistics.*figure));
+    for (const auto& [title, counter] : columns)
+      page += fmt::format("<td class=\"n\">{}</td>", grouped(validator.statistics.*counter));
     page += "</tr>\n";
   }
   page += "</table></div>\n";

@@ -38,11 +38,11 @@ Result<AuditPlan> plan_of(std::vector<std::string> urls, const std::filesystem::
 }
 
 Result<void> AuditSession::open(audit::Auditor::Options options) {
-  const Duration patience = options.delay_max.value_or(std::chrono::minutes(1));
+  const Duration timeout = options.delay_max.value_or(std::chrono::minutes(1));
   std::vector<audit::Location> locations;
   for (const std::string& url : plan_.urls) {
-    const auto open_bucket = [this, url, patience](std::string_view bucket) {
-      return store::open_public_store(loop_, rng_, url, bucket, patience);
+    const auto open_bucket = [this, url, timeout](std::string_view bucket) {
+      return store::open_public_store(loop_, rng_, url, bucket, timeout);
     };
     // A directory may appear later, but a malformed URL never gets better.
     if (const auto tried = open_bucket("certified"); !tried && tried.error().kind == ErrorKind::invalid_input)

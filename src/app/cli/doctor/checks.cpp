@@ -170,8 +170,8 @@ bool Doctor::check_store_reads() {
 void Doctor::check_store_writes() {
   report_.begin(Check::store, "writing to the store");
   // First without retries, which would hide the store's reason behind a timeout.
-  if (std::string trouble = net::run_flow(loop(), access_->store->outage()); !trouble.empty())
-    return (void)report_.add(health::failure(Cause::store_refuses_writes, std::move(trouble)));
+  if (std::string error = net::run_flow(loop(), access_->store->outage()); !error.empty())
+    return (void)report_.add(health::failure(Cause::store_refuses_writes, std::move(error)));
   const auto probed =
       run_within(loop(), step_time_max, store::probe(access_->store->store(), loop(), access_->rng, "probe"));
   if (probed) return (void)report_.add(health::passed(Check::store, "it accepts writes and enforces their conditions"));
@@ -188,8 +188,8 @@ bool Doctor::check_anchor() {
     return report_.add(health::diagnose_store_error(usable.error(), Cause::store_unreachable));
   if (!usable) return report_.add(health::failure(Cause::anchor_unusable, usable.error().message));
   if (server.companion() != nullptr) {
-    if (const std::string trouble = net::run_flow(loop(), server.companion()->outage()); !trouble.empty())
-      return report_.add(health::failure(Cause::anchor_unusable, "the anchor: " + trouble));
+    if (const std::string error = net::run_flow(loop(), server.companion()->outage()); !error.empty())
+      return report_.add(health::failure(Cause::anchor_unusable, "the anchor: " + error));
     return report_.add(health::passed(Check::votes,
                                       "the external anchor detects a restored backup; the last 5 s before a crash are "
                                       "protected only with --anchor-wait"));
@@ -312,7 +312,7 @@ health::Finding Doctor::check_bucket(const std::string& url, bool has_head) {
   store::ServerStore& bucket = **opened;
   if (!bucket.missing_directory().empty())
     return health::skipped(Check::publication, url + " is created by the first publication");
-  if (const std::string trouble = net::run_flow(loop(), bucket.outage()); !trouble.empty()) return failed(trouble);
+  if (const std::string error = net::run_flow(loop(), bucket.outage()); !error.empty()) return failed(error);
   if (has_head) {
     const std::string key(books::newest_head_key);
     const auto head = net::run_flow(loop(), bucket.without_retries().get(key));

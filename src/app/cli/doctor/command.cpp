@@ -17,9 +17,9 @@ Result<void> complete_for_doctor(DoctorFlags& flags) {
   if (!flags.bundle.empty()) ZEF_TRY(require_absent(flags.bundle));
   ZEF_TRY(flags.complete());
   if (flags.dir.empty() || !flags.key.key.empty() || !flags.signer.empty()) return {};
-  ZEF_TRY_ASSIGN(const auto& folder, localnet::NetworkDirectory::view(flags.dir));
-  flags.key.key = folder.key_path(flags.validator);
-  flags.key.passphrase.file = folder.passphrase_path();
+  ZEF_TRY_ASSIGN(const auto& directory, localnet::NetworkDirectory::view(flags.dir));
+  flags.key.key = directory.key_path(flags.validator);
+  flags.key.passphrase.file = directory.passphrase_path();
   flags.newcomer = true;  // a local network starts its newcomers without being told
   return {};
 }

@@ -182,8 +182,8 @@ Result<void> approve(const VoteFlags& flags) {
 }
 
 // Sends the validators all epochs that the session knows, and a new decision if there is one.
-Result<void> tell_all(WalletSession& to, const EpochNetworkFlags& flags,
-                      const std::optional<protocol::Adoption>& decision) {
+Result<void> announce_to_all(WalletSession& to, const EpochNetworkFlags& flags,
+                             const std::optional<protocol::Adoption>& decision) {
   if (decision)
     if (const auto learnt = protocol::learn(to.network, *decision); !learnt)
       return fail(ErrorKind::invalid_input, describe(learnt.error()));
@@ -239,7 +239,7 @@ Result<void> adopt_proposal(const VoteFlags& flags) {
   if (!flags.voter.dir.empty() || !flags.voter.network.empty()) {
     ZEF_TRY_ASSIGN(const auto& session, WalletSession::open_network(network_of(flags.voter).files()));
     ZEF_TRY(copy_epochs(ballots.network, session->network));  // earlier epochs may be only in the voter's store
-    return tell_all(*session, network_of(flags.voter), decision);
+    return announce_to_all(*session, network_of(flags.voter), decision);
   }
   print_out("next: run 'zef epoch announce {}' to inform all validators\n", flags.file.string());
   return {};
@@ -247,14 +247,14 @@ Result<void> adopt_proposal(const VoteFlags& flags) {
 
 Result<void> announce(const EpochFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& session, WalletSession::open_network(flags.network.files()));
-  if (flags.file.empty()) return tell_all(*session, flags.network, std::nullopt);
+  if (flags.file.empty()) return announce_to_all(*session, flags.network, std::nullopt);
   ZEF_TRY_ASSIGN(const auto& proposal, read_next_proposal(flags.file, flags.network, session->network));
   const protocol::Network& newest = session->network.newest();
   const auto decision = proposal.decision(newest);
   if (!decision)
     return fail(ErrorKind::refused, fmt::format("the proposal is not decided yet: it has not been adopted by {}",
                                                 reconfig::missing_from(proposal.adopted, newest.committee)));
-  return tell_all(*session, flags.network, decision);
+  return announce_to_all(*session, flags.network, decision);
 }
 
 // ---- flags

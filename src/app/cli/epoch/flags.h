@@ -21,7 +21,7 @@ struct EpochNetworkFlags {
     flags.dir = dir;
     flags.genesis = genesis;
     flags.network = network;
-    return flags.with_folder();
+    return flags.with_directory();
   }
 };
 

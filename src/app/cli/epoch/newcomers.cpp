@@ -18,13 +18,13 @@ using namespace terminal;
 
 namespace {
 
-codec::Json level_as_json(const std::string& name, const client::CatchUpReport& report) {
+codec::Json catch_up_json(const std::string& name, const client::CatchUpReport& report) {
   codec::Json left = codec::Json::array();
   for (const auto& one : report.left) left.push_back({{"account", one.account.text()}, {"why", one.why}});
   return {{"name", name}, {"compared", report.compared}, {"brought", report.brought}, {"left", std::move(left)}};
 }
 
-void print_level(const std::string& name, const client::CatchUpReport& report) {
+void print_catch_up(const std::string& name, const client::CatchUpReport& report) {
   print_out("{}: {} accounts compared with the committee, {} brought up to date\n", visible(name),
             grouped(report.compared), grouped(report.brought));
   for (const auto& one : report.left) print_out("  account {} differs: {}\n", one.account.text(), visible(one.why));
@@ -37,18 +37,18 @@ Result<ExitCode> follow_epochs(const EpochFlags& flags) {
   const protocol::Network& newest = session->network.newest();
   codec::Json newcomers = codec::Json::array();
   bool level = true;
-  for (std::size_t place = 0; place < next.seats.size(); ++place) {
-    const protocol::Seat& seat = next.seats[place];
+  for (std::size_t position = 0; position < next.seats.size(); ++position) {
+    const protocol::Seat& seat = next.seats[position];
     if (seat.validator.weight == 0 || newest.committee.is_member(seat.validator.public_key)) continue;
     ZEF_TRY(net::parse_public_address(seat.address));
-    const protocol::ValidatorIndex index(static_cast<std::uint16_t>(place));
+    const protocol::ValidatorIndex index(static_cast<std::uint16_t>(position));
     const auto report =
         session->run("catching up " + visible(seat.validator.name),
                      reconfig::catch_up(*session->quorum, *session->transport, next, index, flags.rate));
     if (!report) return report_unsigned(report.error(), flags.json);
     level = level && report->left.empty();
-    newcomers.push_back(level_as_json(seat.validator.name, *report));
-    if (!flags.json) print_level(seat.validator.name, *report);
+    newcomers.push_back(catch_up_json(seat.validator.name, *report));
+    if (!flags.json) print_catch_up(seat.validator.name, *report);
   }
   if (flags.json)
     print_json({{"epoch", next.number.value()}, {"level", level}, {"newcomers", std::move(newcomers)}});
@@ -66,11 +66,11 @@ std::vector<Support> support_of_seats(WalletSession& session, const protocol::Ne
   protocol::RootCaches caches = protocol::make_caches(proposed.committee, 1, 1, 0);
   std::deque<client::ValidatorConnection> connections;
   std::vector<client::ValidatorConnection*> seats;
-  for (std::size_t place = 0; place < next.seats.size(); ++place) {
-    const protocol::Seat& seat = next.seats[place];
+  for (std::size_t index = 0; index < next.seats.size(); ++index) {
+    const protocol::Seat& seat = next.seats[index];
     if (seat.validator.weight == 0) continue;
     seats.push_back(&connections.emplace_back(
-        session.loop, *session.transport, proposed, caches, protocol::ValidatorIndex(static_cast<std::uint16_t>(place)),
+        session.loop, *session.transport, proposed, caches, protocol::ValidatorIndex(static_cast<std::uint16_t>(index)),
         net::parse_public_address(seat.address).value_or(net::Address{seat.address, 0})));
   }
   return net::run_flow(session.loop,

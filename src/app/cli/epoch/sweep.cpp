@@ -32,9 +32,9 @@ std::size_t remaining_founder(const protocol::Network& network) {
 // The key that ends abandoned instances. A local network supplies one by default.
 Result<std::optional<crypto::SigningKey>> member_key(SweepFlags flags, const protocol::Network& network) {
   if (flags.key.key.empty() && !flags.network.dir.empty()) {
-    ZEF_TRY_ASSIGN(const auto& folder, localnet::NetworkDirectory::view(flags.network.dir));
-    flags.key.key = folder.key_path(remaining_founder(network)).string();
-    flags.key.passphrase.file = folder.passphrase_path();
+    ZEF_TRY_ASSIGN(const auto& directory, localnet::NetworkDirectory::view(flags.network.dir));
+    flags.key.key = directory.key_path(remaining_founder(network)).string();
+    flags.key.passphrase.file = directory.passphrase_path();
   }
   if (flags.key.key.empty()) return std::nullopt;
   if (!flags.key.is_file())

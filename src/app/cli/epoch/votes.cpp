@@ -106,12 +106,12 @@ Result<std::vector<Voter>> voters_of(const VoterFlags& flags) {
   if (flags.dir.empty())
     return std::vector<Voter>{{flags.store, flags.guard, flags.key, /*may_have_left=*/false, {}, flags.anchor}};
   std::vector<Voter> voters;
-  ZEF_TRY_ASSIGN(const auto& folder, localnet::NetworkDirectory::view(flags.dir));
-  for (std::size_t i = 0; i < folder.settings.validators; ++i) {
-    daemon::KeyFlags key{.key = folder.key_path(i).string(), .passphrase = {}};
-    key.passphrase.file = folder.passphrase_path();
-    ZEF_TRY_ASSIGN(const auto& pin, localnet::read_store_pin(folder, i));
-    voters.push_back({.store = folder.store_url(i),
+  ZEF_TRY_ASSIGN(const auto& directory, localnet::NetworkDirectory::view(flags.dir));
+  for (std::size_t i = 0; i < directory.settings.validators; ++i) {
+    daemon::KeyFlags key{.key = directory.key_path(i).string(), .passphrase = {}};
+    key.passphrase.file = directory.passphrase_path();
+    ZEF_TRY_ASSIGN(const auto& pin, localnet::read_store_pin(directory, i));
+    voters.push_back({.store = directory.store_url(i),
                       .guard = {.id = pin ? pin->hex() : ""},
                       .key = std::move(key),
                       .may_have_left = true});
@@ -142,9 +142,9 @@ void VoterFlags::add_to(CLI::App& app) {
 Result<Ballots> Ballots::open(const VoterFlags& given) {
   VoterFlags flags = given;
   if (!flags.dir.empty()) {
-    ZEF_TRY_ASSIGN(const auto& folder, localnet::NetworkDirectory::view(flags.dir));
-    flags.genesis = folder.genesis_path();
-    flags.network = folder.network_path();
+    ZEF_TRY_ASSIGN(const auto& directory, localnet::NetworkDirectory::view(flags.dir));
+    flags.genesis = directory.genesis_path();
+    flags.network = directory.network_path();
   }
   if (flags.genesis.empty() ||
       (flags.dir.empty() && (flags.store.empty() || (flags.key.key.empty() && flags.signer.address.empty()))))

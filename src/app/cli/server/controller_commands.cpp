@@ -40,7 +40,7 @@ struct ControllerFlags : ProcessFlags {
   std::uint64_t tick_ms = 500;
   std::uint64_t report_ms = 1000;
   std::uint64_t lease_ms = 1000;
-  std::uint64_t law_ms = 5000;
+  std::uint64_t autoscaling_ms = 5000;
   double target = 0.60, up_above = 0.70, down_below = 0.50;
   std::uint64_t up_after_ms = 15'000, cool_down_ms = 30'000, down_window_ms = 600'000, down_every_ms = 120'000;
   std::filesystem::path genesis;
@@ -81,7 +81,7 @@ Result<controller::ControllerOptions> options_of(const ControllerFlags& flags) {
   options.failure_detector.busy_max = std::max(options.failure_detector.busy_max, options.failure_detector.stall);
   options.tick_every = milliseconds(flags.tick_ms);
   options.lease_every = milliseconds(flags.lease_ms);
-  options.autoscale_every = milliseconds(flags.law_ms);
+  options.autoscale_every = milliseconds(flags.autoscaling_ms);
   return options;
 }
 
@@ -209,7 +209,7 @@ void add_controller_commands(Program& program) {
            "Interval in milliseconds between checks for failovers and shard moves to start");
   add_time(app, "--lease-ms", flags.lease_ms,
            "Interval in milliseconds between checks of the leader lease, which expires after 5 s");
-  add_time(app, "--law-ms", flags.law_ms, "Interval in milliseconds between autoscaling decisions");
+  add_time(app, "--law-ms", flags.autoscaling_ms, "Interval in milliseconds between autoscaling decisions");
   app.add_option("--target", flags.target,
                  "Utilisation, from 0 to 1, that the autoscaler aims for when it adds workers");
   app.add_option("--up-above", flags.up_above, "Add workers when utilisation, from 0 to 1, stays above this value");

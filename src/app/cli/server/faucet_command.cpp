@@ -42,11 +42,11 @@ Result<void> run_faucet(const FaucetFlags& given) {
   if (!view || !view->owned)
     return fail(ErrorKind::not_found, fmt::format("--account: this wallet does not own account {}", account->text()));
   ZEF_TRY(session->unlock(passphrase));
-  ZEF_TRY_ASSIGN(const auto& place, given.http.open(session->loop));
+  ZEF_TRY_ASSIGN(const auto& listener, given.http.open(session->loop));
   ServerSignals stop(session->loop);
   shop::FaucetOptions options = given.options;
-  options.address = place.address;
-  options.listener = place.listener;
+  options.address = listener.address;
+  options.listener = listener.listener;
   options.version = version.number;
   options.account = *account;
   options.gives = protocol::Amount(given.gives);
@@ -55,9 +55,11 @@ Result<void> run_faucet(const FaucetFlags& given) {
   ZEF_TRY_ASSIGN(const auto& pages, open_service_metrics(session->loop, given.metrics, "faucet", *faucet));
   ZEF_TRY_ASSIGN(const auto& real, net::run_flow(session->loop, faucet->start()));
   stop.serving();
-  print_json(
-      {{"ready", true}, {"client", place.address_text(real)}, {"url", place.url(real)}, {"metrics", pages.address()}});
-  log::info("cli", "the faucet is listening on {}", place.address_text(real));
+  print_json({{"ready", true},
+              {"client", listener.address_text(real)},
+              {"url", listener.url(real)},
+              {"metrics", pages.address()}});
+  log::info("cli", "the faucet is listening on {}", listener.address_text(real));
   while (!stop.asked().is_set()) session->loop.turn();
   return {};
 }

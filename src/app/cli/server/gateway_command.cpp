@@ -88,7 +88,7 @@ Result<void> run_gateway(const GatewayFlags& flags, const Startup& startup) {
   page.operator_view = !flags.controller.empty();
   ZEF_TRY_ASSIGN(auto& operator_view, operator_view_of(flags));
   net::Loop loop;
-  ZEF_TRY_ASSIGN(const auto& place, flags.http.open(loop));
+  ZEF_TRY_ASSIGN(const auto& listener, flags.http.open(loop));
   ZEF_TRY(check_listeners(
       {{"--listen", flags.http.socket.empty() ? flags.http.listen : ""}, {"--metrics", flags.metrics.listen}}));
   if (startup.dry_run) return {};
@@ -98,8 +98,8 @@ Result<void> run_gateway(const GatewayFlags& flags, const Startup& startup) {
       balancers.size() == 1 || std::ranges::any_of(balancers, [](const auto& it) { return net::is_http(it); });
   const auto transport = resumes ? client::make_transport(loop) : net::make_tcp_transport(loop);
   gateway::Gateway gateway(loop, *transport,
-                           {.address = place.address,
-                            .listener = place.listener,
+                           {.address = listener.address,
+                            .listener = listener.listener,
                             .balancers = std::move(balancers),
                             .version = std::string(version.number),
                             .page = std::move(page),
@@ -117,10 +117,10 @@ Result<void> run_gateway(const GatewayFlags& flags, const Startup& startup) {
                                                          }));
   ZEF_TRY_ASSIGN(const auto& real, gateway.start());
   stop.serving();
-  log::info("cli", "the gateway is listening on {}", place.address_text(real));
+  log::info("cli", "the gateway is listening on {}", listener.address_text(real));
   print_json({{"ready", true},
-              {"client", place.address_text(real)},
-              {"gateway", place.url(real)},
+              {"client", listener.address_text(real)},
+              {"gateway", listener.url(real)},
               {"metrics", pages.address()}});
   while (!stop.asked().is_set()) loop.turn();
   return run_flow(loop, drain_gateway(gateway));

@@ -53,9 +53,9 @@ struct WorkerFlags : ProcessFlags {
 // if it listens at all of them; else nothing.
 Result<net::Address> advertised_of(std::string_view flag, const std::string& text, const net::Address& listen) {
   if (!text.empty()) {
-    auto told = net::parse_listen_address(text + ":0");  // first, as an IPv6 address has colons of its own
-    if (!told) told = net::parse_listen_address(text);
-    if (told && !net::is_every_address(told->host)) return told;
+    auto reported = net::parse_listen_address(text + ":0");  // first, as an IPv6 address has colons of its own
+    if (!reported) reported = net::parse_listen_address(text);
+    if (reported && !net::is_every_address(reported->host)) return reported;
     return invalid_usage("{} {}: expected the HOST or HOST:PORT at which other processes reach this worker", flag,
                          text);
   }
@@ -105,7 +105,7 @@ worker::WorkerOptions::Usage usage_of(const store::ServerStore& store) {
 }
 
 // A validator that runs goes on, as an update must not stop it.
-Task<> tell_of_leak(store::ServerStore& store) {
+Task<> warn_of_leak(store::ServerStore& store) {
   if (const std::string leak = co_await store.leak(); !leak.empty()) log::error("store", "{}", leak);
 }
 
@@ -121,14 +121,14 @@ struct WorkerProfile {
 };
 
 WorkerProfile profile_of(const worker::Worker& worker) {
-  const worker::Metrics figures = worker.metrics();
+  const worker::Metrics metrics = worker.metrics();
   WorkerProfile profile;
   profile.counts = {{"kernel_us", static_cast<std::uint64_t>(kernel_time() / std::chrono::microseconds(1))},
                     {"operations", worker.done().operations},
-                    {"ticks", figures.ticks.ticks},
-                    {"signatures_verified", figures.ticks.signatures_verified},
-                    {"peer_messages", figures.ticks.peer_messages},
-                    {"wal_puts", figures.log.segments}};
+                    {"ticks", metrics.ticks.ticks},
+                    {"signatures_verified", metrics.ticks.signatures_verified},
+                    {"peer_messages", metrics.ticks.peer_messages},
+                    {"wal_puts", metrics.log.segments}};
   for (std::size_t i = 0; i < worker::stage_count; ++i) {
     const auto stage = static_cast<worker::Stage>(i);
     profile.stages_us.emplace(stage_name(stage), static_cast<std::uint64_t>(worker.stages().microseconds(stage)));
@@ -172,7 +172,7 @@ Task<Result<ExitCode>> serve_worker(Process& process, worker::Worker& worker, co
                         .check = [&worker](Duration fresh_for) { return worker.check_health(fresh_for); }});
   ServerRole role(process, "worker", flags.tuning.options.name, [&worker] { return work_of(worker); });
   TaskScope scope;
-  scope.spawn(tell_of_leak(*process.store));
+  scope.spawn(warn_of_leak(*process.store));
   scope.spawn(announce_worker(process, worker.id()));
   shipping.start();
   const ProfileWindow window(process.loop, worker);
@@ -348,13 +348,13 @@ worker::WorkerOptions WorkerTuning::options_for(Process& process, const StoreFla
 
 ServerWork work_of(const worker::Worker& worker) {
   const worker::Worker::Done done = worker.done();
-  const worker::Metrics figures = worker.metrics();
+  const worker::Metrics metrics = worker.metrics();
   return {.operations = done.operations,
           .fees = static_cast<std::uint64_t>(done.fees),
-          .stored_bytes = figures.garbage.book_bytes + figures.table_bytes,
+          .stored_bytes = metrics.garbage.book_bytes + metrics.table_bytes,
           .kms_signatures = worker.kms_signatures(),
-          .cold_hits = figures.cold_reads.hits,
-          .cold_misses = figures.cold_reads.misses};
+          .cold_hits = metrics.cold_reads.hits,
+          .cold_misses = metrics.cold_reads.misses};
 }
 
 void add_worker_command(Program& program) {

@@ -50,7 +50,7 @@ void AccountNames::open() {
   session_ = WalletSession::open(flags_, Reach::offline, Keys::locked);
   if (session_)
     network_ = (*session_)->network.id;
-  else if (const auto genesis = client::read_known_genesis(flags_.with_folder().genesis))
+  else if (const auto genesis = client::read_known_genesis(flags_.with_directory().genesis))
     network_ = protocol::network_id_of(*genesis);
 }
 

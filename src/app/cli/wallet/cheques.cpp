@@ -141,7 +141,7 @@ Result<ExitCode> print_ending(const ChequeFlags& flags, WalletSession& session, 
   flags.print(json, text);
   ZEF_TRY(check_output());
   ZEF_TRY(wallet::Cheques(*session.wallet).acknowledge(cheque));
-  tell_unsaved_keys(*session.wallet);
+  warn_of_unsaved_keys(*session.wallet);
   session.update_other_validators();
   return ExitCode::ok;
 }

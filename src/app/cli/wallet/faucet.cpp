@@ -35,7 +35,7 @@ Result<ExitCode> get_test_money(const WalletFaucetFlags& flags) {
   shop::GrantTarget target;
   if (opens) {
     ZEF_TRY_ASSIGN(target, session->wallet->receiving_key());
-    tell_unsaved_keys(*session->wallet);
+    warn_of_unsaved_keys(*session->wallet);
   } else {
     ZEF_TRY_ASSIGN(const auto& uid, parse_account(flags.account));
     ZEF_TRY(session->wallet->account(uid));

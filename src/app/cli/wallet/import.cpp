@@ -120,7 +120,7 @@ Result<ExitCode> import_keys(const ImportFlags& flags) {
     const crypto::PublicKey& key = keys[i].public_key();
     import_accounts(session, candidates(session, flags.files[i], key, named), key, flags.files[i].string(), imported);
   }
-  tell_unsaved_keys(*session.wallet);
+  warn_of_unsaved_keys(*session.wallet);
   if (imported.unanswered) {
     print_err("the keys were imported, but some of their accounts could not be queried; repeat the import later\n");
     return report_unsigned(*imported.unanswered, flags.json);

@@ -67,14 +67,14 @@ ExitCode out_of_time(const InstanceFlags& flags, const DriveReport& driven, cons
 }
 
 // Drives and tells. `wished` is the decision that counts as success.
-ExitCode drive(WalletSession& session, const InstanceFlags& flags, const Uid& instance, DesiredDecision wish,
+ExitCode drive(WalletSession& session, const InstanceFlags& flags, const Uid& instance, DesiredDecision desired,
                const Uid* locked) {
-  const auto driven = session.run(wish == DesiredDecision::confirm ? "waiting for the decision" : "aborting",
-                                  session.wallet->drive(instance, wish, std::chrono::seconds(flags.seconds)));
+  const auto driven = session.run(desired == DesiredDecision::confirm ? "waiting for the decision" : "aborting",
+                                  session.wallet->drive(instance, desired, std::chrono::seconds(flags.seconds)));
   if (!driven) return report(driven.error(), flags.json);
   if (!driven->decided || !driven->finished) return out_of_time(flags, *driven, locked);
   const bool confirmed = std::holds_alternative<protocol::Confirmed>(*driven->decided);
-  const bool ok = confirmed == (wish == DesiredDecision::confirm);
+  const bool ok = confirmed == (desired == DesiredDecision::confirm);
   const std::string text = decision_text(flags, *driven);
   flags.print(drive_json(*driven, ok), ok ? text : "");
   if (!ok) print_err("zef: {}{}", confirmed ? "too late to abort: " : "", text);
@@ -151,7 +151,7 @@ Result<std::optional<ExitCode>> lock(WalletSession& session, const InstanceFlags
     if (!accepted) return report(accepted.error(), flags.json);
     if (!flags.json) print_out("account {} is locked into {}\n", account.text(), about.instance.text());
   }
-  tell_unsaved_keys(*session.wallet);  // the one that acts for the account may own what comes instead
+  warn_of_unsaved_keys(*session.wallet);  // the one that acts for the account may own what comes instead
   return std::nullopt;
 }
 

@@ -30,7 +30,7 @@ void print_phrase(const RecoveryPhrase& phrase) {
 codec::Json phrase_json(const RecoveryPhrase& phrase) { return as_text(phrase.text().view()); }
 
 Result<ExitCode> create_wallet(const WalletKeyFlags& flags) {
-  const WalletFlags files = flags.genesis.empty() ? flags.with_folder() : WalletFlags(flags);
+  const WalletFlags files = flags.genesis.empty() ? flags.with_directory() : WalletFlags(flags);
   if (flags.wallet.empty() || files.genesis.empty())
     return invalid_usage("--wallet (the file to create) and --genesis or --dir (its network) are required");
   ZEF_TRY_ASSIGN(const auto& genesis, client::read_genesis(files.genesis));
@@ -58,11 +58,11 @@ Result<ExitCode> make_key(const WalletKeyFlags& flags) {
   ZEF_TRY_ASSIGN(auto& session, WalletSession::open(flags, Reach::offline, Keys::unlocked));
   ZEF_TRY_ASSIGN(const auto& key, session->wallet->make_key());
   flags.print({{"public_key", key.hex()}}, key.hex() + "\n");
-  tell_unsaved_keys(*session->wallet);
+  warn_of_unsaved_keys(*session->wallet);
   return ExitCode::ok;
 }
 
-void tell_not_covered(const std::vector<std::string>& accounts) {
+void warn_of_uncovered(const std::vector<std::string>& accounts) {
   if (accounts.empty()) return;
   constexpr std::size_t named_max = 10;
   std::string names;
@@ -80,7 +80,7 @@ Result<ExitCode> show_phrase(const WalletKeyFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& session,
                  WalletSession::open(flags, Reach::offline, flags.fresh ? Keys::unlocked : Keys::locked));
   if (!flags.fresh) {
-    ZEF_TRY_ASSIGN(const auto& passphrase, flags.with_folder().read_passphrase());
+    ZEF_TRY_ASSIGN(const auto& passphrase, flags.with_directory().read_passphrase());
     ZEF_TRY(session->unlock(passphrase));
   }
   wallet::Wallet& wallet = *session->wallet;
@@ -99,7 +99,7 @@ Result<ExitCode> show_phrase(const WalletKeyFlags& flags) {
     print_json({{"phrase", phrase_json(*phrase)}, {"not_covered", others}});
   else
     print_phrase(*phrase);
-  tell_not_covered(others);
+  warn_of_uncovered(others);
   if (wallet.is_rekeying().value_or(false))
     print_err("the move to this phrase is unfinished; run 'zef wallet rekey' to resume it\n");
   return ExitCode::ok;
@@ -112,7 +112,7 @@ Result<ExitCode> backup(const WalletKeyFlags& flags) {
   std::error_code ignored;
   const bool shop = std::filesystem::exists(path + ".shop", ignored);
   std::string text = fmt::format("backed up the wallet to {}; {}\n", path,
-                                 wallet::Wallet::has_passphrase(flags.with_folder().wallet)
+                                 wallet::Wallet::has_passphrase(flags.with_directory().wallet)
                                      ? "the backup has the same passphrase"
                                      : "the backup has no passphrase, so its keys are not encrypted");
   ZEF_TRY_ASSIGN(const auto& expected, session->wallet->shop_file());

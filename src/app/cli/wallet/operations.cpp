@@ -292,13 +292,13 @@ Result<ExitCode> open(const OperationFlags& flags) {
     if (*resumed && !flags.label.empty())
       if (const Uid child = signing.uid.child((*resumed)->request.sequence_number); session.wallet->account(child))
         ZEF_TRY(session.wallet->set_label(child, flags.label));
-    tell_unsaved_keys(*session.wallet);
+    warn_of_unsaved_keys(*session.wallet);
     return signing.finish(*resumed);
   }
   if (signing.by_order) return signing.propose({{protocol::OpenAccount{{}, owner.value(), funding}}});
   const auto opened =
       session.run("opening an account", session.wallet->open_account(signing.uid, funding, flags.label, owner));
-  tell_unsaved_keys(*session.wallet);
+  warn_of_unsaved_keys(*session.wallet);
   return opened ? signing.finish(opened->completed) : report(opened.error(), flags.json);
 }
 
@@ -316,7 +316,7 @@ Result<ExitCode> rotate(const OperationFlags& flags) {
         signing.uid.text());
   const auto rotated =
       signing.resumed ? *signing.resumed : signing.session->run("rotating the key", wallet.rotate(signing.uid));
-  tell_unsaved_keys(wallet);
+  warn_of_unsaved_keys(wallet);
   if (const auto view = wallet.account(signing.uid); rotated && view && view->by_phrase)
     print_err(
         "the new key is derived from the same recovery phrase, so this does not protect against a stolen phrase or "
@@ -361,17 +361,17 @@ Result<ExitCode> close_and_burn(const Signing& signing) {
 
 // Nothing is destroyed without --burn, however little.
 Result<ExitCode> close(const OperationFlags& flags) {
-  std::optional<Uid> heir;
-  if (!flags.heir.empty()) {
-    ZEF_TRY_ASSIGN(heir, parse_account(flags.heir));
+  std::optional<Uid> recipient;
+  if (!flags.recipient.empty()) {
+    ZEF_TRY_ASSIGN(recipient, parse_account(flags.recipient));
   }
   ZEF_TRY_ASSIGN(const auto& signing, prepare(flags, repeats_exactly(protocol::CloseAccount{})));
   if (signing.resumed) return signing.finish(*signing.resumed);
   WalletSession& session = *signing.session;
   const Uid& uid = signing.uid;
-  if (heir == uid) return invalid_usage("--to must differ from the account being closed");
-  if (heir)
-    if (const auto refused = session.refuse_recipients({*heir}, flags.new_account, flags.json)) return *refused;
+  if (recipient == uid) return invalid_usage("--to must differ from the account being closed");
+  if (recipient)
+    if (const auto refused = session.refuse_recipients({*recipient}, flags.new_account, flags.json)) return *refused;
 
   ZEF_TRY_ASSIGN(const auto& view, session.wallet->account(uid));
   warn_of_open_cheques(session, uid);
@@ -379,7 +379,7 @@ Result<ExitCode> close(const OperationFlags& flags) {
 
   codec::Json more = codec::Json::object();
   if ((view.held() || view.watched) && !view.locked_into) {
-    const auto rest = session.run("querying the balance", signing.spending().before_closing(heir));
+    const auto rest = session.run("querying the balance", signing.spending().before_closing(recipient));
     if (!rest) return report_unsigned(rest.error(), flags.json);
     if (rest->payment && signing.by_order)
       return signing.propose({{protocol::Transfer{{*rest->payment}}}, {protocol::CloseAccount{}}});
@@ -389,14 +389,15 @@ Result<ExitCode> close(const OperationFlags& flags) {
       more["sent"] = completed_json(session, *sent);
       if (!flags.json) print_out(completed_text(*sent));
     } else if (rest->balance > rest->fee) {
-      const std::string why = heir ? fmt::format(
-                                         "account {} holds {} more than the closing fee, which is too little to "
-                                         "transfer; use --burn to destroy it",
-                                         uid.text(), grouped(rest->balance - rest->fee))
-                                   : fmt::format(
-                                         "account {} holds {}, and the closing fee is {}; transfer the rest with --to "
-                                         "ACCOUNT, or destroy it with --burn",
-                                         uid.text(), grouped(rest->balance), grouped(rest->fee));
+      const std::string why = recipient
+                                  ? fmt::format(
+                                        "account {} holds {} more than the closing fee, which is too little to "
+                                        "transfer; use --burn to destroy it",
+                                        uid.text(), grouped(rest->balance - rest->fee))
+                                  : fmt::format(
+                                        "account {} holds {}, and the closing fee is {}; transfer the rest with --to "
+                                        "ACCOUNT, or destroy it with --burn",
+                                        uid.text(), grouped(rest->balance), grouped(rest->fee));
       return report_unsigned({client::FailureKind::invalid, why}, flags.json);
     }
   }
@@ -488,7 +489,8 @@ void add_wallet_operations(Program& program, CLI::App& wallet) {
   app->add_flag("--dry-run", flags.dry_run, "Show how much --burn would destroy, without signing. Needs no passphrase")
       ->needs(burn);
   add_signing_options(*app, flags);
-  app->add_option("--to", flags.heir, "Account that receives the remaining balance, less fees (address, ID or name)")
+  app->add_option("--to", flags.recipient,
+                  "Account that receives the remaining balance, less fees (address, ID or name)")
       ->excludes(burn);
   app->add_flag("--new-account", flags.new_account, new_account_help);
 }

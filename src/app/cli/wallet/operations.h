@@ -18,7 +18,7 @@ struct OperationFlags : WalletFlags {
   std::string label;
   std::string owner;
   bool burn = false;
-  std::string heir;  // of a closed account's money
+  std::string recipient;  // of a closed account's money
   std::string reference;
   std::string max_fee;
   std::string file;  // of payouts
@@ -30,7 +30,7 @@ struct OperationFlags : WalletFlags {
   OrderOptions order;
 
   Result<void> replace_names(AccountNames names) {
-    for (std::string* text : {&account, &heir}) ZEF_TRY(names.replace(*text));
+    for (std::string* text : {&account, &recipient}) ZEF_TRY(names.replace(*text));
     if (pays_key(payments)) return {};
     return payments.size() == 2 && !payments[0].contains(':') ? names.replace(payments[0]) : names.replace(payments, 1);
   }

@@ -45,7 +45,7 @@ Result<ExitCode> make_receipt(const ReceiptFlags& flags) {
 }
 
 Result<ExitCode> verify(const ReceiptFlags& given) {
-  const WalletFlags flags = given.with_folder();
+  const WalletFlags flags = given.with_directory();
   if (flags.genesis.empty()) return invalid_usage("specify the network with --genesis or --dir");
   ZEF_TRY_ASSIGN(const auto& genesis, client::read_genesis(flags.genesis));
   ZEF_TRY_ASSIGN(const auto& content, files::read_file(given.file, receipt_bytes_max));

@@ -91,11 +91,11 @@ Result<ExitCode> run_shop(const ServeFlags& given) {
   ZEF_TRY_ASSIGN(auto& ignored, ignored_accounts(given, *session));
   ZEF_TRY_ASSIGN(auto& file, shop::ShopFile::open(state, session->network.id));  // under the wallet's lock
   ZEF_TRY(session->wallet->set_shop_file(state));
-  ZEF_TRY_ASSIGN(const auto& place, given.http.open(session->loop));
+  ZEF_TRY_ASSIGN(const auto& listener, given.http.open(session->loop));
   ServerSignals stop(session->loop);
   const auto shop = shop::make_shop(*session, *file, std::move(rights),
-                                    {.address = place.address,
-                                     .listener = place.listener,
+                                    {.address = listener.address,
+                                     .listener = listener.listener,
                                      .version = std::string(version.number),
                                      .webhooks = std::move(webhooks),
                                      .checkout = given.checkout,
@@ -104,10 +104,12 @@ Result<ExitCode> run_shop(const ServeFlags& given) {
   ZEF_TRY_ASSIGN(const auto& pages, open_service_metrics(session->loop, given.metrics, "shop", *shop));
   ZEF_TRY_ASSIGN(const auto& real, net::run_flow(session->loop, shop->start()));
   stop.serving();
-  if (place.in_clear_for_all())
+  if (listener.in_clear_for_all())
     log::warning("cli", "tokens are received in clear text; use --certificate, or listen on 127.0.0.1");
-  print_json(
-      {{"ready", true}, {"client", place.address_text(real)}, {"url", place.url(real)}, {"metrics", pages.address()}});
+  print_json({{"ready", true},
+              {"client", listener.address_text(real)},
+              {"url", listener.url(real)},
+              {"metrics", pages.address()}});
   while (!stop.asked().is_set()) session->loop.turn();
   return ExitCode::ok;
 }

@@ -31,26 +31,26 @@ void WalletFlags::add_to(CLI::App& app) {
   add_json_flag(app, json);
 }
 
-WalletFlags WalletFlags::with_folder() const {
+WalletFlags WalletFlags::with_directory() const {
   WalletFlags all = *this;
   const char* usual = std::getenv("ZEF_DIR");  // NOLINT(concurrency-mt-unsafe)
   // The passphrase and the files of a local network must not be mixed with those of another network.
   const bool none_named = dir.empty() && genesis.empty() && network.empty();
-  const fs::path folder = none_named && usual != nullptr ? usual : dir;
-  if (!folder.empty()) {
+  const fs::path directory = none_named && usual != nullptr ? usual : dir;
+  if (!directory.empty()) {
     std::error_code ignored;
-    if (all.wallet.empty()) all.wallet = folder / "wallet.sqlite";
+    if (all.wallet.empty()) all.wallet = directory / "wallet.sqlite";
     if (all.genesis.empty())
-      all.genesis = folder / (fs::exists(folder / "genesis.bcs", ignored) ? "genesis.bcs" : "genesis.json");
-    if (all.network.empty()) all.network = folder / "network.json";
-    if (all.passphrase.file.empty() && all.passphrase.descriptor < 0 && fs::exists(folder / "passphrase", ignored))
-      all.passphrase.file = folder / "passphrase";
+      all.genesis = directory / (fs::exists(directory / "genesis.bcs", ignored) ? "genesis.bcs" : "genesis.json");
+    if (all.network.empty()) all.network = directory / "network.json";
+    if (all.passphrase.file.empty() && all.passphrase.descriptor < 0 && fs::exists(directory / "passphrase", ignored))
+      all.passphrase.file = directory / "passphrase";
   }
   return all;
 }
 
 Result<WalletFlags> WalletFlags::complete(Reach reach) const {
-  WalletFlags all = with_folder();
+  WalletFlags all = with_directory();
   if (all.wallet.empty())
     return invalid_usage(
         "no wallet specified; use --dir (or ZEF_DIR) for a local network, or --wallet, --genesis and --network");
@@ -140,12 +140,12 @@ Result<std::unique_ptr<WalletSession>> WalletSession::open(const WalletFlags& gi
     session->wallet->connect(*session->quorum);
     session->wallet->on_finished(print_finished);
   }
-  if (keys == Keys::unlocked) session->tell_when_stopped(flags.json);
+  if (keys == Keys::unlocked) session->report_interruption(flags.json);
   return session;
 }
 
 // What is signed is on disk before it is sent, so the process may end at any moment; its user has to know.
-void WalletSession::tell_when_stopped(bool json) {
+void WalletSession::report_interruption(bool json) {
   loop.on_signals({SIGINT, SIGTERM, SIGHUP}, [this, json](int signal) {
     std::string signed_now;
     for (const auto& account : wallet->accounts().value_or(std::vector<wallet::AccountView>()))
@@ -174,7 +174,7 @@ void WalletSession::name_unfit_validators(client::Failure& failure) {
 }
 
 Result<std::unique_ptr<WalletSession>> WalletSession::open_network(const WalletFlags& given) {
-  const WalletFlags flags = given.with_folder();
+  const WalletFlags flags = given.with_directory();
   if (flags.genesis.empty() || flags.network.empty())
     return invalid_usage("no network specified; use --dir for a local network, or --genesis and --network");
   ZEF_TRY_ASSIGN(auto& genesis, client::read_known_genesis(flags.genesis));
@@ -230,7 +230,7 @@ Result<bool> confirm(std::string_view question, std::string_view action) {
   return answer == "y" || answer == "Y" || answer == "yes";
 }
 
-void tell_unsaved_keys(wallet::Wallet& wallet) {
+void warn_of_unsaved_keys(wallet::Wallet& wallet) {
   const auto count = wallet.unsaved_keys();
   if (!count || *count == 0) return;
   print_err("a new backup is needed: no recovery phrase covers {} of this wallet; run 'zef wallet backup FILE'\n",

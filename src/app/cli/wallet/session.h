@@ -23,7 +23,7 @@ struct WalletFlags {
   // The passphrase's flags too, where nothing is signed as well: a script gives all commands the same ones.
   void add_to(CLI::App& app);
   // Fills in what --dir stands for.
-  [[nodiscard]] WalletFlags with_folder() const;
+  [[nodiscard]] WalletFlags with_directory() const;
   // And says what is missing: invalid_input.
   [[nodiscard]] Result<WalletFlags> complete(Reach reach = Reach::online) const;
   // Does not prompt for a wallet whose passphrase was removed.
@@ -109,7 +109,7 @@ class WalletSession : public wallet::Session {
 
  private:
   using Session::Session;
-  void tell_when_stopped(bool json);
+  void report_interruption(bool json);
   // If no quorum voted, adds the validators that respond but refuse to vote, with their reasons.
   void name_unfit_validators(client::Failure& failure);
 
@@ -120,7 +120,7 @@ class WalletSession : public wallet::Session {
 [[nodiscard]] Result<bool> confirm(std::string_view question, std::string_view action);
 
 // Tells on stderr, in one line, if keys would be lost with the wallet's file.
-void tell_unsaved_keys(wallet::Wallet& wallet);
+void warn_of_unsaved_keys(wallet::Wallet& wallet);
 
 // Warns on stderr about accounts that a search by key may have missed or has left out.
 void warn_of_undiscovered(const wallet::Discovery& discovery);

@@ -147,7 +147,7 @@ Result<ExitCode> rotate_member(const Signing& signing, const wallet::AccountView
   for (const std::uint8_t member : view.members) {
     ZEF_TRY_ASSIGN(keys[member], signing.session->wallet->make_key());
   }
-  tell_unsaved_keys(*signing.session->wallet);
+  warn_of_unsaved_keys(*signing.session->wallet);
   ZEF_TRY_ASSIGN(const auto& group, group_from(std::move(keys), view.group->threshold));
   return give_to_group(signing, group);
 }

@@ -157,7 +157,7 @@ Result<ExitCode> show_accounts(const ViewFlags& flags) {
   if (shown.unanswered > 0) json.update({{"error", "unavailable"}, {"message", unanswered}});
   flags.print(
       json, shown.table.text() + "\n" + (flags.accounts.empty() ? "" : shown.groups) + sum_text(shown, flags.offline));
-  tell_unsaved_keys(*session->wallet);
+  warn_of_unsaved_keys(*session->wallet);
   if (views.empty()) print_err("'zef wallet sync' finds accounts that others have opened for this wallet\n");
   if (session->wallet->is_rekeying().value_or(false))
     print_err("the move to a new recovery phrase is unfinished; run 'zef wallet rekey' to resume it\n");
