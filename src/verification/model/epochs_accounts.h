@@ -92,8 +92,8 @@ struct Shown {
   static constexpr int above = several + 2;
   std::array<int, above + 1> saying{};
   int count = 0;
-  void add(int says, int times = 1) {
-    saying[says] += times;
+  void add(int lock_text, int times = 1) {
+    saying[lock_text] += times;
     count += times;
   }
 };
@@ -156,7 +156,7 @@ class Model {
   void instance_decides(const State& state, const Found& found, bool describe) const;
   [[nodiscard]] bool refuses(const State& state, int who, int number, int request) const;
   [[nodiscard]] std::optional<std::string> stuck(State state) const;
-  bool bring_up_to(const State& state, Validator& validator, int next) const;
+  bool catch_up_to(const State& state, Validator& validator, int next) const;
   std::optional<std::string> move_all_to(State& state, int epoch) const;
   std::optional<std::string> certify_next(State& state) const;
 

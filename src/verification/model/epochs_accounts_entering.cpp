@@ -42,30 +42,30 @@ std::optional<int> Model::bound_by(const Shown& shown) const {
 unsigned Model::byzantine_standings(int next) const {
   const bool one = scope_.owner != Owner::signs_all;
   const int shown = one && rule_ != Rule::pending_unproven ? 1 : scope_.requests;
-  unsigned says = (1U << (shown + 1)) - 1;
-  if (!one && scope_.requests > 1) says |= 1U << several;
-  if (next > 0) says |= 1U << Shown::below;
-  return says;
+  unsigned lock_text = (1U << (shown + 1)) - 1;
+  if (!one && scope_.requests > 1) lock_text |= 1U << several;
+  if (next > 0) lock_text |= 1U << Shown::below;
+  return lock_text;
 }
 
 unsigned Model::honest_standings(const Validator& validator, int epoch, int next) const {
   const unsigned standings = validator.standings[epoch];
   const int from = standing_of(next, none);
-  unsigned says = standings >> from & ((1U << (several + 1)) - 1);
-  if ((standings & ((1U << from) - 1)) != 0) says |= 1U << Shown::below;
-  if (rule_ == Rule::behind && standings >> standing_of(next + 1, none) != 0) says |= 1U << Shown::above;
-  return says;
+  unsigned lock_text = standings >> from & ((1U << (several + 1)) - 1);
+  if ((standings & ((1U << from) - 1)) != 0) lock_text |= 1U << Shown::below;
+  if (rule_ == Rule::behind && standings >> standing_of(next + 1, none) != 0) lock_text |= 1U << Shown::above;
+  return lock_text;
 }
 
 unsigned Model::bounds_by(const State& state, int epoch, int next) const {
   if (legacy_ && epoch == 0) return legacy_->bounds[next];
-  std::array<unsigned, members> says{byzantine_standings(next)};
+  std::array<unsigned, members> lock_text{byzantine_standings(next)};
   int count = 1;
   for (int who = 0; who < scope_.committees.validators(); ++who)
-    if (scope_.committees.has(epoch, who)) says[count++] = honest_standings(state.validators[who], epoch, next);
+    if (scope_.committees.has(epoch, who)) lock_text[count++] = honest_standings(state.validators[who], epoch, next);
   Shown shown;
   unsigned bounds = 0;
-  add_bounds(says, shown, bounds);
+  add_bounds(lock_text, shown, bounds);
   return bounds;
 }
 
@@ -77,11 +77,11 @@ void Model::add_bounds(std::span<const unsigned> members_left, Shown& shown, uns
     return;
   }
   add_bounds(members_left.subspan(1), shown, bounds);
-  for (int says = 0; says <= Shown::above; ++says) {
-    if ((members_left.front() >> says & 1) == 0) continue;
-    shown.add(says);
+  for (int lock_text = 0; lock_text <= Shown::above; ++lock_text) {
+    if ((members_left.front() >> lock_text & 1) == 0) continue;
+    shown.add(lock_text);
     add_bounds(members_left.subspan(1), shown, bounds);
-    shown.add(says, -1);
+    shown.add(lock_text, -1);
   }
 }
 

@@ -9,7 +9,7 @@
 namespace zef::model::epochs::accounts {
 
 // By certificates of its own requests, each the newest that the validator takes.
-bool Model::bring_up_to(const State& state, Validator& validator, int next) const {
+bool Model::catch_up_to(const State& state, Validator& validator, int next) const {
   while (validator.next < next) {
     std::optional<int> newest;
     for (int epoch = 0; epoch < scope_.committees.epochs(); ++epoch)
@@ -38,7 +38,7 @@ std::optional<std::string> Model::move_all_to(State& state, int epoch) const {
   for (int who = 0; who < scope_.committees.validators(); ++who) {
     Validator& validator = state.validators[who];
     if (!scope_.committees.has(epoch, who) || validator.epoch >= epoch) continue;
-    if (!bring_up_to(state, validator, highest)) return "a certificate is missing or refused";
+    if (!catch_up_to(state, validator, highest)) return "a certificate is missing or refused";
     if (validator.epoch >= epoch) continue;
     Shown shown;
     for (const Standing& one : standings) shown.add(one.next == validator.next ? one.pending : Shown::below);
@@ -58,7 +58,7 @@ std::optional<std::string> Model::certify_next(State& state) const {
   for (int who = 0; who < scope_.committees.validators(); ++who) {
     if (!scope_.committees.has(newest, who)) continue;
     Validator& validator = state.validators[who];
-    if (!bring_up_to(state, validator, number)) return "a certificate is missing or refused";
+    if (!catch_up_to(state, validator, number)) return "a certificate is missing or refused";
     if (validator.votes[newest][number] != 1 && !may_vote(state, who, 1))
       return "validator " + std::to_string(who) + " refuses its only request";
   }

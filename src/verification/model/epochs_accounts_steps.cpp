@@ -8,7 +8,7 @@ namespace {
 
 std::string text(int number) { return std::to_string(number); }
 std::string name(int request) { return {static_cast<char>('a' + request - 1)}; }
-std::string says_bound(int bound) {
+std::string describe_bound(int bound) {
   if (bound == none) return "free";
   return bound == several ? "frozen" : "bound to " + name(bound);
 }
@@ -54,7 +54,7 @@ class Steps {
           take([&](Validator& it) { enter(it, epoch, bound); },
                [&] {
                  return "is shown standings of epoch " + text(epoch - 1) + ": it is in epoch " + text(epoch) + ", " +
-                        says_bound(bound) + " at number " + text(now_.next);
+                        describe_bound(bound) + " at number " + text(now_.next);
                });
     }
   }
@@ -66,7 +66,8 @@ class Steps {
     for (int shown = none; shown < several; ++shown) {
       if ((bounds >> shown & 1) == 0 || shown == now_.bound) continue;
       const int bound = now_.bound == several ? shown : none;
-      take([&](Validator& it) { it.bound = bound; }, [&] { return "narrows its bound: it is " + says_bound(bound); });
+      take([&](Validator& it) { it.bound = bound; },
+           [&] { return "narrows its bound: it is " + describe_bound(bound); });
     }
   }
 

@@ -14,7 +14,7 @@ Model two_epochs(Rule rule = Rule::as_written) {
 
 Shown shown(std::initializer_list<int> standings) {
   Shown shown;
-  for (const int says : standings) shown.add(says);
+  for (const int lock_text : standings) shown.add(lock_text);
   return shown;
 }
 

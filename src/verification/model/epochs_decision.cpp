@@ -5,7 +5,7 @@
 namespace zef::model::epochs::decision {
 namespace {
 
-std::string says(LockOn lock) {
+std::string lock_text(LockOn lock) {
   return std::string(lock.decision == 0 ? "A" : "B") + " of round " + std::to_string(lock.round);
 }
 
@@ -46,7 +46,7 @@ void Model::step(const State& state, std::size_t who, const Found& found, bool d
 void Model::votes(const State& state, std::size_t who, const Found& found, bool describe) const {
   const int now = state[who].round;
   for (const int decision : {0, 1}) {
-    const auto proposed = [&] { return "is proposed " + says(LockOn{now, decision}); };
+    const auto proposed = [&] { return "is proposed " + lock_text(LockOn{now, decision}); };
     step(state, who, found, describe, [&](Validator& it) { instance_.propose(it, decision, std::nullopt); }, proposed);
     for (int round = 0; round < rounds_; ++round) {
       const LockOn on{round, decision};
@@ -54,10 +54,10 @@ void Model::votes(const State& state, std::size_t who, const Found& found, bool 
       if (round < now)
         step(
             state, who, found, describe, [&](Validator& it) { instance_.propose(it, decision, on); },
-            [&] { return proposed() + ", carrying " + says(on); });
+            [&] { return proposed() + ", carrying " + lock_text(on); });
       step(
           state, who, found, describe, [&](Validator& it) { instance_.show_precommit(it, on); },
-          [&] { return "adopts " + says(on); });
+          [&] { return "adopts " + lock_text(on); });
     }
   }
 }
@@ -94,7 +94,7 @@ std::optional<std::string> Model::refusal(const State& state) const {
     Validator it = state[who];
     it.round = round;
     if (!instance_.propose(it, decision, carried))
-      return "a proposal of " + says(LockOn{round, decision}) + " is refused by validator " + std::to_string(who);
+      return "a proposal of " + lock_text(LockOn{round, decision}) + " is refused by validator " + std::to_string(who);
   }
   return std::nullopt;
 }

@@ -39,8 +39,8 @@ using SeenStates = Seen<std::uint64_t>;
 // States are kept up to the order of interchangeable validators; here each keeps its name from the first step on.
 // `problem(state)` says what is wrong at the end.
 template <class Model, class Problem>
-Finding told(const Model& model, const SeenStates& seen, std::uint32_t place, const Problem& problem) {
-  const std::vector<std::uint32_t> path = seen.path_to(place);
+Finding trace_of(const Model& model, const SeenStates& seen, std::uint32_t index, const Problem& problem) {
+  const std::vector<std::uint32_t> path = seen.path_to(index);
   std::vector<std::uint64_t> row(model.width());
   std::string steps;
   auto state = model.first();
@@ -76,18 +76,18 @@ SearchResult search(const Model& model, int steps_max, const Each& each, AtRefus
   model.pack(model.first(), row);
   seen.add(row, SeenStates::none);
   std::uint32_t level_end = 1;
-  for (std::uint32_t place = 0; place < seen.size(); ++place) {
-    if (place == level_end) {
+  for (std::uint32_t index = 0; index < seen.size(); ++index) {
+    if (index == level_end) {
       ++result.depth;
       level_end = static_cast<std::uint32_t>(seen.size());
     }
-    const auto state = model.unpack(seen.at(place));
+    const auto state = model.unpack(seen.at(index));
     if (model.conflict(state)) {
-      result.conflict = told(model, seen, place, [&](const auto& end) { return model.conflict(end); });
+      result.conflict = trace_of(model, seen, index, [&](const auto& end) { return model.conflict(end); });
       break;
     }
     if (!result.refusal && model.refusal(state))
-      result.refusal = told(model, seen, place, [&](const auto& end) { return model.refusal(end); });
+      result.refusal = trace_of(model, seen, index, [&](const auto& end) { return model.refusal(end); });
     if (result.refusal && at_refusal == AtRefusal::stop) break;
     each(state);
     if (result.depth == steps_max) continue;
@@ -96,7 +96,7 @@ SearchResult search(const Model& model, int steps_max, const Each& each, AtRefus
         [&](const auto& next, const std::string&) {
           ++result.transitions;
           model.pack(next, row);
-          seen.add(row, place);
+          seen.add(row, index);
         },
         false);
   }

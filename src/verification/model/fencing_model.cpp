@@ -26,10 +26,10 @@ constexpr std::pair<Rule, std::string_view> names[] = {
     {Rule::cas_judged_by_object, "cas_judged_by_object"},
 };
 
-Slot& slot_of(State& state, int place) { return state.slots[static_cast<std::size_t>(place)]; }
-const Slot& slot_of(const State& state, int place) { return state.slots[static_cast<std::size_t>(place)]; }
-Rescuer& rescuer_of(State& state, int who) { return state.rescuers[static_cast<std::size_t>(who - 1)]; }
-const Rescuer& rescuer_of(const State& state, int who) { return state.rescuers[static_cast<std::size_t>(who - 1)]; }
+Slot& slot_of(State& state, int index) { return state.slots[static_cast<std::size_t>(index)]; }
+const Slot& slot_of(const State& state, int index) { return state.slots[static_cast<std::size_t>(index)]; }
+NewOwner& new_owner_of(State& state, int who) { return state.rescuers[static_cast<std::size_t>(who - 1)]; }
+const NewOwner& new_owner_of(const State& state, int who) { return state.rescuers[static_cast<std::size_t>(who - 1)]; }
 
 bool is_seal(Holds holds) { return holds == Holds::seal_1 || holds == Holds::seal_2; }
 Holds seal_of(int who) { return who == 1 ? Holds::seal_1 : Holds::seal_2; }
@@ -46,8 +46,8 @@ int next_slot(const State& state) {
   return next;
 }
 std::optional<int> handoff_sent(const State& state) {
-  for (int place = 0; place < slots_max; ++place)
-    if (slot_of(state, place).sent == Sent::handoff) return place;
+  for (int index = 0; index < slots_max; ++index)
+    if (slot_of(state, index).sent == Sent::handoff) return index;
   return std::nullopt;
 }
 
@@ -92,27 +92,27 @@ void Model::victim_sends(const State& state, const Found& found) const {
       if (bounds_.moves) send(Sent::handoff);
     }
   }
-  for (int place = 0; place < bounds_.slots; ++place) {
-    const Slot& slot = slot_of(state, place);
+  for (int index = 0; index < bounds_.slots; ++index) {
+    const Slot& slot = slot_of(state, index);
     if (slot.sent == Sent::nothing || slot.sent == Sent::not_ours) continue;
     State after = state;
-    Slot& changed = slot_of(after, place);
+    Slot& changed = slot_of(after, index);
     if (slot.holds == Holds::empty) {
       changed.created = true;
       changed.holds = Holds::segment;
-      found(after, {Step::arrive, victim, place});
+      found(after, {Step::arrive, victim, index});
       if (slot.sent_again) {
         changed.holds = Holds::other_segment;
-        found(after, {Step::arrive_other, victim, place});
+        found(after, {Step::arrive_other, victim, index});
       }
     }
     after = state;
     if (!slot.confirmed && (slot.created || slot.has_segment())) {
       changed.confirmed = true;
-      found(after, {Step::confirm, victim, place});
+      found(after, {Step::confirm, victim, index});
     } else if (rule_ == Rule::slot_rebatched && !slot.confirmed && !slot.sent_again) {
       changed.sent_again = true;
-      found(after, {Step::send_again, victim, place});
+      found(after, {Step::send_again, victim, index});
     }
   }
 }
@@ -131,11 +131,11 @@ void Model::victim_tidies(const State& state, const Found& found) const {
     found(after, {Step::trim, victim, after.trim});
   }
   const int deleted_below = rule_ == Rule::trim_without_head ? state.checkpoint : state.trim;
-  for (int place = 0; place < deleted_below; ++place) {
-    if (slot_of(state, place).holds == Holds::empty) continue;
+  for (int index = 0; index < deleted_below; ++index) {
+    if (slot_of(state, index).holds == Holds::empty) continue;
     after = state;
-    slot_of(after, place).holds = Holds::empty;
-    found(after, {Step::remove, victim, place});
+    slot_of(after, index).holds = Holds::empty;
+    found(after, {Step::remove, victim, index});
   }
   const auto handoff = handoff_sent(state);
   const bool unchanged = (state.owner == victim && state.epoch == 0) || rule_ == Rule::owner_without_cas;
@@ -153,8 +153,8 @@ void Model::victim_tidies(const State& state, const Found& found) const {
     after.head = Head::active;
     int end = bounds_.slots + 1;
     while (end > 0 && slot_of(state, end - 1).holds == Holds::empty) --end;
-    for (int place = 0; place < end; ++place) {
-      Slot& slot = slot_of(after, place);
+    for (int index = 0; index < end; ++index) {
+      Slot& slot = slot_of(after, index);
       if (!slot.has_segment()) slot.sent = Sent::not_ours;
       slot.confirmed = true;
     }
@@ -164,43 +164,43 @@ void Model::victim_tidies(const State& state, const Found& found) const {
 
 // ---- rescuers
 
-void Model::rescuer_seals(const State& state, int who, const Found& found) const {
-  const Rescuer& rescuer = rescuer_of(state, who);
+void Model::new_owner_seals(const State& state, int who, const Found& found) const {
+  const NewOwner& new_owner = new_owner_of(state, who);
   State after = state;
-  Rescuer& changed = rescuer_of(after, who);
-  if (rescuer.phase == Phase::idle && state.head != Head::sealed) {
+  NewOwner& changed = new_owner_of(after, who);
+  if (new_owner.phase == Phase::idle && state.head != Head::sealed) {
     if (rule_ != Rule::probe_before_head) after.head = Head::sealing;
-    changed = {Phase::probing, state.trim, rescuer.served};
+    changed = {Phase::probing, state.trim, new_owner.served};
     found(after, {Step::start, who, state.trim});
   }
-  if (rescuer.phase == Phase::idle) return;
+  if (new_owner.phase == Phase::idle) return;
   // The SEALs that it has sent, from the trim on that it read, arrive whenever they like. A head that is not Active
   // keeps its trim.
   const int first = rule_ == Rule::probe_before_head ? 0 : state.trim;
-  for (int place = first; place <= rescuer.at; ++place) {
-    if (slot_of(state, place).holds != Holds::empty) continue;
+  for (int index = first; index <= new_owner.at; ++index) {
+    if (slot_of(state, index).holds != Holds::empty) continue;
     after = state;
-    slot_of(after, place).holds = seal_of(who);
-    found(after, {Step::put_seal, who, place});
+    slot_of(after, index).holds = seal_of(who);
+    found(after, {Step::put_seal, who, index});
   }
-  const Slot& here = slot_of(state, rescuer.at);
+  const Slot& here = slot_of(state, new_owner.at);
   after = state;
-  if (rescuer.phase == Phase::probing && here.holds != Holds::empty) {
+  if (new_owner.phase == Phase::probing && here.holds != Holds::empty) {
     const bool passes = rule_ == Rule::passes_seal && here.holds != seal_of(who);
     if (is_seal(here.holds) && !passes) {
       changed.phase = Phase::found;
-      found(after, {Step::look, who, rescuer.at});
-    } else if (rescuer.at <= bounds_.slots) {
+      found(after, {Step::look, who, new_owner.at});
+    } else if (new_owner.at <= bounds_.slots) {
       ++changed.at;
-      found(after, {Step::look, who, rescuer.at});
+      found(after, {Step::look, who, new_owner.at});
     }
   }
   const bool may_seal = state.head == Head::sealing || (rule_ == Rule::probe_before_head && state.head == Head::active);
-  if (rescuer.phase == Phase::found && may_seal) {
+  if (new_owner.phase == Phase::found && may_seal) {
     after = state;
     after.head = Head::sealed;
-    after.sealed_at = rescuer.at;
-    found(after, {Step::seal_head, who, rescuer.at});
+    after.sealed_at = new_owner.at;
+    found(after, {Step::seal_head, who, new_owner.at});
   }
 }
 
@@ -208,8 +208,8 @@ void Model::rescuer_seals(const State& state, int who, const Found& found) const
 std::optional<int> Model::handoff_read(const State& state) const {
   const auto handoff = handoff_sent(state);
   if (!handoff || !slot_of(state, *handoff).has_segment()) return std::nullopt;
-  for (int place = state.checkpoint; place < *handoff; ++place)
-    if (!slot_of(state, place).has_segment() && rule_ != Rule::handoff_past_gap) return std::nullopt;
+  for (int index = state.checkpoint; index < *handoff; ++index)
+    if (!slot_of(state, index).has_segment() && rule_ != Rule::handoff_past_gap) return std::nullopt;
   return handoff;
 }
 
@@ -229,12 +229,12 @@ void Model::owner_changes(const State& state, int who, const Found& found) const
 }
 
 void Model::owner_serves(const State& state, int who, const Found& found) const {
-  const Rescuer& rescuer = rescuer_of(state, who);
-  const bool believes = rule_ == Rule::cas_judged_by_object && rescuer.phase == Phase::found &&
+  const NewOwner& new_owner = new_owner_of(state, who);
+  const bool believes = rule_ == Rule::cas_judged_by_object && new_owner.phase == Phase::found &&
                         state.head == Head::sealed && state.owner != victim && state.owner != who;
-  if (rescuer.served == 0 && (state.owner == who || believes)) {
+  if (new_owner.served == 0 && (state.owner == who || believes)) {
     State after = state;
-    rescuer_of(after, who).served = state.epoch;
+    new_owner_of(after, who).served = state.epoch;
     if (state.owner == who) {
       after.adopted = true;
       for (Slot& slot : after.slots) slot.read = slot.has_segment() ? slot.holds : Holds::empty;
@@ -252,28 +252,28 @@ void Model::for_each_step(const State& state, const Found& found) const {
   victim_sends(state, found);
   victim_tidies(state, found);
   for (int who = 1; who <= others; ++who) {
-    rescuer_seals(state, who, found);
+    new_owner_seals(state, who, found);
     owner_changes(state, who, found);
     owner_serves(state, who, found);
   }
   // Anybody collects the garbage of a sealed log.
   const bool may_collect = state.dropped || (rule_ == Rule::delete_covered && state.owner != victim);
   if (!may_collect || state.head != Head::sealed) return;
-  for (int place = 0; place < state.sealed_at + (rule_ == Rule::seal_deleted ? 1 : 0); ++place) {
-    if (slot_of(state, place).holds == Holds::empty) continue;
+  for (int index = 0; index < state.sealed_at + (rule_ == Rule::seal_deleted ? 1 : 0); ++index) {
+    if (slot_of(state, index).holds == Holds::empty) continue;
     State after = state;
-    slot_of(after, place).holds = Holds::empty;
-    found(after, {Step::collect, state.owner, place});
+    slot_of(after, index).holds = Holds::empty;
+    found(after, {Step::collect, state.owner, index});
   }
 }
 
 // ---- the properties
 
 // An answer leaves as soon as it may: the longer it waits, the less can go wrong.
-bool Model::acknowledged(const State& state, int place) const {
-  const Slot& slot = slot_of(state, place);
+bool Model::acknowledged(const State& state, int index) const {
+  const Slot& slot = slot_of(state, index);
   if (slot.sent != Sent::record_0 && slot.sent != Sent::record_1) return false;
-  return rule_ == Rule::ack_out_of_order ? slot.confirmed : place < confirmed_prefix(state);
+  return rule_ == Rule::ack_out_of_order ? slot.confirmed : index < confirmed_prefix(state);
 }
 
 // What the replay of a new owner would stumble over.
@@ -281,15 +281,15 @@ std::optional<std::string> Model::replay_problem(const State& state) const {
   std::array<int, slots_max + 2> applied{};
   for (int epoch = 0; epoch < 2; ++epoch) {
     const int to = state.lineage_to[static_cast<std::size_t>(epoch)];
-    for (int place = state.checkpoint; to != open && place < to; ++place) {
-      const Slot& slot = slot_of(state, place);
+    for (int index = state.checkpoint; to != open && index < to; ++index) {
+      const Slot& slot = slot_of(state, index);
       if (slot.read == Holds::empty)
-        return "the new owner finds no segment in slot " + std::to_string(place) + ", which the lineage covers";
+        return "the new owner finds no segment in slot " + std::to_string(index) + ", which the lineage covers";
       const bool of_epoch = slot.sent == (epoch == 0 ? Sent::record_0 : Sent::record_1);
       const bool of_shard = slot.sent == Sent::record_0 || slot.sent == Sent::record_1;
-      if (of_epoch || (of_shard && rule_ == Rule::replay_ignores_epochs)) ++applied[static_cast<std::size_t>(place)];
-      if (applied[static_cast<std::size_t>(place)] > 1)
-        return "the new owner applies the record of slot " + std::to_string(place) + " twice";
+      if (of_epoch || (of_shard && rule_ == Rule::replay_ignores_epochs)) ++applied[static_cast<std::size_t>(index)];
+      if (applied[static_cast<std::size_t>(index)] > 1)
+        return "the new owner applies the record of slot " + std::to_string(index) + " twice";
     }
   }
   return std::nullopt;
@@ -298,16 +298,16 @@ std::optional<std::string> Model::replay_problem(const State& state) const {
 std::optional<std::string> Model::problem(const State& state, std::optional<Step> last) const {
   if (last && last->kind == Step::adopt && last->who == state.owner)
     if (auto replay = replay_problem(state)) return replay;
-  for (int place = state.checkpoint; place < bounds_.slots; ++place) {
-    if (!acknowledged(state, place)) continue;
-    const Slot& slot = slot_of(state, place);
+  for (int index = state.checkpoint; index < bounds_.slots; ++index) {
+    if (!acknowledged(state, index)) continue;
+    const Slot& slot = slot_of(state, index);
     const int to = state.lineage_to[slot.sent == Sent::record_0 ? 0 : 1];
     if (to == open) continue;
-    if (place >= to)
-      return "slot " + std::to_string(place) + " is acknowledged, but the lineage ends before " + std::to_string(to);
+    if (index >= to)
+      return "slot " + std::to_string(index) + " is acknowledged, but the lineage ends before " + std::to_string(to);
     const Holds promised = slot.sent_again ? Holds::other_segment : Holds::segment;
     if (state.adopted && slot.read != promised)
-      return "slot " + std::to_string(place) + " is acknowledged, but the new owner has read something else";
+      return "slot " + std::to_string(index) + " is acknowledged, but the new owner has read something else";
   }
   const int first = state.rescuers[0].served;
   const int second = state.rescuers[1].served;

@@ -54,10 +54,10 @@ void each_field(State& state, Field field) {
   field(2, state.owner);
   field(2, state.epoch);
   for (auto* flag : {&state.dropped, &state.cancelled, &state.adopted, &state.restarted}) field(1, *flag);
-  for (auto& rescuer : state.rescuers) {
-    field(2, rescuer.phase);
-    field(3, rescuer.at);
-    field(2, rescuer.served);
+  for (auto& new_owner : state.rescuers) {
+    field(2, new_owner.phase);
+    field(3, new_owner.at);
+    field(2, new_owner.served);
   }
 }
 
@@ -65,7 +65,7 @@ using SeenStates = Seen<std::uint64_t>;
 
 std::string name_of_worker(int who) { return {static_cast<char>('A' + who)}; }
 
-std::string says_sent(Sent sent) {
+std::string describe_sent(Sent sent) {
   switch (sent) {
     case Sent::record_0: return "a record of epoch 0";
     case Sent::record_1: return "a record of epoch 1";
@@ -83,7 +83,7 @@ std::string describe(const Step& step, const State& after) {
   const std::string at = std::to_string(step.slot);
   switch (step.kind) {
     case Step::send:
-      return name + " sends slot " + at + ": " + says_sent(after.slots[static_cast<std::size_t>(step.slot)].sent);
+      return name + " sends slot " + at + ": " + describe_sent(after.slots[static_cast<std::size_t>(step.slot)].sent);
     case Step::send_again: return name + " sends slot " + at + " again, with other bytes";
     case Step::arrive: return "slot " + at + " of " + name + " arrives in the store";
     case Step::arrive_other: return "slot " + at + " of " + name + " arrives in the store, with the other bytes";
@@ -108,7 +108,7 @@ std::string describe(const Step& step, const State& after) {
   return {};
 }
 
-std::string told(const Model& model, const SeenStates& seen, const std::vector<std::uint32_t>& path) {
+std::string trace_of(const Model& model, const SeenStates& seen, const std::vector<std::uint32_t>& path) {
   std::string text;
   for (std::size_t i = 1; i < path.size(); ++i) {
     std::string step;
@@ -139,20 +139,20 @@ SearchResult search(const Model& model) {
   SeenStates seen(Packed().size());
   seen.add(packed(State{}), SeenStates::none);
   std::uint32_t level_end = 1;
-  for (std::uint32_t place = 0; place < seen.size() && !result.problem; ++place) {
-    if (place == level_end) {
+  for (std::uint32_t index = 0; index < seen.size() && !result.problem; ++index) {
+    if (index == level_end) {
       ++result.depth;
       level_end = static_cast<std::uint32_t>(seen.size());
     }
-    model.for_each_step(unpacked(seen.at(place)), [&](const State& next, Step step) {
+    model.for_each_step(unpacked(seen.at(index)), [&](const State& next, Step step) {
       ++result.transitions;
-      const std::uint32_t added = seen.add(packed(next), place);
+      const std::uint32_t added = seen.add(packed(next), index);
       if (added == SeenStates::none || result.problem) return;
       const auto problem = model.problem(next, step);
       if (!problem) return;
       const auto path = seen.path_to(added);
       result.problem_steps = static_cast<int>(path.size()) - 1;
-      result.problem = *problem + ", after these steps:\n" + told(model, seen, path);
+      result.problem = *problem + ", after these steps:\n" + trace_of(model, seen, path);
     });
   }
   result.states = seen.size();

@@ -21,11 +21,11 @@ constexpr std::pair<Rule, std::string_view> names[] = {
 
 constexpr unsigned lock_bits = 4, round_bits = 3, vote_bits = 2 * rounds_max;
 
-std::string says(LockOn on) {
+std::string lock_text(LockOn on) {
   return std::string(on.decision == confirm ? "Confirm" : "Abort") + " of round " + std::to_string(on.round);
 }
 
-std::string name_of_validator(std::size_t place) { return {static_cast<char>('A' + place)}; }
+std::string name_of_validator(std::size_t index) { return {static_cast<char>('A' + index)}; }
 
 std::optional<LockOn> highest_lock(const State& state) {
   std::optional<LockOn> highest;
@@ -35,16 +35,16 @@ std::optional<LockOn> highest_lock(const State& state) {
 }
 
 // What a step did to a validator.
-std::string says_change(const Validator& before, const Validator& after) {
+std::string describe_change(const Validator& before, const Validator& after) {
   std::string text;
   const auto add = [&text](const std::string& what) { text += (text.empty() ? ": " : ", ") + what; };
   if (after.round != before.round) add("enters round " + std::to_string(after.round));
-  if (after.lock && after.lock != before.lock) add("locks on " + says(*after.lock));
+  if (after.lock && after.lock != before.lock) add("locks on " + lock_text(*after.lock));
   for (int round = 0; round < rounds_max; ++round) {
     for (const int decision : {confirm, abort}) {
       const unsigned bit = 1U << (2 * round + decision);
-      if (after.precommits & ~before.precommits & bit) add("votes PreCommit for " + says({round, decision}));
-      if (after.commits & ~before.commits & bit) add("votes Commit for " + says({round, decision}));
+      if (after.precommits & ~before.precommits & bit) add("votes PreCommit for " + lock_text({round, decision}));
+      if (after.commits & ~before.commits & bit) add("votes Commit for " + lock_text({round, decision}));
     }
   }
   return text;
@@ -135,12 +135,13 @@ void Model::show_timeout(Validator& validator, int round) const {
 
 void Model::for_each_step(const State& state, const std::function<void(const State&, const std::string&)>& found,
                           bool describe) const {
-  const auto step = [&](int who, const auto& act, const auto& tell) {
+  const auto step = [&](int who, const auto& act, const auto& report) {
     State next = state;
     const Validator& before = state[static_cast<std::size_t>(who)];
     Validator& after = next[static_cast<std::size_t>(who)];
     act(after);
-    if (after.packed() != before.packed()) found(next, describe ? tell() + says_change(before, after) : std::string());
+    if (after.packed() != before.packed())
+      found(next, describe ? report() + describe_change(before, after) : std::string());
   };
   for (int who = 0; who < honest_validators; ++who) {
     const Validator& validator = state[static_cast<std::size_t>(who)];
@@ -149,7 +150,7 @@ void Model::for_each_step(const State& state, const std::function<void(const Sta
       const LockOn now{validator.round, decision};
       step(
           who, [&](Validator& v) { propose(v, decision, std::nullopt); },
-          [&] { return name + " is proposed " + says(now); });
+          [&] { return name + " is proposed " + lock_text(now); });
       for (int round = 0; round < rounds_; ++round) {
         const LockOn on{round, decision};
         if (!precommit_exists(state, on)) continue;
@@ -157,11 +158,12 @@ void Model::for_each_step(const State& state, const std::function<void(const Sta
           step(
               who, [&](Validator& v) { propose(v, decision, on); },
               [&] {
-                return name + " is proposed " + says(now) + ", carrying the PreCommit certificate for " + says(on);
+                return name + " is proposed " + lock_text(now) + ", carrying the PreCommit certificate for " +
+                       lock_text(on);
               });
         step(
             who, [&](Validator& v) { show_precommit(v, on); },
-            [&] { return name + " is shown the PreCommit certificate for " + says(on); });
+            [&] { return name + " is shown the PreCommit certificate for " + lock_text(on); });
       }
     }
     for (int round = 0; round + 1 < rounds_; ++round)
@@ -174,7 +176,7 @@ void Model::for_each_step(const State& state, const std::function<void(const Sta
 
 // Between what the leader heard and its proposal, the Byzantine validator may show any certificate to anybody. The one
 // that makes somebody refuse.
-std::optional<LockOn> Model::spoiler(const State& heard, int wish, std::optional<LockOn> carried) const {
+std::optional<LockOn> Model::spoiler(const State& heard, int desired, std::optional<LockOn> carried) const {
   for (const Validator& validator : heard) {
     for (int round = 0; round < validator.round; ++round) {
       for (const int decision : {confirm, abort}) {
@@ -182,7 +184,7 @@ std::optional<LockOn> Model::spoiler(const State& heard, int wish, std::optional
         if (!precommit_exists(heard, on)) continue;
         Validator shown = validator;
         show_precommit(shown, on);
-        if (!propose(shown, wish, carried)) return on;
+        if (!propose(shown, desired, carried)) return on;
       }
     }
   }
@@ -191,7 +193,7 @@ std::optional<LockOn> Model::spoiler(const State& heard, int wish, std::optional
 
 // By honest votes alone, as the Byzantine validator may be silent, and by no certificate that the leader could not get:
 // those of Timeout votes that it asks for, and perhaps the highest lock that an answer showed.
-bool Model::bring_all_to(State& state, int goal, bool by_lock) const {
+bool Model::catch_up_all_to(State& state, int goal, bool by_lock) const {
   const auto quorum = honest_votes_needed() + 1;
   if (by_lock) {
     if (const auto lock = highest_lock(state))
@@ -212,7 +214,7 @@ std::optional<std::string> Model::leader_problem(const State& state) const {
   const int round = std::ranges::max(state, {}, &Validator::round).round + 1;
   for (const bool by_lock : {false, true}) {
     State heard = state;
-    if (!bring_all_to(heard, round, by_lock))
+    if (!catch_up_all_to(heard, round, by_lock))
       return "no Timeout certificate brings all to round " + std::to_string(round) + ": " + describe(heard);
     if (auto problem = proposal_problem(heard)) return problem;
   }
@@ -229,20 +231,20 @@ std::optional<std::string> Model::proposal_problem(const State& heard) const {
     for (const int decision : {confirm, abort})
       if (const LockOn on{other, decision}; precommit_exists(heard, on) && on != highest) seen.emplace_back(on);
   for (const auto& carried : seen) {
-    for (const int wish : {confirm, abort}) {
-      if (carried && carried->decision != wish) continue;
+    for (const int desired : {confirm, abort}) {
+      if (carried && carried->decision != desired) continue;
       State after = heard;
       const auto refused = [&](const std::string& when) {
-        return "a proposal of " + says({round, wish}) +
-               (carried ? ", carrying the PreCommit certificate for " + says(*carried) + "," : std::string()) +
+        return "a proposal of " + lock_text({round, desired}) +
+               (carried ? ", carrying the PreCommit certificate for " + lock_text(*carried) + "," : std::string()) +
                " is refused" + when + ": " + describe(heard);
       };
       for (Validator& validator : after)
-        if (!propose(validator, wish, carried)) return refused("");
-      if (const auto shown = spoiler(heard, wish, carried))
-        return refused(" by who is shown the PreCommit certificate for " + says(*shown) + " just before");
-      for (Validator& validator : after) show_precommit(validator, {round, wish});
-      if (std::ranges::any_of(after, [&](const Validator& v) { return !v.committed(round, wish); }))
+        if (!propose(validator, desired, carried)) return refused("");
+      if (const auto shown = spoiler(heard, desired, carried))
+        return refused(" by who is shown the PreCommit certificate for " + lock_text(*shown) + " just before");
+      for (Validator& validator : after) show_precommit(validator, {round, desired});
+      if (std::ranges::any_of(after, [&](const Validator& v) { return !v.committed(round, desired); }))
         return "the PreCommit certificate of an accepted proposal leads to no decision";
     }
   }
@@ -251,10 +253,10 @@ std::optional<std::string> Model::proposal_problem(const State& heard) const {
 
 std::string describe(const State& state) {
   std::string text;
-  for (std::size_t place = 0; place < state.size(); ++place) {
-    const Validator& validator = state[place];
-    text += (text.empty() ? "[" : "; ") + name_of_validator(place) + " in round " + std::to_string(validator.round);
-    if (validator.lock) text += ", locked on " + says(*validator.lock);
+  for (std::size_t index = 0; index < state.size(); ++index) {
+    const Validator& validator = state[index];
+    text += (text.empty() ? "[" : "; ") + name_of_validator(index) + " in round " + std::to_string(validator.round);
+    if (validator.lock) text += ", locked on " + lock_text(*validator.lock);
   }
   return text + "]";
 }

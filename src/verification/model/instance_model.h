@@ -98,9 +98,9 @@ class Model {
   [[nodiscard]] int rounds() const { return rounds_; }
 
  private:
-  bool bring_all_to(State& state, int goal, bool by_lock) const;
+  bool catch_up_all_to(State& state, int goal, bool by_lock) const;
   [[nodiscard]] std::optional<std::string> proposal_problem(const State& heard) const;
-  [[nodiscard]] std::optional<LockOn> spoiler(const State& heard, int wish, std::optional<LockOn> carried) const;
+  [[nodiscard]] std::optional<LockOn> spoiler(const State& heard, int desired, std::optional<LockOn> carried) const;
   [[nodiscard]] int honest_votes_needed() const { return rule_ == Rule::quorum_minus_one ? 1 : 2; }
   int rounds_;
   Rule rule_;

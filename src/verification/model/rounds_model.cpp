@@ -108,18 +108,18 @@ class Solver {
   // The honest proposer carries the highest honest lock, or a newer certificate that it is shown.
   void play(const Locks& state, Rights rights, std::set<Locks>& undecided) const {
     for (int seen = std::ranges::max(state.held); seen < state.round(); ++seen)
-      for (const int wish : {confirm, abort}) {
+      for (const int desired : {confirm, abort}) {
         const auto carried = state.at(seen);
-        if (carried ? carried->decision != wish : wish == confirm && !game_.honest_owner) continue;
+        if (carried ? carried->decision != desired : desired == confirm && !game_.honest_owner) continue;
         std::vector<std::vector<Validator>> choices;
         for (const int held : state.held) {
           choices.push_back(after_adversary(state, held, rights));
           if (rights.honest)
-            for (Validator& validator : choices.back()) votes_.propose(validator, wish, carried);
+            for (Validator& validator : choices.back()) votes_.propose(validator, desired, carried);
         }
         std::vector<Validator> chosen;
         combine(choices, chosen, [&] {
-          if (!rights.honest || count_votes(chosen, wish) < quorum) end_round(state, chosen, undecided);
+          if (!rights.honest || count_votes(chosen, desired) < quorum) end_round(state, chosen, undecided);
         });
         if (!rights.honest) return;
       }

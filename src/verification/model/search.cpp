@@ -30,14 +30,14 @@ struct Path {
 
 // The steps from the beginning to a state, in words. States are kept up to the order of their validators; here each
 // keeps its name.
-Path path_to(const Model& model, const SeenStates& seen, std::uint32_t place) {
-  const std::vector<std::uint32_t> path = seen.path_to(place);
-  Path told;
+Path path_to(const Model& model, const SeenStates& seen, std::uint32_t index) {
+  const std::vector<std::uint32_t> path = seen.path_to(index);
+  Path reported;
   for (std::size_t i = 1; i < path.size(); ++i) {
     std::string step;
     State after;
     model.for_each_step(
-        told.end,
+        reported.end,
         [&](const State& next, const std::string& words) {
           if (!step.empty() || !std::ranges::equal(packed(next), seen.at(path[i]))) return;
           step = words;
@@ -45,10 +45,10 @@ Path path_to(const Model& model, const SeenStates& seen, std::uint32_t place) {
         },
         true);
     ZEF_CHECK(!step.empty());
-    told.steps += "  " + std::to_string(i) + ". " + step + "\n";
-    told.end = after;
+    reported.steps += "  " + std::to_string(i) + ". " + step + "\n";
+    reported.end = after;
   }
-  return told;
+  return reported;
 }
 
 }  // namespace
@@ -58,20 +58,20 @@ SearchResult search(const Model& model) {
   SeenStates seen(honest_validators);
   seen.add(packed(State{}), SeenStates::none);
   std::uint32_t level_end = 1;
-  for (std::uint32_t place = 0; place < seen.size(); ++place) {
-    if (place == level_end) {
+  for (std::uint32_t index = 0; index < seen.size(); ++index) {
+    if (index == level_end) {
       ++result.depth;
       level_end = static_cast<std::uint32_t>(seen.size());
     }
-    const State state = unpacked(seen.at(place));
+    const State state = unpacked(seen.at(index));
     if (model.commit_exists(state, confirm) && model.commit_exists(state, abort)) {
-      const Path path = path_to(model, seen, place);
+      const Path path = path_to(model, seen, index);
       result.conflict = "two decisions after these steps:\n" + path.steps + "  " + describe(path.end);
       break;
     }
     if (!result.leader) {
       if (model.leader_problem(state)) {
-        const Path path = path_to(model, seen, place);
+        const Path path = path_to(model, seen, index);
         result.leader =
             *model.leader_problem(path.end) + "\nafter these steps:\n" + path.steps + "  " + describe(path.end);
       } else {
@@ -82,7 +82,7 @@ SearchResult search(const Model& model) {
         state,
         [&](const State& next, const std::string&) {
           ++result.transitions;
-          seen.add(packed(next), place);
+          seen.add(packed(next), index);
         },
         false);
   }

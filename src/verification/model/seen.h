@@ -35,17 +35,17 @@ class Seen {
   }
   // The place of the row, which is added if it is new.
   std::uint32_t intern(Row row) {
-    const std::uint32_t place = add(row, none);
-    return place == none ? find(row) : place;
+    const std::uint32_t index = add(row, none);
+    return index == none ? find(row) : index;
   }
   [[nodiscard]] std::size_t size() const { return parents_.size(); }
   // Until the next one is added.
-  [[nodiscard]] Row at(std::uint32_t place) const { return Row(words_).subspan(place * width_, width_); }
+  [[nodiscard]] Row at(std::uint32_t index) const { return Row(words_).subspan(index * width_, width_); }
 
   // The places from the first state to this one.
-  [[nodiscard]] std::vector<std::uint32_t> path_to(std::uint32_t place) const {
+  [[nodiscard]] std::vector<std::uint32_t> path_to(std::uint32_t index) const {
     std::vector<std::uint32_t> path;
-    for (; place != none; place = parents_[place]) path.push_back(place);
+    for (; index != none; index = parents_[index]) path.push_back(index);
     std::ranges::reverse(path);
     return path;
   }
@@ -66,7 +66,7 @@ class Seen {
   }
   void grow() {
     table_.assign(std::max<std::size_t>(1024, table_.size() * 2), none);
-    for (std::uint32_t place = 0; place < size(); ++place) find(at(place)) = place;
+    for (std::uint32_t index = 0; index < size(); ++index) find(at(index)) = index;
   }
 
   std::size_t width_;

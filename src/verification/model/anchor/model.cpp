@@ -79,7 +79,7 @@ class Model {
       steps.own_shard(worker);
       steps.checkpoint(worker);
     }
-    for (Small rescuer = 0; rescuer < bounds_.rescuers; ++rescuer) steps.rescue(rescuer);
+    for (Small new_owner = 0; new_owner < bounds_.rescuers; ++new_owner) steps.fail_over(new_owner);
     if (bounds_.collector) steps.collect();
     if (bounds_.repair) steps.repair();
     steps.inject_fault();

@@ -35,13 +35,13 @@ bool Steps::follows(const Owners& owners, const Group& entry) const {
 }
 
 // `closed` has the expected owner and epoch, and the end of their range. The anchor is not checked.
-bool Steps::change_owner(State& next, Range closed, Small heir, Small from) const {
+bool Steps::change_owner(State& next, Range closed, Small recipient, Small from) const {
   Group& group = next.store.group;
   if (next.history.changes == bounds_.changes || !group.names(closed.worker, closed.epoch)) return false;
   Range& last = group.ranges[group.size - 1U];
   last.to = std::max(last.from, closed.to);
   if (last.to == last.from && broken(Rule::empty_range_dropped)) --group.size;
-  group.ranges[group.size++] = {heir, ++closed.epoch, ++next.history.changes, ++group.revision, from};
+  group.ranges[group.size++] = {recipient, ++closed.epoch, ++next.history.changes, ++group.revision, from};
   return true;
 }
 

@@ -129,15 +129,15 @@ struct Worker {
   bool vouched = false;  // the head names the SEAL that ends the range
 };
 
-struct Rescuer {
-  enum Phase : Small { idle, read_watermark, list, put_seal, close, mark_sealed, read_map, read_heir, give };
+struct NewOwner {
+  enum Phase : Small { idle, read_watermark, list, put_seal, close, mark_sealed, read_map, read_recipient, give };
   Phase phase = idle;
   Small victim = 0;
   Head head;
   Watermark watermark;
   Small slot = 0;
   Small epoch = 0;
-  Small heir = 0;
+  Small recipient = 0;
   Small from = 0;
 };
 
@@ -179,7 +179,7 @@ struct State {
   Backup backup;
   History history;
   std::array<Worker, workers_max> workers{};
-  std::array<Rescuer, rescuers_max> rescuers{};
+  std::array<NewOwner, rescuers_max> rescuers{};
   Upkeep upkeep;
 };
 

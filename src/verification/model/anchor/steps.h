@@ -30,7 +30,7 @@ class Steps {
 
   void write_wal(Small self) const;
   void own_shard(Small self) const;
-  void rescue(Small index) const;
+  void fail_over(Small index) const;
   void checkpoint(Small self) const;
   void collect() const;
   void repair() const;
@@ -50,14 +50,14 @@ class Steps {
   void append(Small self) const;
   // ownership.cpp
   [[nodiscard]] bool follows(const Owners& owners, const Group& entry) const;
-  [[nodiscard]] bool change_owner(State& next, Range closed, Small heir, Small from) const;
+  [[nodiscard]] bool change_owner(State& next, Range closed, Small recipient, Small from) const;
   void read_entry(Small self) const;
   void replay(Small self) const;
   void replay_slot(Small self) const;
   void take(Small self) const;
   void claim(Small self) const;
-  // rescue.cpp
-  void begin_rescue(Small index, Small victim) const;
+  // failover.cpp
+  void begin_failover(Small index, Small victim) const;
   void seal(Small index) const;
   void reassign(Small index) const;
   // upkeep.cpp
