@@ -23,15 +23,15 @@ Bucket::Fault Bucket::draw(bool writes) {
     return false;
   };
   Fault fault = Fault::none;
-  if (hits(weather_.lost_before))
+  if (hits(fault_rates_.lost_before))
     fault = Fault::lost_before;
-  else if (hits(weather_.lost_after))
+  else if (hits(fault_rates_.lost_after))
     fault = Fault::lost_after;
-  else if (hits(weather_.late))
+  else if (hits(fault_rates_.late))
     fault = writes ? Fault::late : Fault::lost_before;
-  else if (hits(weather_.throttled))
+  else if (hits(fault_rates_.throttled))
     fault = Fault::throttled;
-  else if (hits(weather_.unavailable))
+  else if (hits(fault_rates_.unavailable))
     fault = Fault::unavailable;
   if (fault != Fault::none) ++faults_;
   return fault;
@@ -81,10 +81,10 @@ class BucketStore final : public store::ObjectStore {
     co_return co_await from_callback<StoreResult<T>>([this, &act, writes](auto done) {
       const Bucket::Fault fault =
           bucket_.cut_off_.contains(&process_) ? Bucket::Fault::lost_before : bucket_.draw(writes);
-      const BucketWeather& weather = bucket_.weather_;
-      const Duration there = bucket_.rng_.between(weather.delay_min, weather.delay_max) / 2;
-      const Duration back = bucket_.rng_.between(weather.delay_min, weather.delay_max) / 2;
-      const Duration late = bucket_.rng_.between(weather.late_min, weather.late_max);
+      const BucketFaultRates& fault_rates = bucket_.fault_rates_;
+      const Duration there = bucket_.rng_.between(fault_rates.delay_min, fault_rates.delay_max) / 2;
+      const Duration back = bucket_.rng_.between(fault_rates.delay_min, fault_rates.delay_max) / 2;
+      const Duration late = bucket_.rng_.between(fault_rates.late_min, fault_rates.late_max);
       const auto reply = [process = &process_, back](auto call_back, StoreResult<T> outcome) {
         process->after(back, [call_back = std::move(call_back), outcome = std::move(outcome)]() mutable {
           call_back(std::move(outcome));

@@ -16,7 +16,7 @@
 namespace zef::sim {
 
 // Chances in millionths of the requests.
-struct BucketWeather {
+struct BucketFaultRates {
   std::uint64_t lost_before = 0;  // ambiguous; it never happened
   std::uint64_t lost_after = 0;   // ambiguous; it happened
   std::uint64_t late = 0;         // ambiguous; a write happens between late_min and late_max later
@@ -34,7 +34,7 @@ class Bucket {
       : rng_(rng), machine_(schedule.make_process()), state_(std::make_shared<store::MemoryState>()) {}
 
   [[nodiscard]] std::unique_ptr<store::ObjectStore> open(SimExecutor& process);
-  void set_weather(const BucketWeather& weather) { weather_ = weather; }
+  void set_fault_rates(const BucketFaultRates& fault_rates) { fault_rates_ = fault_rates; }
   // Called when an object came to be, at that moment.
   void on_created(std::function<void(const std::string& key, ByteView bytes)> callback) {
     on_created_ = std::move(callback);
@@ -58,7 +58,7 @@ class Bucket {
   SimRng rng_;
   SimExecutor& machine_;  // never dies
   std::shared_ptr<store::MemoryState> state_;
-  BucketWeather weather_;
+  BucketFaultRates fault_rates_;
   std::function<void(const std::string&, ByteView)> on_created_;
   std::function<void(const std::string&)> on_written_;
   std::set<const SimExecutor*> cut_off_;

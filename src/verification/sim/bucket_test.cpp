@@ -14,7 +14,7 @@ bool there(Bucket& bucket) { return bucket.state().get("key", std::nullopt)->has
 TEST(Bucket, a_late_write_is_ambiguous_and_lands_although_its_process_is_gone) {
   Schedule schedule;
   Bucket bucket(schedule, SimRng(1));
-  bucket.set_weather({.late = 1'000'000});
+  bucket.set_fault_rates({.late = 1'000'000});
   SimExecutor& process = schedule.make_process();
   std::optional<store::StoreResult<store::PutIfAbsent>> outcome;
   {
@@ -52,7 +52,8 @@ TEST(Bucket, lost_requests_have_happened_or_not) {
   for (const bool after : {false, true}) {
     Schedule schedule;
     Bucket bucket(schedule, SimRng(1));
-    bucket.set_weather(after ? BucketWeather{.lost_after = 1'000'000} : BucketWeather{.lost_before = 1'000'000});
+    bucket.set_fault_rates(after ? BucketFaultRates{.lost_after = 1'000'000}
+                                 : BucketFaultRates{.lost_before = 1'000'000});
     SimExecutor& process = schedule.make_process();
     const auto store = bucket.open(process);
     std::optional<store::StoreResult<store::PutIfAbsent>> outcome;

@@ -72,16 +72,16 @@ void Chronicle::take(const std::string& worker, const ledger::LogRecord& stored)
 
 void Chronicle::take(ShardId /*shard*/, const VoteMade& record) {
   const Hash hash = hash_of(rules_.id, record.request);
-  const Place place{record.request.account, record.request.sequence_number};
-  std::vector<Hash>& votes = votes_[place];
-  const auto free = free_.find(place);
+  const RequestKey key{record.request.account, record.request.sequence_number};
+  std::vector<Hash>& votes = votes_[key];
+  const auto free = free_.find(key);
   const bool is_first = votes.empty() || (free != free_.end() && free->second == votes.size());
   if (is_first) votes.push_back(hash);
   protocol::Epoch epoch = record.request.epoch;
-  if (const auto entered = entered_.find(place.account); entered != entered_.end())
+  if (const auto entered = entered_.find(key.account); entered != entered_.end())
     epoch = std::max(epoch, entered->second.second);
-  journal_.event("{} logs a vote in epoch {} for number {} of account {}", name_, epoch.value(), place.at.value(),
-                 place.account.text());
+  journal_.event("{} logs a vote in epoch {} for number {} of account {}", name_, epoch.value(), key.at.value(),
+                 key.account.text());
   if (on_vote_) on_vote_(record.request, epoch);
   if (votes.back() != hash)
     journal_.violation("votes", record.request.account.text(),
@@ -131,8 +131,8 @@ void Chronicle::take(ShardId /*shard*/, const Executed& record) {
   if (on_certified_) on_certified_(record.proof->certificate.value);
 }
 
-void Chronicle::advance_mark(ShardId source, ShardId shard, std::uint64_t first, std::size_t count) {
-  std::uint64_t& due = mark(source, shard);
+void Chronicle::advance_watermark(ShardId source, ShardId shard, std::uint64_t first, std::size_t count) {
+  std::uint64_t& due = watermark(source, shard);
   if (first != due)
     journal_.violation("I4", name_,
                        fmt::format("{}: shard {} applies effects of shard {} from {} on, {} were due", name_,
@@ -141,11 +141,11 @@ void Chronicle::advance_mark(ShardId source, ShardId shard, std::uint64_t first,
 }
 
 void Chronicle::take(ShardId shard, const shard::ListingsReceived& record) {
-  advance_mark(record.source, shard, record.first, record.listings.size());
+  advance_watermark(record.source, shard, record.first, record.listings.size());
 }
 
 void Chronicle::take(ShardId shard, const EffectsReceived& record) {
-  advance_mark(record.source, shard, record.first, record.effects.size());
+  advance_watermark(record.source, shard, record.first, record.effects.size());
   for (const Effect& effect : record.effects) {
     const auto* credit = std::get_if<Credit>(&effect);
     if (credit && !executed_at(credit->sender, credit->sequence_number))
@@ -164,7 +164,7 @@ void Chronicle::take(ShardId shard, const EffectsReceived& record) {
 }
 
 void Chronicle::take(ShardId shard, const shard::EffectsAcknowledged& record) {
-  if (mark(shard, record.destination) < record.up_to)
+  if (watermark(shard, record.destination) < record.up_to)
     journal_.violation("I4", name_,
                        fmt::format("{}: shard {} forgets effects for shard {} up to {}, which has not got them durably",
                                    name_, shard.value(), record.destination.value(), record.up_to));
@@ -209,7 +209,7 @@ void Chronicle::take(ShardId /*shard*/, const shard::Left& record) {
 // Votes of earlier epochs bind nobody here any more, but the requests that may have been certified do.
 void Chronicle::take(ShardId /*shard*/, const shard::Entered& record) {
   left_.insert(record.account);
-  const Place next{record.account, SequenceNumber(next_of(record.account))};
+  const RequestKey next{record.account, SequenceNumber(next_of(record.account))};
   free_[next] = votes_[next].size();
   journal_.event("{} enters epoch {} at {}, bound to {} requests of account {}", name_, record.epoch.value(),
                  next.at.value(), record.bound.size(), record.account.text());

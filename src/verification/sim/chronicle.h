@@ -16,7 +16,7 @@
 #include "ledger/segment.h"
 #include "shard/shard.h"
 #include "sim/journal.h"
-#include "sim/place.h"
+#include "sim/request_key.h"
 #include "sim/table_oracle.h"
 
 namespace zef::sim {
@@ -51,7 +51,7 @@ class Chronicle {
   }
 
   // Called when an account enters an epoch, and when its bound there is narrowed.
-  using OnBound = std::function<void(const Place&, protocol::Epoch, std::span<const protocol::RequestOrder>)>;
+  using OnBound = std::function<void(const RequestKey&, protocol::Epoch, std::span<const protocol::RequestOrder>)>;
   void on_bound(OnBound callback) { on_bound_ = std::move(callback); }
   // Called for each durable vote, also if a crash keeps it from being sent.
   using OnVote = std::function<void(const protocol::Request&, protocol::Epoch)>;
@@ -87,8 +87,8 @@ class Chronicle {
     std::map<std::uint64_t, std::variant<ledger::Segment, ledger::Seal>> early;  // an earlier slot is missing
   };
   // What the second shard has received from the first, durably.
-  [[nodiscard]] std::uint64_t& mark(protocol::ShardId source, protocol::ShardId destination) {
-    return marks_[std::uint32_t{source.value()} << 16 | destination.value()];
+  [[nodiscard]] std::uint64_t& watermark(protocol::ShardId source, protocol::ShardId destination) {
+    return watermarks_[std::uint32_t{source.value()} << 16 | destination.value()];
   }
   [[nodiscard]] bool has_quorum(const protocol::Certificate& certificate) const;
   // What one worker has logged of a shard, which nobody else does at that epoch.
@@ -105,7 +105,7 @@ class Chronicle {
   void take(protocol::ShardId shard, const shard::Executed& record);
   void take(protocol::ShardId shard, const shard::EffectsReceived& record);
   void take(protocol::ShardId shard, const shard::ListingsReceived& record);
-  void advance_mark(protocol::ShardId source, protocol::ShardId shard, std::uint64_t first, std::size_t count);
+  void advance_watermark(protocol::ShardId source, protocol::ShardId shard, std::uint64_t first, std::size_t count);
   void take(protocol::ShardId shard, const shard::EffectsAcknowledged& record);
   void take(protocol::ShardId shard, const shard::InstanceChanged& record);
   void take(protocol::ShardId shard, const shard::Left& record);
@@ -127,14 +127,16 @@ class Chronicle {
   bool byzantine_ = false;
   std::optional<TableOracle> tables_;
   std::map<std::string, Log> logs_;  // by worker id, hexadecimal
-  std::unordered_map<Place, std::vector<protocol::Hash>, PlaceHash>
+  std::unordered_map<RequestKey, std::vector<protocol::Hash>, RequestKeyHash>
       votes_;  // the last one binds, unless it has entered
   std::unordered_map<protocol::Uid, std::vector<protocol::Hash>> executed_;
-  std::unordered_map<std::uint32_t, std::uint64_t> marks_;
-  std::unordered_map<Place, std::vector<protocol::Uid>, PlaceHash> received_;  // by the request: who was credited
+  std::unordered_map<std::uint32_t, std::uint64_t> watermarks_;
+  std::unordered_map<RequestKey, std::vector<protocol::Uid>, RequestKeyHash>
+      received_;  // by the request: who was credited
   std::set<protocol::Uid> left_;
-  std::map<protocol::Uid, std::pair<Place, protocol::Epoch>> entered_;  // where it entered last
-  std::unordered_map<Place, std::size_t, PlaceHash> free_;  // how many of the votes there are of earlier epochs
+  std::map<protocol::Uid, std::pair<RequestKey, protocol::Epoch>> entered_;  // where it entered last
+  std::unordered_map<RequestKey, std::size_t, RequestKeyHash>
+      free_;  // how many of the votes there are of earlier epochs
   std::map<protocol::Uid, std::set<protocol::Hash>> bound_;
   std::map<protocol::Uid, shard::InstanceChanged> instances_;
   std::map<std::tuple<protocol::Uid, protocol::Round>, protocol::Decision> precommits_;

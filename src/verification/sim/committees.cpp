@@ -11,8 +11,8 @@ Committees::Committees(const protocol::Network& rules, const SimGenesis& genesis
     by_key_.emplace(genesis.validator_keys[i].public_key(), i);
 }
 
-std::size_t Committees::member(Epoch epoch, ValidatorIndex place) const {
-  return by_key_.at(rules_.in(epoch).committee.validators().at(place.value()).public_key);
+std::size_t Committees::member(Epoch epoch, ValidatorIndex seat) const {
+  return by_key_.at(rules_.in(epoch).committee.validators().at(seat.value()).public_key);
 }
 
 std::vector<std::size_t> Committees::members(Epoch epoch) const {

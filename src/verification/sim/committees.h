@@ -16,7 +16,7 @@ class Committees {
 
   [[nodiscard]] const protocol::Network& rules() const { return rules_; }
   // Of all validators in this world, the one at that place.
-  [[nodiscard]] std::size_t member(protocol::Epoch epoch, protocol::ValidatorIndex place) const;
+  [[nodiscard]] std::size_t member(protocol::Epoch epoch, protocol::ValidatorIndex seat) const;
   // With weight, by place.
   [[nodiscard]] std::vector<std::size_t> members(protocol::Epoch epoch) const;
   [[nodiscard]] std::uint64_t weight(protocol::Epoch epoch, std::size_t validator) const;  // 0: no member

@@ -49,20 +49,20 @@ class Controllers::Watched final : public controller::Workers {
   Task<Result<controller::ShardOwners>> owners() override { return fleet_.owners(); }
   [[nodiscard]] bool is_blocked(protocol::ShardId shard) const override { return fleet_.is_blocked(shard); }
   Task<Result<void>> move(controller::Move move) override {
-    tell(Command::move);
+    report(Command::move);
     return fleet_.move(move);
   }
-  Task<Result<void>> fail_over(controller::Failover rescue) override {
-    tell(Command::rescue);
-    return fleet_.fail_over(std::move(rescue));
+  Task<Result<void>> fail_over(controller::Failover failover) override {
+    report(Command::failover);
+    return fleet_.fail_over(std::move(failover));
   }
   Task<Result<void>> retire(controller::WorkerId worker, bool away) override {
-    tell(Command::retire);
+    report(Command::retire);
     return fleet_.retire(worker, away);
   }
 
  private:
-  void tell(Command command) const {
+  void report(Command command) const {
     if (controllers_.on_command_) controllers_.on_command_(which_, command);
   }
   Controllers& controllers_;
@@ -97,7 +97,7 @@ struct Controllers::Process {
   static controller::ControllerOptions options_of(const Controllers& controllers, std::size_t which) {
     controller::ControllerOptions options;
     options.pool = controllers.pool_;
-    options.autoscaling = controllers.law_;
+    options.autoscaling = controllers.autoscaling_;
     options.placement.moves_per_worker = 64;  // runs are short
     options.lease = {.name = fmt::format("c{}", which), .expires = seconds(1), .margin = milliseconds(300)};
     // As impatient as can be: what becomes of workers that were only busy is to be seen here.
@@ -130,12 +130,12 @@ Controllers::Controllers(World world, SimRng rng, WorkerSlots slots, std::vector
       sites_(std::move(sites)),
       pool_(pool),
       processes_(sites_.size()) {
-  law_ = {.min = workers_min,
-          .max = workers_max,
-          .up_after = milliseconds(400),
-          .cool_down = seconds(1),
-          .down_window = seconds(2),
-          .down_every = milliseconds(1500)};
+  autoscaling_ = {.min = workers_min,
+                  .max = workers_max,
+                  .up_after = milliseconds(400),
+                  .cool_down = seconds(1),
+                  .down_window = seconds(2),
+                  .down_every = milliseconds(1500)};
 }
 Controllers::~Controllers() { supervisor_.kill(); }
 

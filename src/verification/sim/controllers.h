@@ -31,7 +31,7 @@ class Controllers {
     Bucket& bucket;
   };
   static constexpr Duration suspect_after = std::chrono::seconds(1);
-  enum class Command { rescue, move, retire };
+  enum class Command { failover, move, retire };
 
   // One controller for each site. Those of a pool leave the slots alone.
   Controllers(World world, SimRng rng, WorkerSlots slots, std::vector<Site> sites, int workers_min, int workers_max,
@@ -66,7 +66,7 @@ class Controllers {
   WorkerSlots slots_;
   std::vector<Site> sites_;
   bool pool_;
-  controller::AutoscalingPolicy law_;
+  controller::AutoscalingPolicy autoscaling_;
   std::function<void(std::size_t, Command)> on_command_;
   std::vector<std::unique_ptr<Process>> processes_;
 };

@@ -179,7 +179,8 @@ void DishonestMember::collect_standings(const Uid& account) {
   for (const std::size_t validator : members)
     validators_[validator]->call(query, milliseconds(300), [=, this](const Result<Bytes>& response) {
       const auto answer = response ? codec::decode<Answer>(*response) : std::unexpected(codec::DecodeError::truncated);
-      if (const auto* said = answer ? std::get_if<SignedStanding>(&*answer) : nullptr) standings->push_back(*said);
+      if (const auto* reported = answer ? std::get_if<SignedStanding>(&*answer) : nullptr)
+        standings->push_back(*reported);
       if (--*due == 0) show_fewest(account, left, std::move(*standings));
     });
 }

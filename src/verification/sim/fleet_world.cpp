@@ -30,7 +30,7 @@ class FleetWorld {
                          &FleetWorld::firewall,   &FleetWorld::stop_two,    &FleetWorld::restart_machine,
                          &FleetWorld::kill_one,   &FleetWorld::kill_newborn};
     controllers_.on_command(
-        [this](std::size_t, Controllers::Command command) { failovers_ += command == Controllers::Command::rescue; });
+        [this](std::size_t, Controllers::Command command) { failovers_ += command == Controllers::Command::failover; });
     validator_.start(rules_);
     settle();
     std::size_t faults = 0;

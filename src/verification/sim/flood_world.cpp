@@ -171,7 +171,7 @@ class FloodWorld {
     bystanders.spawn(keep_paying(near));
     bystanders.spawn(keep_paying(far));
     bystanders.spawn(keep_reading(reader));
-    network_.set_weather({.delay_min = std::chrono::milliseconds(8), .delay_max = std::chrono::milliseconds(12)});
+    network_.set_fault_rates({.delay_min = std::chrono::milliseconds(8), .delay_max = std::chrono::milliseconds(12)});
     co_await sleep_for(client_, duration);
     finished_ = true;
   }

@@ -14,7 +14,7 @@ Front::Front(Schedule& schedule, Network& network, SimRng rng, const protocol::N
       rules_(rules),
       validator_(validator),
       journal_(journal),
-      generator_(rules, pool, {&accomplice, {{validator.place(), &validator.key()}}}, rng_.fork()),
+      generator_(rules, pool, {&accomplice, {{validator.seat(), &validator.key()}}}, rng_.fork()),
       habit_(rng_.next()),
       process_(schedule.make_process()),
       transport_(network.transport(process_, validator.sites().back())),
@@ -51,11 +51,11 @@ void Front::forward(net::ConnectionId connection, std::uint64_t id, ByteView bod
   std::optional<Epoch> leaves;
   if (const auto* ask = query ? std::get_if<AskStanding>(&*query) : nullptr) leaves = ask->epoch;
   // A balancer takes longer to refuse a standing than clients wait. Owners rely on a true one now and then.
-  const Duration patience = leaves ? std::chrono::seconds(1) : std::chrono::seconds(20);
-  inner_->call(body, patience, [this, caller, leaves](Result<Bytes> answer) {
+  const Duration timeout = leaves ? std::chrono::seconds(1) : std::chrono::seconds(20);
+  inner_->call(body, timeout, [this, caller, leaves](Result<Bytes> answer) {
     if (!answer) return leaves ? make_up_standing(caller, *leaves) : server_->forget(caller.connection);
-    const auto said = leaves ? codec::decode<Answer>(*answer) : std::unexpected(codec::DecodeError::truncated);
-    const auto* refused = said ? std::get_if<Refused>(&*said) : nullptr;
+    const auto reported = leaves ? codec::decode<Answer>(*answer) : std::unexpected(codec::DecodeError::truncated);
+    const auto* refused = reported ? std::get_if<Refused>(&*reported) : nullptr;
     if (refused && std::holds_alternative<Unavailable>(refused->why)) return make_up_standing(caller, *leaves);
     respond(caller, std::move(*answer));
   });
@@ -100,30 +100,30 @@ bool Front::lie_with_group_order(net::ConnectionId connection, std::uint64_t id,
 Bytes Front::with_group_order(Standing standing) const {
   journal_.count("groups: standings with an invented order");
   standing.pending.assign(1, invent_group_order_(standing));
-  return codec::encode(Answer(SignedStanding{standing, validator_.place(), sign(standing)}));
+  return codec::encode(Answer(SignedStanding{standing, validator_.seat(), sign(standing)}));
 }
 
 // The real validator signs no more standings once it has seen a vote that was made here. It still knows the account.
 void Front::make_up_standing(const Caller& caller, Epoch epoch) {
   const Bytes query = codec::encode(Query(QueryAccount{caller.subject, {}}));
   inner_->call(query, std::chrono::seconds(20), [this, caller, epoch](const Result<Bytes>& answer) {
-    const auto said = answer ? codec::decode<Answer>(*answer) : std::unexpected(codec::DecodeError::truncated);
-    const auto* known = said ? std::get_if<SignedAccountState>(&*said) : nullptr;
+    const auto reported = answer ? codec::decode<Answer>(*answer) : std::unexpected(codec::DecodeError::truncated);
+    const auto* known = reported ? std::get_if<SignedAccountState>(&*reported) : nullptr;
     if (known == nullptr) return server_->forget(caller.connection);
     const Standing made{caller.subject, epoch, known->state.next, known->state.head, {}};
-    respond(caller, codec::encode(Answer(SignedStanding{made, validator_.place(), sign(made)})));
+    respond(caller, codec::encode(Answer(SignedStanding{made, validator_.seat(), sign(made)})));
   });
 }
 
 void Front::respond(const Caller& caller, Bytes answer) {
   if (caller.twist == Twist::generated) answer = generate_lie(answer, caller.subject);
   if (caller.twist == Twist::group_order)
-    if (auto said = codec::decode<Answer>(answer); said && std::holds_alternative<SignedStanding>(*said))
-      answer = with_group_order(std::get<SignedStanding>(*said).standing);
+    if (auto reported = codec::decode<Answer>(answer); reported && std::holds_alternative<SignedStanding>(*reported))
+      answer = with_group_order(std::get<SignedStanding>(*reported).standing);
   if (caller.twist == Twist::broken) {
-    if (auto said = codec::decode<Answer>(answer); said && std::holds_alternative<SignedStanding>(*said)) {
-      invent_pending(*said);
-      answer = codec::encode(*said);
+    if (auto reported = codec::decode<Answer>(answer); reported && std::holds_alternative<SignedStanding>(*reported)) {
+      invent_pending(*reported);
+      answer = codec::encode(*reported);
     } else if (!answer.empty()) {
       answer[rng_.pick(answer.size())] ^= static_cast<std::uint8_t>(1U << rng_.pick(8));
     }
@@ -149,12 +149,12 @@ BatchSignature Front::sign(const T& value) const {
 Answer Front::vote(Value value) {
   BatchSignature signature = sign(value);
   if (rng_.chance(50'000)) signature.signature.bytes[rng_.pick(64)] ^= 1;
-  return Voted{Vote{std::move(value), validator_.place(), std::move(signature)}};
+  return Voted{Vote{std::move(value), validator_.seat(), std::move(signature)}};
 }
 
 Answer Front::state(AccountState state) {
   BatchSignature signature = sign(state);
-  return SignedAccountState{std::move(state), validator_.place(), std::move(signature)};
+  return SignedAccountState{std::move(state), validator_.seat(), std::move(signature)};
 }
 
 // A vote for whatever is asked, twice and three times over; sometimes for another value, or a refusal out of thin air.
@@ -183,7 +183,7 @@ std::optional<Answer> Front::lie_to(const AskStanding& query) {
       .account = query.account, .epoch = query.epoch, .next = SequenceNumber(rng_.pick(6)), .head = {}, .pending = {}};
   rng_.fill(made.head.bytes);
   BatchSignature signature = sign(made);
-  return SignedStanding{std::move(made), validator_.place(), std::move(signature)};
+  return SignedStanding{std::move(made), validator_.seat(), std::move(signature)};
 }
 
 // The truth, but for the request that it names: nobody has signed it.
@@ -213,7 +213,7 @@ std::optional<Answer> Front::lie_to(const AskTestimony& query) {
   Testimony made{query.account, query.sequence_number, {}};
   rng_.fill(made.request.bytes);
   BatchSignature signature = sign(made);
-  return SignedTestimony{std::move(made), validator_.place(), std::move(signature)};
+  return SignedTestimony{std::move(made), validator_.seat(), std::move(signature)};
 }
 
 // As if it had executed it; the real one behind hears of it or not.

@@ -96,8 +96,9 @@ Task<void> GeneratedClient::look_up(Uid account) {
   const std::vector<std::size_t> members = world_.committees.members(rules().newest().epoch);
   std::vector<std::size_t> asked{rng_.one_of(members)};
   for (const auto& [validator, answer] : co_await client_.ask(QueryAccount{account, {}}, std::move(asked)))
-    if (const auto* said = std::get_if<SignedAccountState>(&answer); said && said->state.owner == key_.public_key())
-      generator_.accounts()[account] = said->state;
+    if (const auto* reported = std::get_if<SignedAccountState>(&answer);
+        reported && reported->state.owner == key_.public_key())
+      generator_.accounts()[account] = reported->state;
 }
 
 std::vector<std::size_t> GeneratedClient::audience() {
@@ -124,7 +125,7 @@ void GeneratedClient::follow(const Uid& subject, const Answers& answers, Agenda&
     const auto& votes = votes_[codec::encode(value)];
     const Committee& committee = rules().in(epoch_of(value)).committee;
     unsigned __int128 weight = 0;
-    for (const auto& [place, signature] : votes) weight += committee.find(place)->weight;
+    for (const auto& [seat, signature] : votes) weight += committee.find(seat)->weight;
     if (weight < committee.quorum()) continue;
     world_.journal.count("generated certificates");
     const auto chosen = some_signers(votes, committee, rng_);
@@ -132,7 +133,7 @@ void GeneratedClient::follow(const Uid& subject, const Answers& answers, Agenda&
   }
   for (std::uint64_t left = rng_.between(0, 2); left > 0 && !standings.empty(); --left) {
     ShowStandings shown{.account = subject, .standings = {}};
-    for (auto& [place, standing] :
+    for (auto& [seat, standing] :
          some_signers(standings, rules().in(standings.begin()->second.standing.epoch).committee, rng_))
       shown.standings.push_back(std::move(standing));
     agenda.emplace_back(std::move(shown));

@@ -179,8 +179,8 @@ Bytes Generator::change_field(const Shape::Field& field, ByteView bytes, const U
 // Removes, repeats or inserts elements.
 Bytes Generator::change_length(const Shape& shape, std::vector<Part> parts, const Uid& subject, SimRng& path) {
   const Shape::Field& element = shape.fields.front();
-  const auto somewhere = [&](std::size_t places) {
-    return parts.begin() + static_cast<std::ptrdiff_t>(rng_.pick(places));
+  const auto somewhere = [&](std::size_t indexes) {
+    return parts.begin() + static_cast<std::ptrdiff_t>(rng_.pick(indexes));
   };
   if (parts.size() > shape.min && path.chance(600'000)) {
     parts.erase(somewhere(parts.size()));
@@ -205,8 +205,8 @@ const crypto::SigningKey* Generator::signer_of(const std::vector<Part>& parts) {
       return is<T>(part.shape) && std::ranges::equal(part.bytes, codec::encode(signer));
     };
     if (names(keys_.owner->public_key())) return keys_.owner;
-    for (const auto& [place, key] : keys_.validators)
-      if (names(place) || names(key->public_key())) named.push_back(key);
+    for (const auto& [seat, key] : keys_.validators)
+      if (names(seat) || names(key->public_key())) named.push_back(key);
   }
   return named.empty() ? nullptr : rng_.one_of(named);  // one place may have had several keys
 }

@@ -46,7 +46,7 @@ template <class T>
 struct Keyring {
   const crypto::SigningKey* owner = nullptr;  // of its accounts
   struct Seat {
-    protocol::ValidatorIndex place;
+    protocol::ValidatorIndex seat;
     const crypto::SigningKey* key;
   };
   std::vector<Seat> validators;

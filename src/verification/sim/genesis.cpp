@@ -49,7 +49,7 @@ SimGenesis make_genesis(SimRng& rng, std::size_t validators, std::size_t account
   std::vector<PlannedSeat>& seats = made.committees.emplace_back();
   for (std::size_t i = 0; i < validators; ++i) {
     seats.push_back({i, genesis.validators[i].weight});
-    made.places.push_back(i);
+    made.indexes.push_back(i);
   }
   made.byzantine.assign(validators, false);
   if (byzantine == Byzantine::none) return made;
@@ -99,13 +99,13 @@ void plan_committees(SimRng& rng, SimGenesis& made, Byzantine byzantine) {
     const std::size_t known = made.byzantine.size();
     for (int attempt = 0; attempt < 50; ++attempt) {
       std::vector<PlannedSeat> next = before;
-      const auto join = [&](std::size_t place, std::uint64_t weight) {
-        next[place] = {made.byzantine.size(), weight};
+      const auto join = [&](std::size_t index, std::uint64_t weight) {
+        next[index] = {made.byzantine.size(), weight};
         made.byzantine.push_back(byzantine == Byzantine::up_to_f && rng.chance(250'000));
-        made.places.push_back(place);
+        made.indexes.push_back(index);
       };
-      for (std::size_t place = 0; place < before.size(); ++place)
-        if (rng.chance(replaced)) join(place, std::max<std::uint64_t>(before[place].weight, 1));
+      for (std::size_t index = 0; index < before.size(); ++index)
+        if (rng.chance(replaced)) join(index, std::max<std::uint64_t>(before[index].weight, 1));
       if (rng.chance(150'000)) next[rng.pick(next.size())].weight = 0;
       if (rng.chance(200'000)) {
         next.emplace_back();
@@ -116,7 +116,7 @@ void plan_committees(SimRng& rng, SimGenesis& made, Byzantine byzantine) {
         break;
       }
       made.byzantine.resize(known);
-      made.places.resize(known);
+      made.indexes.resize(known);
     }
   }
   while (made.validator_keys.size() < made.byzantine.size())

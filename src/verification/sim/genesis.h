@@ -20,8 +20,8 @@ struct SimGenesis {
   protocol::Genesis genesis;
   // Of all validators: those of the genesis, and then those that come in later.
   std::deque<crypto::SigningKey> validator_keys;
-  std::vector<bool> byzantine;      // at most f of the weight of each committee
-  std::vector<std::size_t> places;  // where it sits once it does
+  std::vector<bool> byzantine;       // at most f of the weight of each committee
+  std::vector<std::size_t> indexes;  // where it sits once it does
   // Who is to have which seat, in each epoch from the genesis on.
   std::vector<std::vector<PlannedSeat>> committees;
   std::vector<KeySeed> account_seeds;  // by genesis index

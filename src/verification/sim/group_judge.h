@@ -11,7 +11,7 @@
 #include "protocol/messages.h"
 #include "sim/journal.h"
 #include "sim/network.h"
-#include "sim/place.h"
+#include "sim/request_key.h"
 
 namespace zef::sim {
 
@@ -34,7 +34,7 @@ class GroupJudge {
   void set_outdated(std::size_t validator, bool outdated);  // its store is below format 4
   void executed(const protocol::Request& request);
   // An honest validator has entered the epoch at this place, or has narrowed its bound there.
-  void bound(std::size_t validator, const Place& place, protocol::Epoch epoch,
+  void bound(std::size_t validator, const RequestKey& key, protocol::Epoch epoch,
              std::span<const protocol::RequestOrder> orders);
   // A frame between a client and the balancer of an honest validator.
   void sent(std::size_t validator, const Sent& sent);
@@ -48,13 +48,13 @@ class GroupJudge {
   // After the last request that any validator has executed. The account must exist.
   [[nodiscard]] const Position& position(const protocol::Uid& account) const { return positions_.at(account); }
   // Null: no known group owns the account at this number.
-  [[nodiscard]] const protocol::Group* group_at(const Place& place) const;
+  [[nodiscard]] const protocol::Group* group_at(const RequestKey& key) const;
   // Two requests have enough approvals.
-  [[nodiscard]] bool is_contested(const Place& place) const;
+  [[nodiscard]] bool is_contested(const RequestKey& key) const;
   // An honest member of the newest committee has voted at this place in the newest epoch.
-  [[nodiscard]] bool has_open_vote(const Place& place) const;
+  [[nodiscard]] bool has_open_vote(const RequestKey& key) const;
   // A validator has returned its order for this place to a member.
-  [[nodiscard]] bool was_disclosed(const Place& place) const;
+  [[nodiscard]] bool was_disclosed(const RequestKey& key) const;
   [[nodiscard]] bool has_entered(std::size_t validator, const protocol::Uid& account) const {
     return entered_.contains({validator, account});
   }
@@ -71,13 +71,13 @@ class GroupJudge {
     std::map<protocol::Epoch, std::map<protocol::ValidatorIndex, protocol::Hash>> votes;  // of honest validators
     bool disclosed = false;
   };
-  [[nodiscard]] const Number* find(const Place& place) const;
+  [[nodiscard]] const Number* find(const RequestKey& key) const;
   [[nodiscard]] bool is_complete(const Number& number, const Approvers& approvers) const;
   [[nodiscard]] bool is_approved(const protocol::Request& request) const;
   void move_to(const protocol::Uid& account, const Position& position);
   void check_vote(std::size_t validator, const protocol::Vote& vote);
   void check_disclosure(std::size_t validator, const protocol::AskPending& query, const protocol::RequestOrder& order);
-  void violation(std::string rule, const Place& place, std::string_view what);
+  void violation(std::string rule, const RequestKey& key, std::string_view what);
 
   const protocol::Network& rules_;
   Journal& journal_;
@@ -85,7 +85,7 @@ class GroupJudge {
   std::set<protocol::Uid> dormant_;
   std::set<std::size_t> outdated_;
   std::map<protocol::Uid, Position> positions_;
-  std::unordered_map<Place, Number, PlaceHash> numbers_;
+  std::unordered_map<RequestKey, Number, RequestKeyHash> numbers_;
   std::set<std::pair<std::size_t, protocol::Uid>> entered_;
   std::map<std::pair<std::uint64_t, Bytes>, protocol::AskPending> asked_;  // by connection and request id
 };

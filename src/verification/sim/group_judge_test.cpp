@@ -25,7 +25,7 @@ struct JudgedGroup : ::testing::Test {
   [[nodiscard]] Request payment(std::uint64_t amount) const {
     return chain.peek(protocol::testing::pay(Uid::genesis(5), amount));
   }
-  [[nodiscard]] Place place() const { return {chain.account(), chain.sequence_number()}; }
+  [[nodiscard]] RequestKey key() const { return {chain.account(), chain.sequence_number()}; }
   void approve_by(const std::vector<std::size_t>& members, const Request& request) {
     for (const std::size_t member : members) judge.approved(board.group.keys[member], board.group, request);
   }
@@ -86,9 +86,9 @@ TEST_F(JudgedGroup, sees_an_execution_without_enough_approvals) {
 }
 
 TEST_F(JudgedGroup, sees_a_bound_that_omits_a_possibly_certified_order) {
-  judge.bound(2, place(), second_epoch, std::vector{possibly_certified()});
+  judge.bound(2, key(), second_epoch, std::vector{possibly_certified()});
   EXPECT_EQ(violated(), "");
-  judge.bound(3, place(), second_epoch, {});
+  judge.bound(3, key(), second_epoch, {});
   EXPECT_EQ(violated(), "S3");
 }
 
@@ -104,7 +104,7 @@ TEST_F(JudgedGroup, sees_an_order_disclosed_to_a_non_member) {
 TEST_F(JudgedGroup, sees_an_outdated_validator_ignore_an_order) {
   (void)possibly_certified();
   judge.set_outdated(3, true);
-  judge.bound(3, place(), second_epoch, {});
+  judge.bound(3, key(), second_epoch, {});
   EXPECT_EQ(violated(), "S5");
 }
 

@@ -45,10 +45,11 @@ Judge::Judge(World world, SimRng rng)
     if (!honest(v)) chronicles_.back()->set_byzantine();
     if (validator.cools()) chronicles_.back()->watch_tables();
     if (honest(v))
-      chronicles_.back()->on_bound([this, v](const Place& place, Epoch epoch, std::span<const RequestOrder> orders) {
-        world_.rivals.bound(v, place, epoch, orders);
-        if (world_.groups != nullptr) world_.groups->bound(v, place, epoch, orders);
-      });
+      chronicles_.back()->on_bound(
+          [this, v](const RequestKey& request_key, Epoch epoch, std::span<const RequestOrder> orders) {
+            world_.rivals.bound(v, request_key, epoch, orders);
+            if (world_.groups != nullptr) world_.groups->bound(v, request_key, epoch, orders);
+          });
     if (honest(v))
       chronicles_.back()->on_vote(
           [this, v](const Request& request, Epoch epoch) { world_.rivals.logged(v, request, epoch); });
@@ -78,7 +79,7 @@ void Judge::start() {
 void Judge::executed(std::size_t validator, const Request& request, const Hash& hash) {
   world_.journal.event("validator {} has executed {} of account {}", validator, request.sequence_number.value(),
                        request.account.text());
-  const auto [known, added] = certified_.try_emplace(Place{request.account, request.sequence_number}, hash);
+  const auto [known, added] = certified_.try_emplace(RequestKey{request.account, request.sequence_number}, hash);
   if (std::holds_alternative<LockInto>(request.operation))
     world_.journal.violation(
         "C2", request.account.text(),
@@ -120,9 +121,9 @@ void Judge::executed(std::size_t validator, const Request& request, const Hash& 
 
 // What only validators have executed that left since, their successors may never have seen: it binds the account there.
 void Judge::account_for_all() {
-  for (const auto& [place, request] : executed_)
+  for (const auto& [key, request] : executed_)
     for (std::size_t v = 0; v < chronicles_.size(); ++v)
-      if (compared(v) && chronicles_[v]->executed_at(place.account, place.at)) {
+      if (compared(v) && chronicles_[v]->executed_at(key.account, key.at)) {
         money_.settled(request);
         world_.reports.settled(request);
         break;
@@ -149,8 +150,8 @@ void Judge::ask_again(std::size_t validator, std::size_t most) {
     if (voted.validator == validator) all.push_back(&voted);
   for (std::size_t i = 0; i < most && !all.empty(); ++i) {
     // The newest ones, and others by chance.
-    const std::size_t place = i < most / 2 && i < all.size() ? all.size() - 1 - i : rng_.pick(all.size());
-    const Witness::Voted voted = *all[place];
+    const std::size_t index = i < most / 2 && i < all.size() ? all.size() - 1 - i : rng_.pick(all.size());
+    const Witness::Voted voted = *all[index];
     ++asked_again_;
     ++answers_due_;
     clients_[validator]->call(*voted.query, seconds(20), [this, voted](const Result<Bytes>& answer) {
@@ -193,7 +194,7 @@ bool Judge::all_equal(const std::vector<Uid>& accounts) const {
   return true;
 }
 
-Task<void> Judge::bring_up(const std::vector<Uid>& accounts, std::size_t& at, std::size_t& left) {
+Task<void> Judge::catch_up(const std::vector<Uid>& accounts, std::size_t& at, std::size_t& left) {
   while (at < accounts.size()) {
     const Uid& account = accounts[at++];
     std::optional<std::uint64_t> next;
@@ -212,7 +213,7 @@ void Judge::finish(const std::vector<Uid>& known) {
   // A certificate that is still in flight may add an account.
   const auto list_accounts = [&] {
     std::set<Uid> all(known.begin(), known.end());
-    for (const auto& [place, hash] : certified_) all.insert(place.account);
+    for (const auto& [key, hash] : certified_) all.insert(key.account);
     return std::vector<Uid>(all.begin(), all.end());
   };
   std::vector<Uid> accounts = list_accounts();
@@ -220,7 +221,7 @@ void Judge::finish(const std::vector<Uid>& known) {
   for (int round = 0; round < rounds_max && !equal; ++round) {
     std::size_t at = 0;
     std::size_t left = flows_at_a_time;
-    for (std::size_t i = 0; i < flows_at_a_time; ++i) scope_.spawn(bring_up(accounts, at, left));
+    for (std::size_t i = 0; i < flows_at_a_time; ++i) scope_.spawn(catch_up(accounts, at, left));
     if (!world_.schedule.run_until([&] { return left == 0; }, std::chrono::minutes(20))) break;
     if (!await_quiet(std::chrono::minutes(3))) continue;
     accounts = list_accounts();

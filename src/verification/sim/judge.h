@@ -72,7 +72,7 @@ class Judge {
   [[nodiscard]] bool all_quiet() const;
   bool await_quiet(Duration limit);
   [[nodiscard]] bool all_equal(const std::vector<protocol::Uid>& accounts) const;
-  Task<void> bring_up(const std::vector<protocol::Uid>& accounts, std::size_t& at, std::size_t& left);
+  Task<void> catch_up(const std::vector<protocol::Uid>& accounts, std::size_t& at, std::size_t& left);
   Task<void> compare_answers(const std::vector<protocol::Uid>& accounts, std::size_t& at, std::size_t& left);
   void compare_logs();
   void look_for_accounts_behind(std::size_t validator);
@@ -86,10 +86,10 @@ class Judge {
   Witness witness_;
   std::vector<std::unique_ptr<Chronicle>> chronicles_;
   std::vector<Chronicle::Rebuilt> rebuilt_;
-  std::unordered_map<Place, protocol::Hash, PlaceHash> certified_;
+  std::unordered_map<RequestKey, protocol::Hash, RequestKeyHash> certified_;
   std::map<protocol::Uid, protocol::Hash> created_;
   std::map<protocol::Uid, protocol::Decision> decisions_;
-  std::unordered_map<Place, protocol::Request, PlaceHash> executed_;  // by honest validators
+  std::unordered_map<RequestKey, protocol::Request, RequestKeyHash> executed_;  // by honest validators
   std::bitset<protocol::shard_count> occupied_;
   Money money_;
   std::uint64_t weighed_ = 0;

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "client/membership.h"
-#include "sim/place.h"
+#include "sim/request_key.h"
 #include "sim/user.h"
 
 namespace zef::sim {
@@ -48,7 +48,7 @@ class Members {
     Result<void> save_approval(const protocol::Request& request) override;
 
    private:
-    std::unordered_map<Place, std::vector<protocol::Request>, PlaceHash> requests_;
+    std::unordered_map<RequestKey, std::vector<protocol::Request>, RequestKeyHash> requests_;
   };
 
   std::vector<KeySeed> seeds_;

@@ -10,7 +10,7 @@ using std::chrono::seconds;
 
 namespace {
 
-enum Trouble : std::size_t {
+enum FaultKind : std::size_t {
   crash_worker,
   power_cut,
   crash_in_slow_writes,
@@ -21,29 +21,29 @@ enum Trouble : std::size_t {
   cut_connections,
   crash_user,
   jump_clocks,
-  change_weather,
+  change_fault_rates,
   move_shards,
-  rescue_worker,
+  fail_over_worker,
   lose_worker,
   crash_controller,
   stall_controller,
   change_load,
-  trouble_count
+  fault_kind_count
 };
 
 }  // namespace
 
 Nemesis::Nemesis(World world, SimRng rng) : world_(world), rng_(rng), machine_(world.schedule.make_process()) {
-  for (std::size_t i = 0; i < trouble_count; ++i) weights_.push_back(rng_.chance(300'000) ? 0 : rng_.between(1, 10));
-  weights_[change_weather] += 2;
+  for (std::size_t i = 0; i < fault_kind_count; ++i) weights_.push_back(rng_.chance(300'000) ? 0 : rng_.between(1, 10));
+  weights_[change_fault_rates] += 2;
   if (!world_.validators.front()->controllers())
-    for (const Trouble kind : {lose_worker, crash_controller, stall_controller, change_load}) weights_[kind] = 0;
+    for (const FaultKind kind : {lose_worker, crash_controller, stall_controller, change_load}) weights_[kind] = 0;
   disturb_chance_ = rng_.chance(500'000) ? rng_.between(0, 20'000) : 0;
   pause_max_ = milliseconds(rng_.between(100, 1500));
 }
 
 void Nemesis::start() {
-  set_weather(false);
+  set_fault_rates(false);
   for (std::size_t v = 0; v < world_.validators.size(); ++v) {
     Validator& validator = *world_.validators[v];
     if (!validator.controllers()) continue;
@@ -62,7 +62,7 @@ void Nemesis::start() {
 void Nemesis::stop() {
   scope_.clear();
   disturb_chance_ = 0;
-  set_weather(true);
+  set_fault_rates(true);
   world_.network.heal();
 }
 
@@ -153,26 +153,26 @@ void Nemesis::strike() {
       }
       return;
     }
-    case rescue_worker: {
-      const std::size_t heir = another(w, validator);
-      if (heir == w) return;
-      world_.journal.event("fault: validator {}: worker {} is taken for dead, worker {} is its heir", v, w, heir);
+    case fail_over_worker: {
+      const std::size_t new_owner = another(w, validator);
+      if (new_owner == w) return;
+      world_.journal.event("fault: validator {}: worker {} is taken for dead, worker {} is its heir", v, w, new_owner);
       world_.journal.count("fault: worker taken for dead");
       // Sometimes the heir had these shards before, and dies soon: its log has records of both epochs, and whoever reads it
       // must tell them apart.
       if (rng_.chance(300'000)) {
-        const Duration rescue = rng_.between(milliseconds(500), milliseconds(2500));
-        const Duration death = rescue + rng_.between(milliseconds(200), milliseconds(1200));
-        validator.move_shards(heir, w);
-        machine_.after(rescue, [&validator, w, heir] { validator.rescue_worker(w, heir); });
-        machine_.after(death, [&validator, heir, down] { validator.crash_worker(heir, down, false); });
+        const Duration failover = rng_.between(milliseconds(500), milliseconds(2500));
+        const Duration death = failover + rng_.between(milliseconds(200), milliseconds(1200));
+        validator.move_shards(new_owner, w);
+        machine_.after(failover, [&validator, w, new_owner] { validator.fail_over_worker(w, new_owner); });
+        machine_.after(death, [&validator, new_owner, down] { validator.crash_worker(new_owner, down, false); });
         return;
       }
       if (rng_.chance(500'000)) validator.stall_worker(w, down * 10);
-      validator.rescue_worker(w, heir);
+      validator.fail_over_worker(w, new_owner);
       if (rng_.chance(300'000)) {
         const std::size_t second = rng_.pick(validator.worker_count());
-        if (second != w) validator.rescue_worker(w, second);
+        if (second != w) validator.fail_over_worker(w, second);
       }
       return;
     }
@@ -195,7 +195,7 @@ void Nemesis::strike() {
     default:
       world_.journal.event("fault: the weather changes");
       world_.journal.count("fault: weather changes");
-      return set_weather(false);
+      return set_fault_rates(false);
   }
 }
 
@@ -232,15 +232,15 @@ void Nemesis::disturb(Validator& validator, Duration at_most) {
 }
 
 void Nemesis::crash_later(Validator& validator, std::size_t worker, Duration down) {
-  BucketWeather slow;
+  BucketFaultRates slow;
   slow.delay_min = milliseconds(rng_.between(50, 400));
   slow.delay_max = slow.delay_min * 2;
-  validator.bucket().set_weather(slow);
+  validator.bucket().set_fault_rates(slow);
   const bool all = rng_.chance(300'000);
   machine_.after(rng_.between(milliseconds(20), slow.delay_max * 2), [&validator, worker, down, all] {
     for (std::size_t i = 0; i < validator.worker_count(); ++i)
       if (all || i == worker) validator.crash_worker(i, down, false);
-    validator.bucket().set_weather({});
+    validator.bucket().set_fault_rates({});
   });
 }
 
@@ -279,17 +279,17 @@ void Nemesis::part() {
   });
 }
 
-void Nemesis::set_weather(bool calm) {
-  NetworkWeather network;
+void Nemesis::set_fault_rates(bool calm) {
+  NetworkFaultRates network;
   if (!calm) {
     network.delay_max = milliseconds(rng_.between(1, 25));
     network.cut_chance = rng_.chance(500'000) ? rng_.between(0, 3'000) : 0;
     network.refuse_chance = rng_.chance(500'000) ? rng_.between(0, 100'000) : 0;
     network.slow_chance = rng_.chance(500'000) ? rng_.between(0, 10'000) : 0;
   }
-  world_.network.set_weather(network);
+  world_.network.set_fault_rates(network);
   for (const auto& validator : world_.validators) {
-    BucketWeather bucket;
+    BucketFaultRates bucket;
     if (!calm) {
       const auto sometimes = [this](std::uint64_t most) { return rng_.chance(400'000) ? rng_.between(0, most) : 0; };
       bucket.lost_before = sometimes(60'000);
@@ -299,7 +299,7 @@ void Nemesis::set_weather(bool calm) {
       bucket.unavailable = sometimes(60'000);
       bucket.delay_max = milliseconds(rng_.between(3, rng_.chance(100'000) ? 600 : 60));
     }
-    validator->bucket().set_weather(bucket);
+    validator->bucket().set_fault_rates(bucket);
   }
 }
 

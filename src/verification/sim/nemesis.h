@@ -34,7 +34,7 @@ class Nemesis {
  private:
   Task<void> rage();
   void strike();
-  void set_weather(bool calm);
+  void set_fault_rates(bool calm);
   void crash_later(Validator& validator, std::size_t worker, Duration down);
   void part();
   [[nodiscard]] std::size_t another(std::size_t worker, const Validator& validator);

@@ -36,7 +36,7 @@ struct Network::State {
 
   SimRng rng;
   SimExecutor& machine;  // the wires themselves: never dies
-  NetworkWeather weather;
+  NetworkFaultRates fault_rates;
   std::function<void(const Sent&)> on_sent;
   std::function<void(const Address&, std::string_view)> on_overflow;
   std::map<Address, std::shared_ptr<ListenerState>> listeners;
@@ -55,13 +55,13 @@ struct Network::State {
   }
   // When something sent now arrives.
   MonotonicTime arrival() {
-    Duration delay = rng.between(weather.delay_min, weather.delay_max);
-    if (rng.chance(weather.slow_chance)) {
+    Duration delay = rng.between(fault_rates.delay_min, fault_rates.delay_max);
+    if (rng.chance(fault_rates.slow_chance)) {
       ++counters.slow;
-      delay += rng.between(Duration::zero(), weather.slow_delay);
+      delay += rng.between(Duration::zero(), fault_rates.slow_delay);
     }
     const Duration at = (machine.now() + delay).time_since_epoch();
-    return MonotonicTime{(at + weather.grain - Duration(1)) / weather.grain * weather.grain};
+    return MonotonicTime{(at + fault_rates.grain - Duration(1)) / fault_rates.grain * fault_rates.grain};
   }
   void remember(const std::shared_ptr<End>& end);
 };
@@ -93,7 +93,7 @@ class End final : public net::MemoryEnd {
     if (const Uncounted checkers; network_.on_sent)
       network_.on_sent({listening_, number_, !is_listener_, frame, hostile});
     if (!other || silent_ || other->silent_) return;
-    if (network_.rng.chance(network_.weather.cut_chance)) {
+    if (network_.rng.chance(network_.fault_rates.cut_chance)) {
       ++network_.counters.cuts;
       return break_connection();
     }
@@ -276,7 +276,7 @@ class SimTransport final : public net::Transport {
     if (found == network.listeners.end() || !found->second->process->alive() ||
         network.firewalled.contains(attempt->site))
       return attempt->answer(refused);
-    if (network.rng.chance(network.weather.refuse_chance)) {
+    if (network.rng.chance(network.fault_rates.refuse_chance)) {
       ++network.counters.refused;
       return attempt->answer(refused);
     }
@@ -332,7 +332,7 @@ std::unique_ptr<net::Transport> Network::transport(SimExecutor& process, Site si
 }
 Site Network::new_site() { return static_cast<Site>(++state_->sites); }
 Site Network::new_hostile_site() { return *state_->hostile.insert(new_site()).first; }
-void Network::set_weather(const NetworkWeather& weather) { state_->weather = weather; }
+void Network::set_fault_rates(const NetworkFaultRates& fault_rates) { state_->fault_rates = fault_rates; }
 void Network::on_sent(std::function<void(const Sent&)> callback) { state_->on_sent = std::move(callback); }
 void Network::on_overflow(std::function<void(const Address&, std::string_view)> callback) {
   state_->on_overflow = std::move(callback);

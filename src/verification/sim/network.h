@@ -21,7 +21,7 @@ namespace zef::sim {
 
 enum class Site : std::uint32_t {};
 
-struct NetworkWeather {
+struct NetworkFaultRates {
   Duration delay_min = std::chrono::microseconds(200);
   Duration delay_max = std::chrono::milliseconds(3);
   Duration grain = std::chrono::milliseconds(1);
@@ -51,7 +51,7 @@ class Network {
   [[nodiscard]] Site new_site();
   [[nodiscard]] Site new_hostile_site();
 
-  void set_weather(const NetworkWeather& weather);
+  void set_fault_rates(const NetworkFaultRates& fault_rates);
   void on_sent(std::function<void(const Sent&)> callback);
   // Called when a server closes a connection by sending beyond its "frame" or "queue" limit.
   void on_overflow(std::function<void(const net::Address& server, std::string_view limit)> callback);

@@ -31,7 +31,7 @@ class SimNetwork : public ::testing::Test {
     });
     ASSERT_TRUE(schedule_.run_until([this] { return client_ && server_; }, seconds(1)));
   }
-  void say(std::string_view text) { client_->send(as_bytes(text)); }
+  void print(std::string_view text) { client_->send(as_bytes(text)); }
   void pass(Duration time) {
     const MonotonicTime end = schedule_.now() + time;
     server_process_.after(time, [] {});
@@ -56,11 +56,11 @@ class SimNetwork : public ::testing::Test {
 };
 
 TEST_F(SimNetwork, frames_of_one_connection_arrive_in_order_whatever_their_delay) {
-  network_.set_weather({.delay_max = milliseconds(50), .slow_chance = 300'000});
+  network_.set_fault_rates({.delay_max = milliseconds(50), .slow_chance = 300'000});
   connect();
   std::string all;
   for (char c = 'a'; c <= 'z'; ++c) {
-    say(std::string(1, c));
+    print(std::string(1, c));
     all += c;
   }
   pass(seconds(5));
@@ -70,7 +70,7 @@ TEST_F(SimNetwork, frames_of_one_connection_arrive_in_order_whatever_their_delay
 TEST_F(SimNetwork, a_blocked_link_holds_frames_and_a_short_block_loses_none) {
   connect();
   network_.block(server_site_, client_site_);
-  say("held");
+  print("held");
   pass(seconds(1));
   EXPECT_EQ(heard_, "");
   network_.heal();
@@ -81,7 +81,7 @@ TEST_F(SimNetwork, a_blocked_link_holds_frames_and_a_short_block_loses_none) {
 
 TEST_F(SimNetwork, a_cut_tells_both_ends_and_loses_what_was_under_way) {
   connect();
-  say("lost");
+  print("lost");
   network_.cut(server_site_);
   pass(seconds(1));
   EXPECT_TRUE(client_closed_);
@@ -93,7 +93,7 @@ TEST_F(SimNetwork, a_machine_without_power_is_missed_late) {
   network_.silence(server_site_);
   server_process_.kill();
   server_.reset();
-  say("nobody hears this");
+  print("nobody hears this");
   pass(seconds(1));
   EXPECT_FALSE(client_closed_);
   pass(seconds(20));
@@ -105,7 +105,7 @@ TEST_F(SimNetwork, what_was_sent_is_seen_although_it_never_arrives) {
   network_.on_sent([&](const Sent& sent) { seen += as_text(sent.frame); });
   connect();
   network_.block(server_site_, client_site_);
-  say("seen");
+  print("seen");
   EXPECT_EQ(seen, "seen");
 }
 

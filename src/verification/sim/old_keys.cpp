@@ -36,10 +36,10 @@ struct Thief {
     Certificate certificate{.value = value, .votes = {}};
     unsigned __int128 weight = 0;
     for (const std::size_t one : known_keys(epoch)) {
-      const ValidatorIndex place(static_cast<std::uint16_t>(genesis.places[one]));
-      weight += committee.find(place)->weight;
+      const ValidatorIndex seat(static_cast<std::uint16_t>(genesis.indexes[one]));
+      weight += committee.find(seat)->weight;
       certificate.votes.emplace_back(
-          place,
+          seat,
           crypto::sign_batch(genesis.validator_keys[one], std::span(&leaf, 1), batch_root_prefix(rules.id)).front());
     }
     if (weight < committee.quorum()) return std::nullopt;

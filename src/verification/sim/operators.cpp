@@ -116,16 +116,16 @@ NewEpoch Operators::draft(const std::vector<PlannedSeat>& seats) {
   NewEpoch next = same_seats();
   restore_vacant_shares(newest, next);
   next.seats.resize(std::max(next.seats.size(), seats.size()));
-  for (std::size_t place = 0; place < seats.size(); ++place) {
-    const Validator& validator = *world_.validators[seats[place].validator];
-    ValidatorInfo& info = next.seats[place].validator;
+  for (std::size_t index = 0; index < seats.size(); ++index) {
+    const Validator& validator = *world_.validators[seats[index].validator];
+    ValidatorInfo& info = next.seats[index].validator;
     if (info.public_key != validator.key().public_key()) {
       info.name = fmt::format("validator-{}", validator.index());
       info.public_key = validator.key().public_key();
       info.reward_account = Uid::genesis(rng_.pick(newest.genesis_accounts));
-      next.seats[place].address = net::to_string(validator.address());
+      next.seats[index].address = net::to_string(validator.address());
     }
-    info.weight = seats[place].weight;
+    info.weight = seats[index].weight;
   }
   if (rng_.chance(500'000)) next.fees.base = rng_.between(1, 8);
   reassign_vacant_shares(next);
@@ -138,8 +138,8 @@ template <class What, class Cast>
 bool Operators::sign(std::size_t validator, const protocol::Network& newest, const What& what, Cast cast,
                      BallotVotes& votes) {
   Validator& voter = *world_.validators[validator];
-  const auto known = std::ranges::lower_bound(votes, voter.place(), {}, [](const auto& vote) { return vote.first; });
-  if (known != votes.end() && known->first == voter.place()) return false;
+  const auto known = std::ranges::lower_bound(votes, voter.seat(), {}, [](const auto& vote) { return vote.first; });
+  if (known != votes.end() && known->first == voter.seat()) return false;
   std::optional<BatchSignature> signature;
   if (world_.genesis.byzantine[validator]) {
     signature = sign_value(newest.id, voter.key(), what);
@@ -150,7 +150,7 @@ bool Operators::sign(std::size_t validator, const protocol::Network& newest, con
     TaskScope scope;
     scope.spawn(keep_vote(cast(ledger::EpochVoter{*store, voter.key(), newest}), signature));
   }
-  if (signature) votes.emplace(known, voter.place(), std::move(*signature));
+  if (signature) votes.emplace(known, voter.seat(), std::move(*signature));
   return signature.has_value();
 }
 

@@ -66,37 +66,37 @@ struct Platform::Instance {
         store(std::make_unique<store::RetryingStore>(w.bucket.open(executor), executor, rng, store::RetryOptions{}),
               careless, [this](const std::string& key, bool writes) { check_request(key, writes); }),
         transport(w.network.transport(executor, w.site)),
-        life({executor, rng, store, *transport, *transport}, w.genesis, w.key,
-             {.worker = w.options(executor, rng),
-              .idle_time = milliseconds(rng.between(100, 500)),
-              .admit = {},
-              .back_off_first = loser_back_off,
-              .back_off_max = 2 * loser_back_off},
-             {.on_taken = [this](worker::Worker&) { check_back_off(); },
-              .on_awake =
-                  [this](worker::Worker&) {
-                    world.journal.count("single: wakes");
-                    world.on_awake();
-                  },
-              .on_gone = [this](worker::Worker& gone) { note_end(gone); }}) {}
+        on_demand({executor, rng, store, *transport, *transport}, w.genesis, w.key,
+                  {.worker = w.options(executor, rng),
+                   .idle_time = milliseconds(rng.between(100, 500)),
+                   .admit = {},
+                   .back_off_first = loser_back_off,
+                   .back_off_max = 2 * loser_back_off},
+                  {.on_taken = [this](worker::Worker&) { check_back_off(); },
+                   .on_awake =
+                       [this](worker::Worker&) {
+                         world.journal.count("single: wakes");
+                         world.on_awake();
+                       },
+                   .on_gone = [this](worker::Worker& gone) { note_end(gone); }}) {}
   ~Instance() { executor.kill(); }
 
   void check_request(const std::string& key, bool writes) const {
     if (writes && !probed && !key.starts_with(ledger::probe_prefix))
       world.journal.violation("probe", world.name,
                               world.name + " writes " + key + " to a store that it has not probed");
-    if (probed && life.state() == OnDemand::State::resting)
+    if (probed && on_demand.state() == OnDemand::State::resting)
       world.journal.violation("rest", world.name, world.name + " asks its store for " + key + " at rest");
   }
   void note_end(const worker::Worker& gone) {
     ended = executor.now();
-    losses_before = life.metrics().losses;
+    losses_before = on_demand.metrics().losses;
     world.journal.event("{}: a life ends", world.name);
     world.journal.count("single: lives ended");
     world.journal.count("single: slots deleted", gone.garbage_metrics().slots);
   }
   void check_back_off() const {
-    if (life.metrics().losses == losses_before) return;
+    if (on_demand.metrics().losses == losses_before) return;
     world.journal.count("single: wakes after a loss");
     if (executor.now() - ended < loser_back_off / 2)
       world.journal.violation("back-off", world.name,
@@ -108,7 +108,7 @@ struct Platform::Instance {
   SimRng rng;
   InstanceStore store;
   std::unique_ptr<net::Transport> transport;
-  OnDemand life;
+  OnDemand on_demand;
   bool probed = false;
   bool stopping = false;
   std::size_t visits = 0;
@@ -160,7 +160,7 @@ void Platform::add_instance() {
 }
 
 Task<> Platform::start_instance(Instance& instance) {
-  instance.probed = (co_await instance.life.start()).has_value();
+  instance.probed = (co_await instance.on_demand.start()).has_value();
   if (instance.probed) co_return;
   world_.journal.count("single: stores refused");
   co_await sleep_for(instance.executor, milliseconds(100));  // time for what must not be written
@@ -180,7 +180,7 @@ void Platform::terminate(Instance& instance) {
 }
 
 Task<> Platform::stop_instance(Instance& instance) {
-  (void)co_await instance.life.stop();
+  (void)co_await instance.on_demand.stop();
   remove(instance);
 }
 
@@ -198,7 +198,7 @@ void Platform::freeze(Duration time) {
   const bool monotonic_stops = rng_.chance(400'000);
   const bool wall_stops = rng_.chance(400'000);
   if (!instance.executor.freeze(time, monotonic_stops, wall_stops)) return;
-  const worker::Worker* worker = instance.life.worker();
+  const worker::Worker* worker = instance.on_demand.worker();
   if (worker != nullptr && time >= noticed_pause && !(monotonic_stops && wall_stops))
     send_visit(instance, worker->id());
 }
@@ -223,10 +223,10 @@ void Platform::send_visit(Instance& instance, std::optional<ledger::WorkerId> fr
 Task<> Platform::visit(Instance& instance, std::optional<ledger::WorkerId> frozen) {
   const bool replaced = frozen && !is_active(*frozen);
   if (replaced) world_.journal.count("single: replaced while frozen");
-  const auto entered = co_await instance.life.enter();
+  const auto entered = co_await instance.on_demand.enter();
   if (!entered && entered.error().message.contains("rolled back"))
     world_.journal.violation("rollback", world_.name, "a false alarm: " + entered.error().message);
-  if (entered && replaced && instance.life.worker()->id() == *frozen)
+  if (entered && replaced && instance.on_demand.worker()->id() == *frozen)
     world_.journal.violation("freshness", world_.name, world_.name + ": a replaced worker takes queries after a pause");
   co_await sleep_for(instance.executor, milliseconds(100));
   --instance.visits;
@@ -240,7 +240,7 @@ bool Platform::is_active(const ledger::WorkerId& worker) const {
 }
 
 const worker::Worker* Platform::only_worker() const {
-  return instances_.size() == 1 ? instances_.front()->life.worker() : nullptr;
+  return instances_.size() == 1 ? instances_.front()->on_demand.worker() : nullptr;
 }
 
 }  // namespace zef::sim

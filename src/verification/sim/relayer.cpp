@@ -27,8 +27,8 @@ Task<void> Relayer::live() {
 Task<void> Relayer::attack(Uid account) {
   std::map<std::size_t, AccountState> states;
   for (auto& [validator, answer] : co_await collect(QueryAccount{account, {}}))
-    if (auto* said = std::get_if<SignedAccountState>(&answer); said != nullptr && !world_.byzantine[validator])
-      states.emplace(validator, std::move(said->state));
+    if (auto* reported = std::get_if<SignedAccountState>(&answer); reported != nullptr && !world_.byzantine[validator])
+      states.emplace(validator, std::move(reported->state));
   even_votes(account, states);
   const auto open = std::ranges::find_if(states, [](const auto& it) { return it.second.pending.has_value(); });
   if (states.empty() || (open == states.end() && rng_.chance(900'000))) co_return;
@@ -70,8 +70,9 @@ Task<HostileClient::Answers> Relayer::collect(Query query) {
 void Relayer::relay_standings(const Uid& account, Epoch epoch, const HostileClient::Answers& answers) {
   std::map<ValidatorIndex, SignedStanding> standings;
   for (const auto& [validator, answer] : answers)
-    if (const auto* said = std::get_if<SignedStanding>(&answer); said && world_.committees.weight(epoch, validator) > 0)
-      standings.emplace(said->validator, *said);
+    if (const auto* reported = std::get_if<SignedStanding>(&answer);
+        reported && world_.committees.weight(epoch, validator) > 0)
+      standings.emplace(reported->validator, *reported);
   if (standings.empty() || rng_.chance(500'000)) return;
   for (const std::size_t validator : world_.committees.recent()) {
     ShowStandings shown{.account = account, .standings = {}};

@@ -24,10 +24,11 @@ void RivalJudge::sent(std::size_t validator, const Sent& sent) {
   } else if (const auto voted = sent.hostile ? message_in<Voted>(sent) : std::nullopt) {
     if (const Request* request = request_in(voted->vote.value))
       number_at({request->account, request->sequence_number}).epochs[epoch_of(voted->vote.value)].unclaimed = true;
-  } else if (const auto said = wallets_.empty() || sent.hostile ? std::nullopt : message_in<SignedAccountState>(sent)) {
-    if (!wallets_.contains(said->state.account)) return;
-    Balance& highest = number_at({said->state.account, said->state.next}).balances[validator];
-    highest = std::max(highest, said->state.balance);
+  } else if (const auto reported =
+                 wallets_.empty() || sent.hostile ? std::nullopt : message_in<SignedAccountState>(sent)) {
+    if (!wallets_.contains(reported->state.account)) return;
+    Balance& highest = number_at({reported->state.account, reported->state.next}).balances[validator];
+    highest = std::max(highest, reported->state.balance);
   }
 }
 
@@ -59,8 +60,9 @@ bool RivalJudge::must_complete(const Number& number, const Hash& abandoned) cons
          });
 }
 
-void RivalJudge::bound(std::size_t validator, const Place& place, Epoch epoch, std::span<const RequestOrder> orders) {
-  std::vector<Hash>& bound = number_at(place).epochs[epoch].bounds[validator];
+void RivalJudge::bound(std::size_t validator, const RequestKey& key, Epoch epoch,
+                       std::span<const RequestOrder> orders) {
+  std::vector<Hash>& bound = number_at(key).epochs[epoch].bounds[validator];
   bound.clear();
   for (const RequestOrder& order : orders) bound.push_back(hash_of(rules().id, order.request));
 }

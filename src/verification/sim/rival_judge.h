@@ -11,7 +11,7 @@
 
 #include "client/verdict.h"
 #include "sim/committees.h"
-#include "sim/place.h"
+#include "sim/request_key.h"
 
 namespace zef::sim {
 
@@ -33,7 +33,7 @@ class RivalJudge {
   void sent(std::size_t validator, const Sent& sent);  // a frame between a client and a balancer
   void logged(std::size_t validator, const protocol::Request& request, protocol::Epoch epoch);
   void voted(std::size_t validator, const protocol::Request& request, protocol::Epoch epoch);
-  void bound(std::size_t validator, const Place& place, protocol::Epoch epoch,
+  void bound(std::size_t validator, const RequestKey& key, protocol::Epoch epoch,
              std::span<const protocol::RequestOrder> orders);
   void executed(const protocol::Request& request);
 
@@ -65,7 +65,7 @@ class RivalJudge {
     std::map<protocol::SequenceNumber, Number> numbers;
   };
 
-  Number& number_at(const Place& place) { return chains_[place.account].numbers[place.at]; }
+  Number& number_at(const RequestKey& key) { return chains_[key.account].numbers[key.at]; }
   [[nodiscard]] bool has_claimed(const Number& number, const protocol::Hash& request) const;
   void check_claim(std::size_t validator, const protocol::Request& request, const Votes& votes);
   void check_no_rival(const protocol::Request& request, Number& number);

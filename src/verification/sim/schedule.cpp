@@ -13,7 +13,7 @@ void SimExecutor::post(Callback callback) {
   if (alive_) schedule_.ready_.push_back({this, std::move(callback)});
 }
 void SimExecutor::at_turn_end(Callback callback) {
-  if (alive_) schedule_.turn_ends_.push_back({this, std::move(callback)});
+  if (alive_) schedule_.iteration_ends_.push_back({this, std::move(callback)});
 }
 TimerId SimExecutor::after(Duration delay, Callback callback) {
   if (!alive_) return TimerId::none;
@@ -47,9 +47,9 @@ bool SimExecutor::freeze(Duration time, bool monotonic_stops, bool wall_stops) {
 void Schedule::clear() {
   for (const auto& process : processes_) process->kill();
   // What is destroyed may destroy more, but nothing can be added.
-  while (!ready_.empty() || !turn_ends_.empty() || !slots_.empty()) {
+  while (!ready_.empty() || !iteration_ends_.empty() || !slots_.empty()) {
     const auto ready = std::exchange(ready_, {});
-    const auto turn_ends = std::exchange(turn_ends_, {});
+    const auto iteration_ends = std::exchange(iteration_ends_, {});
     const auto slots = std::exchange(slots_, {});
   }
   due_.clear();
@@ -87,9 +87,9 @@ void Schedule::run(Item item) {
 void Schedule::add_cost(SimExecutor& process, Duration cost) {
   if (process.turn_ != now_) process.cost_ = Duration::zero();
   process.turn_ = now_;
-  const bool was_long = process.cost_ > turn_max_;
+  const bool was_long = process.cost_ > stall_max_;
   process.cost_ += cost;
-  if (on_long_turn_ && !was_long && process.cost_ > turn_max_) on_long_turn_(process.who_, process.cost_);
+  if (on_stall_ && !was_long && process.cost_ > stall_max_) on_stall_(process.who_, process.cost_);
 }
 
 void Schedule::fire(std::uint32_t slot) {
@@ -114,10 +114,10 @@ bool Schedule::step() {
     run(std::move(next));
     return true;
   }
-  if (due_.empty() || (due_.front().when > now_ && !turn_ends_.empty())) {
-    if (turn_ends_.empty()) return false;
-    Item next = std::move(turn_ends_.front());
-    turn_ends_.pop_front();
+  if (due_.empty() || (due_.front().when > now_ && !iteration_ends_.empty())) {
+    if (iteration_ends_.empty()) return false;
+    Item next = std::move(iteration_ends_.front());
+    iteration_ends_.pop_front();
     run(std::move(next));
     return true;
   }

@@ -43,7 +43,7 @@ class SimExecutor final : public Executor {
   // The same, and each clock may stop meanwhile, as in a suspended machine. False: it stands still already.
   bool freeze(Duration time, bool monotonic_stops, bool wall_stops);
   void jump_wall(Duration by) { wall_offset_ += by; }
-  // A server that many wait for: its turns are measured (Schedule::on_long_turn).
+  // A server that many wait for: its turns are measured (Schedule::on_stall).
   void serve_as(std::string who) { who_ = std::move(who); }
 
  private:
@@ -83,10 +83,10 @@ class Schedule {
   }
   [[nodiscard]] std::uint64_t steps() const { return steps_; }
   // Called when a server's turn, all that it does at one moment, passes the limit.
-  using OnLongTurn = std::function<void(const std::string& who, Duration cost)>;
-  void on_long_turn(Duration limit, OnLongTurn callback) {
-    turn_max_ = limit;
-    on_long_turn_ = std::move(callback);
+  using OnStall = std::function<void(const std::string& who, Duration cost)>;
+  void on_stall(Duration limit, OnStall callback) {
+    stall_max_ = limit;
+    on_stall_ = std::move(callback);
   }
 
  private:
@@ -114,13 +114,13 @@ class Schedule {
   MonotonicTime now_{};
   std::uint64_t order_ = 0;
   std::uint64_t steps_ = 0;
-  Duration turn_max_{};
-  OnLongTurn on_long_turn_;
+  Duration stall_max_{};
+  OnStall on_stall_;
   std::vector<Slot> slots_;
   std::vector<std::uint32_t> free_slots_;
   std::vector<Due> due_;  // a heap: earliest first
   std::deque<Item> ready_;
-  std::deque<Item> turn_ends_;
+  std::deque<Item> iteration_ends_;
   std::deque<std::unique_ptr<SimExecutor>> processes_;
 };
 

@@ -96,7 +96,7 @@ TEST(Schedule, long_turns_of_servers_are_told_once) {
   SimExecutor& client = schedule.make_process();
   server.serve_as("server");
   std::vector<std::pair<std::string, Duration>> told;
-  schedule.on_long_turn(milliseconds(1), [&](const std::string& who, Duration cost) { told.emplace_back(who, cost); });
+  schedule.on_stall(milliseconds(1), [&](const std::string& who, Duration cost) { told.emplace_back(who, cost); });
   const auto work = [](std::size_t pieces) {
     std::vector<std::unique_ptr<int>> made;
     for (std::size_t i = 0; i < pieces; ++i) made.push_back(std::make_unique<int>(0));

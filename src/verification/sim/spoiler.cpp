@@ -228,7 +228,7 @@ std::optional<Certificate> Spoiler::certify(Epoch epoch, const HostileClient::An
     if (voted == nullptr && !world_.genesis.byzantine[validator]) continue;
     weight += world_.committees.weight(epoch, validator);
     certificate->votes.emplace_back(
-        ValidatorIndex(static_cast<std::uint16_t>(world_.genesis.places[validator])),
+        ValidatorIndex(static_cast<std::uint16_t>(world_.genesis.indexes[validator])),
         voted != nullptr ? voted->vote.signature
                          : sign_value(rules().id, world_.genesis.validator_keys[validator], certificate->value));
   }

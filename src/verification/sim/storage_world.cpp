@@ -33,7 +33,7 @@ class StorageWorld {
     validator_.start(rules_);
     storage_.emplace(validator_.bucket(), journal_, rng_.fork(), plan_ >= Plan::many_faults);
     if (rng_.chance(400'000))
-      validator_.bucket().set_weather({.lost_before = 5'000, .lost_after = 5'000, .late = 5'000});
+      validator_.bucket().set_fault_rates({.lost_before = 5'000, .lost_after = 5'000, .late = 5'000});
     pass(seconds(2));
     const std::uint64_t steps = rng_.between(6, 20), chosen = rng_.pick(steps);
     for (std::uint64_t step = 0; step < steps; ++step) {
@@ -41,7 +41,7 @@ class StorageWorld {
       hit_process();
       pass(rng_.between(milliseconds(0), rng_.chance(400'000) ? milliseconds(60) : milliseconds(2500)));
     }
-    validator_.bucket().set_weather({});
+    validator_.bucket().set_fault_rates({});
     finish();
     voter_.judge(!waits_ && plan_ != Plan::honest && plan_ != Plan::repair);
     WorldResult result = result_of(options_, schedule_, journal_);
@@ -110,7 +110,7 @@ class StorageWorld {
       case 3: return validator_.double_worker(one);
       case 4: return validator_.stall_worker(one, time);
       case 5: validator_.stall_worker(one, time); return validator_.double_worker(one);
-      case 6: return validator_.rescue_worker(one, other);
+      case 6: return validator_.fail_over_worker(one, other);
       case 7: return validator_.move_shards(one, other);
       case 8:  // a move that may be cancelled
         validator_.move_shards(one, other);

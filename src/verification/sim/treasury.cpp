@@ -148,18 +148,18 @@ Task<Outcome<void>> Treasury::draft(Process& process, AccountDriver& driver) {
 }
 
 Task<Outcome<bool>> Treasury::recover(AccountDriver& driver) {
-  const bool was_open = world_.judge.position(account()).next == place().at;
+  const bool was_open = world_.judge.position(account()).next == key().at;
   const auto finished = co_await driver.finish_others();
   const auto examined = co_await driver.examine(file_->request, file_->start);
-  const bool is_open = world_.judge.position(account()).next == place().at;
+  const bool is_open = world_.judge.position(account()).next == key().at;
   if (examined ? examined->has_value() : examined.error().kind == FailureKind::out_of_date && !is_open) {
-    if (file_->lost && was_open && finished && world_.judge.was_disclosed(place()))
+    if (file_->lost && was_open && finished && world_.judge.was_disclosed(key()))
       world_.clients.journal.count("groups: orders finished through AskPending");
     close_file(examined ? &**examined : nullptr);
     co_return true;
   }
   // Only the delegate can end a lock. If no validator holds a vote, the members approve the same request again.
-  if (file_->start || !file_->lost || !is_open || !world_.judge.has_open_vote(place())) co_return false;
+  if (file_->start || !file_->lost || !is_open || !world_.judge.has_open_vote(key())) co_return false;
   if (!finished) co_return std::unexpected(finished.error());
   co_return client::failed(FailureKind::unavailable, "a member does not finish the order that a validator holds");
 }

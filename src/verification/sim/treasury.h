@@ -63,7 +63,7 @@ class Treasury {
                                              protocol::RequestOrder order);
   // Null: another request has its number.
   void close_file(const client::Completed* completed);
-  [[nodiscard]] Place place() const { return {account(), file_->request.sequence_number}; }
+  [[nodiscard]] RequestKey key() const { return {account(), file_->request.sequence_number}; }
 
   World world_;
   SimRng rng_;

@@ -27,7 +27,7 @@ struct User::Process : ClientProcess {
   std::unique_ptr<Storage> storage;
   client::InstanceDriver instances{quorum};
   std::map<Uid, std::unique_ptr<AccountDriver>> drivers;
-  std::size_t living = 0;  // flows that have not stopped
+  std::size_t running = 0;  // flows that have not stopped
   TaskScope scope;
 };
 
@@ -153,11 +153,11 @@ void User::jump_clock(Duration by) {
   if (process_) process_->executor.jump_wall(by);
 }
 
-bool User::idle() const { return process_ && process_->living == 0; }
+bool User::idle() const { return process_ && process_->running == 0; }
 
 std::string User::state() const {
   if (!process_) return "down";
-  std::string text = fmt::format("{} accounts busy;", process_->living);
+  std::string text = fmt::format("{} accounts busy;", process_->running);
   for (const auto& [uid, driver] : process_->drivers)
     if (driver->pending())
       text += fmt::format(" {}@{}", uid.text(), driver->pending()->request.sequence_number.value());
@@ -187,7 +187,7 @@ void User::begin(Process& process, const Uid& uid) {
     if (saved.lock) driver->restore_lock(*saved.lock);
   }
   process.drivers.emplace(uid, std::move(driver));
-  ++process.living;
+  ++process.running;
   process.scope.spawn(live(process, uid));
 }
 
@@ -220,13 +220,13 @@ Task<void> User::live(Process& process, Uid uid) {
     }
     co_await operate(process, driver);
   }
-  --process.living;
+  --process.running;
 }
 
 void User::pay_once_more() {
   for (const auto& [uid, driver] : process_->drivers) {
     if (driver->chain().closed || !driver->owned()) continue;
-    ++process_->living;
+    ++process_->running;
     process_->scope.spawn(pay_last(*process_, *driver));
   }
 }
@@ -241,7 +241,7 @@ Task<void> User::pay_last(Process& process, AccountDriver& driver) {
     if (is_excused(driver)) break;
     co_await sleep_for(process.executor, milliseconds(300));
   }
-  --process.living;
+  --process.running;
 }
 
 // What was begun, whatever it was, until a quorum has executed it. False: try again later.
@@ -360,10 +360,10 @@ Task<void> User::read_mail(Process& process) {
 
 // One or two other accounts, with the numbers at which they wait. The proposer's own comes first.
 Task<std::vector<Participant>> User::invite(Process& process, const Uid& proposer) {
-  constexpr Duration patience = std::chrono::seconds(2);
+  constexpr Duration timeout = std::chrono::seconds(2);
   constexpr Duration look_period = milliseconds(40);
   auto& invitations = world_.workload.invitations;
-  const MonotonicTime until = process.executor.now() + patience;
+  const MonotonicTime until = process.executor.now() + timeout;
   std::vector<Uid> invited;
   const std::uint64_t wanted = process.rng.between(1, 2);
   for (std::uint64_t i = 0; i < wanted; ++i) {
@@ -385,12 +385,12 @@ Task<std::vector<Participant>> User::invite(Process& process, const Uid& propose
 }
 
 Task<void> User::follow_invitation(Process& process, AccountDriver& driver) {
-  constexpr Duration patience = std::chrono::seconds(4);
+  constexpr Duration timeout = std::chrono::seconds(4);
   constexpr Duration look_period = milliseconds(40);
   auto* invitation = world_.workload.invitation(driver.uid(), process.executor.now());
   if (!invitation || process.rng.chance(100'000)) co_return;
   invitation->answer = driver.chain().next;
-  const MonotonicTime until = process.executor.now() + patience;
+  const MonotonicTime until = process.executor.now() + timeout;
   while (!world_.workload.offered(driver.uid(), driver.chain().next) && process.executor.now() < until)
     co_await sleep_for(process.executor, look_period);
 }
@@ -454,20 +454,20 @@ Task<bool> User::get_out(Process& process, AccountDriver& driver, std::size_t at
   }
   const crypto::SigningKey key = crypto::SigningKey::from_seed(seed->second);
   (void)co_await process.instances.show_locks(instance, {*driver.lock()});  // so that the others see it
-  const client::DesiredDecision wish =
+  const client::DesiredDecision desired =
       attempts < 2 && process.rng.chance(850'000) ? client::DesiredDecision::confirm : client::DesiredDecision::abort;
-  const auto view = co_await process.instances.drive(instance, {{driver.uid(), &key}}, {*driver.lock()}, wish,
+  const auto view = co_await process.instances.drive(instance, {{driver.uid(), &key}}, {*driver.lock()}, desired,
                                                      std::chrono::seconds(4));
   if (!view) {
     world_.journal.event("user {}: account {} waits for instance {}: {}", number_, driver.uid().text(), instance.text(),
                          view.error().message);
     co_return false;
   }
-  const std::size_t place = *view->index_of(driver.uid());
-  const auto proof = client::decided_proof(*view, place);
+  const std::size_t index = *view->index_of(driver.uid());
+  const auto proof = client::decided_proof(*view, index);
   if (!proof) co_return false;
   const bool confirmed = std::holds_alternative<Confirmed>(*view->decision());
-  if (confirmed) receive_account(process, *view, place);
+  if (confirmed) receive_account(process, *view, index);
   const auto settled = co_await driver.settle(*proof);
   if (!settled) co_return false;
   world_.journal.count(confirmed ? "instances confirmed" : "instances aborted");
@@ -476,10 +476,10 @@ Task<bool> User::get_out(Process& process, AccountDriver& driver, std::size_t at
 }
 
 // What a confirmed swap brings, on the disk before anything else.
-void User::receive_account(Process& process, const client::InstanceView& view, std::size_t place) {
+void User::receive_account(Process& process, const client::InstanceView& view, std::size_t index) {
   if (!std::holds_alternative<AtomicSwap>(view.terms.functionality)) return;
   const auto& decided = std::get<Commit>(view.decided->value.kind);
-  const std::size_t from = client::received_index(view.terms, place);
+  const std::size_t from = client::received_index(view.terms, index);
   const Request& derived = decided.requests[from];
   const auto* change = std::get_if<ChangeOwner>(&derived.operation);
   if (!change || disk_.accounts.contains(derived.account) || !disk_.keys.contains(change->new_owner)) return;

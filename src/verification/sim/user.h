@@ -89,7 +89,7 @@ class User {
   Task<void> follow_invitation(Process& process, client::AccountDriver& driver);
   Task<void> consider_offers(Process& process, client::AccountDriver& driver);
   Task<bool> get_out(Process& process, client::AccountDriver& driver, std::size_t attempts);
-  void receive_account(Process& process, const client::InstanceView& view, std::size_t place);
+  void receive_account(Process& process, const client::InstanceView& view, std::size_t index);
   [[nodiscard]] bool is_excused(const client::AccountDriver& driver);
   void settle(client::AccountDriver& driver, const client::Outcome<void>& outcome);
   void adopt_children(Process& process);

@@ -25,7 +25,7 @@ constexpr std::size_t stale_queries_max = 200;  // for one stalled worker
 std::string worker_host(std::size_t validator, std::size_t slot) { return fmt::format("v{}-w{}", validator, slot); }
 
 Validator::Validator(Schedule& schedule, Network& network, SimRng rng, const protocol::Genesis& genesis,
-                     const crypto::SigningKey& key, std::size_t index, std::size_t place,
+                     const crypto::SigningKey& key, std::size_t index, std::size_t position,
                      const ValidatorOptions& options)
     : schedule_(schedule),
       network_(network),
@@ -33,7 +33,7 @@ Validator::Validator(Schedule& schedule, Network& network, SimRng rng, const pro
       genesis_(genesis),
       key_(key),
       index_(index),
-      place_(static_cast<std::uint16_t>(place)),
+      seat_(static_cast<std::uint16_t>(position)),
       options_(options),
       supervisor_(schedule.make_process()),
       address_{fmt::format("v{}", index), 7000},
@@ -108,7 +108,7 @@ void Validator::start(const protocol::Network& rules) {
 void Validator::tidy_up() {
   tidied_up_ = true;
   if (platform_) return platform_->set_rough(false);
-  if (controllers_ || !rescued_) return;
+  if (controllers_ || !failed_over_) return;
   make_controllers(1, static_cast<int>(count_), static_cast<int>(count_));
   controllers_->start();
 }
@@ -337,16 +337,16 @@ Task<void> give_shards(worker::Worker& giver, std::vector<protocol::ShardId> sha
   (void)co_await giver.give(std::move(shards), to);
 }
 
-ledger::WorkerId rescuer_id(Rng& rng) {
+ledger::WorkerId new_owner_id(Rng& rng) {
   ledger::WorkerId id;
   rng.fill(id.bytes);
   return id;
 }
 
-Task<void> rescue_shards(Executor& executor, store::ObjectStore& store, Rng& rng, ledger::WorkerId victim,
-                         ledger::WorkerId heir) {
-  (void)co_await ledger::fail_over(executor, store, rng, rescuer_id(rng), victim,
-                                   [heir](protocol::ShardId) { return heir; });
+Task<void> fail_over_shards(Executor& executor, store::ObjectStore& store, Rng& rng, ledger::WorkerId victim,
+                            ledger::WorkerId new_owner) {
+  (void)co_await ledger::fail_over(executor, store, rng, new_owner_id(rng), victim,
+                                   [new_owner](protocol::ShardId) { return new_owner; });
 }
 
 }  // namespace
@@ -362,12 +362,12 @@ void Validator::move_shards(std::size_t from, std::size_t to) {
   if (!shards.empty()) giver->scope.spawn(give_shards(giver->worker, std::move(shards), receiver->worker.id()));
 }
 
-void Validator::rescue_worker(std::size_t victim, std::size_t heir) {
+void Validator::fail_over_worker(std::size_t victim, std::size_t new_owner) {
   WorkerProcess* dead = slots_[victim].process.get();
-  WorkerProcess* next = slots_[heir].process.get();
+  WorkerProcess* next = slots_[new_owner].process.get();
   if (dead == nullptr || next == nullptr || !dead->serving || !next->serving) return;
-  rescued_ = true;
-  rescuers_.spawn(rescue_shards(supervisor_, *rescuers_store_, rng_, dead->worker.id(), next->worker.id()));
+  failed_over_ = true;
+  rescuers_.spawn(fail_over_shards(supervisor_, *rescuers_store_, rng_, dead->worker.id(), next->worker.id()));
 }
 
 void Validator::jump_clocks(Duration by) {

@@ -74,7 +74,7 @@ class Validator {
  public:
   // All but the options outlive it.
   Validator(Schedule& schedule, Network& network, SimRng rng, const protocol::Genesis& genesis,
-            const crypto::SigningKey& key, std::size_t index, std::size_t place, const ValidatorOptions& options);
+            const crypto::SigningKey& key, std::size_t index, std::size_t position, const ValidatorOptions& options);
   Validator(const Validator&) = delete;
   Validator& operator=(const Validator&) = delete;
   ~Validator();
@@ -82,8 +82,8 @@ class Validator {
   // Makes the store, which knows the epochs that `rules` does, and starts all processes.
   void start(const protocol::Network& rules);
   [[nodiscard]] bool started() const { return starts_ > 0; }
-  [[nodiscard]] std::size_t index() const { return index_; }               // among all that there are in this world
-  [[nodiscard]] protocol::ValidatorIndex place() const { return place_; }  // in the committee
+  [[nodiscard]] std::size_t index() const { return index_; }             // among all that there are in this world
+  [[nodiscard]] protocol::ValidatorIndex seat() const { return seat_; }  // in the committee
   // Where clients find it: the balancer's address.
   [[nodiscard]] const net::Address& address() const { return address_; }
   // The balancer itself.
@@ -138,7 +138,7 @@ class Validator {
   void move_shards(std::size_t from, std::size_t to);
   // A controller believes a worker to be dead, rightly or not, and gives its shards to another one. The worker goes on
   // until it notices.
-  void rescue_worker(std::size_t victim, std::size_t heir);
+  void fail_over_worker(std::size_t victim, std::size_t new_owner);
   void jump_clocks(Duration by);
   // CPU time that its workers use together, in hundredths of a core: what controllers act upon.
   void set_load(std::uint64_t percent);
@@ -180,7 +180,7 @@ class Validator {
   const protocol::Genesis& genesis_;
   const crypto::SigningKey& key_;
   std::size_t index_;
-  protocol::ValidatorIndex place_;
+  protocol::ValidatorIndex seat_;
   ValidatorOptions options_;
   SimExecutor& supervisor_;
   net::Address address_;
@@ -207,7 +207,7 @@ class Validator {
   std::uint64_t starts_ = 0;
   std::uint64_t added_ = 0;
   std::uint64_t retired_ = 0;
-  bool rescued_ = false;
+  bool failed_over_ = false;
   bool tidied_up_ = false;
   std::uint64_t tables_damaged_ = 0;
   TaskScope rescuers_;  // last: its tasks use the store

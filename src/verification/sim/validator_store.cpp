@@ -35,7 +35,7 @@ void Validator::initialise_store(const protocol::Network& rules) {
   std::vector<std::string> names;
   for (std::size_t i = 0; i < count_; ++i) names.push_back(slots_[i].name);
   const auto store = store_without_faults();
-  run_at_once(ledger::initialise_store(*store, rng_, {rules.id, place_}, std::move(names), options_.format));
+  run_at_once(ledger::initialise_store(*store, rng_, {rules.id, seat_}, std::move(names), options_.format));
   run_at_once(ledger::write_public_urls(*store, {"certified", "states"}));
   run_at_once(ledger::write_epochs(*store, rules));
   if (options_.anchored_after == Duration::zero())

@@ -123,7 +123,7 @@ void Witness::check_vote(const Watched& watched, const Vote& vote, const std::sh
                  request->operation.index(), request->epoch.value(), request->sequence_number.value(),
                  request->account.text());
   const auto [known, added] = votes_[{watched.validator, epoch_of(vote.value)}].try_emplace(
-      Place{request->account, request->sequence_number}, hash);
+      RequestKey{request->account, request->sequence_number}, hash);
   if (!added && known->second != hash)
     journal_.violation("votes", request->account.text(),
                        fmt::format("validator {} votes for two requests of account {} at number {}", watched.validator,

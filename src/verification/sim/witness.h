@@ -67,7 +67,8 @@ class Witness {
   std::map<std::pair<std::size_t, protocol::Uid>, MonotonicTime> heard_;
   std::vector<std::shared_ptr<const Bytes>> overheard_;
   // By validator and epoch.
-  std::map<std::pair<std::size_t, protocol::Epoch>, std::unordered_map<Place, protocol::Hash, PlaceHash>> votes_;
+  std::map<std::pair<std::size_t, protocol::Epoch>, std::unordered_map<RequestKey, protocol::Hash, RequestKeyHash>>
+      votes_;
   std::map<std::tuple<std::size_t, protocol::Uid, protocol::Round>, protocol::Decision> precommits_;
   static constexpr std::size_t overheard_max = 512;
 };

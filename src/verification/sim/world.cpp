@@ -47,7 +47,7 @@ constexpr Duration busy_time_max = seconds(14);
 constexpr std::uint64_t controlled_chance = 333'000;
 // Of a server, by what sim/cost.h says. Clients notice a tenth of a second; these worlds are small, and their turns
 // take 5 ms at most.
-constexpr Duration turn_max = milliseconds(30);
+constexpr Duration stall_max = milliseconds(30);
 constexpr Duration finish_time_max = std::chrono::minutes(5);  // after the faults, or the last new epoch or round
 constexpr Duration world_time_max = std::chrono::hours(6);
 constexpr Duration shop_time_max = std::chrono::minutes(3);  // to report all payments, at rest
@@ -138,7 +138,7 @@ World::World(const WorldOptions& options)
       controlled_((rng_.chance(controlled_chance) && options.scenario != "single" && !groups() && !rounds()) ||
                   options.scenario == "pool"),
       generated_key_(crypto::SigningKey::from_seed(genesis_.account_seeds[first_generated()])) {
-  schedule_.on_long_turn(turn_max, [this](const std::string& who, Duration cost) {
+  schedule_.on_stall(stall_max, [this](const std::string& who, Duration cost) {
     journal_.violation("turn", who,
                        fmt::format("{} worked for {} ms in one turn, which makes everybody wait", who,
                                    cost / std::chrono::milliseconds(1)));
@@ -229,7 +229,7 @@ void World::make_validators() {
     validator.scaled = options().seed % 5 < 2;
     validator.behind_front = genesis_.byzantine[i];
     validators_.push_back(std::make_unique<Validator>(schedule_, network_, rng_.fork(), genesis_.genesis,
-                                                      genesis_.validator_keys[i], i, genesis_.places[i], validator));
+                                                      genesis_.validator_keys[i], i, genesis_.indexes[i], validator));
     all_addresses_.push_back(validators_.back()->address());
     by_balancer_.emplace(validators_.back()->inner_address().host, validators_.back().get());
     if (!validator.newcomer) addresses_.push_back(validators_.back()->address());
@@ -343,7 +343,7 @@ std::vector<Uid> World::generated_uids(std::size_t count) const {
 void World::make_generated_client() {
   Keyring keys{.owner = &generated_key_, .validators = {}};
   for (const auto& validator : validators_)
-    if (genesis_.byzantine[validator->index()]) keys.validators.push_back({validator->place(), &validator->key()});
+    if (genesis_.byzantine[validator->index()]) keys.validators.push_back({validator->seat(), &validator->key()});
   generated_ = std::make_unique<GeneratedClient>(
       GeneratedClient::World{schedule_, network_, committees_, all_addresses_, workload_, pool_, journal_}, keys,
       generated_uids(generated_accounts), rng_.fork());

@@ -7,15 +7,15 @@
 
 namespace zef::sim {
 
-struct Place {
+struct RequestKey {
   protocol::Uid account;
   protocol::SequenceNumber at;
-  friend bool operator==(const Place&, const Place&) = default;
+  friend bool operator==(const RequestKey&, const RequestKey&) = default;
 };
 
-struct PlaceHash {
-  std::size_t operator()(const Place& place) const {
-    return std::hash<protocol::Uid>{}(place.account) * 31 + place.at.value() * 0x9e3779b97f4a7c15U;
+struct RequestKeyHash {
+  std::size_t operator()(const RequestKey& key) const {
+    return std::hash<protocol::Uid>{}(key.account) * 31 + key.at.value() * 0x9e3779b97f4a7c15U;
   }
 };
 
