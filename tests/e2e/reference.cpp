@@ -155,12 +155,12 @@ std::string labels_text(const prometheus::MetricFamily& family) {
 
 std::string metrics_section(std::string_view title, std::string_view introduction,
                             const std::function<void(metrics::Exposition&)>& describe) {
-  metrics::Exposition figures({});
-  describe(figures);
+  metrics::Exposition metrics({});
+  describe(metrics);
   std::string section =
       fmt::format("\n## {}\n\n{}| Metric | Type | Labels | Description |\n| --- | --- | --- | --- |\n", title,
                   paragraph(introduction));
-  for (const prometheus::MetricFamily& family : figures.families()) {
+  for (const prometheus::MetricFamily& family : metrics.families()) {
     ZEF_CHECK(std::ranges::count(family.help, ' ') >= 2);  // no metric without a description
     const char* type = family.type == prometheus::MetricType::Counter ? "counter"
                        : family.type == prometheus::MetricType::Gauge ? "gauge"
@@ -184,55 +184,55 @@ std::string metrics_page() {
   page += metrics_section(
       "Worker, balancer and controller",
       "The two expiry times appear only if the process has a TLS certificate or temporary store credentials.",
-      [](Exposition& figures) {
-        daemon::describe_process(figures, {.certificate_end = WallTime(), .credentials_end = WallTime()});
-        describe(figures, store::StoreMetrics(), store::HedgeMetrics(), false);
+      [](Exposition& metrics) {
+        daemon::describe_process(metrics, {.certificate_end = WallTime(), .credentials_end = WallTime()});
+        describe(metrics, store::StoreMetrics(), store::HedgeMetrics(), false);
       });
   page += metrics_section("Worker", "The `zef_log` metrics describe the write-ahead log (WAL), not the service logs.",
-                          [](Exposition& figures) {
-                            daemon::describe_faults(figures, {});
-                            describe(figures, worker::Metrics(), worker::StageClock());
+                          [](Exposition& metrics) {
+                            daemon::describe_faults(metrics, {});
+                            describe(metrics, worker::Metrics(), worker::StageClock());
                           });
   page += metrics_section("Balancer", "Each balancer counts only the queries that it handles itself.",
-                          [](Exposition& figures) { describe(figures, balancer::Balancer::Metrics()); });
+                          [](Exposition& metrics) { describe(metrics, balancer::Balancer::Metrics()); });
   page += metrics_section(
       "Controller",
       "The `zef_network` metrics need `--genesis` and `--network`; their `peer` label is a validator's name. Only the "
       "leader exports the `zef_cost` metrics.",
-      [](Exposition& figures) {
+      [](Exposition& metrics) {
         controller::ControllerStatus status;
         status.leads = true;
-        describe(figures, status);
+        describe(metrics, status);
         client::CommitteeStatus network;
         network.validators.emplace_back().totals.emplace();
-        describe(figures, network);
+        describe(metrics, network);
         costs::Rates rates{.income = 0, .per_million = 0};
         for (const std::string_view price : costs::price_names) rates.classes.push_back({price, 0});
-        describe(figures, rates);
+        describe(metrics, rates);
       });
   page += metrics_section("Single process",
                           "`zef validator` exports these metrics beside those of its roles and the `zef_cost` metrics.",
-                          [](Exposition& figures) { daemon::describe_single(figures, {}); });
+                          [](Exposition& metrics) { daemon::describe_single(metrics, {}); });
   page += metrics_section("Signer", "`zef signer` exports these metrics.",
-                          [](Exposition& figures) { daemon::describe_signer(figures, {}); });
-  page += metrics_section("Gateway", "`zef gateway` exports these metrics.", [](Exposition& figures) {
-    daemon::describe_service(figures, "gateway", {});
-    cli::describe_gateway(figures, {});
+                          [](Exposition& metrics) { daemon::describe_signer(metrics, {}); });
+  page += metrics_section("Gateway", "`zef gateway` exports these metrics.", [](Exposition& metrics) {
+    daemon::describe_service(metrics, "gateway", {});
+    cli::describe_gateway(metrics, {});
   });
   page += metrics_section("Shop", "`zef wallet serve` exports these metrics if `--metrics` is set.",
-                          [](Exposition& figures) {
-                            daemon::describe_service(figures, "shop", {});
-                            cli::describe_health(figures, shop::health_of(shop::ShopStatus{}));
+                          [](Exposition& metrics) {
+                            daemon::describe_service(metrics, "shop", {});
+                            cli::describe_health(metrics, shop::health_of(shop::ShopStatus{}));
                           });
   page += metrics_section(
       "Auditor",
       "`zef audit --watch` exports these metrics if `--metrics` is set. `source` is a URL, and `peer` its validator's "
       "name.",
-      [](Exposition& figures) { cli::describe_audit(figures, {.sources = {{.proven_read_at = 0}}}, 0, 0); });
+      [](Exposition& metrics) { cli::describe_audit(metrics, {.sources = {{.proven_read_at = 0}}}, 0, 0); });
   return page + metrics_section("Faucet", "`zef faucet` exports these metrics if `--metrics` is set.",
-                                [](Exposition& figures) {
-                                  daemon::describe_service(figures, "faucet", {});
-                                  cli::describe_health(figures, shop::health_of(shop::FaucetStatus{}));
+                                [](Exposition& metrics) {
+                                  daemon::describe_service(metrics, "faucet", {});
+                                  cli::describe_health(metrics, shop::health_of(shop::FaucetStatus{}));
                                 });
 }
 

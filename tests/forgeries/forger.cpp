@@ -103,15 +103,15 @@ class Draft {
     for (std::uint32_t group = 0; group < ledger::group_count; ++group) {
       auto& catalog = publication.catalogs[group];
       if (!catalog) catalog = CatalogContent{{head.version, head.network, head.validator, group, {}}, {}};
-      ShelfContent rest;
+      BookSetContent rest;
       for (std::size_t i = 0; i < books::group_shards; ++i)
         rest.shards.emplace_back(static_cast<std::uint16_t>(group * books::group_shards + i));
-      for (const ShelfContent& shelf : catalog->shelves)
-        std::erase_if(rest.shards, [&](ShardId shard) { return std::ranges::binary_search(shelf.shards, shard); });
-      if (!rest.shards.empty()) catalog->shelves.push_back(std::move(rest));
-      for (ShelfContent& shelf : catalog->shelves) {
-        shelf.seen = seen;
-        fill(shelf, {head.network, head.validator, group});
+      for (const BookSetContent& book_set : catalog->book_sets)
+        std::erase_if(rest.shards, [&](ShardId shard) { return std::ranges::binary_search(book_set.shards, shard); });
+      if (!rest.shards.empty()) catalog->book_sets.push_back(std::move(rest));
+      for (BookSetContent& book_set : catalog->book_sets) {
+        book_set.seen = seen;
+        fill(book_set, {head.network, head.validator, group});
       }
     }
     return publication;
@@ -174,14 +174,14 @@ class Draft {
     return Amount(random_.one_of(std::array<std::uint64_t, 6>{1, 2, 50, 70'000, supply - 1, supply + 1}));
   }
 
-  static books::AccountSegment missing_from(const ShelfContent& shelf, const Uid& account, const Entry& entry) {
+  static books::AccountSegment missing_from(const BookSetContent& book_set, const Uid& account, const Entry& entry) {
     books::AccountSegment rest;
     rest.account = account;
-    for (const BookContent& book : shelf.books)
-      for (const books::AccountSegment& chapter : book.chapters) {
-        if (chapter.account != account) continue;
-        rest.executed_from = std::max(rest.executed_from, chapter.executed_end());
-        rest.received_from = std::max(rest.received_from, chapter.received_end());
+    for (const BookContent& book : book_set.books)
+      for (const books::AccountSegment& segment : book.segments) {
+        if (segment.account != account) continue;
+        rest.executed_from = std::max(rest.executed_from, segment.executed_end());
+        rest.received_from = std::max(rest.received_from, segment.received_end());
       }
     for (std::uint64_t i = rest.executed_from.value(); i < entry.proofs.size(); ++i)
       books::add(rest.executed, books::certified_of(entry.proofs[i], SequenceNumber(i)));
@@ -189,18 +189,18 @@ class Draft {
     return rest;
   }
 
-  void fill(ShelfContent& shelf, const books::TableTitle& title) const {
+  void fill(BookSetContent& book_set, const books::TableTitle& title) const {
     BookContent book{{title.network, title.validator, title.group, 0, {}}, {}};
-    shelf.table = TableContent{title, {}};
+    book_set.table = TableContent{title, {}};
     for (const auto& [account, entry] : entries_) {
-      if (!std::ranges::binary_search(shelf.shards, shard_of(account))) continue;
-      shelf.table->rows.push_back(entry.row);
-      if (auto chapter = missing_from(shelf, account, entry); !chapter.empty())
-        book.chapters.push_back(std::move(chapter));
+      if (!std::ranges::binary_search(book_set.shards, shard_of(account))) continue;
+      book_set.table->rows.push_back(entry.row);
+      if (auto segment = missing_from(book_set, account, entry); !segment.empty())
+        book.segments.push_back(std::move(segment));
     }
-    std::ranges::sort(shelf.table->rows, {}, file_order);
-    std::ranges::sort(book.chapters, {}, file_order);
-    if (!book.chapters.empty()) shelf.books.push_back(std::move(book));
+    std::ranges::sort(book_set.table->rows, {}, file_order);
+    std::ranges::sort(book.segments, {}, file_order);
+    if (!book.segments.empty()) book_set.books.push_back(std::move(book));
   }
 
   const RealRun& real_;
@@ -257,40 +257,40 @@ std::uint64_t Staller::next_seen(std::uint64_t seen, std::uint64_t newest) {
 }
 
 // One book gets another hash, and may give its last chapter or that chapter's credits to a new book.
-void Staller::repack_books(ShelfContent& shelf) {
-  if (shelf.books.empty()) return;
-  const auto book = shelf.books.begin() + static_cast<std::ptrdiff_t>(random_.pick(shelf.books.size()));
+void Staller::repack_books(BookSetContent& book_set) {
+  if (book_set.books.empty()) return;
+  const auto book = book_set.books.begin() + static_cast<std::ptrdiff_t>(random_.pick(book_set.books.size()));
   book->title.tier = 1;
   book->title.merged.resize(1);
   random_.fill(book->title.merged[0].bytes);
-  if (book->chapters.empty() || random_.pick(2) == 0) return;
-  books::AccountSegment& last = book->chapters.back();
+  if (book->segments.empty() || random_.pick(2) == 0) return;
+  books::AccountSegment& last = book->segments.back();
   BookContent second{book->title, {last}};
-  if (book->chapters.size() > 1) {
-    book->chapters.pop_back();
+  if (book->segments.size() > 1) {
+    book->segments.pop_back();
   } else if (!last.executed.empty() && !last.received.empty()) {
     last.received.clear();
-    second.chapters[0].executed.clear();
+    second.segments[0].executed.clear();
   } else {
     return;
   }
-  shelf.books.insert(book + 1, std::move(second));
+  book_set.books.insert(book + 1, std::move(second));
 }
 
 // The table gets another hash through a row of a shard that is on another shelf, as after a migration.
-void Staller::repack_table(ShelfContent& shelf, std::size_t group) {
+void Staller::repack_table(BookSetContent& book_set, std::size_t group) {
   constexpr int attempts_max = 64;
-  if (!shelf.table) return;
+  if (!book_set.table) return;
   const auto is_foreign = [&](const books::AccountRow& row) {
-    return std::ranges::count(shelf.shards, shard_of(row.account)) == 0;
+    return std::ranges::count(book_set.shards, shard_of(row.account)) == 0;
   };
   for (int i = 0; i < attempts_max; ++i) {
     books::AccountRow padding;
     padding.account = Uid::genesis(0).child(SequenceNumber(1000 + random_.pick(1'000'000)));
     if (shard_of(padding.account).value() / books::group_shards != group || !is_foreign(padding)) continue;
-    std::erase_if(shelf.table->rows, is_foreign);
-    shelf.table->rows.push_back(padding);
-    std::ranges::sort(shelf.table->rows, {}, file_order);
+    std::erase_if(book_set.table->rows, is_foreign);
+    book_set.table->rows.push_back(padding);
+    std::ranges::sort(book_set.table->rows, {}, file_order);
     return;
   }
 }
@@ -302,22 +302,22 @@ void Staller::advance(Publication& publication, std::uint64_t newest) {
   const ShardId shard = random_.pick(5) == 0 ? ShardId(static_cast<std::uint16_t>(random_.pick(shard_count))) : shard_;
   const std::size_t group = shard.value() / books::group_shards;
   if (move == Move::nothing || !publication.catalogs[group]) return;
-  std::vector<ShelfContent>& shelves = publication.catalogs[group]->shelves;
-  auto shelf =
-      std::ranges::find_if(shelves, [&](const ShelfContent& it) { return std::ranges::count(it.shards, shard) > 0; });
-  if (shelf == shelves.end()) return;
-  if (move == Move::one_shard && shelf->shards.size() > 1) {
-    ShelfContent alone = *shelf;
+  std::vector<BookSetContent>& book_sets = publication.catalogs[group]->book_sets;
+  auto book_set = std::ranges::find_if(
+      book_sets, [&](const BookSetContent& it) { return std::ranges::count(it.shards, shard) > 0; });
+  if (book_set == book_sets.end()) return;
+  if (move == Move::one_shard && book_set->shards.size() > 1) {
+    BookSetContent alone = *book_set;
     alone.shards = {shard};
-    std::erase(shelf->shards, shard);
-    shelf = shelves.insert(shelves.end(), std::move(alone));
+    std::erase(book_set->shards, shard);
+    book_set = book_sets.insert(book_sets.end(), std::move(alone));
   }
-  shelf->seen = next_seen(shelf->seen, newest);
+  book_set->seen = next_seen(book_set->seen, newest);
   if (move != Move::only_seen) {
-    repack_books(*shelf);
-    if (!is_honest_) repack_table(*shelf, group);
+    repack_books(*book_set);
+    if (!is_honest_) repack_table(*book_set, group);
   }
-  std::ranges::sort(shelves, {}, &ShelfContent::shards);
+  std::ranges::sort(book_sets, {}, &BookSetContent::shards);
 }
 
 }  // namespace zef::forgeries

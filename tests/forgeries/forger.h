@@ -32,8 +32,8 @@ class Staller {
   enum class Move : std::uint8_t { nothing, only_seen, repack, one_shard, any };
   enum class Seen : std::uint8_t { newest, unchanged, zero, earlier, any };
 
-  void repack_books(ShelfContent& shelf);
-  void repack_table(ShelfContent& shelf, std::size_t group);
+  void repack_books(BookSetContent& book_set);
+  void repack_table(BookSetContent& book_set, std::size_t group);
   [[nodiscard]] std::uint64_t next_seen(std::uint64_t seen, std::uint64_t newest);
 
   sim::SimRng random_;

@@ -88,19 +88,19 @@ std::optional<Publication> Mutator::apply(std::vector<Edit> edits) const {
 }
 
 // Each row shows the end of the history that the shelf now tells.
-void Mutator::fit_rows(ShelfContent& shelf) const {
-  if (!shelf.table) return;
-  for (books::AccountRow& row : shelf.table->rows) {
+void Mutator::fit_rows(BookSetContent& book_set) const {
+  if (!book_set.table) return;
+  for (books::AccountRow& row : book_set.table->rows) {
     const bool is_genesis = row.account.depth() == 1 && row.account.parts()[0] < net_.genesis().accounts.size();
     Balance balance = is_genesis ? net_.genesis().accounts[row.account.parts()[0]].balance.value() : 0;
     std::map<std::uint64_t, Balance> credits;
     std::map<SequenceNumber, Balance> costs;
-    for (const BookContent& book : shelf.books) {
-      for (const books::AccountSegment& chapter : book.chapters) {
-        if (chapter.account != row.account) continue;
-        for (std::size_t i = 0; i < chapter.received.size(); ++i)
-          credits.emplace(chapter.received_from + i, chapter.received[i].amount.value());
-        for (const books::Certified& certified : chapter.executed) {
+    for (const BookContent& book : book_set.books) {
+      for (const books::AccountSegment& segment : book.segments) {
+        if (segment.account != row.account) continue;
+        for (std::size_t i = 0; i < segment.received.size(); ++i)
+          credits.emplace(segment.received_from + i, segment.received[i].amount.value());
+        for (const books::Certified& certified : segment.executed) {
           const Proof proof = books::proof_of(net_.id(), row.account, certified);
           for (const auto& [request, hash] : requests_of(net_.network(), proof).value_or(ProvenRequests())) {
             if (net_.network().find(request->epoch) == nullptr) continue;
@@ -123,14 +123,14 @@ void Mutator::cover_tracks(Publication& publication) {
   const bool sorts = below(4) != 0;
   const bool fits_rows = below(2) == 0;
   const bool denies_seeing = below(2) == 0;
-  for (ShelfContent* shelf : Publication::shelves_of(publication)) {
+  for (BookSetContent* book_set : Publication::book_sets_of(publication)) {
     if (sorts) {
-      for (BookContent& book : shelf->books) std::ranges::sort(book.chapters, {}, file_order);
-      if (shelf->table) std::ranges::sort(shelf->table->rows, {}, file_order);
-      std::ranges::sort(shelf->shards);
+      for (BookContent& book : book_set->books) std::ranges::sort(book.segments, {}, file_order);
+      if (book_set->table) std::ranges::sort(book_set->table->rows, {}, file_order);
+      std::ranges::sort(book_set->shards);
     }
-    if (fits_rows) fit_rows(*shelf);
-    if (denies_seeing) shelf->seen = 0;
+    if (fits_rows) fit_rows(*book_set);
+    if (denies_seeing) book_set->seen = 0;
   }
 }
 

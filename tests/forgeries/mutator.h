@@ -29,7 +29,7 @@ class Mutator {
   [[nodiscard]] std::vector<Edit> change_list(const Part& list, const Part& other);
   [[nodiscard]] std::optional<Publication> apply(std::vector<Edit> edits) const;
   void cover_tracks(Publication& publication);
-  void fit_rows(ShelfContent& shelf) const;
+  void fit_rows(BookSetContent& book_set) const;
   std::size_t below(std::size_t bound) { return random_() % bound; }
 
   const TestNetwork& net_;

@@ -12,21 +12,21 @@ const Oracle::Story& Oracle::Told::of(const Uid& account) const {
   return story == nullptr ? empty : *story;
 }
 
-const books::BookSet* Oracle::Told::shelf(std::size_t shard) const {
+const books::BookSet* Oracle::Told::book_set(std::size_t shard) const {
   for (const books::BookSet& candidate : catalogs[shard / books::group_shards].book_sets)
     for (const ShardId listed : candidate.shards)
       if (listed.value() == shard) return &candidate;
   return nullptr;
 }
 
-void Oracle::read(const books::AccountSegment& chapter, Story& story) const {
-  story.has_evidence |= !chapter.evidence.empty();
-  for (std::size_t i = 0; i < chapter.received.size(); ++i)
-    if (story.credits.emplace(chapter.received_from + i, chapter.received[i]).first->second != chapter.received[i])
+void Oracle::read(const books::AccountSegment& segment, Story& story) const {
+  story.has_evidence |= !segment.evidence.empty();
+  for (std::size_t i = 0; i < segment.received.size(); ++i)
+    if (story.credits.emplace(segment.received_from + i, segment.received[i]).first->second != segment.received[i])
       story.falsehood = "two credits with one arrival number";
-  const auto& real = real_.of(chapter.account).requests;
-  for (const books::Certified& certified : chapter.executed) {
-    const Proof proof = books::proof_of(real_.net().id(), chapter.account, certified);
+  const auto& real = real_.of(segment.account).requests;
+  for (const books::Certified& certified : segment.executed) {
+    const Proof proof = books::proof_of(real_.net().id(), segment.account, certified);
     const auto last = std::ranges::find_if(real, [&](const RealRun::Executed& it) {
       return it.proof.account == proof.account && it.proof.certificate == proof.certificate &&
              it.proof.lock == proof.lock;
@@ -44,16 +44,16 @@ void Oracle::read(const books::AccountSegment& chapter, Story& story) const {
 
 Oracle::Stories Oracle::read(const CatalogContent& catalog, std::size_t group) const {
   Stories stories;
-  for (const ShelfContent& shelf : catalog.shelves) {
+  for (const BookSetContent& book_set : catalog.book_sets) {
     const auto is_here = [&](const Uid& account) {
       const ShardId shard = shard_of(account);
-      return shard.value() / books::group_shards == group && std::ranges::count(shelf.shards, shard) > 0;
+      return shard.value() / books::group_shards == group && std::ranges::count(book_set.shards, shard) > 0;
     };
-    for (const BookContent& book : shelf.books)
-      for (const books::AccountSegment& chapter : book.chapters)
-        if (is_here(chapter.account) && !chapter.empty()) read(chapter, stories[chapter.account]);
-    if (shelf.table)
-      for (const books::AccountRow& row : shelf.table->rows)
+    for (const BookContent& book : book_set.books)
+      for (const books::AccountSegment& segment : book.segments)
+        if (is_here(segment.account) && !segment.empty()) read(segment, stories[segment.account]);
+    if (book_set.table)
+      for (const books::AccountRow& row : book_set.table->rows)
         if (is_here(row.account)) stories[row.account].rows.push_back(row);
   }
   return stories;
@@ -63,8 +63,8 @@ void Oracle::count_changes(const Told& before, Told& told) {
   told.changes = before.changes;
   for (std::size_t shard = 0; shard < shard_count; ++shard) {
     if (const std::size_t group = shard / books::group_shards; before.groups[group] == told.groups[group]) continue;
-    const books::BookSet* old = before.shelf(shard);
-    const books::BookSet* now = told.shelf(shard);
+    const books::BookSet* old = before.book_set(shard);
+    const books::BookSet* now = told.book_set(shard);
     const bool is_same =
         old && now ? old->seen == now->seen && old->books == now->books && old->table == now->table : old == now;
     if (!is_same) ++told.changes[shard];
@@ -83,7 +83,7 @@ std::string Oracle::lost(const Told& before, const Told& told) {
         return account.text() + ": a credit is gone";
     const std::size_t shard = shard_of(account).value();
     for (const books::AccountRow& row : now.rows)
-      if (before.shelf(shard)->table != told.shelf(shard)->table &&
+      if (before.book_set(shard)->table != told.book_set(shard)->table &&
           (row.next.value() < old->requests.size() || row.received < old->credits.size()))
         return account.text() + ": a new row is older than the previous head's books";
   }
@@ -216,9 +216,9 @@ std::string Oracle::gap(std::uint64_t head, const Scope& scope, const Cut& ledge
     if ((!scope || *scope == Uid::genesis(i)) && told.of(Uid::genesis(i)).rows.empty())
       return "a genesis account has no row";
   if (scope && claims_fees(head, *scope)) return "only a full audit proves fees";
-  if (scope) return told.shelf(shard_of(*scope).value()) == nullptr ? "the account's shard is unpublished" : "";
+  if (scope) return told.book_set(shard_of(*scope).value()) == nullptr ? "the account's shard is unpublished" : "";
   for (std::size_t shard = 0; shard < shard_count; ++shard)
-    if (told.shelf(shard) == nullptr) return "a shard is unpublished";
+    if (told.book_set(shard) == nullptr) return "a shard is unpublished";
   for (const auto& [account, story] : told.stories)
     if (story->requests.size() > at_or_empty(ledger, account))
       return account.text() + ": a request is not in the ledger";

@@ -59,12 +59,12 @@ class Oracle {
     bool is_foreign = false;
 
     [[nodiscard]] const Story& of(const Uid& account) const;
-    [[nodiscard]] const books::BookSet* shelf(std::size_t shard) const;
+    [[nodiscard]] const books::BookSet* book_set(std::size_t shard) const;
   };
 
   [[nodiscard]] const Told& at(std::uint64_t head) const { return heads_.at(head - 1); }
   [[nodiscard]] Stories read(const CatalogContent& catalog, std::size_t group) const;
-  void read(const books::AccountSegment& chapter, Story& story) const;
+  void read(const books::AccountSegment& segment, Story& story) const;
   static void count_changes(const Told& before, Told& told);
   [[nodiscard]] static std::string lost(const Told& before, const Told& told);
   [[nodiscard]] std::string falsehood(const Uid& account, const Story& story) const;

@@ -26,13 +26,13 @@ Content decode_file(const Bytes& bytes, const protocol::Hash& hash, std::vector<
   return content;
 }
 
-ShelfContent decode_shelf(const books::BookSet& shelf, const store::MemoryState& certified,
-                          const store::MemoryState& states) {
-  ShelfContent content{shelf.shards, shelf.seen, {}, {}};
-  for (const books::PublicBook& book : shelf.books)
+BookSetContent decode_book_set(const books::BookSet& book_set, const store::MemoryState& certified,
+                               const store::MemoryState& states) {
+  BookSetContent content{book_set.shards, book_set.seen, {}, {}};
+  for (const books::PublicBook& book : book_set.books)
     content.books.push_back(decode_file<books::Index>(object_in(certified, books::book_key(book.hash)).value(),
-                                                      book.hash, &BookContent::chapters));
-  if (const auto& table = shelf.table)
+                                                      book.hash, &BookContent::segments));
+  if (const auto& table = book_set.table)
     content.table = decode_file<books::TableIndex>(object_in(states, books::table_key(table->hash)).value(),
                                                    table->hash, &TableContent::rows);
   return content;
@@ -60,8 +60,8 @@ std::vector<Publication> read_publications(const TestNetwork& net, const store::
       if (!head.catalogs[group]) continue;
       const Bytes bytes = object_in(certified, books::catalog_key(*head.catalogs[group])).value();
       CatalogContent content{books::open_catalog(head, group, bytes).value(), {}};
-      for (const books::BookSet& shelf : std::exchange(content.catalog.book_sets, {}))
-        content.shelves.push_back(decode_shelf(shelf, certified, states));
+      for (const books::BookSet& book_set : std::exchange(content.catalog.book_sets, {}))
+        content.book_sets.push_back(decode_book_set(book_set, certified, states));
       publication.catalogs[group] = std::move(content);
     }
   }
@@ -81,11 +81,11 @@ void Source::put(std::string_view bucket, std::string_view key, ByteView bytes) 
 }
 
 std::optional<books::PublicBook> Source::write(const BookContent& book) {
-  if (std::ranges::all_of(book.chapters, &books::AccountSegment::empty)) return std::nullopt;
+  if (std::ranges::all_of(book.segments, &books::AccountSegment::empty)) return std::nullopt;
   const auto [entry, is_new] = books_.try_emplace(cache_key(book));
   if (is_new) {
     books::BookWriter writer(book.title);
-    for (const books::AccountSegment& chapter : book.chapters) writer.add(chapter);
+    for (const books::AccountSegment& segment : book.segments) writer.add(segment);
     const books::WrittenBook written = std::move(writer).finish();
     put("certified", books::book_key(written.hash), written.bytes);
     entry->second = {written.hash, written.index_bytes, written.bytes.size() + book.length_error, book.title.tier};
@@ -123,11 +123,11 @@ Catalogs Source::publish(const Publication& publication) {
     if (!publication.catalogs[group]) continue;
     books::Catalog& catalog = catalogs[group] = publication.catalogs[group]->catalog;
     catalog.book_sets.clear();
-    for (const ShelfContent& content : publication.catalogs[group]->shelves) {
-      books::BookSet& shelf = catalog.book_sets.emplace_back(books::BookSet{content.shards, content.seen, {}, {}});
+    for (const BookSetContent& content : publication.catalogs[group]->book_sets) {
+      books::BookSet& book_set = catalog.book_sets.emplace_back(books::BookSet{content.shards, content.seen, {}, {}});
       for (const BookContent& book : content.books)
-        if (const auto written = write(book)) shelf.books.push_back(*written);
-      if (content.table) shelf.table = write(*content.table);
+        if (const auto written = write(book)) book_set.books.push_back(*written);
+      if (content.table) book_set.table = write(*content.table);
     }
     head.catalogs[group] = write(catalog);
   }

@@ -16,27 +16,27 @@ using protocol::testing::TestNetwork;
 
 struct BookContent {
   books::Title title;
-  std::vector<books::AccountSegment> chapters;
+  std::vector<books::AccountSegment> segments;
   std::uint64_t length_error = 0;  // added to the length that the catalog states
-  static constexpr auto fields = codec::fields<&BookContent::title, &BookContent::chapters, &BookContent::length_error>;
+  static constexpr auto fields = codec::fields<&BookContent::title, &BookContent::segments, &BookContent::length_error>;
 };
 struct TableContent {
   books::TableTitle title;
   std::vector<books::AccountRow> rows;
   static constexpr auto fields = codec::fields<&TableContent::title, &TableContent::rows>;
 };
-struct ShelfContent {
+struct BookSetContent {
   std::vector<protocol::ShardId> shards;
   std::uint64_t seen = 0;
   std::vector<BookContent> books;
   std::optional<TableContent> table;
   static constexpr auto fields =
-      codec::fields<&ShelfContent::shards, &ShelfContent::seen, &ShelfContent::books, &ShelfContent::table>;
+      codec::fields<&BookSetContent::shards, &BookSetContent::seen, &BookSetContent::books, &BookSetContent::table>;
 };
 struct CatalogContent {
   books::Catalog catalog;  // its own shelves are ignored
-  std::vector<ShelfContent> shelves;
-  static constexpr auto fields = codec::fields<&CatalogContent::catalog, &CatalogContent::shelves>;
+  std::vector<BookSetContent> book_sets;
+  static constexpr auto fields = codec::fields<&CatalogContent::catalog, &CatalogContent::book_sets>;
 };
 struct Publication {
   // Its own catalogs are ignored. `number` and `before` are errors that are added to the right values.
@@ -46,11 +46,11 @@ struct Publication {
 
   // All shelves, of a const or a mutable publication.
   template <class Self>
-  [[nodiscard]] static auto shelves_of(Self& self) {
-    std::vector<decltype(&self.catalogs[0]->shelves[0])> all;
+  [[nodiscard]] static auto book_sets_of(Self& self) {
+    std::vector<decltype(&self.catalogs[0]->book_sets[0])> all;
     for (auto& catalog : self.catalogs)
       if (catalog)
-        for (auto& shelf : catalog->shelves) all.push_back(&shelf);
+        for (auto& book_set : catalog->book_sets) all.push_back(&book_set);
     return all;
   }
 };

@@ -62,7 +62,7 @@ RealRun::RealRun(std::uint64_t seed)
   books::testing::PublicValidator validator(net_, {.workers = workers, .seed = seed});
   live(validator, workers, sim::SimRng(seed));
   publications_ = read_publications(net_, *validator.certified(), *validator.states());
-  for (const books::AccountSegment& chapter : validator.past()) record(chapter);
+  for (const books::AccountSegment& segment : validator.past()) record(segment);
   for (const books::AccountRow& last : validator.rows()) {
     accounts_.try_emplace(last.account);
     balances_[last.account] = last.balance;
@@ -70,18 +70,18 @@ RealRun::RealRun(std::uint64_t seed)
   must(ledger(everything_) == everything_);
 }
 
-void RealRun::record(const books::AccountSegment& chapter) {
-  History& history = accounts_[chapter.account];
-  history.credits = chapter.received;
-  for (const books::Certified& certified : chapter.executed) {
-    const Proof proof = books::proof_of(net_.id(), chapter.account, certified);
+void RealRun::record(const books::AccountSegment& segment) {
+  History& history = accounts_[segment.account];
+  history.credits = segment.received;
+  for (const books::Certified& certified : segment.executed) {
+    const Proof proof = books::proof_of(net_.id(), segment.account, certified);
     const ProvenRequests requests = requests_of(net_.network(), proof).value();
     for (const auto& [request, hash] : requests) {
       // Books keep only the last certificate of a chain. Signatures are deterministic, so the others can be made again.
       const bool is_last = hash == requests.back().hash;
       history.requests.push_back(
           {*request, hash, is_last ? books::proof_from(proof, request->sequence_number) : net_.proof(*request)});
-      ++everything_[chapter.account];
+      ++everything_[segment.account];
     }
   }
 }

@@ -59,7 +59,7 @@ class RealRun {
   [[nodiscard]] const std::map<Uid, protocol::AccountState>& replay(const Cut& cut) const;
 
  private:
-  void record(const books::AccountSegment& chapter);
+  void record(const books::AccountSegment& segment);
 
   TestNetwork net_;
   std::vector<Publication> publications_;

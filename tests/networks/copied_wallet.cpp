@@ -19,7 +19,7 @@ constexpr std::uint64_t kill_moment_max_ms = 400;
 constexpr std::uint64_t kill_one_in = 16;
 constexpr std::uint64_t restore_one_in = 16;
 
-std::filesystem::path wallet_in(const std::filesystem::path& folder) { return folder / "wallet.sqlite"; }
+std::filesystem::path wallet_in(const std::filesystem::path& directory) { return directory / "wallet.sqlite"; }
 
 std::uint64_t taken_over_by(const std::filesystem::path& file) {
   std::ifstream lines(file.string() + ".log");
@@ -55,7 +55,7 @@ CopiedWallet::Plan CopiedWallet::plan_payment(std::size_t copy, std::uint64_t am
 Task<void> CopiedWallet::race() {
   if (rng_.below(restore_one_in) == 0) restore(rng_.below(files_.size()));
   const bool equal = rng_.below(2) == 0;
-  figures_.equal += equal ? 1 : 0;
+  metrics_.equal += equal ? 1 : 0;
   const std::array<Plan, 2> plans{plan_payment(0, next_amount_), plan_payment(1, next_amount_ + (equal ? 0 : 1))};
   next_amount_ += 2;
   co_await in_parallel(rig_.loop, plans.size(), plans.size(), [&](std::size_t i) { return pay(plans[i]); });
@@ -73,20 +73,20 @@ Task<void> CopiedWallet::pay(Plan plan) {
         co_await run_wallet(rig_, files_[plan.copy], command, std::exchange(plan.kill_after, {}), problems_);
     if (run.status == 0) break;
     if (run.killed)
-      ++figures_.killed;
+      ++metrics_.killed;
     else if (run.status == unavailable)
-      ++figures_.repeated;
+      ++metrics_.repeated;
     else
       co_return problems_.push_back(fmt::format("account {}, copy {}: its payment of {} ended with status {}: {}",
                                                 account_.text(), plan.copy, plan.amount, run.status.value_or(-1),
                                                 run.last_words));
     if (rig_.loop.now() >= give_up) {
-      ++figures_.frozen;
+      ++metrics_.frozen;
       co_return problems_.push_back(fmt::format("account {} is frozen: copy {} cannot pay {}: {}", account_.text(),
                                                 plan.copy, plan.amount, run.last_words));
     }
   }
-  ++figures_.payments;
+  ++metrics_.payments;
   done_.insert(plan.amount);
 }
 
@@ -94,7 +94,7 @@ Task<void> CopiedWallet::pay(Plan plan) {
 void CopiedWallet::restore(std::size_t copy) {
   for (const char* part : {"-wal", "-shm"}) std::filesystem::remove(files_[copy].string() + part);
   std::filesystem::copy_file(wallet_in(backup_), files_[copy], std::filesystem::copy_options::overwrite_existing);
-  ++figures_.restored;
+  ++metrics_.restored;
 }
 
 Task<void> CopiedWallet::synchronise(std::size_t copy) {
@@ -109,7 +109,7 @@ Task<void> CopiedWallet::check(drills::DemoBook& book) {
   for (std::size_t copy = 0; copy < files_.size(); ++copy) {
     co_await synchronise(copy);
     co_await check_wallet(rig_, files_[copy], account_, problems_);
-    figures_.taken_over += taken_over_by(files_[copy]);
+    metrics_.taken_over += taken_over_by(files_[copy]);
   }
   const std::multiset<std::uint64_t> paid = co_await paid_amounts(rig_, account_, book, problems_);
   std::set<std::uint64_t> amounts(paid.begin(), paid.end());

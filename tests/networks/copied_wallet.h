@@ -18,7 +18,7 @@ namespace zef::networks {
 
 class CopiedWallet {
  public:
-  struct Figures {
+  struct Metrics {
     std::uint64_t payments = 0;    // that a copy called done
     std::uint64_t equal = 0;       // races in which both paid the same amount
     std::uint64_t repeated = 0;    // commands that ended without an answer of enough validators
@@ -37,7 +37,7 @@ class CopiedWallet {
   // called done, enters it into the book, and looks into both files.
   [[nodiscard]] Task<void> check(drills::DemoBook& book);
 
-  [[nodiscard]] const Figures& figures() const { return figures_; }
+  [[nodiscard]] const Metrics& metrics() const { return metrics_; }
   [[nodiscard]] const Problems& problems() const { return problems_; }
 
  private:
@@ -59,7 +59,7 @@ class CopiedWallet {
   std::array<std::filesystem::path, 2> files_;
   std::uint64_t next_amount_ = 1;
   std::multiset<std::uint64_t> done_;
-  Figures figures_;
+  Metrics metrics_;
   Problems problems_;
 };
 

@@ -46,7 +46,7 @@ class CopyRaces {
   Task<bool> run() {
     began_ = rig_.loop.now();
     TaskScope scope;
-    scope.spawn(make_trouble());
+    scope.spawn(make_error());
     co_await in_parallel(rig_.loop, people_.size(), people_.size(),
                          [this](std::size_t i) { return live(*people_[i]); });
     seconds_ = std::chrono::duration<double>(rig_.loop.now() - began_).count();
@@ -62,10 +62,10 @@ class CopyRaces {
     co_return held();
   }
 
-  [[nodiscard]] codec::Json figures() const {
-    CopiedWallet::Figures sum;
+  [[nodiscard]] codec::Json metrics() const {
+    CopiedWallet::Metrics sum;
     for (const auto& person : people_) {
-      const CopiedWallet::Figures& one = person->figures();
+      const CopiedWallet::Metrics& one = person->metrics();
       sum.payments += one.payments;
       sum.equal += one.equal;
       sum.repeated += one.repeated;
@@ -100,7 +100,7 @@ class CopyRaces {
   [[nodiscard]] bool held() const { return problems().empty() && supply_ok_ && heads_equal_; }
 
   // Until nobody pays any more.
-  Task<void> make_trouble() {
+  Task<void> make_error() {
     while (racing_ > 0) co_await killer_.attack_one_validator();
     left_alone_.set();
   }

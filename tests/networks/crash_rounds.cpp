@@ -63,8 +63,8 @@ class CrashTest {
     co_return nothing_wrong();
   }
 
-  [[nodiscard]] codec::Json figures() const {
-    const Witness::Figures& witness = rig_.witness->figures();
+  [[nodiscard]] codec::Json metrics() const {
+    const Witness::Metrics& witness = rig_.witness->metrics();
     return {{"seed", flags_.seed},
             {"rounds", rounds_},
             {"kills", killer_.killed()},
@@ -185,13 +185,13 @@ class CrashTest {
 };
 
 int run_crash_rounds(const Flags& flags) {
-  return run_trial<CrashTest>("zef_crash_rounds", flags, [&flags](const std::filesystem::path& folder) {
+  return run_trial<CrashTest>("zef_crash_rounds", flags, [&flags](const std::filesystem::path& directory) {
     auto options = small_network(wallet_account + 1);
     options.publish = true;
     if (!flags.store.empty()) {
-      options.store = store::part_of_store(flags.store, folder.filename().string());
+      options.store = store::part_of_store(flags.store, directory.filename().string());
     }
-    if (flags.slow) options.store = "slow://" + (folder / "stores").string();
+    if (flags.slow) options.store = "slow://" + (directory / "stores").string();
     if (options.store) options.flush_delay_ms = 25;
     return options;
   });

@@ -17,7 +17,7 @@ namespace {
 using namespace std::chrono_literals;
 using namespace protocol;
 
-constexpr Duration question_time = 10s;
+constexpr Duration query_timeout = 10s;
 constexpr Duration poll_period = 20ms;
 
 }  // namespace
@@ -55,9 +55,9 @@ SubmitProposal Equivocator::proposal(Round round, Decision decision) const {
   const NetworkId& network = rig_.network->network().id;
   const std::array<Hash, 1> leaves{signing_leaf(network, message.proposal)};
   message.signature = crypto::sign_batch(delegate_, leaves, batch_root_prefix(network)).front();
-  for (std::size_t place = 0; place < view_->locks.size(); ++place)
-    if (std::holds_alternative<Confirmed>(decision) || view_->terms.accounts[place].account == account_)
-      message.locks.push_back(view_->locks[place].value());
+  for (std::size_t index = 0; index < view_->locks.size(); ++index)
+    if (std::holds_alternative<Confirmed>(decision) || view_->terms.accounts[index].account == account_)
+      message.locks.push_back(view_->locks[index].value());
   message.carried = view_->precommit;
   message.start = view_->start;
   return message;
@@ -65,7 +65,7 @@ SubmitProposal Equivocator::proposal(Round round, Decision decision) const {
 
 Task<void> Equivocator::propose_to(std::size_t validator, Round round, std::size_t& votes) {
   const Decision decision = validator % 2 == 0 ? Decision(Confirmed{}) : Decision(Aborted{});
-  const auto answer = co_await rig_.quorum->validator(validator).ask(Query(proposal(round, decision)), question_time);
+  const auto answer = co_await rig_.quorum->validator(validator).ask(Query(proposal(round, decision)), query_timeout);
   votes += answer && std::holds_alternative<Voted>(*answer) ? 1 : 0;
 }
 

@@ -21,7 +21,7 @@ constexpr Duration time_max = 120s;
 class Instances : public ::testing::Test {
  protected:
   void SetUp() override {
-    auto opened = Rig::open(folder_.path() / "net", small_network(3));
+    auto opened = Rig::open(directory_.path() / "net", small_network(3));
     ASSERT_TRUE(opened) << opened.error().message;
     rig_ = std::move(*opened);
     const auto started = net::run_flow(rig_->loop, rig_->network->start());
@@ -32,7 +32,7 @@ class Instances : public ::testing::Test {
     std::vector<wallet::NewAccount> accounts;
     accounts.push_back({honest_, rig_->network->account_key(0),
                         client::genesis_chain(rig_->network->genesis(), network, 0), "honest"});
-    const auto file = folder_.path() / "honest.sqlite";
+    const auto file = directory_.path() / "honest.sqlite";
     ASSERT_TRUE(wallet::Wallet::create(file, network.id, *passphrase, std::move(accounts), rig_->loop.wall_now(),
                                        crypto::seal_parameters_min));
     auto wallet = wallet::Wallet::open(file, rig_->loop, network);
@@ -56,11 +56,11 @@ class Instances : public ::testing::Test {
   }
 
   // Drives to the end while the other equivocates in every round that is its own; the decision.
-  std::optional<Decision> decide(Equivocator& cheat, const Uid& instance, client::DesiredDecision wish) {
+  std::optional<Decision> decide(Equivocator& cheat, const Uid& instance, client::DesiredDecision desired) {
     EXPECT_LE(run(cheat.propose_both(Round(0))), rig_->quorum->size());
     TaskScope scope;
     scope.spawn(cheat.go_on());
-    const auto driven = run(wallet_->drive(instance, wish, time_max));
+    const auto driven = run(wallet_->drive(instance, desired, time_max));
     EXPECT_TRUE(driven) << driven.error().message;
     if (!driven) return std::nullopt;
     EXPECT_TRUE(driven->finished) << driven->why;
@@ -87,7 +87,7 @@ class Instances : public ::testing::Test {
     EXPECT_THAT(check.unequal, IsEmpty());
   }
 
-  TempFolder folder_;
+  TempDirectory directory_;
   std::unique_ptr<Rig> rig_;
   std::unique_ptr<wallet::Wallet> wallet_;
   const Uid honest_ = Uid::genesis(0);

@@ -39,7 +39,7 @@ Load::Load(Rig& rig, drills::DemoBook& book, std::size_t users, std::uint64_t se
 void Load::start() {
   stopping_ = false;
   all_stopped_.reset();
-  living_ = users_.size();
+  running_ = users_.size();
   for (auto& user : users_) scope_.spawn(live(*user));
 }
 
@@ -60,7 +60,7 @@ Task<void> Load::live(User& user) {
     co_await act(user);
     co_await sleep_for(rig_.loop, pause);
   }
-  if (--living_ == 0) all_stopped_.set();
+  if (--running_ == 0) all_stopped_.set();
 }
 
 Task<void> Load::act(User& user) {

@@ -61,7 +61,7 @@ class Load {
   std::uint64_t interrupted_ = 0;
   std::vector<std::string> problems_;
   bool stopping_ = false;
-  std::size_t living_ = 0;
+  std::size_t running_ = 0;
   Event all_stopped_;
   TaskScope scope_;
 };

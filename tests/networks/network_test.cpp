@@ -101,8 +101,8 @@ void expect_all_held(Rig& rig, Load& load, drills::DemoBook& book) {
   EXPECT_THAT(load.problems(), IsEmpty());
 }
 
-std::unique_ptr<Rig> open_rig(const TempFolder& folder, const localnet::LocalNetworkOptions& options = {}) {
-  auto rig = Rig::open(folder.path() / "net", options);
+std::unique_ptr<Rig> open_rig(const TempDirectory& directory, const localnet::LocalNetworkOptions& options = {}) {
+  auto rig = Rig::open(directory.path() / "net", options);
   EXPECT_TRUE(rig) << (rig ? "" : rig.error().message);
   return rig ? std::move(*rig) : nullptr;
 }
@@ -110,8 +110,8 @@ std::unique_ptr<Rig> open_rig(const TempFolder& folder, const localnet::LocalNet
 // ---- tests
 
 TEST(Networks, restart_of_all_workers_in_the_middle_loses_nothing) {
-  const TempFolder folder;
-  const auto rig = open_rig(folder, small_network(users));
+  const TempDirectory directory;
+  const auto rig = open_rig(directory, small_network(users));
   ASSERT_TRUE(rig);
   ASSERT_TRUE(net::run_flow(rig->loop, started(*rig)));
   drills::DemoBook book(rig->network->genesis(), rig->network->network());
@@ -133,8 +133,8 @@ TEST(Networks, restart_of_all_workers_in_the_middle_loses_nothing) {
 
 // The same client lives through both: what it was told before the stop must hold after it.
 TEST(Networks, stop_under_load_drains_and_start_goes_on) {
-  const TempFolder folder;
-  const auto rig = open_rig(folder, small_network(users));
+  const TempDirectory directory;
+  const auto rig = open_rig(directory, small_network(users));
   ASSERT_TRUE(rig);
   ASSERT_TRUE(net::run_flow(rig->loop, started(*rig)));
   std::vector<std::string> news;
@@ -155,8 +155,8 @@ TEST(Networks, stop_under_load_drains_and_start_goes_on) {
 }
 
 TEST(Networks, power_cut_of_all_processes_at_once_loses_nothing) {
-  const TempFolder folder;
-  const auto rig = open_rig(folder, small_network(users));
+  const TempDirectory directory;
+  const auto rig = open_rig(directory, small_network(users));
   ASSERT_TRUE(rig);
   ASSERT_TRUE(net::run_flow(rig->loop, started(*rig)));
   drills::DemoBook book(rig->network->genesis(), rig->network->network());
@@ -174,11 +174,11 @@ TEST(Networks, power_cut_of_all_processes_at_once_loses_nothing) {
 }
 
 TEST(Networks, folder_of_a_dead_network_is_opened_again) {
-  const TempFolder folder;
+  const TempDirectory directory;
   std::vector<client::ChainState> chains;
   protocol::NetworkId id;
   {
-    const auto rig = open_rig(folder, small_network(users));
+    const auto rig = open_rig(directory, small_network(users));
     ASSERT_TRUE(rig);
     EXPECT_TRUE(rig->network->is_new());
     id = rig->network->network().id;
@@ -190,9 +190,9 @@ TEST(Networks, folder_of_a_dead_network_is_opened_again) {
     EXPECT_TRUE(net::run_flow(rig->loop, load_stopped(load)));
     chains = load.chains();
     expect_all_held(*rig, load, book);
-    EXPECT_FALSE(Rig::open(folder.path() / "net")) << "two of them in one folder";
+    EXPECT_FALSE(Rig::open(directory.path() / "net")) << "two of them in one folder";
   }  // its processes are killed here
-  const auto rig = open_rig(folder);
+  const auto rig = open_rig(directory);
   ASSERT_TRUE(rig);
   EXPECT_FALSE(rig->network->is_new());
   EXPECT_EQ(rig->network->network().id, id);
@@ -210,8 +210,8 @@ TEST(Networks, folder_of_a_dead_network_is_opened_again) {
 }
 
 TEST(Networks, busy_balancer_port_is_a_clear_error_and_passes_when_it_is_free) {
-  const TempFolder folder;
-  const auto rig = open_rig(folder, small_network(users));
+  const TempDirectory directory;
+  const auto rig = open_rig(directory, small_network(users));
   ASSERT_TRUE(rig);
   const net::Address address = rig->network->addresses()[2];
   auto squatter = rig->tcp->listen(address, {}, [](std::unique_ptr<net::Connection>) {});
@@ -253,13 +253,13 @@ void wait_for_end(net::Loop& loop, localnet::ChildProcess& child, Said& said) {
 }
 
 TEST(Networks, net_up_goes_on_where_it_stopped_or_was_killed) {
-  const TempFolder folder;
+  const TempDirectory directory;
   net::Loop loop;
-  const std::string dir = (folder.path() / "net").string();
+  const std::string dir = (directory.path() / "net").string();
   std::string network;
   for (const int signal : {SIGTERM, SIGKILL, SIGINT}) {
     auto child = localnet::ChildProcess::spawn({"net", "up", "--dir", dir, "--accounts", "3", "--json"},
-                                               folder.path() / "up.log");
+                                               directory.path() / "up.log");
     ASSERT_TRUE(child) << child.error().message;
     Said said;
     listen_until_ready(loop, *child, said);
@@ -278,16 +278,16 @@ TEST(Networks, net_up_goes_on_where_it_stopped_or_was_killed) {
 }
 
 TEST(Networks, second_net_up_in_one_folder_is_refused) {
-  const TempFolder folder;
+  const TempDirectory directory;
   net::Loop loop;
-  const std::vector<std::string> arguments = {"net",        "up", "--dir", (folder.path() / "net").string(),
+  const std::vector<std::string> arguments = {"net",        "up", "--dir", (directory.path() / "net").string(),
                                               "--accounts", "3",  "--json"};
-  auto first = localnet::ChildProcess::spawn(arguments, folder.path() / "first.log");
+  auto first = localnet::ChildProcess::spawn(arguments, directory.path() / "first.log");
   ASSERT_TRUE(first);
   Said said;
   listen_until_ready(loop, *first, said);
   ASSERT_TRUE(said.ready) << first->last_words();
-  auto second = localnet::ChildProcess::spawn(arguments, folder.path() / "second.log");
+  auto second = localnet::ChildProcess::spawn(arguments, directory.path() / "second.log");
   ASSERT_TRUE(second);
   Said refused;
   wait_for_end(loop, *second, refused);

@@ -11,10 +11,10 @@ namespace {
 using namespace std::chrono_literals;
 using namespace protocol;
 
-constexpr Duration question_time = 5s;
+constexpr Duration query_timeout = 5s;
 constexpr Duration answer_time_max = 600s;  // of a validator whose processes may be starting
 constexpr Duration retry_delay = 20ms;
-constexpr std::size_t questions_at_once = 32;
+constexpr std::size_t queries_at_once = 32;
 
 struct Pair {
   std::size_t probe;
@@ -62,7 +62,7 @@ Task<std::optional<Answer>> Prober::insist(RequestOrder order, std::size_t valid
   const auto query = std::make_shared<const Bytes>(codec::encode(Query(SubmitOrder{std::move(order)})));
   const MonotonicTime give_up = rig_.loop.now() + answer_time_max;
   while (true) {
-    auto answer = co_await rig_.quorum->validator(validator).ask_encoded(query, question_time);
+    auto answer = co_await rig_.quorum->validator(validator).ask_encoded(query, query_timeout);
     if (answer && !passes_by_itself(*answer)) co_return std::move(*answer);
     if (rig_.loop.now() >= give_up) {
       problems_.push_back(fmt::format("validator {} does not answer an order", validator));
@@ -91,7 +91,7 @@ Task<void> Prober::collect_votes(std::size_t from, std::size_t to) {
     if (probe.asked.empty()) probe.asked.push_back(rng_.below(rig_.quorum->size()));
     for (const std::size_t validator : probe.asked) pairs.push_back({i, validator});
   }
-  co_await in_parallel(rig_.loop, pairs.size(), questions_at_once,
+  co_await in_parallel(rig_.loop, pairs.size(), queries_at_once,
                        [&](std::size_t i) { return collect(probes_[pairs[i].probe], pairs[i].validator); });
 }
 
@@ -121,7 +121,7 @@ Task<void> Prober::ask_for_second_votes(std::size_t from, std::size_t to) {
   std::vector<Pair> pairs;
   for (std::size_t i = from; i < to; ++i)
     for (const std::size_t validator : probes_[i].voted) pairs.push_back({i, validator});
-  co_await in_parallel(rig_.loop, pairs.size(), questions_at_once,
+  co_await in_parallel(rig_.loop, pairs.size(), queries_at_once,
                        [&](std::size_t i) { return ask_again(probes_[pairs[i].probe], pairs[i].validator); });
 }
 
@@ -141,7 +141,7 @@ Task<void> Prober::ask_again(Probe& probe, std::size_t validator) {
 }
 
 Task<void> Prober::finish() {
-  co_await in_parallel(rig_.loop, probes_.size(), questions_at_once,
+  co_await in_parallel(rig_.loop, probes_.size(), queries_at_once,
                        [this](std::size_t i) { return finish_one(probes_[i]); });
 }
 

@@ -19,7 +19,7 @@ constexpr Duration quiet_time_max = 600s;
 constexpr Duration catch_up_retry_delay = 50ms;
 constexpr std::size_t accounts_at_once = 16;
 
-Task<void> bring_up(Rig& rig, Uid account, MonotonicTime give_up, std::vector<std::string>& problems) {
+Task<void> catch_up(Rig& rig, Uid account, MonotonicTime give_up, std::vector<std::string>& problems) {
   while (true) {
     const auto agreeing = co_await rig.quorum->catch_up(account);
     if (agreeing && *agreeing == rig.quorum->size()) co_return;
@@ -43,12 +43,12 @@ Task<void> compare_with_book(Rig& rig, Uid account, const drills::DemoBook& book
 
 }  // namespace
 
-TempFolder::TempFolder() {
+TempDirectory::TempDirectory() {
   std::string name = (std::filesystem::temp_directory_path() / "zef-network-XXXXXX").string();
   ZEF_CHECK(::mkdtemp(name.data()) != nullptr);
   path_ = name;
 }
-TempFolder::~TempFolder() {
+TempDirectory::~TempDirectory() {
   std::error_code ignored;
   if (!kept_) std::filesystem::remove_all(path_, ignored);
 }
@@ -92,7 +92,7 @@ Task<drills::NetworkCheck> settle_and_compare(Rig& rig, const drills::DemoBook& 
   const std::vector<Uid> accounts = book.accounts();
   const MonotonicTime give_up = rig.loop.now() + catch_up_time_max;
   co_await in_parallel(rig.loop, accounts.size(), accounts_at_once,
-                       [&](std::size_t i) { return bring_up(rig, accounts[i], give_up, problems); });
+                       [&](std::size_t i) { return catch_up(rig, accounts[i], give_up, problems); });
   if (!co_await drills::wait_until_quiet(*rig.quorum, quiet_time_max))
     problems.emplace_back("effects or fees are still under way, or validators have executed different numbers");
   auto check = co_await drills::check_network(*rig.quorum, protocol::supply_of(rig.network->genesis()), accounts);

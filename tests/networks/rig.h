@@ -20,12 +20,12 @@
 namespace zef::networks {
 
 // A folder of its own, removed with everything in it unless it is to be kept.
-class TempFolder {
+class TempDirectory {
  public:
-  TempFolder();
-  ~TempFolder();
-  TempFolder(const TempFolder&) = delete;
-  TempFolder& operator=(const TempFolder&) = delete;
+  TempDirectory();
+  ~TempDirectory();
+  TempDirectory(const TempDirectory&) = delete;
+  TempDirectory& operator=(const TempDirectory&) = delete;
   void keep() { kept_ = true; }
   [[nodiscard]] const std::filesystem::path& path() const { return path_; }
 

@@ -37,10 +37,10 @@ Task<bool> stopped(Rig& rig) {
 }
 
 TEST(Signers, are_killed_and_start_again_and_payments_go_on) {
-  const TempFolder folder;
+  const TempDirectory directory;
   localnet::LocalNetworkOptions options = small_network(users);
   options.signer = true;
-  const auto opened = Rig::open(folder.path() / "net", options);
+  const auto opened = Rig::open(directory.path() / "net", options);
   ASSERT_TRUE(opened) << opened.error().message;
   Rig& rig = **opened;
   const auto started = net::run_flow(rig.loop, rig.network->start());

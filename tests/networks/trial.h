@@ -28,10 +28,10 @@ struct TrialFlags {
 // `options_in` says which network, told the folder.
 template <class Test, class Flags, class Options>
 int run_trial(std::string_view program, const Flags& flags, Options options_in) {
-  TempFolder folder;
-  if (flags.keep) folder.keep();
-  terminal::print_err(fmt::format("seed {}; the network is in {}\n", flags.seed, folder.path().string()));
-  auto rig = Rig::open(folder.path() / "net", options_in(folder.path()));
+  TempDirectory directory;
+  if (flags.keep) directory.keep();
+  terminal::print_err(fmt::format("seed {}; the network is in {}\n", flags.seed, directory.path().string()));
+  auto rig = Rig::open(directory.path() / "net", options_in(directory.path()));
   const auto started = rig ? net::run_flow((*rig)->loop, (*rig)->network->start()) : std::unexpected(rig.error());
   if (!started) {
     terminal::print_err(started.error().message + "\n");
@@ -41,7 +41,7 @@ int run_trial(std::string_view program, const Flags& flags, Options options_in) 
   const bool held = net::run_flow((*rig)->loop, test.run());
   for (const std::string& problem : test.problems()) terminal::print_err("FAILED: " + problem + "\n");
   if (!held) terminal::print_err(fmt::format("the same once more: {} --seed {} --keep\n", program, flags.seed));
-  terminal::print_json(test.figures());
+  terminal::print_json(test.metrics());
   return held ? 0 : 1;
 }
 

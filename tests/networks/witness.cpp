@@ -12,9 +12,9 @@ namespace {
 using namespace std::chrono_literals;
 using namespace protocol;
 
-constexpr std::size_t questions_at_once = 32;
+constexpr std::size_t queries_at_once = 32;
 constexpr std::size_t problems_max = 50;
-constexpr Duration question_time = 5s;
+constexpr Duration query_timeout = 5s;
 constexpr Duration retry_delay = 50ms;
 
 class WitnessedConnection final : public net::Connection {
@@ -73,7 +73,7 @@ void Witness::problem(std::string what) {
   if (problems_.size() < problems_max) problems_.push_back(std::move(what));
 }
 void Witness::lost(std::string what) {
-  ++figures_.lost;
+  ++metrics_.lost;
   problem(std::move(what));
 }
 
@@ -95,9 +95,9 @@ void Witness::saw_vote(std::size_t validator, const Vote& vote) {
   const Hash hash = hash_of(network_->id, *request);
   auto& votes = promises_[validator][request->account].votes;
   const auto [known, is_new] = votes.emplace(request->sequence_number.value(), hash);
-  ++figures_.votes_checked;
+  ++metrics_.votes_checked;
   if (is_new || known->second == hash) return;
-  ++figures_.second_votes;
+  ++metrics_.second_votes;
   problem(fmt::format("validator {} voted twice for account {}, number {}", validator, request->account.text(),
                       request->sequence_number.value()));
 }
@@ -123,58 +123,58 @@ SequenceNumber Witness::acknowledged(std::size_t validator, const Uid& account) 
 // ---- checking
 
 Task<bool> Witness::check(client::QuorumDriver& quorum, Duration limit) {
-  std::vector<Question> questions;
+  std::vector<WaitingQuery> queries;
   for (std::size_t validator = 0; validator < promises_.size(); ++validator)
-    for (const auto& [account, promise] : promises_[validator]) questions.push_back({validator, account});
+    for (const auto& [account, promise] : promises_[validator]) queries.push_back({validator, account});
   bool all_answered = true;
   const MonotonicTime give_up = quorum.executor().now() + limit;
-  co_await in_parallel(quorum.executor(), questions.size(), questions_at_once,
-                       [&](std::size_t i) { return check_one(quorum, questions[i], give_up, all_answered); });
+  co_await in_parallel(quorum.executor(), queries.size(), queries_at_once,
+                       [&](std::size_t i) { return check_one(quorum, queries[i], give_up, all_answered); });
   co_return all_answered;
 }
 
-Task<void> Witness::check_one(client::QuorumDriver& quorum, Question question, MonotonicTime give_up,
+Task<void> Witness::check_one(client::QuorumDriver& quorum, WaitingQuery query, MonotonicTime give_up,
                               bool& all_answered) {
   while (true) {
     // What was promised before the question left must stand in the answer; more may be promised meanwhile.
-    const Promise before = promises_[question.validator][question.account];
+    const Promise before = promises_[query.validator][query.account];
     client::Nonce nonce;
     quorum.rng().fill(nonce.bytes);
-    auto state = co_await quorum.validator(question.validator).account(question.account, nonce, question_time);
+    auto state = co_await quorum.validator(query.validator).account(query.account, nonce, query_timeout);
     if (state) {
-      compare(question, before, *state);
+      compare(query, before, *state);
       co_return;
     }
     const auto* refusal = std::get_if<Refusal>(&state.error());
     if (refusal != nullptr &&
         (std::holds_alternative<NotFound>(*refusal) || std::holds_alternative<InactiveAccount>(*refusal))) {
-      lost(fmt::format("validator {} has forgotten account {}", question.validator, question.account.text()));
+      lost(fmt::format("validator {} has forgotten account {}", query.validator, query.account.text()));
       co_return;
     }
     if (quorum.executor().now() >= give_up) {
       all_answered = false;
-      problem(fmt::format("validator {} does not answer about account {}: {}", question.validator,
-                          question.account.text(), client::describe_validator_error(state.error())));
+      problem(fmt::format("validator {} does not answer about account {}: {}", query.validator, query.account.text(),
+                          client::describe_validator_error(state.error())));
       co_return;
     }
     co_await sleep_for(quorum.executor(), retry_delay);
   }
 }
 
-void Witness::compare(const Question& question, const Promise& before, const AccountState& now) {
-  ++figures_.executions_checked;
+void Witness::compare(const WaitingQuery& query, const Promise& before, const AccountState& now) {
+  ++metrics_.executions_checked;
   if (now.next < before.next)
     return lost(fmt::format("validator {} acknowledged operation {} of account {} and now stands at {}",
-                            question.validator, before.next.value() - 1, question.account.text(), now.next.value()));
+                            query.validator, before.next.value() - 1, query.account.text(), now.next.value()));
   if (before.next.value() > 0 && now.next == before.next && now.head != before.head)
-    return lost(fmt::format("validator {} has another head for account {} at {} than before", question.validator,
-                            question.account.text(), now.next.value()));
+    return lost(fmt::format("validator {} has another head for account {} at {} than before", query.validator,
+                            query.account.text(), now.next.value()));
   const auto vote = before.votes.find(now.next.value());
   if (vote != before.votes.end()) {
-    ++figures_.votes_checked;
+    ++metrics_.votes_checked;
     if (now.pending != vote->second)
-      lost(fmt::format("validator {} voted for account {}, number {}, and now shows {} as pending", question.validator,
-                       question.account.text(), now.next.value(), now.pending ? "another request" : "nothing"));
+      lost(fmt::format("validator {} voted for account {}, number {}, and now shows {} as pending", query.validator,
+                       query.account.text(), now.next.value(), now.pending ? "another request" : "nothing"));
   }
 }
 

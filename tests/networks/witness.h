@@ -22,7 +22,7 @@ namespace zef::networks {
 
 class Witness {
  public:
-  struct Figures {
+  struct Metrics {
     std::uint64_t votes_checked = 0;
     std::uint64_t executions_checked = 0;
     std::uint64_t second_votes = 0;
@@ -39,7 +39,7 @@ class Witness {
   // What the validator has acknowledged of the account: its next number.
   [[nodiscard]] protocol::SequenceNumber acknowledged(std::size_t validator, const protocol::Uid& account) const;
 
-  [[nodiscard]] const Figures& figures() const { return figures_; }
+  [[nodiscard]] const Metrics& metrics() const { return metrics_; }
   [[nodiscard]] const std::vector<std::string>& problems() const { return problems_; }
 
  private:
@@ -49,22 +49,22 @@ class Witness {
     protocol::SequenceNumber next;                  // acknowledged
     protocol::Hash head;
   };
-  struct Question {
+  struct WaitingQuery {
     std::size_t validator;
     Uid account;
   };
 
   void saw_vote(std::size_t validator, const protocol::Vote& vote);
   void saw_state(std::size_t validator, const protocol::AccountState& state);
-  Task<void> check_one(client::QuorumDriver& quorum, Question question, MonotonicTime give_up, bool& all_answered);
-  void compare(const Question& question, const Promise& before, const protocol::AccountState& now);
+  Task<void> check_one(client::QuorumDriver& quorum, WaitingQuery query, MonotonicTime give_up, bool& all_answered);
+  void compare(const WaitingQuery& query, const Promise& before, const protocol::AccountState& now);
   void problem(std::string what);
   void lost(std::string what);
 
   const protocol::Network* network_;
   std::vector<std::map<Uid, Promise>> promises_;                  // of each validator
   std::map<Uid, std::map<std::uint64_t, protocol::Hash>> heads_;  // by `next`
-  Figures figures_;
+  Metrics metrics_;
   std::vector<std::string> problems_;
 };
 
