@@ -97,7 +97,7 @@ class Draft {
     if (random_.pick(3) != 0) entry.row = mixed;
   }
 
-  // Gives each shelf a new table, and a book with what it lacks. Shards without a shelf get one.
+  // Gives each book set a new table, and a book with what it lacks. Shards without a book set get one.
   [[nodiscard]] Publication added_to(Publication publication, std::uint64_t seen) const {
     const books::Head& head = publication.head;
     for (std::uint32_t group = 0; group < ledger::group_count; ++group) {
@@ -256,7 +256,7 @@ std::uint64_t Staller::next_seen(std::uint64_t seen, std::uint64_t newest) {
   std::unreachable();
 }
 
-// One book gets another hash, and may give its last chapter or that chapter's credits to a new book.
+// One book gets another hash, and may give its last account segment or that account segment's credits to a new book.
 void Staller::repack_books(BookSetContent& book_set) {
   if (book_set.books.empty()) return;
   const auto book = book_set.books.begin() + static_cast<std::ptrdiff_t>(random_.pick(book_set.books.size()));
@@ -277,7 +277,7 @@ void Staller::repack_books(BookSetContent& book_set) {
   book_set.books.insert(book + 1, std::move(second));
 }
 
-// The table gets another hash through a row of a shard that is on another shelf, as after a migration.
+// The table gets another hash through a row of a shard that is on another book set, as after a migration.
 void Staller::repack_table(BookSetContent& book_set, std::size_t group) {
   constexpr int attempts_max = 64;
   if (!book_set.table) return;

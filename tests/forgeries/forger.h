@@ -22,7 +22,7 @@ struct Forgery {
 // Makes further heads with the same claims: empty ones, other `seen`, repacked files, and one shard at a time.
 class Staller {
  public:
-  // `is_honest`: only as an honest validator may. `account`: its shelf is changed most often.
+  // `is_honest`: only as an honest validator may. `account`: its book set is changed most often.
   Staller(sim::SimRng random, bool is_honest, const Uid& account);
 
   // Turns the publication of head `newest` into the next one.

@@ -87,7 +87,7 @@ std::optional<Publication> Mutator::apply(std::vector<Edit> edits) const {
   return decoded ? std::optional(std::move(*decoded)) : std::nullopt;
 }
 
-// Each row shows the end of the history that the shelf now tells.
+// Each row shows the end of the history that the book set now tells.
 void Mutator::fit_rows(BookSetContent& book_set) const {
   if (!book_set.table) return;
   for (books::AccountRow& row : book_set.table->rows) {
@@ -144,7 +144,7 @@ Forgery Mutator::forge(std::uint64_t seed) {
       // Most fields are inside certificates, where any change breaks a signature.
       if (below(2) == 0)
         while (!field->first.starts_with("chapters[]") && !field->first.starts_with("rows[]") &&
-               !field->first.starts_with("received[]") && !field->first.starts_with("shelves[]") &&
+               !field->first.starts_with("received[]") && !field->first.starts_with("book_sets[]") &&
                !field->first.starts_with("books[]") && !field->first.starts_with("table[]"))
           field = std::next(by_field_.begin(), static_cast<std::ptrdiff_t>(below(by_field_.size())));
       std::ranges::move(change(field->second[below(field->second.size())], field->second), std::back_inserter(edits));

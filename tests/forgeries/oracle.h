@@ -19,7 +19,7 @@ class Oracle {
   void rewind(std::uint64_t head) { heads_.resize(std::min(head, newest())); }
   [[nodiscard]] std::uint64_t newest() const { return heads_.size(); }
 
-  // The greatest number of times that one shard's shelf has changed since. A head that changes none counts for all.
+  // The greatest number of times that one shard's book set has changed since. A head that changes none counts for all.
   [[nodiscard]] std::uint64_t age(std::uint64_t head) const;
   // The head names another version, network or validator, so the key does not vouch for it.
   [[nodiscard]] bool is_foreign(std::uint64_t head) const { return at(head).is_foreign; }
@@ -54,7 +54,7 @@ class Oracle {
     Catalogs catalogs;
     std::array<std::shared_ptr<const Stories>, ledger::group_count> groups;  // unchanged ones are shared between heads
     std::map<Uid, const Story*> stories;                                     // in `groups`
-    std::array<std::uint32_t, protocol::shard_count> changes{};  // of each shard's shelf, since the first head
+    std::array<std::uint32_t, protocol::shard_count> changes{};  // of each shard's book set, since the first head
     std::string regression;
     bool is_foreign = false;
 

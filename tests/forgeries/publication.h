@@ -34,7 +34,7 @@ struct BookSetContent {
       codec::fields<&BookSetContent::shards, &BookSetContent::seen, &BookSetContent::books, &BookSetContent::table>;
 };
 struct CatalogContent {
-  books::Catalog catalog;  // its own shelves are ignored
+  books::Catalog catalog;  // its own book sets are ignored
   std::vector<BookSetContent> book_sets;
   static constexpr auto fields = codec::fields<&CatalogContent::catalog, &CatalogContent::book_sets>;
 };
@@ -44,7 +44,7 @@ struct Publication {
   codec::Bounded<std::optional<CatalogContent>, ledger::group_count, ledger::group_count> catalogs;
   static constexpr auto fields = codec::fields<&Publication::head, &Publication::catalogs>;
 
-  // All shelves, of a const or a mutable publication.
+  // All book sets, of a const or a mutable publication.
   template <class Self>
   [[nodiscard]] static auto book_sets_of(Self& self) {
     std::vector<decltype(&self.catalogs[0]->book_sets[0])> all;
@@ -55,7 +55,7 @@ struct Publication {
   }
 };
 
-// The order of chapters and rows in their files.
+// The order of account segments and rows in their files.
 inline constexpr auto file_order = [](const auto& entry) {
   return std::pair(protocol::shard_of(entry.account), entry.account);
 };
@@ -66,7 +66,7 @@ inline constexpr auto file_order = [](const auto& entry) {
 [[nodiscard]] std::vector<Publication> read_publications(const TestNetwork& net, const store::MemoryState& certified,
                                                          const store::MemoryState& states);
 
-using Catalogs = std::array<books::Catalog, ledger::group_count>;  // an unpublished group has no shelves
+using Catalogs = std::array<books::Catalog, ledger::group_count>;  // an unpublished group has no book sets
 
 // The public directory of one validator.
 class Source {

@@ -28,7 +28,7 @@ class CopiedWallet {
     std::uint64_t frozen = 0;      // payments that were never done
   };
 
-  // Makes the folders beside the network's, with one genesis account of a network without a wallet.
+  // Makes the directories beside the network's, with one genesis account of a network without a wallet.
   CopiedWallet(Rig& rig, std::uint64_t account, std::uint64_t seed);
 
   // Returns when both copies have paid.

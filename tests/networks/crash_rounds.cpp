@@ -36,7 +36,7 @@ constexpr Duration check_time_max = 600s;
 
 struct Flags : TrialFlags {
   std::uint64_t rounds = 20;
-  std::string store;  // a part of its own in it; empty: in the folder
+  std::string store;  // a part of its own in it; empty: in the directory
   bool slow = false;
 };
 

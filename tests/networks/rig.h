@@ -1,4 +1,4 @@
-// What the tests of this folder share: a network of real processes in a folder, and an honest client of it, whose
+// What the tests of this directory share: a network of real processes in a directory, and an honest client of it, whose
 // connections a witness listens to.
 //
 // Thread rule: the main thread. Members end in the opposite order: first the client, then the processes.
@@ -19,7 +19,7 @@
 
 namespace zef::networks {
 
-// A folder of its own, removed with everything in it unless it is to be kept.
+// A directory of its own, removed with everything in it unless it is to be kept.
 class TempDirectory {
  public:
   TempDirectory();

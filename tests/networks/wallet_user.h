@@ -17,7 +17,7 @@ namespace zef::networks {
 
 class WalletUser {
  public:
-  // Makes the wallet file in the network's folder, with one genesis account of a network without a wallet.
+  // Makes the wallet file in the network's directory, with one genesis account of a network without a wallet.
   WalletUser(Rig& rig, std::uint64_t account);
 
   // Pays, and is killed (-9) after that time if it has not ended by then.

@@ -312,7 +312,7 @@ TEST_F(Commands, servers_refuse_addresses_and_stores_that_make_no_sense) {
   EXPECT_EQ(run({"balancer", "--store", url, "--listen", "nowhere"}).status, 2);
   EXPECT_EQ(run({"balancer", "--store", "floppy:"}).status, 2);
   EXPECT_EQ(run({"balancer", "--store", ""}).status, 2);
-  EXPECT_EQ(run({"net", "up", "--dir", "/nowhere", "--store", ""}).status, 2);  // not into the folder instead
+  EXPECT_EQ(run({"net", "up", "--dir", "/nowhere", "--store", ""}).status, 2);  // not into the directory instead
   EXPECT_EQ(run({"balancer", "--store", "file://relative/path"}).status, 2);
   EXPECT_EQ(run({"balancer"}).status, 2);
 }

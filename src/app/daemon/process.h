@@ -89,7 +89,7 @@ class ServerRole {
                                                                       const std::filesystem::path& workers_file,
                                                                       const std::string& stateful_set);
 
-// Mutual TLS with the other processes of a validator, by NAME.pem and NAME.key in the folder, which also has ca.pem.
+// Mutual TLS with the other processes of a validator, by NAME.pem and NAME.key in the directory, which also has ca.pem.
 [[nodiscard]] Result<std::unique_ptr<net::Transport>> open_internal(net::Loop& loop,
                                                                     const std::filesystem::path& directory,
                                                                     const std::string& name);

@@ -17,7 +17,7 @@ namespace zef::daemon {
 
 class ServerLogs {
  public:
-  // Sets how this process logs, and who it is. Errors: io (the spool folder).
+  // Sets how this process logs, and who it is. Errors: io (the spool directory).
   [[nodiscard]] static Result<std::unique_ptr<ServerLogs>> open(const LogFlags& flags, log::Process who);
   ~ServerLogs();
   ServerLogs(const ServerLogs&) = delete;
@@ -38,7 +38,7 @@ class LogShipping {
   // Ships what has been logged, for at most two seconds, and then nothing more.
   [[nodiscard]] Task<> finish();
   // Runs the server; then what it logged comes into the store, its error included, if that is soon and it has started.
-  // Else it stays in the spool folder.
+  // Else it stays in the spool directory.
   [[nodiscard]] Task<Result<terminal::ExitCode>> around(Task<Result<terminal::ExitCode>> serve);
 
  private:

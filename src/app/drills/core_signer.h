@@ -1,4 +1,4 @@
-// `zef signer` in processes of its own, for the benchmark of one worker: its folder, its store, and the connection to it.
+// `zef signer` in processes of its own, for the benchmark of one worker: its directory, its store, and the connection to it.
 //
 // Thread rule: the loop's thread, which is the main thread.
 #pragma once

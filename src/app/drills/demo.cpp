@@ -1,4 +1,4 @@
-// Thread rule: the main thread. The folder is removed in the end if it is our own temporary one, the demo held and
+// Thread rule: the main thread. The directory is removed in the end if it is our own temporary one, the demo held and
 // nobody asked to keep it.
 #include "drills/demo.h"
 

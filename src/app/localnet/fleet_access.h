@@ -1,4 +1,4 @@
-// How a command gets to the workers of one validator: a local network's folder names everything, or the store and a
+// How a command gets to the workers of one validator: a local network's directory names everything, or the store and a
 // certificate do. Thread rule: the loop's thread.
 #pragma once
 
@@ -38,7 +38,7 @@ struct FleetAccess {
   std::string title;  // which validator, for people
   std::unique_ptr<store::ServerStore> store;
   std::unique_ptr<net::Transport> internal;
-  std::unique_ptr<controller::Driver> driver;  // if the flags, or the folder, name one
+  std::unique_ptr<controller::Driver> driver;  // if the flags, or the directory, name one
   std::unique_ptr<controller::Fleet> fleet;
 };
 

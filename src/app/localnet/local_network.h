@@ -1,4 +1,4 @@
-// A whole network on this machine: its folder (network_directory.h), and the processes of its validators as children of this one. What
+// A whole network on this machine: its directory (network_directory.h), and the processes of its validators as children of this one. What
 // `zef net up`, `zef demo`, `zef bench` and tests start.
 //
 // Processes: of each validator a balancer, a controller and the workers that the controller wants; a signer, if the
@@ -33,8 +33,8 @@ using LocalNetworkNews = std::function<void(const std::string& line)>;
 
 class LocalNetwork {
  public:
-  // Opens the network in the folder, or makes a new one if the folder is missing, empty, or holds one whose making was
-  // interrupted. Starts nothing. Errors: refused (the folder is something else; another process uses it),
+  // Opens the network in the directory, or makes a new one if the directory is missing, empty, or holds one whose making was
+  // interrupted. Starts nothing. Errors: refused (the directory is something else; another process uses it),
   // invalid_input (options that contradict it), corrupt, io.
   [[nodiscard]] static Result<std::unique_ptr<LocalNetwork>> open(net::Loop& loop, std::filesystem::path dir,
                                                                   const LocalNetworkOptions& options = {},

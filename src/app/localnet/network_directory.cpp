@@ -135,7 +135,7 @@ Result<void> apply_run_options(const LocalNetworkOptions& options, LocalNetworkS
   return {};
 }
 
-// ---- what is in the folder
+// ---- what is in the directory
 
 bool is_ours(std::string_view name) {
   constexpr std::string_view files[] = {"genesis.json", "genesis.bcs",   "network.json", "net.json",

@@ -1,7 +1,7 @@
-// The folder of a local network without its processes: making it, opening it, and where things are in it.
+// The directory of a local network without its processes: making it, opening it, and where things are in it.
 //
-// The folder:
-//   net.json                 settings and format version; written last: a folder without it was never used
+// The directory:
+//   net.json                 settings and format version; written last: a directory without it was never used
 //   genesis.json             (genesis.bcs with more than 10,000 accounts)
 //   network.json             where the balancers listen
 //   passphrase               0600, random: unlocks the validators' keys and the wallet
@@ -18,13 +18,13 @@
 //   validator-<i>/public/    what it publishes, if it does: certified/ and states/
 //   validator-<i>/workers    how many workers it shall have now: written by its controller, followed here
 //   validator-<i>/logs/      one file per process; spool/: what they have not shipped yet
-//   lock                     held while a process uses the folder
+//   lock                     held while a process uses the directory
 //
 // Accounts: 0 to N-1 are for users and hold `balance` each; N to N+V-1 are the reward accounts of the validators and
 // begin empty.
 //
 // Making one is cut short by nothing: the file "making" is there from the first step, net.json appears with the last.
-// A folder with "making" and without net.json was never used, so the next open() removes what was made and begins
+// A directory with "making" and without net.json was never used, so the next open() removes what was made and begins
 // again. No object store is touched before net.json exists.
 //
 // Thread rule: blocking; the main thread.
@@ -51,7 +51,7 @@ struct LocalNetworkOptions {
   std::optional<std::uint64_t> workers_max;          // at most: `workers`
   std::optional<std::uint64_t> accounts;             // for users: 100
   std::optional<std::uint64_t> balance;              // of each of them: 1,000,000,000
-  std::optional<std::string> store;                  // "": in the folder; "file:///base": base/validator-<i>
+  std::optional<std::string> store;                  // "": in the directory; "file:///base": base/validator-<i>
   std::optional<protocol::FeeSchedule> fees;         // default_fees()
   std::optional<std::uint64_t> fee_period_ms;        // 10,000
   std::optional<std::uint64_t> flush_delay_ms;       // of the workers' logs: 2

@@ -1,4 +1,4 @@
-// A temporary folder of one run, and a place of its own in a store that was asked for: both are removed at the end, as
+// A temporary directory of one run, and a place of its own in a store that was asked for: both are removed at the end, as
 // far as they are files.
 #pragma once
 
@@ -27,7 +27,7 @@ class ScratchDirectory {
 
  private:
   std::filesystem::path path_;
-  std::filesystem::path store_;  // of ours, in a folder that was asked for
+  std::filesystem::path store_;  // of ours, in a directory that was asked for
 };
 
 }  // namespace zef::localnet

@@ -1,6 +1,6 @@
-// Whole files in and out, and folders.
+// Whole files in and out, and directories.
 //
-// Writing is atomic and durable: a fresh file beside it, synced, renamed, and the folder synced. Thread rule: blocking;
+// Writing is atomic and durable: a fresh file beside it, synced, renamed, and the directory synced. Thread rule: blocking;
 // any thread.
 #pragma once
 
@@ -18,9 +18,9 @@ namespace zef::files {
 [[nodiscard]] Result<Bytes> read_file(const std::filesystem::path& path, std::uint64_t size_max);
 // Replaces the file.
 [[nodiscard]] Result<void> write_file(const std::filesystem::path& path, ByteView content, ::mode_t mode = 0644);
-// What was made, renamed or removed in the folder of this file is on disk when this returns.
+// What was made, renamed or removed in the directory of this file is on disk when this returns.
 [[nodiscard]] Result<void> sync_directory_of(const std::filesystem::path& path);
-// Makes the folder (0700) and its parents.
+// Makes the directory (0700) and its parents.
 [[nodiscard]] Result<void> make_directory(const std::filesystem::path& path);
 // The last line of a text file that is not empty, from an offset on; "" if there is none.
 [[nodiscard]] std::string last_line(const std::filesystem::path& path, std::uint64_t from);

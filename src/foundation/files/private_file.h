@@ -17,7 +17,7 @@ namespace zef::files {
 // For reading; `refused` if it is no private file.
 [[nodiscard]] Result<Descriptor> open_private_file(const std::filesystem::path& path);
 
-// Creates the file with mode 0600, synced with its folder when this returns; `refused` if something is there already.
+// Creates the file with mode 0600, synced with its directory when this returns; `refused` if something is there already.
 [[nodiscard]] Result<void> write_private_file(const std::filesystem::path& path, ByteView content);
 
 }  // namespace zef::files

@@ -31,11 +31,11 @@ struct CertificateOptions {
   std::chrono::days valid{3650};
 };
 
-// Makes the folder (0700) and the authority in it. An authority that exists is kept.
+// Makes the directory (0700) and the authority in it. An authority that exists is kept.
 [[nodiscard]] Result<void> make_internal_ca(const std::filesystem::path& dir);
 
 // Makes a certificate for a process (its name: letters, digits, '.', '-', at most 63), signed by the authority in the
-// folder, for both sides of a connection. One that exists is kept unless it is to be renewed.
+// directory, for both sides of a connection. One that exists is kept unless it is to be renewed.
 [[nodiscard]] Result<TlsFiles> make_node_certificate(const std::filesystem::path& dir, std::string_view name,
                                                      const CertificateOptions& options = {});
 

@@ -47,9 +47,10 @@ Result<void> FileDirectory::prepare() {
   for (std::size_t slash = path_.find('/', 1);; slash = path_.find('/', slash + 1)) {
     const std::string part = path_.substr(0, slash);
     const bool made = ::mkdir(part.c_str(), 0700) == 0;
-    if (!made && errno != EEXIST && not_made == 0) not_made = errno;  // matters only if the folder is not there at last
+    if (!made && errno != EEXIST && not_made == 0)
+      not_made = errno;  // matters only if the directory is not there at last
     if (options_.fsync) {
-      // Also above folders that exist: another process may have made them a moment ago.
+      // Also above directories that exist: another process may have made them a moment ago.
       const std::filesystem::path above = std::filesystem::path(part).parent_path();
       const files::Descriptor parent(::open(above.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
       if (made && (!parent.valid() || ::fsync(parent.get()) != 0)) {
@@ -90,7 +91,7 @@ Result<void> FileDirectory::prepare() {
   if (!locks_.valid()) return problem("open", lock_directory);
   FileStage::create_all(locks_);
   remove_old_temps();
-  // A folder that cannot be written is told now, not at the first vote.
+  // A directory that cannot be written is told now, not at the first vote.
   if (const auto temp = write_temp({}); !temp) return std::unexpected(to_error(temp.error()));
   return {};
 }
@@ -194,7 +195,7 @@ StoreResult<std::optional<files::Descriptor>> FileDirectory::link_temp(const Tem
       if (errno == EEXIST) return std::nullopt;
       if (errno == EPERM || errno == EOPNOTSUPP) return std::unexpected(no_hard_links(path_));
       if (errno != ENOENT) return std::unexpected(failed(errno, "create", location));
-      // Somebody removed the folder (or our unfinished file): it is made again.
+      // Somebody removed the directory (or our unfinished file): it is made again.
       directory = std::unexpected(failed(ENOENT, "create", location));
       forget_open_directories();
     }

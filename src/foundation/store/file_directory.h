@@ -1,16 +1,16 @@
-// A local folder as an object store, in blocking calls; FileStore gives them to its threads.
+// A local directory as an object store, in blocking calls; FileStore gives them to its threads.
 //
 // An object is a plain file, so that any tool can read it, unless append() put it into a pack (file_directory_packs.cpp).
-// Where it lies is told in file_layout.h. A key cannot also be the folder of another key. Names that no key can have
+// Where it lies is told in file_layout.h. A key cannot also be the directory of another key. Names that no key can have
 // are ours: ~tmp, ~new or ~work for files being written, ~lock for locks, groups and packs.
 //
-// Several processes may use one folder at the same time (one machine; not NFS). Why that is safe:
+// Several processes may use one directory at the same time (one machine; not NFS). Why that is safe:
 //   - a file is complete and on disk before it gets its name, and is never written again; readers see whole objects;
 //   - link() creates a name only if it is free: put_if_absent;
 //   - put_if_match and del hold the key's stage (file_stage.h) from the comparison to the rename, and any other writer
 //     needs the name to be free. A frozen process loses its stage after a short wait;
-//   - a group goes with its last object. Who puts a name into it does so through the open folder whose own name is on
-//     disk, not by its path: if that folder was removed this fails, and begins again;
+//   - a group goes with its last object. Who puts a name into it does so through the open directory whose own name is on
+//     disk, not by its path: if that directory was removed this fails, and begins again;
 //   - a tag is the SHA-256 of the contents. Values that are compared and set carry a nonce, so a tag never comes back.
 // Durability. A call that reports an object first makes sure that the object is on disk ("settled",
 // file_directory_syncs.cpp); only list() does not. A deletion is not synced: a power cut may undo it. A kill -9 leaves at
@@ -52,12 +52,12 @@ struct DirectoryOptions {
   std::chrono::seconds temp_age_max{3600};                 // older unfinished files are removed by open()
   std::chrono::milliseconds lock_wait_max{10'000};         // then `unavailable`: an earlier release holds the lock file
   std::chrono::milliseconds rival_wait{200};               // then a process that is in the way counts as frozen
-  std::uint64_t object_size_max = store::object_size_max;  // a larger file in the folder is `corrupt`
+  std::uint64_t object_size_max = store::object_size_max;  // a larger file in the directory is `corrupt`
 };
 
 class FileDirectory {
  public:
-  // Creates the folder and its parents if they do not exist. `path` must be absolute.
+  // Creates the directory and its parents if they do not exist. `path` must be absolute.
   static Result<std::unique_ptr<FileDirectory>> open(const std::string& path, DirectoryOptions options);
 
   StoreResult<PutIfAbsent> put_if_absent(const std::string& key, ByteView bytes);
@@ -95,9 +95,9 @@ class FileDirectory {
   };
   struct OpenDirectory {
     files::Descriptor fd;
-    bool flat_beside = false;  // a group, and objects lay flat in the folder around it
+    bool flat_beside = false;  // a group, and objects lay flat in the directory around it
   };
-  // Shared with the cache of open folders, which other threads may empty.
+  // Shared with the cache of open directories, which other threads may empty.
   using SharedDirectory = std::shared_ptr<const OpenDirectory>;
 
   FileDirectory(std::string path, DirectoryOptions options) : path_(std::move(path)), options_(options) {}
@@ -106,7 +106,7 @@ class FileDirectory {
   void remove_old_temps();
   [[nodiscard]] StoreError failed(int error, std::string_view doing, std::string_view name) const;
   StoreResult<Temp> write_temp(ByteView bytes, unsigned extra_mode = 0);
-  // Gives the file its name in the folder that is returned; nothing if the name is taken, or if a pack holds the
+  // Gives the file its name in the directory that is returned; nothing if the name is taken, or if a pack holds the
   // key `unless_packed`.
   StoreResult<std::optional<files::Descriptor>> link_temp(const Temp& temp, const std::string& location,
                                                           const std::string& unless_packed = "");
@@ -137,7 +137,7 @@ class FileDirectory {
   // Opens the last part of `path`, which is created if necessary and has a durable name.
   StoreResult<files::Descriptor> make_directory(const files::Descriptor& parent, const std::string& path);
   StoreResult<SharedDirectory> open_shared(const std::string& dir);
-  // A folder that exists, and will after a power cut. Names are put into it by this descriptor only.
+  // A directory that exists, and will after a power cut. Names are put into it by this descriptor only.
   StoreResult<files::Descriptor> open_for_names(const std::string& directory);
   void forget_open_directories();
 

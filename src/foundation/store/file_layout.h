@@ -1,4 +1,4 @@
-// Where the objects of a local folder lie. Pure, but for choose_layout(); any thread.
+// Where the objects of a local directory lie. Pure, but for choose_layout(); any thread.
 //
 // A key is numbered if its last part is 16 lower-case hexadecimal digits: slots of logs and blocks of archives, of
 // which there may be millions side by side. Three layouts:
@@ -10,12 +10,12 @@
 //   packed    as grouped, but appended objects share a pack (file_pack.h), a file for 256 successive numbers: the key
 //             above is object 0x40 of workers/w/log/~00000000000f42.pack.
 //
-// Whether a store is flat is told by one name in its root, ~tmp: a folder means flat, a file means grouped. Both
+// Whether a store is flat is told by one name in its root, ~tmp: a directory means flat, a file means grouped. Both
 // kinds of process make that name before anything else, and one name can be made only once. So:
-//   - processes of earlier versions and of this one on one folder agree on flat;
-//   - an earlier version cannot open a grouped store: it needs ~tmp to be a folder;
+//   - processes of earlier versions and of this one on one directory agree on flat;
+//   - an earlier version cannot open a grouped store: it needs ~tmp to be a directory;
 //   - a flat store becomes grouped when its ~tmp is removed and a process of this version starts. Whoever still has it
-//     open as flat cannot write any more: all that it writes begins as a file in that folder, which is gone.
+//     open as flat cannot write any more: all that it writes begins as a file in that directory, which is gone.
 // Hence nobody creates at a numbered key's path while somebody creates in groups. What was seen absent there stays
 // absent, so to look there first and then to create the name in the group creates each key once. A power cut could
 // bring back what was deleted there, so its absence is on disk before the name is created (FileDirectory::open_for_names).
@@ -35,20 +35,20 @@
 
 namespace zef::store {
 
-// Every folder that a store has been opened in has this entry.
+// Every directory that a store has been opened in has this entry.
 inline constexpr const char* layout_marker = "~tmp";
 // The directory of lock files and stages (file_stage.h).
 inline constexpr const char* lock_directory = "~lock";
 
 enum class DirectoryLayout : std::uint8_t { flat, grouped, packed };
 
-// The layout of the store in this folder, which it gets now if it has none. Else what errno said.
+// The layout of the store in this directory, which it gets now if it has none. Else what errno said.
 [[nodiscard]] std::expected<DirectoryLayout, int> choose_layout(const files::Descriptor& root);
 
 // The marker (~tmp or ~new) that an earlier version has made as a directory in a store of a later layout, or nullptr.
 [[nodiscard]] const char* outdated_marker(const files::Descriptor& root, DirectoryLayout layout);
 
-// The folder for files being written.
+// The directory for files being written.
 [[nodiscard]] const char* temp_directory_of(DirectoryLayout layout);
 
 // Paths below the root at which a key's object may be; a new one gets the first.

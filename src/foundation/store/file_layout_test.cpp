@@ -1,4 +1,4 @@
-// Where objects lie, that folders of earlier versions go on, and that no key ever has two objects.
+// Where objects lie, that directories of earlier versions go on, and that no key ever has two objects.
 
 #include "store/file_layout.h"
 
@@ -28,7 +28,7 @@ using User = testing::DirectoryUser;
 
 std::string slot(std::uint64_t number) { return fmt::format("workers/w/log/{:016x}", number); }
 
-// As earlier versions left it: every object at its key's path, and ~tmp a folder.
+// As earlier versions left it: every object at its key's path, and ~tmp a directory.
 void write_flat(const std::string& store, const std::string& key, std::string_view text) {
   const fs::path path = fs::path(store) / key;
   fs::create_directories(store + "/~tmp");
@@ -98,7 +98,7 @@ TEST(FileLayout, an_earlier_version_cannot_open_a_folder_with_groups) {
   const TempDirectory directory;
   const std::string path = directory / "bucket";
   const User user(path);
-  // All that it does before its first write: it makes ~tmp, and opens it as a folder.
+  // All that it does before its first write: it makes ~tmp, and opens it as a directory.
   EXPECT_EQ(::mkdir((path + "/~tmp").c_str(), 0700), -1);
   EXPECT_EQ(errno, EEXIST);
   EXPECT_EQ(::open((path + "/~tmp").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC), -1);

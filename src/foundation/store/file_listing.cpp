@@ -51,13 +51,13 @@ class Page {
   Page(const ListedStore& store, const std::string& prefix, const std::string& start_after, std::size_t limit)
       : store_(store), root_(store.root), prefix_(prefix), start_after_(start_after), limit_(limit) {}
 
-  // Adds the keys below a folder, which come after all that the page has.
+  // Adds the keys below a directory, which come after all that the page has.
   std::optional<StoreError> add_directory(const std::string& directory);
   std::vector<std::string> take() { return std::move(keys_); }
 
  private:
   struct Names {
-    std::vector<std::string> plain;   // files, and folders with their slash, in the byte order of whole keys
+    std::vector<std::string> plain;   // files, and directories with their slash, in the byte order of whole keys
     std::vector<std::string> groups;  // in order
     std::vector<std::string> packs;   // in order
   };

@@ -15,7 +15,7 @@
 namespace zef::store {
 namespace {
 
-// A folder that is opened, and so created, only when a call needs it. Any thread.
+// A directory that is opened, and so created, only when a call needs it. Any thread.
 class LateDirectory {
  public:
   LateDirectory(std::string path, const DirectoryOptions& options) : path_(std::move(path)), options_(options) {}
@@ -38,7 +38,7 @@ class LateDirectory {
     return directory_.get();
   }
 
-  // False once the folder is open and has a layout without packs. Never blocks.
+  // False once the directory is open and has a layout without packs. Never blocks.
   [[nodiscard]] bool may_pack() const { return may_pack_; }
 
  private:
@@ -146,7 +146,7 @@ class FileStore final : public ObjectStore {
     });
   }
 
-  // `of_empty_store`: the outcome while the folder is no store; nothing if the call makes it one.
+  // `of_empty_store`: the outcome while the directory is no store; nothing if the call makes it one.
   template <class T, class Call>
   Task<StoreResult<T>> in_directory(std::string key, std::optional<T> of_empty_store, Call call) {
     return on_thread<T>([late = directory_.get(), key = std::move(key), of_empty_store = std::move(of_empty_store),
@@ -178,7 +178,7 @@ class FileStore final : public ObjectStore {
   std::unique_ptr<LateDirectory> directory_;
   std::mutex appends_mutex_;
   Appends appends_;
-  // Last: their threads end before the folder goes.
+  // Last: their threads end before the directory goes.
   BlockingPool pool_;
   std::optional<BlockingPool> appender_;
 };

@@ -1,5 +1,5 @@
-// The file provider: an object store in a local folder, the embedded default. See file_directory.h for the layout, for why
-// several processes may share a folder, and for what survives what.
+// The file provider: an object store in a local directory, the embedded default. See file_directory.h for the layout, for why
+// several processes may share a directory, and for what survives what.
 //
 // Thread rule: the store and its tasks belong to one executor; disk calls run on `threads` threads of its own, and
 // appends on one more; their outcomes are posted.

@@ -1,4 +1,4 @@
-// What a durable write, a compare-and-set and a read cost on the folder of TMPDIR: the floor under the worker's log.
+// What a durable write, a compare-and-set and a read cost on the directory of TMPDIR: the floor under the worker's log.
 
 #include "store/file_store.h"
 
@@ -89,7 +89,7 @@ void get(benchmark::State& state) {
 }
 BENCHMARK(get)->Arg(4096)->Arg(1 << 20)->UseRealTime()->Unit(benchmark::kMicrosecond);
 
-// ---- A log of a million slots, in a folder of an earlier version (argument 0) and in one of this version (1).
+// ---- A log of a million slots, in a directory of an earlier version (argument 0) and in one of this version (1).
 
 constexpr std::uint64_t slots_in_log = 1'000'000;
 
@@ -107,7 +107,7 @@ struct LargeLog {
     FileOptions hasty;
     hasty.fsync = false;
     store = std::move(*make_file_store(executor, directory / "bucket", hasty));
-    const Content nothing = content({});  // its place in the folder is what costs
+    const Content nothing = content({});  // its place in the directory is what costs
     constexpr int at_once = 1000;
     for (std::uint64_t slot = 0; slot < slots_in_log; slot += at_once) {
       int done = 0;

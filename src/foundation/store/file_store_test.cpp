@@ -1,4 +1,4 @@
-// What only files do: several threads and processes on one folder, kill -9, full disks, permissions.
+// What only files do: several threads and processes on one directory, kill -9, full disks, permissions.
 
 #include "store/file_store.h"
 

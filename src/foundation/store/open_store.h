@@ -1,6 +1,6 @@
 // From a URL of the configuration to a store.
 //
-//   file:///absolute/path                a local folder (file_store.h)
+//   file:///absolute/path                a local directory (file_store.h)
 //   slow:///absolute/path                the same; as a ServerStore it has the latency of a cloud store, for drills
 //   memory:                              a bucket that ends with the process (memory_store.h)
 //   s3://bucket/prefix?settings          Amazon S3 and those who speak its protocol (s3_store.h)

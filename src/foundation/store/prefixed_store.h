@@ -12,7 +12,7 @@ namespace zef::store {
 
 class PrefixedStore final : public ObjectStore {
  public:
-  // `prefix` is joined as it is: "net/v0/" makes a folder.
+  // `prefix` is joined as it is: "net/v0/" makes a directory.
   PrefixedStore(StoreRef inner, std::string prefix) : inner_(std::move(inner)), prefix_(std::move(prefix)) {}
 
   Task<StoreResult<PutIfAbsent>> put_if_absent(std::string key, Content bytes) override;

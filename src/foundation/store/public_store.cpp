@@ -53,7 +53,7 @@ std::vector<std::string> locations(const std::string& key) {
 
 using Read = StoreResult<std::optional<Object>>;
 
-// ---- folders
+// ---- directories
 
 class ReadDirectory final : public ReadOnlyStore {
  public:

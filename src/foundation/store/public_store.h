@@ -1,12 +1,12 @@
-// Buckets and folders of others, which are read by GET alone: no LIST, no probe, nothing is written.
+// Buckets and directories of others, which are read by GET alone: no LIST, no probe, nothing is written.
 //
 //   https://host/path                     any web server, and buckets that everybody may read
-//   /path, file:///path                   a folder, which may be read-only
+//   /path, file:///path                   a directory, which may be read-only
 //   s3://..., azure://..., gcs://...      as open_store.h says, with credentials
 //
-// A folder may be one that a local store wrote (file_layout.h), also behind a web server.
+// A directory may be one that a local store wrote (file_layout.h), also behind a web server.
 //
-// Thread rule: the store belongs to `executor`, which must outlive it. Folders are read on its thread.
+// Thread rule: the store belongs to `executor`, which must outlive it. Directories are read on its thread.
 #pragma once
 
 #include <memory>

@@ -1,4 +1,4 @@
-// Buckets of others are read by GET alone, from folders and from web servers that fail now and then.
+// Buckets of others are read by GET alone, from directories and from web servers that fail now and then.
 #include "store/public_store.h"
 
 #include <gtest/gtest.h>
@@ -41,7 +41,7 @@ class PublicStoreTest : public ::testing::Test {
 TEST_F(PublicStoreTest, reads_a_folder_that_a_local_store_wrote_and_writes_nothing) {
   const TempDirectory directory;
   testing::DirectoryUser writer(directory / "certified");
-  const std::string head = "heads/0000000000000001";  // which a local store keeps in a folder of its own
+  const std::string head = "heads/0000000000000001";  // which a local store keeps in a directory of its own
   ASSERT_TRUE(writer.create(head, "first"));
   ASSERT_TRUE(writer.create("books/b", "0123456789"));
   for (const std::string& url : {directory / "", "file://" + (directory / "")}) {

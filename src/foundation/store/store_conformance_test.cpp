@@ -66,7 +66,7 @@ struct Ground {
   }
 };
 
-// The folder of an earlier version: it made ~tmp as a folder.
+// The directory of an earlier version: it made ~tmp as a directory.
 std::unique_ptr<ObjectStore> flat_file(Ground& ground) {
   std::filesystem::create_directories(ground.directory / "bucket/~tmp");
   return ground.file();
@@ -200,7 +200,7 @@ TEST_P(Conformance, keeps_empty_and_large_objects) {
 }
 
 TEST_P(Conformance, lists_in_byte_order) {
-  // '-' and '.' sort before '/', letters after it: a walk by folders must not change the order of whole keys.
+  // '-' and '.' sort before '/', letters after it: a walk by directories must not change the order of whole keys.
   for (const char* key : {"log/2", "log-1", "log/10", "log.x/1", "logs", "log/a/b", "other"}) created(key, "x");
   const std::vector<std::string> all{"log-1", "log.x/1", "log/10", "log/2", "log/a/b", "logs", "other"};
   EXPECT_EQ(list(""), all);

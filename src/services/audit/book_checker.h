@@ -27,7 +27,7 @@ struct Reading {
   [[nodiscard]] View& view_in(AccountRecord& record) const;
 };
 
-// One pass over some books of a shelf. Within it, each entry counts in the digest of at most one book.
+// One pass over some books of a book set. Within it, each entry counts in the digest of at most one book.
 struct Scan {
   std::uint64_t id = 0;
   ShardMask restated = 0;     // in these shards, entries that were known before count too

@@ -250,7 +250,7 @@ class BookSetReader {
 
   Task<Result<void>> read_all() {
     take_stock();
-    ++replay_.scans;  // a shard without a shelf has no books to scan
+    ++replay_.scans;  // a shard without a book set has no books to scan
     report_loss(unbalanced() & ~covered_);
     for (const books::BookSet& book_set : catalog_.book_sets) {
       ZEF_CO_TRY(co_await read_books(book_set));

@@ -1,4 +1,4 @@
-// Reads what is new in the shelves of one catalog, one file at a time, and checks that no history has left them.
+// Reads what is new in the book sets of one catalog, one file at a time, and checks that no history has left them.
 //
 // A *digest* is a sum of keyed fingerprints of the positions of requests and credits. Each position counts for exactly one
 // listed book, so a shard's books are complete if their digests add up to that of all its known history. Usually a compacted

@@ -193,7 +193,7 @@ Task<Result<books::Catalog>> read_catalog(PublicReader& certified, const books::
   if (!catalog) co_return certified.about(key, {ErrorKind::corrupt, catalog.error().message});
   if (std::ranges::any_of(catalog->book_sets,
                           [](const books::BookSet& book_set) { return book_set.books.size() > book_set_books_max; }))
-    co_return certified.about(key, {ErrorKind::corrupt, "a shelf exceeds the limit of 16,384 books"});
+    co_return certified.about(key, {ErrorKind::corrupt, "a book set exceeds the limit of 16,384 books"});
   co_return catalog;
 }
 

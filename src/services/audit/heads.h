@@ -48,7 +48,7 @@ struct NewestHead {
 [[nodiscard]] Task<Result<std::optional<PublicHead>>> find_contradiction(PublicReader& certified,
                                                                          const protocol::Network& network,
                                                                          protocol::PublicKey key, HeadId id);
-// Without shelves if the head names no catalog for the group.
+// Without book sets if the head names no catalog for the group.
 [[nodiscard]] Task<Result<books::Catalog>> read_catalog(PublicReader& certified, const books::Head& head,
                                                         std::size_t group);
 

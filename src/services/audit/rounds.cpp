@@ -16,7 +16,7 @@ Outline::Group outline_of(books::Catalog catalog, const std::optional<Hash>& has
   for (books::BookSet& book_set : catalog.book_sets) {
     for (const books::PublicBook& book : book_set.books) files[book.hash] = book.bytes;
     if (book_set.table) files[book_set.table->hash] = book_set.table->bytes;
-    // A shelf does not change for one shard when another leaves it.
+    // A book set does not change for one shard when another leaves it.
     const std::vector<ShardId> shards = std::exchange(book_set.shards, {});
     const auto fingerprint = codec::Reader(crypto::sha256(codec::encode(book_set)).view()).fixed<std::uint64_t>();
     for (const ShardId shard : shards) {

@@ -1,4 +1,4 @@
-// An audit's clock. A head's *age* is the greatest number of times that one shard's shelf has changed since; a head that
+// An audit's clock. A head's *age* is the greatest number of times that one shard's book set has changed since; a head that
 // changes nothing counts for every shard. So age follows publication periods for any number of workers, stops at rest,
 // and grows at least once in 1,024 heads. Thread rule: that of the reader.
 #pragma once
@@ -18,7 +18,7 @@ struct Outline {
   struct Group {
     std::optional<protocol::Hash> catalog;
     std::uint64_t bytes = 0;  // of its files
-    // By shard; 0 if it has no shelf:
+    // By shard; 0 if it has no book set:
     std::vector<std::uint64_t> fingerprints = std::vector<std::uint64_t>(books::group_shards);
     std::vector<std::uint64_t> seen = std::vector<std::uint64_t>(books::group_shards);
     static constexpr auto fields = codec::fields<&Group::catalog, &Group::bytes, &Group::fingerprints, &Group::seen>;

@@ -1,4 +1,4 @@
-// Checks a table row, after the books of its shelf. A row is two running totals: it must follow from the account's first
+// Checks a table row, after the books of its book set. A row is two running totals: it must follow from the account's first
 // `next` requests and first `received` credits. Its owner and fees become claims. Thread rule: that of the workspace.
 #pragma once
 

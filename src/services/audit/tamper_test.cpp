@@ -174,7 +174,7 @@ class FalsePast {
   std::size_t below(std::size_t bound) { return random_() % bound; }
   AccountSegment& some_segment() { return segments_[below(segments_.size())]; }
   AccountRow& row_of(const Uid& account) { return *std::ranges::find(rows_, account, &AccountRow::account); }
-  // By value: the credit may be one of the chapter's own, which moves when the list grows.
+  // By value: the credit may be one of the account segment's own, which moves when the list grows.
   void add_credit(AccountSegment& segment, ReceivedCredit credit) {
     segment.received.push_back(credit);
     change(segment.account, credit.amount.value(), 1);

@@ -21,7 +21,7 @@ std::vector<std::string> gaps_of(const Statistics& statistics) {
   note(statistics.without_row, "genesis accounts that are missing from the tables");
   note(statistics.open, "credits or accounts whose certified cause is not published");
   note(statistics.under_way, "credits that were sent but are not published as received");
-  note(statistics.late, "of those, credits that are older than the recipient's newest shelf");
+  note(statistics.late, "of those, credits that are older than the recipient's newest book set");
   note(statistics.overdrawn, "accounts that have spent more than they received in the published history");
   note(statistics.unproven_fees, "rows that claim more fees than the audited requests have paid");
   note(statistics.evidence, "evidence records that show equivocation by more than a third of the committee");

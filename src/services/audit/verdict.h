@@ -52,9 +52,9 @@ struct Statistics {
   std::uint64_t books = 0;   // that were read
   std::uint64_t bytes = 0;
   std::uint64_t gets = 0;
-  std::uint64_t under_way = 0;      // credits that were caused and have not arrived
-  std::uint64_t late = 0;           // of them, those that have been public for longer than the recipient's newest shelf
-  std::uint64_t open = 0;           // credits and accounts of which the cause is not public yet
+  std::uint64_t under_way = 0;  // credits that were caused and have not arrived
+  std::uint64_t late = 0;       // of them, those that have been public for longer than the recipient's newest book set
+  std::uint64_t open = 0;       // credits and accounts of which the cause is not public yet
   std::uint64_t unpublished = 0;    // shards of which nothing is public yet
   std::uint64_t without_row = 0;    // genesis accounts that no table lists
   std::uint64_t overdrawn = 0;      // accounts that have spent more than the ledger gave them

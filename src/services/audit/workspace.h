@@ -28,7 +28,7 @@ struct HistoryCounts {
   static constexpr auto fields = codec::fields<&Self::accounts, &Self::requests, &Self::certificates, &Self::credits>;
 };
 
-// What the shelves of some shards hold besides history.
+// What the book sets of some shards hold besides history.
 struct Coverage {
   std::uint64_t shards = 0;
   std::uint64_t rows = 0;
@@ -41,7 +41,7 @@ struct Coverage {
   void add(const Coverage& other);
 };
 
-// What was read of one group's shelves (book_set_reader.h). A file's id covers all that the catalog says about it.
+// What was read of one group's book sets (book_set_reader.h). A file's id covers all that the catalog says about it.
 struct Inventory {
   struct Portion {  // of a book, in one shard
     protocol::ShardId shard;

@@ -32,7 +32,7 @@ class Shipper {
   Shipper& operator=(const Shipper&) = delete;
 
   void start();
-  // Ships all that there is, for at most this time. What is left stays in the spool's folder. Nothing is shipped any
+  // Ships all that there is, for at most this time. What is left stays in the spool's directory. Nothing is shipped any
   // more afterwards.
   [[nodiscard]] Task<> finish(Duration limit);
 

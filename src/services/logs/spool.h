@@ -1,6 +1,6 @@
-// Gathers the lines of this process until they are in the store, in chunks. With a folder, each chunk is also a file
+// Gathers the lines of this process until they are in the store, in chunks. With a directory, each chunk is also a file
 // there from its first line on, so that what a process that died had still to ship is shipped by whoever looks into the
-// folder next.
+// directory next.
 //
 // Files are <chunk>.jsonl and locked by the process that writes them; one that nobody locks is left over. Whoever takes
 // it keeps the lock until it is shipped.
@@ -43,7 +43,7 @@ class Spool {
     Duration soon = std::chrono::seconds(10);  // after a warning or an error
     Duration later = std::chrono::minutes(5);  // after any line
   };
-  // `process`: 16 random hexadecimal digits. Errors: io, refused (the folder).
+  // `process`: 16 random hexadecimal digits. Errors: io, refused (the directory).
   [[nodiscard]] static Result<std::unique_ptr<Spool>> open(const log::Process& who, std::string process,
                                                            Options options);
 
@@ -90,7 +90,7 @@ class Spool {
   bool file_failed_ = false;
 };
 
-// Whole lines of all chunks in a folder, also of processes that live; for who reads them meanwhile. Blocks for files.
+// Whole lines of all chunks in a directory, also of processes that live; for who reads them meanwhile. Blocks for files.
 struct SpooledLines {
   ChunkName name;
   std::string lines;

@@ -7,7 +7,7 @@ namespace {
 
 using namespace protocol;
 
-// The chapter, put together again from the entries of all its blocks.
+// The account segment, put together again from the entries of all its blocks.
 Result<AccountSegment> parse_again(const AccountSegment& segment) {
   BookWriter writer({});
   writer.add(segment);

@@ -6,7 +6,7 @@
 //   block  = BCS of vector<AccountSegment>, a section of some 64 KiB before it is compressed
 //
 // The header says with which account each block begins, and its SHA-256: who knows the hash of the header can check all
-// the rest, a part at a time. An account of whom more happened than a block holds has several chapters one after the
+// the rest, a part at a time. An account of whom more happened than a block holds has several account segments one after the
 // other.
 //
 // Pure; any thread.
@@ -20,7 +20,7 @@
 
 namespace zef::books {
 
-// Where a chapter stands among all others.
+// Where an account segment stands among all others.
 struct SortKey {
   protocol::ShardId shard;
   protocol::Uid account;
@@ -86,7 +86,7 @@ class BookWriter {
       count = 0;
     }
   };
-  // A chapter, or the part of it that goes into this block.
+  // An account segment, or the part of it that goes into this block.
   struct Part {
     SortKey key;
     Entries executed, received, evidence;
@@ -106,7 +106,7 @@ class BookWriter {
   Title title_;
   Counts counts_;
   Part part_;                              // under way
-  Entries block_;                          // chapters before it
+  Entries block_;                          // account segments before it
   std::optional<SortKey> first_;           // of the block
   protocol::SequenceNumber executed_end_;  // after what the part has
   std::size_t vote_bytes_ = 0;             // in the block
@@ -168,7 +168,7 @@ class Index {
   std::vector<std::uint64_t> begins_;  // of the blocks, in the object
 };
 
-// All chapters of a book that is in memory, in their order. An account may have several, one after the other.
+// All account segments of a book that is in memory, in their order. An account may have several, one after the other.
 class BookReader {
  public:
   [[nodiscard]] static Result<BookReader> open(Bytes book, const protocol::Hash& hash);

@@ -1,4 +1,4 @@
-// Chapters and books: what is written is read again, whole or an account at a time, and merged without a loss.
+// Account segments and books: what is written is read again, whole or an account at a time, and merged without a loss.
 #include "books/book.h"
 
 #include <gtest/gtest.h>

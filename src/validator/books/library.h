@@ -13,7 +13,7 @@ class Library {
  public:
   Library(Executor& executor, store::ObjectStore& store, std::size_t bytes_max);
 
-  // The chapter, or the part of it, that has this request or credit of the account, in any of the books of the group.
+  // The account segment, or the part of it, that has this request or credit of the account, in any of the books of the group.
   // Nothing: none has. Reads at most `blocks_max` blocks: unavailable beyond.
   static constexpr std::size_t blocks_max = 64;
   Task<Result<std::optional<AccountSegment>>> find(std::size_t group, ledger::BookList books, Wanted wanted);

@@ -31,18 +31,18 @@ Result<void> check_version(ByteView bytes) {
 Result<void> check_book_sets(const Catalog& catalog) {
   std::vector<ShardId> all;
   for (const BookSet& book_set : catalog.book_sets) {
-    if (book_set.shards.empty()) return corrupt("a shelf has no shards");
+    if (book_set.shards.empty()) return corrupt("a book set has no shards");
     if (!std::ranges::is_sorted(book_set.shards)) return corrupt("shards are not in ascending order");
     all.insert(all.end(), book_set.shards.begin(), book_set.shards.end());
   }
   std::ranges::sort(all);
-  if (std::ranges::adjacent_find(all) != all.end()) return corrupt("a shard is listed in two shelves");
+  if (std::ranges::adjacent_find(all) != all.end()) return corrupt("a shard is listed in two book sets");
   if (std::ranges::any_of(all, [&](ShardId shard) { return shard.value() / group_shards != catalog.group; }))
     return corrupt("a shard belongs to a different group");
   return {};
 }
 
-// Before decoding: an empty shelf takes ten times its encoded size in memory.
+// Before decoding: an empty book set takes ten times its encoded size in memory.
 bool has_too_many_book_sets(ByteView catalog) {
   codec::Reader reader(catalog);
   reader.raw(codec::encode(Catalog()).size() - 1);  // the fields before the list
@@ -94,7 +94,7 @@ Result<Head> open_head(const Network& network, ByteView bytes, std::optional<Val
 Result<Catalog> open_catalog(const Head& head, std::size_t group, ByteView bytes) {
   if (crypto::sha256(bytes) != head.catalogs.at(group)) return corrupt("SHA-256 mismatch");
   ZEF_TRY(check_version(bytes));
-  if (has_too_many_book_sets(bytes)) return corrupt("more shelves than shards");
+  if (has_too_many_book_sets(bytes)) return corrupt("more book sets than shards");
   ZEF_TRY_ASSIGN(auto& catalog, ledger::decode_stored<Catalog>(bytes));
   if (catalog.network != head.network || catalog.validator != head.validator || catalog.group != group)
     return corrupt("belongs to a different network, validator or group");

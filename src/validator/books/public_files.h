@@ -48,7 +48,7 @@ struct PublicTable {
 struct BookSet {
   std::vector<protocol::ShardId> shards;  // ascending
   // The newest public head that the worker had read before this moment, after it took these shards over and after it
-  // made their shelf before this one; 0: there was none. So of two shelves of a shard the one with the higher number is
+  // made their book set before this one; 0: there was none. So of two book sets of a shard the one with the higher number is
   // the newer one, and whatever stood in that head had been caused, if not here, then before this moment.
   std::uint64_t seen = 0;
   // Oldest first. They may tell of other shards too, and repeat what an earlier one tells.

@@ -159,7 +159,8 @@ Task<Result<void>> Publisher::copy(store::ObjectStore& store, std::string key, C
 Task<Result<void>> Publisher::copy_book(PublicBook book, const ReadBook& read) {
   ZEF_CO_TRY_ASSIGN(const auto& bytes, co_await read(book));
   if (bytes->size() != book.bytes)
-    co_return fail(ErrorKind::corrupt, fmt::format("the length of book {} does not match its shelf", book.hash.hex()));
+    co_return fail(ErrorKind::corrupt,
+                   fmt::format("the length of book {} does not match its book set", book.hash.hex()));
   ZEF_CO_TRY(co_await copy(parts_.certified, book_key(book.hash), bytes));
   copied_.insert(book.hash);
   co_await next_iteration(parts_.executor);

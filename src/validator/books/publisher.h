@@ -1,6 +1,6 @@
 // Publishes what workers wrote: copies books and tables into the public buckets, then says so in the next public head
 // (books/public_files.h, docs/operate/auditing.md). Several workers of a validator publish side by side: each replaces the
-// shelves of its own shards, and whoever finds the next head taken builds on that one.
+// book sets of its own shards, and whoever finds the next head taken builds on that one.
 //
 // It may be killed anywhere: what a head names is there and was read back before the head was made, and whoever comes
 // next goes on. It runs in a worker beside payments, so it does little in one turn. Small files are copied in parallel.
@@ -34,7 +34,7 @@ class Publisher {
   explicit Publisher(Parts parts) : parts_(parts) {}
 
   // The number of the newest public head, 0: there is none. This is what BookSet::seen must be: ask after the shards were
-  // taken over and the shelf before was made, and before the state of the new one is taken.
+  // taken over and the book set before was made, and before the state of the new one is taken.
   Task<Result<std::uint64_t>> newest();
 
   // The catalogs in that head, by group; an empty one if no worker has published the group.
@@ -47,14 +47,14 @@ class Publisher {
 
   struct Part {
     std::size_t group = 0;  // of the shard map
-    BookSet book_set;       // `shelf.table` is filled in
+    BookSet book_set;       // `book_set.table` is filled in
     std::optional<WrittenTable> table = {};
   };
   // Reads a book from the private store.
   using ReadBook = std::function<Task<Result<store::Content>>(PublicBook)>;
   struct Published {
     std::uint64_t head = 0;               // the newest one, which has all of it
-    std::vector<protocol::ShardId> late;  // left alone: a different shelf with at least the same `seen` was public
+    std::vector<protocol::ShardId> late;  // left alone: a different book set with at least the same `seen` was public
   };
   Task<Result<Published>> publish(std::vector<Part> parts, ReadBook read);
 
@@ -91,10 +91,10 @@ class Publisher {
 
 // Null if the catalog does not cover the shard.
 [[nodiscard]] const BookSet* book_set_with(const Catalog& catalog, protocol::ShardId shard);
-// Whether the catalog lists the shelf's books for this shard, and the shelf's table if it has one.
+// Whether the catalog lists the book set's books for this shard, and the book set's table if it has one.
 [[nodiscard]] bool is_listed(const Catalog& catalog, const BookSet& book_set, protocol::ShardId shard);
 
-// Puts the shelf into the catalog in place of older ones of its shards; of each shard the newer one stays. A shelf
+// Puts the book set into the catalog in place of older ones of its shards; of each shard the newer one stays. A book set
 // without a table is split so that each shard keeps its table. Returns the shards for which the catalog was newer.
 std::vector<protocol::ShardId> put_book_set(Catalog& catalog, BookSet book_set);
 

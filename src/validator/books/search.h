@@ -24,9 +24,9 @@ struct Wanted {
     return executed ? index.block_of_executed(account, protocol::SequenceNumber(number))
                     : index.block_of_received(account, number);
   }
-  // Whether that is among what a chapter tells, or before or after it.
+  // Whether that is among what an account segment tells, or before or after it.
   [[nodiscard]] std::strong_ordering against(const AccountSegment& segment) const;
-  // Of the account's chapters in a block: the one that has it, or nullptr and where it is.
+  // Of the account's account segments in a block: the one that has it, or nullptr and where it is.
   struct Found {
     const AccountSegment* segment = nullptr;
     std::optional<std::strong_ordering> direction;

@@ -22,7 +22,7 @@ struct KubernetesOptions {
   std::filesystem::path ca_file;  // empty: who the machine trusts
 };
 
-// What every pod finds: the API's address in the environment, and the folder of its service account. not_found: this
+// What every pod finds: the API's address in the environment, and the directory of its service account. not_found: this
 // process runs in no pod.
 [[nodiscard]] Result<KubernetesOptions> in_cluster_options(
     std::string stateful_set, const std::filesystem::path& account = "/var/run/secrets/kubernetes.io/serviceaccount");

@@ -1,4 +1,4 @@
-// With a real PKCS#11 library, SoftHSM2, whose tokens are files in a folder of the test's own.
+// With a real PKCS#11 library, SoftHSM2, whose tokens are files in a directory of the test's own.
 #include "signer/hsm_signer.h"
 
 #include <gmock/gmock.h>

@@ -69,7 +69,7 @@ class Bookkeeper {
   static void published(OwnedShard& owned, const Saved& saved, const ledger::BookLists& lists);
 
   // What earlier releases saved in another way (worker/legacy/converter.h): such books stand before all others in a list, and
-  // merge among themselves only. Nothing if there are no chapters; they need no order.
+  // merge among themselves only. Nothing if there are no account segments; they need no order.
   static constexpr std::uint32_t converted_tier = 1000;
   [[nodiscard]] static bool is_converted(const ledger::BookName& book) { return book.tier >= converted_tier; }
   Task<Result<std::optional<ledger::BookName>>> write_converted(std::size_t group,

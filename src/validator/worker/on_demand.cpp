@@ -306,9 +306,9 @@ Task<Health> OnDemand::check_health(Duration fresh_for) {
       std::ranges::any_of(last_faults_, is_failed_wake))
     scope_.spawn(live());
   const auto outcome = std::make_shared<std::optional<Health>>();
-  const std::uint64_t life = metrics_.wakes;
+  const std::uint64_t activation = metrics_.wakes;
   if (state_ == State::awake) of_worker_.spawn(run_check(fresh_for, outcome));
-  while (!*outcome && state_ == State::awake && metrics_.wakes == life) co_await changed_.wait();
+  while (!*outcome && state_ == State::awake && metrics_.wakes == activation) co_await changed_.wait();
   if (*outcome) co_return std::move(**outcome);
   const auto clock_ms = world_.executor.wall_now().time_since_epoch() / std::chrono::milliseconds(1);
   co_return Health{.worker = {}, .clock_ms = static_cast<std::uint64_t>(clock_ms), .faults = faults()};

@@ -122,7 +122,7 @@ Task<Result<void>> Publication::publish(Occasion occasion) {
 Task<Result<void>> Publication::publish_round(Round& round) {
   parts_.shards.for_each([&](ShardId id, const OwnedShard& owned) { round.epochs[id] = owned.epoch; });
   ZEF_CO_TRY_ASSIGN(round.seen, co_await publisher_->newest());
-  // Z2. If the head is still Active now, every successor will see this public head or a later one, and its shelves
+  // Z2. If the head is still Active now, every successor will see this public head or a later one, and its book sets
   // will win over ours (books::put_book_set), however long this worker pauses from here on.
   if (!mutant("zombie_publishes")) ZEF_CO_TRY(co_await ledger::check_active(parts_.store, parts_.self));
   ZEF_CO_TRY(co_await read_catalogs(round));
@@ -188,7 +188,7 @@ Task<Result<bool>> Publication::has_news(const Round& round) {
   co_return false;
 }
 
-// New tables also join the shelves of shards that have come from different workers.
+// New tables also join the book sets of shards that have come from different workers.
 bool Publication::needs_tables(const Round& round, std::size_t group) {
   const Epochs here(round.epochs.lower_bound(ledger::shard_in(group, 0)),
                     round.epochs.upper_bound(ledger::shard_in(group, ledger::group_size - 1)));
@@ -211,7 +211,7 @@ Task<Publication::Rows> Publication::take_rows(std::size_t group) {
   co_return rows;
 }
 
-// A power of two, so that the shelves of a growing group only ever split.
+// A power of two, so that the book sets of a growing group only ever split.
 std::size_t Publication::book_set_width(std::size_t group) const {
   std::uint64_t most = 1;
   for (std::size_t i = 0; i < ledger::group_size; ++i)
@@ -220,14 +220,14 @@ std::size_t Publication::book_set_width(std::size_t group) const {
   return std::bit_floor(std::max<std::uint64_t>(options_.book_set_accounts_max / most, 1));
 }
 
-// One round reads about one full shelf of cold rows, so that its books are not held up.
+// One round reads about one full book set of cold rows, so that its books are not held up.
 bool Publication::may_build_cold_table(const Round& round) const {
   if (round.cold_rows_built >= options_.book_set_accounts_max / 2 || flush_wanted_.is_set()) return false;
   if (round.occasion != Occasion::cold_tables) return round.occasion == Occasion::period;
   return round.cold_rows_built == 0 || parts_.executor.now() - round.began < cold_round_time;
 }
 
-// A shelf that keeps its table must not name it: a predecessor may still publish a newer table, and naming the older
+// A book set that keeps its table must not name it: a predecessor may still publish a newer table, and naming the older
 // one would take rows backwards. books::put_book_set takes the table from the head that ours follows.
 Task<Result<void>> Publication::add_tables(Round& round, std::size_t group, const Rows& rows, BookSets& parts) {
   for (books::Publisher::Part& part : parts) {

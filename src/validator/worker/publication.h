@@ -26,7 +26,8 @@ class Publication {
     Duration every = std::chrono::minutes(5);
     Duration tables_every = std::chrono::hours(1);  // all accounts of a group
     OpenStore open;                                 // with retries; none: this worker never publishes
-    std::uint64_t book_set_accounts_max = 500'000;  // released auditors read a book once for each shelf that lists it
+    std::uint64_t book_set_accounts_max =
+        500'000;  // released auditors read a book once for each book set that lists it
   };
   struct Parts {
     Executor& executor;
@@ -76,8 +77,8 @@ class Publication {
     MonotonicTime began;
     std::uint64_t cold_rows_built = 0;
     bool tables_deferred = false;
-    bool tables_missing = false;  // a deferred shelf has no table at all, so no head can be proven yet
-    bool late = false;            // a predecessor's shelf took the place of one of ours
+    bool tables_missing = false;  // a deferred book set has no table at all, so no head can be proven yet
+    bool late = false;            // a predecessor's book set took the place of one of ours
   };
   struct GroupTables {
     Epochs epochs;

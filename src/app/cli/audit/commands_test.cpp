@@ -1,4 +1,4 @@
-// `zef audit` as people and scripts run it, on the folders of a validator that lived at random.
+// `zef audit` as people and scripts run it, on the directories of a validator that lived at random.
 
 #include <gtest/gtest.h>
 

@@ -33,7 +33,7 @@ struct Voter {
   std::string store;
   daemon::StoreGuard guard;
   daemon::KeyFlags key;  // with a signer: the approver's
-  bool may_have_left;    // one of a local network's folder, which keeps those that were replaced
+  bool may_have_left;    // one of a local network's directory, which keeps those that were replaced
   VoteSigner signer{};
   std::string anchor{};
 };

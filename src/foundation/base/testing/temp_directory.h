@@ -1,4 +1,4 @@
-// A folder for one test, removed with all that is in it when the test ends. A process forked in between does not remove
+// A directory for one test, removed with all that is in it when the test ends. A process forked in between does not remove
 // it.
 #pragma once
 

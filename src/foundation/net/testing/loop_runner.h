@@ -31,7 +31,7 @@ inline void turn_while_busy(Loop& loop, Duration quiet = std::chrono::millisecon
   }
 }
 
-// A folder of its own, removed with everything in it.
+// A directory of its own, removed with everything in it.
 class TempDirectory {
  public:
   TempDirectory() {

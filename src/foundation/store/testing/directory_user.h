@@ -1,4 +1,4 @@
-// Users of one local folder, in this process or in others.
+// Users of one local directory, in this process or in others.
 #pragma once
 
 #include <sys/wait.h>
@@ -22,7 +22,7 @@ namespace zef::store::testing {
 
 using zef::testing::ManualExecutor;
 
-// One user of a folder: an executor and a store of its own.
+// One user of a directory: an executor and a store of its own.
 struct DirectoryUser {
   ManualExecutor executor;
   std::unique_ptr<ObjectStore> store;

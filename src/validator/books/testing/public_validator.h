@@ -1,5 +1,5 @@
 // A validator that lives at random and whose workers publish what they have, for tests of publishing and auditing:
-// payments, creations, swaps, moves of shards, books that repeat others, merges, and shelves that come late.
+// payments, creations, swaps, moves of shards, books that repeat others, merges, and book sets that come late.
 //
 // The same seed gives the same life. Errors end the test (must.h).
 #pragma once

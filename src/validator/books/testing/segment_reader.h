@@ -1,4 +1,4 @@
-// Reads a book as one chapter per account, however many blocks the account fills.
+// Reads a book as one account segment per account, however many blocks the account fills.
 #pragma once
 
 #include <algorithm>
@@ -9,7 +9,7 @@
 
 namespace zef::books {
 
-// Appends a later chapter of the same account, without what it repeats. False, and nothing is added: there is a gap.
+// Appends a later account segment of the same account, without what it repeats. False, and nothing is added: there is a gap.
 [[nodiscard]] inline bool continue_with(const protocol::NetworkId& network, AccountSegment& segment,
                                         AccountSegment next) {
   ZEF_CHECK(segment.account == next.account);
@@ -57,7 +57,7 @@ class SegmentReader {
       if (!result)
         result = std::move(part);
       else if (!continue_with(index().title().network, *result, std::move(*part)))
-        return ledger::corrupt("gap between the chapters of an account");
+        return ledger::corrupt("gap between the segments of an account");
     }
   }
 
