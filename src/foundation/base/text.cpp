@@ -1,0 +1,37 @@
+#include "base/text.h"
+
+#include <ranges>
+
+namespace zef {
+
+std::string_view trimmed(std::string_view text, std::string_view blanks) {
+  const std::size_t from = text.find_first_not_of(blanks);
+  if (from == std::string_view::npos) return {};
+  return text.substr(from, text.find_last_not_of(blanks) - from + 1);
+}
+
+std::string lower(std::string_view text) {
+  std::string out(text);
+  for (char& c : out)
+    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+  return out;
+}
+
+std::vector<std::string_view> split(std::string_view text, char separator) {
+  std::vector<std::string_view> parts;
+  for (const auto part : std::views::split(text, separator)) parts.emplace_back(part.begin(), part.end());
+  return parts;
+}
+
+std::optional<std::string> percent_decoded(std::string_view text) {
+  std::string out;
+  for (std::size_t at = text.find('%'); at != std::string_view::npos; at = text.find('%')) {
+    const auto byte = parse_integer<unsigned char>(text.substr(at + 1, 2), 16);
+    if (!byte || text.size() < at + 3) return std::nullopt;
+    out.append(text.substr(0, at)).push_back(static_cast<char>(*byte));
+    text.remove_prefix(at + 3);
+  }
+  return out.append(text);
+}
+
+}  // namespace zef

@@ -1,0 +1,31 @@
+// Helpers for ASCII text, independent of the locale. Returned views refer to the argument. Pure; any thread.
+#pragma once
+
+#include <charconv>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace zef {
+
+// `text` without the leading and trailing characters that are in `blanks`.
+[[nodiscard]] std::string_view trimmed(std::string_view text, std::string_view blanks = " \t\r\n");
+
+[[nodiscard]] std::string lower(std::string_view text);
+
+// The parts between separators, including empty ones. Empty text has no parts.
+[[nodiscard]] std::vector<std::string_view> split(std::string_view text, char separator);
+
+// Nothing if a '%' is not followed by two hexadecimal digits. A '+' is kept.
+[[nodiscard]] std::optional<std::string> percent_decoded(std::string_view text);
+
+// Nothing unless all of `text` is a number that fits in T. Blanks and '+' are refused.
+template <class T>
+[[nodiscard]] std::optional<T> parse_integer(std::string_view text, int base = 10) {
+  T value{};
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value, base);
+  return error == std::errc() && end == text.data() + text.size() ? std::optional(value) : std::nullopt;
+}
+
+}  // namespace zef

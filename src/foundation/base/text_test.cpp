@@ -1,0 +1,35 @@
+#include "base/text.h"
+
+#include <gtest/gtest.h>
+
+#include <cstdint>
+
+namespace zef {
+namespace {
+
+TEST(AsciiText, trims_only_the_given_blanks) {
+  EXPECT_EQ(trimmed(" \ta b\r\n"), "a b");
+  EXPECT_EQ(trimmed(" a\n ", " "), "a\n");
+  EXPECT_EQ(trimmed(" \n"), "");
+}
+
+TEST(AsciiText, lowers_only_ascii_letters) { EXPECT_EQ(lower("@AZ[az\xc4"), "@az[az\xc4"); }
+
+TEST(AsciiText, split_keeps_empty_parts) {
+  EXPECT_EQ(split(",a,,b,", ','), (std::vector<std::string_view>{"", "a", "", "b", ""}));
+  EXPECT_TRUE(split("", ',').empty());
+}
+
+TEST(AsciiText, decodes_percent_escapes_once) {
+  EXPECT_EQ(percent_decoded("a%2Fb+%2541%ff"), "a/b+%41\xff");
+  for (const char* text : {"%", "a%4", "%4g", "%-1", "%+1", "% 1", "%0x"}) EXPECT_FALSE(percent_decoded(text)) << text;
+}
+
+TEST(AsciiText, parses_only_whole_integers_in_range) {
+  EXPECT_EQ(parse_integer<int>("-012"), -12);
+  EXPECT_EQ(parse_integer<int>("fF", 16), 255);
+  for (const char* text : {"", "256", "-1", "+1", " 1", "1 "}) EXPECT_FALSE(parse_integer<std::uint8_t>(text)) << text;
+}
+
+}  // namespace
+}  // namespace zef
