@@ -117,6 +117,9 @@ zef_module(config OPTIMIZE size USES base files codec LIBRARIES PkgConfig::toml)
 # What every command has: flags, exit codes, tables, JSON, progress, Ctrl-C.
 zef_module(terminal OPTIMIZE none USES base files codec crypto net config LIBRARIES CLI11::CLI11 nlohmann_json::nlohmann_json)
 
+# What wallet commands do between their flags and their output: the open wallet, account names, signing, and its text.
+zef_module(wallet_app OPTIMIZE none USES base files codec crypto protocol net client wallet terminal)
+
 # Start-up of server processes: event loop, signals, store, keys, TLS, metrics, log shipping.
 zef_module(daemon OPTIMIZE none USES base files codec crypto protocol net http rest store costs ledger books logs signer worker balancer
   gateway controller health metrics terminal)
@@ -137,7 +140,7 @@ zef_module(drills OPTIMIZE none HOT "/(bench_load|core_cost|large_state|made_tra
 
 # The commands of the program `zef`.
 zef_module(cli OPTIMIZE none USES base files codec crypto protocol net http rest store costs ledger logs books audit signer worker
-  balancer gateway controller client health metrics wallet shop reconfig config terminal daemon localnet setup drills)
+  balancer gateway controller client health metrics wallet shop reconfig config terminal wallet_app daemon localnet setup drills)
 zef_program(zef NAME zef MODULE cli)
 target_link_options(zef PRIVATE "LINKER:-Map=${PROJECT_BINARY_DIR}/zef.map")  # for tests/build/inline_copies.py
 if(NOT ZEF_SANITIZE)

@@ -5,10 +5,16 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
 #include <utility>
+
+#include "codec/text.h"
+#include "crypto/sealed.h"
+#include "crypto/verify.h"
+#include "files/files.h"
 
 ZEF_OPTION_TYPES(ZEF_OPTION_TEMPLATE)
 
@@ -57,6 +63,24 @@ std::string group_digits(std::string digits) {
   const std::size_t first = digits.starts_with('-') ? 1 : 0;
   for (std::size_t at = digits.size(); at > first + 3;) digits.insert(at -= 3, ",");
   return digits;
+}
+
+// The output of `zef wallet key`, with or without --json.
+std::optional<crypto::PublicKey> pasted_key(std::string_view text) {
+  const auto json = codec::parse_json(text);
+  if (json && json->size() == 1 && json->contains("public_key") && json->front().is_string())
+    text = json->front().get_ref<const std::string&>();
+  text = codec::trim_pasted(text);
+  if (text.ends_with('.') || text.ends_with(',')) text.remove_suffix(1);
+  return crypto::PublicKey::parse_hex(codec::trim_pasted(text));
+}
+
+// Passphrases and tokens are often 64 hexadecimal digits too, and half of those are valid keys.
+bool is_named_as_secret(const std::filesystem::path& file) {
+  std::string name = file.filename().string();
+  for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  constexpr std::array words{"pass", "token", "secret", "seed", "private"};
+  return !name.ends_with(".pub") && std::ranges::any_of(words, [&](const char* word) { return name.contains(word); });
 }
 
 }  // namespace
@@ -135,6 +159,31 @@ Result<crypto::Passphrase> PassphraseOptions::read(std::string_view prompt, cryp
   if (descriptor >= 0) return crypto::passphrase_from_descriptor(descriptor);
   ZEF_TRY_ASSIGN(auto& typed, crypto::passphrase_from_prompt(prompt, confirm));
   return crypto::Passphrase(std::move(typed));
+}
+
+std::array<CLI::Option*, 2> add_new_passphrase_flags(CLI::App& app, PassphraseOptions& options) {
+  auto* file = app.add_option("--new-passphrase-file", options.file,
+                              "File of mode 0600 that contains the new passphrase. Default: prompt on the terminal");
+  auto* descriptor = app.add_option("--new-passphrase-fd", options.descriptor,
+                                    "Number of an open file descriptor from which to read the new passphrase");
+  return {file, descriptor->check(CLI::NonNegativeNumber)->excludes(file)};
+}
+
+Result<crypto::PublicKey> public_key_from(const std::string& text) {
+  auto key = pasted_key(text);
+  if (!key) {
+    const auto content = files::read_file(text, crypto::sealed_size_max);
+    if (!content)
+      return invalid_usage("'{}' is neither a public key (64 hexadecimal digits) nor a readable key file: {}",
+                           visible(text), content.error().message);
+    key = pasted_key(codec::plain_text(as_text(*content)).value_or(""));
+    if (!key) return attributed_to(text, crypto::sealed_public_key(*content));
+    if (is_named_as_secret(text))
+      return invalid_usage("{} is named like a secret; if it holds a public key, give it the extension .pub",
+                           visible(text));
+  }
+  if (!crypto::is_usable(*key)) return fail(ErrorKind::invalid_input, visible(text) + " is not a usable Ed25519 key");
+  return *key;
 }
 
 void print_json(const codec::Json& json) {

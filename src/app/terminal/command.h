@@ -15,6 +15,7 @@
 #include <fmt/core.h>
 
 #include <CLI/CLI.hpp>
+#include <array>
 #include <charconv>
 #include <filesystem>
 #include <functional>
@@ -28,6 +29,7 @@
 #include "base/executor.h"
 #include "base/result.h"
 #include "codec/json.h"
+#include "crypto/keys.h"
 #include "crypto/passphrase.h"
 
 // Marks the flags whose values are paths, which a configuration file gives relative to its own directory.
@@ -143,6 +145,12 @@ struct PassphraseOptions {
   [[nodiscard]] Result<crypto::Passphrase> read(std::string_view prompt,
                                                 crypto::Confirm confirm = crypto::Confirm::no) const;
 };
+
+// --new-passphrase-file and --new-passphrase-fd. Returns the two options.
+std::array<CLI::Option*, 2> add_new_passphrase_flags(CLI::App& app, PassphraseOptions& options);
+
+// A public key from the command line: 64 hexadecimal digits, or the name of a sealed key file.
+[[nodiscard]] Result<crypto::PublicKey> public_key_from(const std::string& text);
 
 // One JSON object in one line on stdout, flushed.
 void print_json(const codec::Json& json);

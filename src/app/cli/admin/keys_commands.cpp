@@ -2,14 +2,10 @@
 
 #include <fmt/ranges.h>
 
-#include <algorithm>
-#include <cctype>
 #include <set>
 
 #include "cli/commands.h"
-#include "codec/text.h"
 #include "crypto/sealed.h"
-#include "crypto/verify.h"
 #include "daemon/validator_key.h"
 #include "files/files.h"
 #include "ledger/pool.h"
@@ -101,33 +97,7 @@ Result<void> make_certificates(const CertificateFlags& flags) {
   return {};
 }
 
-// The output of `zef wallet key`, with or without --json.
-std::optional<crypto::PublicKey> pasted_key(std::string_view text) {
-  const auto json = codec::parse_json(text);
-  if (json && json->size() == 1 && json->contains("public_key") && json->front().is_string())
-    text = json->front().get_ref<const std::string&>();
-  text = codec::trim_pasted(text);
-  if (text.ends_with('.') || text.ends_with(',')) text.remove_suffix(1);
-  return crypto::PublicKey::parse_hex(codec::trim_pasted(text));
-}
-
-// Passphrases and tokens are often 64 hexadecimal digits too, and half of those are valid keys.
-bool is_named_as_secret(const std::filesystem::path& file) {
-  std::string name = file.filename().string();
-  for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  constexpr std::array words{"pass", "token", "secret", "seed", "private"};
-  return !name.ends_with(".pub") && std::ranges::any_of(words, [&](const char* word) { return name.contains(word); });
-}
-
 }  // namespace
-
-std::array<CLI::Option*, 2> add_new_passphrase_flags(CLI::App& app, PassphraseOptions& options) {
-  auto* file = app.add_option("--new-passphrase-file", options.file,
-                              "File of mode 0600 that contains the new passphrase. Default: prompt on the terminal");
-  auto* descriptor = app.add_option("--new-passphrase-fd", options.descriptor,
-                                    "Number of an open file descriptor from which to read the new passphrase");
-  return {file, descriptor->check(CLI::NonNegativeNumber)->excludes(file)};
-}
 
 void add_keys_commands(Program& program) {
   CLI::App& keys = add_group(program.app, "keys", "Manage signing keys and a validator's internal TLS certificates");
@@ -194,23 +164,6 @@ std::string unspendable_reward(const std::string& validator) {
       "the fees of {} go to an account that its signing key owns; a key in an HSM or KMS cannot spend them: name a "
       "reward key",
       validator);
-}
-
-Result<crypto::PublicKey> public_key_from(const std::string& text) {
-  auto key = pasted_key(text);
-  if (!key) {
-    const auto content = files::read_file(text, crypto::sealed_size_max);
-    if (!content)
-      return invalid_usage("'{}' is neither a public key (64 hexadecimal digits) nor a readable key file: {}",
-                           visible(text), content.error().message);
-    key = pasted_key(codec::plain_text(as_text(*content)).value_or(""));
-    if (!key) return attributed_to(text, crypto::sealed_public_key(*content));
-    if (is_named_as_secret(text))
-      return invalid_usage("{} is named like a secret; if it holds a public key, give it the extension .pub",
-                           visible(text));
-  }
-  if (!crypto::is_usable(*key)) return fail(ErrorKind::invalid_input, visible(text) + " is not a usable Ed25519 key");
-  return *key;
 }
 
 }  // namespace zef::cli

@@ -2,7 +2,6 @@
 
 #include "cli/admin/store_access.h"
 #include "cli/commands.h"
-#include "cli/wallet/session.h"
 #include "client/genesis_file.h"
 #include "daemon/anchor_setup.h"
 #include "daemon/server_flags.h"
@@ -11,6 +10,7 @@
 #include "ledger/shard_map.h"
 #include "ledger/upgrade.h"
 #include "store/open_store.h"
+#include "wallet_app/session.h"
 
 namespace zef::cli {
 
@@ -96,12 +96,12 @@ Result<void> run_init(const InitFlags& flags) {
     return invalid_usage(
         "--newcomer needs --network: a validator that does not know the current committee would trust a retired one");
   ZEF_TRY(flags.published.check());
-  std::unique_ptr<WalletSession> session;
+  std::unique_ptr<wallet_app::WalletSession> session;
   if (!flags.network.empty()) {
-    WalletFlags files;
+    wallet_app::WalletFlags files;
     files.genesis = flags.genesis;
     files.network = flags.network;
-    ZEF_TRY_ASSIGN(auto& opened, WalletSession::open_newest(files));
+    ZEF_TRY_ASSIGN(auto& opened, wallet_app::WalletSession::open_newest(files));
     session = std::move(opened);
     if (flags.newcomer && !session->knows_newest())
       return fail(ErrorKind::unavailable,

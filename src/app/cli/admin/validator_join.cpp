@@ -5,7 +5,6 @@
 #include "cli/admin/store_access.h"
 #include "cli/admin/validator_directory.h"
 #include "cli/commands.h"
-#include "cli/wallet/session.h"
 #include "client/epochs_file.h"
 #include "client/genesis_file.h"
 #include "client/network_file.h"
@@ -14,6 +13,7 @@
 #include "ledger/reserved_store.h"
 #include "reconfig/descriptor.h"
 #include "reconfig/proposal.h"
+#include "wallet_app/session.h"
 
 namespace zef::cli {
 
@@ -48,7 +48,8 @@ Result<JoinedSeat> founding_seat(const protocol::Genesis& genesis, const client:
                           own.name, validator.reward_account.text()));
 }
 
-Result<JoinedSeat> later_seat(const JoinFlags& flags, const WalletSession& session, const reconfig::Descriptor& own) {
+Result<JoinedSeat> later_seat(const JoinFlags& flags, const wallet_app::WalletSession& session,
+                              const reconfig::Descriptor& own) {
   if (!session.knows_newest())
     return fail(ErrorKind::unavailable,
                 "too few validators responded to determine the current epoch: retry, or get an up-to-date "
@@ -136,7 +137,7 @@ Result<void> join_network(const JoinFlags& flags) {
   if (setup.guard.id.empty() || !is_present(directory.descriptor_path())) return not_set_up();
   ZEF_TRY_ASSIGN(const auto& own, reconfig::read_descriptor(directory.descriptor_path()));
 
-  WalletFlags given;
+  wallet_app::WalletFlags given;
   given.genesis = flags.genesis;
   given.network = flags.network.empty() ? flags.genesis.parent_path() / "network.json" : flags.network;
   ZEF_TRY_ASSIGN(const auto& genesis, client::read_genesis(given.genesis));
@@ -154,8 +155,8 @@ Result<void> join_network(const JoinFlags& flags) {
                             "--proposal to join a running network",
                             flags.genesis.string(), own.name));
   ZEF_TRY(check_reservation(setup, directory, own));
-  ZEF_TRY_ASSIGN(const auto& session,
-                 founder ? Result<std::unique_ptr<WalletSession>>() : WalletSession::open_newest(given));
+  ZEF_TRY_ASSIGN(const auto& session, founder ? Result<std::unique_ptr<wallet_app::WalletSession>>()
+                                              : wallet_app::WalletSession::open_newest(given));
   ZEF_TRY_ASSIGN(const auto& joined,
                  founder ? founding_seat(genesis, addresses, *founder, own) : later_seat(flags, *session, own));
   if (joined.seat.validator.name != own.name || joined.seat.address != own.address)

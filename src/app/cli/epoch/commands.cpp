@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <iostream>
 
-#include "cli/admin/keys_commands.h"
 #include "cli/commands.h"
 #include "cli/epoch/flags.h"
 #include "cli/epoch/votes.h"
@@ -43,7 +42,7 @@ void print_hazards(const std::vector<std::string>& lines) {
     if (!line.empty()) print_err("warning: {}\n", visible(line));
 }
 
-void warn_of_rewards(WalletSession& session, const protocol::NewEpoch& now, const protocol::NewEpoch& next,
+void warn_of_rewards(wallet_app::WalletSession& session, const protocol::NewEpoch& now, const protocol::NewEpoch& next,
                      const std::vector<reconfig::Descriptor>& descriptors) {
   for (std::size_t index = 0; index < next.seats.size(); ++index) {
     if (!reconfig::reward_needs_review(now, next, index)) continue;
@@ -59,14 +58,14 @@ void warn_of_rewards(WalletSession& session, const protocol::NewEpoch& now, cons
   }
 }
 
-Result<void> check_swept(WalletSession& session, bool leave_behind) {
+Result<void> check_swept(wallet_app::WalletSession& session, bool leave_behind) {
   const auto warn = [](const std::string& line) { print_hazards({line}); };
   const auto swept = session.run("counting accounts in earlier epochs", reconfig::check_swept(*session.quorum, warn));
   return leave_behind ? Result<void>() : swept;
 }
 
 // Another epoch ends narrowing (E12), and any client may have moved the accounts, so that no sweep seemed necessary.
-void settle_bounds(WalletSession& session) {
+void settle_bounds(wallet_app::WalletSession& session) {
   client::Sweeper sweeper(*session.quorum, {});
   const client::SweepReport report =
       session.run("checking accounts bound to earlier requests", sweeper.settle_bounds());
@@ -75,7 +74,7 @@ void settle_bounds(WalletSession& session) {
 
 Result<void> draft(const DraftFlags& flags) {
   ZEF_TRY(require_absent(flags.out));
-  ZEF_TRY_ASSIGN(const auto& session, WalletSession::open_newest(flags.network.files()));
+  ZEF_TRY_ASSIGN(const auto& session, wallet_app::WalletSession::open_newest(flags.network.files()));
   const protocol::Network& newest = session->network.newest();
   ZEF_TRY(check_swept(*session, flags.leave_behind));
   ZEF_TRY_ASSIGN(const auto& file, client::read_network_file(flags.network.files().network, session->network));
@@ -130,7 +129,7 @@ Result<reconfig::EpochProposal> read_next_proposal(const std::filesystem::path& 
   auto proposal = reconfig::read_proposal(file, known.newest());
   if (proposal || proposal.error().kind != ErrorKind::invalid_input || (flags.dir.empty() && flags.network.empty()))
     return proposal;
-  ZEF_TRY_ASSIGN(const auto& session, WalletSession::open_newest(flags.files()));
+  ZEF_TRY_ASSIGN(const auto& session, wallet_app::WalletSession::open_newest(flags.files()));
   ZEF_TRY(copy_epochs(session->network, known));
   return reconfig::read_proposal(file, known.newest());
 }
@@ -182,7 +181,7 @@ Result<void> approve(const VoteFlags& flags) {
 }
 
 // Sends the validators all epochs that the session knows, and a new decision if there is one.
-Result<void> announce_to_all(WalletSession& to, const EpochNetworkFlags& flags,
+Result<void> announce_to_all(wallet_app::WalletSession& to, const EpochNetworkFlags& flags,
                              const std::optional<protocol::Adoption>& decision) {
   if (decision)
     if (const auto learnt = protocol::learn(to.network, *decision); !learnt)
@@ -237,7 +236,7 @@ Result<void> adopt_proposal(const VoteFlags& flags) {
   }
   print_out("epoch {} is decided\n", proposal.next.number.value());
   if (!flags.voter.dir.empty() || !flags.voter.network.empty()) {
-    ZEF_TRY_ASSIGN(const auto& session, WalletSession::open_network(network_of(flags.voter).files()));
+    ZEF_TRY_ASSIGN(const auto& session, wallet_app::WalletSession::open_network(network_of(flags.voter).files()));
     ZEF_TRY(copy_epochs(ballots.network, session->network));  // earlier epochs may be only in the voter's store
     return announce_to_all(*session, network_of(flags.voter), decision);
   }
@@ -246,7 +245,7 @@ Result<void> adopt_proposal(const VoteFlags& flags) {
 }
 
 Result<void> announce(const EpochFlags& flags) {
-  ZEF_TRY_ASSIGN(const auto& session, WalletSession::open_network(flags.network.files()));
+  ZEF_TRY_ASSIGN(const auto& session, wallet_app::WalletSession::open_network(flags.network.files()));
   if (flags.file.empty()) return announce_to_all(*session, flags.network, std::nullopt);
   ZEF_TRY_ASSIGN(const auto& proposal, read_next_proposal(flags.file, flags.network, session->network));
   const protocol::Network& newest = session->network.newest();

@@ -1,7 +1,7 @@
 // Flags that several `zef epoch` commands share.
 #pragma once
 
-#include "cli/wallet/session.h"
+#include "wallet_app/session.h"
 
 namespace zef::cli {
 
@@ -16,8 +16,8 @@ struct EpochNetworkFlags {
     app.add_option("--genesis", genesis, "Genesis file of the network");
     app.add_option("--network", network, "Path of network.json, which lists the validators' addresses");
   }
-  [[nodiscard]] WalletFlags files() const {
-    WalletFlags flags;
+  [[nodiscard]] wallet_app::WalletFlags files() const {
+    wallet_app::WalletFlags flags;
     flags.dir = dir;
     flags.genesis = genesis;
     flags.network = network;

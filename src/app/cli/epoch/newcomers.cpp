@@ -31,7 +31,7 @@ void print_catch_up(const std::string& name, const client::CatchUpReport& report
 }
 
 Result<ExitCode> follow_epochs(const EpochFlags& flags) {
-  ZEF_TRY_ASSIGN(const auto& session, WalletSession::open_newest(flags.network.files()));
+  ZEF_TRY_ASSIGN(const auto& session, wallet_app::WalletSession::open_newest(flags.network.files()));
   ZEF_TRY_ASSIGN(const auto& proposal, reconfig::read_proposal(flags.file, session->network.newest()));
   const protocol::NewEpoch& next = proposal.next;
   const protocol::Network& newest = session->network.newest();
@@ -45,7 +45,7 @@ Result<ExitCode> follow_epochs(const EpochFlags& flags) {
     const auto report =
         session->run("catching up " + visible(seat.validator.name),
                      reconfig::catch_up(*session->quorum, *session->transport, next, index, flags.rate));
-    if (!report) return report_unsigned(report.error(), flags.json);
+    if (!report) return wallet_app::report_unsigned(report.error(), flags.json);
     level = level && report->left.empty();
     newcomers.push_back(catch_up_json(seat.validator.name, *report));
     if (!flags.json) print_catch_up(seat.validator.name, *report);
@@ -61,7 +61,7 @@ Result<ExitCode> follow_epochs(const EpochFlags& flags) {
 using Support = client::GroupSupport;
 
 // Of each seat with weight, in their order.
-std::vector<Support> support_of_seats(WalletSession& session, const protocol::NewEpoch& next) {
+std::vector<Support> support_of_seats(wallet_app::WalletSession& session, const protocol::NewEpoch& next) {
   const protocol::Network proposed = reconfig::with_seats(session.network.newest(), next);
   protocol::RootCaches caches = protocol::make_caches(proposed.committee, 1, 1, 0);
   std::deque<client::ValidatorConnection> connections;
@@ -78,7 +78,7 @@ std::vector<Support> support_of_seats(WalletSession& session, const protocol::Ne
 }
 
 // Accounts can be shared once every current validator supports that. From then on, a seat without support cannot serve them.
-void require_support(WalletSession& session, const std::vector<Support>& support,
+void require_support(wallet_app::WalletSession& session, const std::vector<Support>& support,
                      std::vector<reconfig::SeatReadiness>& seats) {
   if (std::ranges::find(support, Support::State::no, &Support::state) == support.end()) return;
   const auto current =
@@ -90,7 +90,7 @@ void require_support(WalletSession& session, const std::vector<Support>& support
 }
 
 Result<ExitCode> ready(const EpochFlags& flags) {
-  ZEF_TRY_ASSIGN(const auto& session, WalletSession::open_newest(flags.network.files()));
+  ZEF_TRY_ASSIGN(const auto& session, wallet_app::WalletSession::open_newest(flags.network.files()));
   const protocol::Network& newest = session->network.newest();
   ZEF_TRY_ASSIGN(const auto& proposal, reconfig::read_proposal(flags.file, newest));
   auto seats = session->run("querying the validators",

@@ -66,7 +66,7 @@ std::string sweep_line(const std::string& what, std::uint64_t done, std::uint64_
                      clock(seconds * static_cast<double>(total - done) / static_cast<double>(done)));
 }
 
-client::SweepReport run_sweep(WalletSession& session, client::Sweeper::Options options) {
+client::SweepReport run_sweep(wallet_app::WalletSession& session, client::Sweeper::Options options) {
   constexpr std::uint64_t steps = 1'000'000;
   double share = 0;
   options.progress = [&share](const client::SweepReport& report) { share = report.share_done; };
@@ -82,7 +82,7 @@ client::SweepReport run_sweep(WalletSession& session, client::Sweeper::Options o
 }
 
 Result<ExitCode> sweep(const SweepFlags& flags) {
-  ZEF_TRY_ASSIGN(const auto& session, WalletSession::open_newest(flags.network.files()));
+  ZEF_TRY_ASSIGN(const auto& session, wallet_app::WalletSession::open_newest(flags.network.files()));
   ZEF_TRY_ASSIGN(const auto& key, member_key(flags, session->network));
   client::Sweeper::Options options;
   options.accounts_per_second = flags.rate;
@@ -126,7 +126,7 @@ Result<ExitCode> sweep(const SweepFlags& flags) {
 }
 
 Result<ExitCode> epoch_status(const EpochFlags& flags) {
-  ZEF_TRY_ASSIGN(const auto& session, WalletSession::open_newest(flags.network.files()));
+  ZEF_TRY_ASSIGN(const auto& session, wallet_app::WalletSession::open_newest(flags.network.files()));
   client::QuorumDriver& quorum = *session->quorum;
   client::Sweeper sweeper(quorum, {});
   auto behind = session->run("counting accounts in earlier epochs", sweeper.count());

@@ -3,7 +3,6 @@
 #include "base/log.h"
 #include "cli/commands.h"
 #include "cli/service_health.h"
-#include "cli/wallet/session.h"
 #include "daemon/server_flags.h"
 #include "daemon/service_metrics.h"
 #include "daemon/version.h"
@@ -11,6 +10,7 @@
 #include "protocol/address.h"
 #include "shop/faucet.h"
 #include "terminal/stop_signals.h"
+#include "wallet_app/session.h"
 
 namespace zef::cli {
 
@@ -19,7 +19,7 @@ using namespace terminal;
 
 namespace {
 
-struct FaucetFlags : WalletFlags {
+struct FaucetFlags : wallet_app::WalletFlags {
   HttpFlags http;
   ServiceMetricsFlags metrics;
   std::string account = "0";
@@ -35,7 +35,7 @@ Result<void> run_faucet(const FaucetFlags& given) {
   ZEF_TRY_ASSIGN(const auto& passphrase, files.read_passphrase());
   ZEF_TRY_ASSIGN(const auto& session,
                  wallet::Session::open({.wallet = files.wallet, .genesis = files.genesis, .network = files.network},
-                                       wait_for_wallet(std::chrono::seconds(10))));
+                                       wallet_app::wait_for_wallet(std::chrono::seconds(10))));
   const auto account = protocol::parse_address(session->network.id, given.account);
   if (!account) return invalid_usage("--account: {}", account.error().message);
   const auto view = session->wallet->account(*account);

@@ -1,7 +1,6 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "cli/admin/keys_commands.h"
 #include "cli/commands.h"
 #include "client/genesis_file.h"
 #include "daemon/process.h"

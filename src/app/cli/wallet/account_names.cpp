@@ -4,6 +4,9 @@
 #include "protocol/address.h"
 
 namespace zef::cli {
+
+using namespace wallet_app;
+
 namespace {
 
 // Digits and slashes, then a hyphen: whatever follows was meant as check characters, unless the whole is a name.

@@ -4,10 +4,13 @@
 #include <gtest/gtest.h>
 
 #include "cli/wallet/pay_key.h"
-#include "cli/wallet/text.h"
 #include "protocol/address.h"
+#include "wallet_app/text.h"
 
 namespace zef::cli {
+
+using namespace wallet_app;
+
 namespace {
 
 class AccountArguments : public ::testing::Test {

@@ -3,14 +3,15 @@
 #include <fmt/core.h>
 
 #include "cli/wallet/commands.h"
-#include "cli/wallet/instance_text.h"
 #include "cli/wallet/operations.h"
-#include "cli/wallet/order_text.h"
 #include "client/groups.h"
+#include "wallet_app/instance_text.h"
+#include "wallet_app/order_text.h"
 
 namespace zef::cli {
 
 using namespace terminal;
+using namespace wallet_app;
 
 namespace {
 

@@ -7,16 +7,17 @@
 
 #include "cli/wallet/commands.h"
 #include "cli/wallet/dry_run.h"
-#include "cli/wallet/text.h"
 #include "codec/text.h"
 #include "crypto/secret_text.h"
 #include "files/files.h"
 #include "wallet/cheques.h"
 #include "wallet/pasted_link.h"
+#include "wallet_app/text.h"
 
 namespace zef::cli {
 
 using namespace terminal;
+using namespace wallet_app;
 
 namespace {
 

@@ -1,7 +1,7 @@
 // The output of --dry-run for commands that pay. Thread rule: the main thread.
 #pragma once
 
-#include "cli/wallet/session.h"
+#include "wallet_app/session.h"
 
 namespace zef::cli {
 
@@ -16,8 +16,9 @@ struct DryRun {
 };
 
 // Returns `failed` if the payment would be refused.
-terminal::ExitCode print_dry_run(const WalletFlags& flags, WalletSession& session, const DryRun& run);
+terminal::ExitCode print_dry_run(const wallet_app::WalletFlags& flags, wallet_app::WalletSession& session,
+                                 const DryRun& run);
 // For a reference that is in use. `same`: `before` is the payment that was asked for.
-terminal::ExitCode print_earlier(const WalletFlags& flags, const protocol::Request& before, bool same);
+terminal::ExitCode print_earlier(const wallet_app::WalletFlags& flags, const protocol::Request& before, bool same);
 
 }  // namespace zef::cli

@@ -2,13 +2,14 @@
 #include <fmt/core.h>
 
 #include "cli/wallet/commands.h"
-#include "cli/wallet/text.h"
 #include "files/files.h"
 #include "shop/faucet_client.h"
+#include "wallet_app/text.h"
 
 namespace zef::cli {
 
 using namespace terminal;
+using namespace wallet_app;
 
 namespace {
 

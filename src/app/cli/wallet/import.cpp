@@ -5,12 +5,13 @@
 #include <algorithm>
 
 #include "cli/wallet/commands.h"
-#include "cli/wallet/text.h"
 #include "crypto/sealed.h"
+#include "wallet_app/text.h"
 
 namespace zef::cli {
 
 using namespace terminal;
+using namespace wallet_app;
 
 namespace {
 

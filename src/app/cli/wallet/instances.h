@@ -2,12 +2,12 @@
 #pragma once
 
 #include "cli/wallet/account_names.h"
-#include "cli/wallet/instance_text.h"
 #include "cli/wallet/orders.h"
+#include "wallet_app/instance_text.h"
 
 namespace zef::cli {
 
-struct InstanceFlags : WalletFlags {
+struct InstanceFlags : wallet_app::WalletFlags {
   bool swap = true;
   std::string instance, mine, payer;
   std::vector<std::string> others, legs, accounts;

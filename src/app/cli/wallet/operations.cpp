@@ -5,19 +5,19 @@
 #include <fmt/core.h>
 
 #include "base/concurrent.h"
-#include "cli/admin/keys_commands.h"
 #include "cli/wallet/cheques.h"
 #include "cli/wallet/commands.h"
 #include "cli/wallet/dry_run.h"
 #include "cli/wallet/pay_key.h"
-#include "cli/wallet/text.h"
 #include "client/receipt.h"
 #include "client/tags.h"
 #include "protocol/signing.h"
+#include "wallet_app/text.h"
 
 namespace zef::cli {
 
 using namespace terminal;
+using namespace wallet_app;
 
 namespace {
 

@@ -10,7 +10,7 @@
 
 namespace zef::cli {
 
-struct OperationFlags : WalletFlags {
+struct OperationFlags : wallet_app::WalletFlags {
   std::string account;
   std::vector<std::string> payments;
   std::string memo;
@@ -36,13 +36,13 @@ struct OperationFlags : WalletFlags {
   }
 };
 
-[[nodiscard]] codec::Json completed_json(const WalletSession& session, const client::Completed& completed);
+[[nodiscard]] codec::Json completed_json(const wallet_app::WalletSession& session, const client::Completed& completed);
 [[nodiscard]] std::string completed_text(const client::Completed& completed, bool is_early = false);
 
 // The unlocked wallet, and the account that a command signs for.
 struct Signing {
   const OperationFlags& flags;
-  std::unique_ptr<WalletSession> session;
+  std::unique_ptr<wallet_app::WalletSession> session;
   protocol::Uid uid;
   std::optional<protocol::Amount> max_fee;
   bool by_order = false;  // other members must approve: the command calls propose() instead of executing

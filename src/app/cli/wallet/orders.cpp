@@ -3,13 +3,13 @@
 #include <fmt/core.h>
 #include <unistd.h>
 
-#include "cli/admin/keys_commands.h"
-#include "cli/wallet/order_text.h"
-#include "cli/wallet/text.h"
+#include "wallet_app/order_text.h"
+#include "wallet_app/text.h"
 
 namespace zef::cli {
 
 using namespace terminal;
+using namespace wallet_app;
 
 namespace {
 

@@ -3,14 +3,15 @@
 
 #include "cli/wallet/dry_run.h"
 #include "cli/wallet/operations.h"
-#include "cli/wallet/text.h"
 #include "files/files.h"
 #include "wallet/payout_file.h"
 #include "wallet/payout_run.h"
+#include "wallet_app/text.h"
 
 namespace zef::cli {
 
 using namespace terminal;
+using namespace wallet_app;
 
 namespace {
 

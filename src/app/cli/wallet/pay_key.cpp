@@ -4,14 +4,14 @@
 
 #include <algorithm>
 
-#include "cli/admin/keys_commands.h"
 #include "cli/wallet/dry_run.h"
-#include "cli/wallet/text.h"
 #include "protocol/signing.h"
+#include "wallet_app/text.h"
 
 namespace zef::cli {
 
 using namespace terminal;
+using namespace wallet_app;
 
 namespace {
 

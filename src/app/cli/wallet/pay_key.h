@@ -1,8 +1,8 @@
 // `zef wallet transfer FROM key:KEY AMOUNT`: its arguments and its output. Thread rule: the main thread; blocking.
 #pragma once
 
-#include "cli/wallet/session.h"
 #include "wallet/key_payments.h"
+#include "wallet_app/session.h"
 
 namespace zef::cli {
 
@@ -11,8 +11,9 @@ namespace zef::cli {
 // Reads {"key:KEY", AMOUNT} or {"key:KEY:AMOUNT"} into the members `key` and `amount`.
 [[nodiscard]] Result<wallet::KeyPayment> parse_key_payment(const std::vector<std::string>& words);
 
-terminal::ExitCode pay_key(const WalletFlags& flags, WalletSession& session, const wallet::KeyPayment& payment);
-terminal::ExitCode quote_key_payment(const WalletFlags& flags, WalletSession& session,
+terminal::ExitCode pay_key(const wallet_app::WalletFlags& flags, wallet_app::WalletSession& session,
+                           const wallet::KeyPayment& payment);
+terminal::ExitCode quote_key_payment(const wallet_app::WalletFlags& flags, wallet_app::WalletSession& session,
                                      const wallet::KeyPayment& payment);
 
 }  // namespace zef::cli

@@ -2,16 +2,17 @@
 #include <fmt/core.h>
 
 #include "cli/wallet/commands.h"
-#include "cli/wallet/text.h"
 #include "client/genesis_file.h"
 #include "client/receipt.h"
 #include "files/files.h"
 #include "protocol/address.h"
 #include "protocol/votes.h"
+#include "wallet_app/text.h"
 
 namespace zef::cli {
 
 using namespace terminal;
+using namespace wallet_app;
 
 namespace {
 

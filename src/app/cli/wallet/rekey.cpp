@@ -1,14 +1,14 @@
 // Replacing a wallet's secrets: `zef wallet rekey` for the recovery phrase, `zef wallet passphrase` for the passphrase.
 #include <fmt/core.h>
 
-#include "cli/admin/keys_commands.h"
 #include "cli/wallet/commands.h"
-#include "cli/wallet/instance_text.h"
 #include "wallet/cheques.h"
+#include "wallet_app/instance_text.h"
 
 namespace zef::cli {
 
 using namespace terminal;
+using namespace wallet_app;
 
 namespace {
 

@@ -3,14 +3,15 @@
 #include <fmt/core.h>
 
 #include "cli/wallet/commands.h"
-#include "cli/wallet/instance_text.h"
 #include "crypto/secret_text.h"
 #include "wallet/cheques.h"
 #include "wallet/recovery.h"
+#include "wallet_app/instance_text.h"
 
 namespace zef::cli {
 
 using namespace terminal;
+using namespace wallet_app;
 
 namespace {
 

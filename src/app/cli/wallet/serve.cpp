@@ -16,6 +16,7 @@ namespace zef::cli {
 
 using namespace daemon;
 using namespace terminal;
+using namespace wallet_app;
 
 namespace {
 

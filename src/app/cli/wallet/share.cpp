@@ -5,11 +5,12 @@
 #include "cli/wallet/cheques.h"
 #include "cli/wallet/commands.h"
 #include "cli/wallet/operations.h"
-#include "cli/wallet/order_text.h"
+#include "wallet_app/order_text.h"
 
 namespace zef::cli {
 
 using namespace terminal;
+using namespace wallet_app;
 
 namespace {
 

@@ -3,13 +3,14 @@
 
 #include "cli/wallet/cheques.h"
 #include "cli/wallet/commands.h"
-#include "cli/wallet/instance_text.h"
-#include "cli/wallet/order_text.h"
 #include "cli/wallet/orders.h"
+#include "wallet_app/instance_text.h"
+#include "wallet_app/order_text.h"
 
 namespace zef::cli {
 
 using namespace terminal;
+using namespace wallet_app;
 
 namespace {
 

@@ -2,15 +2,16 @@
 #include <fmt/core.h>
 
 #include "cli/wallet/commands.h"
-#include "cli/wallet/history_csv.h"
-#include "cli/wallet/order_text.h"
 #include "client/groups.h"
 #include "files/files.h"
 #include "files/private_file.h"
+#include "wallet_app/history_csv.h"
+#include "wallet_app/order_text.h"
 
 namespace zef::cli {
 
 using namespace terminal;
+using namespace wallet_app;
 
 namespace {
 

@@ -2,14 +2,15 @@
 #include <fmt/core.h>
 
 #include "cli/wallet/commands.h"
-#include "cli/wallet/text.h"
 #include "client/arrivals.h"
 #include "files/files.h"
 #include "terminal/stop_signals.h"
+#include "wallet_app/text.h"
 
 namespace zef::cli {
 
 using namespace terminal;
+using namespace wallet_app;
 
 namespace {
 

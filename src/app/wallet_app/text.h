@@ -7,7 +7,7 @@
 #include "terminal/command.h"
 #include "wallet/wallet.h"
 
-namespace zef::cli {
+namespace zef::wallet_app {
 
 // "3/0/17". Names and checked addresses are replaced by such UIDs beforehand (account_names.h).
 [[nodiscard]] Result<protocol::Uid> parse_account(const std::string& text);
@@ -55,4 +55,4 @@ template <auto... Members>
 // The members of `first`, then those of `second`.
 [[nodiscard]] codec::Json json_with(codec::Json first, const codec::Json& second);
 
-}  // namespace zef::cli
+}  // namespace zef::wallet_app

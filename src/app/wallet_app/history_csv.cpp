@@ -1,13 +1,13 @@
-#include "cli/wallet/history_csv.h"
+#include "wallet_app/history_csv.h"
 
 #include <fmt/core.h>
 
 #include <string_view>
 
-#include "cli/wallet/text.h"
 #include "client/tags.h"
+#include "wallet_app/text.h"
 
-namespace zef::cli {
+namespace zef::wallet_app {
 namespace {
 
 using namespace protocol;
@@ -92,4 +92,4 @@ std::string csv_lines(const wallet::HistoryEntry& entry) {
   return text;
 }
 
-}  // namespace zef::cli
+}  // namespace zef::wallet_app

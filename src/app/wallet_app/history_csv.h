@@ -8,9 +8,9 @@
 
 #include "wallet/wallet.h"
 
-namespace zef::cli {
+namespace zef::wallet_app {
 
 [[nodiscard]] std::string csv_heading();
 [[nodiscard]] std::string csv_lines(const wallet::HistoryEntry& entry);
 
-}  // namespace zef::cli
+}  // namespace zef::wallet_app

@@ -4,11 +4,11 @@
 
 #include <span>
 
-#include "cli/wallet/text.h"
 #include "protocol/address.h"
 #include "wallet/shared_accounts.h"
+#include "wallet_app/text.h"
 
-namespace zef::cli {
+namespace zef::wallet_app {
 
 // "2 of 3 members must approve", then a line for each member. `own`: the members whose keys the wallet has.
 [[nodiscard]] std::string group_text(const protocol::Group& group, std::span<const std::uint8_t> own = {},
@@ -24,4 +24,4 @@ namespace zef::cli {
 // One line: how many approvals the order has and needs.
 [[nodiscard]] std::string waiting_text(const client::DraftOrder& order);
 
-}  // namespace zef::cli
+}  // namespace zef::wallet_app

@@ -1,10 +1,10 @@
-#include "cli/wallet/instance_text.h"
+#include "wallet_app/instance_text.h"
 
 #include <fmt/core.h>
 
 #include <array>
 
-namespace zef::cli {
+namespace zef::wallet_app {
 
 using namespace terminal;
 
@@ -249,4 +249,4 @@ codec::Json report_json(const InstanceReport& report) {
           {"summary", report.summary}};
 }
 
-}  // namespace zef::cli
+}  // namespace zef::wallet_app

@@ -1,8 +1,8 @@
-#include "cli/wallet/history_csv.h"
+#include "wallet_app/history_csv.h"
 
 #include <gtest/gtest.h>
 
-namespace zef::cli {
+namespace zef::wallet_app {
 namespace {
 
 using namespace protocol;
@@ -50,4 +50,4 @@ TEST(HistoryCsv, has_no_formula_for_a_spreadsheet_that_splits_on_semicolons) {
 }
 
 }  // namespace
-}  // namespace zef::cli
+}  // namespace zef::wallet_app

@@ -7,7 +7,7 @@
 #include "terminal/command.h"
 #include "wallet/session.h"
 
-namespace zef::cli {
+namespace zef::wallet_app {
 
 enum class Reach { offline, online };
 
@@ -127,4 +127,4 @@ void warn_of_undiscovered(const wallet::Discovery& discovery);
 // Its members of a JSON result.
 [[nodiscard]] codec::Json discovery_json(const wallet::Discovery& discovery);
 
-}  // namespace zef::cli
+}  // namespace zef::wallet_app

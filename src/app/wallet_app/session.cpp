@@ -1,4 +1,4 @@
-#include "cli/wallet/session.h"
+#include "wallet_app/session.h"
 
 #include <fmt/core.h>
 #include <unistd.h>
@@ -7,14 +7,14 @@
 #include <cstdlib>
 #include <iostream>
 
-#include "cli/wallet/text.h"
 #include "client/epochs_file.h"
 #include "client/genesis_file.h"
 #include "client/survey.h"
 #include "protocol/address.h"
 #include "wallet/spending.h"
+#include "wallet_app/text.h"
 
-namespace zef::cli {
+namespace zef::wallet_app {
 
 using namespace terminal;
 
@@ -194,7 +194,7 @@ std::string WalletSession::address(const protocol::Uid& account) const {
 }
 
 codec::Json WalletSession::with_addresses(codec::Json object) const {
-  return cli::with_addresses(network.id, std::move(object));
+  return wallet_app::with_addresses(network.id, std::move(object));
 }
 
 void WalletSession::learn_epochs() {
@@ -266,4 +266,4 @@ codec::Json discovery_json(const wallet::Discovery& discovery) {
           {"truncated", discovery.truncated}};
 }
 
-}  // namespace zef::cli
+}  // namespace zef::wallet_app

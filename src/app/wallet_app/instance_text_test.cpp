@@ -1,9 +1,9 @@
-#include "cli/wallet/instance_text.h"
+#include "wallet_app/instance_text.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace zef::cli {
+namespace zef::wallet_app {
 namespace {
 
 using namespace protocol;
@@ -158,4 +158,4 @@ TEST(InstanceText, lists_accounts_as_people_do) {
 }
 
 }  // namespace
-}  // namespace zef::cli
+}  // namespace zef::wallet_app

@@ -1,4 +1,4 @@
-#include "cli/wallet/text.h"
+#include "wallet_app/text.h"
 
 #include <fmt/core.h>
 
@@ -6,12 +6,12 @@
 #include <ctime>
 
 #include "base/overload.h"
-#include "cli/wallet/order_text.h"
 #include "client/groups.h"
 #include "client/tags.h"
 #include "protocol/address.h"
+#include "wallet_app/order_text.h"
 
-namespace zef::cli {
+namespace zef::wallet_app {
 
 using namespace terminal;
 
@@ -362,4 +362,4 @@ codec::Json json_with(codec::Json first, const codec::Json& second) {
   return first;
 }
 
-}  // namespace zef::cli
+}  // namespace zef::wallet_app

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "cli/wallet/text.h"
+#include "wallet_app/text.h"
 
-namespace zef::cli {
+namespace zef::wallet_app {
 
 template <class T>
 [[nodiscard]] bool contains(const std::vector<T>& all, const T& one) {
@@ -47,4 +47,4 @@ template <class T>
 
 [[nodiscard]] codec::Json report_json(const wallet::InstanceReport& report);
 
-}  // namespace zef::cli
+}  // namespace zef::wallet_app

@@ -1,8 +1,8 @@
-#include "cli/wallet/text.h"
+#include "wallet_app/text.h"
 
 #include <gtest/gtest.h>
 
-namespace zef::cli {
+namespace zef::wallet_app {
 
 using namespace terminal;
 
@@ -161,4 +161,4 @@ TEST(WalletText, a_closed_account_is_not_called_given_away) {
 }
 
 }  // namespace
-}  // namespace zef::cli
+}  // namespace zef::wallet_app

@@ -1,14 +1,14 @@
-#include "cli/wallet/order_text.h"
+#include "wallet_app/order_text.h"
 
 #include <fmt/core.h>
 
 #include "base/overload.h"
-#include "cli/wallet/instance_text.h"
 #include "client/groups.h"
 #include "client/tags.h"
 #include "protocol/signing.h"
+#include "wallet_app/instance_text.h"
 
-namespace zef::cli {
+namespace zef::wallet_app {
 
 using namespace terminal;
 
@@ -179,4 +179,4 @@ std::string waiting_text(const client::DraftOrder& order) {
                      order.group.threshold);
 }
 
-}  // namespace zef::cli
+}  // namespace zef::wallet_app
