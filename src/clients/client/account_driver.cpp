@@ -61,7 +61,7 @@ void AccountDriver::end_turn() {
     const auto next = waiting_.front().lock();
     waiting_.pop_front();
     if (!next) continue;  // its task is gone
-    next->set();          // busy_ stays: nobody can come between
+    next->set();          // busy_ stays set, so no other task can overtake it
     return;
   }
   busy_ = false;

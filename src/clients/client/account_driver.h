@@ -1,21 +1,23 @@
-// One account and its key: makes, signs and finishes its operations, one at a time, over a QuorumDriver. The wallet is
-// this plus a storage that survives crashes; load generators use it without.
+// Builds, signs and completes the operations of one account, one at a time, over a QuorumDriver. The wallet adds
+// durable storage; load generators use none.
 //
-// Invariant: an order is saved before it is sent, and never are two different requests signed here for one sequence
-// number. An operation begins by finishing the pending one. A request that validators refuse after it was signed stays
-// pending and is reported as `unavailable`, unless it is invalid or a certificate has decided its number. Amounts are
-// checked against a quorum's balance before signing, so this is rare.
+// Invariant: an order is saved before it is sent, and this driver never signs two different requests for one sequence
+// number. Each operation first completes the pending one. A signed request that validators refuse stays pending and is
+// reported as `unavailable`, unless it is invalid or a certificate has decided its number. This is rare, because
+// amounts are checked against a quorum's balance before signing.
 //
-// The same key may be elsewhere, too: in a copy of a wallet on another machine, or in the wallet from which an older
-// backup was restored. Two requests for one number, each with votes of half the validators, would freeze the account
-// for ever. So a driver that is told to share() looks first, finishes what validators hold already, whoever sent it,
-// and claims the number (QuorumDriver::claim) before it sends its own request to all.
+// A copy or restored backup of the wallet may hold the same key. Two requests for one number, each with half of the
+// votes, could freeze the account permanently. After share(), the driver therefore reads the account, completes any
+// order that validators hold, and claims the number (QuorumDriver::claim) before it broadcasts its own request.
 //
-// A member of a shared account join()s its group. Unless its keys reach the threshold, it does not run() operations: it
-// draft()s a request, the members approve it (membership.h), and any of them submit()s the complete order.
+// A member of a shared account calls join(). Unless its keys reach the threshold, it uses draft() instead of run(). The
+// members approve the request (membership.h), and any of them passes the complete order to submit().
 //
-// A LockInto stays pending until its instance has decided: then the derived request takes its place (docs/reference/protocol.md,
-// L2), made by whoever executes the decision. Thread rule: the executor's thread; the driver and storage outlive it.
+// A LockInto stays pending until its instance decides; the request derived from the decision then replaces it
+// (docs/reference/protocol.md, L2). A driver that did not sign the lock, as in a restored wallet, turns it into a Skip
+// once the instance is aborted or the account has moved to the next epoch.
+//
+// Thread rule: the executor's thread. The quorum driver and the storage outlive this driver.
 #pragma once
 
 #include <deque>
@@ -35,14 +37,14 @@ struct ChainState {
   PublicKey owner;
   SequenceNumber next;
   Hash head;
-  // What is known to be there at least: proven by more than f weight, less what was spent since. A refresh raises it.
+  // A lower bound: the balance that more than f weight reported, less later spending. refresh() updates it.
   Balance balance = 0;
   bool closed = false;
-  // Compared with the network at least once: a key that comes from elsewhere may have signed already.
+  // Whether the chain was ever compared with the network. An imported key may have signed requests already.
   bool synced = false;
   friend bool operator==(const ChainState&, const ChainState&) = default;
 };
-// A genesis account before its first operation; `synced` only if nobody can have used its key yet.
+// A genesis account before its first operation. Set `synced` only if its key cannot have been used yet.
 [[nodiscard]] ChainState genesis_chain(const Genesis& genesis, const Network& network, std::uint64_t index,
                                        bool synced = false);
 // The chain after this request.
@@ -50,8 +52,8 @@ struct ChainState {
 // Amounts, funding and fee.
 [[nodiscard]] Balance cost_of(const Network& network, const Request& request);
 
-// Where orders and certificates survive a crash. What a task saved is durable when it returns; what it did not save
-// has not happened.
+// Durable storage for orders and certificates. A write is durable when its task returns, and the driver treats an
+// unsaved step as not taken.
 class AccountStorage {
  public:
   virtual ~AccountStorage() = default;
@@ -59,12 +61,12 @@ class AccountStorage {
   virtual Task<Result<void>> save_order(RequestOrder order) = 0;
   // The pending order was certified; the chain is `after` from now on (whether or not it was executed anywhere).
   virtual Task<Result<void>> save_certified(Proof proof, SequenceNumber at, ChainState after) = 0;
-  // A quorum has executed it.
+  // Records that a quorum has executed the request.
   virtual Task<Result<void>> save_executed(Uid account, SequenceNumber at) = 0;
   // The pending order, a LockInto, was certified: the account waits for its instance. A storage that keeps no locks can
   // get the certificate again.
   virtual Task<Result<void>> save_lock(Certificate lock);
-  // The chain as the network has it. A pending order below `chain.next` can never be certified (I1) and is over.
+  // Saves the network's state of the chain. A pending order below `chain.next` is void: it cannot be certified (I1).
   virtual Task<Result<void>> save_chain(ChainState chain) = 0;
   // Validators refuse the pending order of a group, so it is no longer pending.
   virtual Task<Result<void>> drop_order(Request refused);
@@ -82,13 +84,13 @@ inline constexpr Duration offered_read_age_max = std::chrono::seconds(10);
 
 class AccountDriver {
  public:
-  // `storage` may be null: nothing survives. Without a key it can finish what was signed before, and nothing else.
+  // If `storage` is null, nothing is saved. Without a key, the driver can only complete orders that are signed.
   AccountDriver(QuorumDriver& quorum, ChainState chain, std::optional<crypto::SigningKey> key,
                 AccountStorage* storage = nullptr);
   AccountDriver(const AccountDriver&) = delete;
   AccountDriver& operator=(const AccountDriver&) = delete;
 
-  // Others may sign with this key. It costs a question and some votes for each operation.
+  // Declares that other clients may sign with this key. Each operation then costs an extra query and a claim.
   void share() { shared_ = true; }
   // Whether the transfers that are signed from now on end with a tag (tags.h). All copies of a key but one need it.
   void tag_transfers(bool tagged) { tagged_ = tagged; }
@@ -105,7 +107,7 @@ class AccountDriver {
   void on_finished(std::function<void(const Request&)> callback) { on_finished_ = std::move(callback); }
   // New orders get signatures that differ from those of every other client (first_signer.h).
   void sign_uniquely() { signs_uniquely_ = true; }
-  // The caller has been told of the pending operation's certificate, so an equal operation is a new one.
+  // Records that the caller has seen the pending operation's certificate, so an equal operation is a new one.
   void mark_reported() { reported_ = proof_.has_value(); }
 
   [[nodiscard]] const Uid& uid() const { return chain_.account; }
@@ -116,52 +118,52 @@ class AccountDriver {
   // Sent, and not known to be executed by a quorum.
   [[nodiscard]] const std::optional<RequestOrder>& pending() const { return pending_; }
   [[nodiscard]] bool busy() const { return busy_; }
-  // The instance that the account is being locked into, or is: nothing else can be done with it until settle().
+  // The instance of the pending LockInto, if any. The account accepts no other operation until settle().
   [[nodiscard]] std::optional<Uid> locked_into() const;
   [[nodiscard]] const std::optional<Certificate>& lock() const { return lock_; }
 
-  // After a crash: what was saved and is not known to be executed, with its certificate if that was saved (the chain
-  // given to the constructor is then the one after it), and the key that it hands the account to, if that is known.
+  // Restores a saved order that is not known to be executed. If its `proof` was saved too, the constructor's chain must
+  // be the one after the order. `next_key` is the key to which the order gives the account, if known.
   void restore(RequestOrder pending, std::optional<Proof> proof, std::optional<crypto::SigningKey> next_key);
-  // Likewise: the Lock certificate of the pending order.
+  // Restores the Lock certificate of the pending order.
   void restore_lock(Certificate lock) {
     if (pending_lock()) lock_ = std::move(lock);
   }
 
-  // Signs, saves, gets the certificate, has it executed by a quorum. Concurrent calls run one after the other. Of a
-  // shared account: if this very operation was signed before and is not finished, that is finished, and nothing is
-  // signed again; and if another request gets its number, this one gets the next.
+  // Signs and saves the operation, then has a quorum certify and execute it. Concurrent calls run in sequence. After
+  // share(), an equal pending operation is completed instead of signed again, and an operation that loses its sequence
+  // number is retried with the next one.
   [[nodiscard]] Task<Outcome<Completed>> run(Operation operation);
   // Uses this sequence number for a Skip, which cancels the other orders for it. out_of_date: one of them was faster.
   [[nodiscard]] Task<Outcome<Completed>> skip(SequenceNumber number);
   [[nodiscard]] Task<Outcome<Completed>> transfer(std::vector<Payment> payments);
-  // Opens an account owned by `owner`; its UID stands in the result's request.
+  // Opens an account for `owner`. The request in the result contains its UID.
   [[nodiscard]] Task<Outcome<Completed>> open(PublicKey owner, Amount funding);
   // Hands the account to a new key that signs from then on. The caller keeps the new key safe *before* calling.
   // If the old key `is_stolen`, an abandoned transfer may be the thief's, and is not completed first.
   [[nodiscard]] Task<Outcome<Completed>> rotate(crypto::SigningKey new_key, bool is_stolen = false);
-  // Refuses (invalid) if a quorum shows a balance that would be destroyed, unless told so.
+  // Closes the account. invalid: that would destroy a balance, and `burn_balance` is not set.
   [[nodiscard]] Task<Outcome<Completed>> close(bool burn_balance);
-  // As run, but the certificate is not executed: whoever gets it may do that (or the next run does).
+  // As run(), but leaves the execution to the certificate's holder or to the next operation.
   [[nodiscard]] Task<Outcome<Proof>> certify(Operation operation);
   // Starts an instance among these accounts; if this one is among them, its number is the one after the start.
   [[nodiscard]] Task<Outcome<Completed>> start_instance(Functionality functionality, std::vector<Participant> accounts);
-  // Locks the account, at this number, into the instance that `start` proves. Repeated: the same lock. The caller keeps
-  // the delegate's key safe before calling.
+  // Locks the account, at this number, into the instance that `start` proves. Idempotent. The caller must save the
+  // delegate's key first.
   [[nodiscard]] Task<Outcome<Certificate>> lock_into(Uid instance, SequenceNumber number, PublicKey delegate,
                                                      Proof start);
   // The certificate of a lock into this instance that another copy of the key has signed, or this one before its wallet was
   // lost, if more than f weight has voted for it.
   [[nodiscard]] Task<Outcome<std::optional<Certificate>>> find_lock(Uid instance, Proof start);
-  // What the instance decided for this account (decided_proof()): the chain goes on with it, executed by a quorum.
+  // Appends the instance's decision (decided_proof()) to the chain, and has a quorum execute it.
   [[nodiscard]] Task<Outcome<ExecutionSummary>> settle(Proof proof);
-  // Finishes what is pending; nothing is no failure. Of a lock: only its certificate, the rest is the instance's.
+  // Completes the pending order, if any. A lock is only certified, because its instance decides the rest.
   [[nodiscard]] Task<Outcome<void>> finish_pending();
-  // Finishes what another copy of the key has signed and validators hold, as a shared account does before it signs.
+  // Completes an order that another copy of the key has left at the validators, as share() does before signing.
   [[nodiscard]] Task<Outcome<void>> finish_others();
-  // Asks the validators how the account stands and adopts it.
+  // Reads the account's state from the validators and adopts it.
   [[nodiscard]] Task<Outcome<AccountSummary>> refresh();
-  // What more than f weight has voted for where the account stands, signed by this key elsewhere.
+  // The request, signed by another copy of the key, that more than f weight has voted for at the next number.
   Task<std::optional<Request>> signed_elsewhere(AccountSummary found);
 
   // ---- for members of a shared account. Each first finishes what other members have submitted.
@@ -177,7 +179,7 @@ class AccountDriver {
   [[nodiscard]] Task<Outcome<Certificate>> submit_lock(RequestOrder order);
 
  private:
-  // The right to run operations; given on to the next one in line when it goes.
+  // The exclusive right to run an operation. Its destructor wakes the next waiter.
   class Turn {
    public:
     explicit Turn(AccountDriver& driver) : driver_(&driver) {}
@@ -192,10 +194,10 @@ class AccountDriver {
   };
   Task<Turn> take_turn();
   void end_turn();
-  // All below: inside of a turn.
-  // What becomes of an order that another copy signed and at most f weight has voted for.
+  // The functions below require a Turn.
+  // How to treat an order that another copy signed and at most f weight has voted for.
   enum class Abandoned { complete, leave };
-  // Finishes what is pending; compares with the network if that was never done.
+  // Completes the pending order, and reads the account if the chain may be stale.
   Task<Outcome<void>> prepare(Abandoned abandoned = Abandoned::complete);
   Task<Outcome<Completed>> run_prepared(Operation operation);
   Task<Outcome<Completed>> complete_pending();
@@ -207,14 +209,14 @@ class AccountDriver {
   Task<Outcome<void>> execute_other(Request request, Certificate certificate);
   Task<std::vector<RequestOrder>> held_orders(AccountSummary found);
   Task<Outcome<void>> complete_abandoned(AccountSummary found);
-  // The account comes into the newest epoch, once.
+  // Migrates the account to the newest epoch, once per epoch.
   Task<Outcome<void>> leave_old_votes();
-  // Copies of the key have signed several requests for one number, and so many of them got votes that none can get a quorum.
-  // True: look again, as the account has come into the newest epoch, or others had time. False: that is not so.
+  // Handles votes that are split among several requests for one number. True: read the account again, because it has
+  // migrated or the other copies have had time. False: a request can still reach a quorum.
   Task<Outcome<bool>> leave_split_votes(AccountSummary found, Backoff& delays, MonotonicTime give_up);
   Task<Outcome<void>> finish_other(AccountSummary found);
   Task<Outcome<void>> finish_other_lock(RequestOrder order);
-  // The order of the request that more than f weight has voted for where the account stands.
+  // The order that more than f weight has voted for at the account's next number.
   Task<std::optional<RequestOrder>> order_elsewhere(AccountSummary found);
   [[nodiscard]] bool acts_for(const std::optional<PublicKey>& owner) const {
     return (key_ && owner == key_->public_key()) || (membership_ && owner == group_key_);
@@ -233,7 +235,7 @@ class AccountDriver {
   Task<Outcome<void>> adopt_certified(Proof proof);
   Task<Outcome<void>> check_against_rules(Request request, const std::optional<Proof>& start);
   Task<Outcome<void>> await_quorum_funds(const Request& request, const std::optional<Proof>& start);
-  // Of the pending request's number in this proof, if it may have been executed in its place; nullptr: another one.
+  // The pending request, or the replacement of a pending lock, among `requests`. nullptr: another request won.
   [[nodiscard]] const Request* find_ours(const ProvenRequests& requests) const;
   [[nodiscard]] bool pending_lock() const { return locked_into().has_value(); }
   void forget_pending() {
@@ -271,7 +273,7 @@ class AccountDriver {
     MonotonicTime at;
   };
   std::optional<OfferedRead> offered_;
-  std::set<ValidatorIndex> unproven_voters_;  // they last reported a vote without showing its order, and get no time
+  std::set<ValidatorIndex> unproven_voters_;  // last reported a vote without its order, and are not awaited
   std::function<void(const Completed&)> on_certified_;
   std::function<void(const Request&)> on_finished_;
   bool reported_ = false;     // of pending_

@@ -16,7 +16,7 @@
 namespace zef::client {
 namespace {
 
-// Its number is used, and those that could show by what are away.
+// The request's number is used, and the validators that have its certificate are offline.
 Failure unknown_fate(const Request& signed_here) {
   return {FailureKind::unavailable,
           fmt::format("operation {} of account {} was executed, but no reachable validator can show whether it is the "
@@ -52,8 +52,7 @@ Outcome<void> as_outcome(const Result<void>& saved) {
 
 }  // namespace
 
-// The rules that can be checked here are, so that nothing is signed that validators will refuse: a signed request that
-// is refused would block the account.
+// Checks the rules before signing, because a signed request that validators refuse would block the account.
 Task<Outcome<void>> AccountDriver::check_against_rules(Request request, const std::optional<Proof>& start) {
   ZEF_CO_TRY(check_signer(false));
   if (const auto shape = check_shape(request); !shape)
@@ -147,7 +146,7 @@ Task<Outcome<void>> AccountDriver::certify_pending() {
   co_return co_await adopt_certified(Proof{chain_.account, {}, std::move(*certificate), std::nullopt});
 }
 
-// A lock is followed by whatever was certified at its number: the instance's to decide.
+// For a lock, any request certified at its number counts, because the instance decides it.
 const Request* AccountDriver::find_ours(const ProvenRequests& requests) const {
   for (const auto& item : requests) {
     if (item.request->sequence_number != pending_->request.sequence_number) continue;
@@ -178,8 +177,8 @@ Task<Outcome<void>> AccountDriver::adopt_certified(Proof proof) {
   co_return Outcome<void>{};
 }
 
-// Validators refuse the pending request. It may have been executed already (its certificate was made before a crash, or
-// by a copy of this wallet): then a proof says so. If another request has its number, it is over (I1).
+// Handles a refusal of the pending request. A proof may show that it was executed before a crash, or by a copy of this
+// wallet. If another request has its number, it is void (I1).
 Task<Outcome<void>> AccountDriver::settle_refused(Failure why) {
   const bool number_used =
       why.kind == FailureKind::out_of_date || why.kind == FailureKind::closed || why.kind == FailureKind::not_owner;
@@ -215,7 +214,7 @@ Task<Outcome<ExecutionSummary>> AccountDriver::execute_pending(Proof* executed) 
   co_return summary;
 }
 
-// What more than f weight says equally is the network's state: adopted if it is ahead of what is known here.
+// Adopts the state on which more than f weight agrees, if it is ahead of the chain.
 Task<Outcome<AccountSummary>> AccountDriver::adopt_network() {
   auto summary = co_await quorum_.query_account(chain_.account);
   if (summary && summary->pending && !pending_ && quorum_.network().epoch > first_epoch) {  // E12: perhaps a bound
@@ -233,8 +232,8 @@ Task<Outcome<AccountSummary>> AccountDriver::adopt(AccountSummary found) {
   ChainState chain = chain_;
   chain.balance = summary->proven_balance;
   const bool ahead = summary->next > chain.next;
-  if (ahead || !chain.synced) co_await quorum_.learn_epochs();  // others may know of one that is not known here
-  // Credits may reach an account before what opens it does: until then nobody there knows its head.
+  if (ahead || !chain.synced) co_await quorum_.learn_epochs();  // another copy may have used a newer epoch
+  // Credits may reach an account before its opening does. Until then, validators do not know its head.
   const bool opened = summary->owner.has_value() || summary->closed;
   if (ahead || (opened && summary->next == chain.next && !pending_)) {
     chain.next = summary->next;
@@ -242,8 +241,8 @@ Task<Outcome<AccountSummary>> AccountDriver::adopt(AccountSummary found) {
     chain.closed = summary->closed;
     if (summary->owner) chain.owner = *summary->owner;
   } else if (summary->next < chain.next || !opened) {
-    // Validators that lag still show money that was spent: what is known here stands, but for what is certified and was
-    // not executed there yet.
+    // Lagging validators still report money that was spent. Keep the local balance, unless they lack only the pending
+    // request.
     const bool one_behind = proof_ && summary->next == pending_->request.sequence_number;
     chain.balance = one_behind ? chain.balance - cost_of(quorum_.network(), pending_->request) : chain_.balance;
   }
@@ -254,7 +253,7 @@ Task<Outcome<AccountSummary>> AccountDriver::adopt(AccountSummary found) {
                                  chain.account.text()));
   chain.synced |= opened;
   if (pending_ && !proof_ && ahead && chain.next > pending_->request.sequence_number) {
-    // Was it ours? Then its certificate exists.
+    // The certificate shows whether the pending request won.
     auto proof = co_await quorum_.fetch_proof(chain.account, pending_->request.sequence_number);
     if (!proof) co_return std::unexpected(unknown_fate(pending_->request));
     const auto requests = requests_of(quorum_.network(), *proof);

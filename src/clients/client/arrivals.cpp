@@ -126,7 +126,7 @@ Result<void> Arrivals::resume(std::string_view text, Others others) {
   if (state.network != quorum_.network().id)
     return fail(ErrorKind::refused, "the saved position belongs to another network: name a new file");
   if (others == Others::are_told_whole)
-    for (Followed& followed : followed_) followed.start.reset();  // unless the state says otherwise
+    for (Followed& followed : followed_) followed.start.reset();  // unless the state has the account
   const Network* then = quorum_.network().find(state.epoch);
   for (const SavedAccount& saved : state.accounts) {
     const std::size_t lists = saved.start ? saved.start->places.size() : saved.positions.size();

@@ -19,8 +19,8 @@ namespace zef::client {
 
 struct Arrival {
   Uid account;
-  ReceivedCredit credit;          // who sent it, by which operation, and how much
-  std::vector<Payment> payments;  // that make it up, with their memos
+  ReceivedCredit credit;          // sender, sequence number and amount
+  std::vector<Payment> payments;  // the parts of the credit, with their memos
   // Its typical position in the validators' lists. Sorting an account's arrivals by it, stably, approximates the order
   // in which they were paid, and keeps each sender's order.
   std::uint64_t rank = 0;
@@ -28,15 +28,15 @@ struct Arrival {
 
 class Arrivals {
  public:
-  // From now on: what was received before the first successful next() is not reported.
+  // Credits received before the first successful next() are not reported.
   Arrivals(QuorumDriver& quorum, std::vector<Uid> accounts);
-  // From where state() was taken. Accounts that are not in it begin now, or with all that they ever received.
-  // invalid_input; refused: of another network.
+  // Resumes from a saved state(). Accounts that it lacks start now, or report all credits that they ever received.
+  // invalid_input: the state is malformed. refused: it belongs to another network.
   enum class Others { begin_now, are_told_whole };
   [[nodiscard]] Result<void> resume(std::string_view state, Others others = Others::begin_now);
   [[nodiscard]] std::string state() const;
 
-  // What is new, up to about 100,000 credits per account. Fails with `unavailable` if nothing is and no quorum answers.
+  // Returns new credits, up to about 100,000 per account. unavailable: there are none, and no quorum responds.
   [[nodiscard]] Task<Outcome<std::vector<Arrival>>> next();
   // The pause between calls of next(). Returns true as soon as validators announce a credit to one of the first 16 accounts,
   // and false after `limit`. A limit above 5 s is a plain pause, so that validators can scale to zero.
@@ -61,7 +61,7 @@ class Arrivals {
 
   // Switches to the newest committee. False: the state that was resumed knows a later one.
   Task<bool> meet_committee();
-  // Clears `answered` if no quorum answers.
+  // Clears `answered` if no quorum responds.
   Task<void> follow(Followed& followed, CreditReader& reader, std::vector<Arrival>& arrivals, bool& answered);
 
   QuorumDriver& quorum_;

@@ -22,8 +22,8 @@ struct ListedCredit {
 
 struct StartingPoint {
   bool now = true;  // all credits that are listed at present are old, and the other fields are unused
-  // Per validator, the position before which credits are old, unless `listed` has them as not told. Empty for a validator
-  // that never answered or was replaced.
+  // Per validator, the position before which credits are old, unless `listed` has them as unreported. Empty for a
+  // validator that never responded or was replaced.
   std::vector<std::optional<std::uint64_t>> places;
   std::vector<ListedCredit> listed;
   static constexpr auto fields = codec::fields<&StartingPoint::now, &StartingPoint::places, &StartingPoint::listed>;
@@ -35,7 +35,7 @@ struct ArrivalProgress {
   KnownCredits known;
 };
 
-// `start.places` has one entry per validator of `epoch`. Returns nothing if no quorum answers. With a `shared` reader
+// `start.places` has one entry per validator of `epoch`. Returns nothing if no quorum responds. With a `shared` reader
 // of that epoch, a slow validator delays only the first of many accounts.
 [[nodiscard]] Task<std::optional<ArrivalProgress>> read_old_credits(QuorumDriver& quorum, Epoch epoch, Uid account,
                                                                     StartingPoint start,

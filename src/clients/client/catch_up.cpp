@@ -9,8 +9,8 @@
 
 namespace zef::client {
 
-// Asks until the validator has said something about this proof: done (executed, or it was already), impossible (it
-// refuses it: something before it is missing, or worse), unreached (no answer until the deadline).
+// Uploads one proof, with retries. done: it is executed. impossible: the validator refuses it, as when an earlier one
+// is missing. unreached: there was no response in time.
 Task<CatchUpResult> QuorumDriver::Impl::upload(ValidatorConnection& validator, std::shared_ptr<const Proof> proof,
                                                MonotonicTime deadline) {
   constexpr int attempts_max = 4;
@@ -30,7 +30,7 @@ Task<CatchUpResult> QuorumDriver::Impl::upload(ValidatorConnection& validator, s
         if (needed->from > network.newest().epoch) co_await learn_epochs();
         auto testimonies = co_await newest().gather_testimonies(proof, needed->from);
         if (!testimonies) {
-          preferred = (preferred + 1) % validators.size();  // whoever gave the proof may have forged it
+          preferred = (preferred + 1) % validators.size();  // the proof's source may have forged it
           co_return CatchUpResult::impossible;
         }
         if (attempt > 0) {  // it may not know the committee that has testified
@@ -109,7 +109,7 @@ Task<CatchUpResult> QuorumDriver::Impl::catch_up_account(ValidatorConnection& va
   co_return result;
 }
 
-// The newest credits of an account as one validator lists them; empty if it does not answer.
+// The newest credits of an account as one validator lists them; empty if it does not respond.
 Task<std::vector<ReceivedCredit>> QuorumDriver::Impl::list_credits(ValidatorConnection& validator, Uid account,
                                                                    MonotonicTime deadline) {
   std::vector<ReceivedCredit> credits;
@@ -203,7 +203,7 @@ Task<Outcome<std::size_t>> QuorumDriver::Impl::catch_up_all(Uid account) {
   for (const auto& [index, state] : states.states) candidates.insert(state.next);
   if (candidates.empty())
     co_return failed(FailureKind::unavailable, fmt::format("no reachable validator knows account {}", account.text()));
-  // The farthest that somebody can prove: whoever claims more without proofs is ignored.
+  // The highest sequence number that a proof supports. Higher claims are ignored.
   SequenceNumber up_to{0};
   for (const SequenceNumber candidate : candidates) {
     if (candidate.value() == 0) break;

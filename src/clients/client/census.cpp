@@ -9,7 +9,7 @@ namespace zef::client {
 namespace {
 
 constexpr std::size_t shards_at_once = 32;
-constexpr int attempts_max = 3;  // at one question: a single lost answer would hide a validator
+constexpr int attempts_max = 3;  // per query, since a single lost response would hide a validator
 constexpr Duration census_pause = std::chrono::milliseconds(200);
 constexpr Duration look_period = std::chrono::milliseconds(50);
 constexpr Duration timeout_min = std::chrono::seconds(10);  // with the others, after a quorum has finished
@@ -27,7 +27,7 @@ struct Taking {
   std::optional<MonotonicTime> end{};
 };
 
-// Of one shard, and in their order: else there could be pages for ever.
+// Whether the page is sorted and within the shard. Otherwise a validator could send pages endlessly.
 bool go_on(const Behind& page, ShardId shard, const std::optional<Uid>& after) {
   const auto fits = [&](const Uid& account) { return shard_of(account) == shard && (!after || *after < account); };
   return std::ranges::all_of(page.accounts, fits) && std::ranges::is_sorted(page.accounts, std::ranges::less_equal());

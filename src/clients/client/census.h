@@ -1,6 +1,5 @@
-// Which accounts validators have in which epochs, as each says itself: who sweeps (sweeper.h) compares.
-//
-// Thread rule: the executor's thread. The driver outlives it.
+// Lists each validator's accounts by epoch. The lists are unverified, so the sweeper (sweeper.h) compares them.
+// Thread rule: the executor's thread. The driver outlives the tasks.
 #pragma once
 
 #include <optional>
@@ -12,7 +11,7 @@
 
 namespace zef::client {
 
-// By place in the newest committee; nothing: it has left it, or does not say.
+// By validator index in the newest committee. Empty for a validator that has left or does not respond.
 using Census = std::vector<std::optional<std::set<Uid>>>;
 
 // A census holds every UID that it lists, so a large network is listed a few shards at a time.
@@ -25,7 +24,7 @@ struct CensusScope {
 [[nodiscard]] std::vector<CensusScope> split_shards(std::uint64_t accounts, std::uint64_t accounts_max);
 inline constexpr std::uint64_t census_accounts_max = 50'000;
 
-// Open accounts that stand earlier than that epoch. Who goes on listing long after a quorum has finished is not waited for.
+// Lists the open accounts in epochs below `before`. A validator still listing long after a quorum counts as silent.
 [[nodiscard]] Task<Census> take_census(QuorumDriver& quorum, Epoch before, CensusScope scope = {});
 // The sizes of those lists, in constant memory.
 [[nodiscard]] Task<std::vector<std::optional<std::uint64_t>>> count_accounts(QuorumDriver& quorum, Epoch before);
@@ -34,18 +33,18 @@ inline constexpr std::uint64_t census_accounts_max = 50'000;
 // follow those of the committee. A validator of an earlier release may list none.
 [[nodiscard]] Task<Census> take_census_of_bound(QuorumDriver& quorum, CensusScope scope = {});
 
-// As take_census(), of one validator, which need not be in the committee; nothing: it does not say.
+// As take_census(), for one validator, which need not be a member. Returns nothing if it does not respond.
 [[nodiscard]] Task<std::optional<std::set<Uid>>> list_accounts(QuorumDriver& quorum, ValidatorConnection& validator,
                                                                Epoch before, CensusScope scope = {});
 
-// What was executed opens accounts a moment later: until the validator has no effect under way, or for some seconds.
+// Waits up to `effect_time_max` until the validator has no effects in flight, since those may open accounts.
 [[nodiscard]] Task<void> wait_for_effects(QuorumDriver& quorum, ValidatorConnection& validator);
 
 // The same; also sets the number of accounts that the validator claims to have, if it responds.
 [[nodiscard]] Task<void> wait_for_effects(QuorumDriver& quorum, ValidatorConnection& validator,
                                           std::uint64_t& accounts);
 
-// Of those that name the account.
+// The weight of the validators that list the account.
 [[nodiscard]] Weight weight_of(QuorumDriver& quorum, const Census& census, const Uid& account);
 
 }  // namespace zef::client

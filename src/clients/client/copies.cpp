@@ -1,5 +1,5 @@
-// The part of an AccountDriver that is about other copies of its key, which may sign at the same time
-// (account_driver.h): it looks before it signs, finishes what validators hold, and claims a number before it uses it.
+// The part of AccountDriver that handles concurrent copies of its key (account_driver.h). It reads before signing,
+// completes the orders that validators hold, and claims each sequence number.
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -20,7 +20,7 @@
 namespace zef::client {
 namespace {
 
-// The requests that validators have voted for where an account stands. A vote is never taken back in its epoch.
+// The votes at an account's next sequence number. A vote is never withdrawn within its epoch.
 struct Votes {
   Votes(const Committee& committee_in, const AccountSummary& found) : committee(committee_in) {
     free = silent = committee.total_weight();
@@ -44,7 +44,7 @@ struct Votes {
     const auto found = by_request.find(request);
     return (found != by_request.end() ? found->second : 0) + free >= committee.quorum();
   }
-  // Those that bind the account when it comes into the next epoch (E5), if everybody says then what it says now.
+  // How many requests would bind the account in the next epoch (E5), if the reports do not change.
   [[nodiscard]] std::ptrdiff_t binding() const {
     return std::ranges::count_if(by_request, [this](const auto& one) {
       return one.second + silent >= committee.quorum() - committee.faulty_max();
@@ -53,7 +53,7 @@ struct Votes {
 
   const Committee& committee;
   std::map<Hash, Weight> by_request;
-  Weight free = 0;  // have voted for none, or do not answer
+  Weight free = 0;  // has not voted, or does not respond
   Weight silent = 0;
   bool goes_on = false;
 };
@@ -239,7 +239,7 @@ Task<Outcome<void>> AccountDriver::complete_abandoned(AccountSummary found) {
                   found.next.value(), uid().text()));
 }
 
-// Votes count in one epoch, so in a later one the account may go on (E5).
+// Votes count in one epoch only, so migration may free the account (E5).
 Task<Outcome<void>> AccountDriver::leave_old_votes() {
   const Epoch newest = quorum_.network().epoch;
   if (moved_into_ >= newest) co_return Outcome<void>{};
@@ -254,7 +254,7 @@ Task<Outcome<void>> AccountDriver::leave_old_votes() {
   co_return Outcome<void>{};
 }
 
-// Before a validator's word is taken for it that nothing can win this number, those that claim it have their time.
+// Clients that are claiming the number get time before the account is reported as frozen.
 Task<Outcome<bool>> AccountDriver::leave_split_votes(AccountSummary found, Backoff& delays, MonotonicTime give_up) {
   const Votes votes(quorum_.network().committee, found);
   if (!votes.are_split()) co_return false;
@@ -273,8 +273,8 @@ Task<Outcome<bool>> AccountDriver::leave_split_votes(AccountSummary found, Backo
 }
 
 Task<std::optional<Request>> AccountDriver::signed_elsewhere(AccountSummary found) {
-  // Nobody can ever vote for a payment of nothing; who has voted for another request says for which. It is asked in the
-  // account's epoch: the newest one, unless a lock or a vote of an earlier release holds it (QuorumDriver::migrate_to_newest).
+  // A payment of 0 never gets a vote, and its refusal names the pending request. It must be in the account's epoch: the
+  // newest, unless a lock or an earlier release's vote holds the account (QuorumDriver::migrate_to_newest).
   const auto ask_in = [&](Epoch epoch) {
     Transfer nothing;
     nothing.payments.push_back(Payment{.recipient = Burn{}, .amount = Amount(0), .memo = {}});

@@ -48,8 +48,8 @@ class CreditReader {
  public:
   using Known = std::function<bool(const CreditId&)>;
 
-  // Reads from the committee of `epoch`. A validator that keeps the reader waiting for longer than `patience` after a
-  // quorum is not waited for again.
+  // Reads from the committee of `epoch`. A validator that keeps the reader waiting for longer than `timeout` after a
+  // quorum is not awaited again.
   CreditReader(QuorumDriver& quorum, Epoch epoch, Duration timeout, CreditAlerts* alerts = nullptr);
 
   // `positions` has one entry per validator. No certificate is fetched for a credit that is `known`.

@@ -1,5 +1,5 @@
-// Epochs, from a client's side (docs/reference/epoch-rules.md): learning of them, teaching validators that do not know them, and bringing
-// accounts from one committee to the next.
+// Epochs in the client (docs/reference/epoch-rules.md): learning them, sending them to validators, and migrating
+// accounts between committees.
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 
@@ -14,8 +14,8 @@ namespace zef::client {
 
 namespace {
 
-// For which a member does not let the account leave: a lock, or what it voted for as an earlier release, without keeping the
-// owner's signature.
+// The request for which a member keeps the account in its epoch: a lock, or one that an earlier release voted for
+// without keeping the owner's signature.
 const Request* pending_in(const Refusal& refusal) {
   if (const auto* locked = std::get_if<AccountLocked>(&refusal)) return &locked->order.request;
   const auto* unsigned_one = std::get_if<PreviousRequestPending>(&refusal);
@@ -70,9 +70,9 @@ Task<bool> ask_epochs(QuorumDriver::Impl& driver, ValidatorConnection& validator
       if (!learn(driver.network, decision)) break;  // it lies
     if (!known->decisions.empty())                  // else it may know even less
       validator.set_knows(Epoch(from.value() - 1 + known->decisions.size()));
-    driver.follow();  // also if nobody waits any more
+    driver.follow();  // even if the caller has stopped waiting
   }
-  // A release without epochs answers Malformed. Other refusals say nothing about epochs.
+  // A release without epochs returns Malformed. Other refusals reveal nothing about epochs.
   const auto* refused = std::get_if<Refused>(&*answer);
   co_return refused == nullptr || std::holds_alternative<Malformed>(refused->why);
 }
@@ -195,8 +195,8 @@ Task<CatchUpResult> QuorumDriver::Impl::move_account(ValidatorConnection& valida
   co_return co_await show_fewer(*this, validator, account, query->standings, deadline);
 }
 
-// Whether the account would be bound to a pair, although a member that is away could tell that there is one request or none.
-// Narrowing (E12) may come too late: validators of an earlier release do not narrow, and the old committee may stop.
+// Whether the account would be bound to a pair, although an offline member could rule out one or both. Narrowing (E12)
+// may come too late: validators of an earlier release do not narrow, and the old committee may stop.
 Task<bool> QuorumDriver::Impl::is_undecided(std::shared_ptr<StandingsQuery> query) {
   std::vector<SignedStanding> shown;
   std::set<Hash> pending;
@@ -234,7 +234,7 @@ Task<CatchUpResult> QuorumDriver::Impl::show_standings(ValidatorConnection& vali
     const auto* refusal = std::get_if<Refusal>(&state.error());
     if (refusal == nullptr || is_transient(*refusal)) co_return CatchUpResult::unreached;
     if (const auto* epoch = std::get_if<WrongEpoch>(refusal); epoch != nullptr && epoch->current < network.epoch) {
-      // Told already, it was another of its workers: this one looks now that it has heard.
+      // Another of its workers may have received the epochs. This worker now checks its store.
       validator.knows_at_most(epoch->current);
       if (!co_await teach(validator)) co_return CatchUpResult::unreached;
       co_await pause(delays.take(rng), deadline);

@@ -1,8 +1,9 @@
-// Epochs that a client knows, beside its network.json: the next session begins with the newest committee and its addresses.
+// Caches the known epochs beside network.json, so that the next session starts with the newest committee.
 //
 //   network.json.epochs    { "network": hex, "decisions": [Adoption, ...] }    of all epochs from 1 on
 //
-// It proves itself, so anybody may hand it on; without it, the validators in network.json tell. Thread rule: blocking.
+// The decisions are verified, so the file may come from an untrusted source. Without it, the client fetches them from
+// the validators in network.json. Thread rule: blocking.
 #pragma once
 
 #include <filesystem>
@@ -13,7 +14,7 @@
 namespace zef::client {
 
 [[nodiscard]] std::filesystem::path epochs_path(const std::filesystem::path& network_file);
-// Learns of what is there; no file is no error. invalid_input; refused: of another network.
+// Adds the file's epochs, if it exists, to `network`. invalid_input: malformed. refused: of another network.
 [[nodiscard]] Result<void> read_epochs_file(const std::filesystem::path& path, const protocol::Network& network);
 [[nodiscard]] Result<void> write_epochs_file(const std::filesystem::path& path, const protocol::Network& network);
 

@@ -1,4 +1,4 @@
-// Executions: all validators at once, until a quorum has acknowledged; the others go on in the background.
+// Executes a proof at all validators until a quorum has acknowledged it, then continues in the background.
 
 #include "base/log.h"
 #include "client/quorum_impl.h"
@@ -20,7 +20,7 @@ struct Execution : Gathering {
     return hashed->second;
   }
 
-  // What an honest validator must say after it has executed the proof.
+  // Whether the state shows that the proof was executed.
   [[nodiscard]] bool confirmed_by(const AccountState& state) const {
     if (state.next <= last) return false;
     return state.next.value() != last.value() + 1 || state.head == head;
@@ -33,7 +33,7 @@ std::optional<SequenceNumber> last_number(const Network& network, const Proof& p
   return requests->back().request->sequence_number;
 }
 
-// Nearly always the first answer is a state; only another one needs a task.
+// The first response is nearly always a state, which needs no task.
 void QuorumDriver::Impl::on_first_state(const std::shared_ptr<Execution>& execution, ValidatorConnection& validator,
                                         Result<Bytes> answer) {
   auto state = validator.read_state(validator.read_answer(std::move(answer)), execution->proof->account, Nonce{});
@@ -45,7 +45,7 @@ void QuorumDriver::Impl::on_first_state(const std::shared_ptr<Execution>& execut
   end_push(execution, validator);
 }
 
-// An acknowledgement counts once its signature is checked; another state is a last word, whoever signed it.
+// An acknowledgement counts once its signature is checked. Any other state ends the attempts, unverified.
 void QuorumDriver::Impl::add_state(Execution& execution, const ValidatorConnection& validator,
                                    SignedAccountState&& answer) {
   if (execution.finished) return;
@@ -61,7 +61,7 @@ void QuorumDriver::Impl::end_push(const std::shared_ptr<Execution>& execution, c
   if (--behind[validator.index().value()].pushes == 0) quiet.set();
 }
 
-// After a first answer that was no state.
+// Retries after a first response that was not a state.
 Task<void> QuorumDriver::Impl::push_again(std::shared_ptr<Execution> execution, ValidatorConnection& validator,
                                           ValidatorError validator_error) {
   constexpr int helps_max = 4;
@@ -89,7 +89,7 @@ Task<void> QuorumDriver::Impl::push_again(std::shared_ptr<Execution> execution, 
         execution->verdict.add_silent(describe(refusal));
         delay = std::max(delay, asked_delay(refusal));
       } else if (continue_asking) {
-        // It knows the certificate's committee by now, or has heard today's.
+        // The validator has now received the epochs, testimonies or credits that it lacked.
       } else if (lags && execution->finished) {
         break;  // the quorum is complete: the background does the rest, a few accounts at a time
       } else if (lags && helps++ < helps_max) {

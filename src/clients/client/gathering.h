@@ -22,7 +22,7 @@ class Broadcast : public std::enable_shared_from_this<Broadcast> {
 
   // Starts `ask` in `scope` and keeps this object alive for it. If it returns true, the validator's weight counts.
   void start(TaskScope& scope, ValidatorConnection& validator, Task<bool> ask);
-  void start(TaskScope& scope, Task<bool> task);  // of no single validator
+  void start(TaskScope& scope, Task<bool> task);  // for a task without a validator or weight
   [[nodiscard]] Weight weight() const { return weight_; }
   [[nodiscard]] std::size_t count() const { return count_; }
 
@@ -62,9 +62,9 @@ class Broadcast : public std::enable_shared_from_this<Broadcast> {
 
 struct SignedAnswer {
   ValidatorIndex validator;
-  Hash leaf;  // signing_leaf() of what it signed
+  Hash leaf;  // signing_leaf() of the signed value
   BatchSignature signature;
-  std::optional<std::size_t> root = std::nullopt;  // place in the root checks; nothing: the signature has a wrong form
+  std::optional<std::size_t> root = std::nullopt;  // index in the root checks; empty: the signature is malformed
 };
 
 // Signed responses to one query (votes for a value, states after an execution), until the valid ones reach a quorum. Every
@@ -79,12 +79,12 @@ struct Gathering {
   QuorumDriver::Impl& driver;  // here, so that a callback is small enough to need no allocation
   MonotonicTime deadline;
   std::vector<SignedAnswer> answers;  // in the order of their arrival, without the invalid ones
-  std::size_t valid = 0;              // the first answers, which have been checked
-  std::size_t in_check = 0;           // the next ones, until the end of the turn
-  Weight weight = 0;                  // of the valid answers
+  std::size_t valid = 0;              // the first responses, which have been checked
+  std::size_t in_check = 0;           // the next ones, until the end of the loop iteration
+  Weight weight = 0;                  // of the valid responses
   Weight unchecked_weight = 0;        // of those after the ones in check
   std::size_t badly_signed = 0;
-  std::size_t running = 0;  // validators that may still say something
+  std::size_t running = 0;  // validators that may still respond
   Verdict verdict;
   bool has_timer = false;
   bool finished = false;

@@ -11,13 +11,13 @@ namespace zef::client {
 
 inline constexpr std::uint64_t genesis_bytes_max = 1ULL << 32;
 
-// not_found, invalid_input (does not parse, or breaks a rule of protocol::check_genesis, with the place).
+// Fails with not_found, or with invalid_input and the location if parsing or protocol::check_genesis fails.
 [[nodiscard]] Result<protocol::Genesis> read_genesis(const std::filesystem::path& path);
-// For who then compares its NetworkId with one that was written down when the genesis had been checked: that of a
-// wallet (Wallet::open), of a validator's store (Worker::start) or of a local network's directory. The keys of the
-// accounts are not checked again; any other genesis has another id.
+// As read_genesis(), without checking the accounts' keys. The caller must compare the NetworkId with one recorded after
+// a full check: that of a wallet (Wallet::open), a validator's store (Worker::start) or a local network's directory.
+// Any other genesis has another id.
 [[nodiscard]] Result<protocol::Genesis> read_known_genesis(const std::filesystem::path& path);
-// By its extension. Replaces the file.
+// Replaces the file. Its extension selects the format.
 [[nodiscard]] Result<void> write_genesis(const std::filesystem::path& path, const protocol::Genesis& genesis);
 
 }  // namespace zef::client

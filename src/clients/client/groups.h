@@ -41,23 +41,22 @@ struct GroupSupport {
 
 // ---- requests
 
-// Whether any validator reports a vote where the account stands.
+// Whether any validator reports a vote at the account's next sequence number.
 [[nodiscard]] bool has_votes(const AccountSummary& found);
 // An explanation if those votes are split so that no request can get a quorum.
 [[nodiscard]] std::optional<std::string> why_frozen(const Committee& committee, const AccountSummary& found,
                                                     bool is_shared);
 // The failure of a Skip whose sequence number another order has used.
 [[nodiscard]] std::unexpected<Failure> too_late_to_skip(const Uid& account, SequenceNumber number);
-// The request for this operation where the chain stands, in the network's epoch. It fills in the UID that the operation
-// creates, and the account's own number in an instance that it starts.
+// The chain's next request for this operation, in the network's epoch. Fills in the UID that the operation creates, and
+// the account's own number in an instance that it starts.
 [[nodiscard]] Outcome<Request> next_request(const Network& network, const ChainState& chain, Operation operation);
 // R1 and R4: whether the request continues the chain, in an epoch that is known. Its number must not be used yet.
 [[nodiscard]] Outcome<void> check_continues(const Network& network, const ChainState& chain, const Request& request);
 // R6 and L2. `start`: for LockInto, the verified proof of the instance's start.
 [[nodiscard]] RuleResult<> check_rules(const Network& network, const ChainState& chain, const Request& request,
                                        const std::optional<Proof>& start);
-// For a request whose number is used: its execution, with nobody in `acknowledged`. out_of_date: another request has the
-// number.
+// The execution of a request whose number is used, with `acknowledged` empty. out_of_date: another request won.
 [[nodiscard]] Task<Outcome<Completed>> find_executed(QuorumDriver& quorum, Request request);
 
 }  // namespace zef::client

@@ -64,7 +64,7 @@ std::size_t received_index(const StartInstance& terms, std::size_t index) {
   return (index + terms.accounts.size() - 1) % terms.accounts.size();
 }
 
-// ---- questions to all
+// ---- broadcasts
 
 InstanceDriver::Impl::Impl(QuorumDriver& quorum_in)
     : quorum(quorum_in),
@@ -105,7 +105,7 @@ void InstanceDriver::Impl::spawn_all(const std::shared_ptr<Asking>& asking) {
     asking->start(scope, quorum.validator(i), ask_one(*asking, quorum.validator(i)));
 }
 
-// Asks until the validator says something, or nobody wants to know any more.
+// Retries until the validator responds, the deadline passes or the query is closed.
 Task<bool> InstanceDriver::Impl::ask_one(Asking& asking, ValidatorConnection& validator) {
   Backoff delays(quorum.options().retry_delay_min, quorum.options().retry_delay_max);
   auto query = asking.query;
@@ -180,7 +180,7 @@ Certificate InstanceDriver::Impl::certificate_of(const Asking& asking) const {
   return certificate;
 }
 
-// ---- what answers prove
+// ---- verifying responses
 
 void InstanceDriver::Impl::absorb_locks(InstanceView& view, const std::vector<Certificate>& locks) {
   const Epoch epoch = find_start(view.start, view.instance)->epoch;  // E9: no other committee has a say
@@ -195,7 +195,7 @@ void InstanceDriver::Impl::absorb_locks(InstanceView& view, const std::vector<Ce
 
 void InstanceDriver::Impl::absorb(InstanceView& view, ValidatorIndex index, const InstanceState& state) {
   const Request* start = find_start(view.start, view.instance);
-  if (state.start != *start) return;  // it speaks of something else: nothing in it counts
+  if (state.start != *start) return;  // the state of another instance
   view.positions[index] = {state.round, state.voted};
   if (state.locks.size() <= view.locks.size()) absorb_locks(view, state.locks);  // else it lies, to make us work
   if (state.lock) {
@@ -271,7 +271,7 @@ Task<Outcome<void>> InstanceDriver::Impl::show_locks(Uid instance, std::vector<C
   ShowLocks message{.instance = instance, .locks = {}, .start = std::nullopt};
   for (Certificate& lock : locks) message.locks.push_back(std::move(lock));
   auto asking = ask_all(std::move(message), start, std::nullopt, executor.now() + quorum.options().operation_time_max);
-  co_await gather(asking, Duration::zero());  // the others go on
+  co_await gather(asking, Duration::zero());  // the rest continues in the background
   if (asking->weight() < quorum_weight())
     co_return failed(FailureKind::unavailable, fmt::format("no quorum of validators has seen the lock; try again "
                                                            "(last: {})",

@@ -1,5 +1,5 @@
-// Instances of earlier epochs (docs/reference/epoch-rules.md, E11). Their committee may have stopped, and anybody may have its keys: what counts
-// is what today's validators have executed for the accounts.
+// Instances of earlier epochs (docs/reference/epoch-rules.md, E11). Their committee may have stopped and its keys may
+// have leaked, so only what the current validators have executed counts.
 #include <fmt/core.h>
 
 #include "client/instance_impl.h"
@@ -25,7 +25,7 @@ bool fulfil(const StartInstance& terms, const std::vector<Request>& requests) {
 
 }  // namespace
 
-// Every account has executed what the terms say.
+// Whether every account has executed the request that the terms specify.
 Task<bool> InstanceDriver::Impl::is_confirmed(InstanceView view) {
   const Commit& commit = commit_of(*view.decided);
   if (!std::holds_alternative<Confirmed>(commit.proposal.decision) || !fulfil(view.terms, commit.requests))

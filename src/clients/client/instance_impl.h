@@ -1,8 +1,8 @@
-// The inside of an InstanceDriver, for its own files only: instance_driver.cpp (what is public, questions to all),
-// instance_rounds.cpp (the way to a decision), instance_history.cpp (instances of earlier epochs).
+// The implementation of InstanceDriver: instance_driver.cpp (public functions and broadcasts), instance_rounds.cpp
+// (reaching a decision) and instance_history.cpp (instances of earlier epochs). Internal.
 //
-// A question to all validators is a root task for each of them; they share an Asking with whoever waits, which may
-// leave first. What their answers contain is verified only by absorb().
+// A broadcast has one root task per validator. The tasks share an Asking with the caller, which may return first. The
+// states in the responses are unverified until absorb().
 #pragma once
 
 #include "client/instance_driver.h"
@@ -15,8 +15,8 @@ namespace zef::client {
 struct Asking : Broadcast {
   using Broadcast::Broadcast;
   std::shared_ptr<const Bytes> query;
-  std::shared_ptr<const Bytes> with_start;  // for those that do not know the instance; nullptr: there is no such form
-  std::optional<Value> wanted;              // votes are asked for
+  std::shared_ptr<const Bytes> with_start;  // for validators that lack the instance; may be null
+  std::optional<Value> wanted;              // the value to collect votes for
   MonotonicTime deadline;
 
   std::map<ValidatorIndex, BatchSignature> votes;  // valid ones for `wanted`
@@ -26,7 +26,7 @@ struct Asking : Broadcast {
   std::vector<ValidatorIndex> ignorant;  // do not know the instance
   Duration retry_after = Duration::zero();
   std::string last_error;
-  bool closed = false;  // nobody waits, and nothing is to be tried again
+  bool closed = false;  // the caller has stopped waiting, which ends all retries
 };
 
 // One call of drive().
@@ -35,7 +35,7 @@ struct Drive {
   std::vector<Delegate> delegates;
   DesiredDecision desired = DesiredDecision::confirm;
   MonotonicTime deadline;
-  Duration grace;  // how long to wait for more answers than a quorum's
+  Duration grace;  // how long to wait for further responses after a quorum
   Weight answered = 0;
   std::string missing;  // why there is no decision yet
   bool ends = false;    // by a member, which proposes in every round: earlier releases accept it in each (E9)
@@ -46,12 +46,12 @@ struct InstanceDriver::Impl {
 
   // ---- instance_driver.cpp
   Task<Outcome<Proof>> start_proof(Uid instance);
-  // For the committee that decides this instance: that of the epoch of its start.
+  // The driver for the committee that decides this instance, which is that of its start's epoch.
   Task<Outcome<Impl*>> of_instance(Uid instance);
   Task<Outcome<InstanceView>> query(Uid instance);
   Task<Outcome<void>> show_locks(Uid instance, std::vector<Certificate> locks);
   Task<std::size_t> execute_all(InstanceView decided, Duration time);
-  // Sends to all; `start` goes along where the instance is not known.
+  // Broadcasts the message, and adds `start` for validators that do not know the instance.
   template <class Message>
   std::shared_ptr<Asking> ask_all(Message message, const Proof& start, std::optional<Value> wanted,
                                   MonotonicTime deadline);
@@ -59,9 +59,9 @@ struct InstanceDriver::Impl {
   void spawn_all(const std::shared_ptr<Asking>& asking);
   Task<bool> ask_one(Asking& asking, ValidatorConnection& validator);
   bool take_answer(Asking& asking, ValidatorConnection& validator, Answer answer);
-  // Until a quorum voted, everybody answered, `grace` has passed since a quorum answered, or time is over.
+  // Waits for a quorum of votes, all responses, `grace` after a quorum of responses, or the deadline.
   Task<void> gather(std::shared_ptr<Asking> asking, Duration grace);
-  // What certificates in the answers prove goes into the view; what they tell besides, into its positions.
+  // Adds the responses' valid certificates to the view, and their unverified reports to its positions.
   void absorb(InstanceView& view, const Asking& asking);
   void absorb(InstanceView& view, ValidatorIndex index, const InstanceState& state);
   void absorb_locks(InstanceView& view, const std::vector<Certificate>& locks);
@@ -71,7 +71,7 @@ struct InstanceDriver::Impl {
   [[nodiscard]] InstanceView empty_view(const Uid& instance, const Proof& start) const;
 
   // ---- instance_history.cpp
-  // `told`: by the instance's own committee.
+  // Checks the view that the instance's own committee has `reported` against the current committee (E11).
   Task<Outcome<InstanceView>> as_of_today(Uid instance, Outcome<InstanceView> reported);
   Task<bool> is_confirmed(InstanceView view);
 
@@ -80,13 +80,13 @@ struct InstanceDriver::Impl {
                                     DesiredDecision desired, Duration time, bool ends = false);
   Task<Outcome<InstanceView>> end(Uid instance, const crypto::SigningKey& member, Duration time);
   Task<void> look(std::shared_ptr<Drive> drive);
-  // One step towards a decision; how long to wait before the next look.
+  // Takes one step towards a decision. Returns the delay before the next look().
   Task<Duration> step(std::shared_ptr<Drive> drive);
-  // Takes the highest PreCommit certificate to all, if a quorum may still vote for it; whether that decided.
+  // Broadcasts the highest PreCommit certificate, if a quorum may still vote for it. True: the instance is decided.
   Task<bool> try_commit(std::shared_ptr<Drive> drive);
-  // Whether a quorum voted: the certificate is in the view then.
+  // Returns whether a quorum voted. If so, the view has the PreCommit certificate.
   Task<bool> propose(std::shared_ptr<Drive> drive, Round round, Decision decision, const Delegate& proposer);
-  // Zero: the round is over everywhere that was reached; else how long to wait.
+  // Returns zero once the round's Timeout certificate is broadcast, and otherwise the delay before a retry.
   Task<Duration> end_round(std::shared_ptr<Drive> drive, Round round);
   Task<void> synchronise_rounds(std::shared_ptr<Drive> drive);
   Task<void> spread_timeout(std::shared_ptr<Drive> drive, Certificate timeout);
@@ -105,10 +105,10 @@ struct InstanceDriver::Impl {
   Executor& executor;
   const Network& network;
   RootCaches caches;
-  std::map<Uid, Proof> starts;  // proven ones; a few
+  std::map<Uid, Proof> starts;  // a small cache of verified proofs
   std::map<Epoch, std::unique_ptr<Impl>> committees;
   bool acts_as_member = false;  // E9: only validators that know the next epoch accept a member's key
-  TaskScope scope;              // last
+  TaskScope scope;              // last: its tasks use all of the above
 };
 
 [[nodiscard]] inline const PreCommit& precommit_of(const Certificate& certificate) {

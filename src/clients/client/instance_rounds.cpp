@@ -1,14 +1,14 @@
-// The way to a decision (rules L3 to L5, from a participant's side). Each turn looks at all validators, then does the
-// first of these that may help:
+// Reaches a decision (rules L3 to L5, for a participant). Each iteration queries all validators, then takes the first
+// step that applies:
 //
-//   a PreCommit certificate that a quorum can still vote for  -> to all; Commit votes make the decision
-//   validators are in different rounds                        -> the highest Timeout certificate that can be had
-//   it is our turn to propose                                 -> the highest PreCommit certificate seen, carried; else
-//                                                                what was voted for in this round; else our wish
-//   nothing of it moved                                       -> the Timeout certificate of this round
+//   a quorum can still vote for a PreCommit certificate  -> broadcast it; the Commit votes decide
+//   validators are in different rounds                   -> broadcast the highest available Timeout certificate
+//   this participant may propose                         -> propose the highest PreCommit certificate, or else this
+//                                                           round's voted decision, or else the desired one
+//   none of these made progress                          -> collect this round's Timeout certificate
 //
-// What validators tell of rounds and votes is a hint. A liar can make a step useless, not wrong: votes are counted
-// against the value asked for, and the next turn looks again.
+// Reported rounds and votes are hints. A faulty validator can waste a step but cannot make it unsafe: votes count only
+// for the requested value, and the next iteration queries again.
 #include <fmt/core.h>
 
 #include "base/mutant.h"
@@ -79,7 +79,7 @@ std::optional<Decision> InstanceDriver::Impl::choose(const Drive& drive, Round r
   const auto possible = [&](const Decision& decision) {
     return std::holds_alternative<Aborted>(decision) || view.all_locked();
   };
-  if (view.precommit) {  // L4, L5: whatever was wished
+  if (view.precommit) {  // L4, L5: regardless of the desired decision
     if (precommit_of(*view.precommit).proposal.round >= round) return std::nullopt;
     const Decision decision = precommit_of(*view.precommit).proposal.decision;
     return possible(decision) ? std::optional(decision) : std::nullopt;
@@ -95,7 +95,7 @@ std::optional<Decision> InstanceDriver::Impl::choose(const Drive& drive, Round r
   return possible(wished) ? std::optional(wished) : std::nullopt;
 }
 
-// Whoever wishes to confirm lets a round go on while others have to lock and nobody decides otherwise.
+// A participant that wants to confirm lets the round continue while locks are missing and no abort is in progress.
 bool InstanceDriver::Impl::only_waits(Drive& drive, Round round) const {
   const InstanceView& view = drive.view;
   if (drive.desired == DesiredDecision::abort || view.precommit || view.all_locked()) return false;
@@ -145,7 +145,7 @@ Task<Outcome<InstanceView>> InstanceDriver::Impl::drive(Uid instance, std::vecto
   }
 }
 
-// E9. Without a certified lock nobody else can have said anything to the instance: it is in round 0, and can only abort.
+// E9. Without a certified lock no participant can have acted, so the instance is in round 0 and can only abort.
 Task<Outcome<InstanceView>> InstanceDriver::Impl::end(Uid instance, const crypto::SigningKey& member, Duration time) {
   auto view = co_await query(instance);
   if (!view || view->decided) co_return view;
@@ -194,7 +194,7 @@ Task<Outcome<InstanceView>> InstanceDriver::Impl::end(Uid instance, const crypto
 }
 
 Task<void> InstanceDriver::Impl::look(std::shared_ptr<Drive> drive) {
-  // Who leads a later round waits for more than a quorum, as somebody among the rest may hold the newest lock (L5).
+  // The leader of a later round waits for more than a quorum, since the rest may hold the newest lock (L5).
   const Round round = drive->view.round(network);
   drive->grace = round > Round(0) && proposer_of(*drive, round) ? leader_grace : quorum.options().straggler_time;
   auto asking = ask_all(QueryInstance{drive->view.instance},
@@ -341,7 +341,7 @@ Task<void> InstanceDriver::Impl::spread_timeout(std::shared_ptr<Drive> drive, Ce
   auto telling = ask_all(SubmitInstanceCertificate{view.instance, std::move(timeout), std::nullopt}, view.start,
                          std::nullopt, executor.now() + quorum.options().query_time_max);
   co_await gather(telling, leader_grace);
-  absorb(drive->view, *telling);  // stays open: whoever is slow hears of it too
+  absorb(drive->view, *telling);  // stays open, so that slow validators receive it too
 }
 
 // L6. A quorum has it when this returns, unless time is over.
@@ -350,7 +350,7 @@ Task<void> InstanceDriver::Impl::spread_decision(std::shared_ptr<Drive> drive) {
                                           executor.now() + quorum.options().operation_time_max);
   auto asking = ask_all(SubmitInstanceCertificate{drive->view.instance, *drive->view.decided, std::nullopt},
                         drive->view.start, std::nullopt, deadline);
-  co_await gather(asking, Duration::zero());  // the others go on
+  co_await gather(asking, Duration::zero());  // the rest continues in the background
   absorb(drive->view, *asking);               // locks, for the executions
 }
 

@@ -1,8 +1,8 @@
-// network.json: where the validators of a network can be reached. It goes with the genesis file and names its network.
+// network.json: the addresses of a network's validators. It accompanies the genesis file and names its network.
 //
 //   { "network": hex, "validators": [ { "index": 0, "name": "validator-0", "address": "127.0.0.1:7000" }, ... ] }
 //
-// Every validator of the committee stands in it once, in the order of the committee.
+// It lists each validator once, in committee order.
 #pragma once
 
 #include <filesystem>
@@ -35,7 +35,7 @@ inline constexpr std::size_t network_file_bytes_max = 1 << 20;
 // Replaces the file atomically (it holds no secrets: mode 0644).
 [[nodiscard]] Result<void> write_network_file(const std::filesystem::path& path, const NetworkFile& file);
 
-// `not_found`, `invalid_input` (with the place in the file), `refused` if it is of another network than the genesis.
+// Fails with not_found, invalid_input (with the location in the file), or refused (it belongs to another network).
 [[nodiscard]] Result<NetworkFile> read_network_file(const std::filesystem::path& path,
                                                     const protocol::Network& network);
 [[nodiscard]] Result<NetworkFile> parse_network_file(std::string_view text, const protocol::Network& network);

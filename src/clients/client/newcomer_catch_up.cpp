@@ -103,13 +103,13 @@ class NewcomerCatchUp {
     if (!why.empty()) report_.left.push_back({std::move(account), std::move(why)});
   }
 
-  // What is wrong; empty: nothing, any more.
+  // Catches up one account. Returns an error message, or "" on success.
   Task<std::string> compare(Uid account) {
     const auto theirs = co_await quorum_.query_account(account);
     if (!theirs) co_return theirs.error().message;
     auto its = co_await newcomer_.account(account, {}, quorum_.options().query_time_max);
     const bool lacks = its && its->next < theirs->next;
-    while (its && its->next < theirs->next) {  // a long past takes several times
+    while (its && its->next < theirs->next) {  // a long history takes several calls
       const SequenceNumber before = its->next;
       (void)co_await quorum_.catch_up_validator(newcomer_, account, theirs->next);
       its = co_await newcomer_.account(account, {}, quorum_.options().query_time_max);

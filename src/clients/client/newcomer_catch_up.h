@@ -1,8 +1,7 @@
-// Brings a validator that is to come into the committee all that has happened, so that nobody waits for that once it votes
-// (docs/reference/epoch-rules.md). All accounts descend from those of the genesis, so the newcomer itself says which there are. It may end at
-// any time: what the newcomer has, it keeps.
-//
-// Thread rule: the executor's thread. Driver and connection outlive it.
+// Catches up a validator before it joins the committee, so that payments do not wait for it later
+// (docs/reference/epoch-rules.md). Accounts are discovered on the new validator itself, starting from the genesis
+// accounts. Safe to interrupt: the validator keeps the progress.
+// Thread rule: the executor's thread. The driver and the connection outlive the task.
 #pragma once
 
 #include <string>
@@ -14,7 +13,7 @@ namespace zef::client {
 
 struct CatchUpReport {
   std::uint64_t compared = 0;  // accounts
-  std::uint64_t brought = 0;   // of them, those that lacked something
+  std::uint64_t brought = 0;   // those of them that lagged
   struct Left {
     Uid account;
     std::string why;
@@ -22,8 +21,8 @@ struct CatchUpReport {
   std::vector<Left> left;
 };
 
-// Until the newcomer has each account as more than f of the committee had it when they were asked. `accounts_per_second` 0: as
-// fast as it goes. unavailable: the newcomer does not answer.
+// Catches up each account to the state that more than f weight reports when queried. An `accounts_per_second` of 0
+// means no limit. unavailable: the newcomer does not respond.
 [[nodiscard]] Task<Outcome<CatchUpReport>> catch_up_newcomer(QuorumDriver& quorum, ValidatorConnection& newcomer,
                                                              double accounts_per_second);
 

@@ -33,13 +33,13 @@ struct DraftOrder {
   [[nodiscard]] PublicKey owner() const { return is_shared() ? group_key(group) : group.keys.front(); }
   [[nodiscard]] bool is_complete() const { return approvals.size() >= group.threshold; }
   [[nodiscard]] bool is_approved_by(std::uint8_t member) const;
-  // Adds those of members that have not approved yet.
+  // Adds the approvals of members that have not approved yet.
   void add(std::span<const MemberApproval> more);
   // Adds what a copy of this order has. False, and nothing changes, if `other` is another order.
   [[nodiscard]] bool merge(const DraftOrder& other);
 };
 
-// Stands for the owner of an ordinary account in a DraftOrder. It is no valid group on the ledger.
+// Represents the owner of an ordinary account in a DraftOrder. It is not a valid group on the ledger.
 [[nodiscard]] Group sole_owner(const PublicKey& key);
 // The approval of a key in the order's group. The caller must save the request before releasing it (S6).
 [[nodiscard]] MemberApproval approval_of(const DraftOrder& order, const crypto::SigningKey& key,

@@ -1,5 +1,5 @@
-// What can become of an operation that several validators have to agree on, as one error type of the whole room.
-// Values only.
+// The error type for operations that need the agreement of several validators.
+// Pure; any thread.
 #pragma once
 
 #include <expected>
@@ -11,17 +11,17 @@
 
 namespace zef::client {
 
-using namespace protocol;  // this room speaks of nothing else
+using namespace protocol;  // this module uses the protocol's types throughout
 
 // A kind exists only where a caller reacts differently to it.
 enum class FailureKind {
-  unavailable,         // no quorum answered in time: what was asked may or may not have happened; ask again
+  unavailable,         // no quorum responded in time; the operation may have happened, so retry it
   insufficient_funds,  // the account cannot pay amount and fee
   other_pending,       // validators voted for another request of this account at this number (Failure::refusal has it)
-  out_of_date,         // this number was used by another request: the chain went on elsewhere; synchronise
+  out_of_date,         // another request has used this sequence number; synchronise
   not_owner,           // the key does not own the account (any more)
   closed,              // the account is closed
-  not_found,           // nobody knows the account, or it has no owner yet
+  not_found,           // the account is unknown, or has no owner yet
   invalid,             // the request breaks a rule: it can never succeed
   storage,             // the wallet's file could not be read or written
 };
@@ -29,8 +29,8 @@ enum class FailureKind {
 
 struct Failure {
   FailureKind kind = FailureKind::unavailable;
-  std::string message;             // for people: what happened and what to do; one line
-  std::optional<Refusal> refusal;  // what validators of more than f weight said, if they did
+  std::string message;             // one line for the user: cause and remedy
+  std::optional<Refusal> refusal;  // the refusal of more than f weight, if any
 };
 
 template <class T = void>
@@ -40,9 +40,9 @@ using Outcome = std::expected<T, Failure>;
                                                      std::optional<Refusal> refusal = std::nullopt) {
   return std::unexpected(Failure{kind, std::move(message), std::move(refusal)});
 }
-// An error of the shell rooms (files, network) as a failure of an operation.
+// Converts a file or network error to the failure of an operation.
 [[nodiscard]] Failure as_failure(const Error& error);
-// And for callers that only print: the nearest kind of Error.
+// Converts a failure to the nearest kind of Error, for callers that only print it.
 [[nodiscard]] Error as_error(const Failure& failure);
 
 }  // namespace zef::client

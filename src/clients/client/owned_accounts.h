@@ -1,7 +1,9 @@
 // Finds the accounts that public keys own (docs/reference/protocol.md, section 7).
 //
-// Validators' lists are hints. Every account returned was read from a quorum with QuorumDriver::query_account(). Up to f of
-// the weight may invent accounts, omit accounts or stay silent: that hides nothing and costs a bounded number of reads.
+// Validators' lists are hints. Every account returned was read from a quorum with QuorumDriver::query_account(). Up to
+// f of the weight may invent accounts, omit accounts or stay silent: that hides nothing and costs a bounded number of
+// reads. The search stops shortly after a quorum has sent its lists, and first reads the accounts that the most weight
+// lists. After 16 false entries of a validator, it skips the entries that no other validator lists.
 //
 // Thread rule: the executor's thread. The driver outlives the task.
 #pragma once

@@ -1,4 +1,5 @@
-// Lets tasks that run side by side begin one after the other, so many a second. Thread rule: the executor's thread.
+// Limits the rate at which concurrent tasks start.
+// Thread rule: the executor's thread.
 #pragma once
 
 #include <algorithm>
@@ -10,7 +11,7 @@ namespace zef::client {
 
 class Pace {
  public:
-  // 0: nobody waits.
+  // A rate of 0 means no limit.
   Pace(Executor& executor, double per_second) : executor_(executor), per_second_(per_second) {}
 
   Task<void> turn() {

@@ -1,7 +1,7 @@
-// Lets a bounded number of operations through at a time. The others wait here, where they cost nothing, instead of at
-// the validators: first those that finish something, then those that begin, each in the order of their arrival.
+// Limits the number of concurrent operations, so that the excess waits in the client and not at the validators. Waiters
+// that finish an operation precede those that start one; each class is first in, first out.
 //
-// Thread rule: one thread. It outlives its passes; a task that is destroyed while it waits gives its turn up.
+// Thread rule: one thread. The semaphore outlives its passes. Destroying a waiting task removes it from the queue.
 #pragma once
 
 #include <deque>
@@ -25,7 +25,7 @@ class PrioritySemaphore {
   PrioritySemaphore(const PrioritySemaphore&) = delete;
   PrioritySemaphore& operator=(const PrioritySemaphore&) = delete;
 
-  // A place, until it is destroyed.
+  // Holds a permit until it is destroyed.
   class Pass {
    public:
     Pass(Pass&& other) noexcept

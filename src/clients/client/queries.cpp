@@ -1,4 +1,4 @@
-// Questions to several validators at once: states backed by more than f equal answers, proofs verified here.
+// Reads from several validators: states on which more than f weight agrees, and verified proofs.
 #include <fmt/core.h>
 
 #include <map>
@@ -154,8 +154,8 @@ struct StatesQuery : Broadcast {
   }
 };
 
-// The highest balance that `needed` weight has at least; nothing if less weight answered. Only of those who have
-// executed all before `from`: to others, money is still there that was spent since.
+// The highest balance that `needed` weight reaches; nothing if less weight responded. States before `from` are ignored,
+// because they include money that was spent since.
 std::optional<Balance> supported_balance(const Network& network, const ReportedStates& reported, Weight needed,
                                          SequenceNumber from = SequenceNumber(0)) {
   std::vector<std::pair<Balance, Weight>> balances;
@@ -178,7 +178,7 @@ std::pair<SequenceNumber, bool> progress_of(const AccountState& state) {
   return {state.next, state.owner || state.closed};
 }
 
-// The most advanced answer that more than f weight gave alike.
+// The most advanced state on which more than f weight agrees.
 const AccountState* backed_state(const Network& network, const ReportedStates& reported) {
   const AccountState* best = nullptr;
   for (const auto& [index, state] : reported.states) {

@@ -101,7 +101,7 @@ Task<Outcome<void>> QuorumDriver::await_funds(Uid account, SequenceNumber next, 
                                  [&](Impl& it) { return it.await_funds(account, next, needed); });
 }
 Task<std::optional<Request>> QuorumDriver::find_pending(RequestOrder query) {
-  // What was signed before the account moved is told afterwards.
+  // Validators report a request from an earlier epoch only after the account has migrated.
   if (now().previous != nullptr) (void)co_await now().migrate_all(query.request.account, std::nullopt, false);
   co_return co_await now().find_pending(std::move(query));
 }

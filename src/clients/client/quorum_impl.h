@@ -1,6 +1,4 @@
-// The inside of a QuorumDriver, for its own files only: quorum_driver.cpp (what is public), submit.cpp (votes),
-// execute.cpp (executions and the background), gathering.cpp (signed answers to both), catch_up.cpp (validators that
-// lag), funds.cpp, queries.cpp, epochs.cpp, open_orders.cpp, testimonies.cpp.
+// The implementation of QuorumDriver, with one Impl per epoch. Each section below names its source file. Internal.
 //
 // Every flow that outlives one query is a root task of `scope`.
 #pragma once
@@ -19,10 +17,10 @@
 namespace zef::client {
 
 enum class CatchUpResult {
-  already,    // the validator knew it all
+  already,    // the validator did not lag
   done,       // it was behind and no longer is
-  unreached,  // it does not answer now, or an effect has not arrived yet: worth another attempt
-  impossible  // the proofs are nowhere to be found, or it refuses them
+  unreached,  // it does not respond, or an effect is still in flight; retry
+  impossible  // the proofs are unavailable, or it refuses them
 };
 
 [[nodiscard]] inline bool is_behind(CatchUpResult caught_up) {
@@ -83,7 +81,7 @@ struct QuorumDriver::Impl {
   void end_push(const std::shared_ptr<Execution>& execution, const ValidatorConnection& validator);
   Task<void> push_again(std::shared_ptr<Execution> execution, ValidatorConnection& validator,
                         ValidatorError validator_error);
-  // One attempt with all that the validator misses before it.
+  // One attempt to upload the proof, and any earlier ones that the validator lacks.
   Task<CatchUpResult> deliver(ValidatorConnection& validator, std::shared_ptr<const Proof> proof,
                               MonotonicTime deadline);
   void go_on_in_background(ValidatorConnection& validator, const std::shared_ptr<const Proof>& proof);
@@ -92,20 +90,20 @@ struct QuorumDriver::Impl {
   Task<bool> finish_background(Duration limit, Stragglers stragglers);
 
   // ---- gathering.cpp
-  // An answer whose signature is still to be checked; go_on() is to follow.
+  // Adds a response whose signature is unchecked. Call go_on() afterwards.
   void add_answer(Gathering& gathering, SignedAnswer answer);
-  // Whatever has changed: checks signatures if that may complete the quorum, ends when it is complete or cannot be.
+  // Schedules signature checks if they may complete the quorum. Finishes once the quorum is reached or impossible.
   void go_on(const std::shared_ptr<Gathering>& gathering);
   void check_answers();
   // Ends the gathering at its deadline. Only retries need this timer: each first query has a time limit of its own.
   void watch_deadline(const std::shared_ptr<Gathering>& gathering);
 
   // ---- catch_up.cpp
-  // Until the validator's `next` of this account is at least `up_to`; an account that it does not know is created by
-  // its parents' chains first. up_to 0: only until it knows the account.
+  // Uploads proofs until the account's `next` at the validator is at least `up_to`. An unknown account is first created
+  // from its ancestors' chains; an `up_to` of 0 does only that.
   Task<CatchUpResult> catch_up_account(ValidatorConnection& validator, Uid account, SequenceNumber up_to,
                                        MonotonicTime deadline);
-  // The senders of credits that others list and this validator does not. `already`: nothing was missing.
+  // Catches up the senders of credits that only other validators list. `already`: none was missing.
   Task<CatchUpResult> catch_up_credits(ValidatorConnection& validator, Uid account, MonotonicTime deadline);
   Task<CatchUpResult> upload(ValidatorConnection& validator, std::shared_ptr<const Proof> proof,
                              MonotonicTime deadline);
@@ -116,8 +114,8 @@ struct QuorumDriver::Impl {
   Task<Outcome<void>> await_funds(Uid account, SequenceNumber next, Balance needed);
 
   // ---- queries.cpp
-  // Verified proofs that begin with request `from` and go at most to `to`; empty if nobody has it, in the committee before
-  // either: which is asked by this one (`asks_for_next`), and asks no other.
+  // Verified proofs from request `from` up to `to`; empty if neither this committee nor the previous one has them.
+  // `asks_for_next` marks the call to the previous committee, which recurses no further.
   Task<std::vector<Proof>> fetch_page(Uid account, SequenceNumber from, SequenceNumber to, std::uint32_t limit,
                                       const ValidatorConnection* not_this, bool asks_for_next = false);
   Task<Outcome<AccountSummary>> query_account(Uid account);
@@ -132,27 +130,27 @@ struct QuorumDriver::Impl {
 
   // ---- epochs.cpp
   [[nodiscard]] Impl& newest();
-  // Makes the committees of epochs that are known and were not yet.
+  // Creates an Impl for each known epoch that lacks one.
   void follow();
   Task<void> learn_epochs();
   Task<bool> learn_epochs(Duration timeout);
   void start_first_look();
   Task<void> learn_at_first();
-  // The validator knows all that is known here.
+  // Sends the epochs that the validator lacks. Returns whether it has all of them.
   Task<bool> teach(ValidatorConnection& validator);
-  // After a WrongEpoch: what it takes for the validator to speak of this account in this epoch.
+  // Handles WrongEpoch: exchanges epochs with the validator, then migrates the account there.
   Task<CatchUpResult> migrate_account(ValidatorConnection& validator, Uid account, Epoch reported,
                                       MonotonicTime deadline);
-  // Into this epoch, by the standings of the committee before.
+  // Moves the account into this epoch, using the previous committee's standings.
   Task<CatchUpResult> move_account(ValidatorConnection& validator, Uid account, MonotonicTime deadline);
-  // What this committee says of an account that leaves its epoch; concurrent callers share one query.
+  // Collects this committee's standings for an account that leaves its epoch. Concurrent callers share one query.
   std::shared_ptr<StandingsQuery> ask_standings(const Uid& account, const std::optional<Certificate>& aborted);
-  // With what this committee has said so far, the next one could not tell which of two requests it may have certified.
+  // Whether the standings so far leave open which of two requests this committee may have certified.
   Task<bool> is_undecided(std::shared_ptr<StandingsQuery> query);
   Task<bool> ask_standing(StandingsQuery& query, ValidatorConnection& validator);
   Task<CatchUpResult> show_standings(ValidatorConnection& validator, Uid account,
                                      std::map<ValidatorIndex, SignedStanding> standings, MonotonicTime deadline);
-  // Those that left are known for their places only.
+  // Excludes members that have left, which keep only their indexes.
   [[nodiscard]] std::size_t voters() const {
     return static_cast<std::size_t>(std::ranges::count_if(validators, [](const auto& it) { return it->weight() > 0; }));
   }
@@ -164,7 +162,7 @@ struct QuorumDriver::Impl {
 
   // ---- testimonies.cpp
   Task<Outcome<Testimonies>> gather_testimonies(std::shared_ptr<const Proof> proof, Epoch from);
-  // As fetch_page(), for who relies on the proofs himself: without those that only keys which have left speak for.
+  // As fetch_page(), for proofs that the client itself relies on. Stops at one that only retired keys support (E11).
   Task<std::vector<Proof>> fetch_reliable(Uid account, SequenceNumber from, SequenceNumber to, std::uint32_t limit);
   Task<Outcome<void>> bear_out(Proof proof);
 
@@ -172,7 +170,7 @@ struct QuorumDriver::Impl {
     return std::max(deadline - executor.now(), Duration::zero());
   }
   [[nodiscard]] bool has_passed(MonotonicTime deadline) const { return executor.now() >= deadline; }
-  // The time that one question may take.
+  // The time limit of one query.
   [[nodiscard]] Duration query_timeout(MonotonicTime deadline) const {
     return std::min(until(deadline), options.answer_time_max);
   }
@@ -191,23 +189,23 @@ struct QuorumDriver::Impl {
   DriverOptions options;
   RootCaches caches;
   RootChecks roots;                                  // of check_answers()
-  std::vector<std::shared_ptr<Gathering>> to_check;  // at the end of the turn
+  std::vector<std::shared_ptr<Gathering>> to_check;  // at the end of the loop iteration
   PrioritySemaphore semaphore;
   OrderSigner signer;
   DriverCounters counters;
   ProofSource* source = nullptr;
   std::vector<std::unique_ptr<ValidatorConnection>> validators;
-  std::set<ValidatorIndex> funding;             // whose missing credits upload() is bringing
-  std::size_t preferred = 0;                    // gave the last page
+  std::set<ValidatorIndex> funding;             // validators to which upload() is sending credits
+  std::size_t preferred = 0;                    // the validator that returned the last page
   Duration read_time = options.claim_time_max;  // until a quorum had responded to the last read of an account
 
-  // What a validator has still to hear about: the newest proof of each account.
+  // A validator's background queue: the newest undelivered proof of each account.
   struct Behind {
     std::unordered_map<Uid, std::shared_ptr<const Proof>> proofs;
     std::deque<Uid> order;
     std::size_t pushes = 0;  // executions in flight
     std::size_t tasks = 0;
-    std::size_t in_work = 0;  // taken out of `proofs` by a task for the moment
+    std::size_t in_work = 0;  // proofs that tasks have taken out of `proofs`
     MonotonicTime last_success;
   };
   std::vector<Behind> behind;
@@ -215,15 +213,15 @@ struct QuorumDriver::Impl {
 
   net::Transport& transport;
   Impl* previous = nullptr;           // of the epoch before
-  std::shared_ptr<Event> first_look;  // for epochs; set when it has ended
+  std::shared_ptr<Event> first_look;  // set when the first query for epochs has ended
   std::map<Uid, std::weak_ptr<StandingsQuery>> standings;
   std::size_t standings_live = 0;   // when expired ones were last removed
-  std::function<void()> on_epochs;  // of the first one
+  std::function<void()> on_epochs;  // set only in the first epoch's Impl
   std::unique_ptr<QuorumDriver> pinned;
   std::unique_ptr<Impl> following;  // of the epoch after; its tasks use this one
 
   std::shared_ptr<bool> alive = std::make_shared<bool>(true);
-  TaskScope scope;  // last: its tasks go before what they use
+  TaskScope scope;  // last: its tasks use all of the above
 };
 
 // The encoding of Query(Message{field}), for a message with one field, without copying that field into a Query.
@@ -247,7 +245,7 @@ template <class Message, class Field>
   return overloaded ? std::min<Duration>(std::chrono::milliseconds(overloaded->retry_after_ms), std::chrono::seconds(5))
                     : Duration::zero();
 }
-// Of a proof whose form has been checked: the request that it ends with.
+// The sequence number of the proof's last request; nothing if the proof is malformed.
 [[nodiscard]] std::optional<SequenceNumber> last_number(const Network& network, const Proof& proof);
 
 }  // namespace zef::client

@@ -17,7 +17,7 @@ using namespace protocol;
 constexpr std::string_view receipt_format_1 = "zefchain-receipt-1";
 constexpr std::string_view receipt_format_2 = "zefchain-receipt-2";
 
-// How it stands in the file.
+// The JSON form.
 struct File {
   std::string format;
   NetworkId network;

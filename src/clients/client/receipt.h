@@ -1,10 +1,9 @@
-// A receipt: a small file by which anybody can check, without a network, that an account made a payment. It holds the
-// certificate of a quorum for that request; the genesis file says who the validators are.
+// A receipt is a small file that proves a payment offline. It holds the request's certificate, which is verified
+// against the committee in the genesis file.
 //
 //   { "format": "zefchain-receipt-1", "network": hex, "sequence_number": 3, "proof": hex of BCS(Proof) }
 //
-// Of a later epoch than 0, "zefchain-receipt-2", with "epochs": hex of BCS([Adoption]), which say who the validators were.
-//
+// After epoch 0, the format is "zefchain-receipt-2", and "epochs": hex of BCS([Adoption]) proves the committee.
 // Pure; any thread.
 #pragma once
 
@@ -17,19 +16,19 @@
 
 namespace zef::client {
 
-// The file's text. The proof must vouch for that request; what it says of earlier ones is left out.
+// The file's text. The proof must vouch for request `at`; earlier requests are omitted.
 [[nodiscard]] std::string write_receipt(const protocol::NetworkId& network, protocol::Proof proof,
                                         protocol::SequenceNumber at);
 
-// The same, of any epoch that the network knows.
+// The same, for any epoch that the network knows.
 [[nodiscard]] std::string write_receipt(const protocol::Network& network, protocol::Proof proof,
                                         protocol::SequenceNumber at);
 
-// What the certified request says. invalid_input: no receipt; refused: of another network; corrupt: its signatures or
-// hashes are wrong, so it proves nothing.
+// Returns the certified request. invalid_input: the text is not a receipt. refused: it belongs to another network.
+// corrupt: its signatures or hashes are wrong.
 [[nodiscard]] Result<protocol::Request> check_receipt(const protocol::Network& network, std::string_view text);
 
-// The same, with the proof: for who wants to know whether its signers are validators still (docs/reference/epoch-rules.md, E11).
+// The same with the proof, to check that its signers are still validators (docs/reference/epoch-rules.md, E11).
 struct CheckedReceipt {
   protocol::Request request;
   protocol::Proof proof;

@@ -8,19 +8,19 @@ namespace zef::client {
 
 using Standings = std::map<ValidatorIndex, SignedStanding>;
 
-// What a committee says of an account that leaves its epoch.
+// Collects a committee's standings for one account.
 struct StandingsQuery : Broadcast {
   using Broadcast::Broadcast;
   Uid account;
   std::optional<Certificate> aborted;
   MonotonicTime deadline;
   Standings standings;
-  std::vector<Refusal> holds;            // what members voted for: it cannot leave before that is done (pending_in)
-  std::optional<SequenceNumber> closed;  // its last number: it moves no more
-  bool insists = false;                  // the account is to move, whatever becomes of it
+  std::vector<Refusal> holds;            // votes that keep the account in its epoch (pending_in)
+  std::optional<SequenceNumber> closed;  // the `next` of a closed account, which does not migrate
+  bool insists = false;                  // migrate the account even if it becomes stuck
   std::vector<std::string> awaited;      // members without whom it would be bound to two requests
 
-  // More answers may show that none of these was certified.
+  // Whether a standing names a pending request. Further standings may show that it was not certified.
   [[nodiscard]] bool may_be_bound() const {
     return std::ranges::any_of(standings, [](const auto& one) { return !one.second.standing.pending.empty(); });
   }

@@ -1,4 +1,4 @@
-// Votes: every validator is asked until it voted, gave its last word, or time is over; a quorum ends it for all.
+// Collects votes. Each validator is retried until it votes or finally refuses, a quorum has voted, or time runs out.
 #include "base/mutant.h"
 #include "client/submission.h"
 #include "protocol/votes.h"
@@ -40,7 +40,7 @@ Task<void> end_if_number_is_used(QuorumDriver::Impl& driver, std::shared_ptr<Sub
   submission->verdict.add(driver.network.committee.quorum(), UnexpectedSequenceNumber{next});
 }
 
-// What a refusal asks for, if it is one that a validator gives because it lags; whether to ask for the vote again.
+// Sends what a lagging validator lacks according to its refusal. Returns whether to request the vote again.
 Task<bool> QuorumDriver::Impl::help_to_vote(std::shared_ptr<Submission> submission, ValidatorConnection& validator,
                                             Refusal refusal, bool first_time, MonotonicTime deadline) {
   const Request& request = submission->request();
@@ -50,21 +50,21 @@ Task<bool> QuorumDriver::Impl::help_to_vote(std::shared_ptr<Submission> submissi
   }
   if (const auto* epoch = std::get_if<WrongEpoch>(&refusal)) {
     const CatchUpResult caught_up = co_await migrate_account(validator, request.account, epoch->current, deadline);
-    if (following) submission->finish();  // its committee goes on
+    if (following) submission->finish();  // the next committee takes over
     co_return caught_up == CatchUpResult::done || caught_up == CatchUpResult::unreached;
   }
   // E12: it may be a bound, which all standings of the previous epoch narrow.
   if (std::holds_alternative<PreviousRequestPending>(refusal) && previous != nullptr && first_time)
     co_return co_await move_account(validator, request.account, deadline) == CatchUpResult::done;
   const auto* number = std::get_if<UnexpectedSequenceNumber>(&refusal);
-  // An old owner's validator says InvalidOwner before it looks at the number (R3 before R4).
+  // A validator that still has the old owner returns InvalidOwner before it checks the number (R3 before R4).
   const bool may_lag =
       holds_any<InactiveAccount, InvalidOwner>(refusal) || (number && number->expected < request.sequence_number);
   if (!may_lag) co_return false;
   const CatchUpResult caught_up =
       co_await catch_up_account(validator, request.account, request.sequence_number, deadline);
-  // `already`: somebody else brought it up to date between refusal and look-up. Of InvalidOwner that is one
-  // possibility, the other is that the key is wrong: once is enough to tell.
+  // `already`: another client caught up the validator after its refusal. InvalidOwner may also mean a wrong key, which
+  // one retry reveals.
   co_return caught_up == CatchUpResult::done || caught_up == CatchUpResult::unreached ||
       (caught_up == CatchUpResult::already && (first_time || !std::holds_alternative<InvalidOwner>(refusal)));
 }
@@ -81,7 +81,7 @@ void QuorumDriver::Impl::count_vote(const std::shared_ptr<Submission>& submissio
   go_on(submission);
 }
 
-// Nearly always the first answer is a vote; only another one needs a task.
+// The first response is nearly always a vote, which needs no task.
 void QuorumDriver::Impl::on_first_vote(const std::shared_ptr<Submission>& submission, ValidatorConnection& validator,
                                        Result<Bytes> answer) {
   if (submission->finished) return;
@@ -93,7 +93,7 @@ void QuorumDriver::Impl::on_first_vote(const std::shared_ptr<Submission>& submis
   scope.spawn(ask_again_for_vote(submission, validator, std::move(vote.error())));
 }
 
-// After a first answer that was no vote.
+// Retries after a first response that was not a vote.
 Task<void> QuorumDriver::Impl::ask_again_for_vote(std::shared_ptr<Submission> submission,
                                                   ValidatorConnection& validator, ValidatorError validator_error) {
   Backoff delays = backoff();
@@ -132,7 +132,7 @@ Task<void> QuorumDriver::Impl::ask_again_for_vote(std::shared_ptr<Submission> su
     validator_error = std::move(vote.error());
   }
   --submission->running;
-  // More than f weight says so (at least one honest validator), or nobody is left.
+  // The submission ends if more than f weight has refused, or no validator remains.
   if (last_word && submission->verdict.decided()) submission->finish();
   go_on(submission);
 }

@@ -1,8 +1,8 @@
-// All validators of a network side by side, as a wallet sees them: who responds, how soon, who can vote, and who lags
-// behind.
+// Probes all validators from a client's side: whether each responds, how fast, whether it can vote, and how far it
+// lags. No single validator is trusted: lag is relative to the number of executed requests that more than f weight
+// reaches.
 //
-// No single one is believed: what counts as executed is what validators of more than f weight say to have executed at
-// least. Thread rule: the executor's thread. The transport and the network outlive it.
+// Thread rule: the executor's thread. The transport and the network outlive the survey.
 #pragma once
 
 #include <memory>
@@ -16,11 +16,11 @@ namespace zef::client {
 struct ValidatorStatus {
   std::string name;
   std::string address;
-  std::optional<Totals> totals;  // nothing: it did not answer
-  std::string trouble;           // then: why
-  Duration latency{};            // of its answer
+  std::optional<Totals> totals;  // empty: it did not respond
+  std::string trouble;           // why it did not respond
+  Duration latency{};            // of its response
   std::uint64_t behind = 0;      // requests that others have executed and it has not
-  std::string unfit{};           // it responds, but does not vote, or not with its seat's key: why
+  std::string unfit{};           // why it does not vote with its seat's key, although it responds
   bool spared = false;           // it was not queried, and counts as voting (SurveyEconomy)
 
   [[nodiscard]] bool responds() const { return totals || spared; }
@@ -32,10 +32,10 @@ struct CommitteeStatus {
   bool quorum = false;                      // enough of them vote for payments to be confirmed
 };
 
-// What a repeated survey spares the validators. A result that showed trouble is never reused.
+// Limits the cost of repeated surveys to the validators. A failed result is never reused.
 struct SurveyEconomy {
-  Duration signature_lasts{};            // a signature may be billed: none is requested for so long after the last one
-  Duration hosted_lasts{};               // a query wakes a hosted (http or https) validator: it gets none for so long
+  Duration signature_lasts{};            // minimum interval between signatures, which may be billed
+  Duration hosted_lasts{};               // minimum interval between queries to a URL, which wake its validator
   std::optional<std::size_t> resting{};  // this validator is known to be healthy and at rest: it gets no query
   bool awaits_starts = false;            // of hosted validators, if the quorum needs them or the seat is `own`
   std::optional<std::size_t> own{};
@@ -47,7 +47,7 @@ class Survey {
   Survey(Executor& executor, net::Transport& transport, const Network& network,
          const std::vector<net::Address>& addresses);
 
-  // Asks all at once, for at most `time_max`. Hosted validators on which the result depends may be asked again.
+  // Queries all validators concurrently, for up to `time_max`. May retry hosted ones on which the result depends.
   [[nodiscard]] Task<CommitteeStatus> look(Duration time_max, SurveyEconomy economy = {});
   // Adds to the network the certified epochs that the validators which responded know beyond it.
   [[nodiscard]] Task<> learn_epochs(CommitteeStatus seen, Duration time_max);

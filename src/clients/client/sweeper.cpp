@@ -16,7 +16,7 @@ constexpr int looks_max = 6;
 constexpr int passes_max = 4;              // the last one only reports
 constexpr std::size_t left_max = 100'000;  // a pass gives up after so many failures
 constexpr int finish_attempts_max = 3;
-constexpr int insists_from = 2;  // the committee before cannot wait for ever: one careless owner does not hold it up
+constexpr int insists_from = 2;  // so that one careless owner cannot keep the previous committee running
 
 void add_silent(QuorumDriver& quorum, const Census& census, SweepReport& report) {
   for (std::size_t i = 0; i < std::min(census.size(), quorum.size()); ++i) {
@@ -144,12 +144,12 @@ Task<SweepReport> Sweeper::settle_bounds() {
   co_return report_;
 }
 
-// In the view of validators of which one is honest.
+// According to more than f weight, and so to an honest validator.
 bool Sweeper::is_behind(const Uid& account) const {
   return weight_of(quorum_, behind_, account) > quorum_.network().committee.faulty_max();
 }
 
-// Accounts that enough validators have in the newest epoch, and some do not, or have never heard of: they were away.
+// Accounts that enough validators have in the newest epoch, but that others missed while they were offline.
 Task<std::set<Uid>> Sweeper::find_lagging() {
   const Census all = co_await take_census(quorum_, Epoch(quorum_.network().epoch.value() + 1), scope_);
   behind_.resize(all.size());  // another epoch may have come in between, with one validator more
@@ -181,8 +181,8 @@ Task<std::set<Uid>> Sweeper::find_lagging() {
   co_return lagging;
 }
 
-// Accounts that only few have open, and behind: there the old keys could still speak for them. Or somebody made them up, so a
-// round in which nothing is settled is the last one. Whether any was.
+// Settles accounts that at most f weight has open in an earlier epoch, where retired keys could still act for them.
+// They may be invented, so a round that settles none is the last. Returns whether any was settled.
 Task<bool> Sweeper::settle_strays(std::size_t index, std::vector<Uid> accounts) {
   ValidatorConnection& validator = quorum_.validator(index);
   std::size_t settled = 0;
@@ -195,7 +195,7 @@ Task<bool> Sweeper::settle_strays(std::size_t index, std::vector<Uid> accounts) 
   co_return settled > 0;
 }
 
-// Either it was closed before this validator came, or nobody else has heard that it was opened.
+// The account was closed before this validator joined, or the other validators have missed its opening.
 Task<void> Sweeper::settle_stray(ValidatorConnection& validator, Uid account, std::size_t& settled) {
   co_await pace_.turn();
   const auto known = co_await quorum_.query_account(account);
@@ -315,8 +315,8 @@ Task<Outcome<Proof>> Sweeper::reveal_start(Uid instance, std::optional<RequestOr
   co_return co_await instances_.start_proof(std::move(instance));
 }
 
-// An account that is locked into an instance which nobody decides: the old committee finishes the lock if it can, and aborts
-// the instance. Without the owner's order it has to know the lock already.
+// Frees an account from an undecided instance: the old committee certifies the lock if it can, and aborts the instance.
+// Without the owner's order, that committee must know the lock already.
 Task<std::string> Sweeper::free_locked(Uid account, Request request, std::optional<RequestOrder> order) {
   const auto* into = std::get_if<LockInto>(&request.operation);
   if (into == nullptr || request.account != account) co_return "a validator reports an invalid lock";

@@ -1,7 +1,10 @@
-// Moves all accounts of a network into its newest epoch, so that the committee before can stop (docs/reference/epoch-rules.md). Nothing is
-// lost when it ends early: whoever sweeps next asks the validators what is left.
+// Migrates all accounts to the newest epoch, so that the previous committee can stop (docs/reference/epoch-rules.md).
+// Safe to interrupt: the next sweep queries the validators for the remaining accounts.
 //
-// Thread rule: the executor's thread. The driver outlives it; its tasks must not outlive it.
+// Before it ends an instance (E9), a sweep sends the next epoch to the instance's validators, in case one missed the
+// announcement. A worker that refuses a proposer checks its store for that epoch, and the sweep retries.
+//
+// Thread rule: the executor's thread. Tasks must not outlive the sweeper, nor the sweeper the driver.
 #pragma once
 
 #include <functional>
@@ -16,31 +19,30 @@ namespace zef::client {
 
 struct SweepReport {
   std::uint64_t moved = 0;
-  std::uint64_t ended = 0;     // instances that nobody had decided
+  std::uint64_t ended = 0;     // undecided instances
   std::uint64_t finished = 0;  // requests that bound their accounts (E5), or that standings disclosed
   struct Left {
     Uid account;
     std::string why;
   };
-  std::vector<Left> left;           // that could not be moved now
-  std::vector<std::string> silent;  // validators that do not say who is left
-  // Validators that lack accounts, or have them behind, which enough others have moved; how many. They learn of each when it is
-  // used.
+  std::vector<Left> left;           // accounts that could not be moved now
+  std::vector<std::string> silent;  // validators that did not list their accounts
+  // Per validator, how many migrated accounts it lacks or has in an earlier epoch. Each is caught up when it is used.
   std::map<std::string, std::uint64_t> lagging;
   // Accounts that are bound to a request which could not be finished now. The old committee is still needed for them.
   std::vector<Left> unfinished;
   // Accounts that are bound to a pair, or to a request that validators refuse. Only their owners can change that.
   std::vector<Left> stuck;
-  bool awaits_old_members = false;  // that did not answer, and may be able to free some of those
+  bool awaits_old_members = false;  // silent previous members may be able to free some stuck accounts
   double share_done = 0;            // of the first pass over the shards, which does nearly all of the work
 };
 
 class Sweeper {
  public:
   struct Options {
-    double accounts_per_second = 0;  // 0: as fast as it goes
+    double accounts_per_second = 0;  // 0: no limit
     std::size_t at_once = 64;
-    const crypto::SigningKey* member = nullptr;             // of a validator, to end instances that nobody decides
+    const crypto::SigningKey* member = nullptr;             // a validator's key, to end undecided instances
     Duration instance_time_max = std::chrono::seconds(30);  // for which a round may be overdue
     std::function<void(const SweepReport&)> progress = {};
     std::uint64_t accounts_in_memory = census_accounts_max;  // per validator; at least one shard
@@ -51,10 +53,9 @@ class Sweeper {
         options_(std::move(options)),
         pace_(quorum.executor(), options_.accounts_per_second) {}
 
-  // Until no validator of the newest committee that answers has an account in an earlier epoch, or what is left was tried
-  // several times.
+  // Sweeps until no responding member has an account in an earlier epoch, or the rest has failed several times.
   [[nodiscard]] Task<SweepReport> run();
-  // How many stand earlier, by validator; nothing: it does not answer.
+  // Each validator's number of accounts in earlier epochs; empty if it does not respond.
   [[nodiscard]] Task<std::vector<std::optional<std::uint64_t>>> count();
   // The last step of run() alone: narrows bounds, and finishes the requests that remain. It moves no other account.
   [[nodiscard]] Task<SweepReport> settle_bounds();
@@ -70,7 +71,7 @@ class Sweeper {
   Task<bool> settle_strays(std::size_t index, std::vector<Uid> accounts);
   Task<void> settle_stray(ValidatorConnection& validator, Uid account, std::size_t& settled);
   [[nodiscard]] bool is_behind(const Uid& account) const;
-  [[nodiscard]] std::string moved_by(std::size_t validators) const;  // what is wrong with that; empty: nothing
+  [[nodiscard]] std::string moved_by(std::size_t validators) const;  // an error, unless these are all voters
   Task<void> move(Uid account);
   Task<void> finish_bound_accounts();
   Task<void> finish_bound(Uid account, std::size_t& existing);
@@ -85,10 +86,10 @@ class Sweeper {
   SweepReport report_;
   CensusScope scope_;               // the lists in report_ are about these shards, until a pass ends
   std::uint64_t changes_ = 0;       // attempts to move or settle an account
-  Census behind_;                   // at the last look
-  std::map<Uid, std::string> why_;  // it did not move everywhere, at the last attempt
-  bool settled_ = false;            // a stray, at the last look: that may have opened others
-  bool insists_ = false;            // on moving accounts that may be stuck after it
+  Census behind_;                   // the last census
+  std::map<Uid, std::string> why_;  // why the last attempt did not move an account everywhere
+  bool settled_ = false;            // the last round settled a stray account, which may have opened others
+  bool insists_ = false;            // move accounts even if they become stuck
 };
 
 }  // namespace zef::client

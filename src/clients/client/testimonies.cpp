@@ -1,4 +1,4 @@
-// The word of today's validators for a certificate by some that have left (docs/reference/epoch-rules.md, E11).
+// Attestations by current validators for a retired committee's certificate (docs/reference/epoch-rules.md, E11).
 #include "client/quorum_impl.h"
 #include "protocol/votes.h"
 
@@ -41,7 +41,7 @@ struct TestimonyQuery : Broadcast {
 
 }  // namespace
 
-// The committee before is asked too, if its word counts: too many of this one may be new.
+// The previous committee is queried too if it is trusted, since too many current members may be new.
 Task<Outcome<Testimonies>> QuorumDriver::Impl::gather_testimonies(std::shared_ptr<const Proof> proof, Epoch from) {
   const auto requests = requests_of(network, *proof);
   if (!requests) co_return failed(FailureKind::invalid, describe(requests.error()), requests.error());
@@ -65,7 +65,7 @@ Task<Outcome<void>> QuorumDriver::Impl::bear_out(Proof proof) {
   if (speaks_for_itself(network, network.epoch, proof.certificate)) co_return Outcome<void>{};
   const auto shared = std::make_shared<const Proof>(std::move(proof));
   auto heard = co_await gather_testimonies(shared, network.epoch);
-  // Its account may not have moved yet: then this committee takes the word of the one before, and says so afterwards.
+  // The account may not have migrated. This committee then accepts the previous one's proof, and attests afterwards.
   if (!heard && epoch_of(shared->certificate.value).value() + 1 == network.epoch.value() && co_await execute(shared))
     heard = co_await gather_testimonies(shared, network.epoch);
   ZEF_CO_TRY(std::move(heard));

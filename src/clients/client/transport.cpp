@@ -30,7 +30,7 @@ using Connected = Result<std::unique_ptr<net::Connection>>;
 bool environment_names_proxy() {
   return std::ranges::any_of(
       std::array{"HTTPS_PROXY", "https_proxy", "http_proxy", "ALL_PROXY", "all_proxy"}, [](const char* name) {
-        const char* const value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): nobody writes the environment
+        const char* const value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): the environment is constant
         return value != nullptr && *value != '\0';
       });
 }
@@ -235,7 +235,7 @@ class Dialler : public std::enable_shared_from_this<Dialler> {
 
  private:
   Connected open_http(const net::Address& address, const net::Limits& limits) {
-    // NOLINTNEXTLINE(concurrency-mt-unsafe): nobody writes the environment
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): the environment is constant
     const char* const trusted = address.host.starts_with("https:") ? std::getenv("SSL_CERT_FILE") : nullptr;
     ZEF_TRY_ASSIGN(auto& http,
                    http::Client::make(executor, {.ca_file = trusted != nullptr ? trusted : "",

@@ -97,7 +97,7 @@ Asked<Vote> ValidatorConnection::read_vote(Result<Answer> answer, const Value& v
   ZEF_TRY_ASSIGN(auto& voted, expect<Voted>(std::move(answer)));
   if (voted.vote.validator != index_)
     return misbehaved(&ConnectionCounters::wrong_values, "returned the vote of another validator");
-  // The account stands in an earlier epoch there, and this was its vote; or in a later one, which it was moved into.
+  // A vote for this request in another epoch shows which epoch the account is in at that validator.
   const Request* request = request_in(voted.vote.value);
   const Request* asked = request_in(value);
   if (request != nullptr && asked != nullptr && *request == *asked && epoch_of(voted.vote.value) != epoch_of(value))

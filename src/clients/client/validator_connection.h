@@ -1,8 +1,8 @@
-// One validator, as a client sees it: typed questions over one connection, and answers that were checked as far as one
-// validator's answer can be. Nothing it says is believed for that: see quorum_driver.h.
+// Typed queries to one validator over one connection. Responses are checked as far as is possible in isolation, which
+// does not make them trusted (quorum_driver.h).
 //
-// Thread rule: the executor's thread. The transport, network and caches outlive the connection; destroying it drops the
-// questions that were not answered.
+// Thread rule: the executor's thread. The transport, network and caches outlive the connection. Destroying it drops the
+// queries in flight.
 #pragma once
 
 #include <algorithm>
@@ -22,7 +22,7 @@ namespace zef::client {
 // How long a platform may hold the first query to a URL while it starts the validator.
 inline constexpr Duration cold_start_time_max = std::chrono::seconds(40);
 
-// Why a validator gave nothing to go on: it did not answer (or not sensibly), or it refused.
+// Why a query failed: a missing or invalid response, or a refusal.
 using ValidatorError = std::variant<Error, Refusal>;
 template <class T>
 using Asked = std::expected<T, ValidatorError>;
@@ -30,8 +30,8 @@ using Asked = std::expected<T, ValidatorError>;
 
 struct ConnectionCounters {
   std::uint64_t asked = 0;
-  std::uint64_t undecodable = 0;     // answers that are no answers
-  std::uint64_t unexpected = 0;      // answers to another question
+  std::uint64_t undecodable = 0;     // responses that could not be decoded
+  std::uint64_t unexpected = 0;      // responses that do not match the query
   std::uint64_t bad_signatures = 0;  // votes, account states
   std::uint64_t wrong_values = 0;    // votes for another value, states of another account, old nonces
 };
@@ -56,7 +56,7 @@ class ValidatorConnection {
   [[nodiscard]] bool connected() const { return rpc_.connected(); }
   [[nodiscard]] const ConnectionCounters& counters() const { return counters_; }
 
-  // Up to which epoch it is thought to know: at first, its own.
+  // The newest epoch that the validator is assumed to know; initially that of its committee.
   [[nodiscard]] Epoch knows() const { return knows_; }
   void set_knows(Epoch epoch) { knows_ = epoch; }
   void knows_at_most(Epoch epoch) { knows_ = std::min(knows_, epoch); }
@@ -65,18 +65,18 @@ class ValidatorConnection {
   [[nodiscard]] bool is_late() const { return late_; }
   void set_late(bool late) { late_ = late; }
 
-  // Any question; a refusal of the validator is an answer here.
+  // Sends any query. A refusal counts as a response.
   [[nodiscard]] Task<Result<Answer>> ask(Query query, Duration timeout, Retries retries = {});
   // One attempt at a query that goes to several validators and was encoded once. The caller retries, as for vote().
   [[nodiscard]] Task<Result<Answer>> ask_encoded(std::shared_ptr<const Bytes> query, Duration timeout);
 
-  // The same without a task: `done` gets the answer as it came, for read_answer().
+  // The same without a task. `done` receives the raw response, for read_answer().
   void ask_encoded(const Bytes& query, Duration timeout, net::RpcClient::Done done);
   [[nodiscard]] Result<Answer> read_answer(Result<Bytes> body);
-  // What vote(), execute() and account() make of an answer, without checking signatures.
+  // The checks of vote(), execute() and account(), except for signatures.
   [[nodiscard]] Asked<Vote> read_vote(Result<Answer> answer, const Value& value);
   [[nodiscard]] Asked<SignedAccountState> read_state(Result<Answer> answer, const Uid& account, const Nonce& nonce);
-  // For those who check signatures themselves.
+  // For callers that verify signatures themselves.
   void count_bad_signature() { ++counters_.bad_signatures; }
 
   // A vote of this validator for exactly this value. Its signature is not checked yet: see check_vote().
@@ -86,14 +86,14 @@ class ValidatorConnection {
   // The state after an execution, signed by this validator and of this account.
   [[nodiscard]] Task<Asked<AccountState>> execute(std::shared_ptr<const Bytes> submit_proof, Uid account,
                                                   Duration timeout);
-  // The state now: signed, of this account, and made for this nonce.
+  // The account's current state, signed with this nonce.
   [[nodiscard]] Task<Asked<AccountState>> account(Uid account, Nonce nonce, Duration timeout, Retries retries = {});
-  // Pages as the validator gives them: their certificates are still to be verified.
+  // Unverified pages. The caller must check their certificates.
   [[nodiscard]] Task<Asked<ExecutedPage>> executed(Uid account, SequenceNumber from, std::uint32_t limit,
                                                    Duration timeout);
   [[nodiscard]] Task<Asked<ReceivedPage>> received(Uid account, std::uint64_t from, std::uint32_t limit,
                                                    Duration timeout);
-  // Unsigned: for people and checks of the whole network only.
+  // Unsigned, so only for display and network-wide checks. network_info() is deprecated: use ask(QueryNetwork{}).
   [[nodiscard]] Task<Asked<NetworkInfo>> network_info(Duration timeout);
   [[nodiscard]] Task<Asked<Totals>> totals(Duration timeout);
 

@@ -1,5 +1,5 @@
-// Adds up what validators say no with, by weight: what more than f weight agrees on is true for at least one honest
-// validator, and no single one can end an operation. Values only.
+// Sums validators' refusals by weight. A refusal of more than f weight includes an honest validator's, so no faulty
+// validator can end an operation. Pure; any thread.
 #pragma once
 
 #include <string>
@@ -14,7 +14,7 @@ namespace zef::client {
 
 using Weight = unsigned __int128;
 
-// What a refusal means for the operation, once it is believed.
+// The failure that a trusted refusal causes.
 [[nodiscard]] FailureKind kind_of(const Refusal& refusal);
 
 // The failure to report for an order that is signed and may still be executed.
@@ -24,15 +24,15 @@ class Verdict {
  public:
   explicit Verdict(const Network& network) : network_(&network) {}
 
-  // A validator's last word. Refusals count as the same when their kind is the same; of PreviousRequestPending, only
-  // when they name the same request.
+  // Records a validator's final refusal. Refusals of one kind count together, except that PreviousRequestPending must
+  // also name the same request.
   void add(Weight weight, const Refusal& refusal);
-  // A validator that gave nothing to go on until the end.
+  // Records a validator that returned no usable response before the deadline.
   void add_silent(std::string why) { last_silence_ = std::move(why); }
 
-  // What more than f weight says, if anything.
+  // The refusal on which more than f weight agrees, if any.
   [[nodiscard]] std::optional<Failure> decided() const;
-  // The failure when nobody is left to ask: what is decided, or that there is no quorum, with a reason that was heard.
+  // The failure once all queries have ended: decided(), or else `unavailable` with one reported reason.
   [[nodiscard]] Failure without_quorum(std::string_view what) const;
 
  private:
