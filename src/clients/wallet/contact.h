@@ -1,4 +1,4 @@
-// What the owner of a wallet calls somebody else's account. Plain values.
+// The user's name for another party's account. Plain values.
 #pragma once
 
 #include <string>

@@ -28,7 +28,7 @@ Result<std::unique_ptr<Database>> Database::open(const std::filesystem::path& pa
       sqlite3_open_v2(path.c_str(), &database->handle_, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, nullptr);
   if (code != SQLITE_OK) return std::unexpected(database->error(code));
   sqlite3_extended_result_codes(database->handle_, 1);
-  sqlite3_busy_timeout(database->handle_, 2000);  // somebody may look into it with another program
+  sqlite3_busy_timeout(database->handle_, 2000);  // another program may be reading the file
   database->cache_ = std::make_unique<Cache>();
   ZEF_TRY(database->set_aside_foreign_log());
   return database;

@@ -1,4 +1,4 @@
-// SQLite with values and Results: statements that bind and read the types of this room. Thread rule: one thread.
+// A wrapper of SQLite with typed bindings and Results. Thread rule: one thread.
 #pragma once
 
 #include <filesystem>

@@ -20,7 +20,7 @@
 
 namespace zef::wallet {
 
-// What stands in the file.
+// The data key as the file stores it.
 struct SealedDataKey {
   std::uint64_t ops_limit = 0;
   std::uint64_t memory_bytes = 0;

@@ -41,8 +41,8 @@ class PhraseKeys {
   crypto::KeyNode branch_;
 };
 
-// Tells which keys are the phrase's: those from `first` to `gap` numbers beyond the highest one that was found. A key
-// is not found if more than `gap` before it were made and own nothing.
+// Recognises the phrase's keys, from `first` to `gap` numbers beyond the highest one found. A key is missed if more
+// than `gap` unused keys precede it.
 class KeySearch {
  public:
   // 30 ms of work.

@@ -35,7 +35,7 @@ struct Recovery {
     std::optional<Group> group{};
   };
   std::vector<Account> accounts;  // that belong to the phrase, by their numbers
-  std::vector<Uid> gone;          // that once did: closed, or somebody else's now
+  std::vector<Uid> gone;          // that once did, and are closed or have another owner
   std::vector<Uid> not_open;      // that were named, or opened a moment ago, and that no quorum knows
   std::uint64_t looked_at = 0;
   Coverage coverage = Coverage::complete;  // of the owner indexes
@@ -46,7 +46,7 @@ struct Recovery {
 // Of an open account, as validators report it. Not synced: a key that comes from elsewhere may have signed already.
 [[nodiscard]] ChainState unsynced_chain(const Uid& account, const AccountSummary& summary);
 
-// Fails if no quorum answers about one of the accounts: a wallet must not lack it for that.
+// Fails if no quorum responds about an account, so that an outage cannot leave the wallet incomplete.
 [[nodiscard]] Task<Outcome<Recovery>> recover(QuorumDriver& quorum, const Genesis& genesis, const PhraseKeys& keys,
                                               RecoveryOptions options);
 

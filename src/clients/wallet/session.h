@@ -29,7 +29,7 @@ struct SessionFiles {
 
 class Session {
  public:
-  // What the readers of the three files say, and refused if they are of different networks.
+  // Fails with the errors of the three files' readers, or with refused if the files belong to different networks.
   [[nodiscard]] static Result<std::unique_ptr<Session>> open(const SessionFiles& files, const WalletUse& use = {});
   virtual ~Session() = default;
   Session(const Session&) = delete;

@@ -10,7 +10,7 @@ namespace zef::wallet {
 
 struct WalletUse {
   Duration wait_max{};                                 // for the other process to end; blocks
-  bool only_look = false;                              // then go on beside it: looking works, operations fail
+  bool only_look = false;                              // then open it read-only; operations fail
   std::function<void(const Error& in_use)> on_wait{};  // called once, before the wait starts
 };
 

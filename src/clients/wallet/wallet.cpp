@@ -289,7 +289,7 @@ Task<Outcome<Opened>> Wallet::open_account(Uid from, Amount funding, std::string
                                            std::optional<PublicKey> owner) {
   ZEF_CO_TRY_ASSIGN(const auto& driver, impl_->signer_of(from));
   if (owner) ZEF_CO_TRY(impl_->refuse_group_key(*owner));
-  if (!owner) {  // in the file before anybody hears of it
+  if (!owner) {  // the key is saved before any request names it
     ZEF_CO_TRY_ASSIGN(const auto& key, or_storage(impl_->new_key()));
     owner = key.public_key();
   }

@@ -43,7 +43,7 @@ struct AccountView {
   std::string label;
   PublicKey public_key;
   ChainState chain;
-  bool owned = true;      // false: given away, or taken by somebody else
+  bool owned = true;      // false: given away, or taken by another wallet
   bool announced = true;  // false: being opened: its key is kept, the request is not certified yet
   std::optional<Request> pending;
   std::optional<Uid> locked_into;  // an instance that has not decided yet, as far as the wallet knows
@@ -127,11 +127,11 @@ struct InstanceParty {
   SequenceNumber number;  // where it takes part
   bool mine = false;      // owned by this wallet, or locked by it
   bool locked = false;    // its Lock certificate was seen
-  SequenceNumber next;    // where it stands
-  // Nothing can happen to it any more before it locks: it stands at its number (a certificate says so), or is locked.
+  SequenceNumber next;    // the account's next sequence number
+  // The account cannot change before it locks: a certificate shows that it is at `number`, or it is locked.
   bool ready = false;
   bool gone = false;  // beyond its number (without this instance): it can never lock, so only an abort is possible
-  // As it stands at its number (meaningful once ready):
+  // The state at `number`, which is meaningful once `ready`:
   std::optional<PublicKey> owner;
   Balance balance = 0;  // at least
 };
@@ -239,14 +239,14 @@ class Wallet {
   // ---- keeping (no network)
   [[nodiscard]] Result<void> add_account(NewAccount account);  // needs unlock()
   [[nodiscard]] Result<void> set_label(const Uid& uid, std::string label);
-  // What this wallet calls somebody else's account; without an account the name is forgotten.
+  // Names another party's account. Without an account, removes the name.
   [[nodiscard]] Result<void> set_contact(const std::string& name, const std::optional<Uid>& account);
   // The secret key of an account as a sealed file's content (crypto/sealed.h), under a passphrase of its own.
   [[nodiscard]] Result<Bytes> export_key(const Uid& uid, const crypto::SecretBytes& passphrase,
                                          crypto::SealParameters parameters = {});
   // Keeps a key that comes from elsewhere; adopt() then takes in the accounts that belong to it.
   [[nodiscard]] Result<void> import_key(const crypto::SigningKey& key);
-  // A fresh key, kept in the wallet before this returns: to be given an account by somebody else. See adopt().
+  // A fresh key, saved before this returns, to which another party can give an account. See adopt().
   [[nodiscard]] Result<PublicKey> make_key();
   // As make_key, but returns the same key until that key owns an account of this wallet. For requests that may be retried.
   [[nodiscard]] Result<PublicKey> receiving_key();
@@ -352,10 +352,10 @@ class Wallet {
   // while another account does not stand at its number yet: its owner could still empty it. Whether the others'
   // accounts are worth it is the caller's to decide, by inspect(). Repeating it is harmless.
   [[nodiscard]] Task<Outcome<Accepted>> accept(Uid instance, Uid account);
-  // Confirms (as soon as all have locked) or aborts the instance for all accounts that this wallet locked into it, and
-  // does what the decision says. Whatever the others do, `time` and a quorum suffice; when time is over (it is looked
-  // at between operations) the report says what is missing. Repeating it is harmless, and goes on after a crash. A wish
-  // to abort may find it confirmed already.
+  // Confirms (once all have locked) or aborts the instance for all accounts that this wallet locked, and applies the
+  // decision. A quorum and enough time suffice, whatever other participants do. After `time`, which is checked between
+  // operations, the report names what is missing. Idempotent, also after a crash. An abort may find the instance
+  // confirmed already.
   [[nodiscard]] Task<Outcome<DriveReport>> drive(Uid instance, DesiredDecision desired, Duration time);
   // Applies the decisions of instances that hold an account of this wallet and were decided without it. Returns those
   // instances. The first failure is reported, the others are tried.

@@ -9,8 +9,8 @@
 namespace zef::wallet {
 namespace {
 
-// Under which number the file remembers how far a validator's list was read: who comes into a place with another epoch has an
-// order of its own.
+// The key of a validator's cursor in the file. A validator that takes over an index in a later epoch has a differently
+// ordered list, and so gets another key.
 ValidatorIndex cursor_of(const Network& network, const ValidatorConnection& validator) {
   std::uint64_t since = network.epoch.value();
   while (since > 0 && network.in(Epoch(since - 1)).committee.index_of(validator.info().public_key)) --since;

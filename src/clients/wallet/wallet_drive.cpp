@@ -1,5 +1,5 @@
-// Protocol instances of a wallet, from the locks on: to the decision, and what follows from it for its accounts. Every
-// step looks into the file first and is durable there before the next, so that a call after a crash goes on.
+// Drives a wallet's instances from the locks to the decision, and applies it to the accounts. Each step reads the file
+// first and is durable before the next, so a call after a crash resumes.
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -75,7 +75,7 @@ Task<Outcome<InstanceView>> Wallet::Impl::decide(StoredInstance stored, DesiredD
   co_return std::move(view);
 }
 
-// The chain of an account of this wallet goes on with what was decided for it.
+// Appends the decided request to the chain of one of this wallet's accounts.
 Task<Outcome<void>> Wallet::Impl::settle(InstanceView view, StoredLock lock) {
   auto proof = decided_proof(view, *view.index_of(lock.account));
   ZEF_CO_TRY_ASSIGN(const auto& driver, driver_of(lock.account));
@@ -115,7 +115,7 @@ Task<Outcome<DriveReport>> Wallet::Impl::drive(Uid instance, DesiredDecision des
   const MonotonicTime deadline = executor.now() + time;
   const auto left = [&] { return std::max(deadline - executor.now(), Duration::zero()); };
   DriveReport report{.instance = instance};
-  // What a longer wait may mend is told in the report.
+  // A failure that a longer wait may fix goes into the report.
   const auto open = [&](const Failure& failure) -> Outcome<DriveReport> {
     if (failure.kind != FailureKind::unavailable) return std::unexpected(failure);
     report.why = failure.message;

@@ -127,7 +127,7 @@ void WalletFile::commit() {
     if (whole) whole = database_->run("COMMIT");
     if (database_->in_transaction()) static_cast<void>(database_->run("ROLLBACK"));
   }
-  const auto self = self_;  // a task that goes on may drop the wallet
+  const auto self = self_;  // a resumed task may destroy the wallet
   for (std::size_t i = 0; i < queued.size() && *self; ++i) queued[i].done(whole ? std::move(results[i]) : whole);
 }
 
@@ -175,7 +175,7 @@ Result<void> WalletFile::insert_order(const RequestOrder& order) {
   if (!sealed && !shared) return {};
   ChainState child{.account = open->new_id, .owner = open->new_owner, .head = hash_of(network_, request)};
   child.balance = open->funding.value();
-  child.synced = true;  // nobody else has its key
+  child.synced = true;  // no other wallet has its key
   return insert_account(*database_, child, "", false);
 }
 
@@ -413,7 +413,7 @@ Result<std::uint64_t> WalletFile::cursor(const Uid& uid, ValidatorIndex validato
 
 std::optional<Proof> WalletFile::find_proof(const Uid& account, SequenceNumber at) {
   {
-    // It stands with this request or a later one, and no proof crosses a multiple of proof_requests_max.
+    // The proof is stored with this request or a later one. No proof crosses a multiple of proof_requests_max.
     auto select = database_->prepare(
         "SELECT proof FROM requests WHERE uid = ? AND number BETWEEN ? AND ? AND proof IS NOT NULL ORDER BY number");
     if (!select) return std::nullopt;

@@ -1,5 +1,4 @@
-// Protocol instances in the wallet's file: everything that is needed to go on after a crash at any step is in it before
-// the network hears of that step.
+// Instances in the wallet's file. Each step is saved before it is sent, so that it can resume after a crash.
 #include "wallet/wallet_file.h"
 #include "wallet/wallet_rows.h"
 

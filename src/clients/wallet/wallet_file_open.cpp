@@ -135,7 +135,7 @@ Result<void> WalletFile::create(const std::filesystem::path& path, const Network
                                                 "it next to that wallet, or remove it if that wallet is gone",
                                                 left.string()));
   ZEF_TRY_ASSIGN(const auto& vault, KeyVault::create(passphrase, parameters));
-  // Under another name first: what stands at `path` is whole. What a crash left there is of no use to anybody.
+  // A temporary name ensures that a file at `path` is complete. Remnants of a crash are discarded.
   const std::filesystem::path fresh = path.string() + ".new";
   std::filesystem::remove(fresh, ignored);
   std::filesystem::remove(fresh.string() + "-journal", ignored);

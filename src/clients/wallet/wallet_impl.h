@@ -134,7 +134,7 @@ struct Wallet::Impl {
   // Checks that the account can lock now, and returns the key that is to act for it.
   Task<Outcome<PublicKey>> delegate_for(Uid instance, Uid account);
   Task<Outcome<Accepted>> accept(Uid instance, Uid account);
-  // Locks that validators have voted for and nobody has shown to the instance: who signed them was stopped, or lost.
+  // Shows the instance the locks that have votes, but whose signer was interrupted or lost.
   Task<Outcome<void>> show_forgotten_locks(InstanceView& view);
   // Locks that another copy of this wallet has signed, with keys that are known here: this one can finish them, too.
   Task<Outcome<void>> take_locks(const InstanceView& view);

@@ -1,4 +1,4 @@
-// Protocol instances of a wallet, up to the lock: proposing, looking at what somebody proposed, locking an account.
+// A wallet's instances, up to the lock: proposing, inspecting, and locking an account.
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -310,7 +310,7 @@ Task<Outcome<PublicKey>> Wallet::Impl::delegate_for(Uid instance, Uid account) {
   });
   for (const auto& one : checked) ZEF_CO_TRY(*one);
   if (shared) co_return shared->group.keys[shared->members.front()];
-  ZEF_CO_TRY_ASSIGN(const auto& key, or_storage(new_key()));  // in the file before anybody hears of it
+  ZEF_CO_TRY_ASSIGN(const auto& key, or_storage(new_key()));  // saved before any request names it
   co_return key.public_key();
 }
 

@@ -1,5 +1,5 @@
-// Gives money of a test network to whoever asks, over HTTP and JSON (docs/develop/faucet.md): once a day to each account or key, for a
-// small proof of work. What it gave stands in its account's history, so a crash changes nothing.
+// Gives out a test network's money over HTTP and JSON (docs/develop/faucet.md): once per day to each account or key,
+// for a small proof of work. The account's history records the grants, so a crash loses none.
 //
 // Thread rule: the loop's thread; its writes block it. The session is unlocked and connected, and outlives the faucet.
 #pragma once
@@ -18,7 +18,7 @@ struct FaucetOptions {
   std::size_t an_address = 10;   // grants in a day
   bool behind_proxy = false;     // addresses are those in X-Forwarded-For
   unsigned bits = 16;            // of the proof of work
-  std::size_t waiting_max = 64;  // grants under way; more are told to come back
+  std::size_t waiting_max = 64;  // grants in progress; further ones get status 503
 };
 
 // Its start finishes what was signed before. Errors of that: those of the wallet, unavailable.

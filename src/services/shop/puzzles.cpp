@@ -36,7 +36,7 @@ std::string Puzzles::make(WallTime now) {
   return begin + "." + tag_of(begin);
 }
 
-// Nobody can go on hashing where this ends: half of the hash is kept back.
+// Truncating the hash to half prevents length extension.
 std::string Puzzles::tag_of(std::string_view begin) const {
   return crypto::sha256(secret_, as_bytes(begin)).hex().substr(0, 32);
 }

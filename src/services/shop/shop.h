@@ -28,8 +28,8 @@ struct ShopOptions {
   bool batch = false;                 // payments that wait together share a transfer
 };
 
-// At the first start it waits for a quorum, which says from where on payments are told. What was signed before is
-// finished in the background. Errors of the start: those of the file.
+// The first start waits for a quorum, to learn which payments are old. Operations that were signed earlier finish in
+// the background. start() fails with the state file's errors.
 [[nodiscard]] std::unique_ptr<Service> make_shop(wallet::Session& session, ShopFile& file, Rights rights,
                                                  ShopOptions options);
 
