@@ -1,6 +1,7 @@
-// Makes one book of several, so that an account's past stands in few of them. What is said twice is kept once.
+// Compaction of history: combines several books into one without duplicates, so that an account's history is in few
+// files. worker/bookkeeper.cpp schedules it.
 //
-// Pure; any thread. In steps, so that a worker does other things between them.
+// Pure; any thread. It runs in steps, so that a worker can serve queries in between.
 #pragma once
 
 #include <vector>
@@ -12,11 +13,10 @@ namespace zef::books {
 
 class Compactor {
  public:
-  // Oldest first; at least one. With `shards`, takes over only these, of each book its own.
+  // At least one book, oldest first. `shards`, if given, selects the shards to copy from each book.
   explicit Compactor(std::vector<BookReader> books, std::vector<shard::ShardSet> shards = {});
 
-  // Takes over some more, a block of a book at most; false: there is nothing left. An error means that the books do not
-  // belong together, or are damaged.
+  // Copies at most one block. Returns false when finished. An error means that the books are damaged or have a gap.
   [[nodiscard]] Result<bool> step();
   // So far.
   [[nodiscard]] bool empty() const { return writer_.empty(); }
@@ -30,7 +30,7 @@ class Compactor {
     std::optional<AccountSegment> next;
     protocol::ShardId shard;
   };
-  // The account that is being written, and how far its past stands in the new book.
+  // The account that is being written, and how much of its history the new book has.
   struct Account {
     protocol::Uid uid;
     std::vector<Certified> newest;  // one at most: the next certificate may vouch for it too

@@ -1,9 +1,8 @@
-// The control law: how many workers there should be (docs/operate/autoscaling.md). A pure function of what was measured now,
-// what was measured before, and numbers that the operator may set.
+// The autoscaling policy: computes the number of workers from current and earlier measurements, and the operator's
+// settings (docs/operate/autoscaling.md).
 //
-// Why it does not oscillate: it grows to the number at which utilisation is `target`, and shrinks only if the highest
-// load of the whole window would leave less than `down_below` after the removal. As down_below < target < up_above, a
-// load that stands still wants one number, from above and from below.
+// It scales up to the number at which utilisation is `target`. It scales down only if the window's peak load would
+// leave utilisation under `down_below`. Since down_below < target < up_above, a constant load causes no oscillation.
 //
 // Thread rule: none; the time is passed in.
 #pragma once
@@ -20,40 +19,40 @@ namespace zef::controller {
 struct AutoscalingPolicy {
   int min = 1;
   int max = 8;
-  double target = 0.60;                             // utilisation that a growing validator aims at
-  double up_above = 0.70;                           // utilisation ...
+  double target = 0.60;                             // utilisation after scaling up
+  double up_above = 0.70;                           // scale up above this utilisation ...
   Duration up_after = std::chrono::seconds(15);     // ... for this long
   double backlog_max = 2;                           // flush intervals
-  int up_factor_max = 2;                            // at most this many times as many workers in a step
+  int up_factor_max = 2;                            // the largest growth factor of one step
   Duration cool_down = std::chrono::seconds(30);    // between steps
-  double down_below = 0.50;                         // utilisation that must not be passed after a removal ...
-  Duration down_window = std::chrono::minutes(10);  // ... by the highest load in this window
+  double down_below = 0.50;                         // scale down if utilisation would stay below this ...
+  Duration down_window = std::chrono::minutes(10);  // ... at the peak load of this window
   Duration down_every = std::chrono::minutes(2);    // one worker at a time
 };
 
-// What was measured now, by fresh reports only.
+// The current measurements, from fresh reports only.
 struct AutoscalingInput {
   MonotonicTime now;
-  int set = 0;             // workers that the driver was told to run
+  int set = 0;             // the driver's configured number of workers
   int fresh = 0;           // workers with a fresh report
-  double load = 0;         // CPU seconds per second of these
-  double cores = 0;        // of these
-  double backlog = 0;      // the highest log backlog, in flush intervals
-  bool unsettled = false;  // a recovery is under way, or a worker drains
+  double load = 0;         // their CPU seconds per second
+  double cores = 0;        // their total cores
+  double backlog = 0;      // the highest WAL backlog, in flush intervals
+  bool unsettled = false;  // a failover or a drain is in progress
 };
 
-// What the law remembers. A new controller begins with an empty one, and shrinks nothing before it has seen a window.
+// The policy's state. A new leader starts empty, so low load removes no worker before a full window has passed.
 struct AutoscalingHistory {
   std::optional<MonotonicTime> begun;       // first measurement
   std::optional<MonotonicTime> busy_since;  // utilisation above up_above without a break
   std::optional<MonotonicTime> last_step;
-  std::deque<std::pair<MonotonicTime, double>> peaks;  // loads that a later one has not passed
+  std::deque<std::pair<MonotonicTime, double>> peaks;  // loads that no later load has reached
   std::optional<MonotonicTime> last_backlog;
 };
 
 struct AutoscalingDecision {
   int wanted = 0;            // equal to AutoscalingInput::set: nothing to do
-  std::string_view because;  // for the log
+  std::string_view because;  // for the service log
 };
 
 [[nodiscard]] AutoscalingDecision decide(const AutoscalingPolicy& options, AutoscalingHistory& history,

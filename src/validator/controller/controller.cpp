@@ -11,9 +11,9 @@
 namespace zef::controller {
 namespace {
 
-// A log that gathers for less is behind by some of its intervals whenever its process waits for a processor.
+// With a shorter interval, any wait for a CPU would look like a WAL backlog.
 constexpr Duration flush_interval_min = std::chrono::milliseconds(50);
-// How often it is noticed whether this process itself goes on.
+// The period at which the failure detector checks whether this process was paused.
 constexpr Duration look_every = std::chrono::milliseconds(250);
 // A worker that is still stopping after this time waits for a successor.
 constexpr Duration stranded_after = std::chrono::seconds(2);
@@ -112,7 +112,7 @@ Task<void> Controller::tick() {
   status_.leads = leads_;
   status_.leader = lease_.holder_name();
   status_.lease_takeovers = recent_takeovers(takeovers_ms_, executor_.wall_now());
-  // Those who watch need the map too: it says who ought to be alive.
+  // Standbys need the map too: it determines which workers should be alive.
   if (!co_await read_map() || !leads_ || stopping_) co_return;
   plan();
   dismiss_abandoned();
@@ -132,7 +132,7 @@ Task<void> Controller::tick() {
   scope_.spawn(scale());
 }
 
-// ---- what is known
+// ---- observation
 
 void Controller::observe() {
   const MonotonicTime now = executor_.now();
@@ -150,7 +150,7 @@ void Controller::observe() {
   for (WorkerReport& report : newest) {
     const WorkerId worker = report.worker;
     remembered.insert(worker);
-    // One that is silent and owns nothing is nobody's concern.
+    // A silent worker without shards is ignored.
     if (!failure_detector_.suspect(worker, now) || owns_something(worker)) reports.emplace(worker, std::move(report));
   }
   reports_ = std::move(reports);
@@ -219,7 +219,7 @@ Task<bool> Controller::read_map() {
   co_return true;
 }
 
-// Whoever has what a suspect had a moment ago.
+// Reports changes of owner to the failure detector, which extends the timeouts of a suspect's successors.
 void Controller::note_new_owners(const ShardOwners& next) {
   std::set<std::pair<WorkerId, WorkerId>> new_owners;
   for (std::size_t i = 0; i < std::min(owners_.size(), next.size()); ++i)
@@ -228,7 +228,7 @@ void Controller::note_new_owners(const ShardOwners& next) {
   for (const auto& [new_owner, from] : new_owners) failure_detector_.inherits(new_owner, from, executor_.now());
 }
 
-// ---- rescues and moves
+// ---- failovers and moves
 
 std::vector<PlacedWorker> Controller::placed_workers() const {
   const MonotonicTime now = executor_.now();
@@ -263,7 +263,7 @@ std::vector<PlacedShard> Controller::placed_shards() const {
   return shards;
 }
 
-// A move whose giver is dead will not be finished: its shard has to be rescued.
+// Omits moves from a suspect worker: they will not finish, so their shards need a failover.
 std::vector<Move> Controller::under_way() const {
   std::vector<Move> moves;
   for (const auto& [shard, move] : moves_)
@@ -298,7 +298,7 @@ void Controller::plan() {
 
 Task<void> Controller::carry_out(Move move) {
   const auto done = co_await workers_.move(move);
-  if (!done)  // who carries many out together says more
+  if (!done)  // Fleet logs one warning per batch
     log::debug("controller", "shard {} remains on worker {}: {}", move.shard.value(), move.from.hex(),
                done.error().message);
   moves_.erase(move.shard.value());
@@ -335,7 +335,7 @@ Task<> Controller::dismiss(WorkerId worker) {
   map_is_old_ = true;
 }
 
-// ---- how many workers
+// ---- autoscaling
 
 Task<> Controller::scale() {
   scaling_ = true;
@@ -409,7 +409,7 @@ Task<void> Controller::shrink(int set) {
     log::warning("controller", "cannot drain worker {}: {}", leaving->hex(), done.error().message);
 }
 
-// Whichever controller told it to: a retiring worker of the highest ordinal that owns nothing ends.
+// Stops the worker with the highest ordinal once it is drained, whichever controller retired it.
 Task<void> Controller::retire_drained(int set) {
   if (set <= options_.autoscaling.min) co_return;
   std::optional<std::string> name;

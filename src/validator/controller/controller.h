@@ -1,11 +1,11 @@
-// The controller: looks after the workers of one validator. It rescues the shards of workers that stall, moves shards
-// away from those that drain and towards those that have less to do, and runs as many workers as the law wants.
+// The controller: runs failover, rebalancing and autoscaling for one validator. It reassigns the shards of failed
+// workers, moves shards off draining and overloaded ones, and applies the autoscaling policy.
 //
-// Its whole state is the map and the workers' reports. Any process may run one; the one that holds the lease acts, the
-// others watch, so that they know at once who is alive when it is their turn. Two that act at once only do things
-// twice: every command is one that the map's compare-and-set, or the driver, refuses the second time.
+// Its state derives from the map and the workers' reports, so any process may run one. The lease holder acts; standbys
+// track the workers so that they can take over at once. Two simultaneous leaders are safe, because the map's
+// compare-and-set or the driver refuses a duplicate command.
 //
-// Thread rule: one executor. What it is given outlives it; destroying it drops what is under way.
+// Thread rule: one executor. Its arguments outlive it. Destruction abandons commands in flight.
 #pragma once
 
 #include <functional>
@@ -27,24 +27,24 @@
 
 namespace zef::controller {
 
-// How the controller hears of workers and tells them what to do. Every task ends in bounded time; a command that fails,
-// or of which nothing is known, is given again when it is still needed.
+// The controller's interface for observing and commanding workers. Every task finishes in bounded time. The controller
+// repeats a failed or ambiguous command while it is still needed.
 class Workers {
  public:
   virtual ~Workers() = default;
 
-  // The newest report of every worker that ever sent one to this process and is not known to have ended.
+  // The latest report of each worker that is not known to have exited.
   [[nodiscard]] virtual std::vector<WorkerReport> reports() = 0;
-  // Who did not answer lately, though its process takes connections.
+  // Workers that accept connections, but have not responded recently.
   [[nodiscard]] virtual std::vector<WorkerId> busy() = 0;
-  // All that have an Active head as far as is known, whether or not they ever answered.
+  // All workers known to have an Active head, even if they never responded.
   [[nodiscard]] virtual std::vector<WorkerId> known() { return {}; }
-  // Who cannot serve any more. The callback is called when there is news of that; an empty one ends the calls.
+  // Workers that can no longer serve. on_gone() sets a callback for new ones; an empty callback unsubscribes.
   [[nodiscard]] virtual std::vector<GoneWorker> gone() { return {}; }
   virtual void on_gone(std::function<void()> /*callback*/) {}
-  // Seals a worker that owns nothing, so that nobody looks for it any more.
+  // Seals a worker without shards, so that discovery skips it.
   virtual Task<Result<void>> dismiss(WorkerId /*worker*/) { co_return Result<void>{}; }
-  // Some workers must be about to start: they are to be found soon.
+  // Speeds up discovery, because new workers are about to start.
   virtual void expect_more() {}
   // Reads the map.
   virtual Task<Result<ShardOwners>> owners() = 0;
@@ -52,34 +52,33 @@ class Workers {
   [[nodiscard]] virtual bool is_blocked(ShardId /*shard*/) const { return false; }
   // A planned move; done when the map names the new owner.
   virtual Task<Result<void>> move(Move move) = 0;
-  // The rescuer seals the victim's log, unless that has been done, and takes these shards, as far as they are still the
-  // victim's.
+  // Seals the victim's WAL if necessary, and reassigns those of the shards that it still owns.
   virtual Task<Result<void>> fail_over(Failover failover) = 0;
-  // From now on the worker reports that it is retiring, and drains; or, if it was, that it stays.
+  // Starts the worker's drain, or cancels it if `away` is false. Its reports show the change as `retiring`.
   virtual Task<Result<void>> retire(WorkerId worker, bool away) = 0;
 };
 
 struct ControllerOptions {
-  bool pool = false;  // a platform starts and stops the workers: neither the law nor the driver is asked
+  bool pool = false;  // a platform starts and stops the workers, so the policy and the driver are unused
   AutoscalingPolicy autoscaling;
   PlacementOptions placement;
   LeaseOptions lease;
   FailureDetectorOptions failure_detector;
-  Duration tick_every = std::chrono::milliseconds(500);  // suspicion, rescues, moves
+  Duration tick_every = std::chrono::milliseconds(500);  // failure detection, failovers, moves
   Duration lease_every = std::chrono::seconds(1);  // a read and, for the holder, a write, which the store may bill
   Duration autoscale_every = std::chrono::seconds(5);
-  Duration map_every = std::chrono::minutes(1);  // when nothing happens; else at every tick
+  Duration map_every = std::chrono::minutes(1);  // while idle; otherwise at every tick
 };
 
 // For operators.
 struct ControllerStatus {
   bool leads = false;
-  std::string leader;              // of the process that holds the lease
+  std::string leader;              // the lease holder's name
   int wanted = 0;                  // workers
-  std::string because;             // why the law wants that
+  std::string because;             // the autoscaling policy's reason
   std::vector<WorkerId> suspects;  // that own shards
-  std::vector<Move> moves;         // under way
-  std::size_t orphans = 0;         // shards whose owner is suspect or nobody
+  std::vector<Move> moves;         // in progress
+  std::size_t orphans = 0;         // shards with a suspect owner, or none
   std::uint64_t moves_begun = 0;   // so far, by this process
   std::uint64_t failovers_begun = 0;
   unsigned lease_takeovers = 0;  // of an expired lease, lately, up to the last one by this process (lease_health.h)
@@ -95,7 +94,7 @@ class Controller {
   ~Controller();
 
   void start();
-  // Gives no more commands and gives up the lease; those under way go on.
+  // Stops issuing commands and releases the lease. Commands in flight continue.
   Task<void> stop();
   [[nodiscard]] const ControllerStatus& status() const { return status_; }
 
@@ -140,19 +139,19 @@ class Controller {
   std::uint64_t term_ = 0;  // of the lease, in which history_ was measured
   std::vector<std::uint64_t> takeovers_ms_;
   Event wake_;        // there is something to do before the next tick
-  Event lease_idle_;  // no request about the lease is under way
+  Event lease_idle_;  // no lease request is in flight
 
   std::map<WorkerId, WorkerReport> reports_;
   ShardOwners owners_;  // empty: never read
   bool map_is_old_ = true;
   MonotonicTime map_read_{};
-  std::size_t gone_ = 0;  // workers, at the last look
+  std::size_t gone_ = 0;  // gone workers at the last observation
   std::set<WorkerId> dismissing_;
   std::optional<MonotonicTime> stranded_since_;  // a worker is stopping, and none can take its shards
   bool scaling_ = false;
   MonotonicTime autoscaled_at_{};
-  std::map<std::uint16_t, Move> moves_;                                      // planned, under way
-  std::map<std::pair<WorkerId, WorkerId>, std::vector<ShardId>> failovers_;  // by (victim, rescuer), under way
+  std::map<std::uint16_t, Move> moves_;                                      // in progress, by shard
+  std::map<std::pair<WorkerId, WorkerId>, std::vector<ShardId>> failovers_;  // in progress, by (victim, new owner)
   TaskScope scope_;
 };
 

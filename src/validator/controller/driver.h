@@ -1,5 +1,5 @@
-// What starts and ends the processes of workers: local processes, or a cluster. Workers have ordinals, 0 to n - 1; the
-// last part of a worker's name ("w3") is its ordinal, and the highest one goes first.
+// The autoscaling driver: starts and stops workers, as local processes or in a cluster. Workers have the ordinals 0 to
+// n - 1, which end their names ("w3"). The highest ordinal is stopped first.
 //
 // Thread rule: one executor. Every task ends in bounded time.
 #pragma once
@@ -18,17 +18,16 @@ class Driver {
  public:
   virtual ~Driver() = default;
 
-  // How many workers it was last told to run, by anybody.
+  // The configured number of workers, whichever process set it.
   virtual Task<Result<int>> current() = 0;
-  // Runs so many. Starts what is missing; ends nothing: a smaller number than current() is refused, retire() is for
-  // that.
+  // Scales up to `count`. A number below current() is refused: use retire().
   virtual Task<Result<void>> set(int count) = 0;
-  // Ends this worker, which has nothing left to do, and runs one less from now on. Refused unless it is the one of the
-  // highest ordinal: another call, or another controller, was faster.
+  // Stops this drained worker and decrements the count. Refused unless it has the highest ordinal, so a duplicate call
+  // has no effect.
   virtual Task<Result<void>> retire(std::string worker) = 0;
 };
 
-// A number of workers that somebody else sees to, and that nobody changes.
+// A fixed number of externally managed workers.
 class FixedDriver final : public Driver {
  public:
   explicit FixedDriver(int count) : count_(count) {}

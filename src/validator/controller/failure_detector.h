@@ -1,12 +1,11 @@
-// Failure suspicion: who is silent for too long is suspect, and loses its shards. Judged by the observer's own
-// monotonic clock only; a wrong suspicion costs availability, never safety (docs/internals/shard-map.md, "Takeover").
+// Detects failed workers by timeout, which triggers failover. It uses only the observer's monotonic clock. A false
+// positive costs availability, never safety (docs/internals/shard-map.md).
 //
-// A process that still takes connections is busy, not dead, and has more time. What stopped one worker may go with its
-// shards to the next: the timeouts of a worker that has just received shards of a suspect double with each earlier heir,
-// so that one bad shard cannot quickly stop one worker after the other.
+// A worker that still accepts connections is *busy*, and gets a longer timeout. A shard may stall each worker that
+// receives it, so a new owner's timeouts double for every suspect that has recently held its shards.
 //
-// A process that is gone needs no time, heir or not. Its failover starts at once, for one worker in `stall`: should the
-// evidence be wrong for many, they are sealed no faster than silent ones.
+// A worker whose process is *gone* is suspect at once, even if it is a new owner. This applies to one worker per
+// `stall`, so that wrong evidence about many workers seals them no faster than silence would.
 //
 // Thread rule: none; the time is passed in.
 #pragma once
@@ -21,40 +20,40 @@
 namespace zef::controller {
 
 struct FailureDetectorOptions {
-  Duration stall = std::chrono::seconds(3);             // silence of one that takes no connections
-  Duration busy_max = std::chrono::seconds(10);         // of one that does
-  Duration probation = std::chrono::minutes(5);         // how long shards of a suspect count against who has got them
-  unsigned doublings_max = 4;                           // of both, for the heir of an heir of an heir ...
-  Duration abandoned_after = std::chrono::seconds(30);  // silence of one that owns nothing
-  Duration stood_still = std::chrono::seconds(1);       // without a look: it was the observer that was stopped
+  Duration stall = std::chrono::seconds(3);             // timeout if the worker accepts no connections
+  Duration busy_max = std::chrono::seconds(10);         // timeout if it does
+  Duration probation = std::chrono::minutes(5);         // how long a new owner's timeouts stay extended
+  unsigned doublings_max = 4;                           // of both timeouts
+  Duration abandoned_after = std::chrono::seconds(30);  // timeout for a worker without shards
+  Duration stood_still = std::chrono::seconds(1);       // such a gap between ticks means that the observer was paused
 };
 
 class FailureDetector {
  public:
   explicit FailureDetector(FailureDetectorOptions options = {}) : options_(options) {}
 
-  // To be called several times a second: time in which nobody looked is no silence of others.
+  // Call several times per second. Pauses of the observer do not count as silence of the workers.
   void tick(MonotonicTime now);
-  // The worker ought to be alive: from now on its silence counts. Only the first call for a worker matters.
+  // Starts the timeout of a worker that should be alive. Only the first call for a worker has an effect.
   void watch(const WorkerId& worker, MonotonicTime now);
-  // Its newest report. One heard again, or an older one that arrives late, is no sign of life.
+  // Records a report. Repeated and outdated reports are ignored.
   void heard(const WorkerId& worker, std::uint64_t counter, MonotonicTime now);
-  // Its process has taken a connection, whatever it does besides.
+  // Records that the worker accepted a connection.
   void reached(const WorkerId& worker, MonotonicTime now);
-  // It has got shards of this one, which matters if that one was suspect.
+  // Records a transfer of shards. It extends the new owner's timeouts if `from` is suspect.
   void inherits(const WorkerId& new_owner, const WorkerId& from, MonotonicTime now);
-  // Its process is gone, until it is heard again. `urgent`: it owns shards, so it may be the one that is suspect at once.
+  // Marks the process as gone until its next report. `urgent`: it owns shards, so it may become suspect at once.
   void gone(const WorkerId& worker, bool urgent, MonotonicTime now);
-  // Its log takes no records, so no suspicion of it can be wrong.
+  // Makes a sealed worker suspect at once, which cannot be a false positive.
   void sealed(const WorkerId& worker, MonotonicTime now);
   void forget(const WorkerId& worker) { seen_.erase(worker); }
   void forget_all_but(const std::set<WorkerId>& workers);
 
-  // Workers that nobody looked for are unknown, and not suspect.
+  // Whether the worker counts as failed. Unknown workers do not.
   [[nodiscard]] bool suspect(const WorkerId& worker, MonotonicTime now) const;
-  // Heard of, and lately enough.
+  // Whether the worker has reported within `stall`, and is not gone.
   [[nodiscard]] bool alive(const WorkerId& worker, MonotonicTime now) const;
-  // Neither: it does not answer, and is given time.
+  // Silent, but not yet suspect.
   [[nodiscard]] bool busy(const WorkerId& worker, MonotonicTime now) const;
   // Suspect, and not expected back.
   [[nodiscard]] bool abandoned(const WorkerId& worker, MonotonicTime now) const;
@@ -63,9 +62,9 @@ class FailureDetector {
   struct Seen {
     bool ever_heard = false;
     std::uint64_t counter = 0;
-    MonotonicTime since;  // when the counter changed, or the worker was first looked for
+    MonotonicTime since;  // when the counter last changed, or watching started
     std::optional<MonotonicTime> reached;
-    unsigned links = 0;  // of suspects that had its shards, one after the other
+    unsigned links = 0;  // consecutive suspects that held its shards
     MonotonicTime probation_since;
     bool gone = false;
     bool dead = false;  // suspect without any silence

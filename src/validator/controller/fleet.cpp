@@ -17,8 +17,8 @@ namespace zef::controller {
 namespace {
 
 constexpr std::uint64_t bytes_per_account = 300;  // of a shard's state, about
-constexpr std::size_t heads_per_look = 8;         // of workers that are Active: they answer for themselves
-constexpr int rounds_in_touch = 3;                // of questions, after which an answer is no longer a late one
+constexpr std::size_t heads_per_look = 8;         // Active heads per read of the map; reports cover the rest
+constexpr int rounds_in_touch = 3;                // polling periods for which a response counts as recent
 
 double rate(std::uint64_t now, std::uint64_t before, Duration time) {
   if (now < before || time <= Duration::zero()) return 0;
@@ -30,7 +30,7 @@ double rate(std::uint64_t now, std::uint64_t before, Duration time) {
 struct Fleet::Batch {
   explicit Batch(Executor& executor) : done(executor) {}
   std::vector<ShardId> shards;
-  std::map<ShardId, WorkerId> owners;  // of moves: in the end; of rescues: the wanted ones
+  std::map<ShardId, WorkerId> owners;  // actual after moves; intended for failovers
   std::optional<Error> failure;        // of all
   Event done;
 };
@@ -47,7 +47,7 @@ Fleet::Fleet(Executor& executor, Rng& rng, store::ObjectStore& store, net::Trans
 
 Fleet::~Fleet() = default;
 
-// ---- who there is
+// ---- discovery
 
 void Fleet::start() {
   scope_.spawn(find_again_and_again());
@@ -109,7 +109,7 @@ void Fleet::forget(WorkerId sealed) {
   members_.erase(sealed);
 }
 
-// ---- what they say
+// ---- reports
 
 Task<> Fleet::ask_again_and_again() {
   for (;;) {
@@ -269,7 +269,7 @@ bool Fleet::is_blocked(ShardId shard) const {
          !std::ranges::binary_search(member.what.shards, shard, {}, &ShardLoad::shard);
 }
 
-// ---- what they are told
+// ---- commands
 
 Task<Result<void>> Fleet::command(WorkerId worker, peer::PeerRequest request) {
   const auto found = members_.find(worker);
@@ -294,16 +294,15 @@ bool Fleet::has_ended(WorkerId worker) const {
   return found == members_.end() || found->second->gone;
 }
 
-// It has ended, or has said since then that it drains.
+// Whether the worker has exited, or has reported a drain after `since`.
 bool Fleet::takes_nothing(WorkerId worker, MonotonicTime since) const {
   if (has_ended(worker)) return true;
   const FleetMember& what = members_.at(worker)->what;
   return what.report && what.heard > since && what.report->draining;
 }
 
-// Until none of these shards is owned by `from` any more, or the time is up, or `to` takes nothing. A giver that cannot
-// give now, because these shards are on their way already, or the receiver is busy, only says so in its log: it is told
-// again.
+// Runs until `from` owns none of the shards, the deadline passes, or `to` accepts no shards. The command is repeated,
+// because the source only logs that the shards are already moving or that the recipient is busy.
 Task<Result<std::vector<ledger::OwnedShard>>> Fleet::make_move(WorkerId from, WorkerId to,
                                                                std::vector<ShardId> shards) {
   const MonotonicTime begun = executor_.now();
@@ -342,7 +341,7 @@ std::shared_ptr<Fleet::Batch> Fleet::join(std::map<Key, std::shared_ptr<Batch>>&
 }
 
 Task<> Fleet::carry_out(std::pair<WorkerId, WorkerId> who, std::shared_ptr<Batch> batch) {
-  batches_.erase(who);  // who comes later begins another one
+  batches_.erase(who);  // later moves start a new batch
   const auto entries = co_await make_move(who.first, who.second, batch->shards);
   std::size_t elsewhere = 0;
   if (entries) {
@@ -379,9 +378,9 @@ Task<Result<std::size_t>> Fleet::give(WorkerId from, WorkerId to, std::vector<Sh
       std::ranges::count_if(entries, [&](const ledger::OwnedShard& one) { return one.entry.owner == to; }));
 }
 
-// One pass over the map, however many rescuers share the victim's shards.
+// One pass over the map, however many new owners share the victim's shards.
 Task<> Fleet::deal(WorkerId victim, std::shared_ptr<Batch> dealing) {
-  dealings_.erase(victim);  // who comes later begins another one
+  dealings_.erase(victim);  // later failovers start a new batch
   const auto choose = [&](ShardId shard) {
     const auto found = dealing->owners.find(shard);
     return found == dealing->owners.end() ? WorkerId{} : found->second;

@@ -1,8 +1,8 @@
-// The workers of one validator as a controller, or an operator, sees them: finds them by their heads in the store, asks
-// each for its report over the internal port, and passes commands on. What a command did is read from the shard map,
-// whatever the workers answer.
+// The client through which controllers and operators reach a validator's workers. It discovers them by their heads,
+// polls their reports on the internal port, and sends commands. It reads the outcome of a move from the shard map,
+// whatever the workers respond.
 //
-// Thread rule: one executor. What it is given outlives it.
+// Thread rule: one executor. Its arguments outlive it.
 #pragma once
 
 #include <map>
@@ -23,26 +23,26 @@ namespace peer = ledger::peer;
 struct FleetOptions {
   bool pool = false;  // workers start unannounced, so the roster is read as often as reports are asked for
   Duration report_every = std::chrono::seconds(1);
-  // For workers that own nothing; it lists the store, once for each worker. The first while somebody is expected or
-  // does not answer.
+  // Periods of the store listing that finds workers without shards, at one LIST per worker. The first applies while a
+  // worker is expected or silent.
   Duration find_every = std::chrono::seconds(3);
   Duration find_idle_every = std::chrono::seconds(30);
-  Duration smoothing{};  // loads of shards are averages over about this time; zero: of the last two reports
+  Duration smoothing{};  // time constant of the shards' load averages; zero: no smoothing
   Duration call_time_max = std::chrono::seconds(2);
-  Duration store_time_max = std::chrono::seconds(4);     // a worker tries its store before it answers
-  Duration report_time_max = std::chrono::seconds(10);   // a late report is one all the same
-  Duration move_time_max = std::chrono::seconds(90);     // reading a large shard takes its time
-  Duration resend_after = std::chrono::seconds(3);       // to give what has not left
-  Duration look_every = std::chrono::milliseconds(200);  // at the map, while a move is under way
+  Duration store_time_max = std::chrono::seconds(4);     // a worker tests its store before it responds
+  Duration report_time_max = std::chrono::seconds(10);   // a late report still counts
+  Duration move_time_max = std::chrono::seconds(90);     // large shards load slowly
+  Duration resend_after = std::chrono::seconds(3);       // for shards that have not moved yet
+  Duration look_every = std::chrono::milliseconds(200);  // at the map, during a move
 };
 
-// A worker that has an Active head, and what it said last.
+// A worker with an Active head, and its latest report.
 struct FleetMember {
   ledger::WorkerHead head;
   std::optional<peer::Report> report;
-  MonotonicTime heard{};  // when
+  MonotonicTime heard{};  // when the report arrived
   double cpu = 0;         // CPU seconds per second between its last two reports
-  double answered = 0;    // queries of clients a second, between these
+  double answered = 0;    // client queries per second in that interval
   std::vector<ShardLoad> shards;
 };
 
@@ -53,12 +53,12 @@ class Fleet final : public Workers {
   Fleet& operator=(const Fleet&) = delete;
   ~Fleet() override;
 
-  // Begins to find workers and to ask them, until destruction.
+  // Starts discovery and polling, which run until destruction.
   void start();
-  // Once: finds all workers and asks each, for those who do not start(). Errors: unavailable, corrupt (the store).
+  // Discovers and polls the workers once, instead of start(). Errors: unavailable, corrupt (the store).
   Task<Result<void>> look();
 
-  // What the workers that answer say is wrong with their store, if anything. Takes some seconds if there is.
+  // The store errors that responsive workers report. Takes several seconds during an outage.
   Task<std::map<WorkerId, std::string>> store_errors();
 
   [[nodiscard]] std::vector<FleetMember> members() const;
@@ -76,14 +76,14 @@ class Fleet final : public Workers {
   Task<Result<void>> move(Move move) override;
   Task<Result<void>> fail_over(Failover failover) override;
   Task<Result<void>> retire(WorkerId worker, bool away) override;
-  // Tells the worker to scrub and repair its stored state now.
+  // Makes the worker scrub and repair its stored state now.
   Task<Result<void>> scrub(WorkerId worker);
-  // Several shards of one worker; returns how many the map gives to the receiver in the end.
+  // Moves several shards of one worker, and returns how many the recipient owns afterwards.
   Task<Result<std::size_t>> give(WorkerId from, WorkerId to, std::vector<ShardId> shards);
 
  private:
   struct Member;
-  struct Batch;  // the moves between two workers, or the rescues of one victim, that were asked for in one turn
+  struct Batch;  // one event loop iteration's moves between two workers, or failovers of one victim
   Task<> find_again_and_again();
   Task<> ask_again_and_again();
   Task<Result<void>> find();
@@ -102,7 +102,7 @@ class Fleet final : public Workers {
   void reach(const std::shared_ptr<Member>& member);
   [[nodiscard]] bool heard_lately(const Member& member) const;
   void take(Member& member, peer::Report report);
-  // What is asked for under this key in this turn; its flow begins when the turn has ended.
+  // The open batch for this key. `flow` processes it after the current event loop iteration.
   template <class Key>
   std::shared_ptr<Batch> join(std::map<Key, std::shared_ptr<Batch>>& open, const Key& key,
                               Task<> (Fleet::*flow)(Key, std::shared_ptr<Batch>));
@@ -119,7 +119,7 @@ class Fleet final : public Workers {
   store::ObjectStore& store_;
   net::Transport& internal_;
   const FleetOptions options_;
-  const WorkerId me_;  // as a rescuer; never a worker
+  const WorkerId me_;  // identifies this process in SEALs; never a worker's id
   std::map<WorkerId, std::shared_ptr<Member>> members_;
   std::set<WorkerId> sealed_;
   std::optional<WorkerId> cut_off_;  // from the store, and due for failover

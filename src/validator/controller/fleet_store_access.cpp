@@ -26,7 +26,7 @@ Task<std::optional<bool>> Fleet::can_write(std::shared_ptr<Member> member, bool 
   co_return std::ranges::count(health->faults, std::string_view(peer::cause::store), &peer::Fault::cause) == 0;
 }
 
-// The workers that report a store fault, provided that a possible heir then passes a test write.
+// The workers that report a store fault, provided that a possible new owner then passes a test write.
 Task<std::set<WorkerId>> Fleet::find_cut_off() {
   std::vector<std::shared_ptr<Member>> asked;
   for (const auto& [id, member] : members_)

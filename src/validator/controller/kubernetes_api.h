@@ -19,11 +19,11 @@ struct KubernetesOptions {
   std::string name_space;
   std::string stateful_set;
   std::filesystem::path token_file;
-  std::filesystem::path ca_file;  // empty: who the machine trusts
+  std::filesystem::path ca_file;  // empty: the system's CAs
 };
 
-// What every pod finds: the API's address in the environment, and the directory of its service account. not_found: this
-// process runs in no pod.
+// Reads a pod's API address from the environment, and its service account from `account`. Errors: not_found (this
+// process is not in a pod).
 [[nodiscard]] Result<KubernetesOptions> in_cluster_options(
     std::string stateful_set, const std::filesystem::path& account = "/var/run/secrets/kubernetes.io/serviceaccount");
 
@@ -34,7 +34,7 @@ class KubernetesApi {
   [[nodiscard]] const KubernetesOptions& options() const { return options_; }
   // `group` is like "apis/apps/v1"; `resource` is the path within the namespace.
   Task<Result<http::Response>> send(http::Method method, std::string group, std::string resource, std::string body);
-  // For a response that is a failure. `object` and `permissions` complete the message.
+  // The error for a failed response. `object` and `permissions` complete the message.
   [[nodiscard]] static Error explained(const http::Response& response, std::string_view object,
                                        std::string_view permissions);
 

@@ -1,6 +1,6 @@
-// Workers as the pods of a StatefulSet: their number is its `replicas`, read and written by the scale subresource of
-// the cluster's API, and nothing else is touched. Every write carries the resourceVersion that was read, so of two
-// controllers that retire the same worker one is refused.
+// The autoscaling driver for Kubernetes. Workers are the pods of a StatefulSet, of which it changes only `replicas`,
+// through the scale subresource. Every write carries the resourceVersion that was read, so if two controllers retire
+// the same worker, one is refused.
 //
 // The pod's own service account must be allowed to `get` and `update` statefulsets/scale (deploy/kubernetes).
 //

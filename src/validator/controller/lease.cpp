@@ -49,7 +49,7 @@ Lease::Lease(Executor& executor, Rng& rng, store::ObjectStore& store, LeaseOptio
 
 bool Lease::held() const { return confirmed_ && executor_.now() - *confirmed_ < options_.expires - options_.margin; }
 
-// Knocks are no sign of the holder's life.
+// A knock does not count as a renewal.
 void Lease::observe(const LeaseObject& object) {
   const bool another = !changed_ || object.holder != seen_.holder;
   if (another) {
@@ -73,7 +73,7 @@ Task<Result<bool>> Lease::put(std::optional<store::Tag> over, LeaseObject object
   co_return written;
 }
 
-// An answer that says nothing is judged by the next reading.
+// The next read resolves an ambiguous write.
 Task<bool> Lease::write(std::optional<store::Tag> over, LeaseObject object) {
   const MonotonicTime begun = executor_.now();
   object.nonce = ledger::random_id<Nonce>(rng_);
@@ -86,7 +86,7 @@ Task<bool> Lease::write(std::optional<store::Tag> over, LeaseObject object) {
   co_return true;
 }
 
-// It is ours, as it was read.
+// Handles a lease that this process holds.
 Task<bool> Lease::keep(store::Tag over, const LeaseObject& found, MonotonicTime read) {
   if (found.nonce != written_ && found.nonce != tried_) watched_ = read;
   if (!watched_ || read - *watched_ >= options_.watched_for) {
@@ -105,7 +105,7 @@ void Lease::note_knock(MonotonicTime begun) {
   knocked_ = begun;
 }
 
-// It is another's, or nobody's, as it was read.
+// Handles a lease that is free, or held by another process.
 Task<void> Lease::watch(store::Tag over, LeaseObject found, MonotonicTime read) {
   if (is_knock(found)) note_knock(read);
   const Duration timeout = options_.expires + 3 * renewal_time();
@@ -129,7 +129,7 @@ Task<bool> Lease::look() {
     LeaseObject mine{.holder = me_, .name = options_.name, .counter = seen_.counter + 1};
     co_return co_await write(std::nullopt, std::move(mine));
   }
-  // What cannot be read is nobody's lease.
+  // An undecodable lease is free.
   const LeaseObject found = codec::decode<LeaseObject>((*got)->bytes).value_or(LeaseObject{});
   observe(found);
   if (found.holder == me_) co_return co_await keep(std::move((*got)->tag), found, read);
@@ -139,7 +139,7 @@ Task<bool> Lease::look() {
 }
 
 Task<void> Lease::tick() {
-  // Twice in the time for which we believe in it, and a little more.
+  // Slightly more than twice per validity period.
   const Duration renew_after = (options_.expires - options_.margin) * 9 / 20 - renewal_time();
   if (confirmed_ && executor_.now() - *confirmed_ < renew_after) co_return;
   for (int i = 0; i < lease_tries_max; ++i)

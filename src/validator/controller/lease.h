@@ -1,21 +1,20 @@
-// The lease: an object in the store that says which process acts as the controller. It only spares double work: safety
-// is in the compare-and-set of the map's entries, and two holders at once are harmless.
+// Leader election among controllers, by a lease in the store. The lease only avoids duplicate work: the map's
+// compare-and-set provides safety, so two simultaneous holders are harmless.
 //
-// Others watch the holder: it writes the lease again and again, with a higher counter. A lease that stands still for
-// `expires` on the observer's own monotonic clock is free; no time is written down or compared between machines.
+// The holder renews the lease by incrementing its counter. A standby takes it once it is unchanged for `expires` on the
+// standby's own monotonic clock. No timestamp is stored or compared between machines.
 //
-// Stores bill writes, and mostly nobody watches. So whoever watches knocks: it writes the lease as it is, under a nonce
-// that marks a knock. The holder only reads the lease until somebody has knocked, and then writes for `watched_for`.
-// One that can do neither stops to believe in its lease before anybody else can have it, if clocks run at about one
-// speed.
+// Writes are billed, and usually no standby exists. So a standby *knocks*: it rewrites the lease with a marked nonce.
+// The holder only reads the lease until it sees a knock, and then renews for `watched_for`. A holder that can do
+// neither steps down before a standby can take over, provided that their clocks run at similar rates.
 //
 // Why a live holder keeps the lease (lease_liveness_test.cpp):
-// - A standby counts the time only while this very holder has been knocked at lately, so it knows that it must write.
-// - Whoever succeeds another holder writes at once: standbys of earlier releases do not knock again.
-// - Nobody knocks on a knock, so a renewal loses at most one compare-and-set, however many watch.
-// - A standby waits longer by what the store's requests take, as the holder's take as long.
+// - A standby counts time only while the current holder has had a recent knock, and therefore must renew.
+// - A holder that succeeds another renews at once, because standbys of earlier releases do not knock again.
+// - No standby overwrites a knock, so a renewal loses at most one compare-and-set.
+// - A standby extends its timeout by the store's latency, which delays the holder equally.
 //
-// Thread rule: one executor. Tasks end, or are dropped, before the lease.
+// Thread rule: one executor. Tasks must finish or be destroyed before the lease.
 #pragma once
 
 #include <optional>
@@ -32,9 +31,9 @@ namespace zef::controller {
 
 struct LeaseObject {
   std::uint32_t version = 1;
-  FixedBytes<struct HolderIdTag, 16> holder{};   // random, of one process's life; zeros: given up
-  std::string name{};                            // of the process, for people
-  std::uint64_t counter = 0;                     // one more with every write
+  FixedBytes<struct HolderIdTag, 16> holder{};   // random per process; zeros: released
+  std::string name{};                            // the holder's display name
+  std::uint64_t counter = 0;                     // increments with every write except a knock
   FixedBytes<struct LeaseNonceTag, 16> nonce{};  // of the last write: equal bytes are the same write
   friend bool operator==(const LeaseObject&, const LeaseObject&) = default;
   static constexpr auto fields = codec::fields<&LeaseObject::version, &LeaseObject::holder, &LeaseObject::name,
@@ -50,11 +49,11 @@ inline constexpr const char* lease_key = "controller/lease";
 struct LeaseOptions {
   std::string name;  // "w0 at 10.0.0.7"
   Duration expires = std::chrono::seconds(5);
-  Duration margin = std::chrono::seconds(1);        // the holder stops believing this much earlier
-  Duration watched_for = std::chrono::minutes(10);  // after a knock; who watches knocks twice in this time
+  Duration margin = std::chrono::seconds(1);        // the holder steps down this much earlier
+  Duration watched_for = std::chrono::minutes(10);  // after a knock; a standby knocks twice in this time
 };
 
-// Whose the lease was last; empty: nobody's. For operators. Errors: unavailable, corrupt.
+// The name of the last holder; empty if the lease is free. For operators. Errors: unavailable, corrupt.
 [[nodiscard]] Task<Result<std::string>> read_lease_holder(store::ObjectStore& store);
 
 class Lease {
@@ -63,15 +62,15 @@ class Lease {
   Lease(const Lease&) = delete;
   Lease& operator=(const Lease&) = delete;
 
-  // Sees to the lease if it is ours and it is time, takes it if it is free, else watches. Every second or so; one at a
-  // time. An error of the store changes nothing but time passing.
+  // Renews the lease when due, takes it if it is free, or watches it. Call about once per second, never concurrently.
+  // Store errors are ignored.
   Task<void> tick();
-  // Gives the lease up, so that the next process need not wait.
+  // Releases the lease, so that the next process need not wait.
   Task<void> give_up();
 
   [[nodiscard]] bool held() const;
-  [[nodiscard]] const std::string& holder_name() const { return seen_.name; }  // whoever holds it, as last seen
-  // How often it has come to this process; and how often of these because it had expired.
+  [[nodiscard]] const std::string& holder_name() const { return seen_.name; }  // as last seen
+  // How often this process has acquired the lease: in total, and after an expiry.
   [[nodiscard]] std::uint64_t terms() const { return terms_; }
   [[nodiscard]] std::uint64_t takeovers() const { return takeovers_; }
 
@@ -96,12 +95,12 @@ class Lease {
   const decltype(LeaseObject::holder) me_;
   LeaseObject seen_;                        // as last read or written
   std::optional<MonotonicTime> changed_;    // when its holder was last seen to write
-  std::optional<MonotonicTime> confirmed_;  // when the last request was begun that showed that it is ours
-  Nonce written_;                           // by us, the last time that got through
-  Nonce tried_;                             // the last time that we tried
-  std::optional<MonotonicTime> watched_;    // when we last found that somebody had knocked
-  std::optional<MonotonicTime> knocked_;    // when the present holder was last knocked at, by anybody
-  MonotonicTime watching_since_{};          // since when it has had to write, without a break
+  std::optional<MonotonicTime> confirmed_;  // start of the last request that confirmed this process as the holder
+  Nonce written_;                           // of this process's last successful write
+  Nonce tried_;                             // of its last attempt
+  std::optional<MonotonicTime> watched_;    // when this process, as the holder, last saw a knock
+  std::optional<MonotonicTime> knocked_;    // the last knock at the current holder, by any standby
+  MonotonicTime watching_since_{};          // since when the holder has continuously had to renew
   Duration get_time_{};                     // of the slowest recent request
   Duration put_time_{};
   std::uint64_t terms_ = 0;

@@ -1,4 +1,4 @@
-// What operators ask about the controllers' lease: whether it has a live holder, and whether it flaps.
+// Monitoring of the controllers' lease: whether it has a live holder, and whether it flaps.
 //
 // A controller that takes a lease which expired, instead of one that was released, appends the time to the object
 // `controller/takeovers`: BCS(sequence of at most 16 wall times in milliseconds). It is for monitoring only, and counts

@@ -16,7 +16,7 @@ constexpr std::size_t nobody = SIZE_MAX;
 // Differences of sums of doubles below this are no differences.
 constexpr double nothing = 1e-9;
 
-// The situation with all moves under way done.
+// The placement as it will be after all moves in progress.
 class Board {
  public:
   Board(const PlacementOptions& options, const std::vector<PlacedWorker>& workers,
@@ -87,7 +87,7 @@ class Board {
     moving_[shard] = true;
   }
 
-  // Each heir reads the whole log, so two are quickest, unless there is much state to load or much work to take on.
+  // Each new owner reads the whole WAL, so two are quickest, unless there is much state to load or much load to take.
   [[nodiscard]] std::size_t new_owners_wanted(const WorkerId& victim) const {
     constexpr double load_per_new_owner = 0.25;
     constexpr double bytes_per_new_owner = 8U << 20;
@@ -103,7 +103,7 @@ class Board {
     return std::min(static_cast<std::size_t>(wanted), options_.new_owners_max);
   }
 
-  // Shards whose owner is dead or unknown, the heaviest first, each to whoever is least loaded then.
+  // Assigns the shards of failed or unknown owners, heaviest first, each to the least loaded worker.
   void deal_orphans() {
     std::vector<std::size_t> orphans;
     for (std::size_t i = 0; i < shards_.size(); ++i) {
@@ -195,8 +195,7 @@ class Board {
   [[nodiscard]] double excess(const Pool& pool, std::size_t worker) const {
     return loads_[worker] - pool.target[worker];
   }
-  // A worker that has too much gives, and then goes on until it is well below what made it give: else a load that
-  // changes a little would move one more shard now and again.
+  // Hysteresis: an overloaded worker keeps giving up shards until it is well below the threshold.
   [[nodiscard]] bool gives(const Pool& pool, std::size_t worker) const {
     if (!takes(worker)) return false;
     const double imbalance = pool.starved ? 1 : gives_[worker] ? options_.aim : options_.imbalance;
@@ -252,7 +251,7 @@ class Board {
   const std::vector<PlacedWorker>& workers_;
   const std::vector<PlacedShard>& shards_;
   std::unordered_map<WorkerId, std::size_t> index_of_;
-  std::vector<std::size_t> owner_;  // of each shard, by place in `workers_`
+  std::vector<std::size_t> owner_;  // of each shard, as an index into `workers_`
   std::vector<bool> moving_;
   std::vector<double> loads_;
   std::vector<std::size_t> moves_of_;

@@ -1,11 +1,14 @@
-// Placement: which shard should go where, with little movement (docs/operate/autoscaling.md). Pure: the map, the reports and the
-// moves under way in; rescues and the next few moves out. Whoever asks again after these are done gets the next ones,
-// until nothing is left to do.
+// Shard placement: plans failovers and the next few moves from the map, the reports and the moves in progress
+// (docs/operate/autoscaling.md). The caller repeats this as moves finish, until the plan is empty.
 //
-// A shard that alone is more than its share is "hot": its worker should carry as little else as possible, and the
-// others are balanced among themselves.
+// Priorities: failover (heaviest shard first, to the least loaded worker), draining, then rebalancing. Rebalancing
+// prefers the moves that remove the most imbalance per byte. Each lowers the sum of load^2 / cores, so it terminates.
+// The gap between `imbalance` and `aim` keeps small swings in load from moving shards.
 //
-// Thread rule: none.
+// A shard that alone exceeds a worker's share is *hot*. Its worker carries as little else as possible, and the other
+// workers are balanced among themselves.
+//
+// Pure; any thread.
 #pragma once
 
 #include <cstdint>
@@ -16,34 +19,34 @@
 namespace zef::controller {
 
 struct PlacementOptions {
-  std::size_t moves_per_worker = 2;  // at a time, as giver or taker
-  // Of one dead worker. Each of them reads its whole log, so more would slow the failover; moves spread the load later.
+  std::size_t moves_per_worker = 2;  // concurrent, as source or recipient
+  // Per failed worker. Each reads its whole WAL, so more would slow the failover; moves spread the load later.
   std::size_t new_owners_max = 4;
   double imbalance = 1.25;  // highest load / mean, beyond which shards move ...
-  double aim = 1.10;        // ... until it is no more than that, as far as one plan goes
-  // While a worker has less than this part of its share, all that have more than theirs give. 0: a new worker gets
-  // nothing while the others are within `imbalance`.
+  double aim = 1.10;        // ... until the ratio falls to this, within one plan
+  // While a worker has less than this fraction of its share, all workers above their share give up shards. 0: a new
+  // worker gets nothing while the others are within `imbalance`.
   double starved_below = 0;
-  // What every shard is taken to weigh besides its measured load, so that an idle validator is spread too, and so that
-  // what little a cold shard costs (timers, checkpoints) counts.
+  // Added to each shard's measured load. It spreads an idle validator's shards, and accounts for timers and
+  // checkpoints.
   double shard_weight = 0.0001;
-  // What a move costs besides the bytes: two sequential writes and a moment of waiting clients.
+  // The fixed cost of a move, expressed in bytes: two sequential writes and a brief delay for clients.
   std::uint64_t move_bytes = 1U << 20;
-  // Of the mean: what a hot shard's worker may carry besides.
+  // The extra load that a hot shard's worker may carry, as a fraction of the mean.
   double beside_hot = 0.05;
 };
 
 struct PlacedWorker {
   WorkerId worker;
   double cores = 1;
-  bool takes = true;    // alive and not draining: shards may come to it
-  bool leaves = false;  // draining: its shards are to go elsewhere
-  bool dead = false;    // its shards must be rescued
+  bool takes = true;    // alive and not draining, so it may receive shards
+  bool leaves = false;  // draining
+  bool dead = false;    // its shards need a failover
 };
 
 struct PlacedShard {
   ShardId shard;
-  WorkerId owner;  // zeros or a worker that is not in the list: nobody who could hand it over
+  WorkerId owner;  // zeros or an unlisted worker: the shard needs a failover
   double load = 0;
   std::uint64_t bytes = 0;
 };
@@ -55,8 +58,8 @@ struct Move {
   friend bool operator==(const Move&, const Move&) = default;
 };
 
-// Shards of a dead worker, or of nobody (zeros), for one that lives. What is dead is sealed once, so all its shards are
-// dealt at once.
+// Reassigns shards of a failed worker, or unowned ones (`victim` is zeros), to the worker `by`. A victim is sealed
+// once, so one plan reassigns all its shards.
 struct Failover {
   WorkerId victim;
   WorkerId by;

@@ -1,8 +1,8 @@
-// Workers as processes of one machine. How many there shall be stands in a small file; whoever supervises the processes
-// (`zef net up`, or a service manager's path unit) starts and ends them to match it. So nothing is lost when a
-// controller dies, and any controller of the machine may write it.
+// The autoscaling driver for processes on one machine. A file holds the desired number of workers, and a supervisor
+// (`zef net up`, or a service manager's path unit) starts and stops processes to match. The number therefore survives a
+// controller's crash, and any local controller may change it.
 //
-// Thread rule: one executor; the file is local and small, so it is read and written at once.
+// Thread rule: one executor. The file is small and local, so I/O is synchronous.
 #pragma once
 
 #include <filesystem>
@@ -11,7 +11,7 @@
 
 namespace zef::controller {
 
-// The file: one decimal number and a newline. Errors: io, corrupt (says what to do).
+// The file holds one decimal number and a newline. Errors: io, corrupt.
 [[nodiscard]] Result<int> read_worker_count(const std::filesystem::path& file);
 [[nodiscard]] Result<void> write_worker_count(const std::filesystem::path& file, int count);
 

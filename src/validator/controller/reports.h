@@ -1,5 +1,4 @@
-// What workers tell the controller, every second, and what the controller knows of them by it. Plain values; any
-// thread.
+// The controller's view of the reports that workers send every second. Plain values; any thread.
 #pragma once
 
 #include <cstdint>
@@ -17,20 +16,20 @@ using protocol::ShardId;
 struct ShardLoad {
   ShardId shard;
   double load = 0;          // CPU seconds per second, over the worker's last period
-  std::uint64_t bytes = 0;  // what a move of the shard has to carry
+  std::uint64_t bytes = 0;  // estimated size of its state
 };
 
 struct WorkerReport {
   WorkerId worker;
-  std::string name;           // of its slot: "w0", "w1", ... The number is its ordinal for the driver
-  std::uint64_t counter = 0;  // one more with every report: a counter that stands still is a worker that stands still
+  std::string name;           // "w0", "w1", ...; the number is its ordinal for the driver
+  std::uint64_t counter = 0;  // increments with every report; if it stops, the worker has stalled
   double cores = 1;           // CPU seconds per second that it may use
   std::vector<ShardLoad> shards;
-  Duration log_backlog{};     // how long the oldest record has waited that is not yet on its way to the store
-  Duration flush_interval{};  // how long a record waits by choice
+  Duration log_backlog{};     // age of the oldest record that has not been sent to the store
+  Duration flush_interval{};  // the intended batching delay
   std::uint64_t memory_bytes = 0;
-  bool draining = false;  // gives its shards away and takes none, whoever asked it to
-  bool retiring = false;  // a controller asked it to, so its place is to be given up; else it comes back
+  bool draining = false;  // gives up its shards and accepts none, for any reason
+  bool retiring = false;  // drains because a controller is scaling down, so it will not be restarted
 };
 
 // A worker that cannot serve any more, by stronger evidence than silence.
@@ -39,7 +38,7 @@ struct GoneWorker {
   bool sealed = false;  // or cut off from the store; else nothing listens at its address, or another worker does
 };
 
-// The worker that owns a shard, by the map; zeros: nobody yet. 1024 of them.
+// The owner of each of the 1024 shards; zeros: none yet.
 using ShardOwners = std::vector<WorkerId>;
 
 }  // namespace zef::controller

@@ -1,8 +1,7 @@
-// Why a checkpoint loses nothing. It holds all records of earlier epochs (its owner has replayed them) and, of its own
-// epoch, those before a position that is confirmed: what is cut from the lineage is in it, and what is behind it is in
-// the lineage that stays. The map names it only after it is in the store, by compare-and-set of an entry that names its
-// worker as the owner at that epoch: a worker that was replaced cannot change the entry of its successor, which read
-// the lineage as it was.
+// Why a checkpoint loses nothing. It covers all records of earlier epochs, which its owner has replayed, and those of
+// its own epoch before a confirmed position. So it holds what is truncated from the lineage, and the remaining lineage
+// holds the rest. It is published only after it is stored, by compare-and-set of an entry that its worker still owns at
+// that epoch. A replaced worker therefore cannot change the lineage that its successor has read.
 #include "ledger/checkpoint.h"
 
 #include <fmt/core.h>
@@ -21,8 +20,7 @@ namespace zef::ledger {
 namespace {
 
 constexpr std::string_view checkpoint_magic("ZEFCKPT\0", 8);
-// Version 1 has one section of state and one of history for each shard, and no pieces. It is written where that is all
-// there is: until a shard has a long past.
+// Version 1 has one section of state and one of history per shard, and no pieces. It is written whenever it suffices.
 constexpr std::uint16_t version_of_single_sections = 1;
 constexpr std::uint16_t version_of_many_sections = 2;
 constexpr std::uint16_t version_of_books = 3;           // the same with their list
@@ -62,7 +60,7 @@ struct HeaderOf {
   static constexpr auto fields = codec::fields<&HeaderOf::version, &HeaderOf::group, &HeaderOf::name, &HeaderOf::parts>;
 };
 using Header = HeaderOf<ManySections>;
-// Most shards of a worker have the same list, so each stands once.
+// Most shards of a worker have the same list, so each list is stored once.
 struct HeaderWithBooks {
   Header header;  // of version_of_books
   std::vector<BookList> lists;
@@ -211,7 +209,7 @@ bool Checkpoint::holds(protocol::ShardId shard) const {
 
 namespace {
 
-// Whatever is there already are these bytes.
+// An existing object under this key has the same bytes.
 Task<Result<void>> put_only(Executor& executor, store::ObjectStore& store, std::string key, store::Content bytes) {
   ZEF_CO_TRY(co_await patiently(&executor, [&] { return create_object(store, key, bytes); }));
   co_return Result<void>{};
@@ -245,7 +243,7 @@ bool publish_stale(ShardEntry& entry, const Publication& publication) {
   return true;
 }
 
-// Says in the entry what the publication says; whether the entry says so (also if it did before).
+// Applies the publication to the entry. Returns whether the entry now matches it.
 bool publish_in(ShardEntry& entry, const WorkerId& self, const Publication& publication, bool& changed, Rng& rng) {
   const bool stale = entry.owner != self || entry.epoch != publication.epoch;
   if (stale && mutant("stale_checkpoint")) changed |= publish_stale(entry, publication);
@@ -293,7 +291,7 @@ Task<Result<std::vector<protocol::ShardId>>> publish_checkpoint(Executor& execut
     if (!changed) co_return done;
     const auto put = co_await replace_group(store, rng, got->value, std::move(got->tag));
     if (put && *put) co_return done;
-    // Mismatch: others have changed their entries, or ours. No answer: it may have happened. The entries tell.
+    // After a mismatch or an ambiguous write, the next read shows the outcome.
     if (!put) ZEF_CO_TRY(co_await retries.retry(put.error()));
   }
 }

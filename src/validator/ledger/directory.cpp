@@ -32,8 +32,8 @@ Task<> Directory::run() {
   // A failover changes other groups than those that were asked for.
   constexpr Duration after_failover = std::chrono::seconds(1);
   Backoff periods(options_.period, options_.idle_period);
-  MonotonicTime periodic = executor_.now();  // the next refresh of all groups, if nobody asks
-  MonotonicTime all_from = periodic;         // the earliest next one, if somebody asks
+  MonotonicTime periodic = executor_.now();  // the next unrequested refresh of all groups
+  MonotonicTime all_from = periodic;         // the earliest requested one
   MonotonicTime some_from = periodic;        // the same, for shards
   for (;;) {
     const MonotonicTime now = executor_.now();

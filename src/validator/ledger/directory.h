@@ -1,10 +1,11 @@
-// A cached copy of the shard map, for finding the worker that serves a shard now. It may be old: whoever is asked
-// answers Moved when the shard is not its own, and trouble with a worker is a reason to look again.
+// A cache of the shard map, for routing only: takeover, failover and garbage collection read every group themselves. It
+// may be stale, so callers request a refresh when a worker responds Moved or fails.
 //
-// Thread rule: one executor. Cost: 16 GETs and up to `heads_per_look` at a refresh every `period`, so that it does not
-// grow with the square of the workers; the time doubles up to `idle_period` while nothing changes and nobody asks. 16
-// and one for each worker at a refresh that was asked for by refresh_soon(). At a refresh for a shard, its group and
-// its owner's head. At most one of each kind every `period_min`.
+// A periodic refresh reads 16 groups and up to `heads_per_look` heads, so the total cost is not quadratic in the
+// workers. Its period doubles up to `idle_period` while there are no changes or requests. Each kind of requested
+// refresh runs at most once per `period_min`.
+//
+// Thread rule: one executor.
 #pragma once
 
 #include <functional>
@@ -20,7 +21,7 @@ class Directory {
     Duration period = std::chrono::seconds(10);
     Duration idle_period = std::chrono::minutes(2);
     Duration period_min = std::chrono::milliseconds(200);
-    std::size_t heads_per_look = 8;  // of Active workers, in turns; others' are always read
+    std::size_t heads_per_look = 8;  // Active heads, in rotation; the others are always read
   };
   Directory(Executor& executor, store::ObjectStore& store, Options options);
 
@@ -28,14 +29,14 @@ class Directory {
   void start() { scope_.spawn(run()); }
   // Reads all groups and the heads of all owners.
   void refresh_soon();
-  // Reads what routes this shard, and no more: when a worker dies, all others ask at once.
+  // Reads only the shard's group and its owner's head, because all workers call this at once when one dies.
   void refresh_soon(protocol::ShardId shard);
-  // Called after each refresh that brought another map than before.
+  // Called after each refresh that changed the map.
   void on_change(std::move_only_function<void()> callback) { on_change_ = std::move(callback); }
 
-  // The Active head of the shard's owner; nullptr while nobody owns it or before the first refresh.
+  // The Active head of the shard's owner; nullptr if there is none, or before the first refresh.
   [[nodiscard]] const WorkerHead* owner_of(protocol::ShardId shard) const;
-  // The map's entry, whoever owns it; nullptr before the first refresh.
+  // The shard's entry; nullptr before the first refresh.
   [[nodiscard]] const ShardEntry* entry_of(protocol::ShardId shard) const;
   // What is wrong with the shard's group of the map; nullptr if it is intact.
   [[nodiscard]] const std::string* damage_of(protocol::ShardId shard) const;

@@ -36,7 +36,7 @@ Task<Result<void>> keep_epochs(store::ObjectStore& store, const Network& network
     if (const auto ok = check_signed(network.newest(), decision); !ok)
       co_return fail(ErrorKind::invalid_input, describe(ok.error()));
     ZEF_CO_TRY(co_await create_epoch(store, decision));
-    // Ours, or another worker's: the store tells.
+    // Another worker may have stored its copy first.
     ZEF_CO_TRY(co_await load_epochs(store, network));
   }
   co_return Result<void>{};

@@ -1,5 +1,5 @@
-// The decisions on epochs (docs/reference/epoch-rules.md), in a validator's store. An epoch is there
-// before anything depends on it: whoever replays records has read it first.
+// Stores the decisions on epochs (docs/reference/epoch-rules.md). An epoch is stored before any record depends on it,
+// and a worker loads the epochs before replay.
 //
 // Thread rule: that of the store.
 #pragma once
@@ -11,10 +11,10 @@
 
 namespace zef::ledger {
 
-// Learns of all epochs that the store has beyond those that are known; how many were new.
+// Adds the store's newer epochs to `network`, and returns their number.
 Task<Result<std::uint64_t>> load_epochs(store::ObjectStore& store, const protocol::Network& network);
-// Keeps these, which follow the known ones, and learns of them. Those that are known are left out. invalid_input: a decision
-// that proves nothing.
+// Stores the decisions that follow the known epochs, and adds them to `network`. Errors: invalid_input (a decision does
+// not verify).
 Task<Result<void>> keep_epochs(store::ObjectStore& store, const protocol::Network& network,
                                std::vector<protocol::Adoption> decisions);
 

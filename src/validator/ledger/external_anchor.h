@@ -34,7 +34,7 @@ class ExternalAnchor final : public store::ObjectStore {
   store::StoreRef anchor_;
 };
 
-// The two stores, each by itself.
+// A store and its external anchor, not joined by ExternalAnchor.
 struct AnchorPair {
   Executor& executor;
   store::ObjectStore& store;

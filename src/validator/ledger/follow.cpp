@@ -42,7 +42,7 @@ Task<Result<void>> LogFollower::read(std::optional<Slot> end) {
   while (!end || next_ < *end) {
     const std::string key = slot_key(worker_, next_);
     auto got = co_await slots.next();
-    // With an end, every slot below it is there: one that is not to be seen is trouble that passes.
+    // Every slot below `end` exists, so a missing one is a transient error.
     while (!got || (end && !*got)) {
       Error error{ErrorKind::unavailable, key + ": not visible in the store yet"};
       if (!got) error = store_error(key, std::move(got.error())).error();

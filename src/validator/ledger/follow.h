@@ -1,5 +1,5 @@
-// Follows a log that its worker still writes: the receiver of a planned move reads what the giver logs, up to the
-// hand-over (docs/internals/shard-map.md, "Planned moves"). Slots are read in order, none is skipped, and their chain is checked.
+// Tails a WAL that its worker is still writing. The recipient of a planned move uses it to read the source's records up
+// to the hand-over (docs/internals/shard-map.md). It reads every slot in order, and verifies the hash chain.
 //
 // Thread rule: one executor.
 #pragma once
@@ -15,13 +15,13 @@ namespace zef::ledger {
 
 class LogFollower {
  public:
-  // What is wanted of a shard: its records of this epoch, from this one on.
+  // Selects a shard's records of this epoch, starting at `from`.
   struct Wanted {
     std::uint64_t epoch = 0;
     LogPosition from;
   };
   using Shards = std::map<protocol::ShardId, Wanted>;
-  // Delivers from slot `from` on. All must outlive it.
+  // Delivers records from slot `from` on. The executor and the store must outlive the follower.
   LogFollower(Executor& executor, store::ObjectStore& store, WorkerId worker, Slot from, Shards shards,
               ReplayRecord deliver);
 
@@ -33,7 +33,7 @@ class LogFollower {
   [[nodiscard]] std::uint64_t epoch_of(protocol::ShardId shard) const { return shards_.at(shard).epoch; }
 
  private:
-  // Errors: fenced (a SEAL: its worker is dead), corrupt, unavailable; what `deliver` said.
+  // Errors: fenced (the WAL is sealed), corrupt, unavailable, and those of `deliver`.
   Task<Result<void>> read(std::optional<Slot> end);
   Result<void> take(Slot slot, ByteView bytes);
 

@@ -1,15 +1,15 @@
 // Why nothing that is needed is deleted.
 //
-// Slots. A live log: all slots below the lowest one that any lineage entry covers in the map are in checkpoints, as an
-// owner cuts lineage only when it publishes one. Entries made later begin with records that are not written yet. `trim`
-// is raised by compare-and-set of our Active head before the first deletion, so a rescuer never probes a deleted slot,
-// and a worker that is being sealed trims nothing more. A sealed log: its head is read before the map, so every entry
-// under which it has confirmed anything was made before, and is in the map we read or has been cut since. The SEAL and
-// the head stay for ever: they are what fences the worker when it wakes up.
+// Slots. In a live WAL, all slots below the lowest that any lineage covers are in checkpoints, because an owner
+// truncates a lineage only when it publishes one. Later entries start with records that are not written yet. `trim` is
+// raised by compare-and-set of the Active head before the first deletion, so a sealer never probes a deleted slot, and
+// a worker that is being sealed stops trimming. A sealed WAL's head is read before the map, so every entry under which
+// it confirmed a record is in that map, or has been truncated since. The SEAL and the head are permanent: they fence
+// the worker if it resumes.
 //
-// Checkpoints. One is deleted when the map does not name it and nobody can name it any more: its worker has named a
-// newer one of this group (its compare-and-sets come one after the other, and each was made of the version that the one
-// before left), or it is sealed and owns nothing in this group's object, so that all it may still have under way fails.
+// Checkpoints. One is deleted when the map does not refer to it and never can. Either its worker has published a newer
+// one in this group (its compare-and-sets are sequential, each on the previous one's result), or the worker is sealed
+// and owns nothing in the group, so that its writes in flight fail.
 //
 // Books: the same, with the lists in the newest checkpoint of each shard in the place of the map. Books and checkpoints
 // of a worker share their numbers, and a checkpoint lists only books that its shards' checkpoints before it listed, or
@@ -39,7 +39,7 @@ namespace {
 constexpr std::size_t garbage_keys_per_list = 1000;
 constexpr std::size_t keys_per_list_max = 100'000;  // some providers read all keys of a log for each page
 constexpr std::size_t deletions_in_flight = 16;
-constexpr std::size_t noted_logs_per_pass_max = 256;  // a short life must reach the end of a pass to keep its notes
+constexpr std::size_t noted_logs_per_pass_max = 256;  // a short-lived worker must finish a pass to save its notes
 
 // The last part of the key of a checkpoint or book.
 std::optional<CheckpointName> name_in(std::string_view key) {
@@ -207,7 +207,7 @@ Task<Result<bool>> GarbageCollector::collect_with_notes(Slot confirmed, Duration
   ZEF_CO_TRY(co_await collect(confirmed));
   ZEF_CO_TRY(co_await delete_probes());
   GarbageNotes next = noted_->notes(finished_);
-  if (logs_left_) next.last_pass_ms = stored.notes.last_pass_ms;  // the next life goes on
+  if (logs_left_) next.last_pass_ms = stored.notes.last_pass_ms;  // the next activation continues
   ZEF_CO_TRY(co_await write_garbage_notes(parts_.store, parts_.rng, std::move(next), std::move(stored.tag)));
   co_return true;
 }
@@ -243,7 +243,7 @@ Task<Result<void>> GarbageCollector::trim(WorkerId worker, Slot garbage_end, std
       if (groups_[group].value.version == anchored_map_version) head.value.version = anchored_head_version;
     }
     ZEF_CO_TRY_ASSIGN(const bool raised, co_await replace_head(parts_.store, parts_.rng, std::move(head)));
-    if (!raised) co_return Result<void>{};  // somebody else's turn; see next time
+    if (!raised) co_return Result<void>{};  // the head has changed; the next pass retries
   }
   const Slot deletable = std::max(begin, end);
   if (deletable > 0 || whole_log) ZEF_CO_TRY(co_await delete_slots(worker, deletable, whole_log));
@@ -255,9 +255,9 @@ Task<Result<void>> GarbageCollector::trim(WorkerId worker, Slot garbage_end, std
   co_return Result<void>{};
 }
 
-// All slots below `end` that are there, also what a killed pass or a late PUT of the same bytes has left. The log is
-// listed once, in pages that grow, so that a long arrears costs few of them and a usual pass one small one.
-// `sealed`: `end` is the SEAL. What its worker had in flight beyond it goes too, as it can never be confirmed.
+// Deletes all slots below `end`, including leftovers of interrupted passes and late PUTs. The listing's pages grow, so
+// a large backlog needs few requests and a usual pass one small request. With `sealed`, `end` is the SEAL, and slots
+// beyond it are deleted too.
 Task<Result<void>> GarbageCollector::delete_slots(WorkerId worker, Slot end, bool sealed) {
   const std::string prefix = directory_of(slot_key(worker, 0));
   const std::string stop = slot_key(worker, end);
@@ -272,8 +272,7 @@ Task<Result<void>> GarbageCollector::delete_slots(WorkerId worker, Slot end, boo
   }
 }
 
-// Whether a checkpoint may say that records stand in this log. Not if its worker found a store with books: whoever has
-// saved any of them did so later.
+// Whether a checkpoint may refer to records in this WAL. It cannot if the store had books when the worker started.
 Task<Result<bool>> GarbageCollector::needs_archives(WorkerId worker) {
   ZEF_CO_TRY_ASSIGN(const auto& format, co_await read_worker_format(parts_.store, worker));
   co_return !format || format->began < static_cast<std::uint32_t>(StoreFormat::books);
@@ -285,7 +284,7 @@ Task<Result<void>> GarbageCollector::look_at_formats() {
   has_books_ = format >= StoreFormat::books;
   format_raised_ = format >= default_format;
   if (format_raised_) co_return Result<void>{};
-  // G3: an earlier release may have run between two short lives, and may run again.
+  // G3: an earlier release may have run between two activations, and may run again.
   if (noted_ && mutant("short_life_raises_format")) co_return co_await raise_format(parts_.store);
   if (noted_ || unreliable_.any()) co_return Result<void>{};
   std::uint32_t all_read = static_cast<std::uint32_t>(default_format);

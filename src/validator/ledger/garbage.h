@@ -1,10 +1,13 @@
-// Deletes what nobody needs any more: slots of logs that no lineage covers (what must stay of them and is in no book
-// goes into archives first), checkpoints that the map does not name, and books that none of those lists
-// (docs/internals/checkpoints.md, "Garbage collection"). Raises the store's format when every worker reads the next one (ledger/formats.h).
+// Garbage collection (docs/internals/checkpoints.md). Deletes WAL slots that no lineage covers, checkpoints that the
+// map does not refer to, and books that no current checkpoint lists. History that is in no book is archived first. Also
+// raises the store's format once all workers support the next one (ledger/formats.h).
 //
-// Nothing is deleted before it has been garbage for a grace period by this process' monotonic clock: readers that have
-// read the map a moment ago still find everything. No rule depends on that period otherwise. A process that lives for
-// less than that keeps its sightings in the store instead, in wall time (ledger/garbage_notes.h).
+// Slots are deleted in whole blocks of 64. A sealed WAL also loses its final partial block, and the slots beyond its
+// SEAL, which can never be confirmed.
+//
+// An object must have been garbage for a grace period on this process's monotonic clock, so that readers of a recent
+// map still find it. No other rule depends on that period. Short-lived workers record their sightings in the store
+// instead, in wall time (ledger/garbage_notes.h).
 //
 // Thread rule: one executor, one pass at a time.
 #pragma once
@@ -22,7 +25,7 @@
 
 namespace zef::ledger {
 
-// Deletes the objects, many at a time, and counts those that went.
+// Deletes the objects in parallel, and adds the number deleted to `count`.
 Task<Result<void>> delete_all(Executor& executor, store::ObjectStore& store, const std::vector<std::string>& keys,
                               std::uint64_t& count);
 
@@ -38,13 +41,13 @@ class GarbageCollector {
   struct Metrics {
     std::uint64_t archives = 0;                           // made
     std::uint64_t slots = 0, checkpoints = 0, books = 0;  // deleted
-    std::uint64_t book_bytes = 0;  // at this moment, in all books of the groups that this worker looks after
+    std::uint64_t book_bytes = 0;  // current size of the books in the groups that this worker collects
   };
   GarbageCollector(Parts parts, Duration grace) : parts_(std::move(parts)), grace_(grace) {}
 
-  // One pass over our own log (`confirmed` slots are in the store), the checkpoints of the groups whose first shard is
-  // ours, and, if the first shard of all is ours, the logs of sealed workers. Anything may be killed anywhere; a later
-  // pass goes on. fenced: our head is not Active any more.
+  // One pass over this worker's WAL (`confirmed` slots are stored), and the checkpoints of each group whose first shard
+  // it owns. The owner of shard 0 also collects sealed WALs. Safe to interrupt: a later pass resumes. Errors: fenced
+  // (this worker's head is no longer Active).
   Task<Result<void>> collect(Slot confirmed);
 
   // The same for a short-lived worker that owns all shards (rules G1 to G3), unless the last pass of any such worker was
@@ -67,7 +70,7 @@ class GarbageCollector {
   struct Named;   // of a group: checkpoints or books
   struct Swept {  // a group, when its checkpoints and books were last listed
     store::Tag tag;
-    bool clean = false;  // nothing was left that no map or list names
+    bool clean = false;  // no unreferenced object remained
     std::uint64_t book_bytes = 0;
   };
   Task<Result<void>> delete_checkpoints(const ShardGroup& group, Swept& swept);
@@ -78,17 +81,17 @@ class GarbageCollector {
 
   Parts parts_;
   Duration grace_;
-  // Our map of one moment.
+  // The map as last read.
   std::vector<Versioned<ShardGroup>> groups_{group_count};
   std::bitset<group_count> unreliable_;  // damaged, or older than the anchor
   std::array<Swept, group_count> swept_;
   std::map<WorkerId, Slot> needed_from_;  // lowest slot that any lineage covers
-  bool all_logs_ = false;                 // the first shard of all was ours in the last pass
+  bool all_logs_ = false;                 // this worker owned shard 0 in the last pass
   std::map<WorkerId, std::deque<std::pair<MonotonicTime, Slot>>> garbage_since_;
   std::map<std::string, MonotonicTime> unnamed_since_;
-  std::set<WorkerId> finished_;     // sealed logs of which only the SEAL is left
-  std::optional<Sightings> noted_;  // during a pass with notes, in the place of the two maps above
-  bool logs_left_ = false;          // that pass did not reach all sealed logs
+  std::set<WorkerId> finished_;     // sealed WALs of which only the SEAL is left
+  std::optional<Sightings> noted_;  // replaces the two maps above during a pass with notes
+  bool logs_left_ = false;          // that pass did not reach all sealed WALs
   bool has_books_ = false;
   bool format_raised_ = false;
   std::optional<MonotonicTime> all_read_it_since_;

@@ -1,6 +1,6 @@
-// The object `garbage`: what short-lived workers have seen to be garbage, and when, so that a grace period can span
-// several of their lives (docs/internals/single-process.md, "Short lives"). It is only a hint. A missing or damaged object
-// counts as empty, and a wrong clock only shortens or lengthens the grace period.
+// The object `garbage`: which garbage short-lived workers have seen, and when, so that a grace period can span several
+// activations (docs/internals/single-process.md). It is only a hint. A missing or damaged object counts as empty, and a
+// wrong clock only shortens or lengthens the grace period.
 //
 // Format: BCS(GarbageNotes), replaced by compare-and-set. Thread rule: that of the store.
 #pragma once
@@ -39,7 +39,7 @@ struct GarbageNotes {
   std::uint64_t last_pass_ms = 0;              // 0: never
   std::vector<Slots> slots;
   std::vector<Object> objects;
-  std::vector<WorkerId> finished;  // sealed logs of which only the SEAL is left
+  std::vector<WorkerId> finished;  // sealed WALs of which only the SEAL is left
   friend bool operator==(const GarbageNotes&, const GarbageNotes&) = default;
   static constexpr auto fields =
       codec::fields<&GarbageNotes::version, &GarbageNotes::nonce, &GarbageNotes::last_pass_ms, &GarbageNotes::slots,

@@ -1,4 +1,4 @@
-// Names of what a validator keeps in its store (docs/reference/storage-formats.md, "Keys").
+// Identifiers and object keys in a validator's store (docs/reference/storage-formats.md).
 #pragma once
 
 #include <string>
@@ -8,16 +8,16 @@
 
 namespace zef::ledger {
 
-// Random, 128 bits, never used again: a restarted process is a new worker. All zeros: nobody.
+// 128 random bits, never reused: a restarted process is a new worker. All zeros: no worker.
 using WorkerId = FixedBytes<struct WorkerIdTag, 16>;
-using Slot = std::uint64_t;          // place of a segment in a worker's log, from 0
-using RecordNumber = std::uint64_t;  // place of a record in a worker's log, from 0, over all its segments
+using Slot = std::uint64_t;          // index of a segment in a WAL, from 0
+using RecordNumber = std::uint64_t;  // index of a record in a WAL, from 0, across segments
 
-// A worker sends slot j only when all slots up to j - slots_in_flight_max are in the store: whoever finds slot k free
-// and one from k + slots_in_flight_max on taken knows that the store has lost an object.
+// A worker sends slot j only when all slots up to j - slots_in_flight_max are stored. So if slot k is free and a slot
+// from k + slots_in_flight_max on exists, the store has lost an object.
 inline constexpr std::size_t slots_in_flight_max = 8;
 
-// Logs are trimmed in blocks of this many slots. A legacy archive holds one block, or the rest of a sealed log.
+// WALs are trimmed in blocks of this many slots. A legacy archive holds one block, or the rest of a sealed WAL.
 inline constexpr Slot archive_slots = 64;
 
 inline constexpr std::size_t group_count = 16;  // objects of the shard map, 64 shards each
@@ -38,7 +38,7 @@ inline constexpr std::size_t group_size = protocol::shard_count / group_count;
 [[nodiscard]] std::string book_key(std::size_t group, const WorkerId& worker, std::uint32_t number);
 [[nodiscard]] std::string format_key();                               // format: what all workers may write
 [[nodiscard]] std::string worker_format_key(const WorkerId& worker);  // formats/<hex id>: what this one reads
-// All of a key but its last part: with it begin the keys of all slots of a log, of all checkpoints of a group.
+// The key without its last component, such as the common prefix of a WAL's slots.
 [[nodiscard]] std::string directory_of(std::string_view key);
 [[nodiscard]] std::string epoch_key(protocol::Epoch epoch);  // epochs/<16 hex digits>: the decision that began it
 [[nodiscard]] std::string ballot_key();                      // epochs/vote: what this validator has voted for

@@ -1,5 +1,4 @@
-// Reading this room's objects: the checks that every reader makes, and errors that name the object. Thread rule: that
-// of the store.
+// Reads and writes the ledger's objects, with validation and errors that name the key. Thread rule: that of the store.
 #pragma once
 
 #include <fmt/core.h>
@@ -79,29 +78,28 @@ struct Versioned {
 [[nodiscard]] Bytes encode_group(const ShardGroup& group);
 [[nodiscard]] Bytes encode_head(const WorkerHead& head);
 
-// A group of the map, with the shape that every change keeps: 64 entries, an owner's open lineage entry last, epochs
-// ascending. not_found: the store was never initialised.
+// Decodes a map group and checks its invariants: 64 entries, ascending epochs, the owner's open lineage entry last.
+// read_group fails with not_found if the group is missing.
 [[nodiscard]] Result<ShardGroup> decode_group(std::size_t group, ByteView bytes);
 Task<Result<Versioned<ShardGroup>>> read_group(store::ObjectStore& store, std::size_t group);
-// Nothing if the object still has the known tag (an empty one is none): for who reads the map again and again, as
-// decoding costs the most.
+// Nothing if the object still has the tag `known`, which may be empty. Saves pollers the cost of decoding.
 Task<Result<std::optional<Versioned<ShardGroup>>>> read_group_unless(store::ObjectStore& store, std::size_t group,
                                                                      store::Tag known);
 
 // Compare-and-set of a group, under a new nonce and revision. Gives new ranges their ids. False: the group has changed.
 Task<Result<bool>> replace_group(store::ObjectStore& store, Rng& rng, ShardGroup& next, std::optional<store::Tag> tag);
 
-// A worker's head. Every owner in the map has one: it is made before the map names its worker, and stays.
+// A worker's head. Every owner has one: it is created before the map refers to the worker, and is never deleted.
 [[nodiscard]] Result<WorkerHead> decode_head(const WorkerId& worker, ByteView bytes);
 Task<Result<Versioned<WorkerHead>>> read_head(store::ObjectStore& store, WorkerId worker);
 
-// Stands in for a damaged or lost head: Sealing, with nothing trimmed.
+// A replacement for a damaged or lost head: Sealing, with nothing trimmed.
 [[nodiscard]] WorkerHead substitute_head(const WorkerId& worker);
 
 // Compare-and-set of a head, under a new nonce. False: the head has changed.
 Task<Result<bool>> replace_head(store::ObjectStore& store, Rng& rng, Versioned<WorkerHead> head);
 
-// What a slot holds, checked to be of this worker and slot.
+// Decodes a slot, and checks that its header matches this worker and slot.
 [[nodiscard]] Result<std::variant<Segment, Seal>> decode_slot_of(const WorkerId& worker, Slot slot, ByteView bytes);
 
 template <class Id>
@@ -111,10 +109,10 @@ template <class Id>
   return id;
 }
 
-// Tries of a flow that meets trouble which may pass; every step of such a flow is idempotent.
+// Limits and paces the retries of an idempotent operation after transient errors.
 class RetryBudget {
  public:
-  // Without an executor there is nothing to wait with: the first trouble ends the flow.
+  // Without an executor it cannot wait, so the first error is final.
   explicit RetryBudget(Executor* executor) : executor_(executor) {}
   // Waits before the next try. Returns the error instead if it is permanent, or no tries are left.
   Task<Result<void>> retry(Error error);

@@ -17,7 +17,7 @@ namespace {
 constexpr std::size_t keys_per_list = 1000;
 constexpr std::size_t requests_in_flight = 16;
 
-// A change with the nonce that tells its entry from everybody else's: chosen once, however often it is sent.
+// A change with the nonce that identifies its result. Retries use the same nonce.
 struct NamedChange {
   OwnerChange change;
   FixedBytes<EntryNonceTag, 16> nonce;
@@ -48,12 +48,11 @@ Task<Result<OwnerChanges>> change_group(Executor& executor, store::ObjectStore& 
       give_entry(entry, change.next_owner, change.closed_at, change.from, nonce);
       changed = true;
     }
-    // Nothing left to change: all of it was done, by an earlier try of ours or by others.
+    // An earlier attempt, or another process, has changed every entry.
     if (!changed) co_return sort_out(next, changes);
     const auto put = co_await replace_group(store, rng, next, std::move(got.tag));
     if (put && (*put || mutant("judge_by_object"))) co_return sort_out(next, changes);
-    // Mismatch: others have changed their entries, or ours. No answer: it may have happened, or happen yet. Either way
-    // the entries tell.
+    // After a mismatch or an ambiguous write, the next read shows the outcome.
     if (!put) ZEF_CO_TRY(co_await retries.retry(put.error()));
   }
 }
@@ -114,7 +113,8 @@ Task<Result<std::vector<OwnedShard>>> fail_over(Executor& executor, store::Objec
   };
   ZEF_CO_TRY_ASSIGN(const auto& heads, co_await gather<Result<Versioned<WorkerHead>>>(executor, new_owners.size(),
                                                                                       requests_in_flight, read));
-  // What an heir has deleted cannot hold records of an epoch that is to come. One that was sealed meanwhile gets none.
+  // A new owner's trimmed slots cannot hold records of a future epoch. A worker that was sealed meanwhile gets no
+  // shard.
   std::map<WorkerId, Slot> first_slots;
   for (const auto& head : heads)
     if (head && std::holds_alternative<Active>(head->value.state))

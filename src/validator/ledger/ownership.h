@@ -1,9 +1,9 @@
-// Changes of owner while workers run: rescue of a dead worker by anybody, hand-over by the receiver of a move,
-// cancelling by its giver (docs/internals/shard-map.md, "Planned moves" and "Failover").
+// Changes of shard ownership while workers run: in a failover (ledger/failover.h), when the recipient completes a
+// planned move, and when the source cancels one (docs/internals/shard-map.md).
 //
-// Invariant: an entry changes only by compare-and-set of the entry as it was expected: same owner, same epoch. Every
-// change is one epoch more, closes the open lineage entry and appends the next. What became of a write without an
-// answer is told by the entry alone (owner, epoch, nonce), whatever else has changed in its object.
+// Invariant: an entry changes only by compare-and-set, and only if it has the expected owner and epoch. Each change
+// increments the epoch, closes the open lineage entry and appends the next. The entry alone (owner, epoch, nonce) shows
+// the outcome of an ambiguous write, whatever else has changed in its group.
 //
 // Thread rule: one executor.
 #pragma once
@@ -16,23 +16,23 @@
 
 namespace zef::ledger {
 
-// An entry expected at (owner, epoch), and what it is to become.
+// A change to an entry, conditional on its current owner and epoch.
 struct OwnerChange {
   protocol::ShardId shard;
   WorkerId owner;
   std::uint64_t epoch = 0;
   WorkerId next_owner;
-  Slot closed_at = 0;  // the present owner's records of this epoch are below this slot of its log
-  Slot from = 0;       // the next owner's records are in this slot of its own log or later
+  Slot closed_at = 0;  // the current owner's records of this epoch are below this slot of its WAL
+  Slot from = 0;       // the next owner's records start at or after this slot of its own WAL
 };
 
 struct OwnerChanges {
-  std::vector<OwnedShard> made;  // as they stand in the map, with the next owner
-  std::vector<OwnedShard> lost;  // somebody else was first: the entries as found
+  std::vector<OwnedShard> made;  // the updated entries
+  std::vector<OwnedShard> lost;  // entries that another process changed first, as read
 };
 
-// One compare-and-set for each group. Errors: unavailable (the store; some changes may have been made, or may be made
-// by a write that is still under way: the map tells), corrupt.
+// One compare-and-set per group. Errors: unavailable (some changes may have been applied, or still be in flight, so
+// read the map), corrupt.
 Task<Result<OwnerChanges>> change_owners(Executor& executor, store::ObjectStore& store, Rng& rng,
                                          std::vector<OwnerChange> changes);
 
@@ -43,18 +43,17 @@ using ChooseOwner = std::function<WorkerId(protocol::ShardId shard)>;
 Task<Result<std::vector<OwnedShard>>> fail_over(Executor& executor, store::ObjectStore& store, Rng& rng,
                                                 WorkerId new_owner, WorkerId victim, ChooseOwner choose);
 
-// The entries of these shards as they stand now, in their order. With `blocked`, those of a damaged group are left out.
+// The current entries of these shards, in the given order. With `blocked`, those of a damaged group are omitted.
 Task<Result<std::vector<OwnedShard>>> read_entries(Executor& executor, store::ObjectStore& store,
                                                    std::vector<protocol::ShardId> shards,
                                                    BlockedShards* blocked = nullptr);
 
-// The ids of all workers that ever were: their heads stay for ever. Some LISTs for each worker that lives, one for some
-// hundred that do not.
+// The ids of all workers, past and present, since heads are never deleted. Costs about one LIST per live worker, and
+// one per few hundred others.
 Task<Result<std::vector<WorkerId>>> list_workers(store::ObjectStore& store);
 
-// The heads of all workers that are Active, those that own nothing yet included. For finding new workers now and then,
-// not for every second. `sealed`: who need not be asked about, as found by earlier calls; those found now are added.
-// `alive`: who is known to be Active, and is left out of the answer.
+// The heads of all Active workers, including those without shards. Too costly to call every second. Skips the workers
+// in `sealed` and `alive`, and adds to `sealed` those that are no longer Active.
 Task<Result<std::vector<WorkerHead>>> active_workers(Executor& executor, store::ObjectStore& store,
                                                      std::set<WorkerId>& sealed, std::set<WorkerId> alive = {});
 // The same, of these workers only. One whose head cannot be read is left out.

@@ -1,5 +1,5 @@
-// What workers of one validator say to each other on the internal port (mutual TLS). The order of the alternatives is
-// part of the wire format, and so are their fields: processes of two releases speak with each other during an update.
+// Messages on the internal port of a validator's workers (mutual TLS). Their fields and the order of the alternatives
+// are part of the wire format, because two releases communicate during an upgrade.
 #pragma once
 
 #include "base/result.h"
@@ -22,7 +22,7 @@ struct Accepted {
   std::uint64_t up_to = 0;  // all effects below are durably applied
   static constexpr auto fields = codec::fields<&Accepted::up_to>;
 };
-struct NotMine {  // the destination shard is served by somebody else
+struct NotMine {  // this worker does not serve the destination shard
   static constexpr auto fields = codec::fields<>;
 };
 struct Rejected {  // the batch does not verify: one side has a bug or bad storage; it stays in the source's outbox
@@ -46,15 +46,15 @@ struct DeliveryResults {
 
 // ---- planned moves
 
-// To the owner of shards, from whoever decides (the controller, an operator): give them to that worker. Answered at
-// once; what came of it is in the shard map.
+// From a controller or operator to the shards' owner: move them to the worker `to`. The response is immediate; the
+// shard map shows the outcome.
 struct Give {  // -> CommandAnswer
   WorkerId to;
   codec::Bounded<protocol::ShardId, 1, protocol::shard_count> shards;
   static constexpr auto fields = codec::fields<&Give::to, &Give::shards>;
 };
 struct CommandAnswer {
-  std::string refused;  // why not; empty: begun, or done
+  std::string refused;  // the reason; empty: started or completed
   static constexpr auto fields = codec::fields<&CommandAnswer::refused>;
 };
 
@@ -63,18 +63,18 @@ struct OfferedShard {
   std::uint64_t epoch = 0;
   static constexpr auto fields = codec::fields<&OfferedShard::shard, &OfferedShard::epoch>;
 };
-// From the giver to the receiver: read what there is of these shards.
-struct Take {  // -> TakeAnswer, once it has read all that there was
+// From the source of a move to its recipient: load these shards.
+struct Take {  // -> TakeAnswer, once the recipient has caught up
   WorkerId giver;
-  std::uint64_t move = 0;  // the giver's number for it
+  std::uint64_t move = 0;  // the source's id for the move
   codec::Bounded<OfferedShard, 1, protocol::shard_count> shards;
   static constexpr auto fields = codec::fields<&Take::giver, &Take::move, &Take::shards>;
 };
 struct TakeAnswer {
-  std::string refused;  // why not; empty: ready for the hand-over
+  std::string refused;  // the reason; empty: ready for the hand-over
   static constexpr auto fields = codec::fields<&TakeAnswer::refused>;
 };
-// From the giver to the receiver: the hand-overs of these shards are durable, below that slot of my log.
+// From the source to the recipient: the hand-over records are durable, below slot `end` of the source's WAL.
 struct HandedOver {  // -> HandedOverAnswer, once the map is changed
   WorkerId giver;
   std::uint64_t move = 0;
@@ -83,20 +83,19 @@ struct HandedOver {  // -> HandedOverAnswer, once the map is changed
   static constexpr auto fields =
       codec::fields<&HandedOver::giver, &HandedOver::move, &HandedOver::end, &HandedOver::shards>;
 };
-struct HandedOverAnswer {  // for the giver's information: the map says what counts
+struct HandedOverAnswer {  // informational: the map is authoritative
   std::uint32_t taken = 0;
   static constexpr auto fields = codec::fields<&HandedOverAnswer::taken>;
 };
 
 // ---- commands of a controller
 
-// Give everything away and take nothing (as far as the controller's moves go: it gives the shards, this one only
-// refuses new ones); or, with `away` false, stay after all.
+// Makes the worker refuse new shards while the controller moves its shards away. `away` false cancels the drain.
 struct Retire {  // -> CommandAnswer
   bool away = true;
   static constexpr auto fields = codec::fields<&Retire::away>;
 };
-// The map has changed: it may give something to you.
+// Makes the worker read the map, which may assign it new shards.
 struct LookAtMap {  // -> CommandAnswer
   static constexpr auto fields = codec::fields<>;
 };
@@ -119,18 +118,18 @@ struct AskReport {  // -> Report
 struct ShardReport {
   protocol::ShardId shard;
   std::uint64_t epoch = 0;
-  std::uint64_t work = 0;      // messages handled since it came: a shard's part of the worker's CPU time
-  std::uint64_t accounts = 0;  // how much a move has to carry
+  std::uint64_t work = 0;      // messages since the shard arrived, to apportion CPU time
+  std::uint64_t accounts = 0;  // determines the cost of a move
   static constexpr auto fields =
       codec::fields<&ShardReport::shard, &ShardReport::epoch, &ShardReport::work, &ShardReport::accounts>;
 };
-// What a process has asked its store for, since it started: what the provider bills.
+// A process's billable store requests since its start.
 struct StoreUsage {
   std::uint64_t puts = 0, gets = 0, lists = 0, deletes = 0;
   std::uint64_t bytes_written = 0, bytes_read = 0;
   std::uint64_t put_us = 0, get_us = 0;  // sums of the latencies
-  std::uint64_t failed = 0;              // requests, of all these
-  // Reads that got a second one beside them because they took long; of these, those that it answered first.
+  std::uint64_t failed = 0;              // requests of any kind
+  // Slow reads that were hedged with a second request, and those where the second request won.
   std::uint64_t hedged = 0, hedged_first = 0;
   friend bool operator==(const StoreUsage&, const StoreUsage&) = default;
   static constexpr auto fields =
@@ -141,19 +140,19 @@ struct StoreUsage {
 struct Report {
   WorkerId worker;
   std::string name;
-  std::uint64_t counter = 0;        // one more with every report
+  std::uint64_t counter = 0;        // increments with every report
   std::uint64_t cpu_us = 0;         // of the process, since it started
   std::uint64_t millicores = 1000;  // CPU that it may use: 1000 is one core
-  std::uint64_t queries_max = 0;    // of clients, a second, that are taken for all that it can do; 0: not known
+  std::uint64_t queries_max = 0;    // capacity in client queries per second; 0: unknown
   std::uint64_t memory_bytes = 0;
-  std::uint64_t backlog_bytes = 0;  // of the log: not confirmed yet
-  std::uint64_t backlog_us = 0;     // how long the oldest record has waited that is not on its way to the store
-  std::uint64_t flush_us = 0;       // how long one waits by choice
+  std::uint64_t backlog_bytes = 0;  // unconfirmed WAL bytes
+  std::uint64_t backlog_us = 0;     // age of the oldest record that has not been sent to the store
+  std::uint64_t flush_us = 0;       // the intended batching delay
   std::uint64_t answered = 0;       // queries of clients
   std::uint64_t checkpoints = 0;    // objects put
-  std::uint32_t leaving = 0;        // shards handed over, of which the map has not told yet
+  std::uint32_t leaving = 0;        // shards handed over, but not yet reassigned in the map
   bool draining = false;            // gives its shards away and takes none
-  bool retiring = false;            // because a controller said so
+  bool retiring = false;            // draining at a controller's request
   StoreUsage store;
   codec::Bounded<ShardReport, 0, protocol::shard_count> shards;
   static constexpr auto fields =
@@ -163,12 +162,12 @@ struct Report {
                     &Report::retiring, &Report::store, &Report::shards>;
 };
 
-// From an operator who looks: does your store answer, and take writes?
+// From an operator: tests whether the worker can write to its store.
 struct AskStore {  // -> StoreState
   static constexpr auto fields = codec::fields<>;
 };
 struct StoreState {
-  std::string trouble;  // for people; empty: none, or a worker of an earlier version, which does not know the question
+  std::string trouble;  // an error message; empty: no error, or an earlier release that does not know the query
   static constexpr auto fields = codec::fields<&StoreState::trouble>;
 };
 

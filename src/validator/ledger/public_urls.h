@@ -1,5 +1,5 @@
-// Where a validator publishes its books, if it does (docs/operate/auditing.md): kept in its own store, so that all its workers
-// know, and a store of any age can gain it.
+// The URLs at which a validator publishes its books (docs/operate/auditing.md). They are kept in its private store, so
+// that all workers share them and publication can be enabled at any time.
 //
 // Thread rule: that of the store.
 #pragma once

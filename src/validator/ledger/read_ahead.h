@@ -1,7 +1,7 @@
-// Reads objects in order with several GETs under way, so that a long log costs its bandwidth and not its round trips.
+// Reads objects in order with several GETs in flight, so that bandwidth, not latency, limits the reading of a long WAL.
 //
-// Thread rule: one executor. Memory: at most `depth` objects. Destroy it from outside its own tasks, as any local of
-// the coroutine that calls next() is.
+// Thread rule: one executor. Memory: at most `depth` objects. It must not be destroyed from its own tasks; a local
+// variable of the coroutine that calls next() is safe.
 #pragma once
 
 #include <deque>
@@ -17,11 +17,11 @@ namespace zef::ledger {
 class ReadAhead {
  public:
   using Outcome = store::StoreResult<std::optional<store::Object>>;
-  // Will read key_of(from), key_of(from + 1), ... up to key_of(end - 1); each whole, or its range only.
+  // Reads key_of(from) to key_of(end - 1): whole objects, or only `range` of each.
   ReadAhead(Executor& executor, store::ObjectStore& store, std::function<std::string(std::uint64_t)> key_of,
             std::uint64_t from, std::uint64_t end, std::size_t depth, std::optional<store::Range> range = std::nullopt);
 
-  // The next one. Not to be called at the end.
+  // The next object. Must not be called after the last.
   Task<Outcome> next();
 
  private:

@@ -1,10 +1,10 @@
-// Replay of lineage. Each log is read once, slots ascending with several GETs under way, and its chain is checked: slot
-// and worker, consecutive record numbers, hash of the previous segment, the SEAL at the end, unless what is wanted of
-// it ends by hand-overs (planned moves): then its worker may still be writing.
+// WAL replay. Each WAL of the lineages is read once, in slot order, with several GETs in flight. Replay checks each
+// segment's worker, slot, record numbers and previous hash. It requires the final SEAL unless the wanted ranges end
+// with hand-overs, in which case the worker may still be writing.
 //
-// A shard's records must come in the order of its epochs, but the logs of its epochs also hold other shards' records,
-// in any mixture. Logs are read in an order that fits all lineages where there is one (generations of workers: always);
-// a record that is met before its shard's turn waits in memory until the earlier spans have been read to their ends.
+// A shard's records must be delivered in epoch order, but each WAL mixes many shards. WALs are read in an order that
+// suits all lineages, if one exists, as it does for successive generations of workers. A record that is read too early
+// waits in memory until the shard's earlier spans are complete.
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -32,13 +32,13 @@ struct WaitingRecord {
   Bytes body;
 };
 
-// Records of one shard at one epoch in one log: a closed lineage entry.
+// Records of one shard at one epoch in one WAL: a closed lineage entry.
 struct Span {
   LineageEntry line;
-  std::uint32_t first_record = 0;  // in slot line.from: what is before it stands in the checkpoint
+  std::uint32_t first_record = 0;  // in slot line.from; earlier records are in the checkpoint
   std::vector<WaitingRecord> waiting;
   bool read_to_end = false;
-  bool handed_off = false;  // its last record says so: it was closed by a move, and its log may go on
+  bool handed_off = false;  // its last record is a hand-over, so its WAL may continue
   bool open = false;        // its end is ReplayOptions::open_ends
   [[nodiscard]] bool ends_with_seal_at(Slot slot) const { return line.to == slot && !handed_off && !open; }
 };
@@ -49,7 +49,7 @@ struct ShardReplay {
   std::size_t current = 0;  // the first span that is not read to its end
 };
 
-// One log, with the spans that lie in it.
+// One WAL, with the spans that lie in it.
 struct LogReplay {
   WorkerId worker;
   Slot to = 0;
@@ -67,7 +67,7 @@ class Replay {
   Task<Result<void>> read_log(Executor& executor, store::ObjectStore& store, const LogReplay& log);
   Task<Result<void>> read_slots(Executor& executor, store::ObjectStore& store, const LogReplay& log,
                                 const WorkerHead& head, Slot& slot);
-  // The log's spans of the shards that are not blocked.
+  // The WAL's spans of the shards that are not blocked.
   [[nodiscard]] std::vector<std::pair<const OwnedShard*, Span*>> spans_in(const LogReplay& log);
   [[nodiscard]] bool is_blocked(protocol::ShardId shard) const {
     return blocked_ != nullptr && blocked_->contains(shard);
@@ -109,8 +109,8 @@ Replay::Replay(std::vector<OwnedShard> shards, ReplayRecord deliver, const Repla
   sort_logs();
 }
 
-// Topological order of the logs by "some shard's epoch there comes before its epoch here"; a cycle (a shard that moved
-// away and back) is cut where it is met, and the waiting records make up for it.
+// Sorts the WALs topologically by each shard's epochs. A cycle (a shard that moved away and back) is broken where it is
+// found; buffering records compensates for that.
 void Replay::sort_logs() {
   std::map<WorkerId, std::size_t> index;
   for (std::size_t i = 0; i < logs_.size(); ++i) index.emplace(logs_[i].worker, i);
@@ -186,7 +186,7 @@ bool Replay::needs_seal(const LogReplay& log) {
          std::ranges::any_of(spans_in(log), [&](const auto& one) { return one.second->ends_with_seal_at(log.to); });
 }
 
-// All spans of this log are complete. Moves their shards on, over what was read early too.
+// Marks this WAL's spans as complete, and delivers the buffered records that follow them.
 Result<void> Replay::end_log(const LogReplay& log) {
   for (const auto& [shard_value, spans] : log.spans) {
     for (const auto& [shard_index, span_index] : spans) shards_[shard_index].spans[span_index].read_to_end = true;

@@ -1,4 +1,4 @@
-// Why this is safe. The victim acknowledges slot j only when 0..j are in the store (Wal::slot_is_in_store). The
+// Why fencing is safe. The victim acknowledges slot j only when 0..j are in the store (Wal::slot_is_in_store). The
 // head leaves Active, by seal_worker's compare-and-set, before the first probe (a LIST is one), so `trim` is frozen and
 // no slot that a probe has seen can vanish. find_seal puts a SEAL only at a slot below which it has seen every slot
 // taken, and a SEAL is never deleted: the victim's own put_if_absent at k finds it and fences
@@ -30,7 +30,7 @@ namespace {
 constexpr std::size_t probes_in_flight = 2 * slots_in_flight_max + 2;  // one round reaches the end of the listing
 constexpr std::size_t keys_listed = 100'000;  // at a time: some providers read all from the first one on each time
 
-// The first slot from `from` on that the store does not list, or not in its turn. Some thousand keys cost one request.
+// The first slot from `from` on that the listing lacks. One request covers thousands of keys.
 Task<Slot> end_of_listing(store::ObjectStore& store, WorkerId victim, Slot from) {
   const std::string prefix = directory_of(slot_key(victim, 0));
   for (Slot slot = from;;) {
@@ -44,9 +44,8 @@ Task<Slot> end_of_listing(store::ObjectStore& store, WorkerId victim, Slot from)
   }
 }
 
-// Skips the slots that are taken by segments: by the listing those that can be no SEAL, as its worker went far beyond
-// them and so found none there; then by reading many headers at a time. Only a saving: what it is not sure of it leaves
-// to find_seal.
+// Skips the slots that hold segments. A listed slot far before the last cannot be a SEAL, since the worker wrote beyond
+// it; for the rest, headers are read in parallel. This is only an optimisation: find_seal handles doubtful slots.
 Task<Slot> skip_segments(Executor& executor, store::ObjectStore& store, WorkerId victim, Slot from) {
   const Slot listed = co_await end_of_listing(store, victim, from);
   from = std::max(from, listed - std::min<Slot>(listed, 2 * slots_in_flight_max));
@@ -98,7 +97,7 @@ Task<Result<Slot>> find_seal(Sealer sealer, WorkerId victim, Slot from) {
   if (mutant("takeover_without_seal")) co_return slot;
   for (RetryBudget retries(sealer.executor);;) {
     const std::string key = slot_key(victim, slot);
-    // A SEAL of this rescuer at this slot has always the same bytes, so sending it again is harmless.
+    // This sealer's SEAL for a slot always has the same bytes, so the write is idempotent.
     const auto put =
         co_await create_object(sealer.store, key, store::content(encode_seal({victim, sealer.new_owner, slot})));
     if (put && *put) co_return slot;

@@ -1,4 +1,4 @@
-// A segment: what one slot of a worker's log holds. Also SEAL, which takes a slot so that its worker never can.
+// The contents of a WAL slot: a segment of records, or a SEAL, which fences the worker by occupying its next slot.
 //
 //   object = header, payload. All numbers are little-endian.
 //
@@ -7,20 +7,20 @@
 //   8      1    format version, 1
 //   9      1    unconfirmed slots when this one was sent, itself included; 0 before store format 5, and in a SEAL
 //   10     1    kind: 1 segment, 2 SEAL
-//   11     1    payload is 0 as it is, 1 zstd-compressed (only where that is shorter)
+//   11     1    compression: 0 none, 1 zstd (only where that is shorter)
 //   12     4    number of records (SEAL: 0)
-//   16     16   worker id, whose log this is
+//   16     16   id of the WAL's worker
 //   32     8    slot
 //   40     8    number of the first record (SEAL: 0)
 //   48     32   hash of the previous segment, zeros for slot 0 (SEAL: zeros)
-//   80     4    length of the payload as it stands here: exactly what follows the header
+//   80     4    length of the payload as stored: exactly what follows the header
 //   84     4    length of the payload when decompressed, at most 16 MiB
-//   88     32   SHA-256 of the payload as it stands here
+//   88     32   SHA-256 of the payload as stored
 //   120    4    CRC-32C of bytes 0 to 119
 //
 //   payload of a segment = its records, one after the other:
 //     shard u16, shard epoch u64, length of the body ULEB128, body, CRC-32C u32 of all of this record before it
-//   payload of a SEAL = worker id of the rescuer, 16 bytes
+//   payload of a SEAL = worker id of the sealer, 16 bytes
 //
 // The hash of a segment is the SHA-256 of its header, which holds that of the payload: one pass over the bytes.
 // Decoders take nothing else: reserved values, other lengths and trailing bytes are refused. Pure; any thread.
@@ -53,10 +53,10 @@ struct Segment {
   SegmentHeader header;
   std::vector<LogRecord> records;
 };
-// Put by a rescuer at the first free slot of a dead worker's log: nothing after it counts.
+// Written at the first free slot of a WAL to fence its worker. Later slots are ignored.
 struct Seal {
-  WorkerId worker;     // whose log
-  WorkerId new_owner;  // who put it
+  WorkerId worker;     // the WAL's owner
+  WorkerId new_owner;  // the sealer
   Slot slot = 0;
 };
 
@@ -65,14 +65,14 @@ struct Seal {
 // Corrupt: the message names what is wrong (magic, version, length, hash, CRC, decompression).
 [[nodiscard]] Result<std::variant<Segment, Seal>> decode_slot(ByteView bytes);
 
-// Whether a slot holds a SEAL, from its first slot_header_size bytes. Corrupt as above, as far as they tell.
+// Whether a slot holds a SEAL, from its first slot_header_size bytes. Errors: corrupt (the header is invalid).
 [[nodiscard]] Result<bool> is_seal(ByteView beginning);
 // How many slots were confirmed, at least, when the segment in `slot` was sent (F3). `beginning` may be damaged.
 [[nodiscard]] Slot confirmed_before(Slot slot, ByteView beginning);
 // What the next segment's header holds as `previous`. Takes encoded segments only.
 [[nodiscard]] crypto::Hash segment_hash(ByteView bytes);
 
-// The two steps of encode_segment, for a log that gathers records as they come.
+// The two steps of encode_segment, for a WAL that encodes records as they arrive.
 void append_stored_record(Bytes& payload, protocol::ShardId shard, std::uint64_t shard_epoch, ByteView body);
 [[nodiscard]] Bytes encode_segment(const SegmentHeader& header, ByteView payload);
 

@@ -56,7 +56,7 @@ Task<Result<void>> check_initialised(store::ObjectStore& store) {
   co_return Result<void>{};
 }
 
-// The identity first: a store that carries it may be completed by anyone of the same network, and by nobody else.
+// The identity is written first, so that only a process of the same validator can complete the initialisation.
 Task<Result<void>> initialise_store(store::ObjectStore& store, Rng& rng, const StoreIdentity& identity,
                                     std::vector<std::string> worker_names, StoreFormat format) {
   const StoreIdentity expected = identity;

@@ -17,7 +17,7 @@
 
 namespace zef::ledger {
 
-// Records of one shard at one epoch, in one worker's log: slots [from, to), or from `from` on while open.
+// Records of one shard at one epoch, in one worker's WAL: slots [from, to), or from `from` on while open.
 struct LineageEntry {
   WorkerId worker;
   std::uint64_t epoch = 0;
@@ -41,13 +41,13 @@ struct CheckpointName {
   static constexpr auto fields = codec::fields<&CheckpointName::worker, &CheckpointName::number>;
 };
 
-// The newest checkpoint of a shard: its state after all records of earlier epochs, and of this epoch those before
-// record `record` of slot `slot` of that epoch's log.
+// The newest checkpoint of a shard. It covers all records of earlier epochs, and those before (`slot`, `record`) in the
+// WAL of `epoch`.
 struct ShardCheckpoint {
   std::uint64_t epoch = 0;
   Slot slot = 0;
   std::uint32_t record = 0;
-  std::vector<CheckpointName> objects;  // the first holds the whole state, each other what changed since
+  std::vector<CheckpointName> objects;  // a full state, then increments
   friend bool operator==(const ShardCheckpoint&, const ShardCheckpoint&) = default;
   static constexpr auto fields = codec::fields<&ShardCheckpoint::epoch, &ShardCheckpoint::slot,
                                                &ShardCheckpoint::record, &ShardCheckpoint::objects>;
@@ -55,12 +55,12 @@ struct ShardCheckpoint {
 inline constexpr std::size_t checkpoint_objects_max = 16;
 
 struct ShardEntry {
-  WorkerId owner;                              // zeros: nobody yet
+  WorkerId owner;                              // zeros: no owner yet
   std::string assigned_to;                     // name of the worker that should serve it, "w0", ...
-  std::uint64_t epoch = 0;                     // + 1 with every change of owner
-  FixedBytes<struct EntryNonceTag, 16> nonce;  // of the last change: an ambiguous compare-and-set is judged by it
+  std::uint64_t epoch = 0;                     // increments with every change of owner
+  FixedBytes<struct EntryNonceTag, 16> nonce;  // of the last change; resolves an ambiguous compare-and-set
   std::vector<LineageEntry> lineage;           // ascending epochs; the owner's open entry is last
-  std::optional<ShardCheckpoint> checkpoint;   // the lineage is what came after it; none: nothing is before the lineage
+  std::optional<ShardCheckpoint> checkpoint;   // the lineage follows it; none: the lineage starts at the genesis
   // Of the owner's range; 0 without an owner, and before format 5.
   [[nodiscard]] std::uint64_t range_id() const { return owner == WorkerId{} ? 0 : lineage.back().id; }
   friend bool operator==(const ShardEntry&, const ShardEntry&) = default;
@@ -84,7 +84,7 @@ struct ShardGroup {
       codec::fields<&ShardGroup::version, &ShardGroup::group, &ShardGroup::nonce, &ShardGroup::entries>;
 };
 
-// How the others find a worker, and whether its log still takes records. One object per worker, changed by CAS.
+// A worker's *head* holds its addresses and whether its WAL accepts records. It changes only by compare-and-set.
 struct Active {
   static constexpr auto fields = codec::fields<>;
   friend bool operator==(const Active&, const Active&) = default;
@@ -115,7 +115,7 @@ struct WorkerHead {
                     &WorkerHead::internal_address, &WorkerHead::state, &WorkerHead::trim, &WorkerHead::nonce>;
 };
 
-// What the whole map says, read at about one time. For routing; never for deciding who may write.
+// A non-atomic snapshot of the whole map. For routing; never for deciding which worker may write.
 struct MapSnapshot {
   std::vector<ShardEntry> entries;  // 1024, by shard
   std::vector<WorkerHead> workers;  // of the owners that it names
@@ -129,14 +129,14 @@ Task<Result<MapSnapshot>> read_map(Executor& executor, store::ObjectStore& store
 template <class T>
 struct Versioned;
 
-// For who reads it again and again: groups that are as they were are not decoded again.
+// Polls the map, without decoding unchanged groups again.
 class MapReader {
  public:
   static constexpr std::size_t all_heads = protocol::shard_count;
 
   MapReader(Executor& executor, store::ObjectStore& store) : executor_(executor), store_(store) {}
-  // True: the map is another one than before. After a failure the snapshot is the one before. Of the owners that were
-  // Active the last time only so many heads are read again, others at the next call; all others' always.
+  // Returns whether the map has changed. A failure leaves the snapshot as it was. Re-reads at most `active_heads` of
+  // the heads that were Active, in rotation, and all other heads.
   Task<Result<bool>> read(std::size_t active_heads = all_heads);
   // The same for the groups of these shards and the heads of their owners only. The map must have been read before.
   Task<Result<bool>> read_for(std::set<protocol::ShardId> shards);
@@ -145,7 +145,7 @@ class MapReader {
 
  private:
   Task<Result<bool>> read_groups(std::vector<std::size_t> wanted, std::size_t active_heads, std::set<WorkerId> doubted);
-  // The owners in the snapshot with these groups in the place of its own.
+  // The owners that the snapshot would have with these changed groups.
   [[nodiscard]] std::vector<WorkerId> owners_with(const std::vector<Versioned<ShardGroup>>& changed) const;
   // Which of the owners' heads to read now; the others are put into `heads` as they were.
   std::vector<std::size_t> choose_heads(const std::vector<WorkerId>& owners, std::size_t active_heads,
@@ -158,7 +158,7 @@ class MapReader {
   std::optional<std::size_t> rotation_;  // among the Active heads
 };
 
-// What a store belongs to. Made once; any other network or validator is refused ("foreign store").
+// The network and validator that a store belongs to. It is written once, and all others are refused.
 struct StoreIdentity {
   protocol::NetworkId network;
   protocol::ValidatorIndex validator;
@@ -166,15 +166,15 @@ struct StoreIdentity {
   static constexpr auto fields = codec::fields<&StoreIdentity::network, &StoreIdentity::validator>;
 };
 
-// Makes the identity and the map (shards dealt to the names in contiguous ranges), or checks what is there. Idempotent;
-// several processes may call it at once. Stores of earlier releases have the format StoreFormat::places.
+// Creates the identity and the map, with a contiguous range of shards per name, or checks the existing ones.
+// Idempotent, and safe to call concurrently. Stores of earlier releases have the format StoreFormat::places.
 Task<Result<void>> initialise_store(store::ObjectStore& store, Rng& rng, const StoreIdentity& identity,
                                     std::vector<std::string> worker_names, StoreFormat format = default_format);
-// refused: another's store, or nobody's.
+// Errors: refused (the store has another identity, or none).
 Task<Result<void>> check_identity(store::ObjectStore& store, const StoreIdentity& identity);
-// Whose store it is. refused: nobody's.
+// Errors: refused (the store is not initialised).
 Task<Result<StoreIdentity>> read_identity(store::ObjectStore& store);
-// For who serves whatever network the store is of. refused: nobody's store.
+// For processes that serve any network. Errors: refused (the store is not initialised).
 Task<Result<void>> check_initialised(store::ObjectStore& store);
 
 }  // namespace zef::ledger

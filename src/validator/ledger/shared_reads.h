@@ -1,7 +1,7 @@
-// What was read from a store and may soon be wanted again: the last used values stay in memory, up to a number of bytes
-// (at least one), and all who want the same one at a time share one read.
+// An LRU cache of values read from a store. It holds up to `bytes_max`, but at least one value. Concurrent requests for
+// a key share one read.
 //
-// Thread rule: one executor. Not to be destroyed by whoever resumes from get(), in that same call.
+// Thread rule: one executor. A caller that resumes from get() must not destroy the cache synchronously.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@
 
 namespace zef::ledger {
 
-// Questions so far, by where the answer was.
+// Cache hits and misses so far.
 struct ReadCounts {
   std::uint64_t from_memory = 0;
   std::uint64_t read = 0;
@@ -62,7 +62,7 @@ class SharedReads {
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
   [[nodiscard]] bool has_space_for(const Value& value) const { return bytes_ + bytes_of_(value) <= bytes_max_; }
 
-  // For who has read more than was wanted.
+  // Caches a value that was obtained without a request.
   void insert(const Key& key, std::shared_ptr<const Value> value) {
     if (entries_.contains(key)) return;
     const std::size_t bytes = bytes_of_(*value);
@@ -74,7 +74,7 @@ class SharedReads {
   }
 
   [[nodiscard]] const ReadCounts& counts() const { return counts_; }
-  // Bytes that were read and unpacked since the last call: work that somebody has to answer for.
+  // Bytes that were read and unpacked since the last call, for the caller's work budget.
   [[nodiscard]] std::size_t take_read_bytes() { return std::exchange(read_bytes_, 0); }
 
  private:
@@ -100,7 +100,7 @@ class SharedReads {
   std::map<Key, Entry> entries_;
   std::list<Key> ages_;  // least recently used first
   std::map<Key, std::vector<std::move_only_function<void(Shared)>>> under_way_;
-  TaskScope scope_;  // last: reads outlive the requests that began them, not this
+  TaskScope scope_;  // last: a read may outlive its request, but not the cache
 };
 
 }  // namespace zef::ledger

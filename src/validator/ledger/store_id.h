@@ -1,6 +1,6 @@
-// The store id: 128 random bits that a store gets once, at the end of its initialisation (docs/operate/first-validator.md, "The
-// store's id"). A store that is emptied and initialised again gets another one. So a process that is told the id, from
-// outside the store, cannot be given a store that has forgotten its key's votes. An older copy keeps the id.
+// The store id: 128 random bits that a store gets once, at the end of its initialisation
+// (docs/operate/first-validator.md). An emptied and reinitialised store gets a new id, so a process that is configured
+// with the id refuses a store that has lost its key's votes. An older copy keeps the id.
 //
 // Object `id`: the 16 bytes. Stores of earlier releases have none until assign_store_id.
 //

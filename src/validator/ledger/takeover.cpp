@@ -1,9 +1,8 @@
-// Who may own a shard after a start. An entry of the map changes its owner here only by compare-and-set of the version
-// in which it was read (take_group), and only when the owner that it names has been sealed before (seal_worker), so all
-// records that owner ever acknowledged lie in [from, k) of its log, which the new lineage covers. A worker that finds
-// its own head not Active at the end of its takeover has been sealed by somebody and must not serve (begin_worker); if
-// it is sealed later, its log fences it. Every object written here names its writer: WorkerIds are never used again, so
-// "owner = me" in an entry says that one of my writes happened, whatever its answer was.
+// Why takeover is safe. An entry changes owner only by compare-and-set of the version that was read (take_group), and
+// only after its owner was sealed at some slot k (seal_worker). So every record that the owner acknowledged lies in
+// [from, k) of its WAL, which the new lineage covers. A worker whose own head is not Active at the end must not serve
+// (begin_worker); if it is sealed later, its WAL fences it. Worker ids are never reused, so an entry with this worker
+// as its owner proves that one of its writes succeeded, whatever the response was.
 #include "ledger/takeover.h"
 
 #include <fmt/core.h>
@@ -23,10 +22,10 @@ namespace {
 
 constexpr std::size_t reads_in_flight = 16;
 
-// A worker that is not alive, from which we take.
+// A sealed worker whose shards this worker may take.
 struct Predecessor {
   Slot at = 0;            // k, once sealed
-  bool same_name = true;  // all its shards are ours; else it was sealed by somebody, and what is assigned to us is
+  bool same_name = true;  // take all its shards; otherwise only those assigned to this worker's name
 };
 
 struct Takeover : Sealer {
@@ -106,8 +105,8 @@ Task<Result<void>> seal_predecessors(Takeover& takeover, const TakeoverPlan& pla
   co_return Result<void>{};
 }
 
-// The owner of an entry is a worker that it was not when we read the map. If it has our name, a process of our own name
-// starts at the same moment: the one with the greater id stands back, so that two do not seal each other.
+// Handles an owner that appeared after the survey. If it has this worker's name, both are starting at once. The one
+// with the greater id exits, so that they do not seal each other.
 Task<Result<void>> meet_newcomer(Takeover& takeover, WorkerId newcomer) {
   ZEF_CO_TRY_ASSIGN(const auto& head, co_await read_head_patiently(takeover.executor, takeover.store, newcomer));
   // A worker that takes all shards may have read the map long ago: a newcomer that has ended since is no rival.
@@ -135,8 +134,7 @@ Claim claim_of(const Takeover& takeover, const ShardEntry& entry) {
   return assigned || sealed->second.same_name ? Claim::take : Claim::leave;
 }
 
-// Makes this worker the owner of all its shards in a group, by one compare-and-set; returns the group as it stands
-// then.
+// Takes all of this worker's shards in a group with one compare-and-set, and returns the updated group.
 Task<Result<ShardGroup>> take_group(Takeover& takeover, Versioned<ShardGroup> got) {
   RetryBudget retries(takeover.executor);
   for (bool surveyed = true;; surveyed = false) {
@@ -165,8 +163,7 @@ Task<Result<ShardGroup>> take_group(Takeover& takeover, Versioned<ShardGroup> go
     if (!changed) co_return next;
     const auto put = co_await replace_group(takeover.store, takeover.rng, next, std::move(got.tag));
     if (put && *put) co_return next;
-    // Mismatch: others have changed their entries, or ours. No answer: it may have happened. Either way the entries
-    // tell.
+    // After a mismatch or an ambiguous write, the next read shows the outcome.
     if (!put) ZEF_CO_TRY(co_await retries.retry(put.error()));
   }
 }
@@ -203,7 +200,7 @@ Task<Result<Survey>> survey_map(Executor& executor, store::ObjectStore& store) {
 Task<Result<std::vector<OwnedShard>>> begin_worker(Executor& executor, store::ObjectStore& store, Rng& rng,
                                                    WorkerIdentity self, TakeoverPlan plan) {
   Takeover takeover{{&executor, store, rng, self.id}, self, plan.all_shards, {}, {}, {}, plan.blocked};
-  // The head comes first: nobody may be named in the map who cannot be sealed.
+  // The head comes first, because every owner in the map must be sealable.
   ZEF_CO_TRY(co_await put_head(takeover, plan.anchored));
   if (!plan.survey) {
     ZEF_CO_TRY_ASSIGN(auto& survey, co_await survey_map(executor, store));

@@ -1,5 +1,5 @@
-// How a worker process begins: it makes its head, takes over whatever earlier workers of its name still own, and
-// replays their records (docs/internals/shard-map.md, "Takeover"). A restart is a takeover of one's own predecessors.
+// Worker start-up and crash recovery: a worker creates its head, takes over the shards of earlier workers with its
+// name, and replays their WALs (docs/internals/shard-map.md). Every restart is such a takeover.
 #pragma once
 
 #include <functional>
@@ -17,8 +17,7 @@ struct WorkerIdentity {
   std::string internal_address;
 };
 
-// One shard that this worker owns now: its entry as it stands in the map (owner = this worker, open lineage entry
-// last).
+// A shard and its map entry, whose last lineage entry is the owner's open one.
 struct OwnedShard {
   protocol::ShardId shard;
   ShardEntry entry;
@@ -47,13 +46,12 @@ struct TakeoverPlan {
   BlockedShards* blocked = nullptr;
 };
 
-// Puts the head (Active), seals every predecessor (a worker of this name that the map names as an owner) and takes over
-// in the map, at epoch + 1 and with lineage: its shards, and those assigned to this name that nobody owns or somebody
-// who was sealed. That may be none: such a worker waits to be given some. Every step is idempotent and may be killed
-// anywhere; anybody may finish it. Of two processes of one name, started at any moments, at most one can confirm
-// anything from then on: the other ends with refused or fenced here, or its log is fenced. Errors: unavailable (store),
-// refused (a process of the same name starts at this moment), fenced (somebody sealed us), corrupt (names the object
-// and what is wrong with it).
+// Creates an Active head, and seals every predecessor: an owner in the map with this worker's name. Then takes, at the
+// next epoch, their shards and those assigned to this name whose owner is absent or sealed. A worker that gets none
+// waits for moves. Every step is idempotent and safe to interrupt, and any worker can complete it.
+// Of two processes with one name, at most one can confirm records afterwards: the other fails here, or its WAL is
+// fenced. Errors: unavailable (the store), refused (a process with the same name is starting), fenced (this worker was
+// sealed), corrupt (names the object and the damage).
 Task<Result<std::vector<OwnedShard>>> begin_worker(Executor& executor, store::ObjectStore& store, Rng& rng,
                                                    WorkerIdentity self, TakeoverPlan plan = {});
 
@@ -66,9 +64,9 @@ struct ReadPosition {
 };
 using ReplayRecord = std::function<Result<void>(protocol::ShardId shard, const ReadPosition& position, ByteView body)>;
 
-// Reads the lineage of all these shards (each log once, closed entries only) and hands every shard's records over, in
-// the order of its epochs and, within one, of its log. Returns how many. Fails with corrupt, naming the object, on a
-// missing or damaged slot; some records may have been handed over by then. Its only write replaces a lost SEAL.
+// replay_lineage reads the closed lineage entries of these shards, each WAL once. It delivers each shard's records in
+// epoch and WAL order, and returns their number. A missing or damaged slot fails with corrupt, possibly after some
+// records were delivered. Its only write replaces a lost SEAL.
 struct ReplayOptions {
   BlockedShards* blocked = nullptr;      // these shards are skipped, and damage adds to them instead of failing
   std::map<WorkerId, Slot> open_ends{};  // the open ranges of these workers are read too, up to here
@@ -82,9 +80,9 @@ Task<Result<std::uint64_t>> replay_lineage(Executor& executor, store::ObjectStor
 [[nodiscard]] Result<Slot> first_needed_slot(const OwnedShard& owned, const LineageEntry& range,
                                              const WorkerHead& head);
 
-// Seals one's own log and head after the last record is durable: a drained worker's successor need not. The search for
-// the first free slot begins at `search_from`: Wal::slots_confirmed(), or 0. It does not wait, so it gives up
-// with `unavailable` at the first trouble that the store lets through; nothing is lost then, the successor seals.
+// Seals a drained worker's own WAL and head after its last record is durable, which saves its successor the work. The
+// search for a free slot starts at `search_from`: Wal::slots_confirmed(), or 0. Store errors are not retried, because
+// the successor can seal instead.
 Task<Result<void>> seal_self(store::ObjectStore& store, Rng& rng, WorkerIdentity self, Slot search_from = 0);
 
 }  // namespace zef::ledger

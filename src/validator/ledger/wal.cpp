@@ -16,9 +16,9 @@ namespace {
 
 constexpr Duration retry_first = std::chrono::milliseconds(20);
 constexpr Duration retry_max = std::chrono::seconds(5);
-// Reads of a slot that decodes to nothing at all: the store may have damaged the answer on its way.
+// Reads of an undecodable slot before fencing, since the response may have been damaged in transit.
 constexpr int damaged_reads_max = 3;
-// Confirmed segments whose place is still known, beyond those that on_confirmed has not told about yet.
+// Confirmed segments whose positions are kept, besides those that on_confirmed has yet to report.
 constexpr std::size_t positions_kept = 1024;
 constexpr std::size_t record_overhead_max = 2 + 8 + 5 + 4;
 
@@ -47,11 +47,11 @@ Wal::Wal(Executor& executor, store::ObjectStore& store, const WorkerId& worker, 
 
 Wal::~Wal() {
   executor_.cancel(timer_);
-  progress_.set();  // who drains learns that there is nothing to wait for
+  progress_.set();  // wakes drain()
 }
 
 RecordNumber Wal::append(protocol::ShardId shard, std::uint64_t shard_epoch, ByteView body) {
-  if (fenced_) return appended_++;  // a fenced log takes nothing in; its owner is about to stop
+  if (fenced_) return appended_++;  // dropped: the worker is about to stop
   const RecordNumber number = appended_++;
   const std::size_t size = body.size() + record_overhead_max;
   ZEF_CHECK(size <= payload_bytes_max);
@@ -72,8 +72,8 @@ bool Wal::due(const Pending& front) const {
          executor_.now() >= front.since + options_.flush_delay;
 }
 
-// Called whenever the answer to "may the first pending records go?" may have become yes. The flush itself waits for the
-// end of the turn, so that the records of a turn share a slot.
+// Called whenever pending records may have become sendable. The flush waits for the end of the event loop iteration, so
+// that its records share a slot.
 void Wal::wake() {
   if (fenced_ || flush_posted_ || pending_.empty() || flights_.size() >= options_.in_flight_max) return;
   if (!due(pending_.front())) return arm_timer();
@@ -143,8 +143,8 @@ store::Content batched_again(const store::Content& bytes) {
   return store::content(encode_segment(segment));
 }
 
-// Sends the same bytes again until they are known to be in the store (rule 1), or until somebody else's are (rule 4).
-// An earlier try whose answer was lost may land at any time; as all tries carry the same bytes, that is success.
+// Resends the same bytes until the slot is known to hold them (rule 1) or foreign bytes (rule 4). An ambiguous attempt
+// may land at any time, which counts as success because all attempts are identical.
 Task<void> Wal::put_slot(Slot slot, store::Content bytes) {
   const std::string key = slot_key(worker_, slot);
   Backoff delays(retry_first, retry_max);
@@ -163,7 +163,8 @@ Task<void> Wal::put_slot(Slot slot, store::Content bytes) {
   }
 }
 
-// The slot is taken. Whether by our own bytes; fences the log if by others; false with no fence: not known yet.
+// Returns whether the existing slot holds these bytes, and fences the WAL if it holds others. False without a fence:
+// retry.
 Task<bool> Wal::settle_exists(std::string key, const store::Content& bytes, int& damaged_reads) {
   const auto found = co_await store_.get(key);
   if (fenced_) co_return false;
@@ -172,7 +173,7 @@ Task<bool> Wal::settle_exists(std::string key, const store::Content& bytes, int&
       log::warning("ledger", "cannot read back {}: {}", key, found.error().message);
     co_return false;
   }
-  // Nothing there although it "exists": an answer of an older or a later moment. Sending again settles it.
+  // The store's two responses disagree. Another PUT resolves that.
   if (!*found) co_return false;
   if ((*found)->bytes == *bytes || mutant("foreign_slot_is_ours")) co_return true;
   if (!decode_slot((*found)->bytes) && ++damaged_reads < damaged_reads_max) co_return false;
@@ -223,7 +224,7 @@ void Wal::notify_confirmed() {
       recent_segments_.pop_front();
     reported_ = confirmed_;
     if (!on_confirmed_) return;
-    auto callback = std::move(on_confirmed_);  // it may destroy the log
+    auto callback = std::move(on_confirmed_);  // it may destroy the WAL
     callback(reported_);
     if (!still.expired()) on_confirmed_ = std::move(callback);
   });
@@ -237,7 +238,7 @@ void Wal::report_outage(Slot slot, const store::StoreError& error) {
   call_later(&Wal::on_outage_, store::to_error(error));
 }
 
-// Callbacks run from the executor, never inside one of the log's own tasks, so that they may destroy the log.
+// Callbacks run from the executor, never inside the WAL's own tasks, so that they may destroy the WAL.
 template <class... Args>
 void Wal::call_later(std::move_only_function<void(Args...)> Wal::* which, std::type_identity_t<Args>... args) {
   executor_.post([this, which, still = std::weak_ptr<bool>(alive_),

@@ -1,14 +1,14 @@
-// The log of one worker: records go in, segments are put into the store, and what depends on them may leave once they
-// are confirmed (docs/internals/wal.md, "The worker's log").
+// A worker's write-ahead log (WAL). It batches records into segments and writes each to the next slot in the store.
+// Output that depends on a record may leave once the record is confirmed (docs/internals/wal.md).
 //
-// Rules kept here: (1) a slot's bytes freeze before the first send and are sent again only identical; (2) at most
-// Options::in_flight_max PUTs at a time; (3) output commit: confirmed() counts only records whose slot *and all slots
-// before it* are in the store; (4) a slot that holds a SEAL or foreign bytes means: fenced, on_fenced is called once
-// and nothing is ever confirmed again.
+// 1. A slot's bytes are frozen before the first send, so retries are identical.
+// 2. At most Options::in_flight_max PUTs are in flight.
+// 3. Output commit: confirmed() counts only records whose slot *and all earlier slots* are stored.
+// 4. Fencing: if a slot holds a SEAL or foreign bytes, on_fenced is called once and nothing more is confirmed.
 //
-// Thread rule: one executor. Callbacks come from the executor's queue, never inside append() or one another, and may
-// destroy the log; destroying it at any time is safe (what was sent may still land). Memory: unconfirmed records are
-// bounded by the caller, who refuses requests while backlog_bytes() is above Options::backlog_bytes_max.
+// Thread rule: one executor. Callbacks are posted, never run inside append() or one another, and may destroy the WAL.
+// Destruction is always safe, though writes in flight may still land. Memory: the caller bounds unconfirmed records by
+// refusing requests while backlog_bytes() exceeds Options::backlog_bytes_max.
 #pragma once
 
 #include <algorithm>
@@ -22,7 +22,7 @@
 
 namespace zef::ledger {
 
-// A record as it stands in a segment. `body` is BCS(shard::Record).
+// A record in a segment. `body` is BCS(shard::Record).
 struct LogRecord {
   protocol::ShardId shard;
   std::uint64_t shard_epoch = 0;
@@ -32,20 +32,20 @@ struct LogRecord {
 class Wal {
  public:
   struct Options {
-    std::size_t in_flight_max = slots_in_flight_max;       // not more
-    Duration flush_delay = std::chrono::milliseconds(25);  // with something in flight; at once with nothing in flight
+    std::size_t in_flight_max = slots_in_flight_max;       // must not exceed this default
+    Duration flush_delay = std::chrono::milliseconds(25);  // applies only while a PUT is in flight
     std::size_t flush_bytes = 1U << 20;                    // flushed when this much is buffered
     std::size_t segment_bytes_max = 4U << 20;
     double flushes_per_second_max = 0;  // sustained; 0: unlimited (file store). 40 on a store that bills requests
     std::size_t flush_burst = 8;
     std::size_t backlog_bytes_max = 64U << 20;
-    Slot first_slot = 0;  // for tests: another one than 0 needs a head whose `trim` says so
+    Slot first_slot = 0;  // for tests; must equal the head's `trim`
   };
   struct Metrics {
     std::uint64_t segments = 0, records = 0, bytes = 0, bytes_compressed = 0;
   };
 
-  // A new log: slot 0 is free because the worker id is new. The store must outlive the log.
+  // A new WAL: slot 0 is free because the worker id is new. The store must outlive the WAL.
   Wal(Executor& executor, store::ObjectStore& store, const WorkerId& worker, const Options& options);
   ~Wal();
   Wal(const Wal&) = delete;
@@ -55,35 +55,35 @@ class Wal {
   void on_confirmed(std::move_only_function<void(RecordNumber confirmed)> callback) {
     on_confirmed_ = std::move(callback);
   }
-  // Called once: another process has sealed this log. Stop at once, answer nobody.
+  // Called once if another process has sealed this WAL. The worker must stop at once, without responding to any query.
   void on_fenced(std::move_only_function<void(Error why)> callback) { on_fenced_ = std::move(callback); }
-  // Called at each try that the store refuses for good (full, denied); the log keeps sending the identical bytes, 20 ms
-  // to 5 s apart, so it goes on when the trouble is over.
+  // Called for each attempt that the store refuses outright (full, denied). The WAL retries every 20 ms to 5 s, so it
+  // resumes after the outage.
   void on_outage(std::move_only_function<void(const Error& why)> callback) { on_outage_ = std::move(callback); }
 
   // From now on, segments have the header of store format 5.
   void record_unconfirmed_slots() { records_unconfirmed_ = true; }
 
-  // Buffers a record and returns its number. It is sent with its turn's others, soon.
+  // Buffers a record and returns its number. Records from one event loop iteration are sent together.
   RecordNumber append(const LogRecord& record) { return append(record.shard, record.shard_epoch, record.body); }
   RecordNumber append(protocol::ShardId shard, std::uint64_t shard_epoch, ByteView body);
   // All records with a number below this are durable.
   [[nodiscard]] RecordNumber confirmed() const { return confirmed_; }
-  // One past the newest record appended: an answer computed now may leave when confirmed() has reached this.
+  // One past the newest record. A response computed now may leave when confirmed() reaches this.
   [[nodiscard]] RecordNumber appended() const { return appended_; }
   [[nodiscard]] std::size_t backlog_bytes() const { return backlog_; }
-  // How long the oldest record has waited that is not on its way to the store; and how long one waits by choice.
+  // The age of the oldest record that has not been sent to the store.
   [[nodiscard]] Duration waiting() const {
     return pending_.empty() ? Duration::zero() : executor_.now() - pending_.front().since;
   }
-  // How long the oldest slot that is not confirmed has been on its way to the store.
+  // How long the oldest unconfirmed slot has been in flight.
   [[nodiscard]] Duration writing() const {
     return flights_.empty() ? Duration::zero() : executor_.now() - flights_.front().since;
   }
   [[nodiscard]] Duration flush_interval() const { return std::max(options_.flush_delay, rate_.interval()); }
-  // Slots below this are in the store: where a search for the first free one may begin.
+  // All slots below this are stored, so a search for the first free slot may start here.
   [[nodiscard]] Slot slots_confirmed() const { return next_slot_ - flights_.size(); }
-  // Where a record will stand: known once its segment is frozen, hence asked only for confirmed records.
+  // The position of a confirmed record.
   struct Position {
     Slot slot = 0;
     std::uint32_t index = 0;  // of the record in its segment
@@ -96,14 +96,14 @@ class Wal {
   Task<Result<void>> drain();
 
  private:
-  // Records that wait for a slot. Its payload grows in place, so that sending costs no copy but the last.
+  // Records that wait for a slot. The payload grows in place, so that sending copies it only once.
   struct Pending {
     Bytes payload;
     std::uint32_t count = 0;
     MonotonicTime since;  // of the first record
   };
 
-  // A frozen slot on its way, or arrived before an earlier one has.
+  // A frozen slot that is in flight, or stored ahead of an earlier one.
   struct Flight {
     Slot slot = 0;
     RecordNumber first = 0;
@@ -119,7 +119,7 @@ class Wal {
     Slot slot;
   };
 
-  // An even rate with bursts (a token bucket kept as one time, when the bucket would be full again).
+  // A token bucket, represented by the time at which it is full again.
   class FlushRate {
    public:
     FlushRate(double per_second, std::size_t burst)
@@ -156,7 +156,7 @@ class Wal {
   const Options options_;
 
   std::deque<Pending> pending_;  // all but the last are full
-  Bytes spare_;                  // room for the next payload
+  Bytes spare_;                  // a reused buffer for the next payload
   std::deque<Flight> flights_;   // consecutive slots; the first is not in the store, or there is none
   Slot next_slot_;
   RecordNumber next_frozen_ = 0;  // first record that no slot holds yet
@@ -179,9 +179,9 @@ class Wal {
   std::move_only_function<void(RecordNumber)> on_confirmed_;
   std::move_only_function<void(Error)> on_fenced_;
   std::move_only_function<void(const Error&)> on_outage_;
-  Event progress_;  // set and reset at once: wakes those who drain
+  Event progress_;  // pulsed to wake drain()
 
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // expires with the log, for callbacks that come later
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // expires with the WAL, for posted callbacks
   TaskScope scope_;                                             // last: its tasks use all of the above
 };
 

@@ -32,7 +32,7 @@ class WatermarkWriter {
   [[nodiscard]] bool started() const { return started_; }
 
   // Output that depends on the records below this number may leave. Also starts the request that is due, so call it
-  // whenever the log has grown.
+  // whenever the WAL has grown.
   [[nodiscard]] RecordNumber releasable();
   // The slots that a sealer is sure to know of, even if the head is lost.
   [[nodiscard]] Slot slots() const { return started_ ? slots_ : parts_.log.slots_confirmed(); }

@@ -1,6 +1,5 @@
-// What stays of old slots: the records that are asked for later (the history of accounts) and evidence, those of 64
-// slots in one immutable object, compressed (docs/internals/legacy-stores.md, "Archives"). A record is still found by its place in
-// the log.
+// An archive: the account history and evidence from 64 trimmed slots, as one immutable, compressed object
+// (docs/internals/legacy-stores.md). Records keep their WAL positions.
 //
 // Thread rule: one executor.
 #pragma once
@@ -17,16 +16,15 @@ namespace zef::ledger {
 // Whether a record must be kept when its slot is deleted.
 using KeepRecord = std::function<bool(ByteView body)>;
 
-// Puts the archive of the slots from archive_slots * block to `end`, all of which must be in the store; or checks that
-// it is there already. Any worker may do it at any time: slots do not change.
+// Archives the slots from archive_slots * block to `end`, which must all exist, or verifies the existing archive. Slots
+// are immutable, so any worker may do this at any time.
 Task<Result<void>> archive_slots_of(Executor& executor, store::ObjectStore& store, WorkerId worker, std::uint64_t block,
                                     Slot end, const KeepRecord& keep);
 
-// The slots of an archive, as they were but for the records that were not kept: their bodies are empty. not_found:
-// there is no such archive.
+// The archived segments. Records that were not kept have empty bodies. Errors: not_found (no such archive).
 Task<Result<std::map<Slot, Segment>>> read_archive(store::ObjectStore& store, WorkerId worker, std::uint64_t block);
 
-// For the two above, and for tests.
+// The encoding, which is public for tests.
 struct ArchivedRecord {
   Slot slot = 0;
   std::uint32_t index = 0;
@@ -39,7 +37,7 @@ struct ArchivedRecord {
 };
 struct Archive {
   Slot end = 0;
-  std::vector<ArchivedRecord> records;  // ascending places
+  std::vector<ArchivedRecord> records;  // by ascending position
 };
 [[nodiscard]] Bytes encode_archive(const WorkerId& worker, std::uint64_t block, const Archive& archive);
 [[nodiscard]] Result<Archive> decode_archive(const WorkerId& worker, std::uint64_t block, ByteView bytes);

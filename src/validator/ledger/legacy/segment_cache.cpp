@@ -22,7 +22,7 @@ std::size_t cost_of(const Segment& segment) {
 SegmentCache::SegmentCache(store::ObjectStore& store, std::size_t bytes_max)
     : store_(store), segments_(bytes_max, &cost_of, [this](Key key) { return read(key.first, key.second); }) {}
 
-// The slot was deleted: what is still asked for stands in an archive, with that of its neighbours.
+// Reads a trimmed slot from its archive, and caches the neighbouring slots too.
 Task<SegmentCache::Segments::Shared> SegmentCache::read_archived(WorkerId worker, Slot slot) {
   ZEF_CO_TRY_ASSIGN(auto& archived, co_await read_archive(store_, worker, slot / archive_slots));
   Segments::Shared result = fail(ErrorKind::not_found, slot_key(worker, slot) + ": no such segment");
