@@ -1,10 +1,9 @@
-// How many questions one worker may have under way: as many as it answers in about half a second, so that what is let
-// in is answered that soon, whatever the load. The rest is refused at once, which costs next to nothing, and told to
-// come back when its turn may be. Where an answer takes long without any load, as on a slow store, it is twice that
-// time.
+// Admission control (backpressure). A worker's *room* is its limit on queries in flight: as many as it completes in
+// half a second, or in twice its unloaded latency if that is longer. This bounds latency at any load. Further queries
+// are refused at once, which is cheap, with a retry delay.
 //
-// Orders may use three quarters of the room, so that certificates finish first. A query with many bytes counts as several.
-// When the room is used up, the heaviest clients are refused (net/fair_shares.h).
+// Orders may use three quarters of the room, so that certificates finish first. A large query counts as several. When
+// the room is full, the heaviest clients are refused (net/fair_shares.h).
 #pragma once
 
 #include <algorithm>
@@ -39,13 +38,13 @@ class Admission {
     return bytes <= small_bytes_max ? 1 : 1 + bytes * room(false) / limits_.bytes_max;
   }
   void refused() { ++refused_; }
-  // Only what cost the worker something: junk is answered quickly.
+  // Call only for queries that cost the worker real work: invalid ones are refused quickly.
   void answered(Duration after) {
     ++answered_;
     fastest_ = std::min(fastest_, after);
   }
   void look() {
-    if (answered_ > 0) {  // a worker that answers nothing may be about to be replaced: that says nothing of its heirs
+    if (answered_ > 0) {  // a stalled worker is no measure of its successors' capacity
       constexpr Duration longest = std::chrono::seconds(2);
       unburdened_ = refused_ == 0 ? fastest_ : std::min(unburdened_, fastest_);
       const double periods = in_periods(std::clamp(2 * unburdened_, period, longest));
@@ -53,7 +52,7 @@ class Admission {
       // Room that a burst of cheap queries earned must not remain for a later burst of costly ones.
       room_ = refused_ == 0 ? std::max(room, std::min(room_, room_at_first)) : room;
     }
-    // Whoever was refused came back as often as he was told to.
+    // Estimates the waiting clients, assuming that each retried after the advised delay.
     const double waiting = static_cast<double>(refused_) * in_periods(retry_after_);
     retry_after_ = std::clamp(std::chrono::duration_cast<Duration>(period * (waiting / room_)), retry_min, retry_max);
     answered_ = refused_ = 0;
@@ -72,7 +71,7 @@ class Admission {
 
   AdmissionLimits limits_;
   double room_ = std::min(room_at_first, limits_.room_max);
-  Duration unburdened_{};  // the time of an answer while there was room for all
+  Duration unburdened_{};  // the latency while no query was refused
   Duration retry_after_ = retry_min;
   // Since the last look:
   std::uint64_t answered_ = 0;

@@ -114,7 +114,7 @@ struct Balancer::State {
     net::FairShares admitted;
     net::FairShares long_polls;
     std::optional<std::uint64_t> answers_before;  // when it was last looked at and had calls
-    bool addressing = false;                      // the call that names it (ledger/addressee.h) is under way
+    bool addressing = false;                      // the call that names it (ledger/addressee.h) is in flight
   };
   std::map<ledger::WorkerId, Worker> workers;
   std::map<std::uint64_t, Call> long_polls;  // without a response, by Metrics::queries at their arrival
@@ -204,8 +204,8 @@ struct Balancer::State {
                     most);
   }
 
-  // One read can hold thousands of queries. Refusing them all at once would lengthen every iteration of the event loop, and a
-  // payment needs many iterations.
+  // One read can hold thousands of queries. Refusing them all at once would lengthen every iteration of the event loop,
+  // and a payment needs many iterations.
   void count_refusal(net::ConnectionId connection) {
     if (++metrics.refused % refusals_per_pause == 0) server.pause(connection, std::chrono::milliseconds(1));
   }
@@ -217,7 +217,7 @@ struct Balancer::State {
     server.respond(connection, request_id, why);
   }
 
-  // The usual case, without a coroutine: one try. Whatever goes wrong goes on in retry().
+  // The fast path: one attempt, without a coroutine. Failures continue in retry().
   void ask(const Call& call, ByteView body) {
     const auto* route = std::get_if<ToShard>(&call.route);
     Worker* worker = route != nullptr ? worker_of(route->shard) : nullptr;
@@ -293,10 +293,10 @@ struct Balancer::State {
     if (PageQueue* waiting = page_queue_of(call.kind)) waiting->answered(call.connection());
   }
 
-  // What a client is told after a try; nothing: ask again.
+  // The response for the client after an attempt. Nothing: retry.
   std::optional<Bytes> final_answer(const Route& route, MonotonicTime asked, Result<Bytes> answer) {
     if (answer && !asks_for_another_try(*answer)) return std::move(*answer);
-    // A worker that has no time for a page of history has none for the same question again.
+    // A history query that timed out would time out again.
     const auto* shard = std::get_if<ToShard>(&route);
     if (answer || !shard || !shard->is_history || executor.now() - asked < options.answer_time_max) return std::nullopt;
     ++metrics.refused;
@@ -332,7 +332,7 @@ struct Balancer::State {
     respond(call, *answer);
   }
 
-  // An answer to pass on, or nothing: try again.
+  // The response for the client. Nothing: retry.
   Task<std::optional<Bytes>> try_once(Route route, std::uint32_t tag, const Bytes& body, std::string& cause) {
     if (auto why = local_refusal()) co_return refusal(std::move(*why));
     if (std::holds_alternative<ToAllWorkers>(route)) co_return co_await ask_all_workers(body);
@@ -383,8 +383,8 @@ struct Balancer::State {
       co_await call_owner(shard, query, query, response);
   }
 
-  // What each worker has answered lately. One that stands still keeps its connections: whoever has taken its shards
-  // over stands in the map.
+  // Updates admission, and refreshes the map if a worker is silent. A stalled worker keeps its connections open, so
+  // only the map reveals its failover.
   Task<> watch_workers() {
     for (;;) {
       co_await sleep_for(executor, options.silence_max);
@@ -440,8 +440,7 @@ struct Balancer::State {
     server.drain(std::move(done));
   }
 
-  // Workers that the map no longer names, or that were sealed, answer nothing that counts any more, and perhaps nothing
-  // at all: what waits for them, or for any worker, is asked of the new owners at once.
+  // Abandons the calls to workers that are sealed or no longer in the map, and retries all waiting queries at once.
   void follow_owners(const std::vector<ledger::WorkerHead>& owners) {
     for (Event& map_changed : retrying) map_changed.set();
     std::erase_if(workers, [&](const auto& entry) {

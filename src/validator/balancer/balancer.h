@@ -1,12 +1,10 @@
-// The public front of a validator: takes the frames of clients, finds the worker that serves the account's shard, and
-// passes the answer back. It holds no state but the cached shard map, so any number of balancers may stand side by
-// side.
+// The load balancer: forwards each client query to the worker that serves its shard, and returns the response. Its only
+// state is the cached shard map, so any number of balancers may run.
 //
-// A worker that goes away, moves a shard or is just starting costs its clients time, not errors: every query may be
-// sent twice without harm (rules R5, C1), so the balancer asks again, for Options::hold_time_max, and holds at most
-// Options::held_bytes_max of queries meanwhile. A worker with more to do than it can answer soon gets no more: clients
-// are told Overloaded, and when to come back (admission.h). A refusal that no retry can change is passed on at once
-// (ledger/lasting_refusal.h).
+// Failovers, moves and restarts delay clients instead of failing them. Queries are idempotent (rules R5, C1), so the
+// balancer retries for Options::hold_time_max, and holds at most Options::held_bytes_max of queries. Clients of an
+// overloaded worker get Overloaded with a retry delay (admission.h). A refusal that no retry can change is returned at
+// once (ledger/lasting_refusal.h).
 //
 // Thread rule: one executor.
 #pragma once
@@ -41,7 +39,7 @@ struct Options {
   std::size_t pages_per_client_max = 4;   // of history, asked of workers at a time
   std::size_t pages_per_worker_max = 16;  // of one kind, from all clients
   AdmissionLimits admission{};
-  std::size_t held_bytes_max = 256U << 20;  // queries under way; beyond, clients are told Overloaded
+  std::size_t held_bytes_max = 256U << 20;  // queries in flight; beyond, clients get Overloaded
   std::size_t retried_max = 4096;           // queries that wait for a worker; beyond, the heaviest clients are refused
   // While it drains, a connection is closed once it has been quiet for so long: its client is between two payments.
   Duration drain_quiet = std::chrono::milliseconds(250);

@@ -1,9 +1,9 @@
-// Short queries with large responses (Queueing in route.h), by client. Of each connection a few are with a
-// worker, and none while the client does not read what it got; the others wait here, where each costs its own bytes. So
-// who asks for thousands of pages waits for himself, not others for him.
+// Backpressure for short queries with large responses (Queueing in route.h). Each connection has a few in flight, and
+// starts none while its client is not reading. The rest wait here, so a client that requests thousands of pages delays
+// only itself.
 //
-// Thread rule: one thread. Memory: 1,024 questions of each connection, counted by bytes(); beyond Limits::bytes_max,
-// only Limits::asked_max short ones of each.
+// Thread rule: one thread. Memory: 1,024 queries per connection, counted by bytes(); beyond Limits::bytes_max, only
+// Limits::asked_max short ones per connection.
 #pragma once
 
 #include <algorithm>
@@ -65,7 +65,7 @@ class PageQueue {
     if (client.empty()) return;
     for (const WaitingQuery& query : client.mapped().waiting) bytes_ -= query.body.size();
   }
-  // Everything that waits, of all clients; no longer here.
+  // Removes and returns the waiting queries of all clients.
   [[nodiscard]] std::vector<WaitingQuery> take_waiting() {
     std::vector<WaitingQuery> all;
     for (auto& [connection, client] : clients_)
@@ -73,7 +73,7 @@ class PageQueue {
     bytes_ = 0;
     return all;
   }
-  [[nodiscard]] std::size_t bytes() const { return bytes_; }  // of questions that wait
+  [[nodiscard]] std::size_t bytes() const { return bytes_; }  // of waiting queries
 
  private:
   struct Client {

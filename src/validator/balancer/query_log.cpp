@@ -30,7 +30,7 @@ void QueryLog::answered(ByteView query, ByteView answer, Duration time, const st
   const auto* refusal = decoded ? std::get_if<Refused>(&*decoded) : nullptr;
   if (refusal && !debug && std::holds_alternative<WrongEpoch>(refusal->why) && is_vote_probe(query)) return;
   const std::string kind = refusal ? fmt::format("query refused: {}", name_of(refusal->why)) : "slow answer";
-  // Nobody serves the account: that is more than a client's mistake.
+  // An unserved shard is the validator's fault, not the client's.
   const bool nobody = refusal && std::holds_alternative<Unavailable>(refusal->why);
   const log::Level level = nobody ? log::Level::warning : log::Level::info;
   if (!debug && digest_.only_counts(kind)) return digest_.write(level, kind, {});

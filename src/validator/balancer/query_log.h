@@ -1,5 +1,5 @@
-// What the service log tells of queries: each that was refused or took long, with whom it was about and its id; of what
-// comes often the first lines of each minute, then how many more. At level debug every query.
+// Logs refused and slow queries with their account and id. Frequent kinds get a limited number of lines per minute,
+// then a count. Level debug logs every query.
 //
 // Costs two comparisons for a query that gets no line. Thread rule: one executor.
 #pragma once

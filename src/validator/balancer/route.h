@@ -12,8 +12,8 @@ namespace zef::balancer {
 
 struct ToShard {
   protocol::ShardId shard;  // the account's or instance's
-  bool is_history = false;  // a page of history: much work for a short question
-  bool begins = false;      // an order: a new operation; all else looks, or finishes one
+  bool is_history = false;  // a page of history: much work for a short query
+  bool begins = false;      // an order, which starts a new operation
 };
 struct ToAnyWorker {};   // QueryNetwork, and about epochs
 struct ToAllWorkers {};  // QueryOwned and QueryTotals: the responses are combined (balancer/fan_out.h)
@@ -40,7 +40,7 @@ enum class Queueing : std::uint8_t {
 [[nodiscard]] bool is_malformed(ByteView answer);
 [[nodiscard]] bool is_refusal(ByteView answer);
 
-// Whether an answer says that the worker cannot serve this now, but another one, or the same a little later, can.
+// Whether the refusal is temporary, so that a retry at this or another worker may succeed.
 [[nodiscard]] bool asks_for_another_try(ByteView answer);
 
 // The cause that a refusal as Unavailable gives; nothing for any other answer.

@@ -1,6 +1,6 @@
-// What books keep of an account's past: the requests that it executed with the votes that certify them, the credits that
-// it received, and evidence against validators. Less than the log has, and nothing lost: what follows from the rest is
-// left out and computed again, and consecutive requests share the newest certificate.
+// An account's history as books store it: executed requests with their certifying votes, received credits, and evidence
+// against validators. It is smaller than the WAL records: derivable fields are omitted, and consecutive requests share
+// the newest certificate.
 //
 // Pure; any thread.
 #pragma once
@@ -32,11 +32,11 @@ using Certified = std::variant<Chain, protocol::Proof>;
 [[nodiscard]] Certified certified_of(const protocol::Proof& proof, protocol::SequenceNumber from);
 // The same proof without the requests before that number.
 [[nodiscard]] protocol::Proof proof_from(const protocol::Proof& proof, protocol::SequenceNumber from);
-// The proof again. Of bytes that were not checked it may be one that nobody certified.
+// Rebuilds the proof. It does not verify it.
 [[nodiscard]] protocol::Proof proof_of(const protocol::NetworkId& network, const protocol::Uid& account,
                                        const Certified& certified);
 
-// The numbers of its requests: [first, end). Nothing: it has not the form of a proof.
+// The sequence numbers of its requests: [first, end). Nothing if the proof is malformed.
 struct Numbers {
   protocol::SequenceNumber first;
   protocol::SequenceNumber end;
@@ -44,14 +44,14 @@ struct Numbers {
 [[nodiscard]] std::optional<Numbers> numbers_of(const Certified& certified);
 [[nodiscard]] std::optional<Numbers> numbers_of(const protocol::Proof& proof);
 
-// What happened to one account during some time.
+// One account's history over some period.
 struct AccountSegment {
   protocol::Uid account;
   protocol::SequenceNumber executed_from;  // of its requests the first; without any, at most the number of the next one
   std::vector<Certified> executed;         // each continues the one before
   std::uint64_t received_from = 0;         // so many credits came before these
   std::vector<protocol::ReceivedCredit> received;
-  std::vector<Bytes> evidence;  // records of conflicts (C5), as the log had them
+  std::vector<Bytes> evidence;  // WAL records of conflicts (C5)
   friend bool operator==(const AccountSegment&, const AccountSegment&) = default;
   static constexpr auto fields =
       codec::fields<&AccountSegment::account, &AccountSegment::executed_from, &AccountSegment::executed,

@@ -28,7 +28,7 @@ Result<void> BlockParser::consume(const codec::Reader& reader, std::size_t offer
   return {};
 }
 
-// Reads the fields of a AccountSegment up to the next list's length.
+// Reads the fields of an AccountSegment up to the next list's length.
 Result<void> BlockParser::begin_next_list() {
   codec::Reader reader(rest());
   if (list_ == List::executed) {

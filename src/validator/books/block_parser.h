@@ -23,7 +23,7 @@ class BlockParser {
 
   [[nodiscard]] static Result<BlockParser> open(const Index& index, std::size_t block, ByteView packed);
 
-  // Moves to the next entry. False: the block has ended. The errors say what is wrong, not where.
+  // Moves to the next entry. False: the block has ended. Errors do not name the object.
   [[nodiscard]] Result<bool> next();
   [[nodiscard]] protocol::ShardId shard() const { return key_.shard; }
   [[nodiscard]] const protocol::Uid& account() const { return key_.account; }

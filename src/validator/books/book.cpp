@@ -22,11 +22,11 @@ constexpr std::uint32_t bits_set = 7;
 
 std::uint64_t trace_of(const Hash& digest) {
   std::uint64_t trace;
-  std::memcpy(&trace, digest.bytes.data() + sizeof trace, sizeof trace);  // the first bytes say the shard
+  std::memcpy(&trace, digest.bytes.data() + sizeof trace, sizeof trace);  // the first bytes select the shard
   return trace;
 }
 
-// Calls `visit` with the place of each bit of the account, until it says false.
+// Calls `visit` with the index of each of the account's bits, until it returns false.
 template <class Visitor>
 bool all_bits(std::uint64_t trace, std::size_t filter_bytes, Visitor visit) {
   const std::uint64_t bits = std::uint64_t{filter_bytes} * 8;

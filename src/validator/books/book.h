@@ -1,13 +1,12 @@
-// A book: an immutable object with what happened to many accounts during some time, in the order of their shards and
-// UIDs, so that one account is found with two reads (docs/internals/history-files.md).
+// A book: an immutable file with the history of many accounts over some period. It is sorted by shard and UID, so that
+// finding an account takes two reads (docs/internals/history-files.md).
 //
 //   book   = a packed object (ledger/packed.h), magic "ZEFBOOK\\0": header, filter, blocks
 //   filter = a Bloom filter of the accounts, a section
 //   block  = BCS of vector<AccountSegment>, a section of some 64 KiB before it is compressed
 //
-// The header says with which account each block begins, and its SHA-256: who knows the hash of the header can check all
-// the rest, a part at a time. An account of whom more happened than a block holds has several account segments one after the
-// other.
+// The header lists each block's first account and SHA-256, so the header's hash authenticates each block separately. An
+// account whose history exceeds a block has several consecutive segments.
 //
 // Pure; any thread.
 #pragma once
@@ -20,7 +19,7 @@
 
 namespace zef::books {
 
-// Where an account segment stands among all others.
+// The order of account segments.
 struct SortKey {
   protocol::ShardId shard;
   protocol::Uid account;
@@ -39,13 +38,13 @@ struct Counts {
   static constexpr auto fields = codec::fields<&Counts::accounts, &Counts::executed, &Counts::received>;
 };
 
-// What a book is of.
+// A book's origin.
 struct Title {
   protocol::NetworkId network;
   protocol::ValidatorIndex validator;
   std::uint32_t group = 0;             // of the shard map
-  std::uint32_t tier = 0;              // 0: written as it happened; else merged from books of lower ones
-  std::vector<protocol::Hash> merged;  // their hashes: who has read those knows this one
+  std::uint32_t tier = 0;              // 0: written from the journal; else compacted from lower tiers
+  std::vector<protocol::Hash> merged;  // hashes of the compaction's inputs
   friend bool operator==(const Title&, const Title&) = default;
   static constexpr auto fields =
       codec::fields<&Title::network, &Title::validator, &Title::group, &Title::tier, &Title::merged>;
@@ -65,14 +64,14 @@ class BookWriter {
   explicit BookWriter(Title title) : title_(std::move(title)) {}
   // Ascending by shard and account.
   void add(const AccountSegment& segment);
-  // The same in pieces: an account begins, then what happened to it comes in its order, then it ends.
+  // The incremental form of add(): begin an account, put its entries in order, then end it.
   void begin(const protocol::Uid& account);
   void put(const Certified& certified);
   void put(std::uint64_t number, const protocol::ReceivedCredit& credit);
   void put_evidence(const Bytes& record);
   void end();
   [[nodiscard]] bool empty() const { return counts_.accounts == 0; }
-  // So far, some 64 KiB less.
+  // The size so far, without the open block.
   [[nodiscard]] std::size_t bytes() const { return blocks_bytes_; }
   [[nodiscard]] WrittenBook finish() &&;
 
@@ -105,14 +104,14 @@ class BookWriter {
 
   Title title_;
   Counts counts_;
-  Part part_;                              // under way
+  Part part_;                              // in progress
   Entries block_;                          // account segments before it
   std::optional<SortKey> first_;           // of the block
   protocol::SequenceNumber executed_end_;  // after what the part has
   std::size_t vote_bytes_ = 0;             // in the block
   std::uint64_t trace_ = 0;                // of this account, for the filter
   bool wrote_ = false;                     // anything of this account
-  Bytes entry_;                            // of put_into(), which keeps its room
+  Bytes entry_;                            // a reused buffer for put_into()
   std::vector<SortKey> firsts_;
   std::vector<ledger::PackedSection> blocks_;
   std::size_t blocks_bytes_ = 0;
@@ -122,19 +121,19 @@ class BookWriter {
 // The beginning of a book: finds blocks.
 class Index {
  public:
-  // `beginning`: at least its first index_bytes. `hash`: which book it must be. The errors say what is wrong, not where.
+  // `beginning`: at least its first index_bytes. `hash`: the expected book. Errors do not name the object.
   [[nodiscard]] static Result<Index> decode(ByteView beginning, const protocol::Hash& hash);
 
   [[nodiscard]] const protocol::Hash& hash() const { return hash_; }
   [[nodiscard]] const Title& title() const { return title_; }
   [[nodiscard]] const Counts& counts() const { return counts_; }
-  // False: nothing in this book is about the account. One in a hundred others says true without reason.
+  // False: the book does not contain the account. The false positive rate is 1 %.
   [[nodiscard]] bool may_contain(const protocol::Uid& account) const;
 
   [[nodiscard]] std::size_t block_count() const { return blocks_.size(); }
   [[nodiscard]] store::Range range_of(std::size_t block) const;  // in the object
   [[nodiscard]] const SortKey& first_of(std::size_t block) const { return blocks_.at(block).first; }
-  // Blocks that may tell of these shards, which are neighbours; one at least.
+  // The blocks that may contain a range of shards; at least one.
   struct Blocks {
     std::size_t first = 0;
     std::size_t end = 0;

@@ -74,7 +74,7 @@ void Compactor::end_account() {
   account_.reset();
 }
 
-// What was told before is left out.
+// Skips the entries that an earlier book has supplied.
 Result<void> Compactor::write(const NetworkId& network, AccountSegment part) {
   const auto gap = [&] {
     return fail(ErrorKind::corrupt, "the history of account " + part.account.text() + " has a gap between two books");

@@ -1,8 +1,7 @@
-// What happened to the accounts of one shard and stands in no book yet: a worker keeps it in memory until the next
-// checkpoint, so that nothing has to be read again for it.
+// A shard's account history that is in no book yet. A worker keeps it in memory until the next checkpoint, which
+// therefore need not read the WAL.
 //
-// Records are noted as they are made, before they are durable. Whoever reads says up to which record: all below it must
-// be.
+// Records are added before they are durable. Readers pass a record number, below which all records must be durable.
 //
 // Thread rule: one thread.
 #pragma once
@@ -24,11 +23,11 @@ class Journal {
 
   // Of the records below `end`, ascending by account.
   [[nodiscard]] std::vector<AccountSegment> segments(ledger::RecordNumber end) const;
-  // They stand in a book now.
+  // Drops the records below `end`, which are now in a book.
   void forget(ledger::RecordNumber end);
 
-  // The past of one account from there on, or from where it begins here, of records below `end`: at most `limit`
-  // entries, and no more once requests take `bytes_max`.
+  // An account's history from `from` on, or from the journal's start, in records below `end`. Stops at `limit` entries,
+  // or once the requests reach `bytes_max`.
   [[nodiscard]] std::vector<protocol::Proof> executed(const protocol::Uid& account, protocol::SequenceNumber from,
                                                       std::size_t limit, ledger::RecordNumber end,
                                                       std::size_t bytes_max) const;

@@ -51,14 +51,14 @@ Task<Library::Blocks::Shared> Library::read_block(BookKey key) {
 
 Task<> Library::get_index(BookKey key) { (void)co_await indexes_.get(key); }
 
-// Beginnings are read when it is their turn: those of all books of a long past would take more memory than there is.
+// Indexes are read on demand, because those of a long history would not fit in memory.
 Task<Result<std::optional<AccountSegment>>> Library::find(std::size_t group, BookList books, Wanted wanted) {
   std::vector<std::uint64_t> lengths;
   for (const BookName& book : books) lengths.push_back(book.bytes);
   Search search(lengths);
   std::size_t blocks = 0;
   for (std::size_t silent = 0; const auto position = search.next(); ++silent) {
-    if (silent == silent_max) {  // few tell of this account: the others side by side
+    if (silent == silent_max) {  // few books have this account: prefetch the other indexes
       const std::vector<std::size_t> left = search.left();
       co_await in_parallel(executor_, left.size(), reads_in_flight,
                            [&](std::size_t i) { return get_index({group, books[left[i]], 0}); });

@@ -1,11 +1,11 @@
-// What a validator publishes of its books, so that anybody can read its past and state with GET alone
+// The files that a validator publishes, so that auditors can read its history and state with GET alone
 // (docs/operate/auditing.md). Two buckets; names of objects below their URLs:
 //
 //   certified/heads/<number>          Signed: what is public from then on. Numbers are 16 hexadecimal digits, from 1 on;
 //                                     each names the one before by its SHA-256, so there is one history
 //   certified/head                    a copy of a recent one, for readers to begin with
 //   certified/epochs/<number>         Adoption: how that epoch began (docs/reference/epoch-rules.md); there before a head depends on it
-//   certified/catalogs/<SHA-256>      Catalog of one group of the shard map: where the past of its accounts stands
+//   certified/catalogs/<SHA-256>      Catalog of one group of the shard map: the books with its history
 //   certified/books/<hash of a book>  books/book.h, as they are in the private store
 //   states/tables/<hash of a table>   books/table.h: accounts as they were at some moment
 //
@@ -44,14 +44,14 @@ struct PublicTable {
   static constexpr auto fields = codec::fields<&PublicTable::hash, &PublicTable::index_bytes, &PublicTable::bytes>;
 };
 
-// The whole past of some shards of one group, as one worker knew it at one moment.
+// The complete history of some shards of one group, as one worker knew it at one moment.
 struct BookSet {
   std::vector<protocol::ShardId> shards;  // ascending
   // The newest public head that the worker had read before this moment, after it took these shards over and after it
   // made their book set before this one; 0: there was none. So of two book sets of a shard the one with the higher number is
   // the newer one, and whatever stood in that head had been caused, if not here, then before this moment.
   std::uint64_t seen = 0;
-  // Oldest first. They may tell of other shards too, and repeat what an earlier one tells.
+  // Oldest first. They may overlap, and contain other shards too.
   std::vector<PublicBook> books;
   std::optional<PublicTable> table;  // of this moment, or of an earlier one
   friend bool operator==(const BookSet&, const BookSet&) = default;
@@ -77,7 +77,7 @@ struct Head {
   protocol::ValidatorIndex validator;
   std::uint64_t number = 1;
   protocol::Hash before;  // SHA-256 of the object of the head before; zeros in the first
-  // By group; nothing: nobody has published any of its shards yet.
+  // By group; nothing: none of its shards has been published yet.
   codec::Bounded<std::optional<protocol::Hash>, ledger::group_count, ledger::group_count> catalogs;
   friend bool operator==(const Head&, const Head&) = default;
   static constexpr auto fields =
@@ -107,8 +107,8 @@ inline constexpr std::string_view newest_head_key = "head";
 // Which of the keys that have held the head's seat signed it; nothing: none that is known.
 [[nodiscard]] std::optional<protocol::PublicKey> signer_of(const protocol::Network& network, const SignedHead& head);
 
-// A head as its validator signed it, with the key of any epoch that is known. refused: it belongs to another network; invalid_input: another version of this
-// program wrote it. `validator`: which one it must be of, if that is known.
+// Decodes a head and verifies it with the validator's key of any known epoch. `validator`: the expected one, if known.
+// Errors: refused (another network), invalid_input (an unsupported version), corrupt.
 [[nodiscard]] Result<Head> open_head(const protocol::Network& network, ByteView bytes,
                                      std::optional<protocol::ValidatorIndex> validator = std::nullopt);
 // The catalog that the head names for the group.

@@ -146,7 +146,7 @@ Task<Result<bool>> Publisher::is_same(store::ObjectStore& store, std::string key
   co_return false;
 }
 
-// Whatever stood there under this name before, what stands there afterwards was read and is the same.
+// Writes the object, replaces different bytes under its key, and verifies it by reading it back.
 Task<Result<void>> Publisher::copy(store::ObjectStore& store, std::string key, Content bytes) {
   for (int i = 0; i < repairs_max; ++i) {
     ZEF_CO_TRY(named(key, co_await store.put_if_absent(key, bytes)));

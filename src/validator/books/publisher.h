@@ -1,9 +1,9 @@
-// Publishes what workers wrote: copies books and tables into the public buckets, then says so in the next public head
-// (books/public_files.h, docs/operate/auditing.md). Several workers of a validator publish side by side: each replaces the
-// book sets of its own shards, and whoever finds the next head taken builds on that one.
+// Copies books and tables into the public buckets, then lists them in the next public head (books/public_files.h,
+// docs/operate/auditing.md). Workers publish concurrently: each replaces the book sets of its own shards, and one that
+// loses the race for a head builds on the winner's.
 //
-// It may be killed anywhere: what a head names is there and was read back before the head was made, and whoever comes
-// next goes on. It runs in a worker beside payments, so it does little in one turn. Small files are copied in parallel.
+// Safe to interrupt: every file is written and read back before a head refers to it. It shares a worker's event loop
+// with payments, so it yields often. Small files are copied in parallel.
 //
 // Thread rule: one executor. One call at a time.
 #pragma once
@@ -24,7 +24,7 @@ class Publisher {
  public:
   struct Parts {
     Executor& executor;
-    // With retries (store/retrying_store.h): a write without an answer is resolved there.
+    // Must retry and resolve ambiguous writes (store/retrying_store.h).
     store::ObjectStore& certified;
     store::ObjectStore& states;
     const protocol::Network& network;
@@ -82,8 +82,7 @@ class Publisher {
 
   Parts parts_;
   std::optional<Newest> newest_;
-  bool newest_head_current_ =
-      false;  // `head` was up to date after the last head that this publisher wrote, or after its start
+  bool newest_head_current_ = false;  // `head` was updated since this publisher's start and its last new head
   std::map<std::size_t, std::pair<protocol::Hash, Catalog>> catalogs_;  // by group: the one last read or written
   std::size_t epochs_copied_ = 0;
   std::set<protocol::Hash> copied_;  // books and tables that are public, as far as this knows

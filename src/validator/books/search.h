@@ -1,7 +1,7 @@
-// Finds the book that has one request or credit of an account among all that tell the past of its shard, with few reads.
+// Finds the book that has one request or credit of an account, with few reads.
 //
-// Books are in the order of time, so each that tells of the account says where to go on; but some may repeat others, so
-// that what is not found this way may still be there, and all are looked at in the end.
+// Books are in chronological order, so this is a binary search among those that contain the account. Books may overlap,
+// so a failed search continues with all remaining ones.
 //
 // Pure; any thread.
 #pragma once
@@ -14,7 +14,7 @@
 
 namespace zef::books {
 
-// What somebody looks for.
+// The entry to find.
 struct Wanted {
   protocol::Uid account;
   bool executed = false;     // else received
@@ -24,9 +24,9 @@ struct Wanted {
     return executed ? index.block_of_executed(account, protocol::SequenceNumber(number))
                     : index.block_of_received(account, number);
   }
-  // Whether that is among what an account segment tells, or before or after it.
+  // Whether the entry is before, in or after the segment.
   [[nodiscard]] std::strong_ordering against(const AccountSegment& segment) const;
-  // Of the account's account segments in a block: the one that has it, or nullptr and where it is.
+  // The segment of a block that has the entry; otherwise nullptr, and the direction in which to continue.
   struct Found {
     const AccountSegment* segment = nullptr;
     std::optional<std::strong_ordering> direction;
@@ -39,10 +39,9 @@ class Search {
   // How long each book is, oldest first.
   explicit Search(const std::vector<std::uint64_t>& lengths);
 
-  // The book to look into now; nothing: it is in none. Half of all bytes that may have it stand before or in it: what is
-  // asked for at random is found soon, though new books are many and small.
+  // The next book to read; nothing if none is left. It bisects by bytes, because new books are many and small.
   [[nodiscard]] std::optional<std::size_t> next();
-  // That one does not have it, which stands before or after it; nothing: it does not tell of the account.
+  // Excludes that book. `direction`: whether the entry is before or after it; nothing if it lacks the account.
   void is_not_there(std::optional<std::strong_ordering> direction);
   // Those that may come next.
   [[nodiscard]] std::vector<std::size_t> left() const;

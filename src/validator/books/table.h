@@ -4,9 +4,8 @@
 //   table = a packed object (ledger/packed.h), magic "ZEFTABLE": header, blocks
 //   block = BCS of vector<AccountRow>, a section of some 32 KiB before it is compressed
 //
-// The header says with which account each block begins, and its SHA-256: who knows the hash of the header can check all
-// the rest, a part at a time. Nobody has to believe a table: each row follows from the account's past, that is, from
-// its first `next` requests and its first `received` credits.
+// The header lists each block's first account and SHA-256, so the header's hash authenticates each block separately. A
+// table needs no trust: each row follows from the account's first `next` requests and first `received` credits.
 //
 // Pure; any thread.
 #pragma once
@@ -72,8 +71,7 @@ class TableWriter {
 // The beginning of a table: finds blocks.
 class TableIndex {
  public:
-  // `beginning`: at least its first index_bytes. `hash`: which table it must be. The errors say what is wrong, not
-  // where.
+  // `beginning`: at least its first index_bytes. `hash`: the expected table. Errors do not name the object.
   [[nodiscard]] static Result<TableIndex> decode(ByteView beginning, const protocol::Hash& hash);
 
   [[nodiscard]] const TableTitle& title() const { return title_; }

@@ -1,15 +1,15 @@
-// What a validator's key signs, and nothing else: roots of batches, under which votes and account states stand, and
-// heads of public buckets; of its own network only.
+// The messages that a validator's key may sign: batch roots, which cover votes and account states, and public heads,
+// both for its own network only.
 //
-// It cannot look into a root (docs/operate/signer.md says what that means), but no request of an account owner, no message of
-// another network and no text of anybody else is ever signed. Pure; any thread; makes no memory.
+// A root's contents cannot be checked (docs/operate/signer.md), but an account owner's request, another network's
+// message or arbitrary text is never signed. Pure; any thread. The checks do not allocate.
 #pragma once
 
 #include "protocol/signing.h"
 
 namespace zef::signer {
 
-// Amazon's and Google's key services take as much.
+// Within the limits of AWS KMS and Google Cloud KMS.
 inline constexpr std::size_t message_bytes_max = 4096;
 
 class Allowed {

@@ -29,7 +29,7 @@ class AsyncSigner : public Interface {
     scope_.spawn(answer(std::move(signature), std::move(then)));
   }
 
-  // Repeats `attempt`, which returns a Task<Result<T>>, while it fails with `unavailable`, for at most `patience`.
+  // Repeats `attempt`, which returns a Task<Result<T>>, while it fails with `unavailable`, for at most `timeout`.
   template <class Attempt>
   auto retry(Duration timeout, Duration first_delay, Attempt attempt) const -> decltype(attempt()) {
     const MonotonicTime give_up = executor_.now() + timeout;

@@ -1,5 +1,5 @@
-// Keys that stay in a cloud's key service, which signs over HTTPS in 10 to 50 ms. Every signature is checked before it is
-// used: a service that signs in another way (Ed25519ph, say) is found out at once.
+// Keys in a cloud KMS, which signs over HTTPS in 10 to 50 ms. Every signature is verified before use, which detects a
+// wrong scheme such as Ed25519ph.
 //
 // Thread rule: one executor.
 #pragma once
@@ -11,7 +11,7 @@
 
 namespace zef::signer {
 
-// One key of one service. Errors: refused (the service says no), unavailable.
+// One key of one KMS. Errors: refused, unavailable.
 class CloudKey {
  public:
   virtual ~CloudKey() = default;
@@ -30,12 +30,12 @@ class CloudKey {
 
 class CloudSigner final : public AsyncSigner<crypto::Signer> {
  public:
-  // `patience`: with a service that does not respond or throttles. Each step of open() has three times as much.
+  // `timeout` limits retries while the KMS is unavailable or throttles. Each step of open() has three times as long.
   CloudSigner(Executor& executor, std::unique_ptr<CloudKey> key, Duration timeout = std::chrono::seconds(10))
       : AsyncSigner(executor), service_(std::move(key)), timeout_(timeout) {}
   ~CloudSigner() override { scope_.clear(); }
 
-  // Learns which key it is, and has it sign something for a try; before anything else.
+  // Fetches the public key and obtains a test signature. Call it first.
   [[nodiscard]] Task<Result<void>> open();
 
  private:

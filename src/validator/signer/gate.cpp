@@ -17,7 +17,7 @@
 namespace zef::signer {
 namespace {
 
-// Workers that nobody has asked for in a while are forgotten when there are more.
+// Beyond this number, idle workers are forgotten.
 constexpr std::size_t workers_max = 4096;
 constexpr Duration probe_period = std::chrono::seconds(1);  // for all callers together
 constexpr Duration key_watch_period = std::chrono::seconds(1);

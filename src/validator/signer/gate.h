@@ -1,10 +1,12 @@
-// The signer's side of the network: who may have something signed.
+// The signer's server, which authorises signing requests.
 //
-// A worker is served if its certificate is of this validator (the transport sees to that), if the store has a head of
-// the worker that it says it is, under the name in that certificate, and if that head says that its log still takes
-// records. The head is read again every few seconds while the worker asks: a worker that was taken over is refused soon
-// after. Without the store, what was known stays good for a minute; no worker can do anything useful then either. A pool's
-// certificate stands for every worker of the pool (ledger/pool.h).
+// A worker is served if the transport has verified its certificate, and the store has an Active head with its id and
+// the certificate's name. The head is re-read every few seconds while the worker sends requests, so a sealed worker is
+// soon refused. During a store outage, which also stalls workers, a head is trusted for a minute. A pool's certificate
+// covers all its workers (ledger/pool.h).
+//
+// Any certificate of the validator may request a test signature, once per second in total. The signer builds that
+// message itself, in a domain that no verifier accepts.
 //
 // A vote on an epoch is a batch of one leaf (E2). No certificate permits it: it needs the signature of an approver's key,
 // and must be the vote that the store's ballot records. Workers send the two children of a root, which is therefore no
@@ -32,7 +34,7 @@ class Gate {
     std::uint64_t signatures_per_second_max = 250;  // for each worker, which asks for 200; more have to wait
     Duration look_every = std::chrono::seconds(5);
     Duration trust_max = std::chrono::minutes(1);
-    // A refusal takes so long, so that nobody can have the store asked all the time.
+    // Delays refusals, which limits the store requests that a caller can cause.
     Duration refusal_delay = std::chrono::seconds(1);
     // A new worker is served only while the store has this id: it may have been emptied since the signer started.
     std::optional<ledger::StoreId> store_id{};
@@ -73,7 +75,7 @@ class Gate {
   };
   struct Worker {
     std::string name;                 // in its head
-    bool active = false;              // its log takes records
+    bool active = false;              // its WAL accepts records
     std::optional<MonotonicTime> at;  // when its head was read last; nothing: never
     bool looking = false;
     MonotonicTime next{};  // when it may have its next signature

@@ -26,7 +26,7 @@ std::string unpadded(ByteView field) {
   return text;
 }
 
-// The 32 bytes of a point as it stands in CKA_EC_POINT: bare, or wrapped as an OCTET STRING.
+// Decodes CKA_EC_POINT: 32 bytes, bare or wrapped as an OCTET STRING.
 std::optional<crypto::PublicKey> key_of_point(ByteView point) {
   if (point.size() == crypto::PublicKey::size + 2 && point[0] == 0x04 && point[1] == crypto::PublicKey::size)
     point = point.subspan(2);

@@ -70,11 +70,11 @@ const crypto::PublicKey& HsmSigner::public_key() const { return state_->key; }
 
 void HsmSigner::request(ByteView message, Signed then) const {
   State& state = *state_;
-  // The answer belongs to the executor's thread, so the callback waits there.
+  // The callback must run on the executor's thread.
   auto call = std::make_shared<Signed>(std::move(then));
   const auto answer = [&state, alive = std::weak_ptr(state.alive), call](Result<crypto::Signature> signature) {
     state.executor.post([alive, call, signature = std::move(signature)]() mutable {
-      Signed then = std::exchange(*call, nullptr);  // goes on this thread, too
+      Signed then = std::exchange(*call, nullptr);  // destroyed on this thread too
       if (!alive.expired()) then(std::move(signature));
     });
   };

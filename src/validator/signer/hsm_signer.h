@@ -2,8 +2,8 @@
 //
 //   pkcs11:token=validator;object=key?module-path=/usr/lib/softhsm/libsofthsm2.so     (RFC 7512)
 //
-// The library's calls block, so they run on a thread of their own, one after the other. Every signature is checked before
-// it is used. After an error that a new session may mend (the device was away, somebody logged out) there is one.
+// The library's calls block, so they run sequentially on a separate thread. Every signature is verified before use.
+// After a transient error, such as a disconnection or logout, it retries with a new session.
 //
 // Thread rule: the executor's thread.
 #pragma once

@@ -1,5 +1,5 @@
-// What workers say to the signer of their validator (mutual TLS, net/rpc.h). The order of the alternatives is part of
-// the wire format, and so are their fields: processes of two releases speak with each other during an update.
+// Messages between workers and their signer (mutual TLS, net/rpc.h). Their fields and the order of the alternatives are
+// part of the wire format, because two releases communicate during an upgrade.
 #pragma once
 
 #include <optional>

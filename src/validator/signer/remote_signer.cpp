@@ -31,7 +31,7 @@ Task<Result<Answer>> RemoteSigner::ask_once(const Request& request) const {
   co_return std::move(*answer);
 }
 
-// Until the signer says yes or no for good, or the time is up.
+// Retries until the signer signs or refuses permanently, or the timeout expires.
 Task<Result<Answer>> RemoteSigner::ask(Request request, Duration timeout) const {
   co_return co_await retry(timeout, std::chrono::milliseconds(20), [&] { return ask_once(request); });
 }

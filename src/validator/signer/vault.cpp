@@ -30,7 +30,7 @@ using crypto::Signature;
 struct KeyOpened {
   PublicKey key;
   std::uint32_t trouble = 0;  // 0: none; else one more than the ErrorKind
-  std::string message;        // of the trouble
+  std::string message;        // of the error
   static constexpr auto fields = codec::fields<&KeyOpened::key, &KeyOpened::trouble, &KeyOpened::message>;
 };
 
@@ -45,7 +45,7 @@ bool write_frame(const files::Descriptor& socket, ByteView payload) {
   return files::write_all(socket, frame);
 }
 
-// From here on it has no memory but what it has, so everything stands in fixed places.
+// The sandbox forbids allocation, so all buffers have a fixed size.
 [[noreturn]] void sign_for_ever(int socket, const Allowed& allowed, const crypto::SigningKey& key) {
   std::array<std::uint8_t, 4 * (net::frame_header_bytes + request_bytes_max)> in{};
   std::array<std::uint8_t, net::frame_header_bytes + id_bytes + Signature::size> out{};
@@ -96,7 +96,7 @@ bool write_frame(const files::Descriptor& socket, ByteView payload) {
   if (const auto hidden = crypto::protect_process(); !hidden) give_up(hidden.error());
   const auto key = open();
   if (!key) give_up(key.error());
-  // Workers still want signatures while the parent ends, whoever asked both to.
+  // Workers still need signatures while the parent shuts down, even if the signal reached both processes.
   for (const int signal : {SIGINT, SIGTERM, SIGHUP}) std::signal(signal, SIG_IGN);
   const Allowed allowed(network);
   Bytes opened;  // made now: afterwards there may be no memory for it

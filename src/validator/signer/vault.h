@@ -1,6 +1,6 @@
-// The process that holds the key: a child of the signer that opens the sealed file itself, then gives up everything but
-// one socket to its parent (signer/sandbox.h) and signs what comes over it, if it is allowed (signer/allowed.h). The
-// parent, which speaks with the network, never has the key or its passphrase in its memory.
+// The process that holds the key: a child of the signer. It decrypts the key file, restricts itself to one socket to
+// its parent (signer/sandbox.h), and signs allowed messages (signer/allowed.h). The parent, which faces the network,
+// never has the key or its passphrase in memory.
 //
 // On the socket: frames (net/frame_parser.h). First one from the child: KeyOpened. Then requests of u64 id and message,
 // each answered by the same id and the signature, or by the id alone: not allowed.
@@ -23,8 +23,8 @@ namespace zef::signer {
 
 class Vault final : public crypto::Signer {
  public:
-  // Begins the child, and returns when it has opened the key with `open`, whose error is this one's. Before any thread
-  // is made. `open` runs in the child only, and may ask on the terminal.
+  // Forks the child, and waits until `open` has returned the key or an error there. `open` may prompt on the terminal.
+  // Call this before starting any thread.
   using Open = std::function<Result<crypto::SigningKey>()>;
   [[nodiscard]] static Result<std::unique_ptr<Vault>> start(const protocol::NetworkId& network, const Open& open);
   ~Vault() override;  // ends the child

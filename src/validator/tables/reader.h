@@ -44,7 +44,7 @@ class Reader {
   struct Address {
     TableId table;
     std::size_t number = 0;
-    std::uint8_t copies = 0;  // this and the place are needed only for a read
+    std::uint8_t copies = 0;  // this and `location` are needed only for a read
     shard::Table::Block location{};
     friend bool operator<(const Address& a, const Address& b) {
       return std::tie(a.table.name.nonce, a.number, a.table) < std::tie(b.table.name.nonce, b.number, b.table);
