@@ -8,6 +8,7 @@
 #include "base/mutant.h"
 #include "base/parallel.h"
 #include "client/credit_alerts.h"
+#include "client/proofs.h"
 #include "codec/json.h"
 #include "protocol/effects.h"
 #include "protocol/votes.h"
@@ -88,16 +89,6 @@ Result<SavedState> read_state(std::string_view text) {
                 fmt::format("the saved position has format '{}', but this program reads {} to {}", state->format,
                             format_1, format_3));
   return upgraded(state->network, protocol::first_epoch, std::move(state->accounts));
-}
-
-std::vector<Payment> payments_of(const Request* request, const Uid& recipient) {
-  std::vector<Payment> payments;
-
-  const auto* transfer = request ? std::get_if<protocol::Transfer>(&request->operation) : nullptr;
-  if (!transfer) return payments;
-  for (const Payment& payment : transfer->payments)
-    if (payment.recipient == protocol::Address(protocol::Account{recipient})) payments.push_back(payment);
-  return payments;
 }
 
 // The median position of each new credit, over the lists that have it.

@@ -2,6 +2,7 @@
 
 #include "base/concurrent.h"
 #include "base/mutant.h"
+#include "client/proofs.h"
 #include "protocol/verification.h"
 
 namespace zef::client {
@@ -11,20 +12,12 @@ std::unexpected<Failure> epoch_unconfirmed() {
   return failed(FailureKind::unavailable, "too few validators responded about the current epoch: try again");
 }
 
-RuleResult<VerifiedProof> verify(const Network& network, Proof proof) {
-  RootCaches caches = make_caches(network.committee, 1, 1, 0);
-  VerificationBatch batch(network, caches);
-  const std::size_t index = batch.add(std::move(proof));
-  batch.run();
-  return batch.take_proof(index);
-}
-
 }  // namespace
 
 Task<Outcome<ExecutionSummary>> execute_foreign(QuorumDriver& quorum, Proof proof) {
   // The signers may have retired since this client last asked.
   if (!co_await quorum.learn_epochs(quorum.options().query_time_max)) co_return epoch_unconfirmed();
-  if (const auto verified = verify(quorum.network(), proof); !verified)
+  if (const auto verified = verify_one_proof(quorum.network(), proof); !verified)
     co_return failed(FailureKind::invalid, "the certificate is not valid: " + describe(verified.error()),
                      verified.error());
   ZEF_CO_TRY(co_await quorum.bear_out(proof));

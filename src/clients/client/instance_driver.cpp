@@ -5,20 +5,13 @@
 #include <array>
 
 #include "client/instance_impl.h"
+#include "client/proofs.h"
 #include "crypto/batch_signer.h"
 
 namespace zef::client {
 namespace {
 
 constexpr std::size_t starts_max = 64;
-
-// The same proof without the requests before that number: they are of no use to an instance.
-Proof from_number(Proof proof, SequenceNumber first) {
-  const auto keep =
-      std::ranges::find_if(proof.earlier, [&](const Request& request) { return request.sequence_number >= first; });
-  proof.earlier.erase(proof.earlier.begin(), keep);
-  return proof;
-}
 
 }  // namespace
 
@@ -231,7 +224,8 @@ Task<Outcome<Proof>> InstanceDriver::Impl::start_proof(Uid instance) {
         proof.error().kind,
         fmt::format("there is no instance {} (yet), or no validator that knows it responds: check the ID, or try again",
                     instance.text()));
-  Proof start = from_number(std::move(*proof), SequenceNumber(number));
+  Proof start = std::move(*proof);
+  drop_requests_before(start, SequenceNumber(number));
   const Request* request = find_start(start, instance);
   if (!request || !check_start(network, *request))
     co_return failed(FailureKind::not_found,

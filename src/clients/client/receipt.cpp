@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "client/proofs.h"
 #include "codec/json.h"
 #include "protocol/epochs.h"
 #include "protocol/verification.h"
@@ -11,8 +12,6 @@
 
 namespace zef::client {
 namespace {
-
-using namespace protocol;
 
 constexpr std::string_view receipt_format_1 = "zefchain-receipt-1";
 constexpr std::string_view receipt_format_2 = "zefchain-receipt-2";
@@ -54,14 +53,6 @@ bool learn_all(const Network& network, const Bytes& epochs) {
          std::ranges::all_of(*decisions, [&](const Adoption& it) { return learn(network, it).has_value(); });
 }
 
-// Links go from a request to the one before it, so a chain may begin anywhere.
-void leave_out_before(Proof& proof, SequenceNumber at) {
-  codec::Bounded<Request, 0, proof_requests_max> needed;
-  for (Request& request : proof.earlier)
-    if (request.sequence_number >= at) needed.push_back(std::move(request));
-  proof.earlier = std::move(needed);
-}
-
 }  // namespace
 
 std::string write_receipt(const Network& network, Proof proof, SequenceNumber at) {
@@ -69,13 +60,13 @@ std::string write_receipt(const Network& network, Proof proof, SequenceNumber at
   if (epoch == 0) return write_receipt(network.id, std::move(proof), at);
   const std::vector<Adoption>& all = network.epochs->decisions();
   const std::vector<Adoption> needed(all.begin(), all.begin() + static_cast<std::ptrdiff_t>(epoch));
-  leave_out_before(proof, at);
+  drop_requests_before(proof, at);
   const LaterFile file{std::string(receipt_format_2), network.id, at, codec::encode(proof), codec::encode(needed)};
   return codec::to_json(file).dump(2) + "\n";
 }
 
 std::string write_receipt(const NetworkId& network, Proof proof, SequenceNumber at) {
-  leave_out_before(proof, at);
+  drop_requests_before(proof, at);
   return codec::to_json(File{std::string(receipt_format_1), network, at, codec::encode(proof)}).dump(2) + "\n";
 }
 
@@ -97,11 +88,7 @@ Result<CheckedReceipt> open_receipt(const Network& network, std::string_view tex
                 fmt::format("not a receipt: its proof is {}", codec::to_string(proof.error())));
   if (!file.epochs.empty() && !learn_all(network, file.epochs))
     return fail(ErrorKind::corrupt, "this receipt proves nothing: its epochs do not follow from the genesis");
-  RootCaches caches = make_caches(network.committee, 1, 1, 0);
-  VerificationBatch batch(network, caches);
-  const std::size_t index = batch.add(std::move(*proof));
-  batch.run();
-  const auto verified = batch.take_proof(index);
+  const auto verified = verify_one_proof(network, std::move(*proof));
   if (!verified)
     return fail(ErrorKind::corrupt,
                 "this receipt proves nothing: it was changed, or no quorum of the network signed it");

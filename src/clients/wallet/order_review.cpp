@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "client/groups.h"
+#include "client/proofs.h"
 #include "client/tags.h"
 #include "client/verdict.h"
 #include "protocol/effects.h"
@@ -87,14 +88,6 @@ Outcome<void> check_own_history(WalletFile& file, const Request& request, std::v
   return {};
 }
 
-bool is_certified(const Network& network, const Proof& proof) {
-  RootCaches caches = make_caches(network.committee, 1, 1, 0);
-  VerificationBatch batch(network, caches);
-  const std::size_t index = batch.add(proof);
-  batch.run();
-  return batch.take_proof(index).has_value();
-}
-
 // The terms come from the file's certificate, which must be of the lock's own epoch.
 Outcome<void> review_lock_offline(const Network& network, const DraftOrder& order, OrderReview& review) {
   const Request& request = order.request;
@@ -102,7 +95,7 @@ Outcome<void> review_lock_offline(const Network& network, const DraftOrder& orde
   if (lock == nullptr) return {};
   const Request* start = order.start ? find_start(*order.start, lock->instance) : nullptr;
   if (start == nullptr || start->epoch != request.epoch || request.epoch != network.newest().epoch ||
-      !is_certified(network, *order.start) || !index_of_lock(started_by(*start), request))
+      !verify_one_proof(network, *order.start) || !index_of_lock(started_by(*start), request))
     return failed(FailureKind::invalid,
                   "the settlement's terms cannot be verified; copy network.json.epochs from an online wallet, and pass "
                   "--network");

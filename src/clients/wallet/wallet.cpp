@@ -7,6 +7,7 @@
 
 #include "base/parallel.h"
 #include "client/groups.h"
+#include "client/proofs.h"
 #include "client/tags.h"
 #include "net/flow.h"
 #include "protocol/effects.h"
@@ -61,18 +62,6 @@ Result<AccountView> view_of(WalletFile& file, const StoredAccount& stored) {
   view.pending = std::move(unfinished->request);
   if (const auto* lock = std::get_if<LockInto>(&view.pending->operation)) view.locked_into = lock->instance;
   return view;
-}
-
-// What the sender paid to this account in that request.
-std::vector<Payment> payments_to(WalletFile& file, const Uid& recipient, const ReceivedCredit& credit) {
-  std::vector<Payment> payments;
-  const auto proof = file.find_proof(credit.sender, credit.sequence_number);
-  const Request* request = proof ? protocol::vouched_request(*proof, credit.sequence_number) : nullptr;
-  const auto* transfer = request ? std::get_if<Transfer>(&request->operation) : nullptr;
-  if (!transfer) return payments;
-  for (const Payment& payment : transfer->payments)
-    if (payment.recipient == protocol::Address(Account{recipient})) payments.push_back(payment);
-  return payments;
 }
 
 }  // namespace
@@ -203,7 +192,8 @@ Result<std::vector<HistoryEntry>> Wallet::history(const Uid& uid, std::size_t li
       entry.sequence_number = received.credit.sequence_number;
       entry.sender = received.credit.sender;
       entry.amount = received.credit.amount;
-      entry.payments = payments_to(*impl_->file, uid, received.credit);
+      if (const auto proof = find_proof(entry.sender, entry.sequence_number))
+        entry.payments = payments_of(vouched_request(*proof, entry.sequence_number), uid);
     }
   }
   return entries;
