@@ -33,16 +33,11 @@ bool is_final(const Failure& why) {
 
 // The highest balance that a quorum reported at this sequence number; 0 if fewer validators are there.
 Balance balance_of_quorum(const Committee& committee, const AccountSummary& found, SequenceNumber next) {
-  std::map<Balance, Weight, std::greater<>> weights;
+  std::map<Balance, Weight> weights;
   for (const auto& [index, state] : found.answers)
     if (const ValidatorInfo* validator = committee.find(index); validator != nullptr && state.next == next)
       weights[state.balance] += validator->weight;
-  Weight sum = 0;
-  for (const auto& [balance, weight] : weights) {
-    sum += weight;
-    if (sum >= committee.quorum()) return balance;
-  }
-  return 0;
+  return highest_reached(weights, committee.quorum()).value_or(0);
 }
 
 Outcome<void> as_outcome(const Result<void>& saved) {

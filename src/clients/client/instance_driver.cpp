@@ -34,14 +34,9 @@ std::optional<std::size_t> InstanceView::index_of(const Uid& account) const {
 
 Round InstanceView::round(const Network& network) const {
   // More than f weight: an honest validator is there.
-  std::vector<std::pair<Round, Weight>> rounds;
-  for (const auto& [index, position] : positions)
-    rounds.emplace_back(position.round, network.committee.find(index)->weight);
-  std::ranges::sort(rounds, std::greater<>{});
-  Weight sum = 0;
-  for (const auto& [round, weight] : rounds)
-    if ((sum += weight) > network.committee.faulty_max()) return round;
-  return Round(0);
+  std::map<Round, Weight> rounds;
+  for (const auto& [index, position] : positions) rounds[position.round] += network.committee.find(index)->weight;
+  return highest_reached(rounds, network.committee.faulty_max() + 1).value_or(Round(0));
 }
 
 std::optional<Proof> decided_proof(const InstanceView& view, std::size_t index) {

@@ -158,15 +158,10 @@ struct StatesQuery : Broadcast {
 // because they include money that was spent since.
 std::optional<Balance> supported_balance(const Network& network, const ReportedStates& reported, Weight needed,
                                          SequenceNumber from = SequenceNumber(0)) {
-  std::vector<std::pair<Balance, Weight>> balances;
+  std::map<Balance, Weight> balances{{0, reported.unknown_weight}};
   for (const auto& [index, state] : reported.states)
-    if (state.next >= from) balances.emplace_back(state.balance, network.committee.find(index)->weight);
-  if (reported.unknown_weight > 0) balances.emplace_back(0, reported.unknown_weight);
-  std::ranges::sort(balances, std::greater<>{});
-  Weight sum = 0;
-  for (const auto& [balance, weight] : balances)
-    if ((sum += weight) >= needed) return balance;
-  return std::nullopt;
+    if (state.next >= from) balances[state.balance] += network.committee.find(index)->weight;
+  return highest_reached(balances, needed);
 }
 
 bool same_position(const AccountState& one, const AccountState& other) {

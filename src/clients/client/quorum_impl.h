@@ -248,4 +248,13 @@ template <class Message, class Field>
 // The sequence number of the proof's last request; nothing if the proof is malformed.
 [[nodiscard]] std::optional<SequenceNumber> last_number(const Network& network, const Proof& proof);
 
+// Given the weight that reported each value: the highest value that `needed` weight reaches or exceeds, if any.
+template <class T>
+[[nodiscard]] std::optional<T> highest_reached(const std::map<T, Weight>& weights, Weight needed) {
+  Weight sum = 0;
+  for (auto it = weights.rbegin(); it != weights.rend(); ++it)
+    if ((sum += it->second) >= needed) return it->first;
+  return std::nullopt;
+}
+
 }  // namespace zef::client

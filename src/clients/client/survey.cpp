@@ -6,6 +6,7 @@
 #include <limits>
 
 #include "base/parallel.h"
+#include "client/quorum_impl.h"
 #include "client/verdict.h"
 #include "net/http_address.h"
 #include "protocol/epochs.h"
@@ -14,20 +15,6 @@ namespace zef::client {
 namespace {
 
 constexpr std::size_t roots = 16;
-
-// The most that validators of more than f weight have executed at least.
-std::uint64_t executed_by_some_honest(const Network& network, const std::vector<ValidatorStatus>& statuses) {
-  std::vector<std::pair<std::uint64_t, Weight>> all;
-  for (std::size_t i = 0; i < statuses.size(); ++i)
-    if (statuses[i].totals)
-      all.emplace_back(statuses[i].totals->executed,
-                       network.committee.find(ValidatorIndex(static_cast<std::uint16_t>(i)))->weight);
-  std::ranges::sort(all, std::greater<>{});
-  Weight weight = 0;
-  for (const auto& [executed, its] : all)
-    if ((weight += its) > network.committee.faulty_max()) return executed;
-  return 0;
-}
 
 }  // namespace
 
@@ -134,7 +121,10 @@ Task<CommitteeStatus> Survey::look(Duration time_max, SurveyEconomy economy) {
   co_await in_parallel(executor_, validators_.size(), validators_.size(),
                        [&](std::size_t i) { return ask(i, time_max, economy, all.validators[i]); });
   co_await ask_hosted_again(time_max, economy, all.validators);
-  const std::uint64_t executed = executed_by_some_honest(network_, all.validators);
+  std::map<std::uint64_t, Weight> counts;
+  for (std::size_t i = 0; i < validators_.size(); ++i)
+    if (const auto& totals = all.validators[i].totals) counts[totals->executed] += validators_[i]->weight();
+  const std::uint64_t executed = highest_reached(counts, network_.committee.faulty_max() + 1).value_or(0);
   for (std::size_t i = 0; i < all.validators.size(); ++i) {
     ValidatorStatus& status = all.validators[i];
     memories_[i].failed = !status.votes();
