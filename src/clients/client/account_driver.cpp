@@ -18,7 +18,6 @@ ChainState genesis_chain(const Genesis& genesis, const Network& network, std::ui
           .next = SequenceNumber(0),
           .head = head,
           .balance = static_cast<Balance>(account.balance.value()),
-          .closed = false,
           .synced = synced};
 }
 

@@ -223,25 +223,24 @@ Task<Outcome<AccountSummary>> AccountDriver::adopt_network() {
 Task<Outcome<AccountSummary>> AccountDriver::adopt(AccountSummary found) {
   offered_.reset();
   if (!pending_ && has_votes(found)) note_other_signer();
-  const AccountSummary* summary = &found;
   ChainState chain = chain_;
-  chain.balance = summary->proven_balance;
-  const bool ahead = summary->next > chain.next;
+  chain.balance = found.proven_balance;
+  const bool ahead = found.next > chain.next;
   if (ahead || !chain.synced) co_await quorum_.learn_epochs();  // another copy may have used a newer epoch
   // Credits may reach an account before its opening does. Until then, validators do not know its head.
-  const bool opened = summary->owner.has_value() || summary->closed;
-  if (ahead || (opened && summary->next == chain.next && !pending_)) {
-    chain.next = summary->next;
-    chain.head = summary->head;
-    chain.closed = summary->closed;
-    if (summary->owner) chain.owner = *summary->owner;
-  } else if (summary->next < chain.next || !opened) {
+  const bool opened = found.owner.has_value() || found.closed;
+  if (ahead || (opened && found.next == chain.next && !pending_)) {
+    chain.next = found.next;
+    chain.head = found.head;
+    chain.closed = found.closed;
+    if (found.owner) chain.owner = *found.owner;
+  } else if (found.next < chain.next || !opened) {
     // Lagging validators still report money that was spent. Keep the local balance, unless they lack only the pending
     // request.
-    const bool one_behind = proof_ && summary->next == pending_->request.sequence_number;
+    const bool one_behind = proof_ && found.next == pending_->request.sequence_number;
     chain.balance = one_behind ? chain.balance - cost_of(quorum_.network(), pending_->request) : chain_.balance;
   }
-  if (!pending_ && summary->pending && summary->next == chain.next)
+  if (!pending_ && found.pending && found.next == chain.next)
     co_return failed(FailureKind::other_pending,
                      fmt::format("account {} has an unfinished operation that this wallet did not sign (a copy of the "
                                  "wallet, or an older backup?): finish it in the wallet that started it",

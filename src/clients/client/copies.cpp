@@ -229,8 +229,7 @@ Task<Outcome<void>> AccountDriver::complete_abandoned(AccountSummary found) {
     for (const RequestOrder& order : orders) {
       auto certificate = co_await quorum_.claim_and_submit(order, mode);
       if (!certificate && certificate.error().kind == FailureKind::out_of_date) co_return Outcome<void>{};
-      if (!certificate) continue;
-      co_return co_await execute_other(order.request, std::move(*certificate));
+      if (certificate) co_return co_await execute_other(order.request, std::move(*certificate));
     }
   if (!is_votable) co_return Outcome<void>{};
   co_return failed(

@@ -31,8 +31,7 @@ bool is_well_formed(const Standing& standing) {
 
 // The standings without those that claim too much. If a quorum has neither executed nor voted for a sequence number, no
 // certificate exists for it. Searching for one would let the member that claims it delay the account by not responding.
-std::map<ValidatorIndex, SignedStanding> unrefuted(const Committee& committee,
-                                                   std::map<ValidatorIndex, SignedStanding> standings) {
+Standings unrefuted(const Committee& committee, Standings standings) {
   std::map<SequenceNumber, Weight> unused_from;
   for (const auto& [index, signed_standing] : standings)
     if (const Standing& standing = signed_standing.standing; standing.pending.empty())
@@ -217,8 +216,7 @@ Task<bool> QuorumDriver::Impl::is_undecided(std::shared_ptr<StandingsQuery> quer
   co_return true;
 }
 
-Task<CatchUpResult> QuorumDriver::Impl::show_standings(ValidatorConnection& validator, Uid account,
-                                                       std::map<ValidatorIndex, SignedStanding> by_member,
+Task<CatchUpResult> QuorumDriver::Impl::show_standings(ValidatorConnection& validator, Uid account, Standings by_member,
                                                        MonotonicTime deadline) {
   ShowStandings shown{.account = account, .standings = {}};
   SequenceNumber highest;
@@ -240,8 +238,7 @@ Task<CatchUpResult> QuorumDriver::Impl::show_standings(ValidatorConnection& vali
       co_await pause(delays.take(rng), deadline);
       continue;
     }
-    const bool lags = holds_any<MissingOperations, InactiveAccount>(*refusal);
-    if (!lags) co_return CatchUpResult::impossible;
+    if (!holds_any<MissingOperations, InactiveAccount>(*refusal)) co_return CatchUpResult::impossible;
     const CatchUpResult caught_up = co_await catch_up_account(validator, account, highest, deadline);
     if (is_behind(caught_up)) co_return caught_up;
   }

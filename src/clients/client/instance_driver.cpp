@@ -61,13 +61,7 @@ InstanceDriver::Impl::Impl(QuorumDriver& quorum_in)
       caches{crypto::RootCache(quorum_in.options().root_cache_entries), crypto::RootCache(4)} {}
 
 InstanceView InstanceDriver::Impl::empty_view(const Uid& instance, const Proof& start) const {
-  InstanceView view{.instance = instance,
-                    .start = start,
-                    .terms = started_by(*find_start(start, instance)),
-                    .locks = {},
-                    .precommit = std::nullopt,
-                    .decided = std::nullopt,
-                    .positions = {}};
+  InstanceView view{.instance = instance, .start = start, .terms = started_by(*find_start(start, instance))};
   view.locks.resize(view.terms.accounts.size());
   return view;
 }

@@ -116,7 +116,6 @@ Task<Outcome<InstanceView>> InstanceDriver::Impl::drive(Uid instance, std::vecto
                                              .desired = desired,
                                              .deadline = executor.now() + time,
                                              .grace = quorum.options().straggler_time,
-                                             .answered = 0,
                                              .missing = "no quorum of validators responded",
                                              .ends = ends});
   absorb_locks(drive->view, locks);
@@ -167,8 +166,7 @@ Task<Outcome<InstanceView>> InstanceDriver::Impl::end(Uid instance, const crypto
     }
   const Proposal proposal{network.epoch, instance, Round(0), Aborted{}};
   const MonotonicTime deadline = executor.now() + time;
-  const EndInstance message{
-      .proposal = proposal, .member = member.public_key(), .signature = sign(member, proposal), .start = {}};
+  const EndInstance message{.proposal = proposal, .member = member.public_key(), .signature = sign(member, proposal)};
   std::shared_ptr<Asking> asking;
   for (;; co_await sleep_for(executor, poll)) {
     asking = ask_all(message, view->start, Value{PreCommit{network.epoch, proposal, {}}}, deadline);
@@ -180,12 +178,9 @@ Task<Outcome<InstanceView>> InstanceDriver::Impl::end(Uid instance, const crypto
     co_return failed(FailureKind::unavailable,
                      fmt::format("no quorum voted to end instance {} (last: {})", instance.text(), asking->last_error));
   const auto drive = std::make_shared<Drive>(Drive{.view = std::move(*view),
-                                                   .delegates = {},
                                                    .desired = DesiredDecision::abort,
                                                    .deadline = deadline,
-                                                   .grace = quorum.options().straggler_time,
-                                                   .answered = 0,
-                                                   .missing = {}});
+                                                   .grace = quorum.options().straggler_time});
   drive->view.precommit = certificate_of(*asking);
   drive->view.positions.clear();
   if (!co_await try_commit(drive)) co_return failed(FailureKind::unavailable, drive->missing);
@@ -285,12 +280,8 @@ Task<bool> InstanceDriver::Impl::propose(std::shared_ptr<Drive> drive, Round rou
   const InstanceView& view = drive->view;
   const bool confirms = std::holds_alternative<Confirmed>(decision);
   const Proposal proposal{network.epoch, view.instance, round, decision};
-  SubmitProposal message{.proposal = proposal,
-                         .delegate = proposer.key->public_key(),
-                         .signature = sign(*proposer.key, proposal),
-                         .locks = {},
-                         .carried = std::nullopt,
-                         .start = std::nullopt};
+  SubmitProposal message{
+      .proposal = proposal, .delegate = proposer.key->public_key(), .signature = sign(*proposer.key, proposal)};
   PreCommit value{network.epoch, proposal, {}};
   std::vector<const Request*> requests;
   for (std::size_t index = 0; index < view.locks.size(); ++index) {
@@ -323,8 +314,7 @@ Task<Duration> InstanceDriver::Impl::end_round(std::shared_ptr<Drive> drive, Rou
                                    .round = round,
                                    .delegate = delegate.key->public_key(),
                                    .signature = sign(*delegate.key, asked),
-                                   .lock = *view.locks[*view.index_of(delegate.account)],
-                                   .start = std::nullopt},
+                                   .lock = *view.locks[*view.index_of(delegate.account)]},
                         view.start, Value{Timeout{network.epoch, view.instance, round}},
                         executor.now() + quorum.options().query_time_max);
   co_await gather(asking, quorum.options().straggler_time);

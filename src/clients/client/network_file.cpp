@@ -12,8 +12,6 @@
 namespace zef::client {
 namespace {
 
-std::string errno_text() { return std::strerror(errno); }
-
 Result<void> check(const NetworkFile& file, const protocol::Network& network) {
   if (file.network != network.id)
     return fail(ErrorKind::refused, fmt::format("network.json belongs to network {}, but the genesis file defines {}: "
@@ -68,7 +66,7 @@ Result<NetworkFile> read_network_file(const std::filesystem::path& path, const p
   std::string text(size, '\0');
   std::ifstream in(path, std::ios::binary);
   if (!in.read(text.data(), static_cast<std::streamsize>(size)))
-    return fail(ErrorKind::io, fmt::format("cannot read {}: {}", path.string(), errno_text()));
+    return fail(ErrorKind::io, fmt::format("cannot read {}: {}", path.string(), std::strerror(errno)));
   auto file = parse_network_file(text, network);
   if (!file) return fail(file.error().kind, fmt::format("{} ({})", file.error().message, path.string()));
   return file;

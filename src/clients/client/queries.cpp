@@ -280,16 +280,15 @@ Task<Outcome<AccountSummary>> QuorumDriver::Impl::query_account(Uid account) {
                      fmt::format("validators do not agree about account {} yet; try again", account.text()));
   }
   const Balance proven = *supported_balance(network, reported, more_than_f, state->next);
-  AccountSummary summary{.account = account,
-                         .owner = state->owner,
-                         .next = state->next,
-                         .head = state->head,
-                         .closed = state->closed,
-                         .balance = std::min(*balance, proven),
-                         .proven_balance = proven,
-                         .pending = backed_pending(network, reported, state->next),
-                         .answers = reported.states};
-  co_return summary;
+  co_return AccountSummary{.account = account,
+                           .owner = state->owner,
+                           .next = state->next,
+                           .head = state->head,
+                           .closed = state->closed,
+                           .balance = std::min(*balance, proven),
+                           .proven_balance = proven,
+                           .pending = backed_pending(network, reported, state->next),
+                           .answers = reported.states};
 }
 
 }  // namespace zef::client

@@ -58,8 +58,9 @@ bool is_earlier_lock(const RequestOrder& order, const Network& network) {
 
 // What failed with a committee is tried again with the next one, if there is one by then. A read overlaps the first query
 // for epochs, and is repeated if that finds one or had to outlast a cold start.
-template <class Now, class Ask>
-auto with_newest(Now now, Ask ask, bool only_reads = false) -> decltype(ask(now())) {
+template <class Ask>
+auto with_newest(QuorumDriver::Impl& driver, bool pinned, Ask ask, bool only_reads = false) -> decltype(ask(driver)) {
+  const auto now = [&]() -> QuorumDriver::Impl& { return pinned ? driver : driver.newest(); };
   for (;;) {
     now().start_first_look();
     if (!only_reads && !now().first_look->is_set()) co_await now().learn_at_first();
@@ -83,7 +84,7 @@ Task<BatchSignature> QuorumDriver::sign(const crypto::SigningKey& key, const Req
 Task<Outcome<Certificate>> QuorumDriver::submit(RequestOrder order) {
   if (!pinned_ && is_earlier_lock(order, network()))
     if (auto lock = co_await in(order.request.epoch).impl_->submit(order)) co_return lock;
-  co_return co_await with_newest([this]() -> Impl& { return now(); }, [&](Impl& it) { return it.submit(order); });
+  co_return co_await with_newest(*impl_, pinned_, [&](Impl& it) { return it.submit(order); });
 }
 Task<bool> QuorumDriver::claim(RequestOrder order, bool insist) {
   co_await now().learn_at_first();
@@ -93,12 +94,10 @@ Task<Outcome<Certificate>> QuorumDriver::claim_and_submit(RequestOrder order, Cl
   co_await now().learn_at_first();
   if (!pinned_ && is_earlier_lock(order, network()))
     if (auto lock = co_await in(order.request.epoch).impl_->claim_and_submit(order, mode)) co_return lock;
-  co_return co_await with_newest([this]() -> Impl& { return now(); },
-                                 [&](Impl& it) { return it.claim_and_submit(order, mode); });
+  co_return co_await with_newest(*impl_, pinned_, [&](Impl& it) { return it.claim_and_submit(order, mode); });
 }
 Task<Outcome<void>> QuorumDriver::await_funds(Uid account, SequenceNumber next, Balance needed) {
-  co_return co_await with_newest([this]() -> Impl& { return now(); },
-                                 [&](Impl& it) { return it.await_funds(account, next, needed); });
+  co_return co_await with_newest(*impl_, pinned_, [&](Impl& it) { return it.await_funds(account, next, needed); });
 }
 Task<std::optional<Request>> QuorumDriver::find_pending(RequestOrder query) {
   // Validators report a request from an earlier epoch only after the account has migrated.
@@ -106,9 +105,9 @@ Task<std::optional<Request>> QuorumDriver::find_pending(RequestOrder query) {
   co_return co_await now().find_pending(std::move(query));
 }
 Task<Outcome<ExecutionSummary>> QuorumDriver::execute(Proof proof) {
-  return with_newest(
-      [this]() -> Impl& { return now(); },
-      [shared = std::make_shared<const Proof>(std::move(proof))](Impl& it) { return it.execute(shared); });
+  return with_newest(*impl_, pinned_, [shared = std::make_shared<const Proof>(std::move(proof))](Impl& it) {
+    return it.execute(shared);
+  });
 }
 Task<Outcome<ExecutionSummary>> QuorumDriver::execute(Certificate certificate) {
   const Request* request = request_in(certificate.value);
@@ -117,17 +116,16 @@ Task<Outcome<ExecutionSummary>> QuorumDriver::execute(Certificate certificate) {
   return execute(Proof{std::move(account), {}, std::move(certificate), std::nullopt});
 }
 Task<Outcome<AccountSummary>> QuorumDriver::query_account(Uid account) {
-  co_return co_await with_newest([this]() -> Impl& { return now(); },
-                                 [&](Impl& it) { return it.query_account(account); },
-                                 /*only_reads=*/!mutant("reads_in_sequence"));
+  co_return co_await with_newest(
+      *impl_, pinned_, [&](Impl& it) { return it.query_account(account); },
+      /*only_reads=*/!mutant("reads_in_sequence"));
 }
 Task<Outcome<std::vector<Proof>>> QuorumDriver::fetch_executed(Uid account, SequenceNumber from, SequenceNumber to) {
   co_await now().learn_at_first();
   co_return co_await now().fetch_executed(std::move(account), from, to);
 }
 Task<Outcome<Proof>> QuorumDriver::fetch_proof(Uid account, SequenceNumber at) {
-  co_return co_await with_newest([this]() -> Impl& { return now(); },
-                                 [&](Impl& it) { return it.fetch_proof(account, at); });
+  co_return co_await with_newest(*impl_, pinned_, [&](Impl& it) { return it.fetch_proof(account, at); });
 }
 Task<Outcome<CertifiedCredit>> QuorumDriver::certify_credit(Uid recipient, ReceivedCredit credit) {
   co_await now().learn_at_first();
@@ -167,8 +165,7 @@ Task<std::vector<Refusal>> QuorumDriver::holds_on(Uid account) { return now().ho
 Task<Outcome<bool>> QuorumDriver::finish_bound(Uid account) { return now().finish_bound(std::move(account)); }
 Task<Outcome<Testimonies>> QuorumDriver::gather_testimonies(Proof proof, Epoch from) {
   const auto shared = std::make_shared<const Proof>(std::move(proof));
-  co_return co_await with_newest([this]() -> Impl& { return now(); },
-                                 [&](Impl& it) { return it.gather_testimonies(shared, from); });
+  co_return co_await with_newest(*impl_, pinned_, [&](Impl& it) { return it.gather_testimonies(shared, from); });
 }
 Task<Outcome<void>> QuorumDriver::bear_out(Proof proof) { return now().bear_out(std::move(proof)); }
 Task<bool> QuorumDriver::catch_up_validator(ValidatorConnection& validator, Uid account, SequenceNumber up_to) {

@@ -9,10 +9,6 @@
 namespace zef::client {
 namespace {
 
-std::shared_ptr<const Bytes> encode_query(const Query& query) {
-  return std::make_shared<const Bytes>(codec::encode(query));
-}
-
 // The server refuses the connection itself with an Answer under request id 0.
 Error explain_refusal(ByteView body) {
   const auto answer = codec::decode<Answer>(body);
@@ -46,7 +42,7 @@ ValidatorConnection::ValidatorConnection(Executor& executor, net::Transport& tra
 }
 
 Task<Result<Answer>> ValidatorConnection::ask(Query query, Duration timeout, Retries retries) {
-  co_return co_await ask_with_retries(encode_query(query), timeout, std::move(retries));
+  return ask_with_retries(std::make_shared<const Bytes>(codec::encode(query)), timeout, std::move(retries));
 }
 
 Task<Result<Answer>> ValidatorConnection::ask_with_retries(std::shared_ptr<const Bytes> query, Duration timeout,
@@ -135,32 +131,29 @@ Task<Asked<AccountState>> ValidatorConnection::execute(std::shared_ptr<const Byt
 }
 
 Task<Asked<AccountState>> ValidatorConnection::account(Uid account, Nonce nonce, Duration timeout, Retries retries) {
-  auto query = encode_query(QueryAccount{account, nonce});
   co_return check_state(
-      read_state(co_await ask_with_retries(std::move(query), timeout, std::move(retries)), account, nonce));
+      read_state(co_await ask(QueryAccount{account, nonce}, timeout, std::move(retries)), account, nonce));
 }
 
 Task<Asked<ExecutedPage>> ValidatorConnection::executed(Uid account, SequenceNumber from, std::uint32_t limit,
                                                         Duration timeout) {
-  auto query = encode_query(QueryExecuted{std::move(account), from, limit});
-  co_return expect<ExecutedPage>(co_await ask_with_retries(std::move(query), timeout));
+  co_return expect<ExecutedPage>(co_await ask(QueryExecuted{std::move(account), from, limit}, timeout));
 }
 
 Task<Asked<ReceivedPage>> ValidatorConnection::received(Uid account, std::uint64_t from, std::uint32_t limit,
                                                         Duration timeout) {
-  auto query = encode_query(QueryReceived{std::move(account), from, limit});
-  auto page = expect<ReceivedPage>(co_await ask_with_retries(std::move(query), timeout));
+  auto page = expect<ReceivedPage>(co_await ask(QueryReceived{std::move(account), from, limit}, timeout));
   if (page && (page->next != from + page->credits.size() || (!page->credits.empty() && page->next > page->total)))
     co_return misbehaved(&ConnectionCounters::unexpected, "returned a page with an invalid end");
   co_return page;
 }
 
 Task<Asked<NetworkInfo>> ValidatorConnection::network_info(Duration timeout) {
-  co_return expect<NetworkInfo>(co_await ask_with_retries(encode_query(QueryNetwork{}), timeout));
+  co_return expect<NetworkInfo>(co_await ask(QueryNetwork{}, timeout));
 }
 
 Task<Asked<Totals>> ValidatorConnection::totals(Duration timeout) {
-  co_return expect<Totals>(co_await ask_with_retries(encode_query(QueryTotals{}), timeout));
+  co_return expect<Totals>(co_await ask(QueryTotals{}, timeout));
 }
 
 }  // namespace zef::client

@@ -51,12 +51,9 @@ Failure as_undecided(Failure why) {
 }
 
 void Verdict::add(Weight weight, const Refusal& refusal) {
-  for (Reason& reason : reasons_)
-    if (same_reason(reason.refusal, refusal)) {
-      reason.weight += weight;
-      return;
-    }
-  reasons_.push_back({refusal, weight});
+  const auto same = std::ranges::find_if(reasons_, [&](const Reason& it) { return same_reason(it.refusal, refusal); });
+  if (same == reasons_.end()) return reasons_.push_back({refusal, weight});
+  same->weight += weight;
 }
 
 std::optional<Failure> Verdict::decided() const {
