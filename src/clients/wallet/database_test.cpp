@@ -5,6 +5,7 @@
 #include <fstream>
 
 #include "base/testing/temp_directory.h"
+#include "wallet/sql.h"
 
 namespace zef::wallet {
 namespace {
@@ -34,6 +35,18 @@ TEST_F(Databases, take_values_in_the_order_of_the_question_marks) {
   const auto missing = database_->first("SELECT name FROM things WHERE number = ?", read, std::int64_t{8});
   ASSERT_TRUE(missing);
   EXPECT_EQ(*missing, std::nullopt);
+}
+
+TEST_F(Databases, keep_only_transactions_that_succeed) {
+  for (const bool succeeds : {false, true}) {
+    const auto done = in_transaction(*database_, [&]() -> Result<void> {
+      ZEF_TRY(database_->run("INSERT INTO things (name) VALUES ('one')"));
+      return succeeds ? Result<void>() : fail(ErrorKind::refused, "no");
+    });
+    EXPECT_EQ(done.has_value(), succeeds);
+    EXPECT_FALSE(database_->in_transaction());
+    EXPECT_EQ(has_row(*database_, "SELECT 1 FROM things WHERE name = ?", "one").value(), succeeds);
+  }
 }
 
 TEST_F(Databases, give_all_rows_in_their_order) {

@@ -4,6 +4,7 @@
 
 #include "client/tags.h"
 #include "codec/json.h"
+#include "wallet/sql.h"
 #include "wallet/wallet_rows.h"
 
 namespace zef::wallet {
@@ -111,33 +112,23 @@ void WalletFile::commit() {
   auto queued = std::exchange(queued_, {});
   std::vector<Result<void>> results;
   results.reserve(queued.size());
-  auto whole = database_->run("BEGIN IMMEDIATE");
-  if (whole) {
+  const auto whole = write_now([&]() -> Result<void> {
     for (Queued& one : queued) {
       auto result = database_->run("SAVEPOINT one");
       if (result) result = one.change();
-      if (!database_->in_transaction()) {  // nothing of this turn was kept
-        whole = result ? fail(ErrorKind::io, "a transaction on the wallet file was rolled back") : result;
-        break;
-      }
+      if (!database_->in_transaction())  // SQLite has rolled back all queued changes
+        return result ? fail(ErrorKind::io, "a transaction on the wallet file was rolled back") : result;
       if (!result) static_cast<void>(database_->run("ROLLBACK TO one"));
       static_cast<void>(database_->run("RELEASE one"));
       results.push_back(std::move(result));
     }
-    if (whole) whole = database_->run("COMMIT");
-    if (database_->in_transaction()) static_cast<void>(database_->run("ROLLBACK"));
-  }
+    return {};
+  });
   const auto self = self_;  // a resumed task may destroy the wallet
   for (std::size_t i = 0; i < queued.size() && *self; ++i) queued[i].done(whole ? std::move(results[i]) : whole);
 }
 
-Result<void> WalletFile::write_now(Change change) {
-  ZEF_TRY(database_->run("BEGIN IMMEDIATE"));
-  auto result = change();
-  if (result) result = database_->run("COMMIT");
-  if (database_->in_transaction()) static_cast<void>(database_->run("ROLLBACK"));
-  return result;
-}
+Result<void> WalletFile::write_now(Change change) { return in_transaction(*database_, std::move(change)); }
 
 Task<Result<void>> WalletFile::save_order(RequestOrder order) {
   ZEF_CO_TRY(check_order(order.request));
@@ -400,10 +391,8 @@ Result<std::vector<StoredEvent>> WalletFile::events(const Uid& uid, std::size_t 
 }
 
 Result<bool> WalletFile::has_credit(const Uid& uid, const ReceivedCredit& credit) {
-  ZEF_TRY_ASSIGN(const auto& found,
-                 database_->first("SELECT 1 FROM received WHERE uid = ? AND sender = ? AND number = ?", read_integer,
-                                  uid.text(), credit.sender.text(), credit.sequence_number.value()));
-  return found.has_value();
+  return has_row(*database_, "SELECT 1 FROM received WHERE uid = ? AND sender = ? AND number = ?", uid.text(),
+                 credit.sender.text(), credit.sequence_number.value());
 }
 
 Result<std::uint64_t> WalletFile::cursor(const Uid& uid, ValidatorIndex validator) {

@@ -101,8 +101,7 @@ Result<std::vector<StoredInstance>> WalletFile::instances() {
       database_->all(fmt::format("SELECT {} FROM instances ORDER BY at_ms DESC, rowid DESC", columns), read_instance);
   if (!instances) return instances;
   for (StoredInstance& one : *instances) {
-    ZEF_TRY_ASSIGN(auto& locks, locks_of(one.instance));
-    one.locks = std::move(locks);
+    ZEF_TRY_ASSIGN(one.locks, locks_of(one.instance));
   }
   return instances;
 }
@@ -111,8 +110,7 @@ Result<std::optional<StoredInstance>> WalletFile::instance(const Uid& uid) {
   auto stored =
       database_->first(fmt::format("SELECT {} FROM instances WHERE instance = ?", columns), read_instance, uid.text());
   if (!stored || !*stored) return stored;
-  ZEF_TRY_ASSIGN(auto& locks, locks_of(uid));
-  (*stored)->locks = std::move(locks);
+  ZEF_TRY_ASSIGN((*stored)->locks, locks_of(uid));
   return stored;
 }
 

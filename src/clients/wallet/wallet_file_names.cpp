@@ -1,6 +1,7 @@
 // Names that people give in the wallet's file: to accounts of others, and to payments that are to happen once.
 #include "client/tags.h"
 #include "codec/json.h"
+#include "wallet/sql.h"
 #include "wallet/wallet_file.h"
 #include "wallet/wallet_rows.h"
 
@@ -31,10 +32,8 @@ Result<std::optional<ReferencedRequest>> WalletFile::referenced(const std::strin
 }
 
 Result<bool> WalletFile::has_reference(const Request& request) {
-  ZEF_TRY_ASSIGN(const auto& found,
-                 database_->first("SELECT 1 FROM payment_references WHERE uid = ? AND number = ?", read_integer,
-                                  request.account.text(), request.sequence_number.value()));
-  return found.has_value();
+  return has_row(*database_, "SELECT 1 FROM payment_references WHERE uid = ? AND number = ?", request.account.text(),
+                 request.sequence_number.value());
 }
 
 // An earlier release indexes only the last tag of a transfer that it fetches, and may have used the file at any time.

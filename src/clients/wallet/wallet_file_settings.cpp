@@ -1,12 +1,12 @@
 // The optional tables of a wallet's file, and the named values in one of them. Earlier releases ignore these tables.
+#include "wallet/sql.h"
 #include "wallet/wallet_file.h"
 #include "wallet/wallet_rows.h"
 
 namespace zef::wallet {
 
 Result<bool> has_table(Database& database, std::string_view name) {
-  ZEF_TRY_ASSIGN(const auto& found, database.first("SELECT 1 FROM sqlite_master WHERE name = ?", read_integer, name));
-  return found.has_value();
+  return has_row(database, "SELECT 1 FROM sqlite_master WHERE name = ?", name);
 }
 
 Result<void> add_optional_tables(Database& database) {

@@ -96,8 +96,9 @@ Result<std::unique_ptr<ShopFile>> ShopFile::open(const std::filesystem::path& pa
   ZEF_TRY(database->run("PRAGMA journal_mode = TRUNCATE; PRAGMA synchronous = FULL; PRAGMA trusted_schema = OFF"));
   std::unique_ptr<ShopFile> file(new ShopFile(std::move(database), network));
   if (version < format_version)
-    ZEF_TRY(file->in_transaction([&] { return is_new ? file->create_tables() : file->migrate_format_1(); }));
-  ZEF_TRY(file->in_transaction([&] { return file->add_optional_parts(); }));
+    ZEF_TRY(
+        in_transaction(*file->database_, [&] { return is_new ? file->create_tables() : file->migrate_format_1(); }));
+  ZEF_TRY(in_transaction(*file->database_, [&] { return file->add_optional_parts(); }));
   return file;
 }
 
@@ -127,14 +128,6 @@ Result<void> ShopFile::migrate_format_1() {
   };
   ZEF_TRY(database_->all("SELECT reference, account, amount, paid FROM invoices_1", copy));
   return database_->run(rows_of_format_1);
-}
-
-Result<void> ShopFile::in_transaction(const std::function<Result<void>()>& change) {
-  ZEF_TRY(database_->run("BEGIN IMMEDIATE"));
-  auto result = change();
-  if (result) result = database_->run("COMMIT");
-  if (database_->in_transaction()) static_cast<void>(database_->run("ROLLBACK"));
-  return result;
 }
 
 Result<std::string> ShopFile::setting(std::string_view name) {

@@ -178,7 +178,9 @@ class ShopFile {
 
   // ---- refunds, as found in an account's operations
   // The sequence number below which all refunds have been added.
-  [[nodiscard]] Result<std::uint64_t> refunds_read_until(const protocol::Uid& account);
+  [[nodiscard]] Result<std::uint64_t> refunds_read_until(const protocol::Uid& account) {
+    return number_setting("refunds " + account.text());
+  }
   [[nodiscard]] Result<void> add_refunds(const protocol::Uid& account, const std::vector<Refund>& refunds,
                                          std::uint64_t read_until);
   // Newest first, and only as far as they pay back the invoice's payments.
@@ -198,7 +200,6 @@ class ShopFile {
  private:
   ShopFile(std::unique_ptr<wallet::Database> database, const protocol::NetworkId& network)
       : database_(std::move(database)), network_(network) {}
-  Result<void> in_transaction(const std::function<Result<void>()>& change);
   Result<void> create_tables();
   Result<void> migrate_format_1();
   Result<void> add_optional_parts();
@@ -211,7 +212,8 @@ class ShopFile {
   // Counts a payment whose row names the invoice, and returns whether that settled it.
   Result<bool> receive(Invoice& invoice, protocol::Amount payment, WallTime now);
   Result<std::vector<Refund>> refunds_with(const std::string& account, const std::string& memo);  // oldest first
-  Result<std::uint64_t> refund_watermark(const std::string& account);
+  Result<std::uint64_t> number_setting(std::string_view name);                                    // 0: never set
+  Result<std::uint64_t> refund_watermark(const std::string& account) { return number_setting("watermark " + account); }
   Result<std::vector<Refund>> counted_refunds(const std::string& account, const std::string& memo);
   Result<protocol::Balance> uncounted_since(const IncomingPayment& payment, const std::string& memo);
   Result<std::vector<std::string>> unexplained_refunds(const IncomingPayment& payment);

@@ -42,9 +42,7 @@ Result<Delivery> delivery_of(const Statement& row) {
 }  // namespace
 
 Result<bool> ShopFile::has_event(std::string_view type, const std::string& subject) {
-  ZEF_TRY_ASSIGN(const auto& found,
-                 database_->first("SELECT id FROM events WHERE type = ? AND subject = ?", first_number, type, subject));
-  return found.has_value();
+  return has_row(*database_, "SELECT id FROM events WHERE type = ? AND subject = ?", type, subject);
 }
 
 Result<void> ShopFile::add_event(std::string_view type, const std::string& subject, Json data, WallTime now) {
@@ -74,9 +72,7 @@ Result<std::vector<ShopEvent>> ShopFile::events(std::uint64_t after, std::uint64
 // A reader may also subtract 1 from an id, to read that event again.
 Result<bool> ShopFile::knows_cursor(std::uint64_t after) {
   if (after == 0 || after > Paging::start) return after == 0;
-  ZEF_TRY_ASSIGN(const auto& found,
-                 database_->first("SELECT id FROM events WHERE id IN (?, ?)", first_number, after, after + 1));
-  return found.has_value();
+  return has_row(*database_, "SELECT id FROM events WHERE id IN (?, ?)", after, after + 1);
 }
 
 Result<std::vector<std::string>> ShopFile::accounts_with_pending() {

@@ -47,7 +47,7 @@ Json withheld_data(const client::Arrival& arrival) {
 
 Result<void> ShopFile::add(const std::vector<client::Arrival>& arrivals, const std::string& state, WallTime now,
                            const Clearances& clearances) {
-  return in_transaction([&]() -> Result<void> {
+  return in_transaction(*database_, [&]() -> Result<void> {
     for (const auto& [account, clearance] : clearances)
       if (clearance == Clearance::cleared) ZEF_TRY(release_held(account, now));
     for (const client::Arrival& arrival : arrivals) {

@@ -159,7 +159,7 @@ Result<void> ShopFile::save(const Invoice& invoice) {
 
 Result<Invoice> ShopFile::add_invoice(const Invoice& wanted, bool count_earlier, WallTime now) {
   Invoice stored;
-  ZEF_TRY(in_transaction([&]() -> Result<void> {
+  ZEF_TRY(in_transaction(*database_, [&]() -> Result<void> {
     ZEF_TRY(database_->run(
         "INSERT INTO invoices(reference, folded, account, amount, paid, status, description, created_at, expires_at,"
         " return_url) VALUES(?,?,?,?,'0','open',?,?,?,?) ON CONFLICT DO NOTHING",
@@ -179,7 +179,7 @@ Result<Invoice> ShopFile::add_invoice(const Invoice& wanted, bool count_earlier,
 Result<Invoice> ShopFile::change_invoice(const std::string& reference,
                                          const std::function<Result<void>(Invoice&)>& change) {
   ZEF_TRY_ASSIGN(Invoice changed, invoice(reference));
-  ZEF_TRY(in_transaction([&]() -> Result<void> {
+  ZEF_TRY(in_transaction(*database_, [&]() -> Result<void> {
     ZEF_TRY(change(changed));
     return save(changed);
   }));
@@ -239,7 +239,7 @@ Result<void> ShopFile::expire(WallTime read_until, WallTime now) {
                                  select_invoices),
                      std::bind_front(&ShopFile::invoice_of, this), unix_seconds(read_until), expiries_at_once));
   if (overdue.empty()) return {};
-  return in_transaction([&]() -> Result<void> {
+  return in_transaction(*database_, [&]() -> Result<void> {
     for (Invoice& it : overdue) {
       it.status = InvoiceStatus::expired;
       ZEF_TRY(save(it));

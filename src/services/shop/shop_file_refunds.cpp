@@ -14,14 +14,14 @@ namespace zef::shop {
 
 using wallet::Statement;
 
-Result<std::uint64_t> ShopFile::refunds_read_until(const protocol::Uid& account) {
-  ZEF_TRY_ASSIGN(const auto& text, setting("refunds " + account.text()));
+Result<std::uint64_t> ShopFile::number_setting(std::string_view name) {
+  ZEF_TRY_ASSIGN(const auto& text, setting(name));
   return static_cast<std::uint64_t>(codec::parse_decimal(text).value_or(0));
 }
 
 Result<void> ShopFile::add_refunds(const protocol::Uid& account, const std::vector<Refund>& refunds,
                                    std::uint64_t read_until) {
-  return in_transaction([&]() -> Result<void> {
+  return in_transaction(*database_, [&]() -> Result<void> {
     for (const Refund& refund : refunds)
       ZEF_TRY(database_->run("INSERT OR IGNORE INTO refunds VALUES(?,?,?,?,?,?)", account.text(), refund.memo,
                              refund.sequence_number, refund.index, refund.recipient,
@@ -42,13 +42,8 @@ Result<ShopFile::Positions> ShopFile::refund_positions() {
   return Positions(rows.begin(), rows.end());
 }
 
-Result<std::uint64_t> ShopFile::refund_watermark(const std::string& account) {
-  ZEF_TRY_ASSIGN(const auto& text, setting("watermark " + account));
-  return static_cast<std::uint64_t>(codec::parse_decimal(text).value_or(0));
-}
-
 Result<void> ShopFile::raise_refund_watermarks(const Positions& positions) {
-  return in_transaction([&]() -> Result<void> {
+  return in_transaction(*database_, [&]() -> Result<void> {
     for (const auto& [account, number] : positions) {
       ZEF_TRY_ASSIGN(const std::uint64_t before, refund_watermark(account));
       if (number > before) ZEF_TRY(set("watermark " + account, std::to_string(number)));

@@ -6,7 +6,7 @@
 #include "client/arrivals.h"
 #include "codec/json.h"
 #include "protocol/types.h"
-#include "wallet/database.h"
+#include "wallet/sql.h"
 
 namespace zef::shop {
 
