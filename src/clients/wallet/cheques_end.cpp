@@ -277,11 +277,8 @@ Task<Outcome<std::vector<ChequeEnd>>> Cheques::finish_pending() {
   std::optional<Failure> first_failure;
   for (const Uid& cheque : unfinished) {
     Ending ending(*this, cheque);
-    Outcome<ChequeEnd> end;
-    if (auto loaded = co_await ending.load())
-      end = co_await ending.run(Ending::Intent::finish, nullptr);
-    else
-      end = std::unexpected(std::move(loaded.error()));
+    const auto loaded = co_await ending.load();
+    auto end = loaded ? co_await ending.run(Ending::Intent::finish, nullptr) : std::unexpected(loaded.error());
     if (end)
       ends.push_back(std::move(*end));
     else if (!first_failure || end.error().kind == FailureKind::unavailable)
@@ -311,11 +308,7 @@ Task<Outcome<void>> Cheques::cancel_retired(RekeyReport& report) {
   std::ranges::sort(cheques, std::greater<>(), [](const Cheque& it) { return std::tie(it.amount, it.uid); });
   std::optional<Failure> outage;  // spares the remaining cheques their time limits
   for (const Cheque& cheque : cheques) {
-    Outcome<ChequeEnd> end;
-    if (outage)
-      end = std::unexpected(*outage);
-    else
-      end = co_await cancel(cheque.uid);
+    auto end = outage ? std::unexpected(*outage) : co_await cancel(cheque.uid);
     if (end && end->is_new) report.fees += end->fee.value();
     const auto account = wallet_.account(cheque.uid);
     if (!end) {

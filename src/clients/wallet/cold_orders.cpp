@@ -15,17 +15,6 @@
 #include "wallet/wallet_impl.h"
 
 namespace zef::wallet {
-namespace {
-
-Task<Outcome<AccountSummary>> read_open_account(QuorumDriver& quorum, Uid account) {
-  ZEF_CO_TRY_ASSIGN(auto& found, co_await quorum.query_account(account));
-  if (found.closed) co_return failed(FailureKind::closed, fmt::format("account {} is closed", account.text()));
-  if (!found.owner)
-    co_return failed(FailureKind::not_found, fmt::format("account {} has no owner yet", account.text()));
-  co_return std::move(found);
-}
-
-}  // namespace
 
 Task<Outcome<AccountView>> SharedAccounts::watch(Uid account, std::optional<Group> group, std::string label) {
   ZEF_CO_TRY_ASSIGN(const auto& found, co_await read_open_account(*impl_.quorum, account));

@@ -101,11 +101,7 @@ Outcome<std::optional<Request>> KeyPayments::find_referenced(const KeyPayment& p
   if (!before) return std::nullopt;
   ZEF_TRY_ASSIGN(const bool same, is_same(payment, before->request));
   if (same) return std::move(before->request);
-  return failed(
-      FailureKind::invalid,
-      fmt::format("the reference '{}' belongs to another payment, operation {} of account {}; use a new "
-                  "reference for a new payment",
-                  payment.reference, before->request.sequence_number.value(), before->request.account.text()));
+  return failed(FailureKind::invalid, reference_conflict(payment.reference, before->request));
 }
 
 // The request that an earlier call signed for this payment, and that must be finished in place of a new one.

@@ -59,4 +59,12 @@ Outcome<std::optional<StoredRequest>> executed_opening(WalletFile& file, const U
   return std::move(stored);
 }
 
+Task<Outcome<AccountSummary>> read_open_account(QuorumDriver& quorum, Uid account) {
+  ZEF_CO_TRY_ASSIGN(auto& found, co_await quorum.query_account(account));
+  if (found.closed) co_return failed(FailureKind::closed, fmt::format("account {} is closed", account.text()));
+  if (!found.owner)
+    co_return failed(FailureKind::not_found, fmt::format("account {} has no owner yet", account.text()));
+  co_return std::move(found);
+}
+
 }  // namespace zef::wallet

@@ -10,6 +10,7 @@
 #include "client/tags.h"
 #include "protocol/effects.h"
 #include "wallet/recipients.h"
+#include "wallet/spending.h"
 #include "wallet/storage_failure.h"
 
 namespace zef::wallet {
@@ -65,10 +66,7 @@ Task<Outcome<PayoutPlan>> PayoutRun::plan(std::vector<Payout> payouts) {
         is_signed_for(earlier->request.operation, Transfer{{payouts[i].payment}})) {
       ++plan.paid;
     } else if (earlier) {
-      plan.problems[i] = fmt::format(
-          "the reference '{}' belongs to another payment, operation {} of account {}; use a new reference for a new "
-          "payment",
-          payouts[i].reference, earlier->request.sequence_number.value(), earlier->request.account.text());
+      plan.problems[i] = reference_conflict(payouts[i].reference, earlier->request);
     } else if (const auto refusal = broken_rule(payouts[i].payment)) {
       plan.problems[i] =
           std::holds_alternative<InsufficientFunds>(*refusal) ? "the amount is too large" : describe(*refusal);

@@ -18,6 +18,9 @@ namespace zef::wallet {
 [[nodiscard]] Task<Outcome<std::vector<Request>>> fetch_operations(QuorumDriver& quorum, Uid account,
                                                                    SequenceNumber from, SequenceNumber to);
 
+// The message for a reference that `other`, a different payment, has used.
+[[nodiscard]] std::string reference_conflict(const std::string& reference, const Request& other);
+
 // Whether Wallet::transfer_all_once() signed the request for this reference.
 [[nodiscard]] bool is_tagged_as_everything(const NetworkId& network, const Request& request,
                                            const std::string& reference);

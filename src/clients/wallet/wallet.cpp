@@ -11,6 +11,7 @@
 #include "client/tags.h"
 #include "net/flow.h"
 #include "protocol/effects.h"
+#include "wallet/openings.h"
 #include "wallet/recovery.h"
 #include "wallet/running_balance.h"
 #include "wallet/wallet_impl.h"
@@ -320,10 +321,7 @@ Task<Outcome<void>> Wallet::finish_others(Uid account) {
 
 Task<Outcome<AccountView>> Wallet::adopt(Uid account_uid, std::string label) {
   if (!impl_->quorum) co_return failed(FailureKind::unavailable, not_connected);
-  ZEF_CO_TRY_ASSIGN(const auto& summary, co_await impl_->quorum->query_account(account_uid));
-  if (summary.closed) co_return failed(FailureKind::closed, fmt::format("account {} is closed", account_uid.text()));
-  if (!summary.owner)
-    co_return failed(FailureKind::not_found, fmt::format("account {} has no owner yet", account_uid.text()));
+  ZEF_CO_TRY_ASSIGN(const auto& summary, co_await read_open_account(*impl_->quorum, account_uid));
   ZEF_CO_TRY_ASSIGN(const auto& mine, co_await impl_->learn_owner(account_uid, summary.next, *summary.owner));
   if (!mine)
     co_return failed(FailureKind::not_owner,

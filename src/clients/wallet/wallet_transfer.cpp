@@ -17,6 +17,7 @@
 #include "crypto/sha256.h"
 #include "protocol/effects.h"
 #include "wallet/at_exit.h"
+#include "wallet/openings.h"
 #include "wallet/spending.h"
 #include "wallet/wallet_impl.h"
 
@@ -106,20 +107,14 @@ class ReferencedTransfer {
     ZEF_CO_TRY_ASSIGN(const bool referenced, or_storage(impl_.file->has_reference(pending->request)));
     ZEF_CO_TRY_ASSIGN(const bool reported, or_storage(impl_.file->is_reported(pending->request)));
     if (!referenced && !reported) co_return or_storage(impl_.file->put_reference(reference_, pending->request));
-    ZEF_CO_TRY_ASSIGN(const auto& driver, impl_.signer_of(from_));
-    auto finished = co_await driver->finish_pending();
-    co_return !finished && finished.error().kind == FailureKind::out_of_date ? Outcome<void>{} : std::move(finished);
+    co_return co_await finish_pending_of(impl_, from_);
   }
 
   // The payment that the file has under the reference, completed if necessary.
   Task<Outcome<std::optional<Completed>>> finish_earlier() {
     ZEF_CO_TRY_ASSIGN(auto& before, or_storage(wallet_.find_reference(reference_)));
     if (before && (before->request.account != from_ || !is_signed_for(before->request.operation, wanted_)))
-      co_return failed(
-          FailureKind::invalid,
-          fmt::format("the reference '{}' belongs to another payment, operation {} of account {}; use a new "
-                      "reference for a new payment",
-                      reference_, before->request.sequence_number.value(), before->request.account.text()));
+      co_return failed(FailureKind::invalid, reference_conflict(reference_, before->request));
     if (before && !before->done) {
       ZEF_CO_TRY_ASSIGN(const auto& driver, impl_.signer_of(from_));
       const auto finished = co_await driver->finish_pending();
@@ -302,6 +297,13 @@ Task<Outcome<Completed>> Wallet::transfer_all_once(Uid from, Payment payment, st
 bool is_tagged_as_everything(const NetworkId& network, const Request& request, const std::string& reference) {
   const Payment* tag = tag_of(request.operation);
   return tag != nullptr && *tag == tag_of_everything(reference_tag(network, request.account, reference));
+}
+
+std::string reference_conflict(const std::string& reference, const Request& other) {
+  return fmt::format(
+      "the reference '{}' belongs to another payment, operation {} of account {}; use a new reference for a new "
+      "payment",
+      reference, other.sequence_number.value(), other.account.text());
 }
 
 }  // namespace zef::wallet
