@@ -176,7 +176,7 @@ Task<client::Outcome<protocol::Request>> Incoming::accept_receipt(std::string te
   Concurrent execution(session_.loop, client::execute_receipt(*session_.quorum, receipt->proof));
   for (const Uid& account : paid) {
     ZEF_CO_TRY_ASSIGN(const Custody custody, co_await accounts_.verify(account));
-    if (is_lost(custody)) co_return client::failed(FailureKind::not_owner, loss_message(account, custody));
+    if (is_lost(custody)) co_return client::failed(FailureKind::not_owner, loss_message({{account, custody}}));
   }
   ZEF_CO_TRY(co_await execution.result());
   std::vector<client::Arrival> arrivals = arrivals_->unreported(receipt->request);

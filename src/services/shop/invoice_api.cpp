@@ -17,7 +17,7 @@ namespace {
 constexpr std::size_t verifications_max = 1024;
 
 std::unexpected<Problem> account_lost(const protocol::Uid& account, Custody custody) {
-  return problem(409, "AccountLost", loss_message(account, custody));
+  return problem(409, "AccountLost", loss_message({{account, custody}}));
 }
 
 Json incoming_json(const IncomingPayment& payment) {
@@ -47,14 +47,10 @@ Json InvoiceApi::present(const Invoice& invoice) const {
   return json;
 }
 
-void InvoiceApi::settle(const protocol::Uid& account, Change change, rest::Reply reply) {
-  if (!accounts_.custody(account)) return reply.send(details_of(change()));  // the operator has retired the account
+Task<> InvoiceApi::settle(protocol::Uid account, Change change, rest::Reply reply) {
+  if (!accounts_.custody(account)) co_return reply.send(details_of(change()));  // the operator has retired the account
   if (verifying_ >= verifications_max)
-    return reply.send(problem(503, "Overloaded", "too many changes of invoices are in progress: retry shortly", 2));
-  scope_.spawn(verify_and_apply(account, std::move(change), std::move(reply)));
-}
-
-Task<> InvoiceApi::verify_and_apply(protocol::Uid account, Change change, rest::Reply reply) {
+    co_return reply.send(problem(503, "Overloaded", "too many changes of invoices are in progress: retry shortly", 2));
   ++verifying_;
   const auto custody = co_await accounts_.verify(account);
   --verifying_;
@@ -97,7 +93,7 @@ void InvoiceApi::create(const rest::Request& request, rest::Reply reply) {
   const auto earlier = file_.earlier_payments(wanted->invoice);
   if (!earlier) return reply.send(problem_of(earlier.error()));
   if (earlier->empty()) return reply.send(details_of(add()));
-  settle(account, std::move(add), std::move(reply));
+  scope_.spawn(settle(account, std::move(add), std::move(reply)));
 }
 
 Response InvoiceApi::list(const rest::Request& request) {
@@ -134,7 +130,7 @@ void InvoiceApi::accept(const rest::Request& request, rest::Reply reply) {
   const auto invoice = file_.invoice(request.argument);
   if (!invoice || invoice->settled()) return reply.send(details_of(invoice));
   Change change = [this, reference = request.argument] { return file_.accept(reference, session_.loop.wall_now()); };
-  settle(invoice->account, std::move(change), std::move(reply));
+  scope_.spawn(settle(invoice->account, std::move(change), std::move(reply)));
 }
 
 void InvoiceApi::assign(const rest::Request& request, rest::Reply reply) {
@@ -146,7 +142,7 @@ void InvoiceApi::assign(const rest::Request& request, rest::Reply reply) {
     if (!wanted.unrelated_refund.empty()) ZEF_TRY(file_.mark_unrelated(wanted.unrelated_refund));
     return file_.assign(reference, wanted.payment, session_.loop.wall_now());
   };
-  settle(invoice->account, std::move(change), std::move(reply));
+  scope_.spawn(settle(invoice->account, std::move(change), std::move(reply)));
 }
 
 Response InvoiceApi::unmatched(const rest::Request& request) {

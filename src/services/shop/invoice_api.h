@@ -29,8 +29,7 @@ class InvoiceApi {
  private:
   using Change = std::function<Result<Invoice>()>;
   // Applies a change that may settle an invoice, once the invoice's account is verified.
-  void settle(const protocol::Uid& account, Change change, rest::Reply reply);
-  Task<> verify_and_apply(protocol::Uid account, Change change, rest::Reply reply);
+  Task<> settle(protocol::Uid account, Change change, rest::Reply reply);
   // Succeeds if customers may be asked to pay the account.
   [[nodiscard]] std::expected<void, rest::Problem> check_payable(const protocol::Uid& account) const;
   [[nodiscard]] codec::Json present(const Invoice& invoice) const;

@@ -10,10 +10,6 @@
 namespace zef::shop {
 namespace {
 
-std::int64_t seconds_of(WallTime time) {
-  return std::chrono::duration_cast<std::chrono::seconds>(time.time_since_epoch()).count();
-}
-
 unsigned zero_bits(const crypto::Hash& hash) {
   unsigned count = 0;
   for (const std::uint8_t byte : hash.bytes) {
@@ -32,7 +28,7 @@ bool solves(std::string_view puzzle, std::string_view target, std::string_view s
 Puzzles::Puzzles(Rng& rng, const Options& options) : rng_(rng), options_(options) { rng_.fill(secret_); }
 
 std::string Puzzles::make(WallTime now) {
-  const std::string begin = fmt::format("{}.{:016x}", seconds_of(now), rng_.next_u64());
+  const std::string begin = fmt::format("{}.{:016x}", std::chrono::system_clock::to_time_t(now), rng_.next_u64());
   return begin + "." + tag_of(begin);
 }
 
@@ -47,7 +43,8 @@ Puzzles::Verdict Puzzles::judge(std::string_view puzzle, std::string_view target
   if (end == std::string_view::npos || puzzle.substr(end + 1) != tag_of(puzzle.substr(0, end))) return Verdict::expired;
   std::int64_t made = 0;
   std::from_chars(puzzle.data(), puzzle.data() + end, made);
-  if (seconds_of(now) - made > std::chrono::duration_cast<std::chrono::seconds>(options_.valid).count())
+  if (std::chrono::system_clock::to_time_t(now) - made >
+      std::chrono::duration_cast<std::chrono::seconds>(options_.valid).count())
     return Verdict::expired;
   return solves(puzzle, target, solution, options_.bits) ? Verdict::solved : Verdict::wrong;
 }

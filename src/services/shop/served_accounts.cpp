@@ -32,10 +32,6 @@ std::string loss_message(const std::map<Uid, Custody>& accounts) {
       losses, count > 1 ? "them" : "it");
 }
 
-std::string loss_message(const Uid& account, Custody custody) {
-  return loss_message(std::map<Uid, Custody>{{account, custody}});
-}
-
 Result<void> ServedAccounts::load() {
   ZEF_TRY_ASSIGN(saved_, file_.setting(served_setting));
   ZEF_TRY_ASSIGN(const auto& lost, session_.wallet->lost_accounts());
@@ -69,7 +65,7 @@ std::optional<Custody> ServedAccounts::custody(const Uid& account) const {
 void ServedAccounts::record(const Uid& account, Custody custody) {
   if (std::exchange(accounts_[account], custody) == custody) return;
   if (is_lost(custody))
-    log::error("shop", "{}", loss_message(account, custody));
+    log::error("shop", "{}", loss_message({{account, custody}}));
   else
     log::warning("shop", "account {} has a new owner, and is {}", account.text(),
                  custody == Custody::shared ? "shared with a group that includes this wallet" : "this wallet's again");

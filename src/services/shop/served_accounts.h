@@ -47,9 +47,7 @@ class ServedAccounts {
   std::string saved_;  // the list as the state file has it
 };
 
-// What happened to a lost account, and what the operator can do.
-[[nodiscard]] std::string loss_message(const protocol::Uid& account, Custody custody);
-// The same for those of `accounts` that are lost; empty if none is.
+// What happened to those of `accounts` that are lost, and what the operator can do. Empty if none is lost.
 [[nodiscard]] std::string loss_message(const std::map<protocol::Uid, Custody>& accounts);
 
 }  // namespace zef::shop
