@@ -10,6 +10,7 @@
 #include "base/parallel.h"
 #include "client/groups.h"
 #include "wallet/discovery.h"
+#include "wallet/spending.h"
 
 namespace zef::wallet {
 namespace {
@@ -131,12 +132,7 @@ class Walk {
   Task<Outcome<void>> read_history(Uid account, SequenceNumber to) {
     SequenceNumber from(0);
     while (from < to) {
-      // Part by part, as no proof crosses a multiple of proof_requests_max.
-      const SequenceNumber end(std::min(to.value(), (from.value() | (protocol::proof_requests_max - 1)) + 1));
-      ZEF_CO_TRY_ASSIGN(const auto& proofs, co_await quorum_.fetch_executed(account, from, end));
-      if (proofs.empty())
-        co_return failed(FailureKind::unavailable, fmt::format("no reachable validator has operation {} of account {}",
-                                                               from.value(), account.text()));
+      ZEF_CO_TRY_ASSIGN(const auto& proofs, co_await fetch_history_page(quorum_, account, from, to, ""));
       for (const Proof& proof : proofs) {
         const auto requests = form_of(proof);
         ZEF_CHECK(requests);  // verified by the driver

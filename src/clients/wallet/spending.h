@@ -13,6 +13,11 @@ namespace zef::wallet {
 [[nodiscard]] Task<Outcome<void>> check_recipients(Wallet& wallet, QuorumDriver& quorum, std::vector<Uid> recipients,
                                                    bool allow_unopened);
 
+// The verified proofs of one page of history, from `from` towards `to`. unavailable, with `advice`: there are none.
+[[nodiscard]] Task<Outcome<std::vector<Proof>>> fetch_history_page(QuorumDriver& quorum, Uid account,
+                                                                   SequenceNumber from, SequenceNumber to,
+                                                                   const char* advice);
+
 // The account's certified requests from `from` on and before `to`: at least one, and at most 256. unavailable: no
 // validator has the first one.
 [[nodiscard]] Task<Outcome<std::vector<Request>>> fetch_operations(QuorumDriver& quorum, Uid account,

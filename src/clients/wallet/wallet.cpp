@@ -14,6 +14,7 @@
 #include "wallet/openings.h"
 #include "wallet/recovery.h"
 #include "wallet/running_balance.h"
+#include "wallet/spending.h"
 #include "wallet/wallet_impl.h"
 #include "wallet/wallet_rows.h"
 
@@ -392,16 +393,10 @@ Task<Outcome<SequenceNumber>> Wallet::Impl::sync_state(Uid account_uid, SyncRepo
 Task<Outcome<void>> Wallet::Impl::sync_history(Uid uid, SequenceNumber to, SyncReport& report) {
   ZEF_CO_TRY_ASSIGN(SequenceNumber from, or_storage(file->first_missing(uid, to)));
   while (from < to) {
-    // No proof crosses a multiple of proof_requests_max.
-    const SequenceNumber end(std::min(to.value(), (from.value() | (protocol::proof_requests_max - 1)) + 1));
-    ZEF_CO_TRY_ASSIGN(auto& proofs, co_await quorum->fetch_executed(uid, from, end));
-    if (proofs.empty())
-      co_return failed(FailureKind::unavailable,
-                       fmt::format("no reachable validator has operation {} of account {}; synchronise again later",
-                                   from.value(), uid.text()));
+    ZEF_CO_TRY_ASSIGN(auto& proofs, co_await fetch_history_page(*quorum, uid, from, to, "; synchronise again later"));
     const auto last = form_of(proofs.back());
     ZEF_CHECK(last);  // verified by the driver
-    const SequenceNumber next(std::min(end.value(), last->back().request->sequence_number.value() + 1));
+    const SequenceNumber next(std::min(to.value(), last->back().request->sequence_number.value() + 1));
     std::vector<Request> acquiring;
     for (const Proof& proof : proofs) {
       const auto requests = form_of(proof);
