@@ -7,6 +7,7 @@
 #include <charconv>
 #include <map>
 
+#include "base/text.h"
 #include "codec/csv.h"
 #include "codec/json.h"
 #include "codec/text.h"
@@ -36,9 +37,8 @@ std::unexpected<Error> bad_table(fmt::format_string<Values...> format, Values&&.
   return fail(ErrorKind::invalid_input, fmt::format(format, std::forward<Values>(values)...));
 }
 
-std::optional<Column> column_named(std::string name) {
-  for (char& c : name)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+std::optional<Column> column_named(std::string_view cell) {
+  const std::string name = lower(cell);
   if (name == "to") return recipient_column;
   if (name == "ref") return reference_column;
   const auto* found = std::ranges::find(column_names, name);
@@ -118,9 +118,7 @@ Result<std::uint64_t> amount_in_cell(const std::string& cell, bool comma_may_be_
       return bad_table("the amount '{}' could be a fraction; write it without a separator", cell);
     if (is_grouped) std::erase(text, mark);
   }
-  std::uint64_t amount = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), amount);
-  if (error == std::errc() && end == text.data() + text.size() && amount > 0) return amount;
+  if (const auto amount = parse_integer<std::uint64_t>(text); amount && *amount > 0) return *amount;
   return bad_table("the amount '{}' is not a positive whole number of the smallest unit", cell);
 }
 

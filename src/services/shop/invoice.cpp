@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/text.h"
 #include "crypto/sha256.h"
 #include "protocol/address.h"
 
@@ -111,11 +112,10 @@ std::string fold_memo(std::string_view memo) {
   while (!memo.empty()) {
     const auto* found = std::ranges::find_if(invisible, [&](std::string_view it) { return memo.starts_with(it); });
     const char c = memo.front();
-    if (found == invisible.end() && static_cast<unsigned char>(c) > ' ')
-      folded += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+    if (found == invisible.end() && static_cast<unsigned char>(c) > ' ') folded += c;
     memo.remove_prefix(found == invisible.end() ? 1 : found->size());
   }
-  return folded;
+  return lower(folded);
 }
 
 }  // namespace zef::shop
