@@ -14,7 +14,6 @@
 #include "wallet/openings.h"
 #include "wallet/recovery.h"
 #include "wallet/running_balance.h"
-#include "wallet/spending.h"
 #include "wallet/wallet_impl.h"
 #include "wallet/wallet_rows.h"
 
@@ -330,114 +329,6 @@ Task<Outcome<AccountView>> Wallet::adopt(Uid account_uid, std::string label) {
   ZEF_CO_TRY(or_storage(impl_->file->put_account(unsynced_chain(account_uid, summary), label)));
   impl_->forget_idle(account_uid);
   co_return or_storage(account(account_uid));
-}
-
-// ---- synchronising
-
-Task<Outcome<SyncReport>> Wallet::sync(Uid account_uid) { return impl_->sync(std::move(account_uid)); }
-
-Task<Outcome<SyncReport>> Wallet::sync_received(Uid account_uid) {
-  if (!impl_->quorum) co_return failed(FailureKind::unavailable, not_connected);
-  if (const auto known = account(account_uid); !known) co_return std::unexpected(as_failure(known.error()));
-  SyncReport report;
-  ZEF_CO_TRY(co_await impl_->sync_credits(std::move(account_uid), report));
-  co_return report;
-}
-
-// Credits are recorded first, so that the history shows them before the operations that spent them.
-Task<Outcome<SyncReport>> Wallet::Impl::sync(Uid account_uid) {
-  SyncReport report;
-  ZEF_CO_TRY_ASSIGN(const SequenceNumber next, co_await sync_state(account_uid, report));
-  ZEF_CO_TRY(co_await sync_credits(account_uid, report));
-  ZEF_CO_TRY(co_await sync_history(account_uid, next, report));
-  co_return report;
-}
-
-Task<Outcome<void>> Wallet::Impl::sync_operations(Uid account_uid, SyncReport& report) {
-  ZEF_CO_TRY_ASSIGN(const SequenceNumber next, co_await sync_state(account_uid, report));
-  co_return co_await sync_history(std::move(account_uid), next, report);
-}
-
-Task<Outcome<SequenceNumber>> Wallet::Impl::sync_state(Uid account_uid, SyncReport& report, SyncFor use) {
-  const bool completes_abandoned = use == SyncFor::search, offers_read = use != SyncFor::display;
-  ZEF_CO_TRY_ASSIGN(AccountDriver * driver, driver_of(account_uid));
-  auto summary = co_await driver->refresh();
-  // Another member or copy may begin its next operation as soon as one is finished.
-  constexpr int others_max = 16;
-  bool claimed = false;
-  for (int others = 0; others < others_max; ++others) {
-    if (!summary && summary.error().kind == FailureKind::other_pending) {
-      ZEF_CO_TRY(co_await follow_owner(account_uid));  // the order may be that of a newer group
-      ZEF_CO_TRY_ASSIGN(driver, driver_of(account_uid));
-    } else if (!claimed && summary && (driver->is_member() || completes_abandoned) && has_votes(*summary)) {
-      claimed = true;  // too few votes to stop a refresh
-    } else {
-      break;
-    }
-    ZEF_CO_TRY(co_await driver->finish_others());
-    summary = co_await driver->refresh();
-  }
-  if (!summary) co_return std::unexpected(summary.error());
-  report.balance = summary->balance;
-  if (offers_read && !has_votes(*summary)) driver->offer_read(*summary);
-  const SequenceNumber next = driver->chain().next;
-  if (summary->owner && !driver->owned()) {
-    ZEF_CO_TRY_ASSIGN(const auto& mine, or_storage(recognise(*summary->owner)));
-    if (mine) forget_idle(account_uid);  // it lacks this key
-  }
-  co_return next;
-}
-
-// What the account executed while this wallet did not know: made by a copy of it, or before it was imported. Saved part
-// by part, as a long history with its certificates may be larger than memory.
-Task<Outcome<void>> Wallet::Impl::sync_history(Uid uid, SequenceNumber to, SyncReport& report) {
-  ZEF_CO_TRY_ASSIGN(SequenceNumber from, or_storage(file->first_missing(uid, to)));
-  while (from < to) {
-    ZEF_CO_TRY_ASSIGN(auto& proofs, co_await fetch_history_page(*quorum, uid, from, to, "; synchronise again later"));
-    const auto last = form_of(proofs.back());
-    ZEF_CHECK(last);  // verified by the driver
-    const SequenceNumber next(std::min(to.value(), last->back().request->sequence_number.value() + 1));
-    std::vector<Request> acquiring;
-    for (const Proof& proof : proofs) {
-      const auto requests = form_of(proof);
-      for (const auto& item : *requests)
-        if (std::holds_alternative<OpenAccount>(item.request->operation) || !described_groups(*item.request).empty())
-          acquiring.push_back(*item.request);
-      // A confirmed swap names the new owners of all its accounts.
-      if (const auto* commit = std::get_if<Commit>(&proof.certificate.value.kind))
-        acquiring.insert(acquiring.end(), commit->requests.begin(), commit->requests.end());
-    }
-    ZEF_CO_TRY(take_accounts(acquiring, report));  // first, as saved history is never read again
-    ZEF_CO_TRY(or_storage(co_await file->save_history(std::move(proofs), from, next)));
-    report.executed += next.value() - from.value();
-    from = next;
-  }
-  co_return Outcome<void>{};
-}
-
-Outcome<void> Wallet::Impl::take_accounts(const std::vector<Request>& requests, SyncReport& report) {
-  for (const Request& request : requests) {
-    for (const Group& group : described_groups(request)) ZEF_TRY(or_storage(recognise_group(group)));
-    // Not synced: what it did since is still to be seen.
-    ChainState chain{.head = hash_of(network.id, request)};
-    if (const auto* open = std::get_if<OpenAccount>(&request.operation)) {
-      chain.account = open->new_id;
-      chain.owner = open->new_owner;
-    } else if (const auto* change = std::get_if<ChangeOwner>(&request.operation)) {
-      chain.account = request.account;
-      chain.owner = change->new_owner;
-      chain.next = SequenceNumber(request.sequence_number.value() + 1);
-    } else {
-      continue;
-    }
-    ZEF_TRY_ASSIGN(const auto& known, or_storage(file->account(chain.account)));
-    if (known) continue;
-    ZEF_TRY_ASSIGN(const auto& mine, or_storage(acts_for(chain.owner)));
-    if (!mine) continue;
-    ZEF_TRY(or_storage(file->put_account(chain, "")));
-    report.found.push_back(chain.account);
-  }
-  return {};
 }
 
 // ---- what a crash left

@@ -1,7 +1,5 @@
-// The inside of a Wallet, for its own files only: wallet.cpp (accounts and their operations), wallet_phrase.cpp (keys),
-// wallet_transfer.cpp (payments), wallet_credits.cpp (received payments), wallet_instances.cpp (proposing, looking,
-// locking), wallet_drive.cpp (to the decision and what follows from it), wallet_groups.cpp (shared accounts),
-// discovery.cpp and wallet_rekey.cpp.
+// The implementation of Wallet. Accounts and their operations are in wallet.cpp, synchronisation in wallet_sync.cpp and
+// wallet_credits.cpp. The other sections below name their source files. Internal.
 #pragma once
 
 #include <deque>
