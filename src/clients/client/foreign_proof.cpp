@@ -3,7 +3,6 @@
 #include "base/concurrent.h"
 #include "base/mutant.h"
 #include "client/proofs.h"
-#include "protocol/verification.h"
 
 namespace zef::client {
 namespace {

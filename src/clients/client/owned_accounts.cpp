@@ -5,7 +5,6 @@
 #include <set>
 #include <tuple>
 
-#include "base/backoff.h"
 #include "base/parallel.h"
 #include "client/quorum_impl.h"
 #include "protocol/owned_pages.h"

@@ -7,7 +7,6 @@
 #include "client/proofs.h"
 #include "codec/json.h"
 #include "protocol/epochs.h"
-#include "protocol/verification.h"
 #include "protocol/votes.h"
 
 namespace zef::client {

@@ -1,7 +1,5 @@
 #include "wallet/payout_run.h"
 
-#include <fmt/core.h>
-
 #include <set>
 
 #include "base/concurrent.h"

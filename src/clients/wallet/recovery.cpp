@@ -1,7 +1,5 @@
 #include "wallet/recovery.h"
 
-#include <fmt/core.h>
-
 #include <algorithm>
 #include <map>
 #include <set>

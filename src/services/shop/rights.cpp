@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "codec/json_parser.h"
 #include "crypto/sha256.h"
 #include "files/files.h"

@@ -1,5 +1,4 @@
 // The part of ShopFile that holds incoming transfers back until the shop knows that the wallet can spend them.
-#include <fmt/format.h>
 
 #include "shop/shop_file.h"
 #include "shop/shop_rows.h"
