@@ -151,7 +151,7 @@ class HttpEnd final : public RelayedEnd {
           fmt::format("; {} the proxy: {}", request.proxied ? "through" : "without", second.error().message);
       co_return first;
     }
-    // A proxy answers plain HTTP itself if the validator is down, which says nothing about the route.
+    // A proxy responds to plain HTTP itself if the validator is down, which proves nothing about the route.
     if (second && second->header("content-type").starts_with(binary)) proxied_ = request.proxied;
     co_return second;
   }

@@ -102,7 +102,7 @@ class Database {
     }
   }
   [[nodiscard]] Result<std::int64_t> pragma(const std::string& name);
-  // Makes the other one the same as this one is at one moment, whoever writes to it meanwhile.
+  // Overwrites `other` with a consistent snapshot, even during concurrent writes.
   [[nodiscard]] Result<void> copy_to(Database& other);
   [[nodiscard]] int changed_rows() const;
   // False also after a failure that took the whole transaction back (a full disk, for instance).

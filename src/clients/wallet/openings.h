@@ -8,7 +8,7 @@
 
 namespace zef::wallet {
 
-// The UID of the next child is not known until the account is read. This one stands in for it: fees depend on the
+// The UID of the next child is not known until the account is read. This is a placeholder: fees depend on the
 // length of a UID only. invalid: the parent is too deep to have children.
 [[nodiscard]] Outcome<Uid> sample_child(const Uid& parent);
 

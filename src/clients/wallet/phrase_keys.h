@@ -2,7 +2,7 @@
 //
 // Key n is m/5915974'/0'/n' of SLIP-0010, from the seed that BIP-39 gives without a password; 5915974 is "ZEF" in
 // ASCII. Wallets take the numbers 0, 1, 2, ... one after the other, for accounts and for what acts for them in a swap
-// or settlement. Who knows the phrase alone tells the wallet's keys from others by trying: see KeySearch.
+// or settlement. With only the phrase, KeySearch recognises these keys by deriving candidates.
 //
 // The key of a cheque (cheques.h) is m/5915974'/1'/a'/b'/c'/d'/v'. a to d are the first four big-endian 32-bit words of
 // SHA-256(NetworkId, "Cheque::", BCS of the cheque's UID), each without its top bit; v is the variant. A UID is opened

@@ -135,7 +135,7 @@ class Walk {
         const auto requests = form_of(proof);
         ZEF_CHECK(requests);  // verified by the driver
         for (const auto& item : *requests) read(account, *item.request);
-        // A decision says what became of all accounts that took part.
+        // A decision contains the requests of all participants.
         if (const auto* commit = std::get_if<Commit>(&proof.certificate.value.kind))
           for (const Request& request : commit->requests) read(request.account, request);
         from = SequenceNumber(requests->back().request->sequence_number.value() + 1);

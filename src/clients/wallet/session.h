@@ -4,7 +4,7 @@
 //   auto unlocked = (*session)->unlock(passphrase);
 //   auto paid = (*session)->run((*session)->wallet->transfer(from, {payment}));
 //
-// Thread rule: one thread; blocking. Whoever has an event loop of their own uses the parts (wallet/wallet.h).
+// Thread rule: one thread; blocking. A program with its own event loop uses the parts (wallet/wallet.h).
 #pragma once
 
 #include <filesystem>

@@ -87,7 +87,7 @@ class SharedAccounts {
   // Nothing for a lock, which its instance finishes.
   [[nodiscard]] Outcome<std::optional<Unfinished>> unfinished(const Uid& account);
   // Completes that request, and signs nothing new. Returns nothing if it has lost its number, or if it is only approved
-  // here and nobody is submitting it.
+  // here and no member is submitting it.
   [[nodiscard]] Task<Outcome<std::optional<Completed>>> resume(Request request);
 
   // ---- orders

@@ -69,7 +69,7 @@ struct HistoryEntry {
   Amount fee;                      // executed; includes the unit that a tag burns (client/tags.h)
   Uid sender;                      // received
   Amount amount;                   // received; executed: sum of payments (without a tag) or funding
-  // Received: what makes up the amount, as the sender's certificate says; nothing if that is damaged.
+  // Received: what makes up the amount, as the sender's certificate shows; nothing if that is damaged.
   std::vector<Payment> payments;
   bool signed_here = false;        // this wallet signed it at `at_ms`; otherwise it happened at some earlier time
   std::optional<Balance> balance;  // of the account afterwards; set only by Wallet::statement()
@@ -170,7 +170,7 @@ struct Accepted {
 };
 struct DriveReport {
   Uid instance;
-  std::optional<Decision> decided;  // nothing: still open, `why` says why
+  std::optional<Decision> decided;  // nothing: still open, see `why`
   bool finished = false;            // decided, executed by a quorum for all accounts of this wallet, and in its file
   std::string why;                  // for people: what is missing
   std::vector<Uid> received;        // accounts that the wallet owns now
@@ -289,8 +289,8 @@ class Wallet {
   // `callback` receives each request that was signed earlier or elsewhere, when the wallet completes it.
   void on_finished(std::function<void(const Request&)> callback);
   [[nodiscard]] Task<Outcome<Completed>> transfer(Uid from, std::vector<Payment> payments);
-  // As transfer, and the same reference pays once: whoever is not sure that it happened asks for the same again. It is
-  // finished if it was signed, and otherwise signed now; what was done before comes back with nobody in `acknowledged`.
+  // As transfer, but a reference pays only once, so a caller that is unsure of the outcome can retry. The payment is
+  // finished if it was signed, and otherwise signed now; an earlier one is returned with `acknowledged` empty.
   // Refuses (invalid) a reference of another payment, and (unavailable) one that is being paid now. The transfer ends with
   // a tag derived from the reference, by which copies and restored backups find it in the account's history. A transfer
   // of 256 payments has no space for the tag, so its reference is known to this file only.

@@ -5,7 +5,7 @@
 //   keys          secret keys, each sealed alone
 //   accounts      chain as this wallet knows it; label; announced 0 while the request that opens it is not certified
 //   requests      one per account and number, for ever: state 0 signed (perhaps sent), 1 certified, 2 executed by a
-//                 quorum, 3 over: another request was certified at its number. A proof that vouches for several stands
+//                 quorum, 3 over: another request was certified at its number. A proof of several requests is stored
 //                 with the newest of them only
 //   received      credits whose senders' certificates were verified
 //   cursors       per account and validator: how far its list of received credits was applied
@@ -17,7 +17,7 @@
 //   phrase_keys   which of `keys` follow from it, by their numbers (phrase_keys.h): all from 0 on
 //   unsaved_keys  those that do not, and were made or came here since the last backup
 //   contacts      names of other people's accounts
-//   payment_references  the request that each reference of a payment stands for (wallet_transfer.cpp)
+//   payment_references  the request that each reference of a payment names (wallet_transfer.cpp)
 //   copy_mark     one row: whether the file is marked as a copy, and where it was last opened (wallet_file_mark.cpp)
 //   settings      named values (namespace `setting`)
 //   retired_phrases  encrypted phrases that a rekey has replaced, each with the number of keys derived from it
@@ -35,7 +35,7 @@
 // once `requests` has a group order, which earlier releases cannot decode.
 //
 // Invariants: requests(uid, number) is a primary key, so no second request is ever saved for a number. At most one
-// request of an account is in state 0 or 1. Everything is on disk (synchronous=FULL) before a write says so.
+// request of an account is in state 0 or 1. Everything is on disk (synchronous=FULL) before a write returns.
 // Thread rule: the executor's thread.
 #pragma once
 

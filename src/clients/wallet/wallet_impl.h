@@ -138,7 +138,7 @@ struct Wallet::Impl {
   Task<Outcome<void>> take_locks(const InstanceView& view);
   Outcome<void> check_ready(const InstanceReport& report, const Uid& account);
   Task<void> look_at_party(std::shared_ptr<Parties> parties, std::size_t index);
-  // Whether a certificate says that the account stood at that number with that head.
+  // Whether a certificate shows that the account was at that number with that head.
   Task<bool> stands_at(Uid account, SequenceNumber number, Hash head);
 
   // ---- wallet_drive.cpp

@@ -39,7 +39,7 @@ class Rights {
 
  private:
   std::vector<Token> tokens_;
-  std::vector<protocol::Hash> hashes_;  // of the tokens: what is compared tells nothing of them
+  std::vector<protocol::Hash> hashes_;  // of the tokens: comparing hashes leaks nothing about them
 };
 
 }  // namespace zef::shop
