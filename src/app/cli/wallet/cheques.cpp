@@ -1,17 +1,15 @@
 // `zef wallet cheque ...`. A link is a secret: it is printed on stdout by `write` and `list --links`, and nowhere else.
 // The wallet records a link as delivered, and a claim as reported, only once the output has been written.
-#include "cli/wallet/cheques.h"
-
 #include <fmt/core.h>
 #include <unistd.h>
 
 #include "cli/wallet/commands.h"
-#include "cli/wallet/dry_run.h"
 #include "codec/text.h"
 #include "crypto/secret_text.h"
 #include "files/files.h"
 #include "wallet/cheques.h"
 #include "wallet/pasted_link.h"
+#include "wallet_app/signing.h"
 #include "wallet_app/text.h"
 
 namespace zef::cli {
@@ -284,29 +282,6 @@ Result<ExitCode> list_cheques(const ChequeFlags& flags) {
 }
 
 }  // namespace
-
-void finish_cheques(WalletSession& session) {
-  wallet::Cheques cheques(*session.wallet);
-  const auto ends = session.run("completing claims and cancellations", cheques.finish_pending());
-  if (!ends) return print_err("a claim or cancellation of a cheque is still unfinished: {}\n", ends.error().message);
-  for (const ChequeEnd& end : *ends)
-    print_err("cheque {}, whose claim or cancellation was interrupted, {}\n", end.request.account.text(),
-              end.kind == ChequeEnd::Kind::ours       ? "is now an account of this wallet"
-              : end.kind == ChequeEnd::Kind::refunded ? "went back to its writer"
-              : end.kind == ChequeEnd::Kind::spent    ? "was spent by a holder of its link"
-                                                      : "was claimed by another wallet");
-}
-
-void warn_of_open_cheques(WalletSession& session, const Uid& writer) {
-  const auto known = wallet::Cheques(*session.wallet).known().value_or(std::vector<wallet::Cheque>());
-  const auto count = std::ranges::count_if(
-      known, [&](const wallet::Cheque& one) { return !has_ended(one.state) && one.uid.parent() == writer; });
-  if (count > 0)
-    print_err(
-        "account {0} has written {1}, which can still be claimed or cancelled. A wallet restored from the phrase may "
-        "need 'zef wallet cheque list --from {0}' to find them\n",
-        writer.text(), counted(static_cast<std::size_t>(count), "open cheque"));
-}
 
 void add_wallet_cheques(Program& program, CLI::App& wallet) {
   auto [flags, add] = wallet_commands<ChequeFlags>(

@@ -1,7 +1,7 @@
 // `zef wallet ...`. Each file of this directory registers its own commands.
 #pragma once
 
-#include "cli/wallet/account_names.h"
+#include "wallet_app/account_names.h"
 
 namespace zef::cli {
 
@@ -53,7 +53,8 @@ auto wallet_commands(terminal::Program& program, CLI::App& parent) {
   const auto flags = std::make_shared<Flags>();
   const auto add = [&program, &parent, flags](std::string name, std::string description, auto action) {
     CLI::App& app = terminal::add_command(program, parent, name, description, [=]() -> Result<terminal::ExitCode> {
-      if constexpr (requires { &Flags::replace_names; }) ZEF_TRY(flags->replace_names(AccountNames(*flags)));
+      if constexpr (requires { &Flags::replace_names; })
+        ZEF_TRY(flags->replace_names(wallet_app::AccountNames(*flags)));
       return action(*flags);
     });
     flags->add_to(app);

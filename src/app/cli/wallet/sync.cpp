@@ -1,11 +1,11 @@
 // `zef wallet adopt` and `zef wallet sync`: bring the wallet up to date with the validators.
 #include <fmt/core.h>
 
-#include "cli/wallet/cheques.h"
 #include "cli/wallet/commands.h"
-#include "cli/wallet/orders.h"
+#include "wallet/cheques.h"
 #include "wallet_app/instance_text.h"
 #include "wallet_app/order_text.h"
+#include "wallet_app/orders.h"
 
 namespace zef::cli {
 
@@ -89,6 +89,20 @@ void apply_decisions(WalletSession& session) {
   if (!applied) return print_err("a swap or settlement could not be checked: {}\n", applied.error().message);
   for (const wallet::DriveReport& one : *applied)
     print_err("applied the decision on {}: {}\n", one.instance.text(), in_words(one.decided));
+}
+
+// Completes interrupted claims and cancellations. A failure is only a warning.
+void finish_cheques(WalletSession& session) {
+  using Kind = wallet::ChequeEnd::Kind;
+  wallet::Cheques cheques(*session.wallet);
+  const auto ends = session.run("completing claims and cancellations", cheques.finish_pending());
+  if (!ends) return print_err("a claim or cancellation of a cheque is still unfinished: {}\n", ends.error().message);
+  for (const wallet::ChequeEnd& end : *ends)
+    print_err("cheque {}, whose claim or cancellation was interrupted, {}\n", end.request.account.text(),
+              end.kind == Kind::ours       ? "is now an account of this wallet"
+              : end.kind == Kind::refunded ? "went back to its writer"
+              : end.kind == Kind::spent    ? "was spent by a holder of its link"
+                                           : "was claimed by another wallet");
 }
 
 // Appends the accounts that it adds to `uids`.

@@ -1,28 +1,17 @@
-// `zef wallet approve`: verifies an order file, shows it, adds this wallet's approval, and submits the order
-// once it is complete, unless it is offline. Safe to repeat at any point.
+#include "wallet_app/approval.h"
+
 #include <fmt/core.h>
 
-#include "cli/wallet/commands.h"
-#include "cli/wallet/operations.h"
 #include "client/groups.h"
 #include "wallet_app/instance_text.h"
 #include "wallet_app/order_text.h"
+#include "wallet_app/signing.h"
 
-namespace zef::cli {
+namespace zef::wallet_app {
 
 using namespace terminal;
-using namespace wallet_app;
 
 namespace {
-
-struct ApproveFlags : WalletFlags {
-  std::vector<std::string> files;
-  bool yes = false;
-  bool instead = false;
-  bool burn = false;
-  bool dry_run = false;
-  bool offline = false;
-};
 
 Result<client::DraftOrder> read_copies(const std::vector<std::string>& files, const protocol::NetworkId& network) {
   ZEF_TRY_ASSIGN(auto& order, client::read_order_file(files.front(), network));
@@ -178,6 +167,8 @@ class Approving {
   wallet::OrderReview review_;
 };
 
+}  // namespace
+
 Result<ExitCode> approve_order(const ApproveFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& session, WalletSession::open(flags, flags.offline ? Reach::offline : Reach::online,
                                                           flags.dry_run ? Keys::locked : Keys::unlocked));
@@ -185,22 +176,4 @@ Result<ExitCode> approve_order(const ApproveFlags& flags) {
   return Approving(flags, *session, std::move(order)).run();
 }
 
-}  // namespace
-
-void add_wallet_approve(Program& program, CLI::App& wallet) {
-  auto [flags, add] = wallet_commands<ApproveFlags>(program, wallet);
-  CLI::App* app =
-      add("approve", "Verify and approve an order file. The last approval submits it. Safe to repeat", approve_order);
-  app->add_option("files", flags.files,
-                  "Order file, which is updated, and any copies of it whose approvals are to be merged in")
-      ->required();
-  app->add_flag("--yes", flags.yes, "Approve the order without asking for confirmation");
-  app->add_flag("--instead", flags.instead, instead_help);
-  app->add_flag("--burn", flags.burn,
-                "Approve an order that destroys money, by closing an account with a balance or by paying a closed one");
-  app->add_flag("--offline", flags.offline,
-                "Sign without contacting validators. Any online wallet can then submit the order");
-  app->add_flag("--dry-run", flags.dry_run, "Verify and show the order without signing it. Needs no passphrase");
-}
-
-}  // namespace zef::cli
+}  // namespace zef::wallet_app

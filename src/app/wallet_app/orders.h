@@ -7,7 +7,7 @@
 #include "wallet/shared_accounts.h"
 #include "wallet_app/session.h"
 
-namespace zef::cli {
+namespace zef::wallet_app {
 
 struct GroupOptions {
   std::vector<std::string> members;
@@ -36,25 +36,23 @@ inline constexpr const char* instead_help =
 using Repeats = std::function<bool(const wallet::Unfinished&)>;
 // The outcome of the account's unfinished operation, if the command repeats it. Nothing: the command must sign its own.
 using Resumed = std::optional<client::Outcome<client::Completed>>;
-[[nodiscard]] Resumed resume_repeated(wallet_app::WalletSession& session, const protocol::Uid& account,
-                                      const Repeats& repeats);
+[[nodiscard]] Resumed resume_repeated(WalletSession& session, const protocol::Uid& account, const Repeats& repeats);
 
 // Adds what the other order does, if one stands in the way.
 [[nodiscard]] client::Failure naming_rival(client::Failure failure);
 
 // Whether the account's operations need other members' approvals. Fails if --out contradicts that.
-[[nodiscard]] Result<bool> needs_order(wallet_app::WalletSession& session, const protocol::Uid& account,
+[[nodiscard]] Result<bool> needs_order(WalletSession& session, const protocol::Uid& account,
                                        const OrderOptions& options);
 
 // Approves the steps, writes the first order to --out and a second one beside it, and prints what to do next.
 // `proposal.instead` is taken from `options`.
-[[nodiscard]] Result<terminal::ExitCode> write_orders(wallet_app::WalletSession& session,
-                                                      const wallet_app::WalletFlags& flags, const OrderOptions& options,
-                                                      const protocol::Uid& account,
+[[nodiscard]] Result<terminal::ExitCode> write_orders(WalletSession& session, const WalletFlags& flags,
+                                                      const OrderOptions& options, const protocol::Uid& account,
                                                       const client::Outcome<std::vector<wallet::Step>>& steps,
                                                       wallet::ProposalOptions proposal = {});
 
 // "order.2.json" for "order.json".
 [[nodiscard]] std::filesystem::path second_order_path(const std::filesystem::path& first);
 
-}  // namespace zef::cli
+}  // namespace zef::wallet_app

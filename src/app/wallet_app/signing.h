@@ -1,16 +1,16 @@
-// Shared by the commands that sign for one account: operations.cpp, share.cpp and approve.cpp.
+// Signing for one account. A command completes the interrupted operation that it repeats, writes an order for other keys,
+// or signs directly. Any other pending operation of the account is completed first, and reported.
 //
 // Thread rule: the main thread; blocking.
 #pragma once
 
-#include "cli/wallet/account_names.h"
-#include "cli/wallet/orders.h"
-#include "cli/wallet/pay_key.h"
 #include "wallet/spending.h"
+#include "wallet_app/account_names.h"
+#include "wallet_app/orders.h"
 
-namespace zef::cli {
+namespace zef::wallet_app {
 
-struct OperationFlags : wallet_app::WalletFlags {
+struct OperationFlags : WalletFlags {
   std::string account;
   std::vector<std::string> payments;
   std::string memo;
@@ -29,20 +29,16 @@ struct OperationFlags : wallet_app::WalletFlags {
   GroupOptions group;
   OrderOptions order;
 
-  Result<void> replace_names(AccountNames names) {
-    for (std::string* text : {&account, &recipient}) ZEF_TRY(names.replace(*text));
-    if (pays_key(payments)) return {};
-    return payments.size() == 2 && !payments[0].contains(':') ? names.replace(payments[0]) : names.replace(payments, 1);
-  }
+  Result<void> replace_names(AccountNames names);
 };
 
-[[nodiscard]] codec::Json completed_json(const wallet_app::WalletSession& session, const client::Completed& completed);
+[[nodiscard]] codec::Json completed_json(const WalletSession& session, const client::Completed& completed);
 [[nodiscard]] std::string completed_text(const client::Completed& completed, bool is_early = false);
 
 // The unlocked wallet, and the account that a command signs for.
 struct Signing {
   const OperationFlags& flags;
-  std::unique_ptr<wallet_app::WalletSession> session;
+  std::unique_ptr<WalletSession> session;
   protocol::Uid uid;
   std::optional<protocol::Amount> max_fee;
   bool by_order = false;  // other members must approve: the command calls propose() instead of executing
@@ -55,6 +51,8 @@ struct Signing {
   // `more`: further members of the JSON result. `note`: further lines of the text.
   terminal::ExitCode finish(const client::Outcome<client::Completed>& outcome,
                             const codec::Json& more = codec::Json::object(), const std::string& note = {}) const;
+  // With --wait certificate, prints the result at the certificate; a failed execution then no longer fails the command.
+  [[nodiscard]] terminal::ExitCode pay(Task<client::Outcome<client::Completed>> payment) const;
   [[nodiscard]] Result<terminal::ExitCode> propose(const std::vector<wallet::Step>& steps,
                                                    bool everything = false) const {
     return write_orders(*session, flags, flags.order, uid, steps,
@@ -69,16 +67,20 @@ struct Signing {
                                       const std::optional<protocol::Group>& wanted = {});
 // For a command that always signs the same operation.
 [[nodiscard]] Repeats repeats_exactly(protocol::Operation operation);
-// --max-fee, --out and --instead.
-void add_signing_options(CLI::App& command, OperationFlags& flags);
 
-// ---- pay_file.cpp
-[[nodiscard]] Result<terminal::ExitCode> pay_file(const OperationFlags& flags);
+struct DryRun {
+  protocol::Uid account;  // that pays
+  std::string what;       // "pays 500 to account 1"
+  protocol::Balance fee = 0;
+  protocol::Balance total = 0;  // amounts and fee
+  protocol::Balance balance = 0;
+  std::optional<protocol::Amount> fee_max;
+  std::string note{};  // further lines of the text
+};
 
-// ---- share.cpp
-[[nodiscard]] Result<terminal::ExitCode> open_for_group(const Signing& signing, const protocol::Group& group,
-                                                        protocol::Amount funding);
-// Replaces the wallet's keys in the account's group by new ones.
-[[nodiscard]] Result<terminal::ExitCode> rotate_member(const Signing& signing, const wallet::AccountView& view);
+// Returns `failed` if the payment would be refused.
+terminal::ExitCode print_dry_run(const WalletFlags& flags, WalletSession& session, const DryRun& run);
+// For a reference that is in use. `same`: `before` is the payment that was asked for.
+terminal::ExitCode print_earlier(const WalletFlags& flags, const protocol::Request& before, bool same);
 
-}  // namespace zef::cli
+}  // namespace zef::wallet_app

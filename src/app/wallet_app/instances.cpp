@@ -1,19 +1,65 @@
-// `accept` and `abort` for swaps and settlements: lock accounts, and drive the instance to its decision.
 #include <fmt/core.h>
 
-#include "cli/wallet/instances.h"
+#include "wallet_app/instances.h"
 
-namespace zef::cli {
+namespace zef::wallet_app {
 
 using namespace terminal;
-using namespace wallet_app;
 
 namespace {
 
 using client::DesiredDecision;
+using client::Outcome;
 using protocol::Uid;
 using wallet::DriveReport;
 using wallet::InstanceReport;
+
+ExitCode proposed(WalletSession& session, const InstanceFlags& flags, const std::vector<Uid>& accounts,
+                  const Outcome<Uid>& instance) {
+  if (!instance) return report(instance.error(), flags.json);
+  flags.print({{"ok", true},
+               {"instance", instance->text()},
+               {"kind", name_of_kind(flags.swap)},
+               {"accounts", codec::to_json(accounts)}},
+              fmt::format("{0} {1} is proposed among accounts {2}\n"
+                          "each owner accepts with: zef wallet {3} accept {1} --account ACCOUNT\n"
+                          "check progress with: zef wallet {3} status {1}\n",
+                          name_of_kind(flags.swap), instance->text(), list_of(accounts), group_of_kind(flags.swap)));
+  session.update_other_validators();
+  return ExitCode::ok;
+}
+
+// Completes the same proposal if it was interrupted, or writes an order. Nothing if the payer is to sign it now, alone.
+Result<std::optional<ExitCode>> resume_or_order(WalletSession& session, const InstanceFlags& flags, const Uid& payer,
+                                                const std::vector<Uid>& accounts, protocol::Functionality terms) {
+  const Repeats repeats = [&](const wallet::Unfinished& before) {
+    const auto* start = std::get_if<protocol::StartInstance>(&before.request.operation);
+    return start != nullptr && start->functionality == terms &&
+           std::ranges::equal(start->accounts, accounts, {}, &protocol::Participant::account);
+  };
+  ZEF_TRY(session.wallet->account(payer));
+  if (const Resumed resumed = resume_repeated(session, payer, repeats)) {
+    if (!*resumed) return report(resumed->error(), flags.json);
+    return proposed(session, flags, accounts, payer.child((*resumed)->request.sequence_number));
+  }
+  ZEF_TRY_ASSIGN(const bool by_order, needs_order(session, payer, flags.order));
+  if (!by_order) return std::nullopt;
+  wallet::SharedAccounts shared(*session.wallet);
+  return write_orders(
+      session, flags, flags.order, payer,
+      session.run("querying the participants", shared.plan_instance(payer, accounts, std::move(terms))));
+}
+
+// The account that pays for a settlement: the one named, or the first of the wallet that takes part.
+Result<Uid> payer_of(WalletSession& session, const InstanceFlags& flags, const std::vector<Uid>& accounts) {
+  if (!flags.payer.empty()) return parse_account(flags.payer);
+  for (const Uid& uid : accounts)
+    if (const auto view = session.wallet->account(uid); view && view->owned && flags.order.out.empty()) return uid;
+  for (const Uid& uid : accounts)
+    if (const auto view = session.wallet->account(uid); view && view->group) return uid;
+  return invalid_usage(
+      "no account of this wallet is a participant; choose the account that pays the proposal fee with --account");
+}
 
 ExitCode report_invalid(const InstanceFlags& flags, std::string message) {
   return report({client::FailureKind::invalid, std::move(message)}, flags.json);
@@ -158,6 +204,59 @@ Result<std::optional<ExitCode>> lock(WalletSession& session, const InstanceFlags
 
 }  // namespace
 
+Result<void> InstanceFlags::replace_names(AccountNames names) {
+  for (std::string* text : {&mine, &payer}) ZEF_TRY(names.replace(*text));
+  for (std::vector<std::string>* texts : {&others, &accounts}) ZEF_TRY(names.replace(*texts));
+  return names.replace(legs, 2);
+}
+
+std::string InstanceFlags::as_given() const {
+  std::string text;
+  const auto add = [&](std::string_view name, const std::filesystem::path& path) {
+    if (path.empty()) return;
+    const bool plain = path.string().find_first_of(" '\"\\$&;()*?") == std::string::npos;
+    text += fmt::format("{}{} {}", text.empty() ? "" : " ", name, plain ? path.string() : "'" + path.string() + "'");
+  };
+  add("--dir", dir);
+  add("--wallet", wallet);
+  add("--genesis", genesis);
+  add("--network", network);
+  add("--passphrase-file", passphrase.file);
+  return text;
+}
+
+Result<ExitCode> propose_swap(const InstanceFlags& flags) {
+  std::vector<std::string> texts = flags.others;
+  texts.insert(texts.begin(), flags.mine);
+  ZEF_TRY_ASSIGN(auto& accounts, parse_participants(texts));
+  constexpr std::size_t accounts_max = decltype(protocol::StartInstance::accounts)::max_size_allowed;
+  if (accounts.size() > accounts_max)
+    return invalid_usage("a swap needs 2 to {} accounts, not {}", accounts_max, accounts.size());
+  ZEF_TRY_ASSIGN(const auto& payer, parse_account(flags.payer.empty() ? flags.mine : flags.payer));
+  ZEF_TRY_ASSIGN(auto& session, WalletSession::open(flags, Reach::online, Keys::unlocked));
+  ZEF_TRY_ASSIGN(const auto& written, resume_or_order(*session, flags, payer, accounts, protocol::AtomicSwap{}));
+  if (written) return *written;
+  const auto instance = session->run("proposing a swap", session->wallet->propose_swap(payer, accounts));
+  return proposed(*session, flags, accounts, instance);
+}
+
+Result<ExitCode> propose_settlement(const InstanceFlags& flags) {
+  ZEF_TRY_ASSIGN(const auto& legs, parse_legs(flags.legs));
+  ZEF_TRY_ASSIGN(const auto& accounts, payers_of(legs));
+  ZEF_TRY_ASSIGN(auto& session, WalletSession::open(flags, Reach::online, Keys::unlocked));
+  ZEF_TRY_ASSIGN(const auto& payer, payer_of(*session, flags, accounts));
+  std::vector<Uid> recipients;
+  for (const protocol::Leg& leg : legs) recipients.push_back(leg.recipient);
+  if (const auto refused = session->refuse_recipients(recipients, flags.new_account, flags.json)) return *refused;
+  protocol::AtomicPayments payments;
+  payments.legs.assign(legs.begin(), legs.end());
+  ZEF_TRY_ASSIGN(const auto& written, resume_or_order(*session, flags, payer, accounts, std::move(payments)));
+  if (written) return *written;
+  const auto instance =
+      session->run("proposing a settlement", session->wallet->propose_settlement(payer, accounts, legs));
+  return proposed(*session, flags, accounts, instance);
+}
+
 Result<ExitCode> accept_instance(const InstanceFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& instance, parse_instance(flags.instance));
   ZEF_TRY_ASSIGN(const auto& accounts, parse_participants(flags.accounts));
@@ -207,4 +306,4 @@ Result<ExitCode> abort_instance(const InstanceFlags& flags) {
   return drive(session, flags, instance, DesiredDecision::abort, nullptr);
 }
 
-}  // namespace zef::cli
+}  // namespace zef::wallet_app

@@ -1,17 +1,15 @@
 // `zef wallet transfer FROM --file`: payouts from a table.
 #include <fmt/core.h>
 
-#include "cli/wallet/dry_run.h"
-#include "cli/wallet/operations.h"
 #include "files/files.h"
 #include "wallet/payout_file.h"
 #include "wallet/payout_run.h"
+#include "wallet_app/operations.h"
 #include "wallet_app/text.h"
 
-namespace zef::cli {
+namespace zef::wallet_app {
 
 using namespace terminal;
-using namespace wallet_app;
 
 namespace {
 
@@ -132,4 +130,4 @@ Result<ExitCode> pay_file(const OperationFlags& flags) {
   return ExitCode::ok;
 }
 
-}  // namespace zef::cli
+}  // namespace zef::wallet_app

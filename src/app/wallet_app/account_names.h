@@ -9,7 +9,7 @@
 
 #include "wallet_app/session.h"
 
-namespace zef::cli {
+namespace zef::wallet_app {
 
 // Whether `text` is a UID, a checked address of this network, or one typing error away from one. Such a text is never a name.
 [[nodiscard]] bool resembles_address(const protocol::NetworkId& network, std::string_view text);
@@ -22,7 +22,7 @@ namespace zef::cli {
 
 class AccountNames {
  public:
-  explicit AccountNames(const wallet_app::WalletFlags& flags) : flags_(flags) {}
+  explicit AccountNames(const WalletFlags& flags) : flags_(flags) {}
 
   // Replaces a name or a verified address by the UID. A UID, "burn" and unknown names stay, for the command to judge.
   // Fails for a wrong address and an ambiguous name. The wallet is opened only if there is something to look up.
@@ -33,14 +33,14 @@ class AccountNames {
  private:
   void open();
 
-  const wallet_app::WalletFlags& flags_;
-  Result<std::unique_ptr<wallet_app::WalletSession>> session_;
+  const WalletFlags& flags_;
+  Result<std::unique_ptr<WalletSession>> session_;
   std::optional<protocol::NetworkId> network_;  // also known without a wallet
   bool opened_ = false;
 };
 
 // Of a command that takes one account, or several.
-struct AccountFlags : wallet_app::WalletFlags {
+struct AccountFlags : WalletFlags {
   std::string account;
   std::vector<std::string> accounts;
 
@@ -50,4 +50,4 @@ struct AccountFlags : wallet_app::WalletFlags {
   }
 };
 
-}  // namespace zef::cli
+}  // namespace zef::wallet_app

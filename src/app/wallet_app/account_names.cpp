@@ -1,12 +1,9 @@
-#include "cli/wallet/account_names.h"
+#include "wallet_app/account_names.h"
 
 #include "client/genesis_file.h"
 #include "protocol/address.h"
 
-namespace zef::cli {
-
-using namespace wallet_app;
-
+namespace zef::wallet_app {
 namespace {
 
 // Digits and slashes, then a hyphen: whatever follows was meant as check characters, unless the whole is a name.
@@ -85,4 +82,4 @@ Result<void> AccountNames::replace(std::vector<std::string>& texts, std::size_t 
   return {};
 }
 
-}  // namespace zef::cli
+}  // namespace zef::wallet_app

@@ -1,4 +1,4 @@
-#include "cli/wallet/orders.h"
+#include "wallet_app/orders.h"
 
 #include <fmt/core.h>
 #include <unistd.h>
@@ -6,10 +6,9 @@
 #include "wallet_app/order_text.h"
 #include "wallet_app/text.h"
 
-namespace zef::cli {
+namespace zef::wallet_app {
 
 using namespace terminal;
-using namespace wallet_app;
 
 namespace {
 
@@ -166,4 +165,4 @@ Result<ExitCode> write_orders(WalletSession& session, const WalletFlags& flags, 
   return flags.print(json, text);
 }
 
-}  // namespace zef::cli
+}  // namespace zef::wallet_app

@@ -1,16 +1,13 @@
-#include "cli/wallet/account_names.h"
+#include "wallet_app/account_names.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "cli/wallet/pay_key.h"
 #include "protocol/address.h"
+#include "wallet_app/operations.h"
 #include "wallet_app/text.h"
 
-namespace zef::cli {
-
-using namespace wallet_app;
-
+namespace zef::wallet_app {
 namespace {
 
 class AccountArguments : public ::testing::Test {
@@ -80,4 +77,4 @@ TEST_F(AccountArguments, a_key_is_told_from_a_contact_named_key) {
 }
 
 }  // namespace
-}  // namespace zef::cli
+}  // namespace zef::wallet_app

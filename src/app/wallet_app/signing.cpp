@@ -1,0 +1,157 @@
+#include "wallet_app/signing.h"
+
+#include <fmt/core.h>
+
+#include "client/receipt.h"
+#include "client/tags.h"
+#include "protocol/signing.h"
+#include "wallet_app/text.h"
+
+namespace zef::wallet_app {
+
+using namespace terminal;
+
+namespace {
+
+using client::Completed;
+using client::Outcome;
+
+protocol::Amount fee_paid(const Completed& completed) {
+  return client::fee_with_tag(completed.fee, completed.request.operation);
+}
+
+codec::Json receipt_json(const WalletSession& session, const Completed& completed, std::string_view status) {
+  return {{"status", status},
+          {"receipt", client::write_receipt(session.network, completed.proof, completed.request.sequence_number)}};
+}
+
+}  // namespace
+
+codec::Json completed_json(const WalletSession& session, const Completed& completed) {
+  codec::Json validators = codec::Json::array();
+  for (const auto index : completed.acknowledged)
+    validators.push_back(session.quorum->network().committee.find(index)->name);
+  codec::Json json = json_with({{"ok", true}}, session.with_addresses(request_json(completed.request)));
+  put_amount(json, "fee", fee_paid(completed));
+  json["request_hash"] = protocol::hash_of(session.network.id, completed.request).hex();
+  json["acknowledged"] = std::move(validators);
+  if (completed.acknowledged.empty()) json["repeated"] = true;
+  return json;
+}
+
+std::string completed_text(const Completed& completed, bool is_early) {
+  const std::string what = fmt::format(
+      "account {} {}; operation {}, fee {}", completed.request.account.text(), in_words(completed.request.operation),
+      grouped(completed.request.sequence_number.value()), grouped(fee_paid(completed).value()));
+  // Completed means that a quorum has certified and executed the request. transfer_once() repeats one without acknowledgements.
+  const bool payment = std::holds_alternative<protocol::Transfer>(completed.request.operation);
+  return fmt::format("{}: {}. The {} is final.\n",
+                     is_early                         ? "certified"
+                     : completed.acknowledged.empty() ? "already done, not repeated"
+                                                      : "done",
+                     what, payment ? "payment" : "operation");
+}
+
+ExitCode Signing::finish(const Outcome<Completed>& outcome, const codec::Json& more, const std::string& note) const {
+  if (!outcome) return report(outcome.error(), flags.json);
+  codec::Json json = json_with(completed_json(*session, *outcome), more);
+  if (resumed && !flags.order.out.empty()) json["state"] = "done";
+  if (flags.wait == "certificate") json.update(receipt_json(*session, *outcome, "done"));
+  flags.print(json, completed_text(*outcome) + addresses_line(session->network.id, outcome->request.operation) + note);
+  session->update_other_validators();
+  return ExitCode::ok;
+}
+
+ExitCode Signing::pay(Task<Outcome<Completed>> payment) const {
+  bool printed = false;
+  session->wallet->on_certified([&](const Completed& certified) {
+    printed = flags.wait == "certificate" && session->wallet->mark_reported(certified.request);
+    if (!printed) return;
+    codec::Json json = json_with(completed_json(*session, certified), receipt_json(*session, certified, "final"));
+    json.erase("repeated");
+    flags.print(json,
+                completed_text(certified, true) + addresses_line(session->network.id, certified.request.operation));
+  });
+  const auto outcome = session->run("transferring", std::move(payment));
+  session->wallet->on_certified(nullptr);
+  if (!printed) return finish(outcome);
+  if (!outcome)
+    print_err(
+        "no quorum has executed the payment yet; 'zef wallet sync' or the account's next operation will deliver it\n");
+  session->update_other_validators();
+  return ExitCode::ok;
+}
+
+Repeats repeats_exactly(protocol::Operation operation) {
+  return [operation = std::move(operation)](const wallet::Unfinished& before) {
+    return client::is_signed_for(before.request.operation, operation);
+  };
+}
+
+Result<Signing> prepare(const OperationFlags& flags, const Repeats& repeats,
+                        const std::optional<protocol::Group>& wanted) {
+  std::optional<protocol::Amount> max_fee;
+  if (!flags.max_fee.empty()) {
+    ZEF_TRY_ASSIGN(max_fee, attributed_to("--max-fee", parse_amount(flags.max_fee)));
+  }
+  ZEF_TRY_ASSIGN(auto& session,
+                 WalletSession::open(flags, Reach::online, flags.dry_run ? Keys::locked : Keys::unlocked));
+  if (max_fee) session->wallet->limit_fees(*max_fee);
+  if (flags.sole_signer) session->wallet->act_as_sole_signer();
+  ZEF_TRY_ASSIGN(const auto& uid, parse_account(flags.account));
+  auto stored = session->wallet->account(uid);
+  if (!stored && stored.error().kind == ErrorKind::not_found && !flags.order.out.empty())
+    stored.error().message += "; add it with 'zef wallet adopt', with --watch-only if its keys are offline";
+  ZEF_TRY_ASSIGN(const auto& view, std::move(stored));
+  if (view.locked_into)
+    print_err(
+        "account {0} was last seen locked into {1}; check with 'zef wallet swap status {1}' or 'zef wallet "
+        "settle status {1}'\n",
+        uid.text(), view.locked_into->text());
+  else if (view.pending && flags.dry_run)
+    print_err("account {} has an unfinished operation ({}), which this dry run may not count\n", uid.text(),
+              in_words(view.pending->operation));
+  else if (view.pending)
+    print_err("account {} has an unfinished operation ({}), which comes first\n", uid.text(),
+              in_words(view.pending->operation));
+  Signing signing{flags, std::move(session), uid, max_fee};
+  if (!flags.dry_run) signing.resumed = resume_repeated(*signing.session, uid, repeats);
+  if (flags.dry_run || signing.resumed || (wanted && wanted == view.group && flags.order.out.empty())) return signing;
+  ZEF_TRY_ASSIGN(signing.by_order, needs_order(*signing.session, uid, flags.order));
+  return signing;
+}
+
+ExitCode print_dry_run(const WalletFlags& flags, WalletSession& session, const DryRun& run) {
+  std::string objection;
+  if (run.total > run.balance) objection = " (insufficient funds)";
+  if (run.fee_max && run.fee > run.fee_max->value()) objection = " (the fee exceeds --max-fee)";
+  if (const auto view = session.wallet->account(run.account);
+      view && !view->held() && (!view->watched || view->chain.closed))
+    objection = view->chain.closed ? " (the account is closed)" : " (the account belongs to another key)";
+  const bool enough = objection.empty();
+  const std::string text = fmt::format("account {} {}; fee {}, total {}; balance {}{}", run.account.text(), run.what,
+                                       grouped(run.fee), grouped(run.total), grouped(run.balance), objection);
+  flags.print({{"ok", enough},
+               {"dry_run", true},
+               {"fee_text", codec::to_decimal(run.fee)},
+               {"total_text", codec::to_decimal(run.total)},
+               {"balance", codec::to_decimal(run.balance)},
+               {"message", text}},
+              fmt::format("dry run, nothing was signed: {}\n{}", text, run.note));
+  return enough ? ExitCode::ok : ExitCode::failed;
+}
+
+ExitCode print_earlier(const WalletFlags& flags, const protocol::Request& before, bool same) {
+  const std::string text =
+      fmt::format("the reference belongs to {}: operation {} of account {}, which {}",
+                  same ? "this payment, so nothing more would be paid" : "another payment",
+                  before.sequence_number.value(), before.account.text(), in_words(before.operation));
+  if (!same)
+    return report_unsigned({client::FailureKind::invalid, text + "; use a new reference for a new payment"},
+                           flags.json);
+  return flags.print(
+      json_with({{"ok", true}, {"dry_run", true}, {"repeated", true}, {"message", text}}, request_json(before)),
+      fmt::format("dry run, nothing was signed: {}\n", text));
+}
+
+}  // namespace zef::wallet_app

@@ -1,0 +1,211 @@
+// Transfers to accounts and to keys.
+#include <fmt/core.h>
+
+#include "base/concurrent.h"
+#include "client/tags.h"
+#include "protocol/signing.h"
+#include "wallet_app/operations.h"
+#include "wallet_app/text.h"
+
+namespace zef::wallet_app {
+
+using namespace terminal;
+
+namespace {
+
+using protocol::Uid;
+
+constexpr std::string_view key_prefix = "key:";
+
+ExitCode pay_key(const WalletFlags& flags, WalletSession& session, const wallet::KeyPayment& payment) {
+  wallet::KeyPayments payments(*session.wallet);
+  const auto paid = session.run("paying the key", payments.pay(payment));
+  if (!paid) return report(paid.error(), flags.json);
+  const protocol::Request& request = paid->completed.request;
+  const bool repeated = paid->completed.acknowledged.empty();
+  codec::Json json = json_with({{"ok", true}}, request_json(request));
+  json["new_account"] = paid->account.text();
+  json["new_owner"] = payment.key.hex();
+  put_amount(json, "amount", paid->amount);
+  put_amount(json, "fee", protocol::Amount(static_cast<std::uint64_t>(paid->fee)));
+  json["request_hash"] = protocol::hash_of(session.network.id, request).hex();
+  if (repeated) json["repeated"] = true;
+  flags.print(session.with_addresses(std::move(json)),
+              fmt::format("{}: account {} pays {} to key {}; operation {}, fee {}. The payment is final.\n"
+                          "address of the new account: {}\n"
+                          "The key's owner finds it with 'zef wallet sync'.\n",
+                          repeated ? "already done, not repeated" : "done", request.account.text(),
+                          grouped(paid->amount.value()), payment.key.hex(), grouped(request.sequence_number.value()),
+                          grouped(paid->fee), session.address(paid->account)));
+  session.update_other_validators();
+  return ExitCode::ok;
+}
+
+ExitCode quote_key_payment(const WalletFlags& flags, WalletSession& session, const wallet::KeyPayment& payment) {
+  wallet::KeyPayments payments(*session.wallet);
+  const auto before = payments.find_referenced(payment);
+  if (!before) return report_unsigned(before.error(), flags.json);
+  if (*before) return print_earlier(flags, **before, /*same=*/true);
+  const auto quote = session.run("querying the balance", payments.quote(payment));
+  if (!quote) return report_unsigned(quote.error(), flags.json);
+  const protocol::Balance amount = std::max<protocol::Balance>(quote->amount, 1);
+  return print_dry_run(flags, session,
+                       {.account = payment.from,
+                        .what = fmt::format("pays {} to a new account of key {}", grouped(amount), payment.key.hex()),
+                        .fee = quote->fee,
+                        .total = amount + quote->fee,
+                        .balance = quote->balance,
+                        .fee_max = payment.fee_max});
+}
+
+ExitCode print_quote(const Signing& signing, const protocol::Transfer& transfer) {
+  const auto quote = signing.session->run("querying the balance", signing.spending().quote(transfer));
+  if (!quote) return report_unsigned(quote.error(), signing.flags.json);
+  return print_dry_run(signing.flags, *signing.session,
+                       {.account = signing.uid,
+                        .what = in_words(transfer),
+                        .fee = quote->fee,
+                        .total = quote->total,
+                        .balance = quote->balance,
+                        .fee_max = signing.max_fee,
+                        .note = addresses_line(signing.session->network.id, transfer)});
+}
+
+// One order opens and funds the account. A memo or a reference would need a transfer as well.
+Result<ExitCode> propose_key_payment(const Signing& signing, const wallet::KeyPayment& payment) {
+  if (!payment.memo.empty() || !payment.reference.empty())
+    return invalid_usage(
+        "account {0} pays by order file, so a payment to a key cannot have a memo or a reference; open the account "
+        "with 'zef wallet open {0} --owner KEY', then pay it",
+        signing.uid.text());
+  wallet::KeyPayments payments(*signing.session->wallet);
+  const auto quote = signing.session->run("querying the balance", payments.quote(payment));
+  if (!quote) return report_unsigned(quote.error(), signing.flags.json);
+  const protocol::Amount funding(static_cast<std::uint64_t>(std::max<protocol::Balance>(quote->amount, 1)));
+  return signing.propose({{protocol::OpenAccount{{}, payment.key, funding}}});
+}
+
+Result<ExitCode> transfer_to_key(const OperationFlags& flags) {
+  if (flags.wait == "certificate")
+    return invalid_usage("--wait certificate needs an account as the recipient, not a key");
+  ZEF_TRY_ASSIGN(auto& payment, parse_key_payment(flags.payments));
+  // KeyPayments resumes what a wallet signs alone.
+  const Repeats repeats = [&](const wallet::Unfinished& before) {
+    const auto* open = std::get_if<protocol::OpenAccount>(&before.request.operation);
+    return !flags.order.out.empty() && flags.memo.empty() && flags.reference.empty() && open != nullptr &&
+           open->new_owner == payment.key && (payment.amount ? open->funding == *payment.amount : before.empties);
+  };
+  ZEF_TRY_ASSIGN(const auto& signing, prepare(flags, repeats));
+  if (signing.resumed) return signing.finish(*signing.resumed);
+  payment.from = signing.uid;
+  payment.memo = flags.memo;
+  payment.reference = flags.reference;
+  payment.fee_max = signing.max_fee;
+  if (signing.by_order) return propose_key_payment(signing, payment);
+  return flags.dry_run ? quote_key_payment(flags, *signing.session, payment)
+                       : pay_key(flags, *signing.session, payment);
+}
+
+}  // namespace
+
+Result<void> OperationFlags::replace_names(AccountNames names) {
+  for (std::string* text : {&account, &recipient}) ZEF_TRY(names.replace(*text));
+  if (pays_key(payments)) return {};
+  return payments.size() == 2 && !payments[0].contains(':') ? names.replace(payments[0]) : names.replace(payments, 1);
+}
+
+bool pays_key(const std::vector<std::string>& words) {
+  if (words.size() == 2 && words[0].starts_with(key_prefix) && !words[1].contains(':')) return true;
+  return std::ranges::any_of(words, [](const std::string& word) {
+    return word.starts_with(key_prefix) &&
+           (std::ranges::count(word, ':') > 1 || protocol::PublicKey::parse_hex(word.substr(key_prefix.size())));
+  });
+}
+
+Result<wallet::KeyPayment> parse_key_payment(const std::vector<std::string>& words) {
+  const bool apart = words.size() == 2 && !words[1].contains(':');
+  const std::string text = apart ? words[0] + ":" + words[1] : words.front();
+  const std::size_t colon = text.rfind(':');
+  if ((!apart && words.size() > 1) || !text.starts_with(key_prefix) || colon < key_prefix.size())
+    return invalid_usage("a payment to a key is written 'key:KEY AMOUNT', and cannot be combined with other payments");
+  ZEF_TRY_ASSIGN(const auto& key, public_key_from(text.substr(key_prefix.size(), colon - key_prefix.size())));
+  wallet::KeyPayment payment{.from = {}, .key = key, .amount = std::nullopt};
+  if (const std::string amount = text.substr(colon + 1); amount != "everything") {
+    ZEF_TRY_ASSIGN(payment.amount, parse_amount(amount));
+  }
+  return payment;
+}
+
+Result<ExitCode> make_transfer(const OperationFlags& flags) {
+  if (!flags.file.empty()) return pay_file(flags);
+  if (flags.payments.empty()) return invalid_usage("payments is required: give TO AMOUNT, or --file");
+  if (pays_key(flags.payments)) return transfer_to_key(flags);
+  std::vector<std::string> words = flags.payments;
+  const bool everything = words.size() == 2 && words[1] == "everything";
+  if (everything) words[1] = "1";  // until the balance is known
+  ZEF_TRY_ASSIGN(auto& payments, parse_payments(words, flags.memo));
+  const Repeats repeats = [&](const wallet::Unfinished& before) {
+    const auto* paid = std::get_if<protocol::Transfer>(&before.request.operation);
+    if (paid == nullptr || !flags.reference.empty()) return false;  // a reference identifies its payment
+    protocol::Transfer wanted = wallet::transfer_of(payments).value();
+    if (everything && before.empties) wanted.payments.front().amount = paid->payments.front().amount;
+    return (!everything || before.empties) && client::is_signed_for(before.request.operation, wanted);
+  };
+  ZEF_TRY_ASSIGN(const auto& signing, prepare(flags, repeats));
+  if (signing.resumed) return signing.finish(*signing.resumed);
+  WalletSession& session = *signing.session;
+  const auto pay = [&] {
+    wallet::Wallet& wallet = *session.wallet;
+    return signing.pay(flags.reference.empty() ? wallet.transfer(signing.uid, payments)
+                       : everything ? wallet.transfer_all_once(signing.uid, payments.front(), flags.reference)
+                                    : wallet.transfer_once(signing.uid, payments, flags.reference));
+  };
+  std::vector<Uid> recipients;
+  for (const client::Payment& payment : payments)
+    if (const auto* account = std::get_if<protocol::Account>(&payment.recipient)) recipients.push_back(account->uid);
+  Concurrent checked(session.loop,
+                     wallet::check_recipients(*session.wallet, *session.quorum, recipients, flags.new_account));
+  if (!flags.reference.empty()) {
+    if (signing.by_order) {  // an order that this wallet was submitting may carry the reference
+      wallet::SharedAccounts shared(*session.wallet);
+      if (const auto before = shared.unfinished(signing.uid); before && *before) {
+        const auto done = session.run("completing the unfinished operation", shared.resume((*before)->request));
+        if (!done) return report(done.error(), flags.json);
+      }
+    }
+    const auto found =
+        session.run("checking the reference", signing.spending().earlier(flags.reference, payments, everything));
+    if (!found) return flags.dry_run ? report_unsigned(found.error(), flags.json) : report(found.error(), flags.json);
+    if (const auto& before = *found) {  // signed already, so there is nothing left to check
+      if (flags.dry_run || before->repeated.empty())
+        return print_earlier(flags, before->payment.request, !before->repeated.empty());
+      payments = before->repeated;
+      return pay();
+    }
+  }
+  if (signing.by_order && payments.size() > client::tagged_payments_max)
+    return invalid_usage("a transfer of a shared account carries at most {} payments; split it",
+                         client::tagged_payments_max);
+  if (session.wallet->is_copy() && payments.size() > client::tagged_payments_max)
+    return invalid_usage(
+        "this wallet is marked as a copy, so a transfer carries at most {} payments; split the "
+        "transfer, or see 'zef wallet mark --help'",
+        client::tagged_payments_max);
+  if (flags.reference.empty() && !recipients.empty())  // a failure shows again when the account is needed
+    static_cast<void>(session.run("reading the accounts", session.wallet->read_ahead(signing.uid)));
+  if (const auto refused = session.refuse_recipients(checked.result(), flags.json)) return *refused;
+  if (everything) {
+    const auto all = session.run("querying the balance", signing.spending().everything(payments.front()));
+    if (!all) return report_unsigned(all.error(), flags.json);
+    if (!all->payment)
+      return report_unsigned({client::FailureKind::insufficient_funds,
+                              fmt::format("account {} holds {}, which leaves too little to send after the fee of {}",
+                                          signing.uid.text(), grouped(all->balance), grouped(all->fee))},
+                             flags.json);
+    payments = {*all->payment};
+  }
+  if (signing.by_order) return signing.propose({{wallet::transfer_of(payments).value()}}, everything);
+  return flags.dry_run ? print_quote(signing, wallet::transfer_of(payments).value()) : pay();
+}
+
+}  // namespace zef::wallet_app
