@@ -31,16 +31,27 @@ std::vector<wallet::Contact> known_names(wallet::Wallet& wallet) {
   return names;
 }
 
+client::Outcome<void> check_loss(const protocol::Request& request, const wallet::OrderReview& review, bool burn) {
+  if (review.loss.empty() || burn) return {};
+  if (!std::holds_alternative<protocol::CloseAccount>(request.operation))
+    return client::failed(
+        client::FailureKind::closed,
+        review.loss + "; pass --burn to agree. 'zef wallet skip' cancels the order only if it was never submitted");
+  return client::failed(client::FailureKind::invalid,
+                        fmt::format("closing account {0} destroys its balance of {1}; pass --burn to agree, or "
+                                    "propose 'zef wallet close {0} --to ACCOUNT' in place of this order",
+                                    request.account.text(), grouped(review.balance - review.fee.value())));
+}
+
 class Approving {
  public:
   Approving(const ApproveFlags& flags, WalletSession& session, client::DraftOrder order)
       : flags_(flags), session_(session), shared_(*session.wallet), order_(std::move(order)) {}
 
-  Result<ExitCode> run() {
-    auto reviewed =
-        flags_.offline ? shared_.review_offline(order_) : session_.run("verifying the order", shared_.review(order_));
-    if (!reviewed) return unsigned_because(reviewed.error());
-    review_ = std::move(*reviewed);
+  // Returns a client::Failure only if nothing was signed.
+  Exit run() {
+    ZEF_TRY_ASSIGN(review_, flags_.offline ? shared_.review_offline(order_)
+                                           : session_.run("verifying the order", shared_.review(order_)));
     if (review_.executed) return print_executed(*review_.executed);
     if (review_.locked) return print_locked();
     const std::string text = review_text(session_.network.id, order_, review_, known_names(*session_.wallet));
@@ -48,30 +59,26 @@ class Approving {
     if (flags_.json && !flags_.yes && !flags_.dry_run) print_err(text + "\n");
     if (review_.instance && !flags_.offline)
       if (const std::string what = objection(*review_.instance, protocol::Amount(0)); !what.empty())
-        return flags_.reject("not_acceptable", what);
+        return reject("not_acceptable", what);
     if (flags_.dry_run)
       return flags_.print(json_with(result("waiting"), {{"dry_run", true}}), "dry run, nothing was signed\n");
-    ZEF_TRY_ASSIGN(const auto& declined, ask());
-    if (declined) return *declined;
+    ZEF_TRY_ASSIGN(const auto& question, check_approval(flags_, order_, review_));
+    if (!question.empty()) ZEF_TRY(confirm(question, "approve the order"));
     if (!flags_.yes && !flags_.offline) {  // the question may have waited for hours
-      reviewed = session_.run("verifying the order", shared_.review(order_));
-      if (!reviewed) return unsigned_because(reviewed.error());
-      review_ = std::move(*reviewed);
+      ZEF_TRY_ASSIGN(review_, session_.run("verifying the order", shared_.review(order_)));
       if (review_.executed) return print_executed(*review_.executed);
-      if (const auto refused = refuse_loss()) return *refused;
+      ZEF_TRY(check_loss(order_.request, review_, flags_.burn));
     }
     return sign_and_submit();
   }
 
  private:
-  Result<ExitCode> sign_and_submit() {
+  Exit sign_and_submit() {
     if (flags_.offline) {
-      if (const auto signed_now = shared_.sign(order_, flags_.instead); !signed_now)
-        return unsigned_because(signed_now.error());
+      ZEF_TRY(shared_.sign(order_, flags_.instead));
     } else if (!review_.members.empty()) {
-      const auto executed = session_.run("approving", shared_.approve(order_, flags_.instead));
-      if (!executed) return unsigned_because(executed.error());
-      if (*executed) return print_executed(**executed);
+      ZEF_TRY_ASSIGN(const auto& executed, session_.run("approving", shared_.approve(order_, flags_.instead)));
+      if (executed) return print_executed(*executed);
     }
     const std::string& file = flags_.files.front();
     const auto written = client::write_order_file(file, order_, session_.network.id);
@@ -85,52 +92,11 @@ class Approving {
     return submit();
   }
 
-  [[nodiscard]] std::optional<ExitCode> refuse_loss() const {
-    if (review_.loss.empty() || flags_.burn) return std::nullopt;
-    if (!std::holds_alternative<protocol::CloseAccount>(order_.request.operation))
-      return unsigned_because(
-          {client::FailureKind::closed,
-           review_.loss +
-               "; pass --burn to agree. 'zef wallet skip' cancels the order only if it was never submitted"});
-    return unsigned_because(
-        {client::FailureKind::invalid,
-         fmt::format("closing account {0} destroys its balance of {1}; pass --burn to agree, or "
-                     "propose 'zef wallet close {0} --to ACCOUNT' in place of this order",
-                     order_.request.account.text(), grouped(review_.balance - review_.fee.value()))});
-  }
-
-  // Nothing if the user agrees, or if copies are only merged.
-  [[nodiscard]] Result<std::optional<ExitCode>> ask() const {
-    const auto unsigned_keys = static_cast<std::size_t>(
-        std::ranges::count_if(review_.members, [&](std::uint8_t member) { return !order_.is_approved_by(member); }));
-    const bool signs = !order_.is_complete() && unsigned_keys > 0;
-    if (signs && review_.rival)
-      if (auto allowed = client::may_approve(order_.request, std::span(&*review_.rival, 1), flags_.instead); !allowed)
-        return unsigned_because(std::move(allowed.error()));
-    if (!signs && (flags_.offline || !order_.is_complete())) return std::nullopt;
-    if (const auto refused = refuse_loss()) return refused;
-    if (flags_.yes) return std::nullopt;
-    const bool last = !flags_.offline && order_.approvals.size() + unsigned_keys >= order_.group.threshold;
-    std::string question = !signs ? "Submit this order?"
-                           : last ? "Approve and submit this order?"
-                                  : "Approve this order? An approval cannot be withdrawn.";
-    if (signs && review_.rival) question.insert(0, "Whoever holds both orders can freeze the account permanently. ");
-    ZEF_TRY_ASSIGN(const bool agreed, confirm(question, "approve the order"));
-    if (agreed) return std::nullopt;
-    return flags_.reject("declined", "nothing was signed");
-  }
-
-  [[nodiscard]] ExitCode unsigned_because(client::Failure failure) const {
-    failure = naming_rival(std::move(failure));
-    failure.message += "; nothing was signed";
-    return report_unsigned(failure, flags_.json);
-  }
-
-  ExitCode submit() {
+  Exit submit() {
     auto done = session_.run("submitting the order", shared_.submit(order_));
     if (!done && done.error().kind == client::FailureKind::unavailable)
       done.error().message += "; the order is fully approved and may have been executed: repeat this command";
-    if (!done) return report_unsigned(done.error(), flags_.json);
+    if (!done) return reject(done.error());
     const ExitCode status = *done ? print_executed(**done) : print_locked();
     session_.update_other_validators();
     return status;
@@ -169,11 +135,29 @@ class Approving {
 
 }  // namespace
 
-Result<ExitCode> approve_order(const ApproveFlags& flags) {
+client::Outcome<std::string> check_approval(const ApproveFlags& flags, const client::DraftOrder& order,
+                                            const wallet::OrderReview& review) {
+  const auto unsigned_keys = static_cast<std::size_t>(
+      std::ranges::count_if(review.members, [&](std::uint8_t member) { return !order.is_approved_by(member); }));
+  const bool signs = !order.is_complete() && unsigned_keys > 0;
+  if (signs && review.rival) ZEF_TRY(client::may_approve(order.request, std::span(&*review.rival, 1), flags.instead));
+  if (!signs && (flags.offline || !order.is_complete())) return "";
+  ZEF_TRY(check_loss(order.request, review, flags.burn));
+  if (flags.yes) return "";
+  if (!signs) return "Submit this order?";
+  const bool last = !flags.offline && order.approvals.size() + unsigned_keys >= order.group.threshold;
+  return std::string(review.rival ? "Whoever holds both orders can freeze the account permanently. " : "") +
+         (last ? "Approve and submit this order?" : "Approve this order? An approval cannot be withdrawn.");
+}
+
+Exit approve_order(const ApproveFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& session, WalletSession::open(flags, flags.offline ? Reach::offline : Reach::online,
                                                           flags.dry_run ? Keys::locked : Keys::unlocked));
   ZEF_TRY_ASSIGN(auto& order, read_copies(flags.files, session->network.id));
-  return Approving(flags, *session, std::move(order)).run();
+  Exit exit = Approving(flags, *session, std::move(order)).run();
+  if (const auto* failure = exit ? nullptr : std::get_if<client::Failure>(&exit.error()))
+    return reject(naming_rival(*failure), "; nothing was signed");
+  return exit;
 }
 
 }  // namespace zef::wallet_app

@@ -16,6 +16,11 @@ struct ApproveFlags : WalletFlags {
   bool offline = false;
 };
 
-[[nodiscard]] Result<terminal::ExitCode> approve_order(const ApproveFlags& flags);
+// Checks a reviewed order against rule S6 and for money that it would destroy. Returns the question that the user must
+// confirm, which is empty with --yes, or if copies are only merged.
+[[nodiscard]] client::Outcome<std::string> check_approval(const ApproveFlags& flags, const client::DraftOrder& order,
+                                                          const wallet::OrderReview& review);
+
+[[nodiscard]] Exit approve_order(const ApproveFlags& flags);
 
 }  // namespace zef::wallet_app

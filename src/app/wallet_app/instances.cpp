@@ -14,40 +14,40 @@ using protocol::Uid;
 using wallet::DriveReport;
 using wallet::InstanceReport;
 
-ExitCode proposed(WalletSession& session, const InstanceFlags& flags, const std::vector<Uid>& accounts,
-                  const Outcome<Uid>& instance) {
-  if (!instance) return report(instance.error(), flags.json);
-  flags.print({{"ok", true},
-               {"instance", instance->text()},
-               {"kind", name_of_kind(flags.swap)},
-               {"accounts", codec::to_json(accounts)}},
-              fmt::format("{0} {1} is proposed among accounts {2}\n"
-                          "each owner accepts with: zef wallet {3} accept {1} --account ACCOUNT\n"
-                          "check progress with: zef wallet {3} status {1}\n",
-                          name_of_kind(flags.swap), instance->text(), list_of(accounts), group_of_kind(flags.swap)));
-  session.update_other_validators();
-  return ExitCode::ok;
-}
-
-// Completes the same proposal if it was interrupted, or writes an order. Nothing if the payer is to sign it now, alone.
-Result<std::optional<ExitCode>> resume_or_order(WalletSession& session, const InstanceFlags& flags, const Uid& payer,
-                                                const std::vector<Uid>& accounts, protocol::Functionality terms) {
+// Completes the same proposal if it was interrupted, writes an order, or signs it.
+Exit propose_instance(WalletSession& session, const InstanceFlags& flags, const Uid& payer,
+                      const std::vector<Uid>& accounts, const protocol::Functionality& terms) {
   const Repeats repeats = [&](const wallet::Unfinished& before) {
     const auto* start = std::get_if<protocol::StartInstance>(&before.request.operation);
     return start != nullptr && start->functionality == terms &&
            std::ranges::equal(start->accounts, accounts, {}, &protocol::Participant::account);
   };
   ZEF_TRY(session.wallet->account(payer));
+  Uid instance;
   if (const Resumed resumed = resume_repeated(session, payer, repeats)) {
-    if (!*resumed) return report(resumed->error(), flags.json);
-    return proposed(session, flags, accounts, payer.child((*resumed)->request.sequence_number));
+    ZEF_TRY_ASSIGN(const auto& completed, *resumed);
+    instance = payer.child(completed.request.sequence_number);
+  } else {
+    ZEF_TRY_ASSIGN(const bool by_order, needs_order(session, payer, flags.order));
+    wallet::SharedAccounts shared(*session.wallet);
+    if (by_order)
+      return write_orders(session, flags, flags.order, payer,
+                          session.run("querying the participants", shared.plan_instance(payer, accounts, terms)));
+    const auto* payments = std::get_if<protocol::AtomicPayments>(&terms);
+    ZEF_TRY_ASSIGN(instance, session.run(fmt::format("proposing a {}", name_of_kind(flags.swap)),
+                                         payments ? session.wallet->propose_settlement(payer, accounts, payments->legs)
+                                                  : session.wallet->propose_swap(payer, accounts)));
   }
-  ZEF_TRY_ASSIGN(const bool by_order, needs_order(session, payer, flags.order));
-  if (!by_order) return std::nullopt;
-  wallet::SharedAccounts shared(*session.wallet);
-  return write_orders(
-      session, flags, flags.order, payer,
-      session.run("querying the participants", shared.plan_instance(payer, accounts, std::move(terms))));
+  flags.print({{"ok", true},
+               {"instance", instance.text()},
+               {"kind", name_of_kind(flags.swap)},
+               {"accounts", codec::to_json(accounts)}},
+              fmt::format("{0} {1} is proposed among accounts {2}\n"
+                          "each owner accepts with: zef wallet {3} accept {1} --account ACCOUNT\n"
+                          "check progress with: zef wallet {3} status {1}\n",
+                          name_of_kind(flags.swap), instance.text(), list_of(accounts), group_of_kind(flags.swap)));
+  session.update_other_validators();
+  return ExitCode::ok;
 }
 
 // The account that pays for a settlement: the one named, or the first of the wallet that takes part.
@@ -61,17 +61,14 @@ Result<Uid> payer_of(WalletSession& session, const InstanceFlags& flags, const s
       "no account of this wallet is a participant; choose the account that pays the proposal fee with --account");
 }
 
-ExitCode report_invalid(const InstanceFlags& flags, std::string message) {
-  return report({client::FailureKind::invalid, std::move(message)}, flags.json);
-}
+auto invalid_request(std::string message) { return client::failed(client::FailureKind::invalid, std::move(message)); }
 
 client::Outcome<InstanceReport> look_at_instance(WalletSession& session, const InstanceFlags& flags,
                                                  const Uid& instance) {
   auto about = session.run("querying the validators", session.wallet->inspect(instance));
   if (!about || about->swap == flags.swap) return about;
-  return client::failed(client::FailureKind::invalid,
-                        fmt::format("{} is a {}: use 'zef wallet {}'", instance.text(), name_of_kind(about->swap),
-                                    group_of_kind(about->swap)));
+  return invalid_request(fmt::format("{} is a {}: use 'zef wallet {}'", instance.text(), name_of_kind(about->swap),
+                                     group_of_kind(about->swap)));
 }
 
 codec::Json drive_json(const DriveReport& driven, bool ok) {
@@ -99,7 +96,7 @@ std::string decision_text(const InstanceFlags& flags, const DriveReport& driven)
 }
 
 // Still open, or not executed yet, when the time is over: how to go on.
-ExitCode out_of_time(const InstanceFlags& flags, const DriveReport& driven, const Uid* locked) {
+Exit out_of_time(const InstanceFlags& flags, const DriveReport& driven, const Uid* locked) {
   if (flags.json) print_result(drive_json(driven, false));
   const std::string where = flags.as_given();
   const std::string_view group = group_of_kind(flags.swap);
@@ -114,16 +111,16 @@ ExitCode out_of_time(const InstanceFlags& flags, const DriveReport& driven, cons
 }
 
 // Drives and tells. `wished` is the decision that counts as success.
-ExitCode drive(WalletSession& session, const InstanceFlags& flags, const Uid& instance, DesiredDecision desired,
-               const Uid* locked) {
-  const auto driven = session.run(desired == DesiredDecision::confirm ? "waiting for the decision" : "aborting",
-                                  session.wallet->drive(instance, desired, std::chrono::seconds(flags.seconds)));
-  if (!driven) return report(driven.error(), flags.json);
-  if (!driven->decided || !driven->finished) return out_of_time(flags, *driven, locked);
-  const bool confirmed = std::holds_alternative<protocol::Confirmed>(*driven->decided);
+Exit drive(WalletSession& session, const InstanceFlags& flags, const Uid& instance, DesiredDecision desired,
+           const Uid* locked) {
+  ZEF_TRY_ASSIGN(const auto& driven,
+                 session.run(desired == DesiredDecision::confirm ? "waiting for the decision" : "aborting",
+                             session.wallet->drive(instance, desired, std::chrono::seconds(flags.seconds))));
+  if (!driven.decided || !driven.finished) return out_of_time(flags, driven, locked);
+  const bool confirmed = std::holds_alternative<protocol::Confirmed>(*driven.decided);
   const bool ok = confirmed == (desired == DesiredDecision::confirm);
-  const std::string text = decision_text(flags, *driven);
-  flags.print(drive_json(*driven, ok), ok ? text : "");
+  const std::string text = decision_text(flags, driven);
+  flags.print(drive_json(driven, ok), ok ? text : "");
   if (!ok) print_err("zef: {}{}", confirmed ? "too late to abort: " : "", text);
   session.update_other_validators();
   return ok ? ExitCode::ok : ExitCode::failed;
@@ -136,37 +133,27 @@ std::vector<Uid> signed_into(WalletSession& session, const Uid& instance) {
   return {};
 }
 
-// Reports an account that does not take part, or does not belong to the wallet.
-std::optional<ExitCode> refuse_foreign(const InstanceFlags& flags, const InstanceReport& about,
-                                       const std::vector<Uid>& accounts) {
+// Fails for an account that does not take part, or does not belong to the wallet.
+Outcome<void> check_participants(const InstanceReport& about, const std::vector<Uid>& accounts) {
   std::vector<Uid> all;
   for (const auto& party : about.parties) all.push_back(party.account);
   for (const Uid& account : accounts) {
     const auto party = std::ranges::find(about.parties, account, &wallet::InstanceParty::account);
     if (party == about.parties.end())
-      return report_invalid(flags, fmt::format("account {} is not a participant in {}; the participants are {}",
-                                               account.text(), about.instance.text(), list_of(all)));
+      return invalid_request(fmt::format("account {} is not a participant in {}; the participants are {}",
+                                         account.text(), about.instance.text(), list_of(all)));
     if (!party->mine)
-      return report(
-          {client::FailureKind::not_owner, fmt::format("account {} does not belong to this wallet", account.text())},
-          flags.json);
+      return client::failed(client::FailureKind::not_owner,
+                            fmt::format("account {} does not belong to this wallet", account.text()));
   }
-  return std::nullopt;
-}
-
-// Asks on the terminal; an error where there is none.
-Result<bool> agreed(const InstanceFlags& flags, const std::vector<Uid>& accounts) {
-  if (flags.yes) return true;
-  return confirm(fmt::format("\nLock {} {}? The lock lasts until all participants have locked or one of them aborts.",
-                             accounts.size() == 1 ? "account" : "accounts", list_of(accounts)),
-                 "lock the account");
+  return {};
 }
 
 // Locks the accounts that are not yet; nothing if all are locked in the end. What was signed before a crash is beyond
 // questions: it is only completed.
-Result<std::optional<ExitCode>> lock(WalletSession& session, const InstanceFlags& flags, const InstanceReport& about,
-                                     const std::vector<Uid>& accounts, const std::vector<Uid>& signed_before,
-                                     protocol::Amount at_least) {
+Attempt<std::optional<ExitCode>> lock(WalletSession& session, const InstanceFlags& flags, const InstanceReport& about,
+                                      const std::vector<Uid>& accounts, const std::vector<Uid>& signed_before,
+                                      protocol::Amount at_least) {
   std::vector<Uid> open;
   std::vector<Uid> unsigned_yet;
   for (const Uid& account : accounts) {
@@ -178,14 +165,17 @@ Result<std::optional<ExitCode>> lock(WalletSession& session, const InstanceFlags
   bool by_order = false;
   for (const Uid& account : unsigned_yet) {
     ZEF_TRY_ASSIGN(const auto& view, session.wallet->account(account));
-    if (view.group && about.swap) return report(wallet::no_swaps(account).error(), flags.json);
+    if (view.group && about.swap) return wallet::no_swaps(account);
     ZEF_TRY_ASSIGN(by_order, needs_order(session, account, flags.order));
   }
   if (!unsigned_yet.empty()) {
     if (!flags.json) print_out(report_text(about));
-    if (const std::string what = objection(about, at_least); !what.empty()) return flags.reject("not_acceptable", what);
-    ZEF_TRY_ASSIGN(const auto& yes, agreed(flags, unsigned_yet));
-    if (!yes) return flags.reject("declined", "nothing was signed");
+    if (const std::string what = objection(about, at_least); !what.empty()) return reject("not_acceptable", what);
+    if (!flags.yes)
+      ZEF_TRY(
+          confirm(fmt::format("\nLock {} {}? The lock lasts until all participants have locked or one of them aborts.",
+                              unsigned_yet.size() == 1 ? "account" : "accounts", list_of(unsigned_yet)),
+                  "lock the account"));
   }
   if (by_order) {  // --out goes with one account
     wallet::SharedAccounts shared(*session.wallet);
@@ -193,9 +183,7 @@ Result<std::optional<ExitCode>> lock(WalletSession& session, const InstanceFlags
                         session.run("checking the settlement", shared.plan_lock(about.instance, open.front())));
   }
   for (const Uid& account : open) {
-    const auto accepted =
-        session.run("locking account " + account.text(), session.wallet->accept(about.instance, account));
-    if (!accepted) return report(accepted.error(), flags.json);
+    ZEF_TRY(session.run("locking account " + account.text(), session.wallet->accept(about.instance, account)));
     if (!flags.json) print_out("account {} is locked into {}\n", account.text(), about.instance.text());
   }
   warn_of_unsaved_keys(*session.wallet);  // the one that acts for the account may own what comes instead
@@ -225,7 +213,7 @@ std::string InstanceFlags::as_given() const {
   return text;
 }
 
-Result<ExitCode> propose_swap(const InstanceFlags& flags) {
+Exit propose_swap(const InstanceFlags& flags) {
   std::vector<std::string> texts = flags.others;
   texts.insert(texts.begin(), flags.mine);
   ZEF_TRY_ASSIGN(auto& accounts, parse_participants(texts));
@@ -234,30 +222,23 @@ Result<ExitCode> propose_swap(const InstanceFlags& flags) {
     return invalid_usage("a swap needs 2 to {} accounts, not {}", accounts_max, accounts.size());
   ZEF_TRY_ASSIGN(const auto& payer, parse_account(flags.payer.empty() ? flags.mine : flags.payer));
   ZEF_TRY_ASSIGN(auto& session, WalletSession::open(flags, Reach::online, Keys::unlocked));
-  ZEF_TRY_ASSIGN(const auto& written, resume_or_order(*session, flags, payer, accounts, protocol::AtomicSwap{}));
-  if (written) return *written;
-  const auto instance = session->run("proposing a swap", session->wallet->propose_swap(payer, accounts));
-  return proposed(*session, flags, accounts, instance);
+  return propose_instance(*session, flags, payer, accounts, protocol::AtomicSwap{});
 }
 
-Result<ExitCode> propose_settlement(const InstanceFlags& flags) {
+Exit propose_settlement(const InstanceFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& legs, parse_legs(flags.legs));
   ZEF_TRY_ASSIGN(const auto& accounts, payers_of(legs));
   ZEF_TRY_ASSIGN(auto& session, WalletSession::open(flags, Reach::online, Keys::unlocked));
   ZEF_TRY_ASSIGN(const auto& payer, payer_of(*session, flags, accounts));
   std::vector<Uid> recipients;
   for (const protocol::Leg& leg : legs) recipients.push_back(leg.recipient);
-  if (const auto refused = session->refuse_recipients(recipients, flags.new_account, flags.json)) return *refused;
+  ZEF_TRY(session->check_recipients(recipients, flags.new_account));
   protocol::AtomicPayments payments;
   payments.legs.assign(legs.begin(), legs.end());
-  ZEF_TRY_ASSIGN(const auto& written, resume_or_order(*session, flags, payer, accounts, std::move(payments)));
-  if (written) return *written;
-  const auto instance =
-      session->run("proposing a settlement", session->wallet->propose_settlement(payer, accounts, legs));
-  return proposed(*session, flags, accounts, instance);
+  return propose_instance(*session, flags, payer, accounts, payments);
 }
 
-Result<ExitCode> accept_instance(const InstanceFlags& flags) {
+Exit accept_instance(const InstanceFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& instance, parse_instance(flags.instance));
   ZEF_TRY_ASSIGN(const auto& accounts, parse_participants(flags.accounts));
   if (!flags.order.out.empty() && accounts.size() > 1)
@@ -265,20 +246,19 @@ Result<ExitCode> accept_instance(const InstanceFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& at_least, parse_amount(flags.at_least));
   ZEF_TRY_ASSIGN(auto& opened, WalletSession::open(flags, Reach::online, Keys::unlocked));
   WalletSession& session = *opened;
-  const auto about = look_at_instance(session, flags, instance);
-  if (!about) return report(about.error(), flags.json);
+  ZEF_TRY_ASSIGN(const auto& about, look_at_instance(session, flags, instance));
   const std::vector<Uid> locked = signed_into(session, instance);
   // Decided: the wallet does what is left of it, if it took part, whichever account is named.
-  if (about->decided && !locked.empty()) return drive(session, flags, instance, DesiredDecision::confirm, &locked[0]);
-  if (about->decided)
-    return report_invalid(flags, fmt::format("{} {} is already {} and can no longer be joined",
-                                             name_of_kind(flags.swap), flags.instance, in_words(about->decided)));
-  if (const auto refused = refuse_foreign(flags, *about, accounts)) return *refused;
-  ZEF_TRY_ASSIGN(const auto& ended, lock(session, flags, *about, accounts, locked, at_least));
+  if (about.decided && !locked.empty()) return drive(session, flags, instance, DesiredDecision::confirm, &locked[0]);
+  if (about.decided)
+    return invalid_request(fmt::format("{} {} is already {} and can no longer be joined", name_of_kind(flags.swap),
+                                       flags.instance, in_words(about.decided)));
+  ZEF_TRY(check_participants(about, accounts));
+  ZEF_TRY_ASSIGN(const auto& ended, lock(session, flags, about, accounts, locked, at_least));
   if (ended) return *ended;
   // Nobody else can lock the wallet's other accounts while this process holds its file.
   std::vector<Uid> open;
-  for (const auto& share : about->shares)
+  for (const auto& share : about.shares)
     if (!share.locked && !contains(accounts, share.account)) open.push_back(share.account);
   if (!flags.no_wait && open.empty())
     return drive(session, flags, instance, DesiredDecision::confirm, &accounts.front());
@@ -294,15 +274,14 @@ Result<ExitCode> accept_instance(const InstanceFlags& flags) {
                         group_of_kind(flags.swap), flags.instance, open.front().text(), flags.as_given()));
 }
 
-Result<ExitCode> abort_instance(const InstanceFlags& flags) {
+Exit abort_instance(const InstanceFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& instance, parse_instance(flags.instance));
   ZEF_TRY_ASSIGN(auto& opened, WalletSession::open(flags, Reach::online, Keys::unlocked));
   WalletSession& session = *opened;
-  const auto about = look_at_instance(session, flags, instance);
-  if (!about) return report(about.error(), flags.json);
+  ZEF_TRY(look_at_instance(session, flags, instance));
   if (signed_into(session, instance).empty())
-    return report_invalid(
-        flags, fmt::format("nothing to abort: no account of this wallet is locked into {}", instance.text()));
+    return invalid_request(
+        fmt::format("nothing to abort: no account of this wallet is locked into {}", instance.text()));
   return drive(session, flags, instance, DesiredDecision::abort, nullptr);
 }
 

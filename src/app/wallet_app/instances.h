@@ -24,9 +24,9 @@ struct InstanceFlags : WalletFlags {
   [[nodiscard]] std::string as_given() const;
 };
 
-[[nodiscard]] Result<terminal::ExitCode> propose_swap(const InstanceFlags& flags);
-[[nodiscard]] Result<terminal::ExitCode> propose_settlement(const InstanceFlags& flags);
-[[nodiscard]] Result<terminal::ExitCode> accept_instance(const InstanceFlags& flags);
-[[nodiscard]] Result<terminal::ExitCode> abort_instance(const InstanceFlags& flags);
+[[nodiscard]] Exit propose_swap(const InstanceFlags& flags);
+[[nodiscard]] Exit propose_settlement(const InstanceFlags& flags);
+[[nodiscard]] Exit accept_instance(const InstanceFlags& flags);
+[[nodiscard]] Exit abort_instance(const InstanceFlags& flags);
 
 }  // namespace zef::wallet_app

@@ -36,12 +36,12 @@ void warn_of_threshold(const protocol::Group& group) {
   if (group.threshold == 1) print_err("warning: each member alone can spend the money and remove the others\n");
 }
 
-Result<ExitCode> print_shared(const Signing& signing, const client::Outcome<client::Completed>& done,
-                              const protocol::Group& group, codec::Json more = codec::Json::object()) {
+Exit print_shared(const Signing& signing, const client::Outcome<client::Completed>& done, const protocol::Group& group,
+                  codec::Json more = codec::Json::object()) {
   WalletSession& session = *signing.session;
   const OperationFlags& flags = signing.flags;
   more["group"] = group_json(group);
-  if (!done) return report(done.error(), flags.json);
+  if (!done) return std::unexpected(done.error());
   const auto* open = std::get_if<protocol::OpenAccount>(&done->request.operation);
   const protocol::Uid& account = open != nullptr ? open->new_id : signing.uid;
   if (open == nullptr) warn_of_open_cheques(session, account);
@@ -55,10 +55,10 @@ Result<ExitCode> print_shared(const Signing& signing, const client::Outcome<clie
 }
 
 // Executes the plan, or writes its orders.
-Result<ExitCode> carry_out(const Signing& signing, const Plan& plan, const protocol::Group& group) {
+Exit carry_out(const Signing& signing, const Plan& plan, const protocol::Group& group) {
   WalletSession& session = *signing.session;
   const OperationFlags& flags = signing.flags;
-  if (!plan) return report_unsigned(plan.error(), flags.json);
+  if (!plan) return reject(plan.error());
   codec::Json more = {{"group", group_json(group)}};
   if (plan->empty())
     return flags.print(
@@ -68,16 +68,15 @@ Result<ExitCode> carry_out(const Signing& signing, const Plan& plan, const proto
   if (signing.by_order) return signing.propose(*plan);
   wallet::SharedAccounts shared(*session.wallet);
   for (const wallet::Step& step : std::span(*plan).first(plan->size() - 1)) {
-    const auto described = session.run("recording the group", shared.run(signing.uid, step));
-    if (!described) return report(described.error(), flags.json);
-    more["description"] = completed_json(session, *described);
-    if (!flags.json) print_out(completed_text(*described));
+    ZEF_TRY_ASSIGN(const auto& described, session.run("recording the group", shared.run(signing.uid, step)));
+    more["description"] = completed_json(session, described);
+    if (!flags.json) print_out(completed_text(described));
   }
   const auto done = session.run("sharing the account", shared.run(signing.uid, plan->back()));
   return print_shared(signing, done, group, more);
 }
 
-Result<ExitCode> give_to_group(const Signing& signing, const protocol::Group& group) {
+Exit give_to_group(const Signing& signing, const protocol::Group& group) {
   if (signing.resumed) return print_shared(signing, *signing.resumed, group);
   wallet::SharedAccounts shared(*signing.session->wallet);
   return carry_out(signing, signing.session->run("checking the account", shared.plan_sharing(signing.uid, group)),
@@ -100,7 +99,7 @@ Result<protocol::Group> changed_group(const ShareFlags& flags, const protocol::U
   return group_from(std::move(keys), flags.group.threshold.value_or(group->threshold));
 }
 
-Result<ExitCode> open_for_group(const Signing& signing, const protocol::Group& group, protocol::Amount funding) {
+Exit open_for_group(const Signing& signing, const protocol::Group& group, protocol::Amount funding) {
   if (signing.resumed) return print_shared(signing, *signing.resumed, group);
   wallet::SharedAccounts shared(*signing.session->wallet);
   const Plan plan = signing.session->run("checking the account", shared.plan_opening(signing.uid, group, funding));
@@ -110,7 +109,7 @@ Result<ExitCode> open_for_group(const Signing& signing, const protocol::Group& g
 }
 
 // Replaces the wallet's keys in the account's group by new ones.
-Result<ExitCode> rotate_member(const Signing& signing, const wallet::AccountView& view) {
+Exit rotate_member(const Signing& signing, const wallet::AccountView& view) {
   if (signing.resumed) return give_to_group(signing, *view.group);
   // A rotation that has begun goes on with its keys.
   const auto before = wallet::SharedAccounts(*signing.session->wallet).unfinished(signing.uid);
@@ -125,30 +124,30 @@ Result<ExitCode> rotate_member(const Signing& signing, const wallet::AccountView
 }
 
 // The amount is announced before signing, and is a minimum: a payment may arrive until the account is closed.
-Result<ExitCode> close_and_burn(const Signing& signing) {
+Exit close_and_burn(const Signing& signing) {
   WalletSession& session = *signing.session;
-  const auto rest = session.run("querying the balance", signing.spending().before_closing(std::nullopt));
-  if (!rest) return report_unsigned(rest.error(), signing.flags.json);
-  const protocol::Balance burned = std::max<protocol::Balance>(rest->balance - rest->fee, 0);
+  ZEF_TRY_ASSIGN(const auto& rest,
+                 session.query("querying the balance", signing.spending().before_closing(std::nullopt)));
+  const protocol::Balance burned = std::max<protocol::Balance>(rest.balance - rest.fee, 0);
   const codec::Json more = {{"burned_text", codec::to_decimal(burned)}};
   const std::string text = fmt::format("closing account {} destroys its balance of {}, after a fee of {}",
-                                       signing.uid.text(), grouped(burned), grouped(rest->fee));
+                                       signing.uid.text(), grouped(burned), grouped(rest.fee));
   if (signing.flags.dry_run)
     return signing.flags.print(
-        json_with({{"ok", true}, {"dry_run", true}, {"fee_text", codec::to_decimal(rest->fee)}, {"message", text}},
+        json_with({{"ok", true}, {"dry_run", true}, {"fee_text", codec::to_decimal(rest.fee)}, {"message", text}},
                   more),
         fmt::format("dry run, nothing was signed: {}\n", text));
   if (burned > 0) print_err("{}\n", text);
   if (signing.by_order) return signing.propose({{protocol::CloseAccount{}}});
-  if (!signing.max_fee || rest->fee < signing.max_fee->value())
-    session.wallet->limit_fees(protocol::Amount(static_cast<std::uint64_t>(rest->fee)));  // the one that was shown
+  if (!signing.max_fee || rest.fee < signing.max_fee->value())
+    session.wallet->limit_fees(protocol::Amount(static_cast<std::uint64_t>(rest.fee)));  // the one that was shown
   return signing.finish(session.run("closing the account", session.wallet->close(signing.uid, true)), more,
                         fmt::format("The remaining balance of {} was destroyed.\n", grouped(burned)));
 }
 
 }  // namespace
 
-Result<ExitCode> open_account(const OperationFlags& flags) {
+Exit open_account(const OperationFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& funding, parse_amount(flags.funding));
   std::optional<protocol::PublicKey> owner;
   if (!flags.owner.empty()) {
@@ -184,10 +183,11 @@ Result<ExitCode> open_account(const OperationFlags& flags) {
   const auto opened =
       session.run("opening an account", session.wallet->open_account(signing.uid, funding, flags.label, owner));
   warn_of_unsaved_keys(*session.wallet);
-  return opened ? signing.finish(opened->completed) : report(opened.error(), flags.json);
+  if (!opened) return std::unexpected(opened.error());
+  return signing.finish(opened->completed);
 }
 
-Result<ExitCode> rotate_key(const OperationFlags& flags) {
+Exit rotate_key(const OperationFlags& flags) {
   const Repeats repeats = [](const wallet::Unfinished& before) {
     return std::holds_alternative<protocol::ChangeOwner>(before.request.operation) &&
            (before.group ? before.rotated.has_value() : before.for_own_key);
@@ -209,7 +209,7 @@ Result<ExitCode> rotate_key(const OperationFlags& flags) {
   return signing.finish(rotated);
 }
 
-Result<ExitCode> give_account(const OperationFlags& flags) {
+Exit give_account(const OperationFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& owner, public_key_from(flags.owner));
   ZEF_TRY_ASSIGN(const auto& signing, prepare(flags, repeats_exactly(protocol::ChangeOwner{owner})));
   if (signing.by_order) return signing.propose({{protocol::ChangeOwner{owner}}});
@@ -223,7 +223,7 @@ Result<ExitCode> give_account(const OperationFlags& flags) {
 }
 
 // Nothing is destroyed without --burn, however little.
-Result<ExitCode> close_account(const OperationFlags& flags) {
+Exit close_account(const OperationFlags& flags) {
   std::optional<Uid> recipient;
   if (!flags.recipient.empty()) {
     ZEF_TRY_ASSIGN(recipient, parse_account(flags.recipient));
@@ -233,8 +233,7 @@ Result<ExitCode> close_account(const OperationFlags& flags) {
   WalletSession& session = *signing.session;
   const Uid& uid = signing.uid;
   if (recipient == uid) return invalid_usage("--to must differ from the account being closed");
-  if (recipient)
-    if (const auto refused = session.refuse_recipients({*recipient}, flags.new_account, flags.json)) return *refused;
+  if (recipient) ZEF_TRY(session.check_recipients({*recipient}, flags.new_account));
 
   ZEF_TRY_ASSIGN(const auto& view, session.wallet->account(uid));
   warn_of_open_cheques(session, uid);
@@ -242,43 +241,42 @@ Result<ExitCode> close_account(const OperationFlags& flags) {
 
   codec::Json more = codec::Json::object();
   if ((view.held() || view.watched) && !view.locked_into) {
-    const auto rest = session.run("querying the balance", signing.spending().before_closing(recipient));
-    if (!rest) return report_unsigned(rest.error(), flags.json);
-    if (rest->payment && signing.by_order)
-      return signing.propose({{protocol::Transfer{{*rest->payment}}}, {protocol::CloseAccount{}}});
-    if (rest->payment) {
-      const auto sent = session.run("transferring the balance", session.wallet->transfer(uid, {*rest->payment}));
-      if (!sent) return report(sent.error(), flags.json);
-      more["sent"] = completed_json(session, *sent);
-      if (!flags.json) print_out(completed_text(*sent));
-    } else if (rest->balance > rest->fee) {
+    ZEF_TRY_ASSIGN(const auto& rest,
+                   session.query("querying the balance", signing.spending().before_closing(recipient)));
+    if (rest.payment && signing.by_order)
+      return signing.propose({{protocol::Transfer{{*rest.payment}}}, {protocol::CloseAccount{}}});
+    if (rest.payment) {
+      ZEF_TRY_ASSIGN(const auto& sent,
+                     session.run("transferring the balance", session.wallet->transfer(uid, {*rest.payment})));
+      more["sent"] = completed_json(session, sent);
+      if (!flags.json) print_out(completed_text(sent));
+    } else if (rest.balance > rest.fee) {
       const std::string why = recipient
                                   ? fmt::format(
                                         "account {} holds {} more than the closing fee, which is too little to "
                                         "transfer; use --burn to destroy it",
-                                        uid.text(), grouped(rest->balance - rest->fee))
+                                        uid.text(), grouped(rest.balance - rest.fee))
                                   : fmt::format(
                                         "account {} holds {}, and the closing fee is {}; transfer the rest with --to "
                                         "ACCOUNT, or destroy it with --burn",
-                                        uid.text(), grouped(rest->balance), grouped(rest->fee));
-      return report_unsigned({client::FailureKind::invalid, why}, flags.json);
+                                        uid.text(), grouped(rest.balance), grouped(rest.fee));
+      return reject({client::FailureKind::invalid, why});
     }
   }
   if (signing.by_order) return signing.propose({{protocol::CloseAccount{}}});
   return signing.finish(session.run("closing the account", session.wallet->close(uid, flags.burn)), more);
 }
 
-Result<ExitCode> skip_number(const OperationFlags& flags) {
+Exit skip_number(const OperationFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& signing, prepare(flags, repeats_exactly(protocol::Skip{})));
   if (signing.resumed) return signing.finish(*signing.resumed);
   wallet::SharedAccounts shared(*signing.session->wallet);
-  const auto step = signing.session->run("querying the account", shared.plan_skip(signing.uid));
-  if (!step) return report_unsigned(step.error(), flags.json);
-  if (signing.by_order) return signing.propose({*step});
-  return signing.finish(signing.session->run("skipping", shared.run(signing.uid, *step)));
+  ZEF_TRY_ASSIGN(const auto& step, signing.session->query("querying the account", shared.plan_skip(signing.uid)));
+  if (signing.by_order) return signing.propose({step});
+  return signing.finish(signing.session->run("skipping", shared.run(signing.uid, step)));
 }
 
-Result<ExitCode> share_account(const ShareFlags& flags) {
+Exit share_account(const ShareFlags& flags) {
   const bool changes =
       flags.group.members.empty() && (flags.group.threshold || flags.add.size() + flags.remove.size() > 0);
   std::optional<protocol::Group> group;

@@ -11,14 +11,14 @@ struct ShareFlags : OperationFlags {
   std::vector<std::string> remove;
 };
 
-[[nodiscard]] Result<terminal::ExitCode> make_transfer(const OperationFlags& flags);
-[[nodiscard]] Result<terminal::ExitCode> pay_file(const OperationFlags& flags);
-[[nodiscard]] Result<terminal::ExitCode> open_account(const OperationFlags& flags);
-[[nodiscard]] Result<terminal::ExitCode> rotate_key(const OperationFlags& flags);
-[[nodiscard]] Result<terminal::ExitCode> give_account(const OperationFlags& flags);
-[[nodiscard]] Result<terminal::ExitCode> close_account(const OperationFlags& flags);
-[[nodiscard]] Result<terminal::ExitCode> skip_number(const OperationFlags& flags);
-[[nodiscard]] Result<terminal::ExitCode> share_account(const ShareFlags& flags);
+[[nodiscard]] Exit make_transfer(const OperationFlags& flags);
+[[nodiscard]] Exit pay_file(const OperationFlags& flags);
+[[nodiscard]] Exit open_account(const OperationFlags& flags);
+[[nodiscard]] Exit rotate_key(const OperationFlags& flags);
+[[nodiscard]] Exit give_account(const OperationFlags& flags);
+[[nodiscard]] Exit close_account(const OperationFlags& flags);
+[[nodiscard]] Exit skip_number(const OperationFlags& flags);
+[[nodiscard]] Exit share_account(const ShareFlags& flags);
 
 // Whether a recipient among the words of a transfer is a key. "key:500" alone is a payment to a contact named "key".
 [[nodiscard]] bool pays_key(const std::vector<std::string>& words);

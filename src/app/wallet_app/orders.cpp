@@ -119,26 +119,23 @@ Result<bool> needs_order(WalletSession& session, const protocol::Uid& account, c
   return false;
 }
 
-Result<ExitCode> write_orders(WalletSession& session, const WalletFlags& flags, const OrderOptions& options,
-                              const protocol::Uid& account, const client::Outcome<std::vector<wallet::Step>>& steps,
-                              wallet::ProposalOptions proposal) {
-  if (!steps) return report_unsigned(steps.error(), flags.json);
+Exit write_orders(WalletSession& session, const WalletFlags& flags, const OrderOptions& options,
+                  const protocol::Uid& account, const client::Outcome<std::vector<wallet::Step>>& steps,
+                  wallet::ProposalOptions proposal) {
+  if (!steps) return reject(steps.error());
   std::vector<std::filesystem::path> paths{options.out};
   if (steps->size() > 1) paths.push_back(second_order_path(options.out));
   ZEF_CHECK(paths.size() == steps->size());
   for (const auto& path : paths) ZEF_TRY(check_order_path(session, path));
   wallet::SharedAccounts shared(*session.wallet);
-  const auto warnings = session.run("checking the account", shared.proposal_warnings(account));
-  if (!warnings) return report_unsigned(warnings.error(), flags.json);
-  for (const std::string& warning : *warnings) print_err("warning: {}\n", warning);
+  ZEF_TRY_ASSIGN(const auto& warnings, session.query("checking the account", shared.proposal_warnings(account)));
+  for (const std::string& warning : warnings) print_err("warning: {}\n", warning);
   ZEF_TRY_ASSIGN(const auto& view, session.wallet->account(account));
-  if (!warnings->empty() && !view.watched && !flags.json && !options.instead && ::isatty(STDIN_FILENO) != 0) {
-    ZEF_TRY_ASSIGN(const bool agreed, confirm("Approve this order? An approval cannot be withdrawn.", "approve it"));
-    if (!agreed) return flags.reject("declined", "nothing was signed");
-  }
+  if (!warnings.empty() && !view.watched && !flags.json && !options.instead && ::isatty(STDIN_FILENO) != 0)
+    ZEF_TRY(confirm("Approve this order? An approval cannot be withdrawn.", "approve it"));
   proposal.instead = options.instead;
   auto orders = session.run("preparing the order", shared.propose(account, *steps, std::move(proposal)));
-  if (!orders) return report_unsigned(naming_rival(orders.error()), flags.json);
+  if (!orders) return reject(naming_rival(orders.error()));
   codec::Json files = codec::Json::array();
   codec::Json written = codec::Json::array();
   std::string text;
@@ -159,7 +156,7 @@ Result<ExitCode> write_orders(WalletSession& session, const WalletFlags& flags, 
                 : fmt::format("{} zef wallet approve {}\n",
                               i == 0 ? "next, other members run:" : "once that is executed:  ", paths[i].string());
   codec::Json json = json_with({{"ok", true}, {"state", "waiting"}}, written.front());
-  json["warnings"] = *warnings;
+  json["warnings"] = warnings;
   json["files"] = std::move(files);
   json["orders"] = std::move(written);
   return flags.print(json, text);

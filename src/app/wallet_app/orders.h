@@ -47,10 +47,9 @@ using Resumed = std::optional<client::Outcome<client::Completed>>;
 
 // Approves the steps, writes the first order to --out and a second one beside it, and prints what to do next.
 // `proposal.instead` is taken from `options`.
-[[nodiscard]] Result<terminal::ExitCode> write_orders(WalletSession& session, const WalletFlags& flags,
-                                                      const OrderOptions& options, const protocol::Uid& account,
-                                                      const client::Outcome<std::vector<wallet::Step>>& steps,
-                                                      wallet::ProposalOptions proposal = {});
+[[nodiscard]] Exit write_orders(WalletSession& session, const WalletFlags& flags, const OrderOptions& options,
+                                const protocol::Uid& account, const client::Outcome<std::vector<wallet::Step>>& steps,
+                                wallet::ProposalOptions proposal = {});
 
 // "order.2.json" for "order.json".
 [[nodiscard]] std::filesystem::path second_order_path(const std::filesystem::path& first);

@@ -40,7 +40,7 @@ Result<FilePayouts> read_payouts(const OperationFlags& flags) {
   return read;
 }
 
-ExitCode report_rows(const OperationFlags& flags, std::vector<wallet::RowProblem> problems) {
+Exit reject_rows(const OperationFlags& flags, std::vector<wallet::RowProblem> problems) {
   std::ranges::sort(problems, {}, &wallet::RowProblem::line);
   codec::Json rows = codec::Json::array();
   for (const auto& [line, message] : problems) {
@@ -50,30 +50,21 @@ ExitCode report_rows(const OperationFlags& flags, std::vector<wallet::RowProblem
   const std::string message =
       fmt::format("{} cannot be paid, so nothing new was signed; correct the file and repeat the command",
                   counted(problems.size(), "row"));
-  if (flags.json) print_result({{"ok", false}, {"error", "invalid"}, {"message", message}, {"problems", rows}});
-  print_err("zef: {}\n", message);
-  return ExitCode::usage;
+  return reject("invalid", message, ExitCode::usage, {{"problems", rows}});
 }
 
 // Never the status of bad input, which promises that no row was paid.
-ExitCode report_stopped(const OperationFlags& flags, client::Failure why, std::size_t rows, std::size_t paid,
-                        std::size_t paid_earlier) {
+Exit reject_stopped(client::Failure why, std::size_t rows, std::size_t paid, std::size_t paid_earlier) {
   why.message += fmt::format("; {} of {} rows are confirmed, and repeating the command pays only the others",
                              grouped(paid_earlier + paid), grouped(rows));
-  if (flags.json)
-    print_result({{"ok", false},
-                  {"error", client::to_string(why.kind)},
-                  {"message", why.message},
-                  {"rows", rows},
-                  {"paid", paid},
-                  {"paid_earlier", paid_earlier}});
-  const ExitCode status = report_unsigned(why, false);
-  return status == ExitCode::usage ? ExitCode::failed : status;
+  const ExitCode status = exit_code_for(why.kind);
+  return reject(client::to_string(why.kind), why.message, status == ExitCode::usage ? ExitCode::failed : status,
+                {{"rows", rows}, {"paid", paid}, {"paid_earlier", paid_earlier}});
 }
 
 }  // namespace
 
-Result<ExitCode> pay_file(const OperationFlags& flags) {
+Exit pay_file(const OperationFlags& flags) {
   ZEF_TRY_ASSIGN(auto& file, read_payouts(flags));
   ZEF_TRY_ASSIGN(const auto& signing, prepare(flags, [](const wallet::Unfinished&) { return false; }));
   WalletSession& session = *signing.session;
@@ -82,8 +73,8 @@ Result<ExitCode> pay_file(const OperationFlags& flags) {
   const auto plan = session.run("checking the rows", run.plan(std::move(file.payouts)));
   if (plan)
     for (const auto& [position, message] : plan->problems) file.problems.push_back({file.lines[position], message});
-  if (!file.problems.empty()) return report_rows(flags, std::move(file.problems));
-  if (!plan) return report(plan.error(), flags.json);
+  if (!file.problems.empty()) return reject_rows(flags, std::move(file.problems));
+  if (!plan) return std::unexpected(plan.error());
 
   const protocol::Balance total = plan->amount + plan->fees;
   const std::string what =
@@ -101,10 +92,10 @@ Result<ExitCode> pay_file(const OperationFlags& flags) {
   print_err("account {} {}; fees {}, total {}; balance {}\n", signing.uid.text(), what, grouped(plan->fees),
             grouped(total), grouped(plan->balance));
   if (total > 0 && total > plan->balance)
-    return flags.reject("insufficient_funds",
-                        fmt::format("the account lacks {}; nothing new was signed", grouped(total - plan->balance)));
+    return reject("insufficient_funds",
+                  fmt::format("the account lacks {}; nothing new was signed", grouped(total - plan->balance)));
   if (signing.max_fee && plan->fees > signing.max_fee->value())
-    return flags.reject("invalid", "the fees exceed --max-fee; nothing new was signed");
+    return reject("invalid", "the fees exceed --max-fee; nothing new was signed");
 
   std::size_t paid = 0;
   std::uint64_t fees = 0;
@@ -116,7 +107,7 @@ Result<ExitCode> pay_file(const OperationFlags& flags) {
     progress->update(paid, plan->unpaid.size());
   }));
   progress.reset();
-  if (!outcome) return report_stopped(flags, outcome.error(), file.lines.size(), paid, plan->paid);
+  if (!outcome) return reject_stopped(outcome.error(), file.lines.size(), paid, plan->paid);
   flags.print({{"ok", true},
                {"account", signing.uid.text()},
                {"rows", file.lines.size()},

@@ -89,12 +89,6 @@ void print_finished(const protocol::Request& request) {
             in_words(request.operation), grouped(request.sequence_number.value()));
 }
 
-ExitCode print_failure(const client::Failure& failure, const std::string& words, bool json) {
-  if (json) print_result({{"ok", false}, {"error", client::to_string(failure.kind)}, {"message", failure.message}});
-  print_err("zef: {}\n", words);
-  return exit_code_for(failure.kind);
-}
-
 }  // namespace
 
 void print_result(codec::Json result) {
@@ -111,16 +105,27 @@ ExitCode WalletFlags::print(const codec::Json& object, std::string_view text) co
   return ExitCode::ok;
 }
 
-ExitCode WalletFlags::reject(std::string_view error, std::string_view message) const {
-  if (json) print_result({{"ok", false}, {"error", error}, {"message", message}});
-  print_err("zef: {}\n", message);
-  return ExitCode::failed;
+std::unexpected<Rejection> reject(std::string_view error, const std::string& message, ExitCode status,
+                                  const codec::Json& more) {
+  return std::unexpected(
+      Rejection{status, json_with({{"ok", false}, {"error", error}, {"message", message}}, more), message});
 }
 
-ExitCode report(const client::Failure& failure, bool json) { return print_failure(failure, in_words(failure), json); }
-ExitCode report_unsigned(const client::Failure& failure, bool json) {
-  return print_failure(failure, failure.message, json);
+std::unexpected<Rejection> reject(const client::Failure& failure, const std::string& suffix) {
+  return reject(client::to_string(failure.kind), failure.message + suffix, exit_code_for(failure.kind));
 }
+
+Result<ExitCode> conclude(const Exit& exit, bool json) {
+  if (exit) return *exit;
+  if (const auto* error = std::get_if<Error>(&exit.error())) return std::unexpected(*error);
+  const auto* failure = std::get_if<client::Failure>(&exit.error());
+  const Rejection rejection = failure ? reject(*failure).error() : std::get<Rejection>(exit.error());
+  if (json) print_result(rejection.object);
+  print_err("zef: {}\n", failure ? in_words(*failure) : rejection.words);
+  return rejection.status;
+}
+
+ExitCode report_unsigned(const client::Failure& failure, bool json) { return *conclude(reject(failure), json); }
 
 Result<std::unique_ptr<WalletSession>> WalletSession::open(const WalletFlags& given, Reach reach, Keys keys) {
   ZEF_TRY_ASSIGN(const auto& flags, given.complete(reach));
@@ -206,28 +211,27 @@ void WalletSession::update_other_validators() {
                         quorum->finish_background(std::chrono::seconds(1), client::Stragglers::optional)));
 }
 
-std::optional<ExitCode> WalletSession::refuse_recipients(std::vector<protocol::Uid> recipients, bool new_account,
-                                                         bool json) {
-  return refuse_recipients(wallet::check_recipients(*wallet, *quorum, std::move(recipients), new_account), json);
+Attempt<> WalletSession::check_recipients(std::vector<protocol::Uid> recipients, bool new_account) {
+  return check_recipients(wallet::check_recipients(*wallet, *quorum, std::move(recipients), new_account));
 }
 
-std::optional<ExitCode> WalletSession::refuse_recipients(Task<client::Outcome<void>> check, bool json) {
-  auto checked = run("checking the recipients", std::move(check));
-  if (checked) return std::nullopt;
-  client::Failure& failure = checked.error();
+Attempt<> WalletSession::check_recipients(Task<client::Outcome<void>> check) {
+  const auto checked = run("checking the recipients", std::move(check));
+  if (checked) return {};
+  const client::Failure& failure = checked.error();
   if (failure.kind == client::FailureKind::unavailable)
-    failure.message += "; check that the network is running, then try again";
-  if (failure.kind == client::FailureKind::not_found) failure.message += "; use --new-account to pay anyway";
-  return report_unsigned(failure, json);
+    return reject(failure, "; check that the network is running, then try again");
+  return reject(failure, failure.kind == client::FailureKind::not_found ? "; use --new-account to pay anyway" : "");
 }
 
-Result<bool> confirm(std::string_view question, std::string_view action) {
+Attempt<> confirm(std::string_view question, std::string_view action) {
   if (::isatty(STDIN_FILENO) == 0)
     return invalid_usage("cannot ask for confirmation without a terminal; pass --yes to {}", action);
   print_err("{} [y/N] ", question);
   std::string answer;
   std::getline(std::cin, answer);
-  return answer == "y" || answer == "Y" || answer == "yes";
+  if (answer == "y" || answer == "Y" || answer == "yes") return {};
+  return reject("declined", "nothing was signed");
 }
 
 void warn_of_unsaved_keys(wallet::Wallet& wallet) {

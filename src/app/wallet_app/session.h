@@ -3,6 +3,8 @@
 // Thread rule: the main thread; blocking.
 #pragma once
 
+#include <variant>
+
 #include "base/parallel.h"
 #include "terminal/command.h"
 #include "wallet/session.h"
@@ -31,17 +33,31 @@ struct WalletFlags {
 
   // Prints the result of a command that succeeded: `object` with --json, else `text`.
   terminal::ExitCode print(const codec::Json& object, std::string_view text) const;
-  // Reports a failure on stderr, and with --json on stdout too, where `error` is its machine-readable name.
-  terminal::ExitCode reject(std::string_view error, std::string_view message) const;
 };
 
 // Prints a JSON result, with the other orders that the command has completed.
 void print_result(codec::Json result);
 
-// Tells of a failure once: on stderr in words, with --json on stdout too.
-terminal::ExitCode report(const client::Failure& failure, bool json);
+// A failure as it is printed: `words` on stderr, and with --json the object on stdout too.
+struct Rejection {
+  terminal::ExitCode status;
+  codec::Json object;
+  std::string words;
+};
+// The result of a step of a command. A Failure is printed with the advice for its kind.
+template <class T = void>
+using Attempt = Result<T, std::variant<Error, client::Failure, Rejection>>;
+using Exit = Attempt<terminal::ExitCode>;
 
-// Likewise of one before anything was signed, whose message says all that there is to do.
+// `error` is the machine-readable name, and `more` holds further members of the JSON object.
+[[nodiscard]] std::unexpected<Rejection> reject(std::string_view error, const std::string& message,
+                                                terminal::ExitCode status = terminal::ExitCode::failed,
+                                                const codec::Json& more = codec::Json::object());
+// For a failure that needs no advice beyond `suffix`, as when nothing was signed.
+[[nodiscard]] std::unexpected<Rejection> reject(const client::Failure& failure, const std::string& suffix = {});
+// Prints the failure of a command, unless it is an Error, which the program prints.
+[[nodiscard]] Result<terminal::ExitCode> conclude(const Exit& exit, bool json);
+// Prints reject(failure), for commands outside `zef wallet`.
 terminal::ExitCode report_unsigned(const client::Failure& failure, bool json);
 
 // How the wallet is opened: to look, beside others that change it; to change what needs no key; to sign.
@@ -84,6 +100,14 @@ class WalletSession : public wallet::Session {
     return std::move(*result);
   }
 
+  // As run(), for a flow that signs nothing new, so that its failure needs no advice.
+  template <class T>
+  [[nodiscard]] Attempt<T> query(std::string what, Task<client::Outcome<T>> task) {
+    auto outcome = run(std::move(what), std::move(task));
+    if (!outcome) return reject(outcome.error());
+    return std::move(*outcome);
+  }
+
   // Runs `flow` for the items 0 to count-1, several at a time, and shows the progress. Every result is set.
   template <class T>
   [[nodiscard]] std::vector<std::optional<T>> run_each(std::string what, std::size_t count,
@@ -102,10 +126,9 @@ class WalletSession : public wallet::Session {
 
   // A quorum is enough for the user; this gives the other validators a moment to catch up before the program exits.
   void update_other_validators();
-  // Reports why these accounts cannot or should not be paid; nothing if they can.
-  [[nodiscard]] std::optional<terminal::ExitCode> refuse_recipients(std::vector<protocol::Uid> recipients,
-                                                                    bool new_account, bool json);
-  [[nodiscard]] std::optional<terminal::ExitCode> refuse_recipients(Task<client::Outcome<void>> check, bool json);
+  // Fails if one of these accounts cannot or should not be paid.
+  [[nodiscard]] Attempt<> check_recipients(std::vector<protocol::Uid> recipients, bool new_account);
+  [[nodiscard]] Attempt<> check_recipients(Task<client::Outcome<void>> check);
 
  private:
   using Session::Session;
@@ -116,8 +139,9 @@ class WalletSession : public wallet::Session {
   bool knows_newest_ = false;
 };
 
-// Asks a yes-or-no question on the terminal. Without one, the error advises --yes to do `action`.
-[[nodiscard]] Result<bool> confirm(std::string_view question, std::string_view action);
+// Asks a yes-or-no question on the terminal, and fails unless the user agrees. Without a terminal,
+// the error advises --yes to do `action`.
+[[nodiscard]] Attempt<> confirm(std::string_view question, std::string_view action);
 
 // Tells on stderr, in one line, if keys would be lost with the wallet's file.
 void warn_of_unsaved_keys(wallet::Wallet& wallet);

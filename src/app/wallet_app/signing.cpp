@@ -52,8 +52,8 @@ std::string completed_text(const Completed& completed, bool is_early) {
                      what, payment ? "payment" : "operation");
 }
 
-ExitCode Signing::finish(const Outcome<Completed>& outcome, const codec::Json& more, const std::string& note) const {
-  if (!outcome) return report(outcome.error(), flags.json);
+Exit Signing::finish(const Outcome<Completed>& outcome, const codec::Json& more, const std::string& note) const {
+  if (!outcome) return std::unexpected(outcome.error());
   codec::Json json = json_with(completed_json(*session, *outcome), more);
   if (resumed && !flags.order.out.empty()) json["state"] = "done";
   if (flags.wait == "certificate") json.update(receipt_json(*session, *outcome, "done"));
@@ -62,7 +62,7 @@ ExitCode Signing::finish(const Outcome<Completed>& outcome, const codec::Json& m
   return ExitCode::ok;
 }
 
-ExitCode Signing::pay(Task<Outcome<Completed>> payment) const {
+Exit Signing::pay(Task<Outcome<Completed>> payment) const {
   bool printed = false;
   session->wallet->on_certified([&](const Completed& certified) {
     printed = flags.wait == "certificate" && session->wallet->mark_reported(certified.request);
@@ -121,7 +121,7 @@ Result<Signing> prepare(const OperationFlags& flags, const Repeats& repeats,
   return signing;
 }
 
-ExitCode print_dry_run(const WalletFlags& flags, WalletSession& session, const DryRun& run) {
+Exit print_dry_run(const WalletFlags& flags, WalletSession& session, const DryRun& run) {
   std::string objection;
   if (run.total > run.balance) objection = " (insufficient funds)";
   if (run.fee_max && run.fee > run.fee_max->value()) objection = " (the fee exceeds --max-fee)";
@@ -141,14 +141,12 @@ ExitCode print_dry_run(const WalletFlags& flags, WalletSession& session, const D
   return enough ? ExitCode::ok : ExitCode::failed;
 }
 
-ExitCode print_earlier(const WalletFlags& flags, const protocol::Request& before, bool same) {
+Exit print_earlier(const WalletFlags& flags, const protocol::Request& before, bool same) {
   const std::string text =
       fmt::format("the reference belongs to {}: operation {} of account {}, which {}",
                   same ? "this payment, so nothing more would be paid" : "another payment",
                   before.sequence_number.value(), before.account.text(), in_words(before.operation));
-  if (!same)
-    return report_unsigned({client::FailureKind::invalid, text + "; use a new reference for a new payment"},
-                           flags.json);
+  if (!same) return reject({client::FailureKind::invalid, text + "; use a new reference for a new payment"});
   return flags.print(
       json_with({{"ok", true}, {"dry_run", true}, {"repeated", true}, {"message", text}}, request_json(before)),
       fmt::format("dry run, nothing was signed: {}\n", text));

@@ -49,12 +49,11 @@ struct Signing {
         *session->wallet, *session->quorum, uid, {.referenced = !flags.reference.empty(), .dry_run = flags.dry_run}};
   }
   // `more`: further members of the JSON result. `note`: further lines of the text.
-  terminal::ExitCode finish(const client::Outcome<client::Completed>& outcome,
-                            const codec::Json& more = codec::Json::object(), const std::string& note = {}) const;
+  Exit finish(const client::Outcome<client::Completed>& outcome, const codec::Json& more = codec::Json::object(),
+              const std::string& note = {}) const;
   // With --wait certificate, prints the result at the certificate; a failed execution then no longer fails the command.
-  [[nodiscard]] terminal::ExitCode pay(Task<client::Outcome<client::Completed>> payment) const;
-  [[nodiscard]] Result<terminal::ExitCode> propose(const std::vector<wallet::Step>& steps,
-                                                   bool everything = false) const {
+  [[nodiscard]] Exit pay(Task<client::Outcome<client::Completed>> payment) const;
+  [[nodiscard]] Exit propose(const std::vector<wallet::Step>& steps, bool everything = false) const {
     return write_orders(*session, flags, flags.order, uid, steps,
                         {.reference = flags.reference, .everything = everything});
   }
@@ -79,8 +78,8 @@ struct DryRun {
 };
 
 // Returns `failed` if the payment would be refused.
-terminal::ExitCode print_dry_run(const WalletFlags& flags, WalletSession& session, const DryRun& run);
+Exit print_dry_run(const WalletFlags& flags, WalletSession& session, const DryRun& run);
 // For a reference that is in use. `same`: `before` is the payment that was asked for.
-terminal::ExitCode print_earlier(const WalletFlags& flags, const protocol::Request& before, bool same);
+Exit print_earlier(const WalletFlags& flags, const protocol::Request& before, bool same);
 
 }  // namespace zef::wallet_app

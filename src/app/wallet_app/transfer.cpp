@@ -17,17 +17,16 @@ using protocol::Uid;
 
 constexpr std::string_view key_prefix = "key:";
 
-ExitCode pay_key(const WalletFlags& flags, WalletSession& session, const wallet::KeyPayment& payment) {
+Exit pay_key(const WalletFlags& flags, WalletSession& session, const wallet::KeyPayment& payment) {
   wallet::KeyPayments payments(*session.wallet);
-  const auto paid = session.run("paying the key", payments.pay(payment));
-  if (!paid) return report(paid.error(), flags.json);
-  const protocol::Request& request = paid->completed.request;
-  const bool repeated = paid->completed.acknowledged.empty();
+  ZEF_TRY_ASSIGN(const auto& paid, session.run("paying the key", payments.pay(payment)));
+  const protocol::Request& request = paid.completed.request;
+  const bool repeated = paid.completed.acknowledged.empty();
   codec::Json json = json_with({{"ok", true}}, request_json(request));
-  json["new_account"] = paid->account.text();
+  json["new_account"] = paid.account.text();
   json["new_owner"] = payment.key.hex();
-  put_amount(json, "amount", paid->amount);
-  put_amount(json, "fee", protocol::Amount(static_cast<std::uint64_t>(paid->fee)));
+  put_amount(json, "amount", paid.amount);
+  put_amount(json, "fee", protocol::Amount(static_cast<std::uint64_t>(paid.fee)));
   json["request_hash"] = protocol::hash_of(session.network.id, request).hex();
   if (repeated) json["repeated"] = true;
   flags.print(session.with_addresses(std::move(json)),
@@ -35,57 +34,54 @@ ExitCode pay_key(const WalletFlags& flags, WalletSession& session, const wallet:
                           "address of the new account: {}\n"
                           "The key's owner finds it with 'zef wallet sync'.\n",
                           repeated ? "already done, not repeated" : "done", request.account.text(),
-                          grouped(paid->amount.value()), payment.key.hex(), grouped(request.sequence_number.value()),
-                          grouped(paid->fee), session.address(paid->account)));
+                          grouped(paid.amount.value()), payment.key.hex(), grouped(request.sequence_number.value()),
+                          grouped(paid.fee), session.address(paid.account)));
   session.update_other_validators();
   return ExitCode::ok;
 }
 
-ExitCode quote_key_payment(const WalletFlags& flags, WalletSession& session, const wallet::KeyPayment& payment) {
+Exit quote_key_payment(const WalletFlags& flags, WalletSession& session, const wallet::KeyPayment& payment) {
   wallet::KeyPayments payments(*session.wallet);
   const auto before = payments.find_referenced(payment);
-  if (!before) return report_unsigned(before.error(), flags.json);
+  if (!before) return reject(before.error());
   if (*before) return print_earlier(flags, **before, /*same=*/true);
-  const auto quote = session.run("querying the balance", payments.quote(payment));
-  if (!quote) return report_unsigned(quote.error(), flags.json);
-  const protocol::Balance amount = std::max<protocol::Balance>(quote->amount, 1);
+  ZEF_TRY_ASSIGN(const auto& quote, session.query("querying the balance", payments.quote(payment)));
+  const protocol::Balance amount = std::max<protocol::Balance>(quote.amount, 1);
   return print_dry_run(flags, session,
                        {.account = payment.from,
                         .what = fmt::format("pays {} to a new account of key {}", grouped(amount), payment.key.hex()),
-                        .fee = quote->fee,
-                        .total = amount + quote->fee,
-                        .balance = quote->balance,
+                        .fee = quote.fee,
+                        .total = amount + quote.fee,
+                        .balance = quote.balance,
                         .fee_max = payment.fee_max});
 }
 
-ExitCode print_quote(const Signing& signing, const protocol::Transfer& transfer) {
-  const auto quote = signing.session->run("querying the balance", signing.spending().quote(transfer));
-  if (!quote) return report_unsigned(quote.error(), signing.flags.json);
+Exit print_quote(const Signing& signing, const protocol::Transfer& transfer) {
+  ZEF_TRY_ASSIGN(const auto& quote, signing.session->query("querying the balance", signing.spending().quote(transfer)));
   return print_dry_run(signing.flags, *signing.session,
                        {.account = signing.uid,
                         .what = in_words(transfer),
-                        .fee = quote->fee,
-                        .total = quote->total,
-                        .balance = quote->balance,
+                        .fee = quote.fee,
+                        .total = quote.total,
+                        .balance = quote.balance,
                         .fee_max = signing.max_fee,
                         .note = addresses_line(signing.session->network.id, transfer)});
 }
 
 // One order opens and funds the account. A memo or a reference would need a transfer as well.
-Result<ExitCode> propose_key_payment(const Signing& signing, const wallet::KeyPayment& payment) {
+Exit propose_key_payment(const Signing& signing, const wallet::KeyPayment& payment) {
   if (!payment.memo.empty() || !payment.reference.empty())
     return invalid_usage(
         "account {0} pays by order file, so a payment to a key cannot have a memo or a reference; open the account "
         "with 'zef wallet open {0} --owner KEY', then pay it",
         signing.uid.text());
   wallet::KeyPayments payments(*signing.session->wallet);
-  const auto quote = signing.session->run("querying the balance", payments.quote(payment));
-  if (!quote) return report_unsigned(quote.error(), signing.flags.json);
-  const protocol::Amount funding(static_cast<std::uint64_t>(std::max<protocol::Balance>(quote->amount, 1)));
+  ZEF_TRY_ASSIGN(const auto& quote, signing.session->query("querying the balance", payments.quote(payment)));
+  const protocol::Amount funding(static_cast<std::uint64_t>(std::max<protocol::Balance>(quote.amount, 1)));
   return signing.propose({{protocol::OpenAccount{{}, payment.key, funding}}});
 }
 
-Result<ExitCode> transfer_to_key(const OperationFlags& flags) {
+Exit transfer_to_key(const OperationFlags& flags) {
   if (flags.wait == "certificate")
     return invalid_usage("--wait certificate needs an account as the recipient, not a key");
   ZEF_TRY_ASSIGN(auto& payment, parse_key_payment(flags.payments));
@@ -136,7 +132,7 @@ Result<wallet::KeyPayment> parse_key_payment(const std::vector<std::string>& wor
   return payment;
 }
 
-Result<ExitCode> make_transfer(const OperationFlags& flags) {
+Exit make_transfer(const OperationFlags& flags) {
   if (!flags.file.empty()) return pay_file(flags);
   if (flags.payments.empty()) return invalid_usage("payments is required: give TO AMOUNT, or --file");
   if (pays_key(flags.payments)) return transfer_to_key(flags);
@@ -169,13 +165,13 @@ Result<ExitCode> make_transfer(const OperationFlags& flags) {
     if (signing.by_order) {  // an order that this wallet was submitting may carry the reference
       wallet::SharedAccounts shared(*session.wallet);
       if (const auto before = shared.unfinished(signing.uid); before && *before) {
-        const auto done = session.run("completing the unfinished operation", shared.resume((*before)->request));
-        if (!done) return report(done.error(), flags.json);
+        ZEF_TRY(session.run("completing the unfinished operation", shared.resume((*before)->request)));
       }
     }
     const auto found =
         session.run("checking the reference", signing.spending().earlier(flags.reference, payments, everything));
-    if (!found) return flags.dry_run ? report_unsigned(found.error(), flags.json) : report(found.error(), flags.json);
+    if (!found && flags.dry_run) return reject(found.error());
+    ZEF_TRY(found);
     if (const auto& before = *found) {  // signed already, so there is nothing left to check
       if (flags.dry_run || before->repeated.empty())
         return print_earlier(flags, before->payment.request, !before->repeated.empty());
@@ -193,16 +189,15 @@ Result<ExitCode> make_transfer(const OperationFlags& flags) {
         client::tagged_payments_max);
   if (flags.reference.empty() && !recipients.empty())  // a failure shows again when the account is needed
     static_cast<void>(session.run("reading the accounts", session.wallet->read_ahead(signing.uid)));
-  if (const auto refused = session.refuse_recipients(checked.result(), flags.json)) return *refused;
+  ZEF_TRY(session.check_recipients(checked.result()));
   if (everything) {
-    const auto all = session.run("querying the balance", signing.spending().everything(payments.front()));
-    if (!all) return report_unsigned(all.error(), flags.json);
-    if (!all->payment)
-      return report_unsigned({client::FailureKind::insufficient_funds,
-                              fmt::format("account {} holds {}, which leaves too little to send after the fee of {}",
-                                          signing.uid.text(), grouped(all->balance), grouped(all->fee))},
-                             flags.json);
-    payments = {*all->payment};
+    ZEF_TRY_ASSIGN(const auto& all,
+                   session.query("querying the balance", signing.spending().everything(payments.front())));
+    if (!all.payment)
+      return reject({client::FailureKind::insufficient_funds,
+                     fmt::format("account {} holds {}, which leaves too little to send after the fee of {}",
+                                 signing.uid.text(), grouped(all.balance), grouped(all.fee))});
+    payments = {*all.payment};
   }
   if (signing.by_order) return signing.propose({{wallet::transfer_of(payments).value()}}, everything);
   return flags.dry_run ? print_quote(signing, wallet::transfer_of(payments).value()) : pay();

@@ -43,19 +43,18 @@ codec::Json cheque_json(const WalletSession& session, const Uid& cheque, protoco
 
 // ---- write
 
-ExitCode quote_cheque(const ChequeFlags& flags, WalletSession& session, DryRun run, protocol::Amount amount) {
+Exit quote_cheque(const ChequeFlags& flags, WalletSession& session, DryRun run, protocol::Amount amount) {
   wallet::Cheques cheques(*session.wallet);
-  const auto quote = session.run("querying the balance", cheques.quote(run.account, amount));
-  if (!quote) return report_unsigned(quote.error(), flags.json);
+  ZEF_TRY_ASSIGN(const auto& quote, session.query("querying the balance", cheques.quote(run.account, amount)));
   run.what =
-      fmt::format("writes a cheque of {}, plus {} for claiming it", grouped(amount.value()), grouped(quote->claim_fee));
-  run.fee = quote->fee;
-  run.total = amount.value() + quote->claim_fee + quote->fee;
-  run.balance = quote->balance;
+      fmt::format("writes a cheque of {}, plus {} for claiming it", grouped(amount.value()), grouped(quote.claim_fee));
+  run.fee = quote.fee;
+  run.total = amount.value() + quote.claim_fee + quote.fee;
+  run.balance = quote.balance;
   return print_dry_run(flags, session, run);
 }
 
-Result<ExitCode> write_cheque(const ChequeFlags& flags) {
+Exit write_cheque(const ChequeFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& from, parse_account(flags.account));
   ZEF_TRY_ASSIGN(const auto& amount, parse_amount(flags.amount));
   if (amount.value() == 0) return invalid_usage("a cheque of 0 is not allowed; the amount must be at least 1");
@@ -79,22 +78,21 @@ Result<ExitCode> write_cheque(const ChequeFlags& flags) {
               in_words(view.pending->operation));
 
   wallet::Cheques cheques(*session->wallet);
-  const auto written = session->run("writing the cheque", cheques.write(from, amount));
-  if (!written) return report(written.error(), flags.json);
-  const Uid& cheque = written->link.cheque;
-  const protocol::Amount funding = std::get<protocol::OpenAccount>(written->request.operation).funding;
-  const protocol::Amount claim_fee(funding.value() - written->amount.value());
-  const std::string link = wallet::format_cheque_link(session->network.id, written->link, flags.url);
-  codec::Json json = json_with({{"ok", true}, {"from", from.text()}, {"link", link}, {"resumed", written->resumed}},
-                               cheque_json(*session, cheque, written->amount));
-  put_amount(json, "fee", written->fee);
+  ZEF_TRY_ASSIGN(const auto& written, session->run("writing the cheque", cheques.write(from, amount)));
+  const Uid& cheque = written.link.cheque;
+  const protocol::Amount funding = std::get<protocol::OpenAccount>(written.request.operation).funding;
+  const protocol::Amount claim_fee(funding.value() - written.amount.value());
+  const std::string link = wallet::format_cheque_link(session->network.id, written.link, flags.url);
+  codec::Json json = json_with({{"ok", true}, {"from", from.text()}, {"link", link}, {"resumed", written.resumed}},
+                               cheque_json(*session, cheque, written.amount));
+  put_amount(json, "fee", written.fee);
   put_amount(json, "claim_fee", claim_fee);
   if (!flags.json)
     print_err(
         "{}: account {} writes cheque {} of {}; fee {}, plus {} for claiming it.\n"
         "Anyone who has this link can claim the cheque, until you run 'zef wallet cheque cancel {}':\n",
-        written->resumed ? "resumed an interrupted command" : "done", from.text(), session->address(cheque),
-        grouped(written->amount.value()), grouped(written->fee.value()), grouped(claim_fee.value()), cheque.text());
+        written.resumed ? "resumed an interrupted command" : "done", from.text(), session->address(cheque),
+        grouped(written.amount.value()), grouped(written.fee.value()), grouped(claim_fee.value()), cheque.text());
   flags.print(json, link + "\n");
   ZEF_TRY(check_output());
   ZEF_TRY(cheques.delivered(cheque));
@@ -121,10 +119,10 @@ Result<std::string> link_text(const ChequeFlags& flags) {
 }
 
 // A failure that may leave a signed order behind, which the same command or a sync completes.
-ExitCode report_ending(client::Failure failure, bool json) {
+Exit reject_ending(client::Failure failure) {
   if (failure.kind == client::FailureKind::unavailable)
     failure.message += "; the result is not known, so repeat the command when the network responds";
-  return report_unsigned(failure, json);
+  return reject(failure);
 }
 
 std::string spent_text(const ChequeEnd& end) {
@@ -132,8 +130,8 @@ std::string spent_text(const ChequeEnd& end) {
                      end.request.account.text(), in_words(end.request.operation));
 }
 
-Result<ExitCode> print_ending(const ChequeFlags& flags, WalletSession& session, const ChequeEnd& end, codec::Json json,
-                              const std::string& text) {
+Exit print_ending(const ChequeFlags& flags, WalletSession& session, const ChequeEnd& end, codec::Json json,
+                  const std::string& text) {
   const Uid& cheque = end.request.account;
   json = json_with(json_with({{"ok", true}}, cheque_json(session, cheque, end.amount)), json);
   put_amount(json, "fee", end.fee);
@@ -145,7 +143,7 @@ Result<ExitCode> print_ending(const ChequeFlags& flags, WalletSession& session, 
   return ExitCode::ok;
 }
 
-Result<ExitCode> claim_cheque(const ChequeFlags& flags) {
+Exit claim_cheque(const ChequeFlags& flags) {
   // The passphrase is read first, as it may be the first line of stdin.
   ZEF_TRY_ASSIGN(const auto& session, WalletSession::open(flags, Reach::online, Keys::unlocked));
   ZEF_TRY_ASSIGN(const auto& text, link_text(flags));
@@ -153,22 +151,22 @@ Result<ExitCode> claim_cheque(const ChequeFlags& flags) {
   const Uid cheque = link.cheque;
   wallet::Cheques cheques(*session->wallet);
   const auto end = session->run("claiming the cheque", cheques.claim(std::move(link), flags.label));
-  if (!end) return report_ending(end.error(), flags.json);
+  if (!end) return reject_ending(end.error());
   if (end->kind == ChequeEnd::Kind::ours && end->is_new)
     return print_ending(flags, *session, *end, {{"account", cheque.text()}},
                         fmt::format("done: claimed {}. The payment is final.\naddress of the new account: {}\n",
                                     grouped(end->amount.value()), session->address(cheque)));
   session->update_other_validators();
   if (end->kind == ChequeEnd::Kind::refunded)
-    return flags.reject("cancelled",
-                        fmt::format("cheque {} was cancelled by its writer; nothing was received", cheque.text()));
+    return reject("cancelled",
+                  fmt::format("cheque {} was cancelled by its writer; nothing was received", cheque.text()));
   if (end->kind == ChequeEnd::Kind::spent)
-    return flags.reject("spent", fmt::format("{}; nothing was received", spent_text(*end)));
+    return reject("spent", fmt::format("{}; nothing was received", spent_text(*end)));
   if (end->kind == ChequeEnd::Kind::taken)
-    return flags.reject("claimed", fmt::format("cheque {} was already claimed by another wallet, which may be its "
-                                               "writer's; nothing was received",
-                                               cheque.text()));
-  return flags.reject(
+    return reject("claimed", fmt::format("cheque {} was already claimed by another wallet, which may be its "
+                                         "writer's; nothing was received",
+                                         cheque.text()));
+  return reject(
       "already_claimed",
       fmt::format("cheque {} was already claimed by this wallet or a copy of it, and is its account {}; nothing more "
                   "was received",
@@ -185,23 +183,23 @@ Result<Uid> cheque_to_cancel(const ChequeFlags& flags, const protocol::NetworkId
   return parse_account(text);
 }
 
-Result<ExitCode> cancel_cheque(const ChequeFlags& flags) {
+Exit cancel_cheque(const ChequeFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& session, WalletSession::open(flags, Reach::online, Keys::unlocked));
   ZEF_TRY_ASSIGN(const auto& cheque, cheque_to_cancel(flags, session->network.id));
   wallet::Cheques cheques(*session->wallet);
   auto end = session->run("cancelling the cheque", cheques.cancel(cheque));
   if (!end && end.error().kind == client::FailureKind::not_found)
     end.error().message += "; 'zef wallet cheque list' shows the cheques of this wallet";
-  if (!end) return report_ending(end.error(), flags.json);
+  if (!end) return reject_ending(end.error());
   const bool late = end->request.sequence_number > protocol::SequenceNumber(0);
   if (end->kind == ChequeEnd::Kind::taken)
-    return flags.reject("claimed",
-                        late ? fmt::format("a holder of its link has taken what was left in cheque {}", cheque.text())
-                             : fmt::format("cheque {} was already claimed, so it cannot be cancelled", cheque.text()));
+    return reject("claimed",
+                  late ? fmt::format("a holder of its link has taken what was left in cheque {}", cheque.text())
+                       : fmt::format("cheque {} was already claimed, so it cannot be cancelled", cheque.text()));
   const std::string more =
       end->leftover > 0 ? fmt::format("It still holds {}; repeat the command to recover that", grouped(end->leftover))
                         : "Nothing is left to recover";
-  if (end->kind == ChequeEnd::Kind::spent) return flags.reject("spent", fmt::format("{}. {}", spent_text(*end), more));
+  if (end->kind == ChequeEnd::Kind::spent) return reject("spent", fmt::format("{}. {}", spent_text(*end), more));
   const bool refunded = end->kind == ChequeEnd::Kind::refunded;
   const Uid holder = refunded ? cheque.parent().value() : cheque;
   const std::string amount = grouped(end->amount.value());
@@ -223,8 +221,7 @@ Result<ExitCode> cancel_cheque(const ChequeFlags& flags) {
 
 // ---- list
 
-Result<ExitCode> print_cheques(const ChequeFlags& flags, WalletSession& session,
-                               const std::vector<wallet::Cheque>& all) {
+Exit print_cheques(const ChequeFlags& flags, WalletSession& session, const std::vector<wallet::Cheque>& all) {
   wallet::Cheques cheques(*session.wallet);
   Table table({{"cheque"}, {"amount", true}, {"state"}, {"recorded (UTC)"}, {"address"}});
   codec::Json items = codec::Json::array();
@@ -247,7 +244,7 @@ Result<ExitCode> print_cheques(const ChequeFlags& flags, WalletSession& session,
     open_total += one.amount.value();
     if (!flags.links) continue;
     const auto link = cheques.link_of(one.uid, one.owner);
-    if (!link) return report_unsigned(link.error(), flags.json);
+    if (!link) return reject(link.error());
     const std::string text = wallet::format_cheque_link(session.network.id, *link, flags.url);
     json["link"] = text;
     links += text + "\n";
@@ -263,7 +260,7 @@ Result<ExitCode> print_cheques(const ChequeFlags& flags, WalletSession& session,
   return ExitCode::ok;
 }
 
-Result<ExitCode> list_cheques(const ChequeFlags& flags) {
+Exit list_cheques(const ChequeFlags& flags) {
   ZEF_TRY(attributed_to("--url", wallet::check_link_base(flags.url)));
   ZEF_TRY_ASSIGN(const auto& writers, parse_account_list(flags.accounts));
   ZEF_TRY_ASSIGN(const auto& session, flags.offline ? WalletSession::open(flags, Reach::offline, Keys::locked)
@@ -278,7 +275,7 @@ Result<ExitCode> list_cheques(const ChequeFlags& flags) {
   if (found) return print_cheques(flags, *session, *found);
   if (found.error().kind == client::FailureKind::unavailable)
     found.error().message += "; check that the network is running, or use --offline";
-  return report_unsigned(found.error(), flags.json);
+  return reject(found.error());
 }
 
 }  // namespace

@@ -55,7 +55,7 @@ auto wallet_commands(terminal::Program& program, CLI::App& parent) {
     CLI::App& app = terminal::add_command(program, parent, name, description, [=]() -> Result<terminal::ExitCode> {
       if constexpr (requires { &Flags::replace_names; })
         ZEF_TRY(flags->replace_names(wallet_app::AccountNames(*flags)));
-      return action(*flags);
+      return wallet_app::conclude(action(*flags), flags->json);
     });
     flags->add_to(app);
     return &app;

@@ -28,7 +28,7 @@ Result<std::string> faucet_url_of(const WalletFaucetFlags& flags) {
   return url;
 }
 
-Result<ExitCode> get_test_money(const WalletFaucetFlags& flags) {
+Exit get_test_money(const WalletFaucetFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& given, faucet_url_of(flags));
   ZEF_TRY_ASSIGN(const auto& url, shop::parse_faucet_url(given));
   const bool opens = flags.account.empty();
@@ -45,19 +45,19 @@ Result<ExitCode> get_test_money(const WalletFaucetFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& http, shop::make_faucet_connection(session->loop));
   ZEF_TRY_ASSIGN(const auto& claimed,
                  session->run("asking the faucet", shop::request_grant(session->loop, *http, url, target)));
-  const auto grant = session->run("verifying the grant", shop::verify_grant(*session->quorum, target, claimed));
-  if (!grant) return report_unsigned(grant.error(), flags.json);
+  ZEF_TRY_ASSIGN(const auto& grant,
+                 session->query("verifying the grant", shop::verify_grant(*session->quorum, target, claimed)));
   if (opens)
-    if (const auto adopted = session->run("adopting the account", session->wallet->adopt(grant->account, flags.label));
+    if (const auto adopted = session->run("adopting the account", session->wallet->adopt(grant.account, flags.label));
         !adopted)
-      return report_unsigned({adopted.error().kind, adopted.error().message + "; repeat the command"}, flags.json);
+      return reject(adopted.error(), "; repeat the command");
   codec::Json json = {
-      {"ok", true}, {"account", grant->account.text()}, {"opened", opens}, {"repeated", claimed.repeated}};
-  put_amount(json, "amount", grant->amount);
+      {"ok", true}, {"account", grant.account.text()}, {"opened", opens}, {"repeated", claimed.repeated}};
+  put_amount(json, "amount", grant.amount);
   return flags.print(
       session->with_addresses(json),
-      fmt::format("the faucet {} account {} {} {}{}\n", opens ? "opened" : "paid", session->address(grant->account),
-                  opens ? "for this wallet with a balance of" : "an amount of", grouped(grant->amount.value()),
+      fmt::format("the faucet {} account {} {} {}{}\n", opens ? "opened" : "paid", session->address(grant.account),
+                  opens ? "for this wallet with a balance of" : "an amount of", grouped(grant.amount.value()),
                   claimed.repeated && !opens ? " earlier, and pays nothing more today" : ""));
 }
 

@@ -100,7 +100,7 @@ void import_accounts(WalletSession& session, const std::vector<Uid>& uids, const
   imported.keys.push_back({{"file", file}, {"public_key", key.hex()}, {"accounts", taken}});
 }
 
-Result<ExitCode> import_keys(const ImportFlags& flags) {
+Exit import_keys(const ImportFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& named, parse_account_list(flags.accounts));
   ZEF_TRY_ASSIGN(const auto& complete, flags.complete());
   ZEF_TRY_ASSIGN(auto& opened, WalletSession::open(flags, Reach::online, Keys::none));
@@ -124,7 +124,7 @@ Result<ExitCode> import_keys(const ImportFlags& flags) {
   warn_of_unsaved_keys(*session.wallet);
   if (imported.unanswered) {
     print_err("the keys were imported, but some of their accounts could not be queried; repeat the import later\n");
-    return report_unsigned(*imported.unanswered, flags.json);
+    return reject(*imported.unanswered);
   }
   return flags.print({{"ok", true}, {"keys", std::move(imported.keys)}, {"accounts", std::move(imported.accounts)}},
                      imported.text);

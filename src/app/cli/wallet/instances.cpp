@@ -19,15 +19,14 @@ using client::Outcome;
 using protocol::Uid;
 using wallet::InstanceEntry;
 
-Result<ExitCode> status_of_one(const InstanceFlags& flags) {
+Exit status_of_one(const InstanceFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& instance, parse_instance(flags.instance));
   ZEF_TRY_ASSIGN(auto& session, WalletSession::open(flags, Reach::online, Keys::locked));
-  const auto about = session->run("querying the validators", session->wallet->inspect(instance));
-  if (!about) return report(about.error(), flags.json);
-  const auto commands = next_commands(*about, flags.as_given());
-  std::string text = report_text(*about) + (commands.empty() ? "" : "\nnext steps:\n");
+  ZEF_TRY_ASSIGN(const auto& about, session->run("querying the validators", session->wallet->inspect(instance)));
+  const auto commands = next_commands(about, flags.as_given());
+  std::string text = report_text(about) + (commands.empty() ? "" : "\nnext steps:\n");
   for (const std::string& command : commands) text += "  " + command + "\n";
-  return flags.print(json_with(json_with({{"ok", true}}, report_json(*about)), {{"next", commands}}), text);
+  return flags.print(json_with(json_with({{"ok", true}}, report_json(about)), {{"next", commands}}), text);
 }
 
 // Brings the undecided entries up to date, and returns what to add to the state of those that are still open.
@@ -54,7 +53,7 @@ std::map<Uid, std::string> refresh_entries(WalletSession& session, std::vector<I
   return notes;
 }
 
-Result<ExitCode> instance_status(const InstanceFlags& flags) {
+Exit instance_status(const InstanceFlags& flags) {
   if (!flags.instance.empty()) return status_of_one(flags);
   auto opened = WalletSession::open(flags, flags.offline ? Reach::offline : Reach::online, Keys::locked);
   if (!opened) opened = WalletSession::open(flags, Reach::offline, Keys::locked);  // the list needs no addresses

@@ -30,7 +30,7 @@ void print_phrase(const RecoveryPhrase& phrase) {
 
 codec::Json phrase_json(const RecoveryPhrase& phrase) { return as_text(phrase.text().view()); }
 
-Result<ExitCode> create_wallet(const WalletKeyFlags& flags) {
+Exit create_wallet(const WalletKeyFlags& flags) {
   const WalletFlags files = flags.genesis.empty() ? flags.with_directory() : WalletFlags(flags);
   if (flags.wallet.empty() || files.genesis.empty())
     return invalid_usage("--wallet (the file to create) and --genesis or --dir (its network) are required");
@@ -55,7 +55,7 @@ Result<ExitCode> create_wallet(const WalletKeyFlags& flags) {
   return ExitCode::ok;
 }
 
-Result<ExitCode> make_key(const WalletKeyFlags& flags) {
+Exit make_key(const WalletKeyFlags& flags) {
   ZEF_TRY_ASSIGN(auto& session, WalletSession::open(flags, Reach::offline, Keys::unlocked));
   ZEF_TRY_ASSIGN(const auto& key, session->wallet->make_key());
   flags.print({{"public_key", key.hex()}}, key.hex() + "\n");
@@ -76,7 +76,7 @@ void warn_of_uncovered(const std::vector<std::string>& accounts) {
       accounts.size() == 1 ? "key was imported or predates the phrase" : "keys were imported or predate the phrase");
 }
 
-Result<ExitCode> show_phrase(const WalletKeyFlags& flags) {
+Exit show_phrase(const WalletKeyFlags& flags) {
   // A new phrase changes the wallet, so it waits for others; looking does not.
   ZEF_TRY_ASSIGN(const auto& session,
                  WalletSession::open(flags, Reach::offline, flags.fresh ? Keys::unlocked : Keys::locked));
@@ -106,7 +106,7 @@ Result<ExitCode> show_phrase(const WalletKeyFlags& flags) {
   return ExitCode::ok;
 }
 
-Result<ExitCode> backup(const WalletKeyFlags& flags) {
+Exit backup(const WalletKeyFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& session, WalletSession::open(flags, Reach::offline, Keys::locked));
   ZEF_TRY(session->wallet->backup(flags.backup));
   const std::string path = flags.backup.string();
@@ -123,7 +123,7 @@ Result<ExitCode> backup(const WalletKeyFlags& flags) {
                      text);
 }
 
-Result<ExitCode> mark(const WalletKeyFlags& flags) {
+Exit mark(const WalletKeyFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& session,
                  WalletSession::open(flags, Reach::offline, flags.mark.empty() ? Keys::locked : Keys::none));
   wallet::Wallet& wallet = *session->wallet;

@@ -29,7 +29,7 @@ Result<void> check_name(const protocol::NetworkId& network, const std::string& n
   return {};
 }
 
-Result<ExitCode> list(const NameFlags& flags, WalletSession& session) {
+Exit list(const NameFlags& flags, WalletSession& session) {
   wallet::Wallet& wallet = *session.wallet;
   ZEF_TRY_ASSIGN(const auto& accounts, wallet.accounts());
   ZEF_TRY_ASSIGN(const auto& contacts, wallet.contacts());
@@ -66,7 +66,7 @@ Result<void> give_name(wallet::Wallet& wallet, const protocol::Uid& uid, const s
   return wallet.account(uid) ? wallet.set_label(uid, name) : wallet.set_contact(name, uid);
 }
 
-Result<ExitCode> name(const NameFlags& flags) {
+Exit name(const NameFlags& flags) {
   const bool looks = flags.account.empty();
   if (!looks && flags.name.empty() != flags.forget)
     return invalid_usage("specify an account and either a name or --forget");

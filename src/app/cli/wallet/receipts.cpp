@@ -23,7 +23,7 @@ struct ReceiptFlags : AccountFlags {
   std::filesystem::path file;
 };
 
-Result<ExitCode> make_receipt(const ReceiptFlags& flags) {
+Exit make_receipt(const ReceiptFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& uid, parse_account(flags.account));
   ZEF_TRY_ASSIGN(const auto& session, WalletSession::open(flags, Reach::offline, Keys::locked));
   const protocol::SequenceNumber at(flags.number);
@@ -45,7 +45,7 @@ Result<ExitCode> make_receipt(const ReceiptFlags& flags) {
                                  flags.file.string(), flags.number, session->address(uid)));
 }
 
-Result<ExitCode> verify(const ReceiptFlags& given) {
+Exit verify(const ReceiptFlags& given) {
   const WalletFlags flags = given.with_directory();
   if (flags.genesis.empty()) return invalid_usage("specify the network with --genesis or --dir");
   ZEF_TRY_ASSIGN(const auto& genesis, client::read_genesis(flags.genesis));
@@ -58,17 +58,15 @@ Result<ExitCode> verify(const ReceiptFlags& given) {
   const protocol::Network alone(genesis);
   const auto receipt = client::open_receipt(session ? session->network : alone, as_text(content));
   if (!receipt && receipt.error().kind != ErrorKind::corrupt) return std::unexpected(receipt.error());
-  if (!receipt) return flags.reject("proves_nothing", receipt.error().message);
+  if (!receipt) return reject("proves_nothing", receipt.error().message);
   const bool asks = session && session->knows_newest();  // E11 in docs/reference/epoch-rules.md
   if (!asks && !given.network.empty())
-    return report_unsigned({client::FailureKind::unavailable,
-                            "too few validators responded to determine the current committee; try again"},
-                           flags.json);
+    return reject({client::FailureKind::unavailable,
+                   "too few validators responded to determine the current committee; try again"});
   if (asks) {
     const auto heard = session->run("querying the validators", session->quorum->bear_out(receipt->proof));
-    if (!heard && heard.error().kind != client::FailureKind::not_found)
-      return report_unsigned(heard.error(), flags.json);
-    if (!heard) return flags.reject("proves_nothing", "the receipt is not valid: " + heard.error().message);
+    if (!heard && heard.error().kind != client::FailureKind::not_found) return reject(heard.error());
+    if (!heard) return reject("proves_nothing", "the receipt is not valid: " + heard.error().message);
   }
   const protocol::Request& request = receipt->request;
   const std::uint64_t epoch = epoch_of(receipt->proof.certificate.value).value();
@@ -88,6 +86,8 @@ Result<ExitCode> verify(const ReceiptFlags& given) {
   return ExitCode::ok;
 }
 
+Result<ExitCode> run_verify(const ReceiptFlags& flags) { return conclude(verify(flags), flags.json); }
+
 }  // namespace
 
 void add_wallet_receipts(Program& program, CLI::App& wallet) {
@@ -99,7 +99,7 @@ void add_wallet_receipts(Program& program, CLI::App& wallet) {
   make->add_option("--out", made.file, "Receipt file to create. Default: stdout");
 
   auto [check, checked] =
-      add_command(program, wallet, "verify", "Verify a receipt. Needs no wallet, and works offline", verify);
+      add_command(program, wallet, "verify", "Verify a receipt. Needs no wallet, and works offline", run_verify);
   check.add_option("file", checked.file, "Receipt file to verify")->required();
   check.add_option("--genesis", checked.genesis, "Genesis file of the network");
   check.add_option("--network", checked.network,

@@ -76,7 +76,7 @@ std::string rekey_text(const wallet::RekeyReport& done, const std::vector<protoc
   return text + "warning: " + unknown_groups + "\n";
 }
 
-Result<ExitCode> rekey(const RekeyFlags& flags) {
+Exit rekey(const RekeyFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& session, WalletSession::open(flags, Reach::online, Keys::unlocked));
   wallet::Wallet& wallet = *session->wallet;
   ZEF_TRY_ASSIGN(const bool unfinished, wallet.is_rekeying());
@@ -89,35 +89,35 @@ Result<ExitCode> rekey(const RekeyFlags& flags) {
   if (!flags.json) present_phrase(phrase.value(), flags.show_phrase);
   if (flags.json && !flags.show_phrase) print_err("run 'zef wallet phrase' and write down the new recovery phrase\n");
 
-  const auto done = session->run("moving the accounts", wallet.finish_rekey(std::chrono::seconds(flags.seconds)));
-  if (!done) return report(done.error(), flags.json);
-  ZEF_TRY_ASSIGN(const auto& worthless, worthless_cheques(wallet, *done));
+  ZEF_TRY_ASSIGN(const auto& done,
+                 session->run("moving the accounts", wallet.finish_rekey(std::chrono::seconds(flags.seconds))));
+  ZEF_TRY_ASSIGN(const auto& worthless, worthless_cheques(wallet, done));
   codec::Json unmoved = codec::Json::array();
-  for (const auto& one : done->unmoved)
+  for (const auto& one : done.unmoved)
     unmoved.push_back(
         {{"account", one.account.text()}, {"error", client::to_string(one.why.kind)}, {"message", one.why.message}});
-  codec::Json json = json_with({{"ok", done->finished()},
+  codec::Json json = json_with({{"ok", done.finished()},
                                 {"resumed", resumed},
                                 {"warnings", codec::Json::array({unknown_groups})},
-                                {"moved", codec::to_json(done->moved)},
+                                {"moved", codec::to_json(done.moved)},
                                 {"not_moved", std::move(unmoved)},
-                                {"aborted", codec::to_json(done->aborted)},
-                                {"cancelled_cheques", codec::to_json(done->cancelled_cheques)},
+                                {"aborted", codec::to_json(done.aborted)},
+                                {"cancelled_cheques", codec::to_json(done.cancelled_cheques)},
                                 {"worthless_cheques", codec::to_json(worthless)},
-                                {"fees_text", codec::to_decimal(done->fees)}},
-                               discovery_json(done->discovery));
+                                {"fees_text", codec::to_decimal(done.fees)}},
+                               discovery_json(done.discovery));
   if (flags.show_phrase) json["phrase"] = as_text(phrase->text().view());
-  const client::Failure failure = rekey_failure(*done);
-  if (!done->finished()) json.update({{"error", client::to_string(failure.kind)}, {"message", failure.message}});
-  flags.print(json, rekey_text(*done, worthless));
-  if (done->discovery.coverage != client::Coverage::partial) warn_of_undiscovered(done->discovery);
+  const client::Failure failure = rekey_failure(done);
+  if (!done.finished()) json.update({{"error", client::to_string(failure.kind)}, {"message", failure.message}});
+  flags.print(json, rekey_text(done, worthless));
+  if (done.discovery.coverage != client::Coverage::partial) warn_of_undiscovered(done.discovery);
   session->update_other_validators();
-  if (done->finished()) return ExitCode::ok;
+  if (done.finished()) return ExitCode::ok;
   print_err("zef: {}\n", failure.message);
   return failure.kind == client::FailureKind::unavailable ? ExitCode::unavailable : ExitCode::failed;
 }
 
-Result<ExitCode> change_wallet_passphrase(const RekeyFlags& flags) {
+Exit change_wallet_passphrase(const RekeyFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& files, flags.complete(Reach::offline));
   ZEF_TRY_ASSIGN(const auto& session, WalletSession::open(flags, Reach::offline, Keys::none));
   ZEF_TRY_ASSIGN(const auto& old, files.read_passphrase());

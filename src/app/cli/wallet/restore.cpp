@@ -104,7 +104,7 @@ void print_recovery(const RestoreFlags& flags, const WalletSession& session, con
 }
 
 // For a cold wallet, which finds its keys when it reads an order.
-Result<ExitCode> restore_offline(const RestoreFlags& flags, const WalletFlags& files) {
+Exit restore_offline(const RestoreFlags& flags, const WalletFlags& files) {
   ZEF_TRY_ASSIGN(const auto& genesis, client::read_genesis(files.genesis));
   const net::Loop clock;
   ZEF_TRY_ASSIGN(const auto& passphrase, files.passphrase.read("New wallet passphrase: ", crypto::Confirm::yes));
@@ -115,7 +115,7 @@ Result<ExitCode> restore_offline(const RestoreFlags& flags, const WalletFlags& f
                      fmt::format("restored the keys into {}, without searching for accounts\n", files.wallet.string()));
 }
 
-Result<ExitCode> restore(const RestoreFlags& flags) {
+Exit restore(const RestoreFlags& flags) {
   wallet::RecoveryOptions options{.gap = flags.gap, .everywhere = flags.everywhere, .all = flags.all};
   ZEF_TRY_ASSIGN(options.accounts, parse_account_list(flags.accounts));
   ZEF_TRY_ASSIGN(const auto& complete, flags.complete(flags.empty ? Reach::offline : Reach::online));
@@ -136,20 +136,15 @@ Result<ExitCode> restore(const RestoreFlags& flags) {
     return run_flow(session.loop, wallet::recover(*session.quorum, session.genesis, keys, std::move(options)));
   };
   const auto found = look();
-  if (!found)
-    return report_unsigned({found.error().kind, found.error().message + "; no wallet was created, try again later"},
-                           flags.json);
+  if (!found) return reject(found.error(), "; no wallet was created, try again later");
   if (found->accounts.empty() && !flags.empty && discovery_of(flags, *found).coverage == client::Coverage::partial)
-    return report_unsigned(
-        {client::FailureKind::unavailable,
-         "too few validators responded to the search for accounts; no wallet was created, try again later"},
-        flags.json);
+    return reject({client::FailureKind::unavailable,
+                   "too few validators responded to the search for accounts; no wallet was created, try again later"});
   if (found->accounts.empty() && !flags.empty)
-    return report_unsigned(
+    return reject(
         {client::FailureKind::not_found,
          "no account was found for this phrase, so no wallet was created; check the network and the phrase, add "
-         "accounts with --account, search all accounts with --everywhere, or create the wallet anyway with --empty"},
-        flags.json);
+         "accounts with --account, search all accounts with --everywhere, or create the wallet anyway with --empty"});
   std::vector<wallet::NewAccount> accounts;
   for (const auto& [chain, number, group] : found->accounts)
     accounts.push_back(

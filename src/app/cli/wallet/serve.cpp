@@ -76,7 +76,7 @@ Result<std::set<protocol::Uid>> ignored_accounts(const ServeFlags& flags, wallet
   return accounts;
 }
 
-Result<ExitCode> run_shop(const ServeFlags& given) {
+Exit run_shop(const ServeFlags& given) {
   ZEF_TRY_ASSIGN(const auto& files, given.complete());
   ZEF_TRY_ASSIGN(const auto& genesis, client::read_known_genesis(files.genesis));
   ZEF_TRY_ASSIGN(auto& rights, shop::Rights::read(given.tokens, protocol::network_id_of(genesis)));

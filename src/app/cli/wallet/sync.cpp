@@ -21,7 +21,7 @@ struct SyncFlags : AccountFlags {
   GroupOptions group;
 };
 
-Result<ExitCode> adopt_account(const SyncFlags& flags) {
+Exit adopt_account(const SyncFlags& flags) {
   std::optional<protocol::Group> group;
   if (flags.group.given()) {
     ZEF_TRY_ASSIGN(group, flags.group.parse());
@@ -29,14 +29,14 @@ Result<ExitCode> adopt_account(const SyncFlags& flags) {
   ZEF_TRY_ASSIGN(auto& session, WalletSession::open(flags, Reach::online, Keys::unlocked));
   ZEF_TRY_ASSIGN(const auto& uid, parse_account(flags.account));
   wallet::SharedAccounts shared(*session->wallet);
-  const auto adopted = session->run("adopting the account", flags.watch_only ? shared.watch(uid, group, flags.label)
-                                                            : group          ? shared.adopt(uid, *group, flags.label)
-                                                                    : session->wallet->adopt(uid, flags.label));
-  if (!adopted) return report(adopted.error(), flags.json);
-  if (adopted->group && !flags.json)
+  ZEF_TRY_ASSIGN(const auto& adopted,
+                 session->run("adopting the account", flags.watch_only ? shared.watch(uid, group, flags.label)
+                                                      : group          ? shared.adopt(uid, *group, flags.label)
+                                                                       : session->wallet->adopt(uid, flags.label)));
+  if (adopted.group && !flags.json)
     print_out("The account is shared; compare these keys with their holders. {}",
-              group_text(*adopted->group, adopted->members));
-  return flags.print(json_with({{"ok", true}}, session->with_addresses(account_json(*adopted))),
+              group_text(*adopted.group, adopted.members));
+  return flags.print(json_with({{"ok", true}}, session->with_addresses(account_json(adopted))),
                      fmt::format("added account {} to this wallet\n", session->address(uid)));
 }
 
@@ -123,7 +123,7 @@ wallet::Discovery discover_accounts(WalletSession& session, bool all, std::vecto
   return discovery;
 }
 
-Result<ExitCode> sync(const SyncFlags& flags) {
+Exit sync(const SyncFlags& flags) {
   ZEF_TRY_ASSIGN(auto& session, WalletSession::open(flags, Reach::online, Keys::unlocked));
   ZEF_TRY_ASSIGN(auto& uids, parse_account_list(flags.accounts));
   ZEF_TRY_ASSIGN(const auto& finished, finish_orders(*session));
@@ -136,8 +136,7 @@ Result<ExitCode> sync(const SyncFlags& flags) {
     for (const auto& account : all) uids.push_back(account.uid);
     const wallet::Discovery discovery = discover_accounts(*session, flags.all, uids);
     if (uids.empty() && discovery.coverage == client::Coverage::partial)
-      return report_unsigned(
-          {client::FailureKind::unavailable, "no quorum responded; check that the network is running"}, flags.json);
+      return reject({client::FailureKind::unavailable, "no quorum responded; check that the network is running"});
     search = json_with({{"added", codec::to_json(discovery.added)}}, discovery_json(discovery));
   }
 

@@ -137,7 +137,7 @@ std::string sum_text(const Shown& shown, bool offline) {
   return text + "\n" + shown.frozen;
 }
 
-Result<ExitCode> show_accounts(const ViewFlags& flags) {
+Exit show_accounts(const ViewFlags& flags) {
   ZEF_TRY_ASSIGN(auto& session,
                  WalletSession::open(flags, flags.offline ? Reach::offline : Reach::online, Keys::locked));
   ZEF_TRY_ASSIGN(const auto& views, chosen(*session->wallet, flags.accounts));
@@ -169,7 +169,7 @@ Result<ExitCode> show_accounts(const ViewFlags& flags) {
 
 // ---- history, export
 
-Result<ExitCode> history_csv(WalletSession& session, const protocol::Uid& uid) {
+Exit history_csv(WalletSession& session, const protocol::Uid& uid) {
   const auto& first = session.genesis.accounts;
   const bool in_genesis = uid.depth() == 1 && uid.parts().front() < first.size();
   const protocol::Balance opening = in_genesis ? first[uid.parts().front()].balance.value() : 0;
@@ -188,7 +188,7 @@ Result<ExitCode> history_csv(WalletSession& session, const protocol::Uid& uid) {
   return ExitCode::ok;
 }
 
-Result<ExitCode> history(const ViewFlags& flags) {
+Exit history(const ViewFlags& flags) {
   ZEF_TRY_ASSIGN(auto& session, WalletSession::open(flags, Reach::offline, Keys::locked));
   ZEF_TRY_ASSIGN(const auto& uid, parse_account(flags.account));
   ZEF_TRY(session->wallet->account(uid));
@@ -235,7 +235,7 @@ Result<void> export_keys(WalletSession& session, const ViewFlags& flags, const s
   return {};
 }
 
-Result<ExitCode> export_wallet(const ViewFlags& flags) {
+Exit export_wallet(const ViewFlags& flags) {
   const bool keys = !flags.keys_to.empty();
   ZEF_TRY_ASSIGN(auto& session, WalletSession::open(flags, Reach::offline, keys ? Keys::unlocked : Keys::locked));
   ZEF_TRY_ASSIGN(const auto& views, chosen(*session->wallet, flags.accounts));

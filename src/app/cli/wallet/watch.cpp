@@ -48,7 +48,7 @@ void print_arrival(const WatchFlags& flags, const WalletSession& session, const 
       fmt::format("{}  account {}  {}  {}, operation {}\n", row[0], arrival.account.text(), row[3], row[5], row[2]));
 }
 
-Result<ExitCode> watch(const WatchFlags& flags) {
+Exit watch(const WatchFlags& flags) {
   ZEF_TRY_ASSIGN(auto& accounts, watched(flags));
   ZEF_TRY_ASSIGN(const auto& session, WalletSession::open_network(flags));
   StopSignals stop(session->loop);
@@ -65,7 +65,7 @@ Result<ExitCode> watch(const WatchFlags& flags) {
     const auto found = run_unless_stopped(session->loop, stop, arrivals.next());
     if (!found) break;
     if (!*found) {
-      if (flags.once) return report_unsigned(found->error(), flags.json);
+      if (flags.once) return reject(found->error());
       if (!std::exchange(away, true))
         print_err("{}; retrying, and incoming payments will be reported later\n", found->error().message);
       continue;
