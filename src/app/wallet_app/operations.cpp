@@ -16,7 +16,6 @@ namespace {
 using client::Completed;
 using client::Outcome;
 using protocol::Uid;
-using Plan = client::Outcome<std::vector<wallet::Step>>;
 
 // For an account that leaves the wallet: a restored wallet may not find the account, and so its cheques.
 void warn_of_open_cheques(WalletSession& session, const Uid& writer) {
@@ -36,51 +35,40 @@ void warn_of_threshold(const protocol::Group& group) {
   if (group.threshold == 1) print_err("warning: each member alone can spend the money and remove the others\n");
 }
 
-Exit print_shared(const Signing& signing, const client::Outcome<client::Completed>& done, const protocol::Group& group,
-                  codec::Json more = codec::Json::object()) {
+// Gives the account to the group, or with `funding` opens a child account for the group.
+Exit give_to_group(Signing& signing, const protocol::Group& group, std::optional<protocol::Amount> funding = {}) {
   WalletSession& session = *signing.session;
   const OperationFlags& flags = signing.flags;
-  more["group"] = group_json(group);
-  if (!done) return std::unexpected(done.error());
-  const auto* open = std::get_if<protocol::OpenAccount>(&done->request.operation);
-  const protocol::Uid& account = open != nullptr ? open->new_id : signing.uid;
-  if (open == nullptr) warn_of_open_cheques(session, account);
-  const auto view = session.wallet->account(account);
-  if (view && !flags.label.empty()) ZEF_TRY(session.wallet->set_label(account, flags.label));
-  if (!view || !view->group) print_err("warning: no key of this wallet is a member of the group\n");
-  return signing.finish(
-      done, more,
-      fmt::format("Account {0} is shared: {1}Each other member runs: zef wallet adopt {0}\n", session.address(account),
-                  group_text(group, view ? view->members : std::vector<std::uint8_t>())));
-}
+  const Uid& uid = signing.uid;
+  signing.more["group"] = group_json(group);
+  const auto inspect = [&](const Outcome<Completed>& done) -> Result<void> {
+    if (!done) return {};
+    const auto* open = std::get_if<protocol::OpenAccount>(&done->request.operation);
+    const Uid& account = open != nullptr ? open->new_id : uid;
+    if (open == nullptr) warn_of_open_cheques(session, account);
+    const auto view = session.wallet->account(account);
+    if (view && !flags.label.empty()) ZEF_TRY(session.wallet->set_label(account, flags.label));
+    if (!view || !view->group) print_err("warning: no key of this wallet is a member of the group\n");
+    signing.note =
+        fmt::format("Account {0} is shared: {1}Each other member runs: zef wallet adopt {0}\n",
+                    session.address(account), group_text(group, view ? view->members : std::vector<std::uint8_t>()));
+    return {};
+  };
+  if (signing.resumed) return signing.finish(*signing.resumed, inspect);
 
-// Executes the plan, or writes its orders.
-Exit carry_out(const Signing& signing, const Plan& plan, const protocol::Group& group) {
-  WalletSession& session = *signing.session;
-  const OperationFlags& flags = signing.flags;
-  if (!plan) return reject(plan.error());
-  codec::Json more = {{"group", group_json(group)}};
-  if (plan->empty())
-    return flags.print(
-        session.with_addresses(json_with({{"ok", true}, {"repeated", true}, {"account", signing.uid.text()}}, more)),
-        fmt::format("account {} already belongs to this group\n", signing.uid.text()));
-  warn_of_threshold(group);
-  if (signing.by_order) return signing.propose(*plan);
   wallet::SharedAccounts shared(*session.wallet);
-  for (const wallet::Step& step : std::span(*plan).first(plan->size() - 1)) {
-    ZEF_TRY_ASSIGN(const auto& described, session.run("recording the group", shared.run(signing.uid, step)));
-    more["description"] = completed_json(session, described);
-    if (!flags.json) print_out(completed_text(described));
-  }
-  const auto done = session.run("sharing the account", shared.run(signing.uid, plan->back()));
-  return print_shared(signing, done, group, more);
-}
-
-Exit give_to_group(const Signing& signing, const protocol::Group& group) {
-  if (signing.resumed) return print_shared(signing, *signing.resumed, group);
-  wallet::SharedAccounts shared(*signing.session->wallet);
-  return carry_out(signing, signing.session->run("checking the account", shared.plan_sharing(signing.uid, group)),
-                   group);
+  auto planning = funding ? shared.plan_opening(uid, group, *funding) : shared.plan_sharing(uid, group);
+  ZEF_TRY_ASSIGN(const auto& plan, session.query("checking the account", std::move(planning)));
+  if (signing.by_order && !flags.label.empty())
+    print_err("an order carries no label; name the account with 'zef wallet name' once it is open\n");
+  if (plan.empty())
+    return flags.print(
+        session.with_addresses(json_with({{"ok", true}, {"repeated", true}, {"account", uid.text()}}, signing.more)),
+        fmt::format("account {} already belongs to this group\n", uid.text()));
+  warn_of_threshold(group);
+  for (const wallet::Step& step : std::span(plan).first(plan.size() - 1))
+    ZEF_TRY(signing.run_first("recording the group", "description", shared.run(uid, step)));
+  return signing.run("sharing the account", plan, shared.run(uid, plan.back()), inspect);
 }
 
 // The account's group after --add, --remove and --threshold.
@@ -99,17 +87,8 @@ Result<protocol::Group> changed_group(const ShareFlags& flags, const protocol::U
   return group_from(std::move(keys), flags.group.threshold.value_or(group->threshold));
 }
 
-Exit open_for_group(const Signing& signing, const protocol::Group& group, protocol::Amount funding) {
-  if (signing.resumed) return print_shared(signing, *signing.resumed, group);
-  wallet::SharedAccounts shared(*signing.session->wallet);
-  const Plan plan = signing.session->run("checking the account", shared.plan_opening(signing.uid, group, funding));
-  if (plan && signing.by_order && !signing.flags.label.empty())
-    print_err("an order carries no label; name the account with 'zef wallet name' once it is open\n");
-  return carry_out(signing, plan, group);
-}
-
 // Replaces the wallet's keys in the account's group by new ones.
-Exit rotate_member(const Signing& signing, const wallet::AccountView& view) {
+Exit rotate_member(Signing& signing, const wallet::AccountView& view) {
   if (signing.resumed) return give_to_group(signing, *view.group);
   // A rotation that has begun goes on with its keys.
   const auto before = wallet::SharedAccounts(*signing.session->wallet).unfinished(signing.uid);
@@ -124,25 +103,29 @@ Exit rotate_member(const Signing& signing, const wallet::AccountView& view) {
 }
 
 // The amount is announced before signing, and is a minimum: a payment may arrive until the account is closed.
-Exit close_and_burn(const Signing& signing) {
+Exit close_and_burn(Signing& signing) {
   WalletSession& session = *signing.session;
   ZEF_TRY_ASSIGN(const auto& rest,
                  session.query("querying the balance", signing.spending().before_closing(std::nullopt)));
   const protocol::Balance burned = std::max<protocol::Balance>(rest.balance - rest.fee, 0);
-  const codec::Json more = {{"burned_text", codec::to_decimal(burned)}};
+  signing.more["burned_text"] = codec::to_decimal(burned);
+  signing.note = fmt::format("The remaining balance of {} was destroyed.\n", grouped(burned));
   const std::string text = fmt::format("closing account {} destroys its balance of {}, after a fee of {}",
                                        signing.uid.text(), grouped(burned), grouped(rest.fee));
   if (signing.flags.dry_run)
     return signing.flags.print(
         json_with({{"ok", true}, {"dry_run", true}, {"fee_text", codec::to_decimal(rest.fee)}, {"message", text}},
-                  more),
+                  signing.more),
         fmt::format("dry run, nothing was signed: {}\n", text));
   if (burned > 0) print_err("{}\n", text);
-  if (signing.by_order) return signing.propose({{protocol::CloseAccount{}}});
-  if (!signing.max_fee || rest.fee < signing.max_fee->value())
+  if (!signing.by_order && (!signing.max_fee || rest.fee < signing.max_fee->value()))
     session.wallet->limit_fees(protocol::Amount(static_cast<std::uint64_t>(rest.fee)));  // the one that was shown
-  return signing.finish(session.run("closing the account", session.wallet->close(signing.uid, true)), more,
-                        fmt::format("The remaining balance of {} was destroyed.\n", grouped(burned)));
+  return signing.run("closing the account", {{protocol::CloseAccount{}}}, session.wallet->close(signing.uid, true));
+}
+
+Task<Outcome<Completed>> completion_of(Task<Outcome<wallet::Opened>> opening) {
+  ZEF_CO_TRY_ASSIGN(auto& opened, co_await std::move(opening));
+  co_return std::move(opened.completed);
 }
 
 }  // namespace
@@ -164,27 +147,25 @@ Exit open_account(const OperationFlags& flags) {
     const auto& owners = group ? group : before.group;
     return owners ? opening->new_owner == protocol::group_key(*owners) : before.for_own_key;
   };
-  ZEF_TRY_ASSIGN(const auto& signing, prepare(flags, repeats));
+  ZEF_TRY_ASSIGN(auto& signing, prepare(flags, repeats));
   WalletSession& session = *signing.session;
   ZEF_TRY_ASSIGN(const auto& parent, session.wallet->account(signing.uid));
   if (!group && !owner && parent.watched)
     return invalid_usage("account {} is watch-only; name the new account's owner with --owner or --member",
                          parent.uid.text());
   if (!group && !owner) group = parent.group;
-  if (group) return open_for_group(signing, *group, funding);
-  if (const auto& resumed = signing.resumed) {
-    if (*resumed && !flags.label.empty())
-      if (const Uid child = signing.uid.child((*resumed)->request.sequence_number); session.wallet->account(child))
+  if (group) return give_to_group(signing, *group, funding);
+  const auto inspect = [&](const Outcome<Completed>& done) -> Result<void> {
+    if (done && signing.resumed && !flags.label.empty())
+      if (const Uid child = signing.uid.child(done->request.sequence_number); session.wallet->account(child))
         ZEF_TRY(session.wallet->set_label(child, flags.label));
     warn_of_unsaved_keys(*session.wallet);
-    return signing.finish(*resumed);
-  }
-  if (signing.by_order) return signing.propose({{protocol::OpenAccount{{}, owner.value(), funding}}});
-  const auto opened =
-      session.run("opening an account", session.wallet->open_account(signing.uid, funding, flags.label, owner));
-  warn_of_unsaved_keys(*session.wallet);
-  if (!opened) return std::unexpected(opened.error());
-  return signing.finish(opened->completed);
+    return {};
+  };
+  std::vector<wallet::Step> steps;  // an order always names the owner
+  if (owner) steps.push_back({protocol::OpenAccount{{}, *owner, funding}});
+  return signing.run("opening an account", steps,
+                     completion_of(session.wallet->open_account(signing.uid, funding, flags.label, owner)), inspect);
 }
 
 Exit rotate_key(const OperationFlags& flags) {
@@ -192,34 +173,36 @@ Exit rotate_key(const OperationFlags& flags) {
     return std::holds_alternative<protocol::ChangeOwner>(before.request.operation) &&
            (before.group ? before.rotated.has_value() : before.for_own_key);
   };
-  ZEF_TRY_ASSIGN(const auto& signing, prepare(flags, repeats));
+  ZEF_TRY_ASSIGN(auto& signing, prepare(flags, repeats));
   wallet::Wallet& wallet = *signing.session->wallet;
   if (const auto view = wallet.account(signing.uid); view && view->group) return rotate_member(signing, *view);
   if (signing.by_order)
     return invalid_usage(
         "account {} is watch-only; create the new key offline, and use 'zef wallet give' or 'zef wallet share'",
         signing.uid.text());
-  const auto rotated =
-      signing.resumed ? *signing.resumed : signing.session->run("rotating the key", wallet.rotate(signing.uid));
-  warn_of_unsaved_keys(wallet);
-  if (const auto view = wallet.account(signing.uid); rotated && view && view->by_phrase)
-    print_err(
-        "the new key is derived from the same recovery phrase, so this does not protect against a stolen phrase or "
-        "wallet file; for that, run 'zef wallet rekey'\n");
-  return signing.finish(rotated);
+  const auto inspect = [&](const Outcome<Completed>& done) -> Result<void> {
+    warn_of_unsaved_keys(wallet);
+    if (const auto view = wallet.account(signing.uid); done && view && view->by_phrase)
+      print_err(
+          "the new key is derived from the same recovery phrase, so this does not protect against a stolen phrase or "
+          "wallet file; for that, run 'zef wallet rekey'\n");
+    return {};
+  };
+  return signing.run("rotating the key", {}, wallet.rotate(signing.uid), inspect);
 }
 
 Exit give_account(const OperationFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& owner, public_key_from(flags.owner));
-  ZEF_TRY_ASSIGN(const auto& signing, prepare(flags, repeats_exactly(protocol::ChangeOwner{owner})));
-  if (signing.by_order) return signing.propose({{protocol::ChangeOwner{owner}}});
-  const auto given =
-      signing.resumed ? *signing.resumed
-                      : signing.session->run("changing the owner", signing.session->wallet->give(signing.uid, owner));
-  if (given) warn_of_open_cheques(*signing.session, signing.uid);
-  ZEF_TRY_ASSIGN(const auto& view, signing.session->wallet->account(signing.uid));
-  return signing.finish(given, {{"balance", codec::to_decimal(view.chain.balance)}},
-                        fmt::format("Its balance of {} went with the account.\n", grouped(view.chain.balance)));
+  ZEF_TRY_ASSIGN(auto& signing, prepare(flags, repeats_exactly(protocol::ChangeOwner{owner})));
+  wallet::Wallet& wallet = *signing.session->wallet;
+  const auto inspect = [&](const Outcome<Completed>& done) -> Result<void> {
+    if (done) warn_of_open_cheques(*signing.session, signing.uid);
+    ZEF_TRY_ASSIGN(const auto& view, wallet.account(signing.uid));
+    signing.more["balance"] = codec::to_decimal(view.chain.balance);
+    signing.note = fmt::format("Its balance of {} went with the account.\n", grouped(view.chain.balance));
+    return {};
+  };
+  return signing.run("changing the owner", {{protocol::ChangeOwner{owner}}}, wallet.give(signing.uid, owner), inspect);
 }
 
 // Nothing is destroyed without --burn, however little.
@@ -228,7 +211,7 @@ Exit close_account(const OperationFlags& flags) {
   if (!flags.recipient.empty()) {
     ZEF_TRY_ASSIGN(recipient, parse_account(flags.recipient));
   }
-  ZEF_TRY_ASSIGN(const auto& signing, prepare(flags, repeats_exactly(protocol::CloseAccount{})));
+  ZEF_TRY_ASSIGN(auto& signing, prepare(flags, repeats_exactly(protocol::CloseAccount{})));
   if (signing.resumed) return signing.finish(*signing.resumed);
   WalletSession& session = *signing.session;
   const Uid& uid = signing.uid;
@@ -239,41 +222,33 @@ Exit close_account(const OperationFlags& flags) {
   warn_of_open_cheques(session, uid);
   if (flags.burn && (flags.dry_run || view.held() || view.watched)) return close_and_burn(signing);
 
-  codec::Json more = codec::Json::object();
+  std::vector<wallet::Step> steps{{protocol::CloseAccount{}}};
   if ((view.held() || view.watched) && !view.locked_into) {
     ZEF_TRY_ASSIGN(const auto& rest,
                    session.query("querying the balance", signing.spending().before_closing(recipient)));
-    if (rest.payment && signing.by_order)
-      return signing.propose({{protocol::Transfer{{*rest.payment}}}, {protocol::CloseAccount{}}});
     if (rest.payment) {
-      ZEF_TRY_ASSIGN(const auto& sent,
-                     session.run("transferring the balance", session.wallet->transfer(uid, {*rest.payment})));
-      more["sent"] = completed_json(session, sent);
-      if (!flags.json) print_out(completed_text(sent));
+      steps.insert(steps.begin(), wallet::Step{protocol::Transfer{{*rest.payment}}});
+      ZEF_TRY(signing.run_first("transferring the balance", "sent", session.wallet->transfer(uid, {*rest.payment})));
     } else if (rest.balance > rest.fee) {
-      const std::string why = recipient
-                                  ? fmt::format(
-                                        "account {} holds {} more than the closing fee, which is too little to "
-                                        "transfer; use --burn to destroy it",
-                                        uid.text(), grouped(rest.balance - rest.fee))
-                                  : fmt::format(
-                                        "account {} holds {}, and the closing fee is {}; transfer the rest with --to "
-                                        "ACCOUNT, or destroy it with --burn",
-                                        uid.text(), grouped(rest.balance), grouped(rest.fee));
-      return reject({client::FailureKind::invalid, why});
+      const std::string why =
+          recipient
+              ? fmt::format("{} more than the closing fee, which is too little to transfer; use --burn to destroy it",
+                            grouped(rest.balance - rest.fee))
+              : fmt::format(
+                    "{}, and the closing fee is {}; transfer the rest with --to ACCOUNT, or destroy it with --burn",
+                    grouped(rest.balance), grouped(rest.fee));
+      return reject({client::FailureKind::invalid, fmt::format("account {} holds {}", uid.text(), why)});
     }
   }
-  if (signing.by_order) return signing.propose({{protocol::CloseAccount{}}});
-  return signing.finish(session.run("closing the account", session.wallet->close(uid, flags.burn)), more);
+  return signing.run("closing the account", steps, session.wallet->close(uid, flags.burn));
 }
 
 Exit skip_number(const OperationFlags& flags) {
-  ZEF_TRY_ASSIGN(const auto& signing, prepare(flags, repeats_exactly(protocol::Skip{})));
+  ZEF_TRY_ASSIGN(auto& signing, prepare(flags, repeats_exactly(protocol::Skip{})));
   if (signing.resumed) return signing.finish(*signing.resumed);
   wallet::SharedAccounts shared(*signing.session->wallet);
   ZEF_TRY_ASSIGN(const auto& step, signing.session->query("querying the account", shared.plan_skip(signing.uid)));
-  if (signing.by_order) return signing.propose({step});
-  return signing.finish(signing.session->run("skipping", shared.run(signing.uid, step)));
+  return signing.run("skipping", {step}, shared.run(signing.uid, step));
 }
 
 Exit share_account(const ShareFlags& flags) {
@@ -290,7 +265,7 @@ Exit share_account(const ShareFlags& flags) {
       if (auto changed = changed_group(flags, before.request.account, before.group)) repeated = std::move(*changed);
     return repeated && repeats_exactly(protocol::ChangeOwner{protocol::group_key(*repeated)})(before);
   };
-  ZEF_TRY_ASSIGN(const auto& signing, prepare(flags, repeats, group));
+  ZEF_TRY_ASSIGN(auto& signing, prepare(flags, repeats, group));
   if (signing.resumed) return give_to_group(signing, repeated.value());
   if (changes) {
     ZEF_TRY_ASSIGN(const auto& view, signing.session->wallet->account(signing.uid));

@@ -81,14 +81,7 @@ Exit pay_file(const OperationFlags& flags) {
       fmt::format("pays {} for {} in {}{}", grouped(plan->amount), counted(plan->unpaid.size(), "row"),
                   counted(plan->transfers, "transfer"),
                   plan->paid > 0 ? fmt::format(", and skips {} paid earlier", grouped(plan->paid)) : "");
-  if (flags.dry_run)
-    return print_dry_run(flags, session,
-                         {.account = signing.uid,
-                          .what = what,
-                          .fee = plan->fees,
-                          .total = total,
-                          .balance = plan->balance,
-                          .fee_max = signing.max_fee});
+  if (flags.dry_run) return signing.print_quote(what, {.balance = plan->balance, .fee = plan->fees, .total = total});
   print_err("account {} {}; fees {}, total {}; balance {}\n", signing.uid.text(), what, grouped(plan->fees),
             grouped(total), grouped(plan->balance));
   if (total > 0 && total > plan->balance)

@@ -52,7 +52,35 @@ std::string completed_text(const Completed& completed, bool is_early) {
                      what, payment ? "payment" : "operation");
 }
 
-Exit Signing::finish(const Outcome<Completed>& outcome, const codec::Json& more, const std::string& note) const {
+Result<Signing> Signing::open(const OperationFlags& flags) {
+  std::optional<protocol::Amount> max_fee;
+  if (!flags.max_fee.empty()) {
+    ZEF_TRY_ASSIGN(max_fee, attributed_to("--max-fee", parse_amount(flags.max_fee)));
+  }
+  ZEF_TRY_ASSIGN(auto& session,
+                 WalletSession::open(flags, Reach::online, flags.dry_run ? Keys::locked : Keys::unlocked));
+  if (max_fee) session->wallet->limit_fees(*max_fee);
+  if (flags.sole_signer) session->wallet->act_as_sole_signer();
+  ZEF_TRY_ASSIGN(const auto& uid, parse_account(flags.account));
+  return Signing{flags, std::move(session), uid, max_fee};
+}
+
+Exit Signing::run(std::string what, const std::vector<wallet::Step>& steps, Task<Outcome<Completed>> direct,
+                  const Inspect& inspect) const {
+  if (by_order) return propose(steps);
+  return finish(resumed ? *resumed : session->run(std::move(what), std::move(direct)), inspect);
+}
+
+Attempt<> Signing::run_first(std::string what, const char* key, Task<Outcome<Completed>> direct) {
+  if (by_order) return {};
+  ZEF_TRY_ASSIGN(const auto& completed, session->run(std::move(what), std::move(direct)));
+  more[key] = completed_json(*session, completed);
+  if (!flags.json) print_out(completed_text(completed));
+  return {};
+}
+
+Exit Signing::finish(const Outcome<Completed>& outcome, const Inspect& inspect) const {
+  if (inspect) ZEF_TRY(inspect(outcome));
   if (!outcome) return std::unexpected(outcome.error());
   codec::Json json = json_with(completed_json(*session, *outcome), more);
   if (resumed && !flags.order.out.empty()) json["state"] = "done";
@@ -82,6 +110,25 @@ Exit Signing::pay(Task<Outcome<Completed>> payment) const {
   return ExitCode::ok;
 }
 
+ExitCode Signing::print_quote(const std::string& what, const wallet::Spending::Quote& quote) const {
+  std::string objection;
+  if (quote.total > quote.balance) objection = " (insufficient funds)";
+  if (max_fee && quote.fee > max_fee->value()) objection = " (the fee exceeds --max-fee)";
+  if (const auto view = session->wallet->account(uid); view && !view->held() && (!view->watched || view->chain.closed))
+    objection = view->chain.closed ? " (the account is closed)" : " (the account belongs to another key)";
+  const bool enough = objection.empty();
+  const std::string text = fmt::format("account {} {}; fee {}, total {}; balance {}{}", uid.text(), what,
+                                       grouped(quote.fee), grouped(quote.total), grouped(quote.balance), objection);
+  flags.print({{"ok", enough},
+               {"dry_run", true},
+               {"fee_text", codec::to_decimal(quote.fee)},
+               {"total_text", codec::to_decimal(quote.total)},
+               {"balance", codec::to_decimal(quote.balance)},
+               {"message", text}},
+              fmt::format("dry run, nothing was signed: {}\n{}", text, note));
+  return enough ? ExitCode::ok : ExitCode::failed;
+}
+
 Repeats repeats_exactly(protocol::Operation operation) {
   return [operation = std::move(operation)](const wallet::Unfinished& before) {
     return client::is_signed_for(before.request.operation, operation);
@@ -90,16 +137,9 @@ Repeats repeats_exactly(protocol::Operation operation) {
 
 Result<Signing> prepare(const OperationFlags& flags, const Repeats& repeats,
                         const std::optional<protocol::Group>& wanted) {
-  std::optional<protocol::Amount> max_fee;
-  if (!flags.max_fee.empty()) {
-    ZEF_TRY_ASSIGN(max_fee, attributed_to("--max-fee", parse_amount(flags.max_fee)));
-  }
-  ZEF_TRY_ASSIGN(auto& session,
-                 WalletSession::open(flags, Reach::online, flags.dry_run ? Keys::locked : Keys::unlocked));
-  if (max_fee) session->wallet->limit_fees(*max_fee);
-  if (flags.sole_signer) session->wallet->act_as_sole_signer();
-  ZEF_TRY_ASSIGN(const auto& uid, parse_account(flags.account));
-  auto stored = session->wallet->account(uid);
+  ZEF_TRY_ASSIGN(auto& signing, Signing::open(flags));
+  const protocol::Uid& uid = signing.uid;
+  auto stored = signing.session->wallet->account(uid);
   if (!stored && stored.error().kind == ErrorKind::not_found && !flags.order.out.empty())
     stored.error().message += "; add it with 'zef wallet adopt', with --watch-only if its keys are offline";
   ZEF_TRY_ASSIGN(const auto& view, std::move(stored));
@@ -108,48 +148,14 @@ Result<Signing> prepare(const OperationFlags& flags, const Repeats& repeats,
         "account {0} was last seen locked into {1}; check with 'zef wallet swap status {1}' or 'zef wallet "
         "settle status {1}'\n",
         uid.text(), view.locked_into->text());
-  else if (view.pending && flags.dry_run)
-    print_err("account {} has an unfinished operation ({}), which this dry run may not count\n", uid.text(),
-              in_words(view.pending->operation));
   else if (view.pending)
-    print_err("account {} has an unfinished operation ({}), which comes first\n", uid.text(),
-              in_words(view.pending->operation));
-  Signing signing{flags, std::move(session), uid, max_fee};
+    print_err("account {} has an unfinished operation ({}), which {}\n", uid.text(), in_words(view.pending->operation),
+              flags.dry_run ? "this dry run may not count" : "comes first");
   if (!flags.dry_run) signing.resumed = resume_repeated(*signing.session, uid, repeats);
-  if (flags.dry_run || signing.resumed || (wanted && wanted == view.group && flags.order.out.empty())) return signing;
+  if (flags.dry_run || signing.resumed || (wanted && wanted == view.group && flags.order.out.empty()))
+    return std::move(signing);
   ZEF_TRY_ASSIGN(signing.by_order, needs_order(*signing.session, uid, flags.order));
-  return signing;
-}
-
-Exit print_dry_run(const WalletFlags& flags, WalletSession& session, const DryRun& run) {
-  std::string objection;
-  if (run.total > run.balance) objection = " (insufficient funds)";
-  if (run.fee_max && run.fee > run.fee_max->value()) objection = " (the fee exceeds --max-fee)";
-  if (const auto view = session.wallet->account(run.account);
-      view && !view->held() && (!view->watched || view->chain.closed))
-    objection = view->chain.closed ? " (the account is closed)" : " (the account belongs to another key)";
-  const bool enough = objection.empty();
-  const std::string text = fmt::format("account {} {}; fee {}, total {}; balance {}{}", run.account.text(), run.what,
-                                       grouped(run.fee), grouped(run.total), grouped(run.balance), objection);
-  flags.print({{"ok", enough},
-               {"dry_run", true},
-               {"fee_text", codec::to_decimal(run.fee)},
-               {"total_text", codec::to_decimal(run.total)},
-               {"balance", codec::to_decimal(run.balance)},
-               {"message", text}},
-              fmt::format("dry run, nothing was signed: {}\n{}", text, run.note));
-  return enough ? ExitCode::ok : ExitCode::failed;
-}
-
-Exit print_earlier(const WalletFlags& flags, const protocol::Request& before, bool same) {
-  const std::string text =
-      fmt::format("the reference belongs to {}: operation {} of account {}, which {}",
-                  same ? "this payment, so nothing more would be paid" : "another payment",
-                  before.sequence_number.value(), before.account.text(), in_words(before.operation));
-  if (!same) return reject({client::FailureKind::invalid, text + "; use a new reference for a new payment"});
-  return flags.print(
-      json_with({{"ok", true}, {"dry_run", true}, {"repeated", true}, {"message", text}}, request_json(before)),
-      fmt::format("dry run, nothing was signed: {}\n", text));
+  return std::move(signing);
 }
 
 }  // namespace zef::wallet_app

@@ -41,16 +41,29 @@ struct Signing {
   std::unique_ptr<WalletSession> session;
   protocol::Uid uid;
   std::optional<protocol::Amount> max_fee;
-  bool by_order = false;  // other members must approve: the command calls propose() instead of executing
+  bool by_order = false;  // other keys must approve
   Resumed resumed{};      // set if the command repeats an interrupted one: it only reports this outcome
+  codec::Json more = codec::Json::object();  // further members of the JSON result
+  std::string note{};                        // further lines of the text
 
+  // Applies --max-fee and --sole-signer. A dry run needs neither the wallet's lock nor its keys.
+  [[nodiscard]] static Result<Signing> open(const OperationFlags& flags);
   [[nodiscard]] wallet::Spending spending() const {
     return {
         *session->wallet, *session->quorum, uid, {.referenced = !flags.reference.empty(), .dry_run = flags.dry_run}};
   }
-  // `more`: further members of the JSON result. `note`: further lines of the text.
-  Exit finish(const client::Outcome<client::Completed>& outcome, const codec::Json& more = codec::Json::object(),
-              const std::string& note = {}) const;
+
+  // Sees the outcome before it is printed, and may set `more` and `note`.
+  using Inspect = std::function<Result<void>(const client::Outcome<client::Completed>&)>;
+  // Reports the resumed operation, or writes `steps` as orders, or else runs `direct`, which must sign nothing until
+  // it is awaited. `what` names it in the progress line.
+  [[nodiscard]] Exit run(std::string what, const std::vector<wallet::Step>& steps,
+                         Task<client::Outcome<client::Completed>> direct, const Inspect& inspect = {}) const;
+  // Runs the first of two operations, unless orders are written. Its JSON result goes under `key`.
+  [[nodiscard]] Attempt<> run_first(std::string what, const char* key, Task<client::Outcome<client::Completed>> direct);
+  [[nodiscard]] Exit finish(const client::Outcome<client::Completed>& outcome, const Inspect& inspect = {}) const;
+  // The output of --dry-run, for `what` such as "pays 500 to account 1". `failed` if the payment would be refused.
+  [[nodiscard]] terminal::ExitCode print_quote(const std::string& what, const wallet::Spending::Quote& quote) const;
   // With --wait certificate, prints the result at the certificate; a failed execution then no longer fails the command.
   [[nodiscard]] Exit pay(Task<client::Outcome<client::Completed>> payment) const;
   [[nodiscard]] Exit propose(const std::vector<wallet::Step>& steps, bool everything = false) const {
@@ -59,27 +72,12 @@ struct Signing {
   }
 };
 
-// Also warns if the account has something to complete first. A dry run needs neither the wallet's lock nor its keys.
+// Opens the wallet, decides how the command signs, and warns if the account has something to complete first.
 // `repeats`: recognises the command's own operation, which is then completed (Signing::resumed).
 // `wanted`: if this group owns the account already, the command needs no --out.
 [[nodiscard]] Result<Signing> prepare(const OperationFlags& flags, const Repeats& repeats,
                                       const std::optional<protocol::Group>& wanted = {});
 // For a command that always signs the same operation.
 [[nodiscard]] Repeats repeats_exactly(protocol::Operation operation);
-
-struct DryRun {
-  protocol::Uid account;  // that pays
-  std::string what;       // "pays 500 to account 1"
-  protocol::Balance fee = 0;
-  protocol::Balance total = 0;  // amounts and fee
-  protocol::Balance balance = 0;
-  std::optional<protocol::Amount> fee_max;
-  std::string note{};  // further lines of the text
-};
-
-// Returns `failed` if the payment would be refused.
-Exit print_dry_run(const WalletFlags& flags, WalletSession& session, const DryRun& run);
-// For a reference that is in use. `same`: `before` is the payment that was asked for.
-Exit print_earlier(const WalletFlags& flags, const protocol::Request& before, bool same);
 
 }  // namespace zef::wallet_app

@@ -17,6 +17,18 @@ using protocol::Uid;
 
 constexpr std::string_view key_prefix = "key:";
 
+// For a reference that is in use. `same`: `before` is the payment that was asked for.
+Exit print_earlier(const WalletFlags& flags, const protocol::Request& before, bool same) {
+  const std::string text =
+      fmt::format("the reference belongs to {}: operation {} of account {}, which {}",
+                  same ? "this payment, so nothing more would be paid" : "another payment",
+                  before.sequence_number.value(), before.account.text(), in_words(before.operation));
+  if (!same) return reject({client::FailureKind::invalid, text + "; use a new reference for a new payment"});
+  return flags.print(
+      json_with({{"ok", true}, {"dry_run", true}, {"repeated", true}, {"message", text}}, request_json(before)),
+      fmt::format("dry run, nothing was signed: {}\n", text));
+}
+
 Exit pay_key(const WalletFlags& flags, WalletSession& session, const wallet::KeyPayment& payment) {
   wallet::KeyPayments payments(*session.wallet);
   ZEF_TRY_ASSIGN(const auto& paid, session.run("paying the key", payments.pay(payment)));
@@ -40,47 +52,6 @@ Exit pay_key(const WalletFlags& flags, WalletSession& session, const wallet::Key
   return ExitCode::ok;
 }
 
-Exit quote_key_payment(const WalletFlags& flags, WalletSession& session, const wallet::KeyPayment& payment) {
-  wallet::KeyPayments payments(*session.wallet);
-  const auto before = payments.find_referenced(payment);
-  if (!before) return reject(before.error());
-  if (*before) return print_earlier(flags, **before, /*same=*/true);
-  ZEF_TRY_ASSIGN(const auto& quote, session.query("querying the balance", payments.quote(payment)));
-  const protocol::Balance amount = std::max<protocol::Balance>(quote.amount, 1);
-  return print_dry_run(flags, session,
-                       {.account = payment.from,
-                        .what = fmt::format("pays {} to a new account of key {}", grouped(amount), payment.key.hex()),
-                        .fee = quote.fee,
-                        .total = amount + quote.fee,
-                        .balance = quote.balance,
-                        .fee_max = payment.fee_max});
-}
-
-Exit print_quote(const Signing& signing, const protocol::Transfer& transfer) {
-  ZEF_TRY_ASSIGN(const auto& quote, signing.session->query("querying the balance", signing.spending().quote(transfer)));
-  return print_dry_run(signing.flags, *signing.session,
-                       {.account = signing.uid,
-                        .what = in_words(transfer),
-                        .fee = quote.fee,
-                        .total = quote.total,
-                        .balance = quote.balance,
-                        .fee_max = signing.max_fee,
-                        .note = addresses_line(signing.session->network.id, transfer)});
-}
-
-// One order opens and funds the account. A memo or a reference would need a transfer as well.
-Exit propose_key_payment(const Signing& signing, const wallet::KeyPayment& payment) {
-  if (!payment.memo.empty() || !payment.reference.empty())
-    return invalid_usage(
-        "account {0} pays by order file, so a payment to a key cannot have a memo or a reference; open the account "
-        "with 'zef wallet open {0} --owner KEY', then pay it",
-        signing.uid.text());
-  wallet::KeyPayments payments(*signing.session->wallet);
-  ZEF_TRY_ASSIGN(const auto& quote, signing.session->query("querying the balance", payments.quote(payment)));
-  const protocol::Amount funding(static_cast<std::uint64_t>(std::max<protocol::Balance>(quote.amount, 1)));
-  return signing.propose({{protocol::OpenAccount{{}, payment.key, funding}}});
-}
-
 Exit transfer_to_key(const OperationFlags& flags) {
   if (flags.wait == "certificate")
     return invalid_usage("--wait certificate needs an account as the recipient, not a key");
@@ -91,15 +62,33 @@ Exit transfer_to_key(const OperationFlags& flags) {
     return !flags.order.out.empty() && flags.memo.empty() && flags.reference.empty() && open != nullptr &&
            open->new_owner == payment.key && (payment.amount ? open->funding == *payment.amount : before.empties);
   };
-  ZEF_TRY_ASSIGN(const auto& signing, prepare(flags, repeats));
+  ZEF_TRY_ASSIGN(auto& signing, prepare(flags, repeats));
   if (signing.resumed) return signing.finish(*signing.resumed);
   payment.from = signing.uid;
   payment.memo = flags.memo;
   payment.reference = flags.reference;
   payment.fee_max = signing.max_fee;
-  if (signing.by_order) return propose_key_payment(signing, payment);
-  return flags.dry_run ? quote_key_payment(flags, *signing.session, payment)
-                       : pay_key(flags, *signing.session, payment);
+  if (!signing.by_order && !flags.dry_run) return pay_key(flags, *signing.session, payment);
+
+  wallet::KeyPayments payments(*signing.session->wallet);
+  if (flags.dry_run) {
+    const auto before = payments.find_referenced(payment);
+    if (!before) return reject(before.error());
+    if (*before) return print_earlier(flags, **before, /*same=*/true);
+  } else if (!payment.memo.empty() || !payment.reference.empty()) {
+    // One order opens and funds the account. A memo or a reference would need a transfer as well.
+    return invalid_usage(
+        "account {0} pays by order file, so a payment to a key cannot have a memo or a reference; open the account "
+        "with 'zef wallet open {0} --owner KEY', then pay it",
+        signing.uid.text());
+  }
+  ZEF_TRY_ASSIGN(const auto& quote, signing.session->query("querying the balance", payments.quote(payment)));
+  const protocol::Balance amount = std::max<protocol::Balance>(quote.amount, 1);
+  if (flags.dry_run)
+    return signing.print_quote(fmt::format("pays {} to a new account of key {}", grouped(amount), payment.key.hex()),
+                               {.balance = quote.balance, .fee = quote.fee, .total = amount + quote.fee});
+  const protocol::Amount funding(static_cast<std::uint64_t>(amount));
+  return signing.propose({{protocol::OpenAccount{{}, payment.key, funding}}});
 }
 
 }  // namespace
@@ -147,7 +136,7 @@ Exit make_transfer(const OperationFlags& flags) {
     if (everything && before.empties) wanted.payments.front().amount = paid->payments.front().amount;
     return (!everything || before.empties) && client::is_signed_for(before.request.operation, wanted);
   };
-  ZEF_TRY_ASSIGN(const auto& signing, prepare(flags, repeats));
+  ZEF_TRY_ASSIGN(auto& signing, prepare(flags, repeats));
   if (signing.resumed) return signing.finish(*signing.resumed);
   WalletSession& session = *signing.session;
   const auto pay = [&] {
@@ -199,8 +188,12 @@ Exit make_transfer(const OperationFlags& flags) {
                                  signing.uid.text(), grouped(all.balance), grouped(all.fee))});
     payments = {*all.payment};
   }
-  if (signing.by_order) return signing.propose({{wallet::transfer_of(payments).value()}}, everything);
-  return flags.dry_run ? print_quote(signing, wallet::transfer_of(payments).value()) : pay();
+  if (!signing.by_order && !flags.dry_run) return pay();
+  const protocol::Transfer transfer = wallet::transfer_of(payments).value();
+  if (signing.by_order) return signing.propose({{transfer}}, everything);
+  ZEF_TRY_ASSIGN(const auto& quote, session.query("querying the balance", signing.spending().quote(transfer)));
+  signing.note = addresses_line(session.network.id, transfer);
+  return signing.print_quote(in_words(transfer), quote);
 }
 
 }  // namespace zef::wallet_app

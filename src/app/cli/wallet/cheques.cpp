@@ -23,11 +23,13 @@ using protocol::Uid;
 using wallet::ChequeEnd;
 using wallet::ChequeState;
 
-struct ChequeFlags : AccountFlags {
+struct NewChequeFlags : OperationFlags {
   std::string amount;
   std::string url;
-  std::string max_fee;
-  bool dry_run = false;
+};
+
+struct ChequeFlags : AccountFlags {
+  std::string url;
   std::string link;  // for cancel: or the cheque's ID or address
   std::filesystem::path file;
   std::string label;
@@ -43,41 +45,31 @@ codec::Json cheque_json(const WalletSession& session, const Uid& cheque, protoco
 
 // ---- write
 
-Exit quote_cheque(const ChequeFlags& flags, WalletSession& session, DryRun run, protocol::Amount amount) {
-  wallet::Cheques cheques(*session.wallet);
-  ZEF_TRY_ASSIGN(const auto& quote, session.query("querying the balance", cheques.quote(run.account, amount)));
-  run.what =
-      fmt::format("writes a cheque of {}, plus {} for claiming it", grouped(amount.value()), grouped(quote.claim_fee));
-  run.fee = quote.fee;
-  run.total = amount.value() + quote.claim_fee + quote.fee;
-  run.balance = quote.balance;
-  return print_dry_run(flags, session, run);
-}
-
-Exit write_cheque(const ChequeFlags& flags) {
+Exit write_cheque(const NewChequeFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& from, parse_account(flags.account));
   ZEF_TRY_ASSIGN(const auto& amount, parse_amount(flags.amount));
   if (amount.value() == 0) return invalid_usage("a cheque of 0 is not allowed; the amount must be at least 1");
   ZEF_TRY(attributed_to("--url", wallet::check_link_base(flags.url)));
-  std::optional<protocol::Amount> fee_max;
-  if (!flags.max_fee.empty()) {
-    ZEF_TRY_ASSIGN(fee_max, attributed_to("--max-fee", parse_amount(flags.max_fee)));
-  }
-  ZEF_TRY_ASSIGN(const auto& session,
-                 WalletSession::open(flags, Reach::online, flags.dry_run ? Keys::locked : Keys::unlocked));
+  ZEF_TRY_ASSIGN(const auto& signing, Signing::open(flags));
+  const auto& session = signing.session;
   ZEF_TRY_ASSIGN(const auto& view, session->wallet->account(from));
   if (view.needs_approvals())
     return invalid_usage(
         "account {0} is shared and cannot write a cheque, which one member alone would control; pay a key with 'zef "
         "wallet transfer {0} key:KEY AMOUNT --out FILE'",
         from.text());
-  if (flags.dry_run) return quote_cheque(flags, *session, {.account = from, .what = {}, .fee_max = fee_max}, amount);
-  if (fee_max) session->wallet->limit_fees(*fee_max);
+  wallet::Cheques cheques(*session->wallet);
+  if (flags.dry_run) {
+    ZEF_TRY_ASSIGN(const auto& quote, session->query("querying the balance", cheques.quote(from, amount)));
+    return signing.print_quote(
+        fmt::format("writes a cheque of {}, plus {} for claiming it", grouped(amount.value()),
+                    grouped(quote.claim_fee)),
+        {.balance = quote.balance, .fee = quote.fee, .total = amount.value() + quote.claim_fee + quote.fee});
+  }
   if (view.pending && !view.locked_into)
     print_err("account {} has an unfinished operation ({}), which comes first\n", from.text(),
               in_words(view.pending->operation));
 
-  wallet::Cheques cheques(*session->wallet);
   ZEF_TRY_ASSIGN(const auto& written, session->run("writing the cheque", cheques.write(from, amount)));
   const Uid& cheque = written.link.cheque;
   const protocol::Amount funding = std::get<protocol::OpenAccount>(written.request.operation).funding;
@@ -281,21 +273,23 @@ Exit list_cheques(const ChequeFlags& flags) {
 }  // namespace
 
 void add_wallet_cheques(Program& program, CLI::App& wallet) {
-  auto [flags, add] = wallet_commands<ChequeFlags>(
-      program, add_group(wallet, "cheque", "Pay with a link that needs no account, and is refundable until claimed"));
+  CLI::App& group =
+      add_group(wallet, "cheque", "Pay with a link that needs no account, and is refundable until claimed");
+  auto [fresh, add_write] = wallet_commands<NewChequeFlags>(program, group);
   const char* url_help = "URL of the web wallet that links open. Default: none, so a link is only the part from '#' on";
-  CLI::App* app =
-      add("write", "Write a cheque and print its secret link. Repeating an interrupted run resumes it", write_cheque);
-  app->add_option("from", flags.account, "Paying account (address, ID or name), which also pays the fee for claiming")
+  CLI::App* app = add_write(
+      "write", "Write a cheque and print its secret link. Repeating an interrupted run resumes it", write_cheque);
+  app->add_option("from", fresh.account, "Paying account (address, ID or name), which also pays the fee for claiming")
       ->required();
-  app->add_option("amount", flags.amount, "Amount that the recipient gets, in the smallest unit")->required();
-  app->add_option("--url", flags.url, url_help);
-  app->add_flag("--dry-run", flags.dry_run, "Show the fees and check the balance without signing. Needs no passphrase");
-  app->add_option("--max-fee", flags.max_fee,
+  app->add_option("amount", fresh.amount, "Amount that the recipient gets, in the smallest unit")->required();
+  app->add_option("--url", fresh.url, url_help);
+  app->add_flag("--dry-run", fresh.dry_run, "Show the fees and check the balance without signing. Needs no passphrase");
+  app->add_option("--max-fee", fresh.max_fee,
                   "Sign nothing if the fee for writing exceeds this amount, in the smallest unit. 0: only if it is "
                   "free. Default: no limit")
       ->check(not_empty());
 
+  auto [flags, add] = wallet_commands<ChequeFlags>(program, group);
   app = add("claim", "Claim a cheque, which becomes an account of this wallet", claim_cheque);
   auto* link = app->add_option("link", flags.link,
                                "Link of the cheque, in quotes. Other users of this machine can see arguments. Default, "
