@@ -2,18 +2,12 @@
 // JSON. Values only.
 #pragma once
 
-#include <algorithm>
 #include <string>
 #include <vector>
 
 #include "wallet_app/text.h"
 
 namespace zef::wallet_app {
-
-template <class T>
-[[nodiscard]] bool contains(const std::vector<T>& all, const T& one) {
-  return std::ranges::find(all, one) != all.end();
-}
 
 // "3/7"; an instance is named by its UID, which looks like an account's.
 [[nodiscard]] Result<protocol::Uid> parse_instance(const std::string& text);

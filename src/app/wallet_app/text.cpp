@@ -1,6 +1,7 @@
 #include "wallet_app/text.h"
 
-#include <fmt/core.h>
+#include <fmt/chrono.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <ctime>
@@ -36,25 +37,17 @@ Result<Payment> parse_payment(const std::string& to, const std::string& amount, 
   return payment;
 }
 
-constexpr std::size_t shown_max = 3;  // of the payments of one transfer
-
 // ', memo "rent"', or nothing.
-template <class Payments>
-std::string memos_text(const Payments& payments) {
+std::string memos_text(const std::vector<Payment>& payments) {
   std::vector<std::string> memos;
   for (const Payment& payment : payments) {
     std::string memo = quoted_memo(payment.memo);
-    if (!payment.memo.empty() && std::ranges::find(memos, memo) == memos.end()) memos.push_back(std::move(memo));
+    if (!payment.memo.empty() && !contains(memos, memo)) memos.push_back(std::move(memo));
   }
-  std::string text;
-  for (std::size_t i = 0; i < std::min(memos.size(), shown_max); ++i)
-    text += fmt::format("{}{}", i == 0 ? ", memo " : ", ", memos[i]);
-  if (memos.size() > shown_max) text += fmt::format(" and {} more", memos.size() - shown_max);
-  return text;
+  return memos.empty() ? "" : ", memo " + abridged(memos);
 }
 
-template <class Payments>
-codec::Json payments_json(const Payments& payments) {
+codec::Json payments_json(const std::vector<Payment>& payments) {
   codec::Json json = codec::Json::array();
   for (const Payment& payment : payments) {
     codec::Json& one = json.emplace_back(codec::Json{{"to", address_text(payment.recipient)}});
@@ -66,15 +59,12 @@ codec::Json payments_json(const Payments& payments) {
 }
 
 std::string paid_text(const Transfer& transfer) {
-  std::string text = "pays ";
-  for (std::size_t i = 0; i < std::min(transfer.payments.size(), shown_max); ++i) {
-    const Payment& payment = transfer.payments[i];
-    const bool burnt = std::holds_alternative<Burn>(payment.recipient);
-    text += fmt::format("{}{} {}", i == 0 ? "" : ", ", grouped(payment.amount.value()),
-                        burnt ? "to burn (destroyed)" : "to account " + address_text(payment.recipient));
+  std::vector<std::string> parts;
+  for (const Payment& payment : transfer.payments) {
+    const auto* to = std::get_if<protocol::Account>(&payment.recipient);
+    parts.push_back(grouped(payment.amount.value()) + (to ? " to account " + to->uid.text() : " to burn (destroyed)"));
   }
-  if (transfer.payments.size() > shown_max) text += fmt::format(" and {} more", transfer.payments.size() - shown_max);
-  return text;
+  return "pays " + abridged(parts);
 }
 
 // "1,000" without its comma. Nothing if separators stand anywhere but between groups of three: in much of the world
@@ -151,17 +141,13 @@ std::string addresses_line(const NetworkId& network, const Operation& operation)
     return fmt::format("address of the new account: {}\n", format_address(network, open->new_id));
   const auto* transfer = std::get_if<Transfer>(&operation);
   if (transfer == nullptr) return "";
-  std::vector<Uid> recipients;
+  std::vector<std::string> addresses;
   for (const Payment& payment : transfer->payments)
-    if (const auto* to = std::get_if<protocol::Account>(&payment.recipient);
-        to != nullptr && std::ranges::find(recipients, to->uid) == recipients.end())
-      recipients.push_back(to->uid);
-  if (recipients.empty()) return "";
-  std::string text = recipients.size() == 1 ? "recipient's address: " : "recipients' addresses: ";
-  for (std::size_t i = 0; i < std::min(recipients.size(), shown_max); ++i)
-    text += (i == 0 ? "" : ", ") + format_address(network, recipients[i]);
-  if (recipients.size() > shown_max) text += fmt::format(" and {} more", recipients.size() - shown_max);
-  return text + "\n";
+    if (const auto* to = std::get_if<protocol::Account>(&payment.recipient))
+      if (const auto address = format_address(network, to->uid); !contains(addresses, address))
+        addresses.push_back(address);
+  if (addresses.empty()) return "";
+  return (addresses.size() == 1 ? "recipient's address: " : "recipients' addresses: ") + abridged(addresses) + "\n";
 }
 
 std::string quoted_memo(ByteView memo) {
@@ -175,6 +161,11 @@ std::string quoted_memo(ByteView memo) {
 
 std::string counted(std::size_t count, std::string_view noun) {
   return fmt::format("{} {}{}", grouped(std::uint64_t{count}), noun, count == 1 ? "" : "s");
+}
+
+std::string abridged(const std::vector<std::string>& items, std::size_t shown) {
+  if (items.size() <= shown) return fmt::format("{}", fmt::join(items, ", "));
+  return fmt::format("{} and {} more", fmt::join(std::span(items).first(shown), ", "), grouped(items.size() - shown));
 }
 
 std::string_view name_of(const Operation& operation) {
@@ -294,11 +285,7 @@ codec::Json account_json(const wallet::AccountView& account) {
 }
 
 std::string time_text(std::uint64_t at_ms) {
-  const auto seconds = static_cast<std::time_t>(at_ms / 1000);
-  std::tm parts{};
-  if (::gmtime_r(&seconds, &parts) == nullptr) return "?";
-  return fmt::format("{:04}-{:02}-{:02} {:02}:{:02}:{:02}", parts.tm_year + 1900, parts.tm_mon + 1, parts.tm_mday,
-                     parts.tm_hour, parts.tm_min, parts.tm_sec);
+  return fmt::format("{:%Y-%m-%d %H:%M:%S}", fmt::gmtime(static_cast<std::time_t>(at_ms / 1000)));
 }
 
 codec::Json history_json(const wallet::HistoryEntry& entry) {

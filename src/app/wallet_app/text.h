@@ -1,6 +1,7 @@
 // Text of the wallet's commands: payments from arguments, operations and failures in words and as JSON. Values only.
 #pragma once
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -8,6 +9,11 @@
 #include "wallet/wallet.h"
 
 namespace zef::wallet_app {
+
+template <class T>
+[[nodiscard]] bool contains(const std::vector<T>& all, const T& one) {
+  return std::ranges::find(all, one) != all.end();
+}
 
 // "3/0/17". Names and checked addresses are replaced by such UIDs beforehand (account_names.h).
 [[nodiscard]] Result<protocol::Uid> parse_account(const std::string& text);
@@ -27,6 +33,8 @@ namespace zef::wallet_app {
 [[nodiscard]] std::string quoted_memo(ByteView memo);
 // "1 account", "1,200 accounts".
 [[nodiscard]] std::string counted(std::size_t count, std::string_view noun);
+// "a, b, c and 2 more", with at most `shown` items.
+[[nodiscard]] std::string abridged(const std::vector<std::string>& items, std::size_t shown = 3);
 // "transfer", "open", ...
 [[nodiscard]] std::string_view name_of(const protocol::Operation& operation);
 // "pays 500 to account 1", "opens account 2/0 with a balance of 100", ...

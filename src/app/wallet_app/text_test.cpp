@@ -10,6 +10,11 @@ namespace {
 
 using namespace protocol;
 
+TEST(WalletText, abridges_only_lists_beyond_the_limit) {
+  EXPECT_EQ(abridged({"a", "b", "c"}), "a, b, c");
+  EXPECT_EQ(abridged({"a", "b", "c"}, 1), "a and 2 more");
+}
+
 TEST(WalletText, reads_one_payment_as_two_words) {
   const auto payments = parse_payments({"3/0", "1,500"}, "rent");
   ASSERT_TRUE(payments);

@@ -17,12 +17,9 @@ namespace {
 
 using protocol::Uid;
 
-struct ImportFlags : WalletFlags {
+struct ImportFlags : AccountFlags {
   std::vector<std::filesystem::path> files;
-  std::vector<std::string> accounts;
   PassphraseOptions keys_passphrase;
-
-  Result<void> replace_names(AccountNames names) { return names.replace(accounts); }
 };
 
 // "account-3-0.key" holds the key of 3/0, if nobody has renamed it.

@@ -4,6 +4,7 @@
 
 #include "cli/wallet/commands.h"
 #include "client/genesis_file.h"
+#include "wallet_app/text.h"
 
 namespace zef::cli {
 
@@ -66,13 +67,10 @@ Exit make_key(const WalletKeyFlags& flags) {
 void warn_of_uncovered(const std::vector<std::string>& accounts) {
   if (accounts.empty()) return;
   constexpr std::size_t named_max = 10;
-  std::string names;
-  for (std::size_t i = 0; i < std::min(accounts.size(), named_max); ++i) names += (i > 0 ? ", " : "") + accounts[i];
-  if (accounts.size() > named_max) names += fmt::format(" and {} more", grouped(accounts.size() - named_max));
   print_err(
       "the phrase does not cover {} {}, whose {}; run 'zef wallet rotate ACCOUNT' to switch to a covered key, and keep "
       "a backup of the wallet file until then\n",
-      accounts.size() == 1 ? "account" : "accounts", names,
+      accounts.size() == 1 ? "account" : "accounts", abridged(accounts, named_max),
       accounts.size() == 1 ? "key was imported or predates the phrase" : "keys were imported or predate the phrase");
 }
 

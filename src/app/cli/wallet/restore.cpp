@@ -20,16 +20,13 @@ using crypto::RecoveryPhrase;
 using protocol::Uid;
 using wallet::Recovery;
 
-struct RestoreFlags : WalletFlags {
+struct RestoreFlags : AccountFlags {
   std::filesystem::path phrase_file;
   int phrase_descriptor = -1;
-  std::vector<std::string> accounts;
   bool everywhere = false;
   bool empty = false;
   bool all = false;
   wallet::KeyNumber gap = wallet::KeySearch::usual_gap;
-
-  Result<void> replace_names(AccountNames names) { return names.replace(accounts); }
 };
 
 Result<RecoveryPhrase> parse(const Result<crypto::SecretBytes>& text) {
