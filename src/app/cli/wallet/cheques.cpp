@@ -300,8 +300,7 @@ void add_wallet_cheques(Program& program, CLI::App& wallet) {
   app = add("cancel", "Take back the money of a cheque that is not claimed yet. Safe to repeat", cancel_cheque);
   app->add_option("cheque", flags.link, "ID, address or link of a cheque that this wallet's phrase wrote")->required();
 
-  app =
-      add("list", "List the wallet's cheques and their states, including those that other copies wrote", list_cheques);
+  app = add("list", "List the wallet's cheques and their states. Includes those that other copies wrote", list_cheques);
   auto* offline = app->add_flag("--offline", flags.offline,
                                 "List the states last recorded in the wallet. Needs no validators and no passphrase");
   auto* links =

@@ -112,7 +112,7 @@ void add_instance_steps(InstanceFlags& flags, const auto& add) {
                 "List the states last recorded in the wallet, without contacting validators")
       ->excludes(one);
 
-  app = add("abort", "Abort and unlock this wallet's accounts, unless the decision is already 'confirmed'",
+  app = add("abort", "Abort and unlock this wallet's accounts. Fails if the decision is already 'confirmed'",
             abort_instance);
   app->alias("cancel");
   app->add_option("uid", flags.instance, id_help)->required();
@@ -125,7 +125,7 @@ void add_wallet_instances(Program& program, CLI::App& wallet) {
   auto [swap, add_swap] = wallet_commands<InstanceFlags>(
       program, add_group(wallet, "swap", "Exchange the ownership of accounts atomically"));
   CLI::App* app = add_swap(
-      "propose", "Propose a swap: each account goes to the owner of the next, and the last to the owner of the first",
+      "propose", "Propose a swap. Each account goes to the owner of the next, and the last to the owner of the first",
       propose_swap);
   app->add_option("mine", swap.mine, "First account of the swap. It pays the proposal fee unless --payer is given")
       ->required();

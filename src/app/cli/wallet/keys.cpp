@@ -153,7 +153,7 @@ void add_wallet_keys(Program& program, CLI::App& wallet) {
   app->alias("init");
   app->add_flag("--show-phrase", flags.show_phrase, show_phrase_help);
 
-  add("key", "Generate a key and print its public key, which others can pay, or give accounts to", make_key);
+  add("key", "Generate a key and print its public key. Others can pay that key, or give accounts to it", make_key);
 
   app = add("phrase", "Show the recovery phrase from which the wallet's keys are derived", show_phrase);
   app->add_flag("--new", flags.fresh,

@@ -85,9 +85,8 @@ void add_wallet_operations(Program& program, CLI::App& wallet) {
   add_signing_options(*app, flags);
 
   app = add("rotate",
-            "Replace an account's key, or this wallet's key in a shared account, with a new key of the same recovery "
-            "phrase. If the phrase is stolen, use 'zef "
-            "wallet rekey'",
+            "Replace an account's key with a new key of the same recovery phrase. In a shared account, replaces this "
+            "wallet's key. If the phrase is stolen, use 'zef wallet rekey'",
             rotate_key);
   add_signing_options(*app, flags);
   app->add_option("account", flags.account, "Account whose key to replace (address, ID or name)")->required();
@@ -98,8 +97,7 @@ void add_wallet_operations(Program& program, CLI::App& wallet) {
   app->add_option("owner", flags.owner, "New owner's public key (hex, from 'zef wallet key') or encrypted key file")
       ->required();
 
-  app = add("skip", "Use an account's next operation number for nothing, which cancels other orders for that number",
-            skip_number);
+  app = add("skip", "Skip an account's next operation number, which cancels other orders for it", skip_number);
   app->add_option("account", flags.account, "Account whose next operation number to use (address, ID or name)")
       ->required();
   add_signing_options(*app, flags);
@@ -118,10 +116,10 @@ void add_wallet_operations(Program& program, CLI::App& wallet) {
 
 void add_wallet_share(Program& program, CLI::App& wallet) {
   auto [flags, add] = wallet_commands<ShareFlags>(program, wallet);
-  CLI::App* app = add("share",
-                      "Give an account to a group whose members approve its operations, or change that group. Safe to "
-                      "repeat",
-                      share_account);
+  CLI::App* app = add(
+      "share",
+      "Give an account to a group, or change that group. Its members approve the account's operations. Safe to repeat",
+      share_account);
   app->add_option("account", flags.account, "Account to share (address, ID or name)")->required();
   CLI::Option* member = flags.group.add_to(*app);
   app->add_option("--add", flags.add, "Public key (hex) to add to the account's current group. Repeatable")

@@ -143,8 +143,8 @@ Exit change_wallet_passphrase(const RekeyFlags& flags) {
 void add_wallet_rekey(Program& program, CLI::App& wallet) {
   auto [flags, add] = wallet_commands<RekeyFlags>(program, wallet);
   CLI::App* app = add("rekey",
-                      "Move all accounts to a new recovery phrase, as after a theft of the phrase or the wallet file. "
-                      "Repeating an unfinished run resumes it",
+                      "Move all accounts to a new recovery phrase. Use it after a theft of the phrase or the wallet "
+                      "file. Repeating an unfinished run resumes it",
                       rekey);
   app->add_flag("--restart", flags.restart, "Create another phrase even if the previous run is unfinished");
   app->add_flag("--show-phrase", flags.show_phrase, show_phrase_help);

@@ -176,8 +176,8 @@ Exit sync(const SyncFlags& flags) {
 void add_wallet_sync(Program& program, CLI::App& wallet) {
   auto [flags, add] = wallet_commands<SyncFlags>(program, wallet);
   CLI::App* app = add("adopt",
-                      "Add an account that belongs to a key of this wallet, or to a group with such a key. Name the "
-                      "group only if it is not recorded on the ledger",
+                      "Add an account that a key of this wallet owns, alone or in a group. Name the group only if it "
+                      "is not recorded on the ledger",
                       adopt_account);
   app->add_option("account", flags.account, "ID of the account to add")->required();
   app->add_option("--label", flags.label, "Name for the account in this wallet");
@@ -186,8 +186,8 @@ void add_wallet_sync(Program& program, CLI::App& wallet) {
   flags.group.add_to(*app);
 
   app = add("sync",
-            "Complete unfinished operations, add accounts that belong to the wallet's keys, and fetch and verify new "
-            "operations and received payments",
+            "Bring the wallet up to date with the validators. Completes unfinished operations, adds accounts that "
+            "belong to the wallet's keys, and fetches and verifies new operations and received payments",
             sync);
   auto* named =
       app->add_option("accounts", flags.accounts,

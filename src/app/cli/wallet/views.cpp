@@ -260,8 +260,8 @@ void add_wallet_views(Program& program, CLI::App& wallet) {
                 "Show the balances last recorded in the wallet, without contacting validators");
 
   app = add("history",
-            "List an account's operations and received payments from the wallet file, "
-            "newest first. Run 'zef wallet sync' first to update it",
+            "List an account's operations and received payments, newest first. Reads the wallet file, so run 'zef "
+            "wallet sync' first to update it",
             history);
   app->alias("transactions");
   app->add_option("account", flags.account, "Account whose history to list (address, ID or name)")->required();
