@@ -64,7 +64,7 @@ class Approving {
       return flags_.print(json_with(result("waiting"), {{"dry_run", true}}), "dry run, nothing was signed\n");
     ZEF_TRY_ASSIGN(const auto& question, check_approval(flags_, order_, review_));
     if (!question.empty()) ZEF_TRY(confirm(question, "approve the order"));
-    if (!flags_.yes && !flags_.offline) {  // the question may have waited for hours
+    if (!flags_.yes && !flags_.offline) {  // the prompt may have waited for hours
       ZEF_TRY_ASSIGN(review_, session_.run("verifying the order", shared_.review(order_)));
       if (review_.executed) return print_executed(*review_.executed);
       ZEF_TRY(check_loss(order_.request, review_, flags_.burn));

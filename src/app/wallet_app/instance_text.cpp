@@ -177,7 +177,7 @@ std::string report_text(const InstanceReport& report) {
   const std::string unknown = report.decided ? "" : "?";
   Table table({{"account"}, {"at operation", true}, {"balance", true}, {"owner"}, {"state"}});
   for (const InstanceParty& party : report.parties) {
-    const bool known = !report.decided && (party.ready || party.locked);  // as it stands at its number
+    const bool known = !report.decided && (party.ready || party.locked);  // the balance at its operation number
     table.add({party.account.text(), grouped(party.number.value()), known ? grouped(party.balance) : unknown,
                owner_text(report, party), state_text(report, party)});
   }

@@ -1,4 +1,4 @@
-// Text of swaps and settlements: what they are about, who waits for whom, and the commands that go on, in words and as
+// Text of swaps and settlements: their terms, the missing locks and the next commands, in words and as
 // JSON. Values only.
 #pragma once
 
@@ -29,12 +29,12 @@ namespace zef::wallet_app {
 
 // Whether the instance is undecided and can only be aborted.
 [[nodiscard]] bool is_dead(const wallet::InstanceReport& report);
-// What is wrong with joining, if the wallet's accounts are to lock or to go on waiting: an account that can never lock,
+// What is wrong with joining, if the wallet's accounts are to lock or to keep waiting: an account that can never lock,
 // one that could still change before it locks, one that cannot pay, one that holds less than `at_least` and would
 // be received. One line that says what to do; empty: nothing is wrong.
 [[nodiscard]] std::string objection(const wallet::InstanceReport& report, protocol::Amount at_least);
 
-// Who takes part and how they stand, what it means for this wallet, who is waited for; lines.
+// Lines with the participants and their states, the effect on this wallet, and the missing locks.
 [[nodiscard]] std::string report_text(const wallet::InstanceReport& report);
 // The commands that this wallet can give next, complete; `flags` as the person gave them ("--dir town").
 [[nodiscard]] std::vector<std::string> next_commands(const wallet::InstanceReport& report, const std::string& flags);

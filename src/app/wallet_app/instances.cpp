@@ -95,7 +95,7 @@ std::string decision_text(const InstanceFlags& flags, const DriveReport& driven)
   return text + "\n";
 }
 
-// Still open, or not executed yet, when the time is over: how to go on.
+// Prints the next commands for an instance that is still open, or not executed yet, at the time limit.
 Exit out_of_time(const InstanceFlags& flags, const DriveReport& driven, const Uid* locked) {
   if (flags.json) print_result(drive_json(driven, false));
   const std::string where = flags.as_given();
@@ -110,7 +110,7 @@ Exit out_of_time(const InstanceFlags& flags, const DriveReport& driven, const Ui
   return ExitCode::unavailable;
 }
 
-// Drives and tells. `wished` is the decision that counts as success.
+// Drives the instance and prints its decision. `desired` is the decision that counts as success.
 Exit drive(WalletSession& session, const InstanceFlags& flags, const Uid& instance, DesiredDecision desired,
            const Uid* locked) {
   ZEF_TRY_ASSIGN(const auto& driven,
@@ -149,8 +149,8 @@ Outcome<void> check_participants(const InstanceReport& about, const std::vector<
   return {};
 }
 
-// Locks the accounts that are not yet; nothing if all are locked in the end. What was signed before a crash is beyond
-// questions: it is only completed.
+// Locks the accounts that are not locked yet. Returns an exit code if it wrote an order instead. A lock that was signed
+// before a crash is completed without checks or confirmation.
 Attempt<std::optional<ExitCode>> lock(WalletSession& session, const InstanceFlags& flags, const InstanceReport& about,
                                       const std::vector<Uid>& accounts, const std::vector<Uid>& signed_before,
                                       protocol::Amount at_least) {
@@ -186,7 +186,7 @@ Attempt<std::optional<ExitCode>> lock(WalletSession& session, const InstanceFlag
     ZEF_TRY(session.run("locking account " + account.text(), session.wallet->accept(about.instance, account)));
     if (!flags.json) print_out("account {} is locked into {}\n", account.text(), about.instance.text());
   }
-  warn_of_unsaved_keys(*session.wallet);  // the one that acts for the account may own what comes instead
+  warn_of_unsaved_keys(*session.wallet);  // the delegate key may own the account that a swap brings
   return std::nullopt;
 }
 
@@ -256,7 +256,7 @@ Exit accept_instance(const InstanceFlags& flags) {
   ZEF_TRY(check_participants(about, accounts));
   ZEF_TRY_ASSIGN(const auto& ended, lock(session, flags, about, accounts, locked, at_least));
   if (ended) return *ended;
-  // Nobody else can lock the wallet's other accounts while this process holds its file.
+  // No other process can lock the wallet's other accounts while this process holds its file.
   std::vector<Uid> open;
   for (const auto& share : about.shares)
     if (!share.locked && !contains(accounts, share.account)) open.push_back(share.account);

@@ -90,7 +90,7 @@ Result<protocol::Group> changed_group(const ShareFlags& flags, const protocol::U
 // Replaces the wallet's keys in the account's group by new ones.
 Exit rotate_member(Signing& signing, const wallet::AccountView& view) {
   if (signing.resumed) return give_to_group(signing, *view.group);
-  // A rotation that has begun goes on with its keys.
+  // An interrupted rotation resumes with its keys.
   const auto before = wallet::SharedAccounts(*signing.session->wallet).unfinished(signing.uid);
   if (before && *before && (*before)->rotated) return give_to_group(signing, *(*before)->rotated);
   std::vector<protocol::PublicKey> keys(view.group->keys.begin(), view.group->keys.end());

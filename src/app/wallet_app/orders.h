@@ -38,7 +38,7 @@ using Repeats = std::function<bool(const wallet::Unfinished&)>;
 using Resumed = std::optional<client::Outcome<client::Completed>>;
 [[nodiscard]] Resumed resume_repeated(WalletSession& session, const protocol::Uid& account, const Repeats& repeats);
 
-// Adds what the other order does, if one stands in the way.
+// Adds what the other order does, if a rival order caused the failure.
 [[nodiscard]] client::Failure naming_rival(client::Failure failure);
 
 // Whether the account's operations need other members' approvals. Fails if --out contradicts that.

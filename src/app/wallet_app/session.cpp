@@ -132,7 +132,7 @@ Result<std::unique_ptr<WalletSession>> WalletSession::open(const WalletFlags& gi
   ZEF_TRY_ASSIGN(auto& genesis, client::read_known_genesis(flags.genesis));
   std::unique_ptr<WalletSession> session(new WalletSession(std::move(genesis)));
   if (!flags.network.empty()) ZEF_TRY(client::read_epochs_file(client::epochs_path(flags.network), session->network));
-  // Others may have it open: a payment waits for them, also for one that waits for somebody else.
+  // A command that writes waits for any process that has the wallet open, even one that is itself waiting.
   const wallet::WalletUse use = keys == Keys::locked ? wallet::WalletUse{.only_look = true} : wait_for_wallet();
   const wallet::SessionFiles files{.wallet = flags.wallet, .genesis = flags.genesis, .network = {}};
   ZEF_TRY(session->begin(files, use));

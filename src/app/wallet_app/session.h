@@ -13,7 +13,7 @@ namespace zef::wallet_app {
 
 enum class Reach { offline, online };
 
-// Which wallet, and what opens it: --dir D stands for D/wallet.sqlite, D/genesis.json, D/network.json, D/passphrase.
+// Which wallet, and what opens it: --dir D means D/wallet.sqlite, D/genesis.json, D/network.json, D/passphrase.
 struct WalletFlags {
   std::filesystem::path dir;
   std::filesystem::path wallet;
@@ -22,11 +22,11 @@ struct WalletFlags {
   terminal::PassphraseOptions passphrase;
   bool json = false;
 
-  // The passphrase's flags too, where nothing is signed as well: a script gives all commands the same ones.
+  // Adds the passphrase flags even if nothing is signed, so that a script can pass the same flags to all commands.
   void add_to(CLI::App& app);
-  // Fills in what --dir stands for.
+  // Fills in the paths that --dir implies.
   [[nodiscard]] WalletFlags with_directory() const;
-  // And says what is missing: invalid_input.
+  // As with_directory(), but fails with invalid_input if a path is missing.
   [[nodiscard]] Result<WalletFlags> complete(Reach reach = Reach::online) const;
   // Does not prompt for a wallet whose passphrase was removed.
   [[nodiscard]] Result<crypto::Passphrase> read_passphrase() const;
@@ -60,7 +60,7 @@ using Exit = Attempt<terminal::ExitCode>;
 // Prints reject(failure), for commands outside `zef wallet`.
 terminal::ExitCode report_unsigned(const client::Failure& failure, bool json);
 
-// How the wallet is opened: to look, beside others that change it; to change what needs no key; to sign.
+// How the wallet is opened: to read, while other processes may write; to change what needs no key; to sign.
 enum class Keys { locked, none, unlocked };
 
 // Waits for another process that has the wallet open, and reports the wait on stderr at once.
@@ -74,7 +74,7 @@ class WalletSession : public wallet::Session {
   // The same, once the validators have been asked for epochs.
   [[nodiscard]] static Result<std::unique_ptr<WalletSession>> open_newest(const WalletFlags& flags);
   void learn_epochs();
-  // Whether a quorum of the newest committee that is known has answered: else there may be later ones.
+  // Whether a quorum of the newest committee that is known has responded. Otherwise later epochs may exist.
   [[nodiscard]] bool knows_newest() const { return knows_newest_; }
 
   // The checked address, such as "3/0/17-k7qm".
@@ -82,7 +82,7 @@ class WalletSession : public wallet::Session {
   // Adds `address` beside the member `account`, and `new_address` beside `new_account`.
   [[nodiscard]] codec::Json with_addresses(codec::Json object) const;
 
-  // Runs a flow; tells on stderr that it goes on if that takes longer than a second.
+  // Runs a flow, and shows progress on stderr if it takes longer than a second.
   template <class T>
   [[nodiscard]] T run(std::string what, Task<T> task) {
     std::optional<T> result;
@@ -143,7 +143,7 @@ class WalletSession : public wallet::Session {
 // the error advises --yes to do `action`.
 [[nodiscard]] Attempt<> confirm(std::string_view question, std::string_view action);
 
-// Tells on stderr, in one line, if keys would be lost with the wallet's file.
+// Warns on stderr, in one line, if keys would be lost with the wallet's file.
 void warn_of_unsaved_keys(wallet::Wallet& wallet);
 
 // Warns on stderr about accounts that a search by key may have missed or has left out.

@@ -67,7 +67,7 @@ std::string paid_text(const Transfer& transfer) {
   return "pays " + abridged(parts);
 }
 
-// "1,000" without its comma. Nothing if separators stand anywhere but between groups of three: in much of the world
+// "1,000" without its comma. Nothing if separators are anywhere but between groups of three: in much of the world
 // 1,50 is one and a half.
 std::string without_separators(std::string_view text) {
   const std::size_t first = text.find_first_of(",_ ");

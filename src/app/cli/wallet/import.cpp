@@ -1,5 +1,5 @@
-// Sealed key files come into a wallet, and the accounts that belong to their keys with them: what 'export --keys-to'
-// wrote, and the keys of validators, whose fees go to an account of theirs.
+// `zef wallet import`: adds encrypted key files and their accounts. The files come from 'export --keys-to', or hold the
+// key of a validator, which owns the account that receives its fees.
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -22,7 +22,7 @@ struct ImportFlags : AccountFlags {
   PassphraseOptions keys_passphrase;
 };
 
-// "account-3-0.key" holds the key of 3/0, if nobody has renamed it.
+// "account-3-0.key" holds the key of 3/0, unless the file was renamed.
 std::optional<Uid> uid_of_file(const std::filesystem::path& file) {
   std::string name = file.stem().string();
   constexpr std::string_view prefix = "account-";
@@ -31,7 +31,7 @@ std::optional<Uid> uid_of_file(const std::filesystem::path& file) {
   return Uid::parse(std::string_view(name).substr(prefix.size()));
 }
 
-// Accounts that may belong to the key: a validator says who owns them.
+// Accounts that may belong to the key. The caller queries their owners.
 std::vector<Uid> candidates(const WalletSession& session, const std::filesystem::path& file,
                             const crypto::PublicKey& key, const std::vector<Uid>& named) {
   std::vector<Uid> uids = named;
@@ -43,7 +43,7 @@ std::vector<Uid> candidates(const WalletSession& session, const std::filesystem:
   return uids;
 }
 
-// The wallet's passphrase is tried first: who exports and imports often has one for both.
+// The wallet's passphrase is tried first, because users often export keys with the same one.
 Result<crypto::SigningKey> open_key_file(const ImportFlags& flags, const std::filesystem::path& file,
                                          const crypto::Passphrase& of_wallet,
                                          std::optional<crypto::Passphrase>& of_keys) {

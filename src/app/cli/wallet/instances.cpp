@@ -1,5 +1,5 @@
 // Swaps and settlements: `zef wallet swap ...` and `zef wallet settle ...`, the same commands over two kinds of
-// protocol instance. Each may be repeated after a crash: the wallet's file and the network know where it stands.
+// protocol instance. Each may be repeated after a crash: the wallet's file and the network hold its state.
 #include "wallet_app/instances.h"
 
 #include <fmt/core.h>

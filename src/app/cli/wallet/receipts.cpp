@@ -1,4 +1,4 @@
-// Payments shown to others: a receipt is a file that proves one, and anybody checks it without a network.
+// Payments shown to others: a receipt is a file that proves one, and can be verified without a network.
 #include <fmt/core.h>
 
 #include "cli/wallet/commands.h"

@@ -1,5 +1,4 @@
-// A wallet is made again from its recovery phrase. The network is asked first: the file appears with all that was
-// found.
+// `zef wallet restore`. It searches the network first, so the new file appears with all the accounts that were found.
 #include <fmt/core.h>
 
 #include "cli/wallet/commands.h"
@@ -34,7 +33,7 @@ Result<RecoveryPhrase> parse(const Result<crypto::SecretBytes>& text) {
   return RecoveryPhrase::parse(text->view());
 }
 
-// Whoever types may slip.
+// Allows three attempts, because of typing errors.
 Result<RecoveryPhrase> ask_for_phrase() {
   for (int tries = 3;; --tries) {
     constexpr std::size_t words_min = 12;

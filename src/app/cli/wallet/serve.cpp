@@ -55,7 +55,7 @@ Result<std::optional<shop::Webhooks::Options>> webhooks_of(const ServeFlags& fla
   if (flags.webhook.empty() != flags.webhook_secret.empty())
     return invalid_usage("--webhook and --webhook-secret-file must be used together");
   if (flags.webhook.empty()) return std::nullopt;
-  if (flags.webhook.contains('@'))  // it would stand in logs
+  if (flags.webhook.contains('@'))  // it would appear in service logs
     return invalid_usage(
         "--webhook must not contain a user name or password; events are authenticated by their signatures");
   if (!is_http_url(flags.webhook))

@@ -1,4 +1,4 @@
-// The commands that look: balances backed by a quorum, history, public data and copies of keys.
+// The read-only commands: balances backed by a quorum, history, public data and copies of keys.
 #include <fmt/core.h>
 
 #include "cli/wallet/commands.h"
@@ -192,14 +192,14 @@ Exit history(const ViewFlags& flags) {
   ZEF_TRY_ASSIGN(auto& session, WalletSession::open(flags, Reach::offline, Keys::locked));
   ZEF_TRY_ASSIGN(const auto& uid, parse_account(flags.account));
   ZEF_TRY(session->wallet->account(uid));
-  // The file cannot tell what has arrived since the last sync, so its history never counts as current.
+  // The file lacks what has arrived since the last sync, so its history never counts as current.
   const std::string notice = fmt::format(
       "This history is from the wallet file and may be out of date; 'zef wallet sync {}' updates it.\n"
       "The network records no times: each time is when this wallet signed or first saw the entry.\n",
       uid.text());
   if (flags.csv) print_err(notice);
   if (flags.csv) return history_csv(*session, uid);
-  // One more than asked for tells whether there is another page.
+  // One extra entry shows whether there is another page.
   ZEF_TRY_ASSIGN(const auto& entries, session->wallet->history(uid, flags.limit + 1, (flags.page - 1) * flags.limit));
   const bool more = entries.size() > flags.limit;
   Table table({{"recorded (UTC)"}, {"type"}, {"operation", true}, {"amount", true}, {"fee", true}, {"details"}});

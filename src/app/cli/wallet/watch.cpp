@@ -1,4 +1,4 @@
-// `zef wallet watch`: tells of each payment as it arrives. Needs no key, and no wallet where accounts are named.
+// `zef wallet watch`: prints each payment as it arrives. Needs no key, and no wallet where accounts are named.
 #include <fmt/core.h>
 
 #include "cli/wallet/commands.h"
@@ -76,7 +76,7 @@ Exit watch(const WatchFlags& flags) {
       print_arrival(flags, *session, arrival, static_cast<std::uint64_t>(now.count()));
     ZEF_TRY(check_output());
     const std::string state = flags.cursor.empty() ? std::string() : arrivals.state();
-    // Once it was told, and not before.
+    // The cursor advances only after the payments were printed.
     if (std::exchange(saved, state) != state) ZEF_TRY(files::write_file(flags.cursor, as_bytes(state)));
     if (!std::exchange(began, true) && !flags.once) print_err("watching for payments; press Ctrl-C to stop\n");
   } while (!flags.once && run_unless_stopped(session->loop, stop, arrivals.wait(pause)).has_value());
