@@ -133,22 +133,6 @@ std::vector<Uid> signed_into(WalletSession& session, const Uid& instance) {
   return {};
 }
 
-// Fails for an account that does not take part, or does not belong to the wallet.
-Outcome<void> check_participants(const InstanceReport& about, const std::vector<Uid>& accounts) {
-  std::vector<Uid> all;
-  for (const auto& party : about.parties) all.push_back(party.account);
-  for (const Uid& account : accounts) {
-    const auto party = std::ranges::find(about.parties, account, &wallet::InstanceParty::account);
-    if (party == about.parties.end())
-      return invalid_request(fmt::format("account {} is not a participant in {}; the participants are {}",
-                                         account.text(), about.instance.text(), list_of(all)));
-    if (!party->mine)
-      return client::failed(client::FailureKind::not_owner,
-                            fmt::format("account {} does not belong to this wallet", account.text()));
-  }
-  return {};
-}
-
 // Locks the accounts that are not locked yet. Returns an exit code if it wrote an order instead. A lock that was signed
 // before a crash is completed without checks or confirmation.
 Attempt<std::optional<ExitCode>> lock(WalletSession& session, const InstanceFlags& flags, const InstanceReport& about,
@@ -236,6 +220,21 @@ Exit propose_settlement(const InstanceFlags& flags) {
   protocol::AtomicPayments payments;
   payments.legs.assign(legs.begin(), legs.end());
   return propose_instance(*session, flags, payer, accounts, payments);
+}
+
+Outcome<void> check_participants(const InstanceReport& about, const std::vector<Uid>& accounts) {
+  std::vector<Uid> all;
+  for (const auto& party : about.parties) all.push_back(party.account);
+  for (const Uid& account : accounts) {
+    const auto party = std::ranges::find(about.parties, account, &wallet::InstanceParty::account);
+    if (party == about.parties.end())
+      return invalid_request(fmt::format("account {} is not a participant in {}; the participants are {}",
+                                         account.text(), about.instance.text(), list_of(all)));
+    if (!party->mine)
+      return client::failed(client::FailureKind::not_owner,
+                            fmt::format("account {} does not belong to this wallet", account.text()));
+  }
+  return {};
 }
 
 Exit accept_instance(const InstanceFlags& flags) {

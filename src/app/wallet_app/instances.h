@@ -29,4 +29,8 @@ struct InstanceFlags : WalletFlags {
 [[nodiscard]] Exit accept_instance(const InstanceFlags& flags);
 [[nodiscard]] Exit abort_instance(const InstanceFlags& flags);
 
+// Fails for an account that does not take part, or does not belong to the wallet.
+[[nodiscard]] client::Outcome<void> check_participants(const wallet::InstanceReport& about,
+                                                       const std::vector<protocol::Uid>& accounts);
+
 }  // namespace zef::wallet_app
