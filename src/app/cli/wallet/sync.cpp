@@ -168,7 +168,7 @@ Exit sync(const SyncFlags& flags) {
   codec::Json json = {{"ok", failure == nullptr}, {"finished", finished.count}, {"accounts", std::move(accounts)}};
   if (failure != nullptr) json.update({{"error", client::to_string(failure->kind)}, {"message", failure->message}});
   flags.print(json_with(std::move(json), search), table.text());
-  return failure != nullptr ? exit_code_for(failure->kind) : ExitCode::ok;
+  return failure != nullptr ? wallet_app::exit_code_for(failure->kind) : ExitCode::ok;
 }
 
 }  // namespace
