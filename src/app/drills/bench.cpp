@@ -6,6 +6,7 @@
 #include "base/concurrent.h"
 #include "crypto/passphrase.h"
 #include "daemon/process_usage.h"
+#include "drills/bench_load.h"
 #include "drills/demo_check.h"
 #include "drills/distant_transport.h"
 #include "drills/testbed.h"

@@ -79,13 +79,7 @@ class AccountsBench : public Testbed {
     results_[name] = rounded(value);
     if (!flags_.json) print_out("{:<44} {:>12.2f}\n", name, value);
   }
-  void note_median(const std::string& name, std::vector<double> values) {
-    std::ranges::sort(values);
-    note(name, values[values.size() / 2]);
-  }
-  [[nodiscard]] double ms_since(MonotonicTime began) const {
-    return (loop.now() - began) / std::chrono::duration<double, std::milli>(1);
-  }
+  [[nodiscard]] double ms_since(MonotonicTime began) const { return in_ms(loop.now() - began); }
 
   Task<Result<void>> fill_store() {
     const std::string url = network->directory().store_url(0);
@@ -203,9 +197,9 @@ class AccountsBench : public Testbed {
       ZEF_CO_TRY(co_await pay(draw(false, lane_width)));
       memory.push_back(static_cast<double>(daemon::memory_bytes(single_->child().pid())) / (1U << 20));
     }
-    note_median("wake_ms", times);
-    note_median("wake_read_mb", reads);
-    note_median("memory_mib", memory);
+    note("wake_ms", median(times));
+    note("wake_read_mb", median(reads));
+    note("memory_mib", median(memory));
     co_return Result<void>{};
   }
 
@@ -238,7 +232,7 @@ class AccountsBench : public Testbed {
     ZEF_CO_TRY(co_await restart({"--table-cache-mib", "0"}));
     for (const bool cold : {false, true}) {
       ZEF_CO_TRY_ASSIGN(const auto& times, co_await time_payments(cold));
-      note_median(cold ? "cold_payment_ms" : "active_payment_ms", times);
+      note(cold ? "cold_payment_ms" : "active_payment_ms", median(times));
     }
     Bytes frames;
     for (std::uint64_t id = 1; id <= 100'000; ++id) {

@@ -26,16 +26,6 @@ double per_thousand(std::uint64_t count, std::uint64_t operations) {
   return static_cast<double>(count) * 1000 / static_cast<double>(std::max<std::uint64_t>(operations, 1));
 }
 
-// One value of a measurement. In the table, if it has a title, it is divided by `unit`.
-struct CostValue {
-  const char* key;
-  double value;
-  const char* title = nullptr;
-  int decimals = 1;
-  double unit = 1;
-};
-using Cost = std::vector<CostValue>;  // at one rate
-
 // Counters of the validator since it started.
 struct CostCounters {
   std::uint64_t operations, workers_us, balancer_us;
@@ -50,7 +40,7 @@ Task<Result<CostCounters>> read_counters(DrillStage& stage) {
   co_return counters;
 }
 
-Task<Result<Cost>> measure_at(DrillStage& stage, const CostFlags& flags, double rate) {
+Task<Result<ResultRow>> measure_at(DrillStage& stage, const CostFlags& flags, double rate) {
   stage.load->set_rate(rate > 0 ? rate : as_much_as_possible);
   co_await sleep_for(stage.loop, std::chrono::seconds(flags.warm_up));
   ZEF_CO_TRY_ASSIGN(const auto& before, co_await read_counters(stage));
@@ -71,25 +61,25 @@ Task<Result<Cost>> measure_at(DrillStage& stage, const CostFlags& flags, double 
   const auto each = [&](std::uint64_t Use::* counter) { return per_thousand(used(counter), operations); };
   const auto per_second = [&](std::uint64_t count) { return static_cast<double>(count) / seconds; };
   const double dollars = (each(&Use::puts) + each(&Use::lists)) * dollars_per_put + each(&Use::gets) * dollars_per_get;
-  co_return Cost{{"asked_per_second", rate},
-                 {"operations_per_second", per_second(operations), "operations/s", 0},
-                 {"puts_per_second_and_worker", per_second(used(&Use::puts)) / static_cast<double>(flags.workers),
-                  "PUTs/s per worker"},
-                 {"puts_per_1000", each(&Use::puts), "PUTs"},
-                 {"gets_per_1000", each(&Use::gets), "GETs"},
-                 {"lists_per_1000", each(&Use::lists), "LISTs"},
-                 {"deletes_per_1000", each(&Use::deletes)},
-                 {"bytes_written_per_1000", each(&Use::bytes_written), "KB written", 0, 1000},
-                 {"bytes_read_per_1000", each(&Use::bytes_read), "KB read", 0, 1000},
-                 {"dollars_per_million", dollars * 1000, "$ per million", 2},
-                 {"p50_ms", in_ms(latencies.quantile(0.5)), "p50 ms"},
-                 {"p99_ms", in_ms(latencies.quantile(0.99)), "p99 ms"},
-                 {"cores", per_second(after.workers_us - before.workers_us) / 1e6, "cores", 2},
-                 {"balancer_cores", per_second(after.balancer_us - before.balancer_us) / 1e6}};
+  co_return ResultRow{{"asked_per_second", rate},
+                      {"operations_per_second", per_second(operations), "operations/s", 0},
+                      {"puts_per_second_and_worker", per_second(used(&Use::puts)) / static_cast<double>(flags.workers),
+                       "PUTs/s per worker"},
+                      {"puts_per_1000", each(&Use::puts), "PUTs"},
+                      {"gets_per_1000", each(&Use::gets), "GETs"},
+                      {"lists_per_1000", each(&Use::lists), "LISTs"},
+                      {"deletes_per_1000", each(&Use::deletes)},
+                      {"bytes_written_per_1000", each(&Use::bytes_written), "KB written", 0, 1000},
+                      {"bytes_read_per_1000", each(&Use::bytes_read), "KB read", 0, 1000},
+                      {"dollars_per_million", dollars * 1000, "$ per million", 2},
+                      {"p50_ms", in_ms(latencies.quantile(0.5)), "p50 ms"},
+                      {"p99_ms", in_ms(latencies.quantile(0.99)), "p99 ms"},
+                      {"cores", per_second(after.workers_us - before.workers_us) / 1e6, "cores", 2},
+                      {"balancer_cores", per_second(after.balancer_us - before.balancer_us) / 1e6}};
 }
 
 struct CostReport {
-  std::vector<Cost> costs;
+  std::vector<ResultRow> costs;
   DrillFindings found;
   costs::Usage all;              // by all processes, from their start to their end
   std::uint64_t book_bytes = 0;  // that are in the store for good
@@ -110,27 +100,13 @@ Task<Result<CostReport>> measure_cost(DrillStage& stage, const CostFlags& flags)
 }
 
 void print_costs(const CostFlags& flags, const CostReport& report) {
-  codec::Json rows = codec::Json::array();
-  std::vector<Table::Column> columns;
-  for (const CostValue& one : report.costs.at(0))
-    if (one.title) columns.push_back({one.title, true});
-  Table table(columns);
-  for (const Cost& cost : report.costs) {
-    codec::Json& row = rows.emplace_back();
-    std::vector<std::string> cells;
-    for (const CostValue& one : cost) {
-      row[one.key] = one.value;
-      if (one.title) cells.push_back(fixed(one.value / one.unit, one.decimals));
-    }
-    table.add(cells);
-  }
   const double kept = per_thousand(report.book_bytes, report.all.operations);
   const double sent = per_thousand(report.all.bytes_sent, report.all.operations);
   if (flags.json)
     return print_json({{"workers", flags.workers},
                        {"flush_delay_ms", *flags.flush_delay_ms},
                        {"flushes_per_second_max", flags.flushes_per_second},
-                       {"costs", std::move(rows)},
+                       {"costs", rows_json(report.costs)},
                        {"operations", report.all.operations},
                        {"requests", report.all.puts + report.all.gets + report.all.lists + report.all.deletes},
                        {"kept_bytes_per_1000", kept},
@@ -143,7 +119,7 @@ void print_costs(const CostFlags& flags, const CostReport& report) {
                   "requests and bytes are per 1,000 operations\n\n{}\n"
                   "{:.0f} KB retained in the store, {:.0f} KB sent to clients\n"
                   "requests at the list prices of S3 Standard, us-east-1; supply exact: {}\n",
-                  flags.workers, *flags.flush_delay_ms, flags.flushes_per_second, table.text(), kept / 1000,
+                  flags.workers, *flags.flush_delay_ms, flags.flushes_per_second, rows_text(report.costs), kept / 1000,
                   sent / 1000, report.found.supply_ok ? "yes" : "NO"));
 }
 

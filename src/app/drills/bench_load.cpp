@@ -1,20 +1,10 @@
 #include "drills/bench_load.h"
 
 #include <algorithm>
-#include <cmath>
 
 #include "base/parallel.h"
 
 namespace zef::drills {
-
-Duration Latencies::quantile(double part) const {
-  if (values_.empty()) return Duration::zero();
-  std::vector<Duration> sorted = values_;
-  const auto rank = static_cast<std::size_t>(std::ceil(part * static_cast<double>(sorted.size())));
-  const std::size_t index = std::clamp<std::size_t>(rank, 1, sorted.size()) - 1;
-  std::ranges::nth_element(sorted, sorted.begin() + static_cast<std::ptrdiff_t>(index));
-  return sorted[index];
-}
 
 // A lane owns every lanes-th account, so no account is ever asked for two transfers at once.
 Task<void> Load::run_lane(std::size_t lane, std::size_t lanes) {

@@ -3,29 +3,12 @@
 // Thread rule: the loop's thread. Every account has a key of its own and signs each request alone.
 #pragma once
 
-#include <memory>
-#include <vector>
+#include <functional>
 
 #include "client/account_driver.h"
+#include "drills/results.h"
 
 namespace zef::drills {
-
-[[nodiscard]] inline double in_ms(Duration time) { return std::chrono::duration<double, std::milli>(time).count(); }
-[[nodiscard]] inline double seconds_since(const Clock& clock, MonotonicTime began) {
-  return in_ms(clock.now() - began) / 1000;
-}
-
-// Collects latencies; quantiles by nearest rank.
-class Latencies {
- public:
-  void add(Duration latency) { values_.push_back(latency); }
-  [[nodiscard]] std::size_t count() const { return values_.size(); }
-  // 0 < part <= 1; zero if there is nothing.
-  [[nodiscard]] Duration quantile(double part) const;
-
- private:
-  std::vector<Duration> values_;
-};
 
 struct LoadResult {
   std::uint64_t confirmed = 0;  // in the measured time

@@ -71,52 +71,30 @@ Result<ScaleReport> measure_scale(const ScaleContext& context, const ScaleFlags&
   return report;
 }
 
-struct ScaleValue {
-  const char* key;
-  const char* title;
-  double value;
-  int decimals;
-};
-
-std::vector<ScaleValue> scale_row(const ScaleReport& report, const ScalePoint& point, const ScalePoint& first) {
+ResultRow scale_row(const ScaleReport& report, const ScalePoint& point, const ScalePoint& first) {
   const ScaleCounters& each = report.medians.at(point);
-  return {{"validators", "validators", static_cast<double>(point.validators), 0},
-          {"workers", "workers", static_cast<double>(point.workers), 0},
-          {"in_flight_per_worker", "in flight", static_cast<double>(point.in_flight), 0},
-          {"cpu_us", "CPU us", report.cost_us(each), 1},
-          {"ratio", "ratio", report.cost_us(each) / report.cost_us(report.medians.at(first)), 2},
-          {"worker_cpu_us", "workers us", each.cpu_us, 1},
-          {"store_cpu_us", "store us", each.puts * report.put_us, 1},
-          {"signatures_verified", "signatures", each.signatures_verified, 3},
-          {"client_messages", "queries", each.queries, 2},
-          {"peer_messages", "peer messages", each.peer_messages, 4},
-          {"ticks", "ticks", each.ticks, 4},
-          {"puts", "PUTs", each.puts, 4}};
+  return {{"validators", static_cast<double>(point.validators), "validators", 0},
+          {"workers", static_cast<double>(point.workers), "workers", 0},
+          {"in_flight_per_worker", static_cast<double>(point.in_flight), "in flight", 0},
+          {"cpu_us", report.cost_us(each), "CPU us", 1},
+          {"ratio", report.cost_us(each) / report.cost_us(report.medians.at(first)), "ratio", 2},
+          {"worker_cpu_us", each.cpu_us, "workers us", 1},
+          {"store_cpu_us", each.puts * report.put_us, "store us", 1},
+          {"signatures_verified", each.signatures_verified, "signatures", 3},
+          {"client_messages", each.queries, "queries", 2},
+          {"peer_messages", each.peer_messages, "peer messages", 4},
+          {"ticks", each.ticks, "ticks", 4},
+          {"puts", each.puts, "PUTs", 4}};
 }
 
-struct ScaleTable {
-  codec::Json json = codec::Json::array();
-  std::string text;
-};
-
-ScaleTable scale_table(const ScaleReport& report, const ScaleGroups& groups) {
-  std::vector<Table::Column> columns;
-  for (const ScaleValue& cell : scale_row(report, groups[0][0], groups[0][0])) columns.push_back({cell.title, true});
-  Table table(columns);
-  ScaleTable out;
-  for (const auto& group : groups) {
-    for (const ScalePoint& point : group) {
-      codec::Json& row = out.json.emplace_back();
-      std::vector<std::string> cells;
-      for (const ScaleValue& cell : scale_row(report, point, group.front())) {
-        cells.push_back(fixed(cell.value, cell.decimals));
-        row[cell.key] = codec::Json::parse(cells.back());
-      }
-      table.add(cells);
-    }
-  }
-  out.text = table.text();
-  return out;
+// The JSON has the precision of the table.
+std::vector<ResultRow> scale_rows(const ScaleReport& report, const ScaleGroups& groups) {
+  std::vector<ResultRow> rows;
+  for (const auto& group : groups)
+    for (const ScalePoint& point : group)
+      for (ResultCell& cell : rows.emplace_back(scale_row(report, point, group.front())))
+        cell.value = codec::Json::parse(fixed(cell.value.get<double>(), cell.decimals));
+  return rows;
 }
 
 Result<void> bench_scale(const ScaleFlags& flags) {
@@ -127,15 +105,15 @@ Result<void> bench_scale(const ScaleFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& scratch, localnet::ScratchDirectory::make("bench"));
   const ScaleContext context{loop, rng, scratch->path(), flags.rounds, [&stop] { return stop.asked().is_set(); }};
   ZEF_TRY_ASSIGN(const auto& report, measure_scale(context, flags));
-  const ScaleTable workers = scale_table(report, groups_by_workers(flags));
-  const ScaleTable committees = scale_table(report, groups_by_committee(flags));
+  const auto workers = scale_rows(report, groups_by_workers(flags));
+  const auto committees = scale_rows(report, groups_by_committee(flags));
   const std::string path(name_of(zef_verify_path()));
   if (flags.json) {
     print_json({{"verify_path", path},
                 {"repeats", flags.repeats},
                 {"put_cpu_us", rounded(report.put_us)},
-                {"by_workers", workers.json},
-                {"by_committee", committees.json}});
+                {"by_workers", rows_json(workers)},
+                {"by_committee", rows_json(committees)}});
     return {};
   }
   print_out(fmt::format(
@@ -143,7 +121,7 @@ Result<void> bench_scale(const ScaleFlags& flags) {
       "method: the workers share one thread and run in virtual time, as if each had its own core\n"
       "store: PUTs times {:.0f} us, the CPU time of a WAL write to a local directory\n"
       "not included: balancers, thread wake-ups, checkpoints, fee payouts; 'zef bench' includes them\n",
-      flags.repeats, path, workers.text, committees.text, report.put_us));
+      flags.repeats, path, rows_text(workers), rows_text(committees), report.put_us));
   return {};
 }
 

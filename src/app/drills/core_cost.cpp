@@ -28,12 +28,6 @@ using namespace protocol;
 constexpr std::size_t core_validators = 4;
 constexpr std::uint64_t initial_balance = 1'000'000'000;
 
-double median(std::vector<double> values) {
-  ZEF_CHECK(!values.empty());
-  std::ranges::sort(values);
-  return values[values.size() / 2];
-}
-
 // A network with all its keys: the clients, and the other validators.
 class Outside {
  public:
@@ -264,7 +258,7 @@ double bytes_per_idle_account(const Outside& outside, std::size_t count) {
 
 }  // namespace
 
-Result<CoreBenchResult> run_core_bench(const CoreBenchOptions& options) {
+Result<ResultRow> run_core_bench(const CoreBenchOptions& options) {
   Outside outside(options);
   net::Loop loop;
   ledger::WorkerId id;
@@ -320,20 +314,25 @@ Result<CoreBenchResult> run_core_bench(const CoreBenchOptions& options) {
                                                 totals.executed, expected, inside.metrics().refusals));
   if (supply_in(totals) != supply_of(outside.genesis()))
     return fail(ErrorKind::corrupt, "the supply is not exact after the run");
-  CoreBenchResult result{
-      .transfers = expected,
-      .cpu_us_per_transfer = median(costs),
-      .signer_us_per_transfer = median(of_signer),
-      .libsodium_verify_us = median(by_libsodium),
-      .verify_many_us = median(by_many),
-      .libsodium_verifications_per_transfer = median(ratios),
-      .log_bytes_per_transfer = static_cast<double>(inside.log_bytes()) / static_cast<double>(expected),
-      .bytes_per_account = bytes_per_idle_account(outside, options.idle_accounts),
-      .vote_batch = options.vote_batch};
+  codec::Json stages = codec::Json::object();
   inside.stages().for_each([&](std::string_view stage, double us) {
-    result.stages_us.emplace_back(stage, us / static_cast<double>(options.accounts));
+    stages[std::string(stage)] = rounded(us / static_cast<double>(options.accounts));
   });
-  return result;
+  const double log_bytes = static_cast<double>(inside.log_bytes()) / static_cast<double>(expected);
+  return ResultRow{
+      {"transfers", expected},
+      {"vote_batch", options.vote_batch, "vote batch", 0},
+      {"cpu_us_per_transfer", rounded(median(costs)), "CPU us per transfer"},
+      {"signer_us_per_transfer", rounded(median(of_signer)), "of which signer"},
+      {"libsodium_verify_us", rounded(median(by_libsodium)), "libsodium verification, us"},
+      {"verify_many_us", rounded(median(by_many))},
+      {"libsodium_verifications_per_transfer", rounded(median(ratios)), "libsodium verifications per transfer", 2},
+      {"", median(by_many), "batched verification (64), us"},
+      {"verify_many_per_transfer", rounded(median(costs) / median(by_many))},
+      {"stages_us", stages},
+      {"log_bytes_per_transfer", rounded(log_bytes), "WAL bytes per transfer", 0},
+      {"bytes_per_account", rounded(bytes_per_idle_account(outside, options.idle_accounts)), "bytes per idle account",
+       0}};
 }
 
 }  // namespace zef::drills

@@ -7,13 +7,8 @@
 // not bend the ratio.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <string>
-#include <utility>
-#include <vector>
-
 #include "base/result.h"
+#include "drills/results.h"
 
 namespace zef::drills {
 
@@ -26,20 +21,8 @@ struct CoreBenchOptions {
   bool signer = false;                  // the worker's key is in a process of its own, whose time counts too
 };
 
-struct CoreBenchResult {
-  std::uint64_t transfers = 0;
-  double cpu_us_per_transfer = 0;                   // median over rounds
-  double signer_us_per_transfer = 0;                // of it, in the processes of the signer; median
-  double libsodium_verify_us = 0;                   // median
-  double verify_many_us = 0;                        // median; one of 64 that are verified together
-  double libsodium_verifications_per_transfer = 0;  // median of the rounds' ratios
-  double log_bytes_per_transfer = 0;
-  double bytes_per_account = 0;
-  std::size_t vote_batch = 0;
-  std::vector<std::pair<std::string, double>> stages_us;  // a transfer, in the order of a turn, from one round more
-};
-
+// Times and ratios are medians over the rounds; the times by stage come from one further round.
 // Fails if anything was refused, or the supply is not exact in the end.
-[[nodiscard]] Result<CoreBenchResult> run_core_bench(const CoreBenchOptions& options);
+[[nodiscard]] Result<ResultRow> run_core_bench(const CoreBenchOptions& options);
 
 }  // namespace zef::drills

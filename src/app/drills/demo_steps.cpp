@@ -6,9 +6,9 @@
 
 #include "base/parallel.h"
 #include "crypto/sealed.h"
-#include "drills/bench_load.h"
 #include "drills/demo_check.h"
 #include "drills/demo_elastic.h"
+#include "drills/results.h"
 #include "ledger/shard_map.h"
 #include "protocol/effects.h"
 #include "store/open_store.h"

@@ -15,8 +15,8 @@
 #include "client/account_driver.h"
 #include "client/validator_connection.h"
 #include "drills/acknowledged.h"
-#include "drills/bench_load.h"
 #include "drills/drill_report.h"
+#include "drills/results.h"
 #include "drills/steady_pace.h"
 
 namespace zef::drills {

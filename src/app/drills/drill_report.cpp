@@ -2,7 +2,7 @@
 
 #include <fmt/core.h>
 
-#include "drills/bench_load.h"
+#include "drills/results.h"
 
 namespace zef::drills {
 

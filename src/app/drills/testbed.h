@@ -2,13 +2,9 @@
 // helpers for flags and results. Thread rule: the main thread.
 #pragma once
 
-#include <fmt/core.h>
-
-#include <cmath>
-
 #include "client/quorum_driver.h"
 #include "client/transport.h"
-#include "drills/bench_load.h"
+#include "drills/results.h"
 #include "drills/stand_in_store.h"
 #include "localnet/local_network.h"
 #include "localnet/scratch_directory.h"
@@ -58,9 +54,5 @@ CLI::Option* add_number(CLI::App& app, const char* name, T& value, Bound min, Bo
   return app.add_option(name, value, help)->check(CLI::Range(min, max))->capture_default_str();
 }
 void add_store_option(CLI::App& app, std::string& store);
-
-// To two decimals.
-[[nodiscard]] inline double rounded(double value) { return std::round(value * 100) / 100; }
-[[nodiscard]] inline std::string fixed(double value, int decimals) { return fmt::format("{:.{}f}", value, decimals); }
 
 }  // namespace zef::drills

@@ -1,9 +1,10 @@
-#include "drills/bench_load.h"
+#include "drills/results.h"
 
 #include <gtest/gtest.h>
 
 #include "base/parallel.h"
 #include "base/testing/manual_executor.h"
+#include "terminal/command.h"
 
 namespace zef::drills {
 namespace {
@@ -19,6 +20,16 @@ TEST(Latencies, take_the_nearest_rank) {
   EXPECT_EQ(latencies.quantile(0.99), 99ms);
   EXPECT_EQ(latencies.quantile(1), 100ms);
   EXPECT_EQ(latencies.quantile(0.0001), 1ms);
+}
+
+TEST(Median, is_the_upper_one_of_an_even_number) { EXPECT_EQ(median({4, 1, 3, 2}), 3); }
+
+TEST(ResultRows, put_keys_into_the_json_and_titles_into_the_table) {
+  const ResultRow row{{"bytes", 1500, "KB", 2, 1000}, {"share", 0.5}, {"", 7, "runs", 0}};
+  EXPECT_EQ(rows_json({row}).dump(), R"([{"bytes":1500,"share":0.5}])");
+  terminal::Table expected({{"KB", true}, {"runs", true}});
+  expected.add({"1.50", "7"});
+  EXPECT_EQ(rows_text({row}), expected.text());
 }
 
 struct Count {
