@@ -301,19 +301,18 @@ Result<ExitCode> bench_accounts(const AccountsFlags& flags) {
 }  // namespace
 
 void add_bench_accounts_command(Program& program, CLI::App& bench) {
-  const auto flags = std::make_shared<AccountsFlags>();
-  CLI::App& app = add_command(program, bench, "accounts",
-                              "Measure one validator with millions of accounts, of which 10,000 are active",
-                              [flags] { return bench_accounts(*flags); });
-  add_number(app, "--accounts", flags->accounts, AccountsBench::active, 500'000'000U,
+  auto [app, flags] =
+      add_command(program, bench, "accounts",
+                  "Measure one validator with millions of accounts, of which 10,000 are active", bench_accounts);
+  add_number(app, "--accounts", flags.accounts, AccountsBench::active, 500'000'000U,
              "Number of accounts. Each takes about 200 bytes in the temporary directory");
-  add_number(app, "--seconds", flags->seconds, 1, 86'400, "Duration of each throughput measurement, in seconds");
-  app.add_option("--parts", flags->parts,
+  add_number(app, "--seconds", flags.seconds, 1, 86'400, "Duration of each throughput measurement, in seconds");
+  app.add_option("--parts", flags.parts,
                  "What to measure: failover, wake, checkpoint, latency, throughput. Default: all")
-      ->check(CLI::IsMember(flags->parts));
-  app.add_flag("--local", flags->local,
+      ->check(CLI::IsMember(flags.parts));
+  app.add_flag("--local", flags.local,
                "Use a directory as the store, instead of a stand-in for S3 with 40 ms PUTs and 20 ms GETs");
-  add_json_flag(app, flags->json);
+  add_json_flag(app, flags.json);
 }
 
 }  // namespace zef::drills

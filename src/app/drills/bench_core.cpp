@@ -36,21 +36,19 @@ Result<ExitCode> bench_core(const Flags& flags) {
 }  // namespace
 
 void add_bench_core_command(Program& program, CLI::App& bench) {
-  const auto flags = std::make_shared<Flags>();
-  CLI::App& app = add_command(program, bench, "core",
-                              "Measure the CPU time of one transfer in one worker, in process and on one core",
-                              [flags] { return bench_core(*flags); });
-  add_number(app, "--accounts", flags->options.accounts, 16, 1'000'000,
+  auto [app, flags] =
+      add_command(program, bench, "core",
+                  "Measure the CPU time of one transfer in one worker, in process and on one core", bench_core);
+  add_number(app, "--accounts", flags.options.accounts, 16, 1'000'000,
              "Number of accounts; each makes one transfer per round");
-  add_number(app, "--rounds", flags->options.rounds, 2, 1000, "Number of rounds; the first is a warm-up");
-  add_number(app, "--turn", flags->options.tick_size, 2, 65536, "Number of messages per worker tick");
-  add_number(app, "--vote-batches", flags->vote_batches, 1, 65536,
+  add_number(app, "--rounds", flags.options.rounds, 2, 1000, "Number of rounds; the first is a warm-up");
+  add_number(app, "--turn", flags.options.tick_size, 2, 65536, "Number of messages per worker tick");
+  add_number(app, "--vote-batches", flags.vote_batches, 1, 65536,
              "Number of votes that another validator signs together; one run per value");
-  add_number(app, "--idle-accounts", flags->options.idle_accounts, 1000, 100'000'000,
+  add_number(app, "--idle-accounts", flags.options.idle_accounts, 1000, 100'000'000,
              "Number of idle accounts created to measure memory per account");
-  app.add_flag("--signer", flags->options.signer,
-               "Keep the worker's key in a signer process, and include its CPU time");
-  add_json_flag(app, flags->json);
+  app.add_flag("--signer", flags.options.signer, "Keep the worker's key in a signer process, and include its CPU time");
+  add_json_flag(app, flags.json);
 }
 
 }  // namespace zef::drills

@@ -158,19 +158,17 @@ Result<ExitCode> demo(const DemoFlags& flags) {
 }  // namespace
 
 void add_demo_command(Program& program) {
-  const auto flags = std::make_shared<DemoFlags>();
-  CLI::App& app =
-      add_command(program, program.app, "demo",
-                  "Run and check a demo on a temporary network: payments, a swap, a double spend, crashes and scaling",
-                  [flags] { return demo(*flags); });
-  app.add_option("--dir", flags->dir,
+  auto [app, flags] = add_command(
+      program, program.app, "demo",
+      "Run and check a demo on a temporary network: payments, a swap, a double spend, crashes and scaling", demo);
+  app.add_option("--dir", flags.dir,
                  "New or empty directory for the network, kept afterwards. Default: a temporary directory");
-  add_number(app, "--payments", flags->payments, 3, 10'000'000, "Number of payments in the step that kills a worker");
+  add_number(app, "--payments", flags.payments, 3, 10'000'000, "Number of payments in the step that kills a worker");
   // One of them goes down while the others go on.
-  add_number(app, "--validators", flags->validators, 4, 32, "Number of validators");
-  add_number(app, "--workers", flags->workers, 1, 64, "Number of workers per validator");
-  app.add_flag("--keep", flags->keep, "Keep the network running until Ctrl-C, and keep its directory afterwards");
-  add_json_flag(app, flags->json);
+  add_number(app, "--validators", flags.validators, 4, 32, "Number of validators");
+  add_number(app, "--workers", flags.workers, 1, 64, "Number of workers per validator");
+  app.add_flag("--keep", flags.keep, "Keep the network running until Ctrl-C, and keep its directory afterwards");
+  add_json_flag(app, flags.json);
 }
 
 }  // namespace zef::drills

@@ -7,7 +7,6 @@
 
 #include "controller/process_driver.h"
 #include "drills/drill_stage.h"
-#include "drills/hosted.h"
 #include "net/rpc.h"
 
 namespace zef::drills {
