@@ -92,7 +92,8 @@ Task<Result<CostReport>> measure_cost(DrillStage& stage, const CostFlags& flags)
   for (const double rate : flags.rates) {
     ZEF_CO_TRY_ASSIGN(report.costs.emplace_back(), co_await measure_at(stage, flags, rate));
   }
-  report.found = co_await stage.finish();
+  co_await stage.finish();
+  report.found = stage.report.found;
   ZEF_CO_TRY_ASSIGN(const auto& known, co_await costs::read_registry(stage.store()));
   for (const costs::UsagePeriod& period : known.history) report.all += period.used;
   ZEF_CO_TRY_ASSIGN(report.book_bytes, co_await ledger::measure_books(stage.store()));

@@ -39,40 +39,36 @@ std::size_t largest_worker(DrillStage& stage) {
 
 // ---- crash
 
-Task<DrillResult> crash(DrillStage& stage) {
-  DrillResult result;
+Task<> crash(DrillStage& stage) {
   double longest = 0;
   for (std::uint64_t i = 0; i < stage.flags.times; ++i) {
     const std::size_t worker = largest_worker(stage);
     const auto victim = stage.member(fmt::format("w{}", worker));
     if (!victim) {
-      result.wrong.emplace_back("no worker is running");
+      stage.report.add_failure("no worker is running");
       break;
     }
-    stage.note(fmt::format("killing w{} (SIGKILL)", worker));
+    stage.report.note(fmt::format("killing w{} (SIGKILL)", worker));
     const MonotonicTime began = stage.loop.now();
     stage.network->kill_worker(0, worker, SIGKILL);
     const WorkerId id = victim->head.worker;
     const bool recovered =
         co_await stage.wait_until([&] { return stage.shards_of(id) == 0 && stage.orphans() == 0; }, 60s);
     longest = std::max(longest, seconds_since(stage.loop, began));
-    must(result, recovered, fmt::format("the shards of w{} did not fail over within a minute", worker));
+    stage.report.must(recovered, fmt::format("the shards of w{} did not fail over within a minute", worker));
     // Until it is back, so that all are there when the next one dies.
-    must(result,
-         co_await stage.wait_until([&] { return stage.is_back(victim->head); },
-                                   std::chrono::milliseconds(stage.flags.restart_after_ms) + 60s),
-         fmt::format("w{} did not restart", worker));
+    stage.report.must(co_await stage.wait_until([&] { return stage.is_back(victim->head); },
+                                                std::chrono::milliseconds(stage.flags.restart_after_ms) + 60s),
+                      fmt::format("w{} did not restart", worker));
     co_await sleep_for(stage.loop, std::chrono::milliseconds(200 + stage.rng.below(1500)));
   }
-  result.results = {{"killed", stage.flags.times}, {"longest_recovery_s", longest}};
-  co_return result;
+  stage.report.results = {{"killed", stage.flags.times}, {"longest_recovery_s", longest}};
 }
 
 // ---- move
 
 // Every shard goes to the next worker once.
-Task<DrillResult> move(DrillStage& stage) {
-  DrillResult result;
+Task<> move(DrillStage& stage) {
   std::vector<WorkerId> workers;
   for (std::size_t i = 0; i < stage.flags.workers; ++i)
     if (const auto member = stage.member(fmt::format("w{}", i))) workers.push_back(member->head.worker);
@@ -88,70 +84,67 @@ Task<DrillResult> move(DrillStage& stage) {
       const auto given = co_await stage.fleet().give(
           workers[i], to,
           {shards.begin() + static_cast<std::ptrdiff_t>(at), shards.begin() + static_cast<std::ptrdiff_t>(end)});
-      if (!given) result.wrong.push_back(given.error().message);
+      if (!given) stage.report.add_failure(given.error().message);
     }
-    stage.note(fmt::format("moved the shards of w{}", i));
+    stage.report.note(fmt::format("moved the shards of w{}", i));
   }
   // The controller moves shards as well; what counts is that each has another owner than before, or had.
-  if (const auto read = co_await stage.fleet().owners(); !read) result.wrong.push_back(read.error().message);
+  if (const auto read = co_await stage.fleet().owners(); !read) stage.report.add_failure(read.error().message);
   for (std::size_t i = 0; i < entries.size(); ++i) moved += stage.fleet().map().entries[i].epoch > entries[i].epoch;
-  must(result, moved == protocol::shard_count, fmt::format("{} of {} shards moved", moved, protocol::shard_count));
-  result.results = {{"shards_moved", moved}};
-  co_return result;
+  stage.report.must(moved == protocol::shard_count, fmt::format("{} of {} shards moved", moved, protocol::shard_count));
+  stage.report.results = {{"shards_moved", moved}};
 }
 
 // ---- scale
 
-Task<DrillResult> scale(DrillStage& stage) {
-  DrillResult result;
+Task<> scale(DrillStage& stage) {
   const std::filesystem::path file = stage.network->directory().worker_count_path(0);
   const auto wanted = [&] { return static_cast<std::size_t>(controller::read_worker_count(file).value_or(0)); };
-  stage.note(fmt::format("load increased {:.0f}-fold", load_factor));
+  stage.report.note(fmt::format("load increased {:.0f}-fold", load_factor));
   stage.load->set_rate(stage.flags.rate * load_factor);
   const MonotonicTime up = stage.loop.now();
   const bool autoscaler_wants = co_await stage.wait_until([&] { return wanted() > 1; }, 60s);
-  must(result, autoscaler_wants, "the autoscaler requested no additional worker within a minute");
-  stage.note(fmt::format("the autoscaler requests {} workers", wanted()));
+  stage.report.must(autoscaler_wants, "the autoscaler requested no additional worker within a minute");
+  stage.report.note(fmt::format("the autoscaler requests {} workers", wanted()));
   const MonotonicTime wanted_at = stage.loop.now();
-  must(result, co_await stage.wait_until([&] { return stage.serving() > 1; }, 60s),
-       "no new worker was serving within a minute");
+  stage.report.must(co_await stage.wait_until([&] { return stage.serving() > 1; }, 60s),
+                    "no new worker was serving within a minute");
   const double first_serves = seconds_since(stage.loop, wanted_at);
-  must(result, co_await stage.wait_until([&] { return stage.serving() == stage.flags.workers; }, 120s),
-       fmt::format("fewer than {} workers were serving after two minutes", stage.flags.workers));
+  stage.report.must(co_await stage.wait_until([&] { return stage.serving() == stage.flags.workers; }, 120s),
+                    fmt::format("fewer than {} workers were serving after two minutes", stage.flags.workers));
   const double grown = seconds_since(stage.loop, up);
-  stage.note(fmt::format("{} workers are serving", stage.serving()));
+  stage.report.note(fmt::format("{} workers are serving", stage.serving()));
   co_await sleep_for(stage.loop, calm_after);
-  stage.note("load back to normal");
+  stage.report.note("load back to normal");
   stage.load->set_rate(stage.flags.rate);
   const MonotonicTime down = stage.loop.now();
-  must(result, co_await stage.wait_until([&] { return stage.worker_processes() == 1 && stage.serving() == 1; }, 180s),
-       "the validator did not scale down to one worker within three minutes");
-  result.results = {{"first_new_worker_serves_s", first_serves},
-                    {"grown_after_s", grown},
-                    {"shrunk_after_s", seconds_since(stage.loop, down)},
-                    {"grown_to", stage.flags.workers}};
-  co_return result;
+  stage.report.must(
+      co_await stage.wait_until([&] { return stage.worker_processes() == 1 && stage.serving() == 1; }, 180s),
+      "the validator did not scale down to one worker within three minutes");
+  stage.report.results = {{"first_new_worker_serves_s", first_serves},
+                          {"grown_after_s", grown},
+                          {"shrunk_after_s", seconds_since(stage.loop, down)},
+                          {"grown_to", stage.flags.workers}};
 }
 
 // ---- store-outage
 
-Task<DrillResult> store_outage(DrillStage& stage) {
-  DrillResult result;
-  stage.note("pausing the store (SIGSTOP)");
+Task<> store_outage(DrillStage& stage) {
+  stage.report.note("pausing the store (SIGSTOP)");
   for (const int pid : stage.flags.store_pids)
-    must(result, ::kill(pid, SIGSTOP) == 0, fmt::format("cannot pause process {}", pid));
+    stage.report.must(::kill(pid, SIGSTOP) == 0, fmt::format("cannot pause process {}", pid));
   const std::uint64_t before = stage.load->acknowledged();
   co_await sleep_for(stage.loop, std::chrono::seconds(stage.flags.outage_s));
   const std::uint64_t meanwhile = stage.load->acknowledged() - before;
   for (const int pid : stage.flags.store_pids) (void)::kill(pid, SIGCONT);
-  stage.note(
+  stage.report.note(
       fmt::format("the store is back; {} operations were acknowledged during the outage, and {} clients are waiting",
                   meanwhile, stage.load->waiting()));
   const std::uint64_t then = stage.load->acknowledged();
-  must(result, co_await stage.wait_until([&] { return stage.load->acknowledged() > then + stage.flags.accounts; }, 60s),
-       "payments did not resume within a minute");
-  result.results = {{"outage_s", stage.flags.outage_s}, {"acknowledged_meanwhile", meanwhile}};
-  co_return result;
+  stage.report.must(
+      co_await stage.wait_until([&] { return stage.load->acknowledged() > then + stage.flags.accounts; }, 60s),
+      "payments did not resume within a minute");
+  stage.report.results = {{"outage_s", stage.flags.outage_s}, {"acknowledged_meanwhile", meanwhile}};
 }
 
 // ---- zombie
@@ -171,15 +164,11 @@ Task<> send_bait(net::RpcClient& zombie, Bait& bait) {
   bait.zombie_voted = decoded && std::holds_alternative<protocol::Voted>(*decoded);
 }
 
-Task<DrillResult> zombie(DrillStage& stage) {
-  DrillResult result;
+Task<> zombie(DrillStage& stage) {
   const std::size_t worker = largest_worker(stage);
   const auto victim = stage.member(fmt::format("w{}", worker));
   const auto address = victim ? net::parse_address(victim->head.client_address) : fail(ErrorKind::not_found, "");
-  if (!address) {
-    result.wrong.emplace_back("no worker is running");
-    co_return result;
-  }
+  if (!address) co_return stage.report.add_failure("no worker is running");
   const WorkerId id = victim->head.worker;
   std::vector<Bait> baits;
   const std::size_t load_accounts = stage.flags.accounts / 2;
@@ -189,13 +178,13 @@ Task<DrillResult> zombie(DrillStage& stage) {
       baits.push_back(
           {.for_zombie = stage.load->make_order(account, 1), .for_successor = stage.load->make_order(account, 2)});
   }
-  stage.note(fmt::format("pausing w{} (SIGSTOP)", worker));
+  stage.report.note(fmt::format("pausing w{} (SIGSTOP)", worker));
   stage.network->kill_worker(0, worker, SIGSTOP);
   net::RpcClient direct(stage.loop, *stage.tcp, *address);
   TaskScope scope;
   for (Bait& bait : baits) scope.spawn(send_bait(direct, bait));
   const bool taken = co_await stage.wait_until([&] { return stage.shards_of(id) == 0; }, 60s);
-  must(result, taken, "the shards of the paused worker did not fail over within a minute");
+  stage.report.must(taken, "the shards of the paused worker did not fail over within a minute");
   std::size_t votes = 0;
   for (const Bait& bait : baits) {
     auto vote = co_await stage.load->vote_for(bait.for_successor);
@@ -206,8 +195,8 @@ Task<DrillResult> zombie(DrillStage& stage) {
                                 .certificate = stage.load->certified(std::move(*vote))};
     direct.call(codec::encode(protocol::Query(protocol::SubmitProof{proof})), 60s, [](const Result<Bytes>&) {});
   }
-  must(result, votes == baits.size(),
-       fmt::format("the shards' new owners voted for {} of {} orders", votes, baits.size()));
+  stage.report.must(votes == baits.size(),
+                    fmt::format("the shards' new owners voted for {} of {} orders", votes, baits.size()));
   const auto pid_of = [&] {
     const auto views = stage.network->validators();
     for (const ProcessView& view : views.front().workers)
@@ -215,37 +204,35 @@ Task<DrillResult> zombie(DrillStage& stage) {
     return -1;
   };
   const pid_t pid = pid_of();
-  stage.note(fmt::format("resuming w{} (SIGCONT) with {} orders queued", worker, baits.size()));
+  stage.report.note(fmt::format("resuming w{} (SIGCONT) with {} orders queued", worker, baits.size()));
   stage.network->kill_worker(0, worker, SIGCONT);
   const MonotonicTime began = stage.loop.now();
-  must(result, co_await stage.wait_until([&] { return pid_of() != pid; }, 30s), "the zombie did not exit within 30 s");
+  stage.report.must(co_await stage.wait_until([&] { return pid_of() != pid; }, 30s),
+                    "the zombie did not exit within 30 s");
   const double ended = seconds_since(stage.loop, began);
   const auto answers = std::ranges::count(baits, true, &Bait::zombie_answered);
   const auto second_votes = std::ranges::count(baits, true, &Bait::zombie_voted);
-  must(result, second_votes == 0, fmt::format("the zombie voted {} times after the takeover", second_votes));
+  stage.report.must(second_votes == 0, fmt::format("the zombie voted {} times after the takeover", second_votes));
   const auto lost = co_await stage.store().get("lost-votes");
-  must(result, lost && !*lost, "the zombie recorded its successors' votes as lost");
-  result.results = {{"orders_sent_to_the_zombie", baits.size()},
-                    {"votes_of_the_zombie", second_votes},
-                    {"answers_of_the_zombie", answers},
-                    {"zombie_ended_after_s", ended}};
-  co_return result;
+  stage.report.must(lost && !*lost, "the zombie recorded its successors' votes as lost");
+  stage.report.results = {{"orders_sent_to_the_zombie", baits.size()},
+                          {"votes_of_the_zombie", second_votes},
+                          {"answers_of_the_zombie", answers},
+                          {"zombie_ended_after_s", ended}};
 }
 
 // ---- what all have
 
-using Scenario = Task<DrillResult> (*)(DrillStage&);
+using Scenario = Task<> (*)(DrillStage&);
 
-Task<Result<DrillReport>> play(DrillStage& stage, Scenario scenario) {
+Task<Result<void>> play(DrillStage& stage, Scenario scenario) {
   ZEF_CO_TRY(co_await stage.start());
   stage.load->start();
   co_await sleep_for(stage.loop, warm_up);
-  DrillReport report;
-  report.result = co_await scenario(stage);
+  co_await scenario(stage);
   co_await sleep_for(stage.loop, calm_after);
-  report.found = co_await stage.finish();
-  report.timeline = stage.timeline();
-  co_return report;
+  co_await stage.finish();
+  co_return Result<void>{};
 }
 
 Result<ExitCode> drill(const std::string& name, const DrillFlags& flags, Scenario scenario) {
@@ -268,10 +255,10 @@ Result<ExitCode> drill(const std::string& name, const DrillFlags& flags, Scenari
   if (scenario == &zombie) stage.load->leave_out_from(flags.accounts / 2);
   if (scenario == &flood) stage.load->leave_out_from(flags.accounts - 1);
   stage.load->set_rate(flags.rate);
-  const auto report = stage.run(play(stage, scenario));
+  const auto played = stage.run(play(stage, scenario));
   for (const int pid : flags.store_pids) (void)::kill(pid, SIGCONT);  // whatever came between
-  if (!report) return std::unexpected(report.error());
-  return print_report(name, *report, flags.json);
+  if (!played) return std::unexpected(played.error());
+  return stage.report.print(name);
 }
 
 std::pair<DrillFlags&, CLI::App&> add_drill(Program& program, CLI::App& group, const std::string& name,

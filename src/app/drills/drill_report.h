@@ -25,39 +25,30 @@ struct DrillFindings {
   }
 };
 
-// What a drill found besides what all have: for the report, and whether it is as it must be.
-struct DrillResult {
-  codec::Json results = codec::Json::object();
-  std::vector<std::string> wrong;
-};
-void must(DrillResult& result, bool holds, std::string what);
-
-struct DrillEvent {
-  double at = 0;  // seconds since the load began
-  std::string what;
-};
-
-// What is noted before it begins is not told.
-class Timeline {
+class DrillReport {
  public:
-  Timeline(const Executor& executor, bool silent) : executor_(executor), silent_(silent) {}
-  void begin() { began_ = executor_.now(); }
-  void note(std::string what);  // on stderr too, unless it is silent
-  [[nodiscard]] const std::vector<DrillEvent>& events() const { return events_; }
+  DrillReport(const Clock& clock, bool as_json) : clock_(clock), as_json_(as_json) {}
+
+  // Starts the timeline. Earlier notes are dropped.
+  void begin() { began_ = clock_.now(); }
+  // Adds an event to the timeline, and prints it on stderr unless the output is JSON.
+  void note(const std::string& event);
+  void add_failure(std::string failure) { failures_.push_back(std::move(failure)); }
+  void must(bool holds, std::string failure) {
+    if (!holds) add_failure(std::move(failure));
+  }
+  // Returns `failed` unless every check passed.
+  [[nodiscard]] terminal::ExitCode print(const std::string& drill) const;
+
+  DrillFindings found;
+  codec::Json results = codec::Json::object();  // specific to the drill
 
  private:
-  const Executor& executor_;
-  bool silent_;
-  MonotonicTime began_{};
-  std::vector<DrillEvent> events_;
+  const Clock& clock_;
+  bool as_json_;
+  std::optional<MonotonicTime> began_;
+  codec::Json timeline_ = codec::Json::array();
+  std::vector<std::string> failures_;
 };
-
-struct DrillReport {
-  DrillFindings found;
-  DrillResult result;
-  std::vector<DrillEvent> timeline;
-};
-// Prints the report; failed unless every check passed.
-[[nodiscard]] terminal::ExitCode print_report(const std::string& drill, const DrillReport& report, bool as_json);
 
 }  // namespace zef::drills

@@ -38,7 +38,7 @@ Result<void> DrillStage::prepare(std::uint64_t workers_min, std::vector<std::str
   options.checkpoint_every_ms = flags.checkpoint_every_ms;
   if (!options.flush_delay_ms && !flags.store.empty() && !flags.store.starts_with("file:")) options.flush_delay_ms = 25;
   ZEF_TRY(open("drill", options, flags.dir));
-  network->on_news([this](const std::string& line) { note(line); });
+  network->on_news([this](const std::string& line) { report.note(line); });
   ZEF_TRY_ASSIGN(auto& cosigners, cosigner_keys());
   load =
       std::make_unique<DrillLoad>(DrillLoad::Parts{loop, rng, *clients, network->network(), network->genesis(),
@@ -61,19 +61,18 @@ Task<Result<void>> DrillStage::start() {
       costs::ProcessRecord::Options{
           .role = "observer", .name = "drill", .usage = [this] { return costs::asked_of_store(store_->metrics()); }});
   record_->start();
-  timeline_.begin();
+  report.begin();
   scope_.spawn(observe());
   co_return Result<void>{};
 }
 
-Task<DrillFindings> DrillStage::finish() {
+Task<> DrillStage::finish() {
   co_await load->stop();
-  DrillFindings found = co_await load->check();
+  report.found = co_await load->check();
   scope_.clear();
   fleet_.reset();
   co_await network->stop();
   co_await record_->end();
-  co_return found;
 }
 
 // ---- what happens
@@ -94,12 +93,12 @@ void DrillStage::compare_with_before() {
   for (const auto& [name, count] : now) {
     const auto before = shards_before_.find(name);
     if (before == shards_before_.end())
-      note(fmt::format("{} joined with {} shards", name, count));
+      report.note(fmt::format("{} joined with {} shards", name, count));
     else if ((before->second == 0) != (count == 0))
-      note(fmt::format("{} now has {} shards", name, count));
+      report.note(fmt::format("{} now has {} shards", name, count));
   }
   for (const auto& [name, count] : shards_before_)
-    if (!now.contains(name)) note(fmt::format("{} left", name));
+    if (!now.contains(name)) report.note(fmt::format("{} left", name));
   shards_before_ = std::move(now);
 }
 

@@ -6,10 +6,11 @@
 
 #include <set>
 
+#include "controller/fleet.h"
 #include "costs/process_registry.h"
 #include "drills/drill_load.h"
 #include "drills/testbed.h"
-#include "localnet/fleet_access.h"
+#include "store/server_store.h"
 
 namespace zef::drills {
 
@@ -33,20 +34,17 @@ struct DrillFlags {
 
 class DrillStage : public Testbed {
  public:
-  explicit DrillStage(const DrillFlags& given) : flags(given), timeline_(loop, given.json) {}
+  explicit DrillStage(const DrillFlags& given) : flags(given), report(loop, given.json) {}
   // Makes or opens the network; starts nothing. The validator has `workers_min` to `flags.workers` workers.
   [[nodiscard]] Result<void> prepare(std::uint64_t workers_min, std::vector<std::string> worker_flags,
                                      std::vector<std::string> controller_flags);
 
   // Starts the validator and the observer.
   [[nodiscard]] Task<Result<void>> start();
-  // Ends the load, compares, and stops everything.
-  [[nodiscard]] Task<DrillFindings> finish();
+  // Stops the load, puts its findings into the report, and stops the validator.
+  [[nodiscard]] Task<> finish();
   // The validator's store, also after the end.
   [[nodiscard]] store::ObjectStore& store() { return store_->store(); }
-
-  void note(std::string what) { timeline_.note(std::move(what)); }
-  [[nodiscard]] const std::vector<DrillEvent>& timeline() const { return timeline_.events(); }
 
   // As the observer saw them last.
   [[nodiscard]] std::size_t shards_of(const ledger::WorkerId& worker) const;
@@ -58,6 +56,7 @@ class DrillStage : public Testbed {
   [[nodiscard]] std::size_t worker_processes() const;
 
   const DrillFlags& flags;
+  DrillReport report;
   std::unique_ptr<DrillLoad> load;
 
  private:
@@ -67,13 +66,12 @@ class DrillStage : public Testbed {
   std::unique_ptr<net::Transport> internal_;
   std::unique_ptr<store::ServerStore> store_;
   std::unique_ptr<controller::Fleet> fleet_;
-  std::unique_ptr<costs::ProcessRecord> record_;  // the store bills what this process asks, too
-  Timeline timeline_;
+  std::unique_ptr<costs::ProcessRecord> record_;      // the store bills what this process asks, too
   std::map<std::string, std::size_t> shards_before_;  // by worker name and id
   TaskScope scope_;                                   // last: its tasks use everything above
 };
 
 // Untrusted clients attack the validator's ports in turn, while ordinary clients measure their latency (flood.cpp).
-[[nodiscard]] Task<DrillResult> flood(DrillStage& stage);
+[[nodiscard]] Task<> flood(DrillStage& stage);
 
 }  // namespace zef::drills

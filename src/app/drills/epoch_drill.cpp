@@ -32,10 +32,10 @@ struct EpochDrillFlags {
 };
 
 struct EpochStage : Testbed {
-  explicit EpochStage(const EpochDrillFlags& f) : flags(f), timeline(loop, f.json) {}
+  explicit EpochStage(const EpochDrillFlags& f) : flags(f), report(loop, f.json) {}
 
   const EpochDrillFlags& flags;
-  Timeline timeline;
+  DrillReport report;
   std::unique_ptr<WalletLoad> load;
 
   // A quarter of the accounts is paid, but never pays.
@@ -56,10 +56,10 @@ Task<Result<std::vector<double>>> change_epochs(EpochStage& stage, EpochSteps& s
   for (const Change& change : changes) {
     co_await sleep_for(stage.loop, load_alone);
     const MonotonicTime began = stage.loop.now();
-    stage.timeline.note(change.what);
+    stage.report.note(change.what);
     ZEF_CO_TRY(co_await steps.change(change.indexes, change.flags));
     seconds.push_back(seconds_since(stage.loop, began));
-    stage.timeline.note(fmt::format("all accounts are in epoch {}", seconds.size()));
+    stage.report.note(fmt::format("all accounts are in epoch {}", seconds.size()));
     // The wallets have to hear of the epoch before one can pay in it.
     co_await stage.wait_until([&] { return stage.load->payments().contains(protocol::Epoch(seconds.size())); },
                               payment_time_max);
@@ -82,7 +82,7 @@ Task<Result<Forger::Outcome>> deceive_newcomer(EpochStage& stage, const Forger& 
 }
 
 // The keys of validators that have left count as published.
-Task<Result<void>> forge(EpochStage& stage, const EpochSteps& steps, DrillResult& result) {
+Task<Result<void>> forge(EpochStage& stage, const EpochSteps& steps) {
   std::vector<std::size_t> retired = steps.retired();
   std::ranges::sort(retired);
   Forger::Keys keys;
@@ -91,7 +91,7 @@ Task<Result<void>> forge(EpochStage& stage, const EpochSteps& steps, DrillResult
     keys.emplace_back(protocol::ValidatorIndex(static_cast<std::uint16_t>(validator)), std::move(key));
   }
   const Forger forger(stage.network->network(), std::move(keys));
-  must(result, forger.has_quorum(), "the forger lacks a quorum of the first committee, so nothing was tested");
+  stage.report.must(forger.has_quorum(), "the forger lacks a quorum of the first committee, so nothing was tested");
   std::vector<protocol::Uid> accounts;
   for (std::size_t i = 0; i < std::min(forged_of_each, stage.paying()); ++i)
     accounts.push_back(protocol::Uid::genesis(i));
@@ -102,43 +102,40 @@ Task<Result<void>> forge(EpochStage& stage, const EpochSteps& steps, DrillResult
   ZEF_CO_TRY_ASSIGN(const auto& at_newcomer, co_await deceive_newcomer(stage, forger, std::move(accounts)));
   outcome.sent += at_newcomer.sent;
   outcome.accepted += at_newcomer.accepted;
-  stage.timeline.note(fmt::format("{} forged certificates were sent", outcome.sent));
-  must(result, outcome.accepted == 0, fmt::format("{} forged certificates were not refused", outcome.accepted));
+  stage.report.note(fmt::format("{} forged certificates were sent", outcome.sent));
+  stage.report.must(outcome.accepted == 0, fmt::format("{} forged certificates were not refused", outcome.accepted));
   for (const protocol::Uid& account : outcome.changed)
-    result.wrong.push_back(fmt::format("account {} changed when certificates were forged", account.text()));
-  result.results["forged"] = outcome.sent;
-  result.results["forged_accepted"] = outcome.accepted;
+    stage.report.add_failure(fmt::format("account {} changed when certificates were forged", account.text()));
+  stage.report.results["forged"] = outcome.sent;
+  stage.report.results["forged_accepted"] = outcome.accepted;
   co_return Result<void>{};
 }
 
-Task<Result<DrillReport>> play_epochs(EpochStage& stage) {
+Task<Result<void>> play_epochs(EpochStage& stage) {
   ZEF_CO_TRY(co_await stage.network->start());
   EpochSteps steps(stage.loop, *stage.network);
-  stage.timeline.begin();
+  stage.report.begin();
   stage.load->start(stage.flags.rate);
   ZEF_CO_TRY_ASSIGN(const auto& seconds, co_await change_epochs(stage, steps));
   co_await stage.load->stop();
-  DrillReport report;
-  DrillResult& result = report.result;
-  co_await stage.load->settle(result);
+  co_await stage.load->settle(stage.report);
   // What is compared is what is there afterwards.
-  ZEF_CO_TRY(co_await forge(stage, steps, result));
-  report.found = co_await stage.load->check(result);
-  stage.timeline.note("compared all validators");
+  ZEF_CO_TRY(co_await forge(stage, steps));
+  stage.report.found = co_await stage.load->check(stage.report);
+  stage.report.note("compared all validators");
   codec::Json payments = codec::Json::object();
   for (std::uint64_t epoch = 0; epoch <= seconds.size(); ++epoch) {
     const auto found = stage.load->payments().find(protocol::Epoch(epoch));
     const std::uint64_t count = found == stage.load->payments().end() ? 0 : found->second;
-    must(result, count > 0, fmt::format("no payment was made in epoch {}", epoch));
+    stage.report.must(count > 0, fmt::format("no payment was made in epoch {}", epoch));
     payments[std::to_string(epoch)] = count;
   }
-  must(result, report.found.longest_gap < std::chrono::milliseconds(stage.flags.bearable_ms),
-       "a payment took longer than --bearable-ms");
-  result.results["payments_by_epoch"] = std::move(payments);
-  result.results["changed_after_s"] = seconds;
-  report.timeline = stage.timeline.events();
+  stage.report.must(stage.report.found.longest_gap < std::chrono::milliseconds(stage.flags.bearable_ms),
+                    "a payment took longer than --bearable-ms");
+  stage.report.results["payments_by_epoch"] = std::move(payments);
+  stage.report.results["changed_after_s"] = seconds;
   co_await stage.network->stop();
-  co_return report;
+  co_return Result<void>{};
 }
 
 Result<ExitCode> drill_epoch(const EpochDrillFlags& flags) {
@@ -149,12 +146,12 @@ Result<ExitCode> drill_epoch(const EpochDrillFlags& flags) {
                                .store = flags.store,
                                .fee_period_ms = 1000,
                                .wallet = false}));
-  stage.network->on_news([&stage](const std::string& line) { stage.timeline.note(line); });
+  stage.network->on_news([&stage](const std::string& line) { stage.report.note(line); });
   stage.load =
       std::make_unique<WalletLoad>(WalletLoad::Parts{stage.loop, stage.rng, *stage.tcp, stage.network->genesis(),
                                                      stage.network->addresses(), stage.account_keys(), stage.paying()});
-  ZEF_TRY_ASSIGN(const auto& report, stage.run(play_epochs(stage)));
-  return print_report("epoch", report, flags.json);
+  ZEF_TRY(stage.run(play_epochs(stage)));
+  return stage.report.print("epoch");
 }
 
 }  // namespace

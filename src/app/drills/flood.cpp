@@ -50,36 +50,37 @@ Task<HttpSamples> sample_http(DrillStage& stage, const ValidatorView& validator,
 }
 
 // Each attack hits the gateway and the balancer's metrics port at once.
-Task<codec::Json> flood_http(DrillStage& stage, DrillResult& result) {
+Task<codec::Json> flood_http(DrillStage& stage) {
   const ValidatorView before = stage.network->validators().front();
   const ProcessView& gateway = before.gateway.value();
   codec::Json latencies = codec::Json::object();
   std::uint64_t memory = 0;
   for (const HttpAttack& attack : http_attacks()) {
-    stage.note(fmt::format("HTTP flood: {}", attack.name));
+    stage.report.note(fmt::format("HTTP flood: {}", attack.name));
     const RawFlood on_gateway(net::parse_address(gateway.address).value(), attack.plan);
     const RawFlood on_metrics(net::parse_address(before.balancer.metrics).value(), attack.plan);
     const HttpSamples samples = co_await sample_http(stage, before, 3s);
     const Duration p99 = samples.latencies.quantile(0.99);
     latencies[attack.name] = in_ms(p99);
-    must(result, p99 < std::chrono::milliseconds(stage.flags.bearable_ms),
-         attack.name + ": the p99 latency of HTTP requests exceeds --bearable-ms");
-    must(result, samples.failed == 0, fmt::format("{}: {} ordinary HTTP requests failed", attack.name, samples.failed));
+    stage.report.must(p99 < std::chrono::milliseconds(stage.flags.bearable_ms),
+                      attack.name + ": the p99 latency of HTTP requests exceeds --bearable-ms");
+    stage.report.must(samples.failed == 0,
+                      fmt::format("{}: {} ordinary HTTP requests failed", attack.name, samples.failed));
     memory = std::max(memory, samples.memory_max);
   }
   const ValidatorView after = stage.network->validators().front();
   const std::uint64_t restarts = after.gateway.value().restarts + after.balancer.restarts;
-  must(result, restarts == 0, "the gateway or the balancer restarted");
-  must(result, memory < 512U << 20, "the gateway used more than 512 MiB");
+  stage.report.must(restarts == 0, "the gateway or the balancer restarted");
+  stage.report.must(memory < 512U << 20, "the gateway used more than 512 MiB");
   co_return codec::Json{{"http_p99_ms", latencies}, {"gateway_mib_max", memory >> 20}, {"servers_restarted", restarts}};
 }
 
 // Floods with one kind of query at a time.
-Task<codec::Json> flood_large_responses(DrillStage& stage, DrillResult& result) {
+Task<codec::Json> flood_large_responses(DrillStage& stage) {
   codec::Json kinds = codec::Json::object();
   const auto queries = co_await prepare_large_responses(stage);
   if (!queries) {
-    must(result, false, "cannot store the large values: " + queries.error().message);
+    stage.report.add_failure("cannot store the large values: " + queries.error().message);
     co_return kinds;
   }
   const ValidatorView validator = stage.network->validators().front();
@@ -99,13 +100,13 @@ Task<codec::Json> flood_large_responses(DrillStage& stage, DrillResult& result) 
     const Duration p99 = payments.count() > 0 ? payments.quantile(0.99) : Duration::max();
     const Duration http_p99 = http.latencies.quantile(0.99);
     const std::uint64_t mib = std::max(http.memory_max, http.server_memory_max) >> 20;
-    must(result, std::max(p99, http_p99) < std::chrono::milliseconds(stage.flags.bearable_ms),
-         name + ": the p99 latency of payments or HTTP requests exceeds --bearable-ms");
-    must(result, http.failed == 0, fmt::format("{}: {} ordinary HTTP requests failed", name, http.failed));
-    must(result, mib < 512, name + ": a process used more than 512 MiB");
+    stage.report.must(std::max(p99, http_p99) < std::chrono::milliseconds(stage.flags.bearable_ms),
+                      name + ": the p99 latency of payments or HTTP requests exceeds --bearable-ms");
+    stage.report.must(http.failed == 0, fmt::format("{}: {} ordinary HTTP requests failed", name, http.failed));
+    stage.report.must(mib < 512, name + ": a process used more than 512 MiB");
     kinds[name] = {
         {"response_bytes", bytes}, {"p99_ms", in_ms(p99)}, {"http_p99_ms", in_ms(http_p99)}, {"mib_max", mib}};
-    stage.note(
+    stage.report.note(
         fmt::format("flood of {}: responses of {} bytes, p99 {:.0f} ms for payments and {:.0f} ms for HTTP, {} MiB",
                     name, bytes, in_ms(p99), in_ms(http_p99), mib));
   }
@@ -114,18 +115,17 @@ Task<codec::Json> flood_large_responses(DrillStage& stage, DrillResult& result) 
 
 }  // namespace
 
-Task<DrillResult> flood(DrillStage& stage) {
+Task<> flood(DrillStage& stage) {
   const Duration bearable = std::chrono::milliseconds(stage.flags.bearable_ms);
   constexpr Duration time_of_each = 8s;
   constexpr Duration recovered_after = 2s;
-  DrillResult result;
   codec::Json latencies = codec::Json::object();
   const auto p99_of = [&](const std::string& what) {
     const Latencies latencies_now = stage.load->take_latencies();
-    must(result, latencies_now.count() > 0, what + ": no payment was confirmed");
+    stage.report.must(latencies_now.count() > 0, what + ": no payment was confirmed");
     const Duration p99 = latencies_now.count() > 0 ? latencies_now.quantile(0.99) : Duration::max();
     latencies[what] = in_ms(p99);
-    must(result, p99 < bearable, what + ": the p99 latency of payments exceeds --bearable-ms");
+    stage.report.must(p99 < bearable, what + ": the p99 latency of payments exceeds --bearable-ms");
   };
   p99_of("nothing");
 
@@ -140,7 +140,7 @@ Task<DrillResult> flood(DrillStage& stage) {
        [&](Strangers& them) { them.keep_asking(protocol::QueryAccount{account, {}}, 50, 400); }}};
   std::uint64_t memory = 0;
   for (const auto& [what, begin] : floods) {
-    stage.note(fmt::format("flood: {}", what));
+    stage.report.note(fmt::format("flood: {}", what));
     Strangers strangers(stage.loop, *stage.tcp, stage.network->addresses().front());
     begin(strangers);
     for (const MonotonicTime until = stage.loop.now() + time_of_each; stage.loop.now() < until;) {
@@ -150,27 +150,26 @@ Task<DrillResult> flood(DrillStage& stage) {
     p99_of(what);
     const Strangers::Answers& answers = strangers.answers();
     if (answers.served + answers.overloaded + answers.failed > 0)
-      stage.note(fmt::format("flood queries: {} served, {} refused as overloaded, {} failed", answers.served,
-                             answers.overloaded, answers.failed));
+      stage.report.note(fmt::format("flood queries: {} served, {} refused as overloaded, {} failed", answers.served,
+                                    answers.overloaded, answers.failed));
     strangers.stop();
     co_await sleep_for(stage.loop, recovered_after);
     (void)stage.load->take_latencies();
   }
-  const codec::Json large = co_await flood_large_responses(stage, result);
-  codec::Json over_http = co_await flood_http(stage, result);
+  const codec::Json large = co_await flood_large_responses(stage);
+  codec::Json over_http = co_await flood_http(stage);
   p99_of("HTTP floods");
   co_await sleep_for(stage.loop, recovered_after);
   p99_of("nothing any more");
   constexpr std::uint64_t bounded = 512U << 20;
-  must(result, memory < bounded, "the balancer used more than 512 MiB");
+  stage.report.must(memory < bounded, "the balancer used more than 512 MiB");
   std::uint64_t restarts = 0;
   const std::vector<ValidatorView> validators = stage.network->validators();
   for (const ProcessView& worker : validators.front().workers) restarts += worker.restarts;
-  must(result, restarts == 0, fmt::format("{} workers restarted", restarts));
-  result.results = {{"p99_ms", latencies}, {"balancer_mib_max", memory >> 20}, {"workers_restarted", restarts}};
-  result.results.update(over_http);
-  result.results["large_responses"] = large;
-  co_return result;
+  stage.report.must(restarts == 0, fmt::format("{} workers restarted", restarts));
+  stage.report.results = {{"p99_ms", latencies}, {"balancer_mib_max", memory >> 20}, {"workers_restarted", restarts}};
+  stage.report.results.update(over_http);
+  stage.report.results["large_responses"] = large;
 }
 
 }  // namespace zef::drills

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "base/concurrent.h"
 #include "drills/drill_load.h"
 #include "drills/hosted_checks.h"
 #include "drills/stand_in_platform.h"
@@ -30,15 +31,15 @@ class HostedDrill : public Testbed {
  public:
   static constexpr std::uint64_t wakes_per_day = 10;
 
-  explicit HostedDrill(const HostedFlags& flags) : flags_(flags), timeline_(loop, flags.json), store_(loop) {}
+  explicit HostedDrill(const HostedFlags& flags) : report(loop, flags.json), flags_(flags) {}
 
   Result<void> prepare() {
     const std::uint64_t accounts = paying_accounts + flags_.rounds * conflicts_per_round;
     ZEF_TRY(open("drill", {.validators = 4, .workers = 1, .accounts = accounts, .wallet = false}));
-    ZEF_TRY(store_.listen());
+    ZEF_TRY(stand_in.listen());
     ZEF_TRY_ASSIGN(const auto& id, run(set_up_store()));
-    platform_ = std::make_unique<StandInPlatform>(loop, network->directory(), store_);
-    ZEF_TRY(platform_->listen({"--store", store_.url(StandInStore::private_bucket), "--store-id", id.hex()}));
+    platform_ = std::make_unique<StandInPlatform>(loop, network->directory(), stand_in);
+    ZEF_TRY(platform_->listen({"--store", stand_in.url(StandInStore::private_bucket), "--store-id", id.hex()}));
     ZEF_TRY_ASSIGN(auto& cosigners, cosigner_keys());
     load_ = std::make_unique<DrillLoad>(DrillLoad::Parts{loop, rng, *clients, network->network(), network->genesis(),
                                                          platform_->address(), std::move(cosigners), account_keys()});
@@ -49,16 +50,16 @@ class HostedDrill : public Testbed {
   }
 
   // An instance that cannot start would keep the clients waiting for ever.
-  Task<Result<DrillReport>> play() {
-    std::optional<Result<DrillReport>> report;
-    TaskScope scope;
-    scope.spawn(net::detail::keep_result(play_all_parts(), report));
+  Task<Result<void>> play() {
+    Concurrent played(loop, play_all_parts());
     const Duration time_max = 10min + static_cast<int>(flags_.rounds) * 5min;
-    if (!co_await wait_until([&] { return report || !platform_->crashes().empty(); }, time_max))
+    if (!co_await wait_until([&] { return played.done() || !platform_->crashes().empty(); }, time_max))
       co_return fail(ErrorKind::unavailable, "the drill did not end in time");
     if (!platform_->crashes().empty()) co_return fail(ErrorKind::unavailable, platform_->crashes().front());
-    co_return std::move(*report);
+    co_return co_await played.result();
   }
+
+  DrillReport report;
 
  private:
   using Instance = StandInPlatform::Instance;
@@ -69,15 +70,15 @@ class HostedDrill : public Testbed {
   static constexpr Duration timeout = 1min;
 
   Task<Result<ledger::StoreId>> set_up_store() {
-    const auto bucket = store_.open_directly(StandInStore::private_bucket);
+    const auto bucket = stand_in.open_directly(StandInStore::private_bucket);
     const ledger::StoreIdentity identity{network->network().id, protocol::ValidatorIndex(0)};
     ZEF_CO_TRY_ASSIGN(const auto& id, co_await ledger::set_up_store(loop, *bucket, rng, identity, {"w0"}));
-    ZEF_CO_TRY(co_await ledger::write_public_urls(*bucket, {store_.url("certified"), store_.url("states")}));
+    ZEF_CO_TRY(co_await ledger::write_public_urls(*bucket, {stand_in.url("certified"), stand_in.url("states")}));
     co_return id;
   }
 
-  Task<Result<DrillReport>> play_all_parts() {
-    timeline_.begin();
+  Task<Result<void>> play_all_parts() {
+    report.begin();
     load_->start();
     for (std::uint64_t round = 0; round < flags_.rounds; ++round) {
       ZEF_CO_TRY(co_await end_instance(/*killed=*/true));
@@ -89,23 +90,20 @@ class HostedDrill : public Testbed {
     ZEF_CO_TRY(co_await wait_for_payments());
     co_await load_->stop();
     ZEF_CO_TRY(co_await stop_current());
-    timeline_.note("the load has ended");
+    report.note("the load has ended");
 
     // One pass sights the garbage, and the next one deletes it. By then the service logs have expired too.
-    ZEF_CO_TRY_ASSIGN(const auto& before, co_await read_contents(loop, store_));
+    ZEF_CO_TRY_ASSIGN(const auto& before, co_await read_contents(loop, stand_in));
     ZEF_CO_TRY(co_await wake_after(std::chrono::days(40)));
     ZEF_CO_TRY(co_await live_a_day());
-    ZEF_CO_TRY_ASSIGN(const auto& after, co_await read_contents(loop, store_));
+    ZEF_CO_TRY_ASSIGN(const auto& after, co_await read_contents(loop, stand_in));
     check_garbage(before, after);
     co_await count_round_trips();
 
-    timeline_.note("comparing the history with what was acknowledged, and auditing the public buckets");
-    DrillReport report{.found = co_await load_->check()};
+    report.note("comparing the history with what was acknowledged, and auditing the public buckets");
+    report.found = co_await load_->check();
     ZEF_CO_TRY(co_await stop_current());
-    ZEF_CO_TRY(co_await check_the_rest(report.found.acknowledged));
-    report.result = std::move(result_);
-    report.timeline = timeline_.events();
-    co_return report;
+    co_return co_await check_the_rest(report.found.acknowledged);
   }
 
   // ---- failures under load
@@ -140,8 +138,8 @@ class HostedDrill : public Testbed {
     ZEF_CO_TRY(co_await wait_for_payments());
     ZEF_CO_TRY_ASSIGN(Instance* const instance, platform_->current());
     const auto [first, second] = conflict();
-    must(result_, (co_await load_->vote_for(first)).has_value(), "a valid order got no vote");
-    timeline_.note(fmt::format("{} for instance {}", killed ? "SIGKILL" : "SIGTERM", instance->number));
+    report.must((co_await load_->vote_for(first)).has_value(), "a valid order got no vote");
+    report.note(fmt::format("{} for instance {}", killed ? "SIGKILL" : "SIGTERM", instance->number));
     if (killed)
       platform_->kill(*instance);
     else
@@ -153,16 +151,16 @@ class HostedDrill : public Testbed {
   Task<Result<void>> freeze_instance(Duration wall_jump) {
     ZEF_CO_TRY(co_await wait_for_payments());
     ZEF_CO_TRY_ASSIGN(Instance* const zombie, platform_->current());
-    timeline_.note(fmt::format("freezing instance {}", zombie->number));
+    report.note(fmt::format("freezing instance {}", zombie->number));
     platform_->freeze(*zombie);
     const auto [first, second] = conflict();
     std::optional<bool> zombie_voted;
     TaskScope scope;
     scope.spawn(net::detail::keep_result(votes_for(*zombie, first), zombie_voted));
-    must(result_, (co_await load_->vote_for(second)).has_value(), "the successor of a frozen instance did not vote");
+    report.must((co_await load_->vote_for(second)).has_value(), "the successor of a frozen instance did not vote");
     ZEF_CO_TRY(co_await wait_for_payments());
-    timeline_.note(fmt::format("thawing instance {}: its clocks have stood still, and its wall clock jumps by {} days",
-                               zombie->number, wall_jump / std::chrono::days(1)));
+    report.note(fmt::format("thawing instance {}: its clocks have stood still, and its wall clock jumps by {} days",
+                            zombie->number, wall_jump / std::chrono::days(1)));
     platform_->thaw(*zombie, wall_jump);
     if (!co_await wait_until([&] { return zombie_voted && zombie->refusals > 0; }, timeout))
       co_return fail(ErrorKind::unavailable, "a thawed instance that had been replaced did not respond with 503");
@@ -174,10 +172,10 @@ class HostedDrill : public Testbed {
     ZEF_CO_TRY(co_await wait_for_payments());
     ZEF_CO_TRY_ASSIGN(Instance* const one, platform_->current());
     ZEF_CO_TRY_ASSIGN(Instance* const other, platform_->start_instance());
-    timeline_.note(fmt::format("instances {} and {} both get requests", one->number, other->number));
+    report.note(fmt::format("instances {} and {} both get requests", one->number, other->number));
     ZEF_CO_TRY(co_await one->process->wait_for_state("backing_off"));
     ZEF_CO_TRY(co_await wait_for_payments());
-    timeline_.note(fmt::format("instance {} has lost and responds with 503; its clocks jump by 20 s", one->number));
+    report.note(fmt::format("instance {} has lost and responds with 503; its clocks jump by 20 s", one->number));
     one->clock->add(20s, 20s);
     const auto [first, second] = conflict();
     std::optional<bool> one_voted;
@@ -200,28 +198,28 @@ class HostedDrill : public Testbed {
   // No instance runs; one payment starts one, which rests, is watched for days, and is stopped.
   Task<Result<Wake>> wake_after(Duration pause) {
     platform_->let_pass(pause);
-    const Wake before{.privately = store_.used_privately(), .publicly = store_.used_publicly()};
+    const Wake before{.privately = stand_in.used_privately(), .publicly = stand_in.used_publicly()};
     co_await load_->pay(rng.below(paying_accounts));
     ZEF_CO_TRY_ASSIGN(Instance* const instance, platform_->current());
     const MonotonicTime give_up = loop.now() + 2 * timeout;
     for (std::string state; (state = co_await instance->process->state()) != "resting";) {
       if (loop.now() >= give_up) co_return fail(ErrorKind::unavailable, "an idle instance did not come to rest");
-      if (state == "awake" && store_.idle())
+      if (state == "awake" && stand_in.idle())
         instance->clock->add(500ms, 500ms);
       else
         co_await sleep_for(loop, 10ms);
     }
-    const std::uint64_t requests = store_.requests();
+    const std::uint64_t requests = stand_in.requests();
     for (Duration step = 1s; step < std::chrono::days(2); step *= 3) {
       instance->clock->add(step, step);
-      must(result_, co_await instance->process->check_health(), "a health check failed at rest");
+      report.must(co_await instance->process->check_health(), "a health check failed at rest");
     }
     ZEF_CO_TRY(co_await platform_->stop(*instance));
-    requests_at_rest_ += store_.requests() - requests;
-    const Wake wake{.privately = costs::since(before.privately, store_.used_privately()),
-                    .publicly = costs::since(before.publicly, store_.used_publicly()),
+    requests_at_rest_ += stand_in.requests() - requests;
+    const Wake wake{.privately = costs::since(before.privately, stand_in.used_privately()),
+                    .publicly = costs::since(before.publicly, stand_in.used_publicly()),
                     .first = platform_->first_response().value()};
-    timeline_.note(fmt::format(
+    report.note(fmt::format(
         "instance {} responded after {} round trips and {:.0f} ms, and rested after {} PUTs, {} GETs and {} LISTs",
         instance->number, wake.first.round_trips, in_ms(wake.first.time), wake.privately.puts, wake.privately.gets,
         wake.privately.lists));
@@ -243,20 +241,20 @@ class HostedDrill : public Testbed {
     }
     with_publication += day;
     const auto [best, worst] = std::ranges::minmax(wakes, {}, [](const Wake& wake) { return wake.first.round_trips; });
-    result_.results.update({{"round_trips_of_slowest_start", worst.first.round_trips},
-                            {"first_response_ms", in_ms(best.first.time)},
-                            {"puts_per_day", day.puts},
-                            {"gets_per_day", day.gets},
-                            {"lists_per_day", day.lists}});
+    report.results.update({{"round_trips_of_slowest_start", worst.first.round_trips},
+                           {"first_response_ms", in_ms(best.first.time)},
+                           {"puts_per_day", day.puts},
+                           {"gets_per_day", day.gets},
+                           {"lists_per_day", day.lists}});
     for (const std::string name : {"s3-standard", "gcs", "azure-hot", "r2"}) {
       ZEF_CO_TRY_ASSIGN(const auto& prices, costs::find_price_sheet(name));
-      const double dollars = monthly_store_bill(day, store_.bytes(), prices);
-      result_.results["dollars_per_month_" + name] = dollars;
+      const double dollars = monthly_store_bill(day, stand_in.bytes(), prices);
+      report.results["dollars_per_month_" + name] = dollars;
       if (name != "s3-standard") continue;
-      result_.results["dollars_per_month_with_public_buckets"] =
-          monthly_store_bill(with_publication, store_.bytes(), prices);
-      must(result_, dollars < dollars_max,
-           fmt::format("ten wakes per day cost ${:.3f} per month, not under ${}", dollars, dollars_max));
+      report.results["dollars_per_month_with_public_buckets"] =
+          monthly_store_bill(with_publication, stand_in.bytes(), prices);
+      report.must(dollars < dollars_max,
+                  fmt::format("ten wakes per day cost ${:.3f} per month, not under ${}", dollars, dollars_max));
     }
     co_return Result<void>{};
   }
@@ -265,13 +263,13 @@ class HostedDrill : public Testbed {
   // this start gets a store whose latency is far above scheduling delays, and the same for reads and writes.
   Task<> count_round_trips() {
     platform_->let_pass(2h);
-    store_.set_latency(200ms);
+    stand_in.set_latency(200ms);
     co_await load_->pay(rng.below(paying_accounts));
-    store_.set_latency(std::nullopt);
+    stand_in.set_latency(std::nullopt);
     const std::size_t round_trips = platform_->first_response().value().round_trips;
-    must(result_, round_trips <= round_trips_max,
-         fmt::format("the first response took {} round trips, more than {}", round_trips, round_trips_max));
-    result_.results["round_trips_to_first_response"] = round_trips;
+    report.must(round_trips <= round_trips_max,
+                fmt::format("the first response took {} round trips, more than {}", round_trips, round_trips_max));
+    report.results["round_trips_to_first_response"] = round_trips;
   }
 
   // ---- what is left
@@ -279,52 +277,49 @@ class HostedDrill : public Testbed {
   void check_garbage(const StoreContents& before, const StoreContents& after) {
     std::vector<std::string> left;
     std::ranges::set_intersection(before.garbage, after.keys, std::back_inserter(left));
-    must(result_, !before.garbage.empty(), "the load left no garbage to collect");
+    report.must(!before.garbage.empty(), "the load left no garbage to collect");
     if (!left.empty())
-      result_.wrong.push_back(
+      report.add_failure(
           fmt::format("{} garbage objects survived two daily passes, such as {}", left.size(), left.front()));
-    result_.results.update({{"garbage_after_the_load", before.garbage.size()},
-                            {"garbage_left_of_that", left.size()},
-                            {"lives", after.activations},
-                            {"permanent_objects", after.permanent}});
+    report.results.update({{"garbage_after_the_load", before.garbage.size()},
+                           {"garbage_left_of_that", left.size()},
+                           {"lives", after.activations},
+                           {"permanent_objects", after.permanent}});
   }
 
   Task<Result<void>> check_the_rest(std::uint64_t acknowledged) {
-    ZEF_CO_TRY_ASSIGN(const auto& contents, co_await read_contents(loop, store_));
-    ZEF_CO_TRY_ASSIGN(const auto& audited, co_await audit_buckets(loop, store_, *network));
+    ZEF_CO_TRY_ASSIGN(const auto& contents, co_await read_contents(loop, stand_in));
+    ZEF_CO_TRY_ASSIGN(const auto& audited, co_await audit_buckets(loop, stand_in, *network));
     const audit::Verdict verdict = audited.verdict();
-    must(result_, verdict == audit::Verdict::clean, fmt::format("the audit is {}", audit::name_of(verdict)));
-    must(result_, audited.statistics.age == 0, "the last head before the rest is not proven");
-    for (const std::string& gap : audited.gaps) result_.wrong.push_back(gap);
-    must(result_, audited.statistics.requests == acknowledged,
-         fmt::format("{} of {} operations were published", audited.statistics.requests, acknowledged));
-    must(result_, !contents.lost_votes, "an instance recorded its successor's votes as lost");
-    must(result_, signed_twice_ == 0, fmt::format("{} conflicts got two votes", signed_twice_));
-    must(result_, requests_at_rest_ == 0, fmt::format("{} store requests were made at rest", requests_at_rest_));
-    result_.results.update({{"instances", platform_->instances()},
-                            {"conflicts", conflicts_},
-                            {"stale_refusals", load_->stale_refusals()},
-                            {"signed_twice", signed_twice_},
-                            {"lost_votes", contents.lost_votes},
-                            {"audit", audit::name_of(verdict)},
-                            {"store_requests_at_rest", requests_at_rest_}});
+    report.must(verdict == audit::Verdict::clean, fmt::format("the audit is {}", audit::name_of(verdict)));
+    report.must(audited.statistics.age == 0, "the last head before the rest is not proven");
+    for (const std::string& gap : audited.gaps) report.add_failure(gap);
+    report.must(audited.statistics.requests == acknowledged,
+                fmt::format("{} of {} operations were published", audited.statistics.requests, acknowledged));
+    report.must(!contents.lost_votes, "an instance recorded its successor's votes as lost");
+    report.must(signed_twice_ == 0, fmt::format("{} conflicts got two votes", signed_twice_));
+    report.must(requests_at_rest_ == 0, fmt::format("{} store requests were made at rest", requests_at_rest_));
+    report.results.update({{"instances", platform_->instances()},
+                           {"conflicts", conflicts_},
+                           {"stale_refusals", load_->stale_refusals()},
+                           {"signed_twice", signed_twice_},
+                           {"lost_votes", contents.lost_votes},
+                           {"audit", audit::name_of(verdict)},
+                           {"store_requests_at_rest", requests_at_rest_}});
     co_return Result<void>{};
   }
 
   const HostedFlags& flags_;
-  Timeline timeline_;
-  StandInStore store_;
   std::unique_ptr<StandInPlatform> platform_;
   std::unique_ptr<DrillLoad> load_;
-  DrillResult result_;
   std::uint64_t conflicts_ = 0, signed_twice_ = 0, requests_at_rest_ = 0;
 };
 
 Result<terminal::ExitCode> run_hosted_drill(const HostedFlags& flags) {
   HostedDrill stage(flags);
   ZEF_TRY(stage.prepare());
-  ZEF_TRY_ASSIGN(const auto& report, stage.run(stage.play()));
-  return print_report("hosted", report, flags.json);
+  ZEF_TRY(stage.run(stage.play()));
+  return stage.report.print("hosted");
 }
 
 }  // namespace

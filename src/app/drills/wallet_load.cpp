@@ -70,18 +70,18 @@ Task<void> WalletLoad::pay(std::size_t account) {
 
 // ---- afterwards
 
-Task<void> WalletLoad::settle(DrillResult& result) {
+Task<void> WalletLoad::settle(DrillReport& report) {
   for (const auto& wallet : wallets_) (void)co_await wallet->quorum.finish_background(wallet_quiet_time_max);
   co_await quorum().learn_epochs();
-  must(result, co_await wait_until_quiet(quorum(), wallet_quiet_time_max),
-       "the validators still have effects in flight");
+  report.must(co_await wait_until_quiet(quorum(), wallet_quiet_time_max),
+              "the validators still have effects in flight");
 }
 
-Task<DrillFindings> WalletLoad::check(DrillResult& result) {
+Task<DrillFindings> WalletLoad::check(DrillReport& report) {
   std::vector<Uid> accounts;
   for (std::size_t i = 0; i < parts_.genesis.accounts.size(); ++i) accounts.push_back(Uid::genesis(i));
   const NetworkCheck check = co_await check_network(quorum(), supply_of(parts_.genesis), accounts);
-  for (const std::string& difference : check.unequal) result.wrong.push_back(difference);
+  for (const std::string& difference : check.unequal) report.add_failure(difference);
   found_.supply_ok = check.supply_ok;
   for (std::size_t i = 0; i < quorum().size(); ++i)
     co_await in_parallel(parts_.executor, parts_.accounts.size(), compared_at_once, [this, i](std::size_t account) {

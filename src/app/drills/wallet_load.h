@@ -38,9 +38,9 @@ class WalletLoad {
   [[nodiscard]] const std::map<protocol::Epoch, std::uint64_t>& payments() const { return payments_; }
 
   // After stop(): until nothing is under way in any validator.
-  [[nodiscard]] Task<void> settle(DrillResult& result);
+  [[nodiscard]] Task<void> settle(DrillReport& report);
   // Then compares. What differs between validators is told to the result.
-  [[nodiscard]] Task<DrillFindings> check(DrillResult& result);
+  [[nodiscard]] Task<DrillFindings> check(DrillReport& report);
   // Of one of the wallets.
   [[nodiscard]] client::QuorumDriver& quorum() const;
 
