@@ -47,7 +47,7 @@ Task<> BackgroundTraffic::vary_rate(double mean) {
 
 Task<> BackgroundTraffic::pay(std::size_t payer) {
   Rng& rng = quorum_.rng();
-  const std::size_t recipient = (payer + 1 + rng.below(account_count - 1)) % account_count;
+  const std::size_t recipient = other_account(rng, payer, account_count);
   std::vector<protocol::Payment> payments{
       {protocol::Account{payers_[recipient]->uid()}, protocol::Amount(1 + rng.below(traffic_amount_max)), {}}};
   const auto paid = co_await payers_[payer]->transfer(std::move(payments));

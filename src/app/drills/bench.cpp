@@ -4,7 +4,6 @@
 #include <csignal>
 
 #include "base/concurrent.h"
-#include "crypto/passphrase.h"
 #include "daemon/process_usage.h"
 #include "drills/bench_load.h"
 #include "drills/demo_check.h"
@@ -61,15 +60,6 @@ void restart_profiles(LocalNetwork& network, const BenchFlags& flags) {
     for (std::size_t worker = 0; worker < flags.workers; ++worker) network.kill_worker(validator, worker, SIGUSR1);
 }
 
-Result<std::unique_ptr<wallet::Wallet>> open_wallet(Testbed& stage) {
-  const NetworkDirectory& files = stage.network->directory();
-  ZEF_TRY_ASSIGN(const auto& passphrase, crypto::passphrase_from_file(files.passphrase_path()));
-  ZEF_TRY_ASSIGN(auto& opened, wallet::Wallet::open(files.wallet_path(), stage.loop, stage.network->network()));
-  ZEF_TRY(opened->unlock(passphrase));
-  opened->connect(*stage.quorum);
-  return std::move(opened);
-}
-
 // As `zef wallet transfer` does.
 Task<client::Outcome<client::Completed>> pay_by_wallet(wallet::Wallet& payer, client::QuorumDriver& quorum,
                                                        protocol::Uid from, client::Payment payment) {
@@ -91,7 +81,7 @@ Task<Result<BenchResult>> measure(Testbed& stage, const BenchFlags& flags) {
   };
   BenchResult result;
   if (flags.wallet) {
-    ZEF_CO_TRY_ASSIGN(auto& opened, open_wallet(stage));
+    ZEF_CO_TRY_ASSIGN(auto& opened, stage.open_wallet());
     wallet = std::move(opened);
     wallet->on_certified([&](const client::Completed& it) {
       if (result.used.size() == 1) result.until_final.add(stage.loop.now() - started.at(it.request.account));
@@ -101,7 +91,7 @@ Task<Result<BenchResult>> measure(Testbed& stage, const BenchFlags& flags) {
       return pay_by_wallet(*wallet, *stage.quorum, protocol::Uid::genesis(from), std::move(payment));
     };
   } else {
-    for (crypto::SigningKey& key : stage.account_keys())
+    for (crypto::SigningKey& key : stage.network->account_keys())
       accounts.emplace_back(*stage.quorum,
                             client::genesis_chain(network.genesis(), network.network(), accounts.size(), true),
                             std::move(key));

@@ -41,7 +41,7 @@ Task<Result<CostCounters>> read_counters(DrillStage& stage) {
 }
 
 Task<Result<ResultRow>> measure_at(DrillStage& stage, const CostFlags& flags, double rate) {
-  stage.load->set_rate(rate > 0 ? rate : as_much_as_possible);
+  stage.load->pace().set_rate(rate > 0 ? rate : as_much_as_possible);
   co_await sleep_for(stage.loop, std::chrono::seconds(flags.warm_up));
   ZEF_CO_TRY_ASSIGN(const auto& before, co_await read_counters(stage));
   const MonotonicTime began = stage.loop.now();
@@ -87,7 +87,7 @@ struct CostReport {
 
 Task<Result<CostReport>> measure_cost(DrillStage& stage, const CostFlags& flags) {
   ZEF_CO_TRY(co_await stage.start());
-  stage.load->start();
+  stage.load->pace().start();
   CostReport report;
   for (const double rate : flags.rates) {
     ZEF_CO_TRY_ASSIGN(report.costs.emplace_back(), co_await measure_at(stage, flags, rate));

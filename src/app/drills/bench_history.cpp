@@ -173,7 +173,7 @@ Result<ExitCode> bench_history(const HistoryFlags& flags) {
                                .worker_flags = {"--garbage-grace-s", "60"}}));
   ZEF_TRY_ASSIGN(auto& voters, stage.cosigner_keys());
   stage.transfers = std::make_unique<MadeTransfers>(
-      stage.network->network(), MadeTransfers::Keys{stage.account_keys(), std::move(voters)}, vote_batch);
+      stage.network->network(), MadeTransfers::Keys{stage.network->account_keys(), std::move(voters)}, vote_batch);
   ZEF_TRY_ASSIGN(const auto& steps, stage.run(measure_history(stage)));
   print_steps(flags, steps);
   return ExitCode::ok;

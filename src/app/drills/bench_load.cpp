@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/parallel.h"
+#include "drills/steady_pace.h"
 
 namespace zef::drills {
 
@@ -10,7 +11,7 @@ namespace zef::drills {
 Task<void> Load::run_lane(std::size_t lane, std::size_t lanes) {
   Executor& executor = quorum_.executor();
   for (std::size_t at = lane; !over_; at = at + lanes < accounts_ ? at + lanes : lane) {
-    const std::size_t other = (at + 1 + quorum_.rng().below(accounts_ - 1)) % accounts_;
+    const std::size_t other = other_account(quorum_.rng(), at, accounts_);
     const MonotonicTime began = executor.now();
     const auto outcome =
         co_await pay_(at, {protocol::Account{protocol::Uid::genesis(other)}, protocol::Amount(1 + at % 10), {}});

@@ -2,7 +2,6 @@
 // nobody asked to keep it.
 #include "drills/demo.h"
 
-#include "crypto/passphrase.h"
 #include "drills/demo_steps.h"
 #include "drills/testbed.h"
 #include "localnet/network_text.h"
@@ -29,21 +28,11 @@ constexpr std::uint64_t demo_fee_period_ms = 500;  // fees are credited soon aft
 struct DemoRun : Testbed {
   explicit DemoRun(const DemoFlags& given) : flags(given) {}
   const DemoFlags& flags;
-  std::unique_ptr<wallet::Wallet> wallet;
-  std::unique_ptr<Demo> demo;
+  DemoResults results;
   double seconds = 0;
 
   void print(const std::string& text) const { flags.json ? print_err(text + "\n") : print_out(text + "\n"); }
 };
-
-Result<void> open_wallet(DemoRun& stage) {
-  const NetworkDirectory& directory = stage.network->directory();
-  ZEF_TRY_ASSIGN(auto& wallet, wallet::Wallet::open(directory.wallet_path(), stage.loop, stage.network->network()));
-  stage.wallet = std::move(wallet);
-  ZEF_TRY_ASSIGN(const auto& passphrase, crypto::passphrase_from_file(directory.passphrase_path()));
-  stage.wallet->connect(*stage.quorum);
-  return stage.wallet->unlock(passphrase);
-}
 
 Task<Result<void>> play_demo(DemoRun& stage) {
   const MonotonicTime began = stage.loop.now();
@@ -51,16 +40,17 @@ Task<Result<void>> play_demo(DemoRun& stage) {
                           stage.flags.validators, stage.flags.workers, demo_accounts, stage.network->dir().string()));
   ZEF_CO_TRY(co_await stage.network->start());
   stage.print(network_table(*stage.network));
-  ZEF_CO_TRY(open_wallet(stage));
-  stage.demo = std::make_unique<Demo>(stage.loop, *stage.network, *stage.quorum, *stage.wallet, stage.flags.payments,
-                                      [&stage](const std::string& text) { stage.print(text); });
-  co_await stage.demo->run();
+  ZEF_CO_TRY_ASSIGN(const auto& wallet, stage.open_wallet());
+  Demo steps(stage.loop, *stage.network, *stage.quorum, *wallet, stage.flags.payments,
+             [&stage](const std::string& text) { stage.print(text); });
+  co_await steps.run();
+  stage.results = steps.results();
   stage.seconds = seconds_since(stage.loop, began);
   co_return Result<void>{};
 }
 
 codec::Json results_json(const DemoRun& stage) {
-  const DemoResults& results = stage.demo->results();
+  const DemoResults& results = stage.results;
   codec::Json json = {{"ok", results.all_held()},
                       {"payments", results.payments},
                       {"seconds", rounded(stage.seconds)},
@@ -95,7 +85,7 @@ codec::Json results_json(const DemoRun& stage) {
 }
 
 std::string results_line(const DemoRun& stage) {
-  const DemoResults& results = stage.demo->results();
+  const DemoResults& results = stage.results;
   const auto yes = [](bool holds) { return holds ? "yes" : "NO"; };
   return fmt::format(
       "{}: {} payments, {} operations, {} swap, {} settlement, {:.1f} s, {} validators, {} workers each, {} worker "
@@ -138,13 +128,12 @@ Result<ExitCode> demo(const DemoFlags& flags) {
   stage.network->on_news([&stage](const std::string& line) { stage.print("   " + line); });
   const auto played = stage.run(play_demo(stage));
   if (stage.stop.asked().is_set()) return fail(ErrorKind::cancelled, "the demo was interrupted");
-  const bool held = played && stage.demo->results().all_held();
+  const bool held = played && stage.results.all_held();
   if (stage.scratch && (flags.keep || !held)) stage.scratch->keep();
   if (!played)
     return fail(played.error().kind,
                 fmt::format("{}; the logs are in {}/validator-*/logs", played.error().message, dir));
 
-  stage.wallet.reset();  // its file is free for others from here on
   if (!held) stage.print(fmt::format("The logs are in {}/validator-*/logs.", dir));
   if (!flags.keep) static_cast<void>(run_flow(stage.loop, stop_network(stage)));
   flags.json ? print_json(results_json(stage)) : print_out(results_line(stage));

@@ -101,7 +101,7 @@ Task<> scale(DrillStage& stage) {
   const std::filesystem::path file = stage.network->directory().worker_count_path(0);
   const auto wanted = [&] { return static_cast<std::size_t>(controller::read_worker_count(file).value_or(0)); };
   stage.report.note(fmt::format("load increased {:.0f}-fold", load_factor));
-  stage.load->set_rate(stage.flags.rate * load_factor);
+  stage.load->pace().set_rate(stage.flags.rate * load_factor);
   const MonotonicTime up = stage.loop.now();
   const bool autoscaler_wants = co_await stage.wait_until([&] { return wanted() > 1; }, 60s);
   stage.report.must(autoscaler_wants, "the autoscaler requested no additional worker within a minute");
@@ -116,7 +116,7 @@ Task<> scale(DrillStage& stage) {
   stage.report.note(fmt::format("{} workers are serving", stage.serving()));
   co_await sleep_for(stage.loop, calm_after);
   stage.report.note("load back to normal");
-  stage.load->set_rate(stage.flags.rate);
+  stage.load->pace().set_rate(stage.flags.rate);
   const MonotonicTime down = stage.loop.now();
   stage.report.must(
       co_await stage.wait_until([&] { return stage.worker_processes() == 1 && stage.serving() == 1; }, 180s),
@@ -227,7 +227,7 @@ using Scenario = Task<> (*)(DrillStage&);
 
 Task<Result<void>> play(DrillStage& stage, Scenario scenario) {
   ZEF_CO_TRY(co_await stage.start());
-  stage.load->start();
+  stage.load->pace().start();
   co_await sleep_for(stage.loop, warm_up);
   co_await scenario(stage);
   co_await sleep_for(stage.loop, calm_after);
@@ -252,9 +252,9 @@ Result<ExitCode> drill(const std::string& name, const DrillFlags& flags, Scenari
   } else {
     ZEF_TRY(stage.prepare(flags.workers, {}, {"--stall-ms", std::to_string(flags.stall_ms)}));
   }
-  if (scenario == &zombie) stage.load->leave_out_from(flags.accounts / 2);
-  if (scenario == &flood) stage.load->leave_out_from(flags.accounts - 1);
-  stage.load->set_rate(flags.rate);
+  if (scenario == &zombie) stage.load->pace().leave_out_from(flags.accounts / 2);
+  if (scenario == &flood) stage.load->pace().leave_out_from(flags.accounts - 1);
+  stage.load->pace().set_rate(flags.rate);
   const auto played = stage.run(play(stage, scenario));
   for (const int pid : flags.store_pids) (void)::kill(pid, SIGCONT);  // whatever came between
   if (!played) return std::unexpected(played.error());

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/parallel.h"
+#include "client/transport.h"
 #include "drills/demo_check.h"
 #include "drills/demo_double_spend.h"
 
@@ -29,16 +30,20 @@ bool is_behind(const client::ValidatorError& error, const Request& request) {
 
 }  // namespace
 
-DrillLoad::DrillLoad(Parts parts)
-    : parts_(std::move(parts)),
-      caches_{crypto::RootCache(16384), crypto::RootCache(1024)},
-      acknowledged_(parts_.network),
-      pace_(parts_.executor, parts_.accounts.size(), [this](std::size_t account) { return pay(account); }) {
+DrillLoad::DrillLoad(net::Loop& loop, const localnet::LocalNetwork& network, const net::Address& validator,
+                     std::vector<crypto::SigningKey> cosigners)
+    : executor_(loop),
+      network_(network.network()),
+      genesis_(network.genesis()),
+      cosigners_(std::move(cosigners)),
+      accounts_(network.account_keys()),
+      transport_(client::make_transport(loop)),
+      pace_(executor_, accounts_.size(), [this](std::size_t account) { return pay(account); }) {
   for (std::size_t i = 0; i < load_connections; ++i)
-    connections_.push_back(std::make_unique<client::ValidatorConnection>(
-        parts_.executor, parts_.transport, parts_.network, caches_, ValidatorIndex(0), parts_.validator));
-  for (std::size_t i = 0; i < parts_.accounts.size(); ++i)
-    chains_.push_back(client::genesis_chain(parts_.genesis, parts_.network, i, true));
+    connections_.push_back(std::make_unique<client::ValidatorConnection>(executor_, *transport_, network_, caches_,
+                                                                         ValidatorIndex(0), validator));
+  for (std::size_t i = 0; i < accounts_.size(); ++i)
+    chains_.push_back(client::genesis_chain(genesis_, network_, i, true));
 }
 
 // To be told to come back later is no error; how long it took in all is measured.
@@ -49,16 +54,11 @@ void DrillLoad::wrong(const client::ValidatorError& error, const Request& reques
     found_.add_error(client::describe_validator_error(error));
 }
 
-void DrillLoad::waited(MonotonicTime since) {
-  found_.longest_gap = std::max(found_.longest_gap, parts_.executor.now() - since);
-}
-
 RequestOrder DrillLoad::make_order(std::size_t account, std::uint64_t amount) {
   const client::ChainState& chain = chains_[account];
-  const Uid other = chains_[(account + 1 + parts_.rng.below(chains_.size() - 1)) % chains_.size()].account;
+  const Uid other = chains_[other_account(rng_, account, chains_.size())].account;
   const Transfer transfer{{Payment{Account{other}, Amount(amount), {}}}};
-  return sign_order(parts_.network, parts_.accounts[account],
-                    {first_epoch, chain.account, chain.next, chain.head, transfer});
+  return sign_order(network_, accounts_[account], {first_epoch, chain.account, chain.next, chain.head, transfer});
 }
 
 Task<std::optional<Vote>> DrillLoad::vote_for(RequestOrder order) {
@@ -71,15 +71,14 @@ Task<std::optional<Vote>> DrillLoad::vote_for(RequestOrder order) {
 
 // The real vote and as many of the others' as a quorum needs.
 Certificate DrillLoad::certified(Vote vote) const {
-  const Committee& committee = parts_.network.committee;
+  const Committee& committee = network_.committee;
   Certificate certificate{.value = vote.value, .votes = {}};
   certificate.votes.emplace_back(vote.validator, std::move(vote.signature));
-  unsigned __int128 weight = parts_.genesis.validators[0].weight;
-  for (std::size_t i = 0; i < parts_.cosigners.size() && weight < committee.quorum(); ++i) {
-    certificate.votes.emplace_back(
-        ValidatorIndex(static_cast<std::uint16_t>(i + 1)),
-        sign_leaf(parts_.network, parts_.cosigners[i], signing_leaf(parts_.network.id, certificate.value)));
-    weight += parts_.genesis.validators[i + 1].weight;
+  unsigned __int128 weight = genesis_.validators[0].weight;
+  for (std::size_t i = 0; i < cosigners_.size() && weight < committee.quorum(); ++i) {
+    certificate.votes.emplace_back(ValidatorIndex(static_cast<std::uint16_t>(i + 1)),
+                                   sign_leaf(network_, cosigners_[i], signing_leaf(network_.id, certificate.value)));
+    weight += genesis_.validators[i + 1].weight;
   }
   return certificate;
 }
@@ -88,10 +87,10 @@ Task<> DrillLoad::pay(std::size_t account) {
   const RequestOrder order = make_order(account, 1 + account % 10);
   client::ValidatorConnection& validator = connection(account);
   ++waiting_;
-  const MonotonicTime signed_at = parts_.executor.now();
+  const MonotonicTime signed_at = executor_.now();
   const auto value = std::make_shared<const Value>(Confirm{order.request});
   const auto asked = std::make_shared<const Bytes>(codec::encode(Query(SubmitOrder{order})));
-  MonotonicTime began = parts_.executor.now();
+  MonotonicTime began = executor_.now();
   std::optional<Vote> vote;
   while (!vote) {
     auto got = co_await validator.vote(asked, value, answer_time_max);
@@ -100,13 +99,13 @@ Task<> DrillLoad::pay(std::size_t account) {
     } else {
       wrong(got ? client::ValidatorError(Error{ErrorKind::corrupt, "a vote has an invalid signature"}) : got.error(),
             order.request);
-      co_await sleep_for(parts_.executor, again_after);
+      co_await sleep_for(executor_, again_after);
     }
   }
-  waited(began);
+  found_.add_wait(executor_.now() - began);
   Proof proof{.account = order.request.account, .earlier = {}, .certificate = certified(std::move(*vote)), .lock = {}};
   const auto shown = std::make_shared<const Bytes>(codec::encode(Query(SubmitProof{std::move(proof)})));
-  began = parts_.executor.now();
+  began = executor_.now();
   for (;;) {
     const auto state = co_await validator.execute(shown, chains_[account].account, answer_time_max);
     if (state && state->next > order.request.sequence_number) break;
@@ -114,13 +113,13 @@ Task<> DrillLoad::pay(std::size_t account) {
                       Error{ErrorKind::corrupt, "the validator returned a stale state after execution"})
                 : state.error(),
           order.request);
-    co_await sleep_for(parts_.executor, again_after);
+    co_await sleep_for(executor_, again_after);
   }
-  waited(began);
+  found_.add_wait(executor_.now() - began);
   --waiting_;
-  latencies_.add(parts_.executor.now() - signed_at);
+  latencies_.add(executor_.now() - signed_at);
   ++found_.acknowledged;
-  chains_[account] = client::chain_after(parts_.network, chains_[account], order.request);
+  chains_[account] = client::chain_after(network_, chains_[account], order.request);
   acknowledged_.add(order.request);
 }
 
@@ -128,16 +127,16 @@ Task<> DrillLoad::pay(std::size_t account) {
 
 Task<DrillFindings> DrillLoad::check() {
   client::ValidatorConnection& validator = *connections_.front();
-  const MonotonicTime until = parts_.executor.now() + quiet_time_max;
-  while (parts_.executor.now() < until) {
+  const MonotonicTime until = executor_.now() + quiet_time_max;
+  while (executor_.now() < until) {
     if (const auto totals = co_await validator.totals(answer_time_max); totals && is_quiet(*totals)) {
-      found_.supply_ok = supply_in(*totals) == supply_of(parts_.genesis) && totals->conflicts == 0;
+      found_.supply_ok = supply_in(*totals) == supply_of(genesis_) && totals->conflicts == 0;
       break;
     }
-    co_await sleep_for(parts_.executor, again_after);
+    co_await sleep_for(executor_, again_after);
   }
-  co_await in_parallel(parts_.executor, chains_.size(), 8, [this](std::size_t i) {
-    return acknowledged_.compare(parts_.executor, connection(i), chains_[i].account, found_);
+  co_await in_parallel(executor_, chains_.size(), 8, [this](std::size_t i) {
+    return acknowledged_.compare(executor_, connection(i), chains_[i].account, found_);
   });
   co_return found_;
 }

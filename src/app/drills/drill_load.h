@@ -9,7 +9,6 @@
 #pragma once
 
 #include <memory>
-#include <string>
 #include <vector>
 
 #include "client/account_driver.h"
@@ -18,28 +17,18 @@
 #include "drills/drill_report.h"
 #include "drills/results.h"
 #include "drills/steady_pace.h"
+#include "localnet/local_network.h"
+#include "net/system_rng.h"
 
 namespace zef::drills {
 
 class DrillLoad {
  public:
-  struct Parts {
-    Executor& executor;
-    Rng& rng;
-    net::Transport& transport;
-    const protocol::Network& network;
-    const protocol::Genesis& genesis;
-    net::Address validator;                     // of validator 0
-    std::vector<crypto::SigningKey> cosigners;  // of validators 1, 2, ...
-    std::vector<crypto::SigningKey> accounts;   // of the genesis accounts 0, 1, ...
-  };
-  explicit DrillLoad(Parts parts);
+  // `validator`: the address of validator 0. `cosigners`: the keys of validators 1, 2, ...
+  DrillLoad(net::Loop& loop, const localnet::LocalNetwork& network, const net::Address& validator,
+            std::vector<crypto::SigningKey> cosigners);
 
-  // Operations a second, all accounts together; from now on.
-  void set_rate(double per_second) { pace_.set_rate(per_second); }
-  void start() { pace_.start(); }
-  // No new operations; those under way are finished.
-  [[nodiscard]] Task<void> stop() { return pace_.stop(); }
+  [[nodiscard]] SteadyPace& pace() { return pace_; }
 
   // One operation of an account that has none in flight.
   Task<> pay(std::size_t account);
@@ -60,8 +49,6 @@ class DrillLoad {
   [[nodiscard]] protocol::Certificate certified(protocol::Vote vote) const;
   // Adds a request that the caller executes to those that check() expects.
   void expect_executed(const protocol::Request& request) { acknowledged_.add(request); }
-  // Accounts from this one on are not used by the load.
-  void leave_out_from(std::size_t account) { pace_.leave_out_from(account); }
   // A replaced instance refuses from its old state until it notices. From now on, such refusals are counted apart from
   // errors. The request is only repeated, so a validator that has really lost an operation still fails the drill.
   void allow_stale_refusals() { stale_refusals_ = 0; }
@@ -69,16 +56,20 @@ class DrillLoad {
 
  private:
   void wrong(const client::ValidatorError& error, const protocol::Request& request);
-  void waited(MonotonicTime since);
   client::ValidatorConnection& connection(std::size_t account) { return *connections_[account % connections_.size()]; }
 
-  Parts parts_;
-  protocol::RootCaches caches_;
+  Executor& executor_;
+  const protocol::Network& network_;
+  const protocol::Genesis& genesis_;
+  std::vector<crypto::SigningKey> cosigners_, accounts_;
+  net::SystemRng rng_;
+  std::unique_ptr<net::Transport> transport_;
+  protocol::RootCaches caches_{crypto::RootCache(16384), crypto::RootCache(1024)};
   std::vector<std::unique_ptr<client::ValidatorConnection>> connections_;
   std::vector<client::ChainState> chains_;  // by account
   std::uint64_t waiting_ = 0;
   std::optional<std::uint64_t> stale_refusals_;
-  Acknowledged acknowledged_;
+  Acknowledged acknowledged_{network_};
   DrillFindings found_;
   Latencies latencies_;
   SteadyPace pace_;  // last: its tasks use everything above

@@ -20,6 +20,7 @@ struct DrillFindings {
   Duration longest_gap{};  // the longest that a client waited for an answer
   bool supply_ok = false;
 
+  void add_wait(Duration wait) { longest_gap = std::max(longest_gap, wait); }
   void add_error(const std::string& what) {
     if (errors++ == 0) first_error = what;
   }

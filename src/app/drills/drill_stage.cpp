@@ -40,10 +40,8 @@ Result<void> DrillStage::prepare(std::uint64_t workers_min, std::vector<std::str
   ZEF_TRY(open("drill", options, flags.dir));
   network->on_news([this](const std::string& line) { report.note(line); });
   ZEF_TRY_ASSIGN(auto& cosigners, cosigner_keys());
-  load =
-      std::make_unique<DrillLoad>(DrillLoad::Parts{loop, rng, *clients, network->network(), network->genesis(),
-                                                   network->addresses().front(), std::move(cosigners), account_keys()});
-  load->set_rate(flags.rate);
+  load = std::make_unique<DrillLoad>(loop, *network, network->addresses().front(), std::move(cosigners));
+  load->pace().set_rate(flags.rate);
   return {};
 }
 
@@ -67,7 +65,7 @@ Task<Result<void>> DrillStage::start() {
 }
 
 Task<> DrillStage::finish() {
-  co_await load->stop();
+  co_await load->pace().stop();
   report.found = co_await load->check();
   scope_.clear();
   fleet_.reset();

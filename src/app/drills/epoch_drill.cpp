@@ -147,9 +147,9 @@ Result<ExitCode> drill_epoch(const EpochDrillFlags& flags) {
                                .fee_period_ms = 1000,
                                .wallet = false}));
   stage.network->on_news([&stage](const std::string& line) { stage.report.note(line); });
-  stage.load =
-      std::make_unique<WalletLoad>(WalletLoad::Parts{stage.loop, stage.rng, *stage.tcp, stage.network->genesis(),
-                                                     stage.network->addresses(), stage.account_keys(), stage.paying()});
+  stage.load = std::make_unique<WalletLoad>(WalletLoad::Parts{stage.loop, stage.rng, *stage.tcp,
+                                                              stage.network->genesis(), stage.network->addresses(),
+                                                              stage.network->account_keys(), stage.paying()});
   ZEF_TRY(stage.run(play_epochs(stage)));
   return stage.report.print("epoch");
 }

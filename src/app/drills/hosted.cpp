@@ -41,11 +41,10 @@ class HostedDrill : public Testbed {
     platform_ = std::make_unique<StandInPlatform>(loop, network->directory(), stand_in);
     ZEF_TRY(platform_->listen({"--store", stand_in.url(StandInStore::private_bucket), "--store-id", id.hex()}));
     ZEF_TRY_ASSIGN(auto& cosigners, cosigner_keys());
-    load_ = std::make_unique<DrillLoad>(DrillLoad::Parts{loop, rng, *clients, network->network(), network->genesis(),
-                                                         platform_->address(), std::move(cosigners), account_keys()});
-    load_->leave_out_from(paying_accounts);
+    load_ = std::make_unique<DrillLoad>(loop, *network, platform_->address(), std::move(cosigners));
+    load_->pace().leave_out_from(paying_accounts);
     load_->allow_stale_refusals();
-    load_->set_rate(flags_.rate);
+    load_->pace().set_rate(flags_.rate);
     return {};
   }
 
@@ -79,7 +78,7 @@ class HostedDrill : public Testbed {
 
   Task<Result<void>> play_all_parts() {
     report.begin();
-    load_->start();
+    load_->pace().start();
     for (std::uint64_t round = 0; round < flags_.rounds; ++round) {
       ZEF_CO_TRY(co_await end_instance(/*killed=*/true));
       ZEF_CO_TRY(co_await freeze_instance({}));
@@ -88,7 +87,7 @@ class HostedDrill : public Testbed {
       ZEF_CO_TRY(co_await end_instance(/*killed=*/false));
     }
     ZEF_CO_TRY(co_await wait_for_payments());
-    co_await load_->stop();
+    co_await load_->pace().stop();
     ZEF_CO_TRY(co_await stop_current());
     report.note("the load has ended");
 

@@ -23,8 +23,9 @@ class LargeValues {
       : stage_(stage),
         network_(stage.network->genesis()),
         cosigners_(std::move(cosigners)),
-        key_(std::move(stage.account_keys().back())),
-        chain_(client::genesis_chain(stage.network->genesis(), network_, stage.account_keys().size() - 1, true)),
+        key_(std::move(stage.network->account_keys().back())),
+        chain_(
+            client::genesis_chain(stage.network->genesis(), network_, stage.network->account_keys().size() - 1, true)),
         validator_(stage.loop, *stage.tcp, stage.network->addresses().front()) {}
 
   Task<Result<std::vector<NamedQuery>>> store() {

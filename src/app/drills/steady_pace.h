@@ -9,6 +9,11 @@
 
 namespace zef::drills {
 
+// A random one of `count` accounts, other than `payer`.
+[[nodiscard]] inline std::size_t other_account(Rng& rng, std::size_t payer, std::size_t count) {
+  return (payer + 1 + rng.below(count - 1)) % count;
+}
+
 class SteadyPace {
  public:
   // `pay` makes one operation of an account; it returns when that is over.

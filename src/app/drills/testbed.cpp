@@ -38,10 +38,13 @@ Task<bool> Testbed::wait_until(std::function<bool()> holds, Duration limit) {
   co_return true;
 }
 
-std::vector<crypto::SigningKey> Testbed::account_keys() const {
-  std::vector<crypto::SigningKey> keys;
-  while (keys.size() < network->settings().accounts) keys.push_back(network->account_key(keys.size()));
-  return keys;
+Result<std::unique_ptr<wallet::Wallet>> Testbed::open_wallet() {
+  const localnet::NetworkDirectory& files = network->directory();
+  ZEF_TRY_ASSIGN(const auto& passphrase, crypto::passphrase_from_file(files.passphrase_path()));
+  ZEF_TRY_ASSIGN(auto& opened, wallet::Wallet::open(files.wallet_path(), loop, network->network()));
+  ZEF_TRY(opened->unlock(passphrase));
+  opened->connect(*quorum);
+  return std::move(opened);
 }
 
 Result<crypto::SigningKey> Testbed::validator_key(std::size_t validator) const {

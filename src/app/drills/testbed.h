@@ -12,6 +12,7 @@
 #include "net/system_rng.h"
 #include "terminal/command.h"
 #include "terminal/stop_signals.h"
+#include "wallet/wallet.h"
 
 namespace zef::drills {
 
@@ -33,7 +34,8 @@ struct Testbed {
   // Polls until `holds`; whether that came in time.
   [[nodiscard]] Task<bool> wait_until(std::function<bool()> holds, Duration limit);
 
-  [[nodiscard]] std::vector<crypto::SigningKey> account_keys() const;  // of the users' genesis accounts
+  // The network's wallet, unlocked and connected to `quorum`.
+  [[nodiscard]] Result<std::unique_ptr<wallet::Wallet>> open_wallet();
   [[nodiscard]] Result<crypto::SigningKey> validator_key(std::size_t validator) const;
   [[nodiscard]] Result<std::vector<crypto::SigningKey>> cosigner_keys() const;  // of validators 1, 2, ...
 

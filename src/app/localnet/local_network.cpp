@@ -181,6 +181,12 @@ crypto::SigningKey LocalNetwork::account_key(std::uint64_t account) const {
   return derive_account_key(seed->view(), account);
 }
 
+std::vector<crypto::SigningKey> LocalNetwork::account_keys() const {
+  std::vector<crypto::SigningKey> keys;
+  while (keys.size() < settings().accounts) keys.push_back(account_key(keys.size()));
+  return keys;
+}
+
 // ---- starting
 
 Task<Result<void>> LocalNetwork::prepare_store(std::size_t index) {

@@ -77,6 +77,7 @@ class LocalNetwork {
   [[nodiscard]] std::vector<net::Address> addresses() const { return client::addresses_of(directory_.endpoints); }
   // Of a genesis account of a network without a wallet.
   [[nodiscard]] crypto::SigningKey account_key(std::uint64_t account) const;
+  [[nodiscard]] std::vector<crypto::SigningKey> account_keys() const;  // of all users' accounts
 
   [[nodiscard]] std::size_t size() const { return validators_.size(); }
   [[nodiscard]] std::vector<ValidatorView> validators() const;
