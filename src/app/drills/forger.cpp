@@ -39,17 +39,17 @@ Task<bool> refuses(Executor& executor, client::ValidatorConnection& validator, P
 }  // namespace
 
 bool Forger::has_quorum() const {
-  const Proof proof = forge(first_payment(Uid::genesis(0), Uid::genesis(1)), first_epoch);
+  const Proof proof = forge(first_payment(Uid::genesis(0)), first_epoch);
   RootCaches caches{crypto::RootCache(1), crypto::RootCache(1)};
   return verify_certificate(network_, caches, proof.certificate);
 }
 
-Request Forger::first_payment(const Uid& account, const Uid& thief) const {
+Request Forger::first_payment(const Uid& account) const {
   return {.epoch = first_epoch,
           .account = account,
           .sequence_number = SequenceNumber(0),
           .previous = *Hash::from(network_.id.view()),
-          .operation = Transfer{{Payment{Account{thief}, Amount(1'000'000), {}}}}};
+          .operation = Transfer{{Payment{Account{thief_}, Amount(1'000'000), {}}}}};
 }
 
 Proof Forger::forge(Request request, Epoch certified) const {
@@ -60,39 +60,34 @@ Proof Forger::forge(Request request, Epoch certified) const {
   return proof;
 }
 
-Task<Forger::Outcome> Forger::pay_from(client::QuorumDriver& current, std::vector<Uid> accounts, Uid thief) const {
-  Outcome outcome;
-  const States thief_before = co_await look_at(current, thief);
+Task<> Forger::pay_from(client::QuorumDriver& current, std::vector<Uid> accounts) {
+  const States thief_before = co_await look_at(current, thief_);
   for (const Uid& account : accounts) {
     const States before = co_await look_at(current, account);
     if (!before.front()) {
-      outcome.changed.push_back(account);
+      changed.push_back(account);
       continue;
     }
-    const Request first = first_payment(account, thief);
+    const Request first = first_payment(account);
     Request next = first;
     next.sequence_number = before.front()->next;
     next.previous = before.front()->head;
     const Proof forged[] = {forge(next, first_epoch), forge(next, current.network().epoch), forge(first, first_epoch)};
     for (const Proof& proof : forged)
       for (std::size_t i = 0; i < current.size(); ++i) {
-        ++outcome.sent;
-        if (!co_await refuses(current.executor(), current.validator(i), proof)) ++outcome.accepted;
+        ++sent;
+        if (!co_await refuses(current.executor(), current.validator(i), proof)) ++accepted;
       }
-    if (co_await look_at(current, account) != before) outcome.changed.push_back(account);
+    if (co_await look_at(current, account) != before) changed.push_back(account);
   }
-  if (co_await look_at(current, thief) != thief_before) outcome.changed.push_back(thief);
-  co_return outcome;
+  if (co_await look_at(current, thief_) != thief_before) changed.push_back(thief_);
 }
 
-Task<Forger::Outcome> Forger::deceive(Executor& executor, client::ValidatorConnection& newcomer,
-                                      std::vector<Uid> accounts, Uid thief) const {
-  Outcome outcome;
+Task<> Forger::deceive(Executor& executor, client::ValidatorConnection& newcomer, std::vector<Uid> accounts) {
   for (const Uid& account : accounts) {
-    ++outcome.sent;
-    if (!co_await refuses(executor, newcomer, forge(first_payment(account, thief), first_epoch))) ++outcome.accepted;
+    ++sent;
+    if (!co_await refuses(executor, newcomer, forge(first_payment(account), first_epoch))) ++accepted;
   }
-  co_return outcome;
 }
 
 }  // namespace zef::drills

@@ -16,31 +16,31 @@ class Forger {
  public:
   using Keys = std::vector<std::pair<protocol::ValidatorIndex, crypto::SigningKey>>;  // ascending by place
   // `network` as it began.
-  Forger(const protocol::Network& network, Keys keys) : network_(network), keys_(std::move(keys)) {}
+  Forger(const protocol::Network& network, Keys keys, protocol::Uid thief)
+      : network_(network), keys_(std::move(keys)), thief_(std::move(thief)) {}
 
   // Whether his certificates were valid in the first epoch.
   [[nodiscard]] bool has_quorum() const;
 
-  struct Outcome {
-    std::uint64_t sent = 0;
-    std::uint64_t accepted = 0;  // no refusal came back
-    std::vector<protocol::Uid> changed;
-  };
   // Shows all validators of the newest committee payments from these accounts to another one: the next of each, the next as
   // of the newest epoch, and another one in the place of its first. Nobody else may use the accounts meanwhile.
-  [[nodiscard]] Task<Outcome> pay_from(client::QuorumDriver& current, std::vector<protocol::Uid> accounts,
-                                       protocol::Uid thief) const;
+  [[nodiscard]] Task<> pay_from(client::QuorumDriver& current, std::vector<protocol::Uid> accounts);
 
   // Shows a validator that has just begun, and knows no account's past, the first payment of each of these accounts.
-  [[nodiscard]] Task<Outcome> deceive(Executor& executor, client::ValidatorConnection& newcomer,
-                                      std::vector<protocol::Uid> accounts, protocol::Uid thief) const;
+  [[nodiscard]] Task<> deceive(Executor& executor, client::ValidatorConnection& newcomer,
+                               std::vector<protocol::Uid> accounts);
+
+  std::uint64_t sent = 0;
+  std::uint64_t accepted = 0;  // no refusal came back
+  std::vector<protocol::Uid> changed;
 
  private:
-  [[nodiscard]] protocol::Request first_payment(const protocol::Uid& account, const protocol::Uid& thief) const;
+  [[nodiscard]] protocol::Request first_payment(const protocol::Uid& account) const;
   [[nodiscard]] protocol::Proof forge(protocol::Request request, protocol::Epoch certified) const;
 
   const protocol::Network& network_;
   Keys keys_;
+  protocol::Uid thief_;
 };
 
 }  // namespace zef::drills
