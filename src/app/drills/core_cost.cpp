@@ -26,41 +26,11 @@ namespace {
 using namespace protocol;
 
 constexpr std::size_t core_validators = 4;
-constexpr std::uint64_t initial_balance = 1'000'000'000;
 
 // A network with all its keys: the clients, and the other validators.
-class Outside {
- public:
-  explicit Outside(const CoreBenchOptions& options) : worker_key_(crypto::SigningKey::generate()) {
-    MadeTransfers::Keys keys;
-    genesis_.network_name = "bench";
-    for (std::size_t i = 0; i < core_validators; ++i) {
-      if (i > 0) keys.voters.push_back(crypto::SigningKey::generate());
-      genesis_.validators.push_back({.name = "validator-" + std::to_string(i),
-                                     .public_key = (i > 0 ? keys.voters.back() : worker_key_).public_key(),
-                                     .weight = 1,
-                                     .reward_account = Uid::genesis(i)});
-    }
-    genesis_.fees = {.base = 10, .per_byte = 1, .per_remote_effect = 10, .per_creation = 100, .min_credit = Amount(1)};
-    for (std::size_t i = 0; i < options.accounts; ++i) {
-      keys.accounts.push_back(crypto::SigningKey::generate());
-      genesis_.accounts.push_back({keys.accounts.back().public_key(), Amount(initial_balance)});
-    }
-    network_.emplace(genesis_);
-    transfers_.emplace(*network_, std::move(keys), options.vote_batch);
-  }
-
-  [[nodiscard]] const Genesis& genesis() const { return genesis_; }
-  [[nodiscard]] const Network& network() const { return *network_; }
-  [[nodiscard]] const crypto::SigningKey& worker_key() const { return worker_key_; }
-  // Each account pays another one.
-  [[nodiscard]] MadeTransfers::Part next_round() { return transfers_->next(0, genesis_.accounts.size()); }
-
- private:
-  crypto::SigningKey worker_key_;
-  Genesis genesis_;
-  std::optional<Network> network_;
-  std::optional<MadeTransfers> transfers_;
+struct Outside : BenchKeys {
+  using BenchKeys::BenchKeys;
+  Network network{genesis};
 };
 
 // A worker without sockets: the tick, a log on a memory store, and its own deliveries.
@@ -69,18 +39,18 @@ class Inside {
   Inside(const Outside& outside, net::Loop& loop, const ledger::WorkerId& id, const crypto::Signer& key)
       : loop_(loop),
         id_(id),
-        signs_elsewhere_(&key != &outside.worker_key()),
+        signs_elsewhere_(&key != &outside.validators.front()),
         store_(store::make_memory_store(loop_)),
-        caches_(make_caches(outside.network().committee, 1U << 16, 1U << 14, 1U << 10)),
+        caches_(make_caches(outside.network.committee, 1U << 16, 1U << 14, 1U << 10)),
         log_(loop_, *store_, id_, {}),
         transport_(net::make_tcp_transport(loop_)),
         directory_(loop_, *store_, {}),
-        delivery_({loop_, *transport_, directory_, outside.network(), shards_, releases_},
+        delivery_({loop_, *transport_, directory_, outside.network, shards_, releases_},
                   {.on_work = [] {}, .on_result = [](const worker::DeliveryResult&) {}}, {}),
-        books_({loop_, *store_, id_, outside.network().id, shards_}, {}),
-        epochs_(loop_, *store_, outside.network(), worker::page_bytes_max, [] {}),
+        books_({loop_, *store_, id_, outside.network.id, shards_}, {}),
+        epochs_(loop_, *store_, outside.network, worker::page_bytes_max, [] {}),
         tick_({.executor = loop_,
-               .network = outside.network(),
+               .network = outside.network,
                .validator = ValidatorIndex(0),
                .key = key,
                .caches = caches_,
@@ -99,11 +69,11 @@ class Inside {
                .on_signed_late = [this] { release(); },
                .signing_period = signs_elsewhere_ ? signer::signing_period : Duration::zero()}) {
     ZEF_CHECK(net::run_flow(loop_, ledger::raise_format(*store_)) && net::run_flow(loop_, books_.look_at_format()));
-    const auto accounts = shard::genesis_by_shard(outside.genesis());
+    const auto accounts = shard::genesis_by_shard(outside.genesis);
     for (std::size_t i = 0; i < shard_count; ++i) {
       const ShardId shard(static_cast<std::uint16_t>(i));
-      shard::Shard& added = shards_.add(shard, {shard::Shard(shard, outside.network()), 1}).shard;
-      added.apply_genesis(outside.genesis(), accounts[i]);
+      shard::Shard& added = shards_.add(shard, {shard::Shard(shard, outside.network), 1}).shard;
+      added.apply_genesis(outside.genesis, accounts[i]);
       added.keep_signatures();  // as stores of today do
       added.allow_revised_rules();
     }
@@ -123,7 +93,7 @@ class Inside {
   }
   // Until everything is answered and every effect has arrived.
   void finish() {
-    while (!tick_.empty() || releases_.size() > 0 || waiting() > 0) {
+    while (!tick_.empty() || releases_.size() > 0 || totals().effects_waiting > 0) {
       if (signs_elsewhere_ && tick_.empty()) loop_.turn(std::chrono::milliseconds(1));  // as a worker waits
       run_tick();
     }
@@ -142,7 +112,6 @@ class Inside {
   [[nodiscard]] std::uint64_t log_bytes() const { return log_.metrics().bytes_compressed; }
 
  private:
-  [[nodiscard]] std::uint64_t waiting() const { return totals().effects_waiting; }
   void run_tick() {
     if (!tick_.empty()) tick_.run(loop_.now());
     release();
@@ -165,12 +134,8 @@ class Inside {
   void release() {
     const worker::Stage before = stages_.enter(worker::Stage::send);
     releases_.release(log_.confirmed(), [this](worker::Release item) {
-      if (auto* answer = std::get_if<worker::ClientAnswer>(&item)) {
-        ++answers_;
-        answered_bytes_ += answer->body.size();
-      } else if (auto* out = std::get_if<worker::EffectsOut>(&item)) {
-        delivery_.leave(*out);
-      }
+      if (std::holds_alternative<worker::ClientAnswer>(item)) ++answers_;
+      if (auto* out = std::get_if<worker::EffectsOut>(&item)) delivery_.leave(*out);
     });
     stages_.enter(before);
   }
@@ -197,7 +162,6 @@ class Inside {
   worker::CreditWaiters waiters_{loop_, nullptr};
   worker::Tick tick_;
   std::uint64_t answers_ = 0;
-  std::uint64_t answered_bytes_ = 0;
 };
 
 // What signatures cost on this machine, of messages like batch roots, each by another key. CPU microseconds.
@@ -242,13 +206,13 @@ class SignatureCost {
 
 // Bytes of memory that an account takes which only exists: shards with that many, against the same shards empty.
 double bytes_per_idle_account(const Outside& outside, std::size_t count) {
-  Genesis many = outside.genesis();
+  Genesis many = outside.genesis;
   many.accounts.assign(count, many.accounts.front());
   const auto by_shard = shard::genesis_by_shard(many);
   worker::ShardTable shards;
   for (std::size_t i = 0; i < shard_count; ++i) {
     const ShardId shard(static_cast<std::uint16_t>(i));
-    shards.add(shard, {shard::Shard(shard, outside.network()), 1});
+    shards.add(shard, {shard::Shard(shard, outside.network), 1});
   }
   const double before = static_cast<double>(daemon::memory_bytes());
   shards.for_each(
@@ -259,16 +223,19 @@ double bytes_per_idle_account(const Outside& outside, std::size_t count) {
 }  // namespace
 
 Result<ResultRow> run_core_bench(const CoreBenchOptions& options) {
-  Outside outside(options);
+  Outside outside(core_validators, options.accounts);
+  MadeTransfers::Keys keys{.accounts = std::move(outside.accounts)};
+  for (std::size_t i = 1; i < core_validators; ++i) keys.voters.push_back(std::move(outside.validators[i]));
+  MadeTransfers transfers(outside.network, std::move(keys), options.vote_batch);
   net::Loop loop;
   ledger::WorkerId id;
   net::SystemRng().fill(id.bytes);
   std::unique_ptr<CoreSigner> signer;
   if (options.signer) {
-    ZEF_TRY_ASSIGN(auto& started, CoreSigner::start(loop, outside.genesis(), outside.worker_key(), id));
+    ZEF_TRY_ASSIGN(auto& started, CoreSigner::start(loop, outside.genesis, outside.validators.front(), id));
     signer = std::move(started);
   }
-  Inside inside(outside, loop, id, signer ? signer->signer() : outside.worker_key());
+  Inside inside(outside, loop, id, signer ? signer->signer() : outside.validators.front());
   const SignatureCost signatures;
   std::vector<double> costs;
   std::vector<double> of_signer;
@@ -277,7 +244,7 @@ Result<ResultRow> run_core_bench(const CoreBenchOptions& options) {
   std::vector<double> ratios;
   const std::size_t half = std::max<std::size_t>(options.tick_size / 2, 1);
   const auto run_round = [&] {
-    const MadeTransfers::Part round = outside.next_round();
+    const MadeTransfers::Part round = transfers.next(0, options.accounts);
     const double begin = daemon::thread_processor_us();
     for (std::size_t at = 0; at < round.orders.size(); at += half) {
       const std::size_t count = std::min(half, round.orders.size() - at);
@@ -312,7 +279,7 @@ Result<ResultRow> run_core_bench(const CoreBenchOptions& options) {
   if (totals.executed != expected || inside.metrics().refusals != 0 || inside.answers() != 2 * expected)
     return fail(ErrorKind::corrupt, fmt::format("{} of {} transfers were executed, {} messages were refused",
                                                 totals.executed, expected, inside.metrics().refusals));
-  if (supply_in(totals) != supply_of(outside.genesis()))
+  if (supply_in(totals) != supply_of(outside.genesis))
     return fail(ErrorKind::corrupt, "the supply is not exact after the run");
   codec::Json stages = codec::Json::object();
   inside.stages().for_each([&](std::string_view stage, double us) {

@@ -82,10 +82,8 @@ MadeTransfers::Part LargeState::transfers(std::span<const std::pair<std::uint32_
   MadeTransfers::Part part;
   std::vector<Proof> proofs;
   for (const auto& [from, to] : pairs) {
-    auto& [next, head] = chains_.try_emplace(from, 0, first_head(from)).first->second;
-    Request request{first_epoch, uid(from), SequenceNumber(next++), head,
-                    Transfer{{Payment{.recipient = Account{uid(to)}, .amount = Amount(1)}}}};
-    head = hash_of(network_.id, request);
+    TransferChain& chain = chains_.try_emplace(from, TransferChain{first_head(from)}).first->second;
+    Request request = chain.pay(network_, uid(from), uid(to));
     part.orders.push_back(codec::encode(Query(SubmitOrder{sign_order(network_, key_of(from), request)})));
     proofs.emplace_back(Proof{.account = uid(from)}).certificate.value = Value{Confirm{std::move(request)}};
   }

@@ -55,8 +55,8 @@ class LargeState {
   std::uint64_t draws_ = 0;
   std::vector<crypto::SigningKey> keys_;
   std::vector<std::vector<std::uint32_t>> by_shard_{protocol::shard_count}, by_owner_{protocol::shard_count};
-  std::vector<std::vector<std::uint32_t>> entries_sent_;                                // by source and destination
-  std::unordered_map<std::uint32_t, std::pair<std::uint64_t, protocol::Hash>> chains_;  // next number and head
+  std::vector<std::vector<std::uint32_t>> entries_sent_;  // by source and destination
+  std::unordered_map<std::uint32_t, TransferChain> chains_;
 };
 
 }  // namespace zef::drills

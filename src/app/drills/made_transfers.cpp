@@ -11,25 +11,36 @@ namespace zef::drills {
 
 using namespace protocol;
 
+BenchKeys::BenchKeys(std::size_t validator_count, std::size_t account_count) {
+  genesis.network_name = "bench";
+  genesis.fees = {.base = 10, .per_byte = 1, .per_remote_effect = 10, .min_credit = Amount(1)};
+  for (std::size_t i = 0; i < validator_count; ++i)
+    genesis.validators.push_back({.name = "validator-" + std::to_string(i),
+                                  .public_key = validators.emplace_back(crypto::SigningKey::generate()).public_key(),
+                                  .weight = 1,
+                                  .reward_account = Uid::genesis(i)});
+  for (std::size_t i = 0; i < account_count; ++i)
+    genesis.accounts.push_back(
+        {accounts.emplace_back(crypto::SigningKey::generate()).public_key(), Amount(1'000'000'000)});
+}
+
+Request TransferChain::pay(const Network& network, Uid from, Uid to) {
+  Request request{first_epoch, std::move(from), SequenceNumber(next++), head,
+                  Transfer{{Payment{Account{std::move(to)}, Amount(1), {}}}}};
+  head = hash_of(network.id, request);
+  return request;
+}
+
 MadeTransfers::MadeTransfers(const Network& network, Keys keys, std::size_t vote_batch)
     : network_(network),
       keys_(std::move(keys)),
       vote_batch_(vote_batch),
       prefix_(batch_root_prefix(network.id)),
-      chains_(keys_.accounts.size(), {.next = 0, .head = *Hash::from(network.id.view())}) {}
+      chains_(keys_.accounts.size(), {.head = *Hash::from(network.id.view())}) {}
 
 Request MadeTransfers::next_request(std::size_t account) {
-  Chain& chain = chains_[account];
-  const std::uint64_t other = (account * 7919 + chain.next + 1) % chains_.size();
-  Transfer transfer;
-  transfer.payments.push_back({.recipient = Account{Uid::genesis(other)}, .amount = Amount(1), .memo = {}});
-  Request request{.epoch = first_epoch,
-                  .account = Uid::genesis(account),
-                  .sequence_number = SequenceNumber(chain.next++),
-                  .previous = chain.head,
-                  .operation = std::move(transfer)};
-  chain.head = hash_of(network_.id, request);
-  return request;
+  const std::uint64_t other = (account * 7919 + chains_[account].next + 1) % chains_.size();
+  return chains_[account].pay(network_, Uid::genesis(account), Uid::genesis(other));
 }
 
 void MadeTransfers::certify(std::vector<Proof> proofs, Part& part) const {

@@ -12,6 +12,22 @@
 
 namespace zef::drills {
 
+// A genesis with all its keys, for benchmarks that run in one process.
+struct BenchKeys {
+  BenchKeys(std::size_t validator_count, std::size_t account_count);
+  std::vector<crypto::SigningKey> validators;
+  std::vector<crypto::SigningKey> accounts;
+  protocol::Genesis genesis;
+};
+
+// The end of an account's chain of requests.
+struct TransferChain {
+  // Appends a transfer of one unit.
+  [[nodiscard]] protocol::Request pay(const protocol::Network& network, protocol::Uid from, protocol::Uid to);
+  protocol::Hash head;
+  std::uint64_t next = 0;
+};
+
 class MadeTransfers {
  public:
   struct Keys {
@@ -34,17 +50,13 @@ class MadeTransfers {
   void certify(std::vector<protocol::Proof> proofs, Part& part) const;
 
  private:
-  struct Chain {
-    std::uint64_t next = 0;
-    protocol::Hash head;
-  };
   [[nodiscard]] protocol::Request next_request(std::size_t account);
 
   const protocol::Network& network_;
   Keys keys_;
   std::size_t vote_batch_;
   Bytes prefix_;
-  std::vector<Chain> chains_;
+  std::vector<TransferChain> chains_;
 };
 
 }  // namespace zef::drills

@@ -8,6 +8,7 @@
 #include "daemon/process_usage.h"
 #include "drills/demo_check.h"
 #include "drills/demo_double_spend.h"
+#include "drills/made_transfers.h"
 #include "net/asio_transport.h"
 #include "net/flow.h"
 #include "store/file_store.h"
@@ -24,35 +25,17 @@ constexpr Duration scale_round_trip_min = std::chrono::microseconds(500);
 constexpr Duration scale_round_trip_spread = std::chrono::milliseconds(2);
 constexpr Duration scale_silence_max = std::chrono::seconds(30);  // of virtual time
 
-struct ScaleKeys {
-  ScaleKeys(std::size_t validator_count, std::size_t account_count) {
-    genesis.network_name = "bench";
-    genesis.fees = {.base = 10, .per_byte = 1, .per_remote_effect = 10, .min_credit = Amount(1)};
-    for (std::size_t i = 0; i < validator_count; ++i)
-      genesis.validators.push_back({.name = "validator-" + std::to_string(i),
-                                    .public_key = validators.emplace_back(crypto::SigningKey::generate()).public_key(),
-                                    .weight = 1,
-                                    .reward_account = Uid::genesis(i)});
-    for (std::size_t i = 0; i < account_count; ++i)
-      genesis.accounts.push_back(
-          {accounts.emplace_back(crypto::SigningKey::generate()).public_key(), Amount(1'000'000'000)});
-  }
-  std::vector<crypto::SigningKey> validators;
-  std::vector<crypto::SigningKey> accounts;
-  Genesis genesis;
-};
-
 // The clients, and the votes of the other validators.
 class ScaleClients {
  public:
-  ScaleClients(const ScaleContext& context, const ScaleKeys& keys, ScaleCluster& cluster)
+  ScaleClients(const ScaleContext& context, const BenchKeys& keys, ScaleCluster& cluster)
       : context_(context), keys_(keys), cluster_(cluster), routes_(cluster.size()) {
     for (std::size_t i = 0; i < routes_.size(); ++i) {
       const worker::Worker& worker = cluster.worker(i);
       routes_[i].connection = std::make_unique<net::RpcClient>(context.loop, *transport_, worker.client_address());
       for (std::size_t account = 0; account < keys.accounts.size(); ++account)
         if (worker.serves(shard_of(Uid::genesis(account))))
-          routes_[i].idle.push_back({.account = account, .route = i, .head = *Hash::from(network_.id.view())});
+          routes_[i].idle.push_back({.account = account, .route = i, .chain = {*Hash::from(network_.id.view())}});
     }
   }
 
@@ -74,8 +57,7 @@ class ScaleClients {
   struct Payer {
     std::size_t account = 0;
     std::size_t route = 0;
-    std::uint64_t next = 0;
-    Hash head;
+    TransferChain chain;
   };
   struct Route {
     std::unique_ptr<net::RpcClient> connection;
@@ -108,11 +90,7 @@ class ScaleClients {
       Payer payer = route.idle.front();
       route.idle.pop_front();
       const Uid recipient = Uid::genesis(context_.rng.below(keys_.accounts.size()));
-      Transfer transfer;
-      transfer.payments.push_back({.recipient = Account{recipient}, .amount = Amount(1), .memo = {}});
-      const Request request{first_epoch, Uid::genesis(payer.account), SequenceNumber(payer.next++), payer.head,
-                            std::move(transfer)};
-      payer.head = hash_of(network_.id, request);
+      const Request request = payer.chain.pay(network_, Uid::genesis(payer.account), recipient);
       send(payer, SubmitOrder{sign_order(network_, keys_.accounts[payer.account], request)});
     }
   }
@@ -173,7 +151,7 @@ class ScaleClients {
   }
 
   const ScaleContext& context_;
-  const ScaleKeys& keys_;
+  const BenchKeys& keys_;
   ScaleCluster& cluster_;
   Network network_{keys_.genesis};
   std::unique_ptr<net::Transport> transport_ = net::make_tcp_transport(context_.loop);
@@ -190,7 +168,7 @@ class ScaleClients {
 
 Result<ScaleCounters> measure_scale_point(const ScaleContext& context, const ScalePoint& point) {
   const std::size_t clients = point.workers * point.in_flight;
-  const ScaleKeys keys(point.validators, std::max(scale_accounts_min, 2 * clients));
+  const BenchKeys keys(point.validators, std::max(scale_accounts_min, 2 * clients));
   ScaleCluster cluster(keys.genesis, keys.validators.front(), context.rng);
   ZEF_TRY(cluster.start(point.workers, context.directory / "tls"));
   ScaleClients load(context, keys, cluster);
