@@ -240,7 +240,7 @@ class AccountsBench : public Testbed {
       codec::encode_into(frames, std::pair(static_cast<std::uint32_t>(sizeof id + query.size()), id));
       append(frames, query);
     }
-    const RawFlood flood(client_->address(), {8, std::make_shared<const std::string>(as_text(frames)), true, true});
+    const RawFlood flood(client_->address(), {8, as_text(frames), true, true});
     ZEF_CO_TRY_ASSIGN(const auto& times, co_await time_payments(true));
     note("slowest_cold_payment_in_flood_ms", std::ranges::max(times));
     co_return Result<void>{};

@@ -1,11 +1,17 @@
-// `zef drill flood`. Thread rule: the loop's thread.
+// `zef drill flood`: attacks by untrusted clients, none of which needs money or a key.
+//
+// Thread rule: the loop's thread.
 #include <algorithm>
+#include <deque>
 
 #include "daemon/process_usage.h"
 #include "drills/drill_stage.h"
 #include "drills/large_responses.h"
-#include "drills/strangers.h"
+#include "drills/raw_flood.h"
 #include "http/client.h"
+#include "net/frame_parser.h"
+#include "net/rpc.h"
+#include "net/rpc_frame.h"
 
 namespace zef::drills {
 
@@ -13,6 +19,103 @@ using namespace localnet;
 using namespace std::chrono_literals;
 
 namespace {
+
+// ---- attacks
+
+// Keeps queries in flight on each of its connections, whatever the responses are, until it is destroyed.
+class QueryFlood {
+ public:
+  struct Plan {
+    protocol::Query query;
+    std::size_t connections = 0, in_flight = 0;
+  };
+  QueryFlood(Testbed& stage, const net::Address& validator, const Plan& plan) : query_(codec::encode(plan.query)) {
+    while (clients_.size() < plan.connections) {
+      net::RpcClient& client = clients_.emplace_back(stage.loop, *stage.tcp, validator);
+      for (std::size_t i = 0; i < plan.in_flight; ++i) ask(client);
+    }
+  }
+
+  std::uint64_t served = 0, overloaded = 0, failed = 0;
+
+ private:
+  void ask(net::RpcClient& client) {
+    client.call(query_, 60s, [this, &client](const Result<Bytes>& answer) {
+      const auto decoded = answer ? codec::decode<protocol::Answer>(*answer) : std::unexpected(codec::DecodeError{});
+      const auto* refused = decoded ? std::get_if<protocol::Refused>(&*decoded) : nullptr;
+      if (!decoded)
+        ++failed;
+      else if (refused != nullptr && std::holds_alternative<protocol::Overloaded>(refused->why))
+        ++overloaded;
+      else
+        ++served;
+      if (decoded) ask(client);
+    });
+  }
+
+  Bytes query_;
+  std::deque<net::RpcClient> clients_;
+};
+
+Bytes frames_of(const protocol::Query& query, std::size_t count) {
+  Bytes all;
+  Bytes frame;
+  for (std::size_t i = 1; i <= count; ++i) {
+    net::write_rpc_frame(frame, i, codec::encode(query));
+    net::append_frame(all, frame);
+  }
+  return all;
+}
+
+// The first half of the longest frame.
+Bytes half_frame() {
+  constexpr std::uint32_t announced = 4U << 20;
+  Bytes half = codec::encode(announced);
+  half.resize(announced / 2);
+  return half;
+}
+
+// Repeats the query over TCP and through the gateway, on connections that read and on others that do not.
+std::vector<RawFlood> flood_every_way(const protocol::Query& query, const net::Address& balancer,
+                                      const net::Address& gateway) {
+  const Bytes body = codec::encode(query), frames = frames_of(query, 16);
+  const std::string request = fmt::format(
+      "POST /v1/queries HTTP/1.1\r\nHost: a\r\nContent-Type: application/octet-stream\r\nContent-Length: {}\r\n\r\n{}",
+      body.size(), as_text(body));
+  std::vector<RawFlood> floods;
+  for (const bool reads : {true, false}) {
+    floods.emplace_back(balancer, RawFlood::Plan(16, as_text(frames), true, reads));
+    floods.emplace_back(gateway, RawFlood::Plan(32, request, true, reads));
+  }
+  return floods;
+}
+
+// Each is aimed at one limit of the HTTP server (docs/concepts/security.md).
+std::vector<std::pair<std::string, RawFlood::Plan>> http_attacks() {
+  const auto post = [](std::size_t length) {
+    return fmt::format(
+        "POST /v1/orders HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: {}\r\n\r\n", length);
+  };
+  constexpr std::size_t long_body_bytes = 9U << 20;
+  std::string object = "{";
+  for (int i = 0; i < 200'000; ++i) object += fmt::format("\"{:05x}\":0,", i);
+  object.back() = '}';
+  std::string array = "[";
+  for (int i = 0; i < 20'000; ++i) array += "{},";
+  array.back() = ']';
+  std::string pipelined;
+  for (int i = 0; i < 100; ++i) pipelined += "GET /v1/openapi.json HTTP/1.1\r\nHost: a\r\n\r\n";
+  return {{"silent requests", {400, post(long_body_bytes)}},
+          {"unfinished bodies", {100, post(long_body_bytes) + std::string(long_body_bytes - 1, ' ')}},
+          {"large JSON objects", {16, post(object.size()) + object, true}},
+          {"many JSON arrays", {400, post(array.size()) + array, true}},
+          {"unread responses", {100, pipelined}},
+          {"endless trailers",
+           {100, "POST /v1/orders HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n0\r\nX: " + std::string(1U << 20, 'a'),
+            true}}};
+}
+
+// ---- measurements
 
 struct HttpSamples {
   Latencies latencies;
@@ -55,17 +158,16 @@ Task<codec::Json> flood_http(DrillStage& stage) {
   const ProcessView& gateway = before.gateway.value();
   codec::Json latencies = codec::Json::object();
   std::uint64_t memory = 0;
-  for (const HttpAttack& attack : http_attacks()) {
-    stage.report.note(fmt::format("HTTP flood: {}", attack.name));
-    const RawFlood on_gateway(net::parse_address(gateway.address).value(), attack.plan);
-    const RawFlood on_metrics(net::parse_address(before.balancer.metrics).value(), attack.plan);
+  for (const auto& [name, plan] : http_attacks()) {
+    stage.report.note(fmt::format("HTTP flood: {}", name));
+    const RawFlood on_gateway(net::parse_address(gateway.address).value(), plan);
+    const RawFlood on_metrics(net::parse_address(before.balancer.metrics).value(), plan);
     const HttpSamples samples = co_await sample_http(stage, before, 3s);
     const Duration p99 = samples.latencies.quantile(0.99);
-    latencies[attack.name] = in_ms(p99);
+    latencies[name] = in_ms(p99);
     stage.report.must(p99 < std::chrono::milliseconds(stage.flags.bearable_ms),
-                      attack.name + ": the p99 latency of HTTP requests exceeds --bearable-ms");
-    stage.report.must(samples.failed == 0,
-                      fmt::format("{}: {} ordinary HTTP requests failed", attack.name, samples.failed));
+                      name + ": the p99 latency of HTTP requests exceeds --bearable-ms");
+    stage.report.must(samples.failed == 0, fmt::format("{}: {} ordinary HTTP requests failed", name, samples.failed));
     memory = std::max(memory, samples.memory_max);
   }
   const ValidatorView after = stage.network->validators().front();
@@ -89,11 +191,10 @@ Task<codec::Json> flood_large_responses(DrillStage& stage) {
   for (const auto& [name, query] : *queries) {
     const std::size_t bytes = (co_await probe.call(codec::encode(query), 30s)).value_or(Bytes()).size();
     (void)stage.load->take_latencies();
-    Strangers strangers(stage.loop, *stage.tcp, address);
-    strangers.flood_every_way(query, net::parse_address(validator.gateway.value().address).value());
+    auto floods = flood_every_way(query, address, net::parse_address(validator.gateway.value().address).value());
     // Unread pages need longer to fill the memory.
     const HttpSamples http = co_await sample_http(stage, validator, bytes > 100'000 ? 6s : 1s);
-    strangers.stop();
+    floods.clear();
     // A payment that the flood has delayed counts for that flood.
     (void)co_await stage.wait_until([&] { return stage.load->waiting() == 0; }, 1s);
     const Latencies payments = stage.load->take_latencies();
@@ -132,27 +233,29 @@ Task<> flood(DrillStage& stage) {
   // The account with the longest past of those that are paid.
   const protocol::Uid account = protocol::Uid::genesis(0);
   const protocol::Query pages = protocol::QueryReceived{account, 0, 256};
-  const std::pair<const char*, std::function<void(Strangers&)>> floods[] = {
-      {"history questions", [&](Strangers& them) { them.keep_asking(pages, 4, 500); }},
-      {"answers that nobody reads", [&](Strangers& them) { them.ask_and_not_read(pages, 64, 2000); }},
-      {"half frames", [&](Strangers& them) { them.send_half_frames(300); }},
-      {"more questions than can be answered",
-       [&](Strangers& them) { them.keep_asking(protocol::QueryAccount{account, {}}, 50, 400); }}};
+  const std::pair<const char*, std::variant<QueryFlood::Plan, RawFlood::Plan>> floods[] = {
+      {"history questions", QueryFlood::Plan{pages, 4, 500}},
+      {"answers that nobody reads", RawFlood::Plan(64, as_text(frames_of(pages, 2000)))},
+      {"half frames", RawFlood::Plan(300, as_text(half_frame()))},
+      {"more questions than can be answered", QueryFlood::Plan{protocol::QueryAccount{account, {}}, 50, 400}}};
+  const net::Address balancer = stage.network->addresses().front();
   std::uint64_t memory = 0;
-  for (const auto& [what, begin] : floods) {
+  for (const auto& [what, plan] : floods) {
     stage.report.note(fmt::format("flood: {}", what));
-    Strangers strangers(stage.loop, *stage.tcp, stage.network->addresses().front());
-    begin(strangers);
+    std::optional<QueryFlood> queries;
+    std::optional<RawFlood> bytes;
+    if (const auto* chosen = std::get_if<QueryFlood::Plan>(&plan)) queries.emplace(stage, balancer, *chosen);
+    if (const auto* chosen = std::get_if<RawFlood::Plan>(&plan)) bytes.emplace(balancer, *chosen);
     for (const MonotonicTime until = stage.loop.now() + time_of_each; stage.loop.now() < until;) {
       co_await sleep_for(stage.loop, 100ms);
       memory = std::max(memory, daemon::memory_bytes(stage.network->validators().front().balancer.pid));
     }
     p99_of(what);
-    const Strangers::Answers& answers = strangers.answers();
-    if (answers.served + answers.overloaded + answers.failed > 0)
-      stage.report.note(fmt::format("flood queries: {} served, {} refused as overloaded, {} failed", answers.served,
-                                    answers.overloaded, answers.failed));
-    strangers.stop();
+    if (queries && queries->served + queries->overloaded + queries->failed > 0)
+      stage.report.note(fmt::format("flood queries: {} served, {} refused as overloaded, {} failed", queries->served,
+                                    queries->overloaded, queries->failed));
+    queries.reset();
+    bytes.reset();
     co_await sleep_for(stage.loop, recovered_after);
     (void)stage.load->take_latencies();
   }

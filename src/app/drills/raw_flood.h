@@ -15,10 +15,12 @@ namespace zef::drills {
 class RawFlood {
  public:
   struct Plan {
-    std::size_t connections = 0;
+    Plan(std::size_t count, std::string_view sent, bool repeating = false, bool reading = false)
+        : connections(count), bytes(std::make_shared<const std::string>(sent)), repeats(repeating), reads(reading) {}
+    std::size_t connections;
     std::shared_ptr<const std::string> bytes;  // that each connection sends, as far as the server takes them
-    bool repeats = false;                      // sends them again and again, and reconnects when the server closes
-    bool reads = false;                        // discards responses; otherwise they stay unread
+    bool repeats;                              // sends them again and again, and reconnects when the server closes
+    bool reads;                                // discards responses; otherwise they stay unread
   };
   RawFlood(const net::Address& server, Plan plan);
 
