@@ -2,8 +2,6 @@
 
 #include <fmt/core.h>
 
-#include <ctime>
-
 #include "client/genesis_file.h"
 #include "codec/json.h"
 #include "crypto/sealed.h"
@@ -24,13 +22,6 @@ namespace {
 constexpr std::string_view signer_passphrase = "of a benchmark";
 constexpr const char* worker_name = "w0";
 constexpr Duration start_time_max = std::chrono::seconds(30);
-
-double processor_us_of(pid_t process) {
-  clockid_t clock{};
-  timespec time{};
-  if (process <= 0 || ::clock_getcpuclockid(process, &clock) != 0 || ::clock_gettime(clock, &time) != 0) return 0;
-  return static_cast<double>(time.tv_sec) * 1e6 + static_cast<double>(time.tv_nsec) / 1e3;
-}
 
 std::string store_url(const ScratchDirectory& directory) { return "file://" + (directory.path() / "store").string(); }
 
@@ -101,7 +92,7 @@ Result<net::Address> CoreSigner::wait_until_ready() {
 }
 
 double CoreSigner::processor_us() const {
-  return processor_us_of(key_process_) + static_cast<double>(process_->processor_us());
+  return static_cast<double>(processor_us_of(key_process_) + process_->processor_us());
 }
 
 }  // namespace zef::drills

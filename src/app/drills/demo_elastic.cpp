@@ -60,8 +60,8 @@ struct ElasticAct {
     TaskScope scope;
     scope.spawn(net::detail::keep_result(pay_and_check(), found));
     while (!found) {
-      if (single->ended() || loop.now() - began > 2min)
-        co_return fail(ErrorKind::unavailable, "the validator did not wake: " + single->last_words());
+      if (single->child().reap() || loop.now() - began > 2min)
+        co_return fail(ErrorKind::unavailable, "the validator did not wake: " + single->child().last_words());
       co_await sleep_for(loop, 20ms);
     }
     if (found->lost + found->duplicated + found->errors > 0 || !found->supply_ok)

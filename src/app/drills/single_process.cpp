@@ -36,21 +36,12 @@ Result<std::unique_ptr<SingleProcess>> SingleProcess::start(net::Loop& loop, htt
   return std::make_unique<SingleProcess>(loop, http, std::move(child), "http://" + address);
 }
 
-const std::optional<localnet::ChildProcess::Ended>& SingleProcess::ended() {
-  if (!ended_) ended_ = child_.reap();
-  return ended_;
-}
-
-void SingleProcess::signal(int number) {
-  if (!ended()) child_.signal(number);
-}
-
 Task<Result<void>> SingleProcess::stop() {
-  signal(SIGTERM);
+  child_.signal(SIGTERM);
   const MonotonicTime give_up = loop_.now() + single_process_timeout;
-  while (!ended() && loop_.now() < give_up) co_await sleep_for(loop_, single_process_poll);
-  if (ended() && ended()->exit_status == 0) co_return Result<void>{};
-  co_return fail(ErrorKind::unavailable, "'zef validator' did not exit cleanly after SIGTERM: " + last_words());
+  while (!child_.reap() && loop_.now() < give_up) co_await sleep_for(loop_, single_process_poll);
+  if (child_.reap() && child_.reap()->exit_status == 0) co_return Result<void>{};
+  co_return fail(ErrorKind::unavailable, "'zef validator' did not exit cleanly after SIGTERM: " + child_.last_words());
 }
 
 Task<std::optional<std::string>> SingleProcess::fetch(std::string url) {
@@ -66,9 +57,9 @@ Task<std::string> SingleProcess::state() {
 Task<Result<void>> SingleProcess::wait_for_state(std::string wanted) {
   const MonotonicTime give_up = loop_.now() + single_process_timeout;
   while (co_await state() != wanted) {
-    if (ended() || loop_.now() >= give_up)
+    if (child_.reap() || loop_.now() >= give_up)
       co_return fail(ErrorKind::unavailable,
-                     fmt::format("'zef validator' did not reach the state '{}': {}", wanted, last_words()));
+                     fmt::format("'zef validator' did not reach the state '{}': {}", wanted, child_.last_words()));
     co_await sleep_for(loop_, single_process_poll);
   }
   co_return Result<void>{};
@@ -77,7 +68,7 @@ Task<Result<void>> SingleProcess::wait_for_state(std::string wanted) {
 Task<Result<std::map<std::string, double>>> SingleProcess::metrics() {
   if (metrics_url_.empty()) (void)co_await check_health();
   const auto text = co_await fetch(metrics_url_ + "/metrics");
-  if (!text) co_return fail(ErrorKind::unavailable, "'zef validator' serves no metrics: " + last_words());
+  if (!text) co_return fail(ErrorKind::unavailable, "'zef validator' serves no metrics: " + child_.last_words());
   std::map<std::string, double> samples;
   for (const std::string& line : terminal::split_value(*text, '\n')) {
     if (line.starts_with('#') || !line.contains(' ')) continue;

@@ -27,10 +27,6 @@ class SingleProcess {
       : loop_(loop), http_(http), child_(std::move(child)), url_(std::move(url)) {}
 
   [[nodiscard]] const std::string& url() const { return url_; }  // of its HTTP port, which may not be open yet
-  // Nothing while it runs.
-  [[nodiscard]] const std::optional<localnet::ChildProcess::Ended>& ended();
-  [[nodiscard]] std::string last_words() const { return child_.last_words(); }
-  void signal(int number);
   // SIGTERM. Errors: unavailable (it did not exit with status 0 within a minute).
   [[nodiscard]] Task<Result<void>> stop();
 
@@ -42,7 +38,7 @@ class SingleProcess {
   [[nodiscard]] Task<bool> check_health();
   // The sums of the samples in /metrics, by "NAME" and by "NAME LABEL_VALUE". Errors: unavailable.
   [[nodiscard]] Task<Result<std::map<std::string, double>>> metrics();
-  [[nodiscard]] const localnet::ChildProcess& child() const { return child_; }
+  [[nodiscard]] localnet::ChildProcess& child() { return child_; }
 
  private:
   Task<std::optional<std::string>> fetch(std::string url);
@@ -52,7 +48,6 @@ class SingleProcess {
   localnet::ChildProcess child_;
   std::string url_;
   std::string metrics_url_;
-  std::optional<localnet::ChildProcess::Ended> ended_;
 };
 
 }  // namespace zef::drills

@@ -64,10 +64,10 @@ Result<StandInPlatform::Instance*> StandInPlatform::start_instance() {
 std::vector<StandInPlatform::Instance*> StandInPlatform::routed() {
   std::vector<Instance*> found;
   for (Instance& instance : instances_) {
-    if (instance.routed && instance.process->ended()) {
+    if (instance.routed && instance.process->child().reap()) {
       instance.routed = false;
       crashes_.push_back(
-          fmt::format("instance {} exited by itself: {}", instance.number, instance.process->last_words()));
+          fmt::format("instance {} exited by itself: {}", instance.number, instance.process->child().last_words()));
     }
     if (instance.routed) found.push_back(&instance);
   }
@@ -81,7 +81,7 @@ Result<StandInPlatform::Instance*> StandInPlatform::current() {
 
 void StandInPlatform::kill(Instance& instance) {
   instance.routed = false;
-  instance.process->signal(SIGKILL);
+  instance.process->child().signal(SIGKILL);
 }
 
 Task<Result<void>> StandInPlatform::stop(Instance& instance) {
@@ -90,7 +90,7 @@ Task<Result<void>> StandInPlatform::stop(Instance& instance) {
 }
 
 void StandInPlatform::freeze(Instance& instance) {
-  instance.process->signal(SIGSTOP);
+  instance.process->child().signal(SIGSTOP);
   instance.frozen_at = loop_.now();
   instance.routed = false;
 }
@@ -98,7 +98,7 @@ void StandInPlatform::freeze(Instance& instance) {
 void StandInPlatform::thaw(Instance& instance, Duration wall_jump) {
   const Duration frozen = loop_.now() - *std::exchange(instance.frozen_at, std::nullopt);
   instance.clock->add(-frozen, wall_jump - frozen);
-  instance.process->signal(SIGCONT);
+  instance.process->child().signal(SIGCONT);
   instance.routed = true;
 }
 

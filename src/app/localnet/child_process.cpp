@@ -15,7 +15,6 @@
 #include <ctime>
 #include <utility>
 
-#include "base/check.h"
 #include "files/files.h"
 
 namespace zef::localnet {
@@ -99,7 +98,8 @@ ChildProcess::ChildProcess(ChildProcess&& other) noexcept
       output_(std::move(other.output_)),
       buffer_(std::move(other.buffer_)),
       log_(std::move(other.log_)),
-      log_from_(other.log_from_) {}
+      log_from_(other.log_from_),
+      ended_(other.ended_) {}
 
 ChildProcess::~ChildProcess() {
   if (pid_ > 0) {
@@ -110,19 +110,19 @@ ChildProcess::~ChildProcess() {
 }
 
 void ChildProcess::signal(int number) const {
-  ZEF_CHECK(pid_ > 0);
-  ::kill(pid_, number);
+  if (pid_ > 0) ::kill(pid_, number);
 }
 
 std::optional<ChildProcess::Ended> ChildProcess::reap() {
-  ZEF_CHECK(pid_ > 0);
+  if (pid_ <= 0) return ended_;
   int status = 0;
   rusage usage{};
   if (::wait4(pid_, &status, WNOHANG, &usage) != pid_) return std::nullopt;
   pid_ = -1;
-  return Ended{.exit_status = WIFEXITED(status) ? WEXITSTATUS(status) : -1,
-               .signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0,
-               .processor_us = microseconds(usage.ru_utime) + microseconds(usage.ru_stime)};
+  ended_ = Ended{.exit_status = WIFEXITED(status) ? WEXITSTATUS(status) : -1,
+                 .signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0,
+                 .processor_us = microseconds(usage.ru_utime) + microseconds(usage.ru_stime)};
+  return ended_;
 }
 
 std::optional<std::string> ChildProcess::take_line() {
@@ -142,10 +142,10 @@ std::optional<std::string> ChildProcess::take_line() {
 
 std::string ChildProcess::last_words() const { return files::last_line(log_, log_from_); }
 
-std::uint64_t ChildProcess::processor_us() const {
+std::uint64_t processor_us_of(pid_t process) {
   clockid_t clock{};
   timespec time{};
-  if (pid_ <= 0 || ::clock_getcpuclockid(pid_, &clock) != 0 || ::clock_gettime(clock, &time) != 0) return 0;
+  if (process <= 0 || ::clock_getcpuclockid(process, &clock) != 0 || ::clock_gettime(clock, &time) != 0) return 0;
   return static_cast<std::uint64_t>(time.tv_sec) * 1'000'000 + static_cast<std::uint64_t>(time.tv_nsec) / 1000;
 }
 

@@ -20,6 +20,9 @@
 
 namespace zef::localnet {
 
+// The CPU time of a running process so far; 0 if there is no such process.
+[[nodiscard]] std::uint64_t processor_us_of(pid_t process);
+
 class ChildProcess {
  public:
   struct Ended {
@@ -38,14 +41,14 @@ class ChildProcess {
   ~ChildProcess();  // kills (-9) and reaps what still runs
 
   [[nodiscard]] pid_t pid() const { return pid_; }
-  void signal(int number) const;
-  // Whether it has ended, without waiting. After that no other call but take_line() and last_words().
+  void signal(int number) const;  // does nothing once the child is reaped
+  // How the child exited, or nothing while it runs. Does not block, and may be repeated.
   [[nodiscard]] std::optional<Ended> reap();
   // The next whole line of its standard output, if it has written one.
   [[nodiscard]] std::optional<std::string> take_line();
   // The last line that it wrote to its log.
   [[nodiscard]] std::string last_words() const;
-  [[nodiscard]] std::uint64_t processor_us() const;  // until now
+  [[nodiscard]] std::uint64_t processor_us() const { return processor_us_of(pid_); }
 
  private:
   ChildProcess(pid_t pid, files::Descriptor output, std::filesystem::path log, std::uint64_t log_from)
@@ -56,6 +59,7 @@ class ChildProcess {
   std::string buffer_;
   std::filesystem::path log_;
   std::uint64_t log_from_;
+  std::optional<Ended> ended_;
 };
 
 }  // namespace zef::localnet
