@@ -80,7 +80,6 @@ Task<Result<ResultRow>> measure_at(DrillStage& stage, const CostFlags& flags, do
 
 struct CostReport {
   std::vector<ResultRow> costs;
-  DrillFindings found;
   costs::Usage all;              // by all processes, from their start to their end
   std::uint64_t book_bytes = 0;  // that are in the store for good
 };
@@ -93,14 +92,13 @@ Task<Result<CostReport>> measure_cost(DrillStage& stage, const CostFlags& flags)
     ZEF_CO_TRY_ASSIGN(report.costs.emplace_back(), co_await measure_at(stage, flags, rate));
   }
   co_await stage.finish();
-  report.found = stage.report.found;
   ZEF_CO_TRY_ASSIGN(const auto& known, co_await costs::read_registry(stage.store()));
   for (const costs::UsagePeriod& period : known.history) report.all += period.used;
   ZEF_CO_TRY_ASSIGN(report.book_bytes, co_await ledger::measure_books(stage.store()));
   co_return report;
 }
 
-void print_costs(const CostFlags& flags, const CostReport& report) {
+void print_costs(const CostFlags& flags, const CostReport& report, const DrillFindings& found) {
   const double kept = per_thousand(report.book_bytes, report.all.operations);
   const double sent = per_thousand(report.all.bytes_sent, report.all.operations);
   if (flags.json)
@@ -112,24 +110,24 @@ void print_costs(const CostFlags& flags, const CostReport& report) {
                        {"requests", report.all.puts + report.all.gets + report.all.lists + report.all.deletes},
                        {"kept_bytes_per_1000", kept},
                        {"bytes_sent_per_1000", sent},
-                       {"lost", report.found.lost},
-                       {"client_errors", report.found.errors},
-                       {"supply_ok", report.found.supply_ok}});
+                       {"lost", found.lost},
+                       {"client_errors", found.errors},
+                       {"supply_ok", found.supply_ok}});
   print_out(
       fmt::format("one validator with {} workers; WAL flush delay {} ms, at most {} flushes per second\n"
                   "requests and bytes are per 1,000 operations\n\n{}\n"
                   "{:.0f} KB retained in the store, {:.0f} KB sent to clients\n"
                   "requests at the list prices of S3 Standard, us-east-1; supply exact: {}\n",
                   flags.workers, *flags.flush_delay_ms, flags.flushes_per_second, rows_text(report.costs), kept / 1000,
-                  sent / 1000, report.found.supply_ok ? "yes" : "NO"));
+                  sent / 1000, found.supply_ok ? "yes" : "NO"));
 }
 
 Result<ExitCode> bench_cost(const CostFlags& flags) {
   DrillStage stage(flags);
   ZEF_TRY(stage.prepare(flags.workers, {"--flushes-per-second", fmt::format("{}", flags.flushes_per_second)}, {}));
   ZEF_TRY_ASSIGN(const auto& report, stage.run(measure_cost(stage, flags)));
-  print_costs(flags, report);
-  const DrillFindings& found = report.found;
+  const DrillFindings& found = stage.report.found;
+  print_costs(flags, report, found);
   if (found.errors > 0) print_err(fmt::format("{} errors; first error: {}\n", found.errors, found.first_error));
   return found.supply_ok && found.lost == 0 && found.errors == 0 ? ExitCode::ok : ExitCode::failed;
 }

@@ -45,8 +45,8 @@ void note(NetworkCheck& check, std::string what) {
   if (check.unequal.size() < NetworkCheck::unequal_max) check.unequal.push_back(std::move(what));
 }
 
-void compare(client::QuorumDriver& quorum, const Uid& account, const std::vector<std::optional<AccountState>>& states,
-             NetworkCheck& check) {
+Task<void> check_account(client::QuorumDriver& quorum, Uid account, NetworkCheck& check) {
+  const auto states = co_await states_of(quorum, account);
   for (std::size_t i = 0; i < states.size(); ++i) {
     if (!states[i]) {
       check.heads_equal = check.balances_equal = false;
@@ -67,11 +67,6 @@ void compare(client::QuorumDriver& quorum, const Uid& account, const std::vector
                               codec::to_decimal(one.balance), name_of(quorum, i), codec::to_decimal(other.balance)));
     }
   }
-}
-
-Task<void> check_account(client::QuorumDriver& quorum, Uid account, NetworkCheck& check) {
-  const auto states = co_await states_of(quorum, account);
-  compare(quorum, account, states, check);
 }
 
 }  // namespace

@@ -32,10 +32,7 @@ Task<void> ask_one(client::QuorumDriver& quorum, std::size_t validator, Asking& 
     co_return;
   }
   const auto* refusal = std::get_if<Refusal>(&vote.error());
-  if (refusal == nullptr) {
-    ++asking.answers.silent;
-    co_return;
-  }
+  if (refusal == nullptr) co_return;
   ++asking.answers.refused;
   if (std::holds_alternative<PreviousRequestPending>(*refusal)) ++asking.answers.refused_as_pending;
 }
@@ -54,8 +51,6 @@ std::size_t quorum_count(client::QuorumDriver& quorum) {
   return quorum.size();
 }
 
-void sort_votes(OrderAnswers& answers) { std::ranges::sort(answers.votes, {}, &Vote::validator); }
-
 }  // namespace
 
 BatchSignature sign_leaf(const Network& network, const crypto::SigningKey& key, const Hash& leaf) {
@@ -71,7 +66,6 @@ Task<OrderAnswers> ask_everybody(client::QuorumDriver& quorum, RequestOrder orde
   Asking asking(std::move(order));
   co_await in_parallel(quorum.executor(), quorum.size(), quorum.size(),
                        [&](std::size_t validator) { return ask_one(quorum, validator, asking); });
-  sort_votes(asking.answers);
   co_return std::move(asking.answers);
 }
 
@@ -84,8 +78,7 @@ Task<DoubleSpend> try_double_spend(client::QuorumDriver& quorum, RequestOrder fi
       return ask_one(quorum, validator, asking[(validator >= enough) != crossed]);
     });
   DoubleSpend result{std::move(asking[0].answers), std::move(asking[1].answers), std::nullopt, false};
-  sort_votes(result.first);
-  sort_votes(result.second);
+  std::ranges::sort(result.first.votes, {}, &Vote::validator);
   const auto needed = quorum.network().committee.quorum();
   result.second_certified = weight_of(quorum, result.second.votes) >= needed;
   if (weight_of(quorum, result.first.votes) >= needed) {

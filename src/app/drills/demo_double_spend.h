@@ -17,10 +17,9 @@ namespace zef::drills {
 
 // What all validators said to one order.
 struct OrderAnswers {
-  std::vector<protocol::Vote> votes;  // valid ones, by validator
+  std::vector<protocol::Vote> votes;  // valid ones
   std::size_t refused = 0;
   std::size_t refused_as_pending = 0;  // of those: they voted for another request at this number (R5)
-  std::size_t silent = 0;
 };
 [[nodiscard]] Task<OrderAnswers> ask_everybody(client::QuorumDriver& quorum, protocol::RequestOrder order);
 

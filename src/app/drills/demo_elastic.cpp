@@ -4,13 +4,13 @@
 
 #include <set>
 
+#include "base/concurrent.h"
 #include "drills/drill_load.h"
 #include "drills/single_process.h"
 #include "ledger/shard_map.h"
 #include "localnet/local_network.h"
 #include "localnet/scratch_directory.h"
 #include "localnet/store_pin.h"
-#include "net/flow.h"
 #include "store/open_store.h"
 
 namespace zef::drills {
@@ -56,20 +56,19 @@ struct ElasticAct {
                     "using its store",
                     load.acknowledged()));
     const MonotonicTime began = loop.now();
-    std::optional<DrillFindings> found;
-    TaskScope scope;
-    scope.spawn(net::detail::keep_result(pay_and_check(), found));
-    while (!found) {
+    Concurrent checked(loop, pay_and_check());
+    while (!checked.done()) {
       if (single->child().reap() || loop.now() - began > 2min)
         co_return fail(ErrorKind::unavailable, "the validator did not wake: " + single->child().last_words());
       co_await sleep_for(loop, 20ms);
     }
-    if (found->lost + found->duplicated + found->errors > 0 || !found->supply_ok)
+    const DrillFindings found = co_await checked.result();
+    if (found.lost + found.duplicated + found.errors > 0 || !found.supply_ok)
       co_return fail(ErrorKind::corrupt,
-                     fmt::format("{} payments were lost, {} duplicated, and clients saw {} errors. {}", found->lost,
-                                 found->duplicated, found->errors, found->first_error));
+                     fmt::format("{} payments were lost, {} duplicated, and clients saw {} errors. {}", found.lost,
+                                 found.duplicated, found.errors, found.first_error));
     ZEF_CO_TRY(co_await single->wait_for_state("resting"));
-    print(fmt::format("   all {} payments are there, and the validator is at rest again", found->acknowledged));
+    print(fmt::format("   all {} payments are there, and the validator is at rest again", found.acknowledged));
     co_return co_await single->stop();
   }
 

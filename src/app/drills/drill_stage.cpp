@@ -30,12 +30,12 @@ Result<void> DrillStage::prepare(std::uint64_t workers_min, std::vector<std::str
                               .store = flags.store,
                               .fee_period_ms = 1000,
                               .flush_delay_ms = flags.flush_delay_ms,
+                              .checkpoint_every_ms = flags.checkpoint_every_ms,
                               .wallet = false,
                               .gateway = flags.gateway,
                               .worker_flags = std::move(worker_flags),
                               .controller_flags = std::move(controller_flags),
                               .restart_delay = std::chrono::milliseconds(flags.restart_after_ms)};
-  options.checkpoint_every_ms = flags.checkpoint_every_ms;
   if (!options.flush_delay_ms && !flags.store.empty() && !flags.store.starts_with("file:")) options.flush_delay_ms = 25;
   ZEF_TRY(open("drill", options, flags.dir));
   network->on_news([this](const std::string& line) { report.note(line); });

@@ -22,11 +22,7 @@ void add(std::vector<std::string>& words, const std::vector<std::string>& more) 
 
 }  // namespace
 
-EpochSteps::EpochSteps(Executor& executor, localnet::LocalNetwork& network)
-    : executor_(executor),
-      network_(network),
-      genesis_{"--genesis", network.directory().genesis_path().string()},
-      addresses_{"--network", network.directory().network_path().string()} {
+EpochSteps::EpochSteps(Executor& executor, localnet::LocalNetwork& network) : executor_(executor), network_(network) {
   for (std::size_t i = 0; i < network.size(); ++i) members_.push_back(i);
 }
 
@@ -37,6 +33,7 @@ EpochSteps::Words EpochSteps::key_of(std::size_t validator) const {
 
 Task<Result<void>> EpochSteps::run(Words command) const {
   const std::string name = command[0] + " " + command[1];
+  add(command, {"--genesis", network_.directory().genesis_path().string()});
   ZEF_CO_TRY_ASSIGN(auto& child, localnet::ChildProcess::spawn(command, network_.dir() / "operators.log"));
   std::optional<localnet::ChildProcess::Ended> ended;
   while (!(ended = child.reap())) co_await sleep_for(executor_, look_period);
@@ -78,7 +75,6 @@ Task<Result<void>> EpochSteps::vote(std::string command, std::string proposal) c
   for (const std::size_t member : members_) {
     Words words{"epoch", command, proposal, "--store", network_.directory().store_url(member)};
     if (command == "approve") words.emplace_back("--yes");
-    add(words, genesis_);
     add(words, key_of(member));
     ZEF_CO_TRY(co_await run(std::move(words)));
   }
@@ -86,8 +82,7 @@ Task<Result<void>> EpochSteps::vote(std::string command, std::string proposal) c
 }
 
 Task<Result<void>> EpochSteps::run_with_network(Words command) const {
-  add(command, genesis_);
-  add(command, addresses_);
+  add(command, {"--network", network_.directory().network_path().string()});
   co_return co_await run(std::move(command));
 }
 

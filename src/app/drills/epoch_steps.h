@@ -34,7 +34,6 @@ class EpochSteps {
 
   Executor& executor_;
   localnet::LocalNetwork& network_;
-  Words genesis_, addresses_;         // flags
   std::vector<std::size_t> members_;  // by place: their numbers in the local network
   std::vector<std::size_t> retired_;
   std::size_t proposals_ = 0;

@@ -153,17 +153,15 @@ class HostedDrill : public Testbed {
     report.note(fmt::format("freezing instance {}", zombie->number));
     platform_->freeze(*zombie);
     const auto [first, second] = conflict();
-    std::optional<bool> zombie_voted;
-    TaskScope scope;
-    scope.spawn(net::detail::keep_result(votes_for(*zombie, first), zombie_voted));
+    Concurrent zombie_voted(loop, votes_for(*zombie, first));
     report.must((co_await load_->vote_for(second)).has_value(), "the successor of a frozen instance did not vote");
     ZEF_CO_TRY(co_await wait_for_payments());
     report.note(fmt::format("thawing instance {}: its clocks have stood still, and its wall clock jumps by {} days",
                             zombie->number, wall_jump / std::chrono::days(1)));
     platform_->thaw(*zombie, wall_jump);
-    if (!co_await wait_until([&] { return zombie_voted && zombie->refusals > 0; }, timeout))
+    if (!co_await wait_until([&] { return zombie_voted.done() && zombie->refusals > 0; }, timeout))
       co_return fail(ErrorKind::unavailable, "a thawed instance that had been replaced did not respond with 503");
-    signed_twice_ += *zombie_voted;
+    signed_twice_ += co_await zombie_voted.result();
     co_return co_await platform_->stop(*zombie);
   }
 
@@ -177,13 +175,11 @@ class HostedDrill : public Testbed {
     report.note(fmt::format("instance {} has lost and responds with 503; its clocks jump by 20 s", one->number));
     one->clock->add(20s, 20s);
     const auto [first, second] = conflict();
-    std::optional<bool> one_voted;
-    TaskScope scope;
-    scope.spawn(net::detail::keep_result(votes_for(*one, first), one_voted));
+    Concurrent one_voted(loop, votes_for(*one, first));
     const bool other_voted = co_await votes_for(*other, second);
-    if (!co_await wait_until([&] { return one_voted && other->refusals > 0; }, timeout))
+    if (!co_await wait_until([&] { return one_voted.done() && other->refusals > 0; }, timeout))
       co_return fail(ErrorKind::unavailable, "of two instances, the first loser did not take over again");
-    signed_twice_ += *one_voted && other_voted;
+    signed_twice_ += co_await one_voted.result() && other_voted;
     co_return co_await platform_->stop(*other);
   }
 

@@ -118,19 +118,18 @@ Result<RunPorts> RunPorts::choose(const NetworkDirectory& directory, const Local
   ZEF_TRY_ASSIGN(auto& kept, options.gateway ? kept_ports(directory.gateways_path(), validators) : Ports());
   // The network's own processes do not listen yet, so their ports look free.
   net::SystemRng rng;
-  auto found = free_ports(5 * validators + 1, rng);
-  if (!found) return std::unexpected(found.error());
-  std::erase_if(*found, [&](std::uint16_t port) {
+  ZEF_TRY_ASSIGN(auto& found, free_ports(5 * validators + 1, rng));
+  std::erase_if(found, [&](std::uint16_t port) {
     return std::ranges::find(kept, port) != kept.end() ||
            std::ranges::find(directory.endpoints.validators, loopback(port), &client::Endpoint::address) !=
                directory.endpoints.validators.end();
   });
   const auto take = [&found, validators] {
-    std::vector<std::uint16_t> some(found->end() - static_cast<std::ptrdiff_t>(validators), found->end());
-    found->resize(found->size() - validators);
+    std::vector<std::uint16_t> some(found.end() - static_cast<std::ptrdiff_t>(validators), found.end());
+    found.resize(found.size() - validators);
     return some;
   };
-  if (options.own_faucet && options.faucet.empty()) ports.faucet_url = "http://" + loopback(found->front());
+  if (options.own_faucet && options.faucet.empty()) ports.faucet_url = "http://" + loopback(found.front());
   if (options.signer) ports.signers = take();
   if (!options.gateway) return ports;
   ports.controllers = take();
