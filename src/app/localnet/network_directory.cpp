@@ -85,7 +85,7 @@ Result<LocalNetworkSettings> settings_of(const LocalNetworkOptions& options) {
                                 .fee_period_ms = options.fee_period_ms.value_or(10'000),
                                 .flush_delay_ms = options.flush_delay_ms.value_or(2),
                                 .checkpoint_every_ms = options.checkpoint_every_ms.value_or(30'000),
-                                .store_threads = options.store_threads.value_or(4),
+                                .store_threads = 4,
                                 .wallet = options.wallet.value_or(true)};
   const std::uint64_t accounts_limit = settings.wallet ? wallet_accounts_max : accounts_max;
   ZEF_TRY(check_range("validators", settings.validators, 1, validators_max));
@@ -99,8 +99,7 @@ Result<LocalNetworkSettings> settings_of(const LocalNetworkOptions& options) {
 }
 
 // What a network was made with stays; how its processes run may be chosen each time.
-Result<void> check_same(const LocalNetworkOptions& options, const LocalNetworkSettings& settings,
-                        const protocol::Genesis& genesis, const fs::path& dir) {
+Result<void> check_same(const LocalNetworkOptions& options, const LocalNetworkSettings& settings, const fs::path& dir) {
   const auto differs = [&](std::string_view what, const auto& has, const auto& asked) {
     return fail(
         ErrorKind::invalid_input,
@@ -117,7 +116,6 @@ Result<void> check_same(const LocalNetworkOptions& options, const LocalNetworkSe
     return differs("the store", fmt::format("\"{}\"", settings.store), fmt::format("\"{}\"", *options.store));
   if (options.wallet.value_or(settings.wallet) != settings.wallet)
     return differs("a wallet:", settings.wallet, *options.wallet);
-  if (options.fees.value_or(genesis.fees) != genesis.fees) return differs("its own", "fee schedule", "a different one");
   return {};
 }
 
@@ -131,7 +129,6 @@ Result<void> apply_run_options(const LocalNetworkOptions& options, LocalNetworkS
   settings.fee_period_ms = options.fee_period_ms.value_or(settings.fee_period_ms);
   settings.flush_delay_ms = options.flush_delay_ms.value_or(settings.flush_delay_ms);
   settings.checkpoint_every_ms = options.checkpoint_every_ms.value_or(settings.checkpoint_every_ms);
-  settings.store_threads = options.store_threads.value_or(settings.store_threads);
   return {};
 }
 
@@ -267,7 +264,7 @@ Result<void> NetworkDirectory::load(const LocalNetworkOptions& options) {
     return fail(ErrorKind::corrupt,
                 (dir / "net.json").string() + " and the genesis file disagree on the number of validators");
   ZEF_TRY_ASSIGN(endpoints, client::read_network_file(network_path(), network));
-  return check_same(options, settings, genesis, dir);
+  return check_same(options, settings, dir);
 }
 
 Result<void> NetworkDirectory::make(const LocalNetworkOptions& options, const LocalNetworkProgress& progress,
@@ -296,8 +293,7 @@ Result<void> NetworkDirectory::make(const LocalNetworkOptions& options, const Lo
                      .key = validator_keys[i],
                      .weight = 1,
                      .reward_owner = keys[settings.accounts + i].public_key()});
-  ZEF_TRY_ASSIGN(genesis,
-                 make_genesis(rng, "local", seats, options.fees.value_or(default_fees()), std::move(accounts)));
+  ZEF_TRY_ASSIGN(genesis, make_genesis(rng, "local", seats, default_fees(), std::move(accounts)));
   settings.network = protocol::network_id_of(genesis);
   ZEF_TRY(client::write_genesis(genesis_path(), genesis));
   ZEF_TRY(make_endpoints());

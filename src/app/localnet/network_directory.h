@@ -52,11 +52,9 @@ struct LocalNetworkOptions {
   std::optional<std::uint64_t> accounts;             // for users: 100
   std::optional<std::uint64_t> balance;              // of each of them: 1,000,000,000
   std::optional<std::string> store;                  // "": in the directory; "file:///base": base/validator-<i>
-  std::optional<protocol::FeeSchedule> fees;         // default_fees()
   std::optional<std::uint64_t> fee_period_ms;        // 10,000
   std::optional<std::uint64_t> flush_delay_ms;       // of the workers' logs: 2
   std::optional<std::uint64_t> checkpoint_every_ms;  // 30,000; 0: never
-  std::optional<std::uint64_t> store_threads;        // of each process: 4
   std::optional<bool> wallet;                        // true: wallet.sqlite; false: accounts.seed
   // From now on, all validators publish their books in validator-<i>/public/.
   bool publish = false;
