@@ -7,7 +7,7 @@
 
 #include "base/parallel.h"
 #include "crypto/batch_signer.h"
-#include "drills/demo_double_spend.h"
+#include "drills/direct_orders.h"
 #include "protocol/instance_rules.h"
 #include "protocol/signing.h"
 

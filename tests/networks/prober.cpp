@@ -3,7 +3,7 @@
 #include <fmt/core.h>
 
 #include "base/parallel.h"
-#include "drills/demo_double_spend.h"
+#include "drills/direct_orders.h"
 
 namespace zef::networks {
 namespace {

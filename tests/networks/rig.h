@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "client/quorum_driver.h"
-#include "drills/demo_check.h"
 #include "drills/demo_steps.h"
+#include "drills/network_check.h"
 #include "localnet/local_network.h"
 #include "net/loop.h"
 #include "net/system_rng.h"

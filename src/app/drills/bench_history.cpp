@@ -16,7 +16,7 @@ using namespace localnet;
 namespace {
 
 constexpr std::size_t history_validators = 4;
-constexpr std::size_t vote_batch = 64;
+constexpr std::size_t history_vote_batch = 64;
 constexpr std::size_t part_accounts = 256;  // that pay together
 constexpr std::size_t parts_at_a_time = 8;
 constexpr Duration call_time_max = std::chrono::seconds(60);
@@ -173,7 +173,8 @@ Result<ExitCode> bench_history(const HistoryFlags& flags) {
                                .worker_flags = {"--garbage-grace-s", "60"}}));
   ZEF_TRY_ASSIGN(auto& voters, stage.cosigner_keys());
   stage.transfers = std::make_unique<MadeTransfers>(
-      stage.network->network(), MadeTransfers::Keys{stage.network->account_keys(), std::move(voters)}, vote_batch);
+      stage.network->network(), MadeTransfers::Keys{stage.network->account_keys(), std::move(voters)},
+      history_vote_batch);
   ZEF_TRY_ASSIGN(const auto& steps, stage.run(measure_history(stage)));
   print_steps(flags, steps);
   return ExitCode::ok;

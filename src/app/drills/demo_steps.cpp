@@ -6,8 +6,8 @@
 
 #include "base/parallel.h"
 #include "crypto/sealed.h"
-#include "drills/demo_check.h"
 #include "drills/demo_elastic.h"
+#include "drills/network_check.h"
 #include "drills/results.h"
 #include "ledger/shard_map.h"
 #include "protocol/effects.h"
@@ -127,7 +127,7 @@ Task<bool> Demo::wait_for_balance(Uid account) {
   }
 }
 
-Task<bool> Demo::wait_for_everybody(Uid account) {
+Task<bool> Demo::wait_for_catch_up(Uid account) {
   const MonotonicTime give_up = loop_.now() + catch_up_time_max;
   while (true) {
     const auto agreeing = co_await quorum_.catch_up(account);
@@ -138,7 +138,7 @@ Task<bool> Demo::wait_for_everybody(Uid account) {
   }
 }
 
-Task<void> Demo::settle(Uid account) { co_await wait_for_everybody(account); }
+Task<void> Demo::settle(Uid account) { co_await wait_for_catch_up(account); }
 
 // From the shard map of the first validator's store: all have the same, as they have the same workers.
 Task<std::map<Uid, std::string>> Demo::workers_of_accounts() {
@@ -225,11 +225,11 @@ Task<void> Demo::rotate_key() {
   if (!holds(old_key.has_value(), "cannot decrypt the exported key")) co_return;
   if (!done(co_await wallet_.rotate(account(4)), "rotating a key")) co_return;
   if (!co_await pay(account(4), one_payment(account(5), 1'000))) co_return;
-  if (!co_await wait_for_everybody(account(4))) co_return;
+  if (!co_await wait_for_catch_up(account(4))) co_return;
   const auto view = wallet_.account(account(4));
   if (!holds(view.has_value(), "the wallet is missing an account")) co_return;
   Transfer theft{{Payment{Account{account(6)}, Amount(1'000), {}}}};
-  const auto answers = co_await ask_everybody(
+  const auto answers = co_await ask_all_validators(
       quorum_, sign_order(network_.network(), *old_key,
                           {first_epoch, view->uid, view->chain.next, view->chain.head, std::move(theft)}));
   results_.rotation_ok = holds(answers.refused == network_.size(),
@@ -246,7 +246,7 @@ Task<void> Demo::spend_twice() {
   if (!succeeded(opened, "opening an account: ")) co_return;
   enter(opened->completed.request);
   const Uid cheat = opened->uid;
-  if (!co_await wait_for_everybody(cheat) || !co_await wait_for_balance(cheat)) co_return;
+  if (!co_await wait_for_catch_up(cheat) || !co_await wait_for_balance(cheat)) co_return;
   const auto summary = co_await quorum_.query_account(cheat);
   if (!succeeded(summary)) co_return;
 
@@ -268,8 +268,8 @@ Task<void> Demo::spend_twice() {
   const auto executed = co_await quorum_.execute(std::move(*tried.certificate));
   if (!succeeded(executed)) co_return;
   enter(orders[0].request);
-  if (!co_await wait_for_everybody(cheat)) co_return;
-  const auto again = co_await ask_everybody(quorum_, orders[1]);
+  if (!co_await wait_for_catch_up(cheat)) co_return;
+  const auto again = co_await ask_all_validators(quorum_, orders[1]);
   results_.double_spend_refused =
       holds(again.votes.empty() && again.refused == network_.size(), "the second payment received a vote later") &&
       co_await wait_for_balance(account(7)) && co_await wait_for_balance(account(8));
@@ -295,7 +295,7 @@ Task<void> Demo::go_on_without_a_validator() {
   if (!succeeded(started)) co_return;
   bool up_to_date = true;
   for (std::size_t i = 0; i < payments_while_down && up_to_date; ++i)
-    up_to_date = co_await wait_for_everybody(account(20 + i));
+    up_to_date = co_await wait_for_catch_up(account(20 + i));
   results_.validator_down_ok = confirmed_down_ == payments_while_down && up_to_date;
   if (results_.validator_down_ok) print_("   the validator caught up from the clients' certificates");
 }

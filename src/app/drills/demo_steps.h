@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "drills/demo_double_spend.h"
+#include "drills/direct_orders.h"
 #include "localnet/local_network.h"
 #include "terminal/command.h"
 #include "wallet/wallet.h"
@@ -95,7 +95,7 @@ class Demo {
   // Until a quorum says what the book says.
   Task<bool> wait_for_balance(Uid account);
   // Until every validator has the account at the same operation.
-  Task<bool> wait_for_everybody(Uid account);
+  Task<bool> wait_for_catch_up(Uid account);
   Task<void> settle(Uid account);
   void enter(const protocol::Request& executed);
   bool done(const client::Outcome<client::Completed>& outcome, const std::string& what);

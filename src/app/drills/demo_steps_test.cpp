@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "drills/demo_check.h"
+#include "drills/network_check.h"
 #include "protocol/effects.h"
 
 namespace zef::drills {

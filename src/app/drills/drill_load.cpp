@@ -5,8 +5,8 @@
 
 #include "base/parallel.h"
 #include "client/transport.h"
-#include "drills/demo_check.h"
-#include "drills/demo_double_spend.h"
+#include "drills/direct_orders.h"
+#include "drills/network_check.h"
 
 namespace zef::drills {
 namespace {

@@ -10,9 +10,9 @@
 #include "base/log.h"
 #include "base/parallel.h"
 #include "drills/acknowledged.h"
-#include "drills/demo_check.h"
 #include "drills/epoch_steps.h"
 #include "drills/forger.h"
+#include "drills/network_check.h"
 #include "drills/steady_pace.h"
 #include "drills/testbed.h"
 

@@ -1,7 +1,7 @@
 #include "drills/forger.h"
 
-#include "drills/demo_check.h"
-#include "drills/demo_double_spend.h"
+#include "drills/direct_orders.h"
+#include "drills/network_check.h"
 #include "protocol/signing.h"
 #include "protocol/verification.h"
 

@@ -1,6 +1,6 @@
 #include "drills/large_responses.h"
 
-#include "drills/demo_double_spend.h"
+#include "drills/direct_orders.h"
 #include "protocol/group.h"
 
 namespace zef::drills {

@@ -1,7 +1,7 @@
 #include "drills/large_state.h"
 
 #include "base/keyed_hash.h"
-#include "drills/demo_double_spend.h"
+#include "drills/direct_orders.h"
 #include "ledger/checkpoint.h"
 #include "ledger/objects.h"
 #include "ledger/seal.h"

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "crypto/batch_signer.h"
-#include "drills/demo_double_spend.h"
+#include "drills/direct_orders.h"
 #include "protocol/messages.h"
 
 namespace zef::drills {

@@ -6,9 +6,9 @@
 
 #include "crypto/batch_signer.h"
 #include "daemon/process_usage.h"
-#include "drills/demo_check.h"
-#include "drills/demo_double_spend.h"
+#include "drills/direct_orders.h"
 #include "drills/made_transfers.h"
+#include "drills/network_check.h"
 #include "net/asio_transport.h"
 #include "net/flow.h"
 #include "store/file_store.h"

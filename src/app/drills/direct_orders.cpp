@@ -1,4 +1,4 @@
-#include "drills/demo_double_spend.h"
+#include "drills/direct_orders.h"
 
 #include <algorithm>
 #include <array>
@@ -62,7 +62,7 @@ RequestOrder sign_order(const Network& network, const crypto::SigningKey& key, R
   return {std::move(request), key.public_key(), std::move(signature), std::nullopt};
 }
 
-Task<OrderAnswers> ask_everybody(client::QuorumDriver& quorum, RequestOrder order) {
+Task<OrderAnswers> ask_all_validators(client::QuorumDriver& quorum, RequestOrder order) {
   Asking asking(std::move(order));
   co_await in_parallel(quorum.executor(), quorum.size(), quorum.size(),
                        [&](std::size_t validator) { return ask_one(quorum, validator, asking); });

@@ -21,7 +21,7 @@ struct OrderAnswers {
   std::size_t refused = 0;
   std::size_t refused_as_pending = 0;  // of those: they voted for another request at this number (R5)
 };
-[[nodiscard]] Task<OrderAnswers> ask_everybody(client::QuorumDriver& quorum, protocol::RequestOrder order);
+[[nodiscard]] Task<OrderAnswers> ask_all_validators(client::QuorumDriver& quorum, protocol::RequestOrder order);
 
 struct DoubleSpend {
   OrderAnswers first;

@@ -1,4 +1,4 @@
-#include "drills/demo_check.h"
+#include "drills/network_check.h"
 
 #include <fmt/core.h>
 
