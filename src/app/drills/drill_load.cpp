@@ -1,6 +1,5 @@
 #include "drills/drill_load.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "base/parallel.h"

@@ -1,5 +1,7 @@
 #include "drills/drill_stage.h"
 
+#include <set>
+
 #include "daemon/process.h"
 
 namespace zef::drills {

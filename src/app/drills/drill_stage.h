@@ -4,8 +4,6 @@
 // Thread rule: the loop's thread.
 #pragma once
 
-#include <set>
-
 #include "controller/fleet.h"
 #include "costs/process_registry.h"
 #include "drills/drill_load.h"
