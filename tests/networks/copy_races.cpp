@@ -23,7 +23,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration serve_time_max = 600s;
-constexpr std::uint64_t races_told = 20;  // of so many, one is told
+constexpr std::uint64_t races_told = 20;  // of so many, one is printed
 
 struct Flags : TrialFlags {
   std::uint64_t races = 20;
@@ -99,7 +99,7 @@ class CopyRaces {
  private:
   [[nodiscard]] bool held() const { return problems().empty() && supply_ok_ && heads_equal_; }
 
-  // Until nobody pays any more.
+  // Until no copy pays any more.
   Task<void> make_error() {
     while (racing_ > 0) co_await killer_.attack_one_validator();
     left_alone_.set();

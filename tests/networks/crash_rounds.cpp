@@ -118,7 +118,7 @@ class CrashTest {
                                     rounds_, seconds, killer_.killed(), wallet_.killed(), load_.payments()));
   }
 
-  // What clients were told is what the chains say, on every validator, to the last unit.
+  // The chains on every validator must match exactly what was acknowledged to the clients.
   Task<void> finish() {
     co_await wallet_.check(book_);
     for (const client::ChainState& chain : load_.chains()) {

@@ -1,4 +1,4 @@
-// A dishonest participant of protocol instances: it locks its account as everybody does, and then proposes both
+// A dishonest participant of protocol instances: it locks its account like the others, and then proposes both
 // decisions in every round in which it may propose: one to some validators, the other to the rest.
 //
 // Thread rule: the loop's thread. It speaks with each validator directly: the honest driver would never do this.

@@ -1,5 +1,5 @@
 // Swaps and settlements on whole networks of real processes, with a participant that proposes both decisions at once:
-// there is one decision, everybody's accounts come out of it, and no money is made or lost.
+// there is one decision, all accounts come out of it, and no money is made or lost.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -69,7 +69,7 @@ class Instances : public ::testing::Test {
     return driven->decided;
   }
 
-  // The decision is executed for everybody, all validators agree on it, and the supply is that of the genesis.
+  // The decision is executed for all accounts, all validators agree on it, and the supply is that of the genesis.
   void expect_one_decision(const Uid& instance, const Decision& decision) {
     client::InstanceDriver driver(*rig_->quorum);
     auto view = run(driver.query(instance));

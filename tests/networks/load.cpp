@@ -96,7 +96,7 @@ Task<void> Load::open_child(User& user) {
   const PublicKey owner = key.public_key();
   const SequenceNumber at = parent.chain().next;
   if (!co_await settle(parent, co_await parent.open(owner, Amount(child_funding)))) co_return;
-  // The chain begins with the request that created it: the parent's head now, as nobody else uses the parent.
+  // The chain begins with the request that created it: the parent's head now, as no other client uses the parent.
   client::ChainState chain{.account = parent.uid().child(at),
                            .owner = owner,
                            .next = SequenceNumber(0),

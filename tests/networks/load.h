@@ -22,7 +22,7 @@ class Load {
   Load(Rig& rig, drills::DemoBook& book, std::size_t users, std::uint64_t seed);
 
   void start();
-  // No new operations; what is under way is finished.
+  // No new operations; what is in flight is finished.
   [[nodiscard]] Task<void> stop();
   // One more payment of every account: none is blocked.
   [[nodiscard]] Task<void> pay_once_each();

@@ -49,7 +49,7 @@ Task<bool> stopped(Rig& rig) {
   co_return std::ranges::all_of(pids_of(*rig.network), [](pid_t pid) { return pid < 0; });
 }
 
-// How many workers said that they sealed their log: all that drained to the end.
+// How many workers reported that they sealed their WAL: all that drained to the end.
 std::size_t sealed_logs(const Rig& rig) {
   std::size_t count = 0;
   for (const auto& entry : std::filesystem::recursive_directory_iterator(rig.network->dir())) {
@@ -234,7 +234,7 @@ struct Said {
   std::optional<localnet::ChildProcess::Ended> ended;
 };
 
-// Turns until the child has said that it is ready, or has ended.
+// Turns until the child has reported that it is ready, or has ended.
 void listen_until_ready(net::Loop& loop, localnet::ChildProcess& child, Said& said) {
   const MonotonicTime give_up = loop.now() + limit;
   while (!said.ready && !said.ended && loop.now() < give_up) {

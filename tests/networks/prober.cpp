@@ -99,7 +99,7 @@ Task<void> Prober::collect(Probe& probe, std::size_t validator) {
   auto answer = co_await insist(*probe.first, validator);
   const MonotonicTime give_up = rig_.loop.now() + answer_time_max;
   while (answer && probe.last && lags(probe, validator, *answer) && rig_.loop.now() < give_up) {
-    (void)co_await rig_.quorum->execute(*probe.last);  // tells those again that have not heard
+    (void)co_await rig_.quorum->execute(*probe.last);  // resends it to the validators that missed it
     co_await sleep_for(rig_.loop, retry_delay);
     answer = co_await insist(*probe.first, validator);
   }

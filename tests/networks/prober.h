@@ -23,7 +23,7 @@ class Prober {
 
   // New orders of these accounts (numbered from 0), each sent to some validators, one at least.
   [[nodiscard]] Task<void> collect_votes(std::size_t from, std::size_t to);
-  // Asks everybody who voted for the other order, then for the first again.
+  // Asks each validator that voted for the other order, then for the first again.
   [[nodiscard]] Task<void> ask_for_second_votes(std::size_t from, std::size_t to);
   // Gets the first orders certified and executed, so that the accounts have new numbers.
   [[nodiscard]] Task<void> finish();

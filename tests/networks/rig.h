@@ -54,7 +54,7 @@ class Rig {
   [[nodiscard]] std::vector<protocol::Uid> genesis_accounts() const;
 };
 
-// Brings every validator up to date with every account and waits until nothing is under way any more, then compares all
+// Brings every validator up to date with every account and waits until nothing is in flight any more, then compares all
 // of them with each other, with the genesis supply, and with the book. What differs is added to `problems`.
 [[nodiscard]] Task<drills::NetworkCheck> settle_and_compare(Rig& rig, const drills::DemoBook& book,
                                                             std::vector<std::string>& problems);

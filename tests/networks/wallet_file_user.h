@@ -36,7 +36,7 @@ struct WalletRun {
 [[nodiscard]] Task<std::multiset<std::uint64_t>> paid_amounts(Rig& rig, protocol::Uid account, drills::DemoBook& book,
                                                               Problems& problems);
 
-// The file stands where the network does, with nothing pending.
+// The file agrees with the network, with nothing pending.
 [[nodiscard]] Task<void> check_wallet(Rig& rig, std::filesystem::path file, protocol::Uid account, Problems& problems);
 
 }  // namespace zef::networks

@@ -136,7 +136,7 @@ Task<bool> Witness::check(client::QuorumDriver& quorum, Duration limit) {
 Task<void> Witness::check_one(client::QuorumDriver& quorum, WaitingQuery query, MonotonicTime give_up,
                               bool& all_answered) {
   while (true) {
-    // What was promised before the question left must stand in the answer; more may be promised meanwhile.
+    // The response must reflect all promises made before the query was sent, and may reflect later ones.
     const Promise before = promises_[query.validator][query.account];
     client::Nonce nonce;
     quorum.rng().fill(nonce.bytes);

@@ -1,7 +1,7 @@
 // Listens to everything that validators answer to this process, and holds them to it, whatever crashes (I5):
-//   - a vote is for ever: no other vote for the same account and number, and it is still pending until that number is
+//   - a vote is permanent: no other vote for the same account and number, and it is still pending until that number is
 //     executed;
-//   - an execution that was acknowledged is for ever: the account never stands before it, and its head is what it was;
+//   - an execution that was acknowledged is permanent: the account never reverts to before it, and its head is what it was;
 //   - all validators that executed an account's operations have the same head after them (I1).
 //
 // Thread rule: the loop's thread.
@@ -33,7 +33,7 @@ class Witness {
 
   // The payload of a frame that the validator sent.
   void saw(std::size_t validator, ByteView payload);
-  // Asks every validator about every account that it promised something for. False: somebody did not answer in time.
+  // Asks every validator about every account that it promised something for. False: a validator timed out.
   [[nodiscard]] Task<bool> check(client::QuorumDriver& quorum, Duration limit);
 
   // What the validator has acknowledged of the account: its next number.

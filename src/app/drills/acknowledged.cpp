@@ -14,7 +14,7 @@ constexpr std::uint32_t page = 256;
 constexpr Duration recheck_time_max = std::chrono::seconds(40);
 constexpr Duration recheck_after = std::chrono::milliseconds(100);
 
-// As soon as the validator has time for it; nothing: it complained.
+// Retries while the validator is overloaded. Any other error goes to `found`, and nothing is returned.
 template <class Page>
 Task<std::optional<Page>> read_page(Executor& executor, std::function<Task<client::Asked<Page>>()> ask,
                                     DrillFindings& found) {

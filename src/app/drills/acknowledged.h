@@ -1,5 +1,4 @@
-// What clients were told is done, account by account, and whether a validator has exactly that: nothing may be missing,
-// nothing there twice, and nothing that nobody asked for.
+// The operations that were acknowledged to clients, by account. A validator's history must contain exactly these.
 //
 // Thread rule: the executor's thread. The network outlives it.
 #pragma once
@@ -16,10 +15,10 @@ class Acknowledged {
  public:
   explicit Acknowledged(const protocol::Network& network) : network_(network) {}
 
-  // The account's next one, from its first one on: a transfer to one recipient.
+  // Requests must be added in order, starting with the account's first. Only a transfer's first payment is tracked.
   void add(const protocol::Request& request);
 
-  // Adds what differs, and the validator's complaints, to `found`.
+  // Adds the differences and the validator's errors to `found`.
   [[nodiscard]] Task<void> compare(Executor& executor, client::ValidatorConnection& validator, protocol::Uid account,
                                    DrillFindings& found) const;
 
@@ -33,7 +32,7 @@ class Acknowledged {
   std::map<protocol::Uid, AccountHistory> accounts_;
 };
 
-// To be told to come back later is no error.
+// Drills retry an Overloaded refusal, and do not count it as an error.
 [[nodiscard]] bool is_overload(const client::ValidatorError& error);
 
 }  // namespace zef::drills

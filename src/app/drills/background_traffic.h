@@ -13,7 +13,7 @@ class BackgroundTraffic {
  public:
   static constexpr std::size_t account_count = 8;
 
-  // `news` is told when payments begin to fail, and when they succeed again.
+  // `news` is called when payments begin to fail, and when they succeed again.
   BackgroundTraffic(localnet::LiveAccounts& accounts, localnet::LocalNetworkNews news);
 
   // The rate varies around `per_second`. Errors: those of LiveAccounts::prepare.

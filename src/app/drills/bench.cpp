@@ -105,7 +105,7 @@ Task<Result<BenchResult>> measure(Testbed& stage, const BenchFlags& flags) {
   result.load = co_await load.run(flags.concurrency, std::chrono::seconds(flags.warm_up),
                                   std::chrono::seconds(flags.seconds), on_boundary);
 
-  // The supply is compared when everybody has executed everything.
+  // The supply is compared when every validator has executed everything.
   static_cast<void>(co_await stage.quorum->finish_background(bench_quiet_time_max));
   result.quiet = co_await wait_until_quiet(*stage.quorum, bench_quiet_time_max);
   const NetworkCheck check =
@@ -117,7 +117,8 @@ Task<Result<BenchResult>> measure(Testbed& stage, const BenchFlags& flags) {
   co_return result;
 }
 
-// Workers report their CPU time by stage from the end of the warm-up until they stop. Each stage gets its share of `worker_us`.
+// Workers report their CPU time by stage, from the end of the warm-up until they stop. Each stage gets its share of
+// `worker_us`.
 struct WorkerCost {
   codec::Json stages;
   double kernel_us = 0;

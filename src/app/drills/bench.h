@@ -1,4 +1,4 @@
-// `zef bench`: confirmed transfers a second through a whole network of its own, with clients that each sign alone.
+// `zef bench`: confirmed transfers per second through a whole network of its own, with clients that each sign alone.
 #pragma once
 
 #include "terminal/command.h"

@@ -81,7 +81,7 @@ Task<Result<ResultRow>> measure_at(DrillStage& stage, const CostFlags& flags, do
 struct CostReport {
   std::vector<ResultRow> costs;
   costs::Usage all;              // by all processes, from their start to their end
-  std::uint64_t book_bytes = 0;  // that are in the store for good
+  std::uint64_t book_bytes = 0;  // retained permanently
 };
 
 Task<Result<CostReport>> measure_cost(DrillStage& stage, const CostFlags& flags) {

@@ -32,13 +32,13 @@ struct HistoryFlags {
   bool json = false;
 };
 
-// After so many operations.
+// The worker's usage after a number of operations.
 struct Step {
   std::uint64_t operations = 0;
-  std::uint64_t busy_bytes = 0;     // memory of the worker while it was asked for more
+  std::uint64_t busy_bytes = 0;     // memory of the worker under load
   std::uint64_t resting_bytes = 0;  // once everything is saved
   double cpu_us = 0;                // of the worker, for each operation
-  std::optional<double> start_ms;   // after it was killed then
+  std::optional<double> start_ms;   // restart time after SIGKILL
 };
 
 struct HistoryStage : Testbed {
@@ -87,7 +87,7 @@ Task<> pay(HistoryStage& stage, std::size_t from) {
   stage.operations += part.transfers;
 }
 
-// All accounts pay in turns, until so many operations were executed in all.
+// The accounts pay in turn, until the worker has executed `until` operations in total.
 Task<Result<Step>> run_step(HistoryStage& stage, std::uint64_t until, Progress& progress) {
   const std::uint64_t before = stage.operations;
   const std::uint64_t cpu = stage.network->usage(ProcessKind::worker).cpu_us;
@@ -163,7 +163,7 @@ void print_steps(const HistoryFlags& flags, const std::vector<Step>& steps) {
 
 Result<ExitCode> bench_history(const HistoryFlags& flags) {
   HistoryStage stage(flags);
-  // What is no longer needed leaves the store soon: the log of millions of operations is long.
+  // Garbage is deleted early, because the WAL of millions of operations is large.
   ZEF_TRY(stage.open("bench", {.validators = history_validators,
                                .workers = 1,
                                .accounts = flags.accounts,

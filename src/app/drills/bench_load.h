@@ -27,7 +27,7 @@ class Load {
   Load(client::QuorumDriver& quorum, std::size_t accounts, Pay pay, std::function<void(std::uint64_t)> on_progress)
       : quorum_(quorum), accounts_(accounts), pay_(std::move(pay)), on_progress_(std::move(on_progress)) {}
 
-  // `concurrency` transfers are under way at any time, each account at most once. `on_boundary` is called at the start
+  // `concurrency` transfers are in flight at any time, each account at most once. `on_boundary` is called at the start
   // and at the end of the time that is measured.
   [[nodiscard]] Task<LoadResult> run(std::size_t concurrency, Duration warm_up, Duration measured,
                                      std::function<void()> on_boundary);

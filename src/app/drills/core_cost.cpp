@@ -33,7 +33,7 @@ struct Outside : BenchKeys {
   Network network{genesis};
 };
 
-// A worker without sockets: the tick, a log on a memory store, and its own deliveries.
+// A worker without sockets: the tick, a WAL on a memory store, and its own deliveries.
 class Inside {
  public:
   Inside(const Outside& outside, net::Loop& loop, const ledger::WorkerId& id, const crypto::Signer& key)
@@ -80,7 +80,7 @@ class Inside {
     log_.on_confirmed([this](ledger::RecordNumber) { release(); });
   }
 
-  // One turn: these frames come in; whatever is durable leaves.
+  // Handles these frames in one tick, and releases the responses that are durable.
   void tick(std::span<const Bytes> frames) {
     stages_.enter(worker::Stage::decode);
     for (const Bytes& frame : frames) {
@@ -91,7 +91,7 @@ class Inside {
     stages_.enter(worker::Stage::rest);
     run_tick();
   }
-  // Until everything is answered and every effect has arrived.
+  // Runs until every query has a response and every effect has arrived.
   void finish() {
     while (!tick_.empty() || releases_.size() > 0 || totals().effects_waiting > 0) {
       if (signs_elsewhere_ && tick_.empty()) loop_.turn(std::chrono::milliseconds(1));  // as a worker waits
@@ -104,7 +104,7 @@ class Inside {
     shards_.for_each([&](ShardId, const worker::OwnedShard& owned) { add_to(sum, owned.shard.totals()); });
     return sum;
   }
-  // From now on it is counted where the time goes.
+  // Starts measuring the CPU time of each stage.
   void count_stages() { stages_ = worker::StageClock(daemon::stage_clocks()); }
   [[nodiscard]] const worker::StageClock& stages() const { return stages_; }
   [[nodiscard]] std::uint64_t answers() const { return answers_; }
@@ -115,7 +115,7 @@ class Inside {
   void run_tick() {
     if (!tick_.empty()) tick_.run(loop_.now());
     release();
-    stages_.enter(worker::Stage::log);  // the loop has nothing else to do than to put the log into its store
+    stages_.enter(worker::Stage::log);  // the loop's only work is to write the WAL
     while (loop_.turn(Duration::zero())) {
     }
     stages_.enter(worker::Stage::rest);
@@ -204,7 +204,7 @@ class SignatureCost {
   std::vector<crypto::SignedItem> items_;
 };
 
-// Bytes of memory that an account takes which only exists: shards with that many, against the same shards empty.
+// The memory of an idle account, in bytes: the growth of empty shards when `count` accounts are added.
 double bytes_per_idle_account(const Outside& outside, std::size_t count) {
   Genesis many = outside.genesis;
   many.accounts.assign(count, many.accounts.front());
@@ -248,7 +248,7 @@ Result<ResultRow> run_core_bench(const CoreBenchOptions& options) {
     const double begin = daemon::thread_processor_us();
     for (std::size_t at = 0; at < round.orders.size(); at += half) {
       const std::size_t count = std::min(half, round.orders.size() - at);
-      // The orders of this part, and their certificates a turn later, as clients send them.
+      // The orders of this part, and their certificates a tick later, as clients send them.
       inside.tick(std::span(round.orders).subspan(at, count));
       inside.tick(std::span(round.proofs).subspan(at, count));
     }
@@ -270,7 +270,7 @@ Result<ResultRow> run_core_bench(const CoreBenchOptions& options) {
     by_many.push_back((before.verify_many + after.verify_many) / 2);
     ratios.push_back(cost / by_libsodium.back());
   }
-  // Counting takes time itself: in a round of its own.
+  // Measuring the stages has a cost, so it gets a separate round.
   inside.count_stages();
   static_cast<void>(run_round());
 

@@ -1,10 +1,9 @@
 // What one transfer costs one worker, in this process, on one core.
 //
-// Bytes in to bytes out: the encoded order and the encoded certificate of every transfer go in, encoded answers come
-// out; between them everything a worker does (decode, verify, shard, log to a memory store, sign, deliver effects).
-// Every client signs alone; the votes of certificates come in batches of the other validators' ticks. The yardstick,
-// one libsodium verification, is measured in the same run, in turns with it, so that a machine whose speed drifts does
-// not bend the ratio.
+// The measurement runs from encoded orders and certificates to encoded responses. It includes decoding, verification,
+// the shards, a WAL in memory, signing and the delivery of effects. Every client signs alone, and the other validators
+// sign their votes in batches. The reference, one libsodium verification, is measured before and after each round, so
+// that a drift in the machine's speed does not distort the ratio.
 #pragma once
 
 #include "base/result.h"
@@ -16,7 +15,7 @@ struct CoreBenchOptions {
   std::size_t accounts = 2048;          // each makes `rounds` transfers
   std::size_t rounds = 6;               // the first warms up and is not counted
   std::size_t vote_batch = 64;          // leaves in each batch signature of the other validators
-  std::size_t tick_size = 128;          // messages in one turn of the worker
+  std::size_t tick_size = 128;          // messages in one tick of the worker
   std::size_t idle_accounts = 200'000;  // for the memory of an account that does nothing
   bool signer = false;                  // the worker's key is in a process of its own, whose time counts too
 };

@@ -76,7 +76,7 @@ Result<void> CoreSigner::make_directory(net::Loop& loop, const protocol::Genesis
 }
 
 Result<net::Address> CoreSigner::wait_until_ready() {
-  net::Loop waiting;  // nothing else goes on yet
+  net::Loop waiting;  // nothing else runs yet
   const MonotonicTime give_up = waiting.now() + start_time_max;
   while (waiting.now() < give_up) {
     while (const auto line = process_->take_line()) {

@@ -1,5 +1,4 @@
-// Thread rule: the main thread. The directory is removed in the end if it is our own temporary one, the demo held and
-// nobody asked to keep it.
+// Thread rule: the main thread. A temporary directory is removed at the end, unless a check failed or --keep is given.
 #include "drills/demo.h"
 
 #include "drills/demo_steps.h"
@@ -153,7 +152,7 @@ void add_demo_command(Program& program) {
   app.add_option("--dir", flags.dir,
                  "New or empty directory for the network, kept afterwards. Default: a temporary directory");
   add_number(app, "--payments", flags.payments, 3, 10'000'000, "Number of payments in the step that kills a worker");
-  // One of them goes down while the others go on.
+  // The network must keep a quorum while one validator is down.
   add_number(app, "--validators", flags.validators, 4, 32, "Number of validators");
   add_number(app, "--workers", flags.workers, 1, 64, "Number of workers per validator");
   app.add_flag("--keep", flags.keep, "Keep the network running until Ctrl-C, and keep its directory afterwards");

@@ -1,4 +1,4 @@
-// `zef demo`: a network in a temporary directory, what it can do and what it withstands, told in plain words and checked.
+// `zef demo`: shows and checks the features and the fault tolerance of a temporary network.
 #pragma once
 
 #include "terminal/command.h"

@@ -13,7 +13,7 @@
 
 namespace zef::drills {
 
-// An error says which step did not hold.
+// An error names the step that failed.
 [[nodiscard]] Task<Result<void>> show_elasticity(net::Loop& loop, std::function<void(const std::string& text)> print);
 
 }  // namespace zef::drills

@@ -1,5 +1,5 @@
-// What the demo shows of protocol instances: accounts that change owners together, payments that happen together, and
-// the way out when somebody never comes. The demo's wallet plays all parts.
+// The demo's steps with consensus instances: a swap, a settlement, and an abort when a participant never joins. The
+// demo's wallet acts for all participants.
 #include <fmt/core.h>
 
 #include "drills/demo_steps.h"

@@ -24,7 +24,7 @@ using namespace std::chrono_literals;
 using namespace protocol;
 
 constexpr Duration arrival_time_max = 20s;   // for an effect to arrive
-constexpr Duration catch_up_time_max = 60s;  // for a validator to have heard of everything
+constexpr Duration catch_up_time_max = 60s;  // for a validator to catch up
 constexpr Duration restart_time_max = 60s;   // for processes to serve again
 constexpr Duration poll_period = 20ms;
 constexpr std::size_t payments_at_once = 96;  // each of another account
@@ -300,7 +300,7 @@ Task<void> Demo::go_on_without_a_validator() {
   if (results_.validator_down_ok) print_("   the validator caught up from the clients' certificates");
 }
 
-// One of the many. A payment that no quorum answered in time is finished later: it stays in the wallet until then.
+// A payment that reaches no quorum in time stays pending in the wallet, and is retried.
 Task<void> Demo::pay_one_of_many(std::size_t index, Progress& progress) {
   constexpr int tries_max = 3;
   const Uid from = account(index);

@@ -1,5 +1,4 @@
-// What `zef demo` shows, step by step, on a network that runs; and a book of what every account must hold in the end,
-// kept from acknowledged operations only.
+// The steps of `zef demo` on a running network, and the balances that their acknowledged operations must produce.
 //
 // Thread rule: the loop's thread. Everything that waits has a bound, and waits for the thing itself.
 #pragma once
@@ -32,7 +31,7 @@ struct DemoResults {
   bool double_spend_refused = false;
   bool swap_ok = false;
   bool settlement_ok = false;
-  bool way_out_ok = false;  // of a settlement in which somebody never joins
+  bool way_out_ok = false;  // of a settlement in which a participant never joins
   bool validator_down_ok = false;
   bool killed_worker_ok = false;
   bool elastic_ok = false;  // workers were added, and the validator rested and woke
@@ -40,7 +39,7 @@ struct DemoResults {
   bool supply_ok = false;
   bool heads_equal = false;
   bool balances_equal = false;
-  bool nothing_lost = false;  // balances are what the acknowledged operations say
+  bool nothing_lost = false;  // balances match the acknowledged operations
   std::vector<std::string> problems;
   [[nodiscard]] bool all_held() const;
 };
@@ -84,15 +83,15 @@ class Demo {
   Task<void> compare_validators();
 
   Task<std::map<Uid, std::string>> workers_of_accounts();
-  // Locks the account, and tells of a failure.
+  // Locks the account, and records any failure.
   Task<bool> join(Uid instance, Uid account);
-  // Leads it to this decision, and enters into the book what accounts have executed since `before`.
+  // Drives the instance to this decision, and records what the accounts have executed since `before`.
   Task<bool> decide(Uid instance, client::DesiredDecision desired, std::map<Uid, protocol::SequenceNumber> before);
   std::map<Uid, protocol::SequenceNumber> positions(const std::vector<Uid>& accounts);
   Task<bool> pay(Uid from, std::vector<client::Payment> payments);
   Task<void> pay_one_of_many(std::size_t index, terminal::Progress& progress);
   Task<void> pay_without_a_validator(std::size_t index);
-  // Until a quorum says what the book says.
+  // Waits until a quorum reports the expected balance.
   Task<bool> wait_for_balance(Uid account);
   // Until every validator has the account at the same operation.
   Task<bool> wait_for_catch_up(Uid account);

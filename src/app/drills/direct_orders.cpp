@@ -14,7 +14,7 @@ using namespace protocol;
 
 constexpr Duration vote_time_max = std::chrono::seconds(10);
 
-// An order with what is asked for it, encoded once.
+// An order, encoded once, and its responses.
 struct Asking {
   explicit Asking(RequestOrder order)
       : value(std::make_shared<const Value>(Value{Confirm{order.request}})),

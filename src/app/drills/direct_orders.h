@@ -1,7 +1,8 @@
-// What a dishonest client can try, and what comes of it: two requests for one sequence number, sent to different
-// validators and then to the others; and an order signed by a key that is not the owner's.
+// Signs orders and sends them to each validator directly, bypassing the driver's safeguards. This allows what a
+// dishonest client would try: two requests for one sequence number, or an order signed by a key that is not the
+// owner's.
 //
-// Thread rule: the executor's thread. It speaks with each validator directly: the honest driver would never do this.
+// Thread rule: the executor's thread.
 #pragma once
 
 #include "client/quorum_driver.h"
@@ -15,7 +16,7 @@ namespace zef::drills {
 [[nodiscard]] protocol::RequestOrder sign_order(const protocol::Network& network, const crypto::SigningKey& key,
                                                 protocol::Request request);
 
-// What all validators said to one order.
+// The responses of all validators to one order.
 struct OrderAnswers {
   std::vector<protocol::Vote> votes;  // valid ones
   std::size_t refused = 0;

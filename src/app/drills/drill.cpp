@@ -25,9 +25,9 @@ constexpr Duration calm_after = 3s;
 constexpr std::size_t shards_per_move = 32;
 constexpr double load_factor = 8;            // of the scale drill
 constexpr double queries_per_operation = 2;  // an order and its certificate
-constexpr double capacity_per_load = 3.2;    // what one worker can do, of what there is to do at first
+constexpr double capacity_per_load = 3.2;    // one worker's capacity, relative to the normal load
 
-// The number of the worker that owns the most shards, whose failure is the worst. After a failover, that is an heir.
+// The index of the worker that owns the most shards, whose failure has the greatest effect.
 std::size_t largest_worker(DrillStage& stage) {
   std::vector<std::size_t> shards;
   for (std::size_t i = 0; i < stage.flags.workers; ++i) {
@@ -149,7 +149,7 @@ Task<> store_outage(DrillStage& stage) {
 
 // ---- zombie
 
-// An order that was sent to the zombie while it stood still; whatever it answers must be what its successor says.
+// Two conflicting orders. One is queued at the paused worker, which must not vote for it after the takeover.
 struct Bait {
   protocol::RequestOrder for_zombie, for_successor;
   bool zombie_voted = false;
@@ -221,7 +221,7 @@ Task<> zombie(DrillStage& stage) {
                           {"zombie_ended_after_s", ended}};
 }
 
-// ---- what all have
+// ---- common to all drills
 
 using Scenario = Task<> (*)(DrillStage&);
 
@@ -241,8 +241,8 @@ Result<ExitCode> drill(const std::string& name, const DrillFlags& flags, Scenari
                 "--store is required: name an object store whose server runs on this machine");
   DrillStage stage(flags);
   if (scenario == &scale) {
-    // A few queries a second count as all that a worker can do: one is enough for the load as it is (31 %), and eight
-    // times the load ask for four and more. The law decides in seconds.
+    // The workers' capacity is set low: the normal load uses 31 % of one worker, and the eightfold load needs four or
+    // more. The autoscaler decides within seconds.
     const double queries = queries_per_operation * flags.rate * capacity_per_load;
     ZEF_TRY(stage.prepare(
         1, {"--queries-max", fixed(std::max(queries, 1.0), 0)},
@@ -256,7 +256,7 @@ Result<ExitCode> drill(const std::string& name, const DrillFlags& flags, Scenari
   if (scenario == &flood) stage.load->pace().leave_out_from(flags.accounts - 1);
   stage.load->pace().set_rate(flags.rate);
   const auto played = stage.run(play(stage, scenario));
-  for (const int pid : flags.store_pids) (void)::kill(pid, SIGCONT);  // whatever came between
+  for (const int pid : flags.store_pids) (void)::kill(pid, SIGCONT);  // also after an error or an interrupt
   if (!played) return std::unexpected(played.error());
   return stage.report.print(name);
 }

@@ -1,5 +1,5 @@
-// zef drill crash|move|scale|store-outage|flood|zombie: game days. A validator of a network of its own is under steady
-// load while something is done to it; the report says what its clients saw (docs/operate/drills.md).
+// `zef drill`: injects failures into a local network under steady load, and reports what the clients observed
+// (docs/operate/drills.md).
 #pragma once
 
 #include "terminal/command.h"

@@ -14,11 +14,11 @@ using namespace protocol;
 using namespace std::chrono_literals;
 
 constexpr std::size_t load_connections = 4;
-constexpr Duration answer_time_max = 40s;  // longer than any drill's trouble: what takes longer is an error
+constexpr Duration answer_time_max = 40s;  // longer than any injected outage
 constexpr Duration again_after = 100ms;
 constexpr Duration quiet_time_max = 60s;
 
-// Whether the validator says that it has not reached the request's sequence number.
+// Whether the validator reports that it has not reached the request's sequence number.
 bool is_behind(const client::ValidatorError& error, const Request& request) {
   const auto* refusal = std::get_if<Refusal>(&error);
   const auto* unexpected = std::get_if<UnexpectedSequenceNumber>(refusal);
@@ -45,7 +45,7 @@ DrillLoad::DrillLoad(net::Loop& loop, const localnet::LocalNetwork& network, con
     chains_.push_back(client::genesis_chain(genesis_, network_, i, true));
 }
 
-// To be told to come back later is no error; how long it took in all is measured.
+// An Overloaded refusal is not an error, but its delay counts as latency.
 void DrillLoad::wrong(const client::ValidatorError& error, const Request& request) {
   if (stale_refusals_ && is_behind(error, request))
     ++*stale_refusals_;

@@ -1,9 +1,8 @@
-// Steady load on one validator of a committee whose other keys are at hand: orders get the real validator's vote, the
-// others' votes are made here, and the certificate goes back to be executed. So every operation needs that one
-// validator twice, its clients feel whatever happens to it, and the machine carries no other validators.
+// Steady load on validator 0 alone. Each order gets that validator's vote; the load signs the other votes itself and
+// submits the certificate. Every operation thus needs the validator twice, so its failures are visible to the clients,
+// and no other validator has to run.
 //
-// What was acknowledged is kept, and compared at the end with what the validator has: nothing may be missing, nothing
-// there twice.
+// At the end, the acknowledged operations are compared with the validator's history.
 //
 // Thread rule: the loop's thread. All that it is given outlives it.
 #pragma once
@@ -36,12 +35,11 @@ class DrillLoad {
   // From signing to the acknowledged execution, of operations since the last call.
   [[nodiscard]] Latencies take_latencies() { return std::exchange(latencies_, {}); }
   [[nodiscard]] std::uint64_t acknowledged() const { return found_.acknowledged; }
-  [[nodiscard]] std::uint64_t waiting() const { return waiting_; }  // clients that wait for an answer now
-  // Waits until nothing is under way inside the validator, and compares.
+  [[nodiscard]] std::uint64_t waiting() const { return waiting_; }  // clients that wait for a response
+  // Waits until nothing is in flight inside the validator, and compares.
   [[nodiscard]] Task<DrillFindings> check();
 
-  // For whoever wants to ask something else: a signed payment as the next request of this account, which the load does
-  // not use meanwhile.
+  // A signed payment as the next request of an account. The load must not use that account meanwhile.
   [[nodiscard]] protocol::RequestOrder make_order(std::size_t account, std::uint64_t amount);
   // A vote for it through the validator's public address; nothing if it was refused.
   [[nodiscard]] Task<std::optional<protocol::Vote>> vote_for(protocol::RequestOrder order);

@@ -1,4 +1,4 @@
-// What a drill tells: what its clients saw, what it found besides, when what happened, and whether all is as it must be.
+// The outcome of a drill: what its clients observed, its own results and failed checks, and a timeline.
 //
 // Thread rule: the loop's thread.
 #pragma once
@@ -14,10 +14,10 @@ namespace zef::drills {
 struct DrillFindings {
   std::uint64_t acknowledged = 0;  // operations
   std::uint64_t lost = 0;          // acknowledged requests, or credits of such, that are not there
-  std::uint64_t duplicated = 0;    // requests or credits that nobody caused, or that are there twice
-  std::uint64_t errors = 0;        // that clients saw: refusals and unanswered questions
+  std::uint64_t duplicated = 0;    // requests or credits that no client caused, or that are there twice
+  std::uint64_t errors = 0;        // that clients saw: refusals and failed queries
   std::string first_error;
-  Duration longest_gap{};  // the longest that a client waited for an answer
+  Duration longest_gap{};  // the longest that a client waited for a response
   bool supply_ok = false;
 
   void add_wait(Duration wait) { longest_gap = std::max(longest_gap, wait); }

@@ -1,5 +1,5 @@
-// What every drill has: one validator of a network of four, with its workers and its controller as processes, load on
-// it, and an observer that writes down which workers there are and what they own.
+// The setup of most drills: the processes of one validator out of four, load on it, and an observer that records its
+// workers and their shards.
 //
 // Thread rule: the loop's thread.
 #pragma once
@@ -17,14 +17,14 @@ struct DrillFlags {
   std::string dir;  // of a network that was made for drills before; empty: a temporary one
   std::uint64_t workers = 3;
   std::uint64_t accounts = 64;
-  double rate = 100;  // operations a second
+  double rate = 100;  // operations per second
   std::uint64_t times = 3;
   std::uint64_t stall_ms = 3000;
   std::uint64_t restart_after_ms = 8000;
   std::uint64_t outage_s = 10;
   std::uint64_t bearable_ms = 1000;
   std::vector<int> store_pids;
-  std::optional<std::uint64_t> flush_delay_ms;         // of the workers' logs: 25 unless the store is a directory
+  std::optional<std::uint64_t> flush_delay_ms;         // of the workers' WALs: 25 unless the store is a directory
   std::optional<std::uint64_t> checkpoint_every_ms{};  // short, where history must reach the books
   bool gateway = false;                                // the validator has one
   bool json = false;

@@ -36,7 +36,7 @@ struct EpochDrillFlags {
   std::string store;
   std::uint64_t workers = 2;
   std::uint64_t accounts = 64;
-  double rate = 50;  // operations a second
+  double rate = 50;  // operations per second
   std::uint64_t bearable_ms = 2000;
   bool json = false;
 };
@@ -122,7 +122,7 @@ Task<Result<std::vector<double>>> change_epochs(EpochStage& stage, EpochSteps& s
   co_return seconds;
 }
 
-// One more validator begins, as for a next epoch: all its accounts are still in the first one.
+// Starts a further validator, as for a next epoch. All its accounts are still in the first epoch.
 Task<Result<void>> deceive_newcomer(EpochStage& stage, Forger& forger, std::vector<protocol::Uid> accounts) {
   const protocol::ValidatorIndex seat(2);
   ZEF_CO_TRY_ASSIGN(const auto& added, stage.network->add_newcomer(seat));
@@ -194,7 +194,7 @@ Task<Result<void>> play_epochs(EpochStage& stage) {
 }
 
 Result<ExitCode> drill_epoch(const EpochDrillFlags& flags) {
-  log::set_level(log::Level::warning);  // the wallets tell of each epoch that they find
+  log::set_level(log::Level::warning);  // the wallets log each epoch that they find
   EpochStage stage(flags);
   ZEF_TRY(stage.open("drill", {.workers = flags.workers,
                                .accounts = flags.accounts,

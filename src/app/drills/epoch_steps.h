@@ -1,4 +1,4 @@
-// What the operators of a network do for its next epoch (docs/operate/reconfiguration.md), by the program's own commands, while it serves.
+// Reconfigures a running network with the commands that its operators would use (docs/operate/reconfiguration.md).
 //
 // Thread rule: the main thread, which is the loop's: it starts processes.
 #pragma once
@@ -15,8 +15,8 @@ class EpochSteps {
   // Of a network in its first epoch.
   EpochSteps(Executor& executor, localnet::LocalNetwork& network);
 
-  // Newcomers take these places, and `changes` are further flags of `zef epoch draft`. Drafts, approves, follows, asks who is
-  // ready, adopts, announces, sweeps; then those that were replaced stop.
+  // Replaces the validators at `indexes` with newcomers. `changes` are further flags of `zef epoch draft`. Runs draft,
+  // approve, follow, ready, adopt, announce and sweep, and then stops the replaced validators.
   [[nodiscard]] Task<Result<void>> change(std::vector<std::size_t> indexes, std::vector<std::string> changes);
 
   // Those that have left: their numbers in the local network.
@@ -34,7 +34,7 @@ class EpochSteps {
 
   Executor& executor_;
   localnet::LocalNetwork& network_;
-  std::vector<std::size_t> members_;  // by place: their numbers in the local network
+  std::vector<std::size_t> members_;  // by committee index: their numbers in the local network
   std::vector<std::size_t> retired_;
   std::size_t proposals_ = 0;
 };

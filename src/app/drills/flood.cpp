@@ -230,7 +230,7 @@ Task<> flood(DrillStage& stage) {
   };
   p99_of("nothing");
 
-  // The account with the longest past of those that are paid.
+  // The account with the longest history of those that are paid.
   const protocol::Uid account = protocol::Uid::genesis(0);
   const protocol::Query pages = protocol::QueryReceived{account, 0, 256};
   const std::pair<const char*, std::variant<QueryFlood::Plan, RawFlood::Plan>> floods[] = {

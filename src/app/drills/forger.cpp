@@ -12,7 +12,7 @@ using namespace protocol;
 using namespace std::chrono_literals;
 
 constexpr Duration refusal_time_max = 10s;
-constexpr int times_asked_max = 5;  // who does not answer, or not now, has refused nothing
+constexpr int times_asked_max = 5;  // a timeout or an overload does not count as a refusal
 
 using States = std::vector<std::optional<AccountState>>;
 

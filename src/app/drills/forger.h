@@ -1,8 +1,8 @@
-// Whoever holds the keys of validators that have left, a quorum of the first committee, and certifies payments with them that
-// no owner has signed. By the rules of that time the certificates are valid; no validator may execute one (E7 and E11 in
+// An attacker with the retired keys of a quorum of the first committee. It certifies payments to `thief` that no owner
+// has signed. The certificates were valid in the first epoch, but no validator may execute one (E7 and E11 in
 // docs/reference/epoch-rules.md).
 //
-// Thread rule: the executor's thread. The keys' owner outlives it.
+// Thread rule: the executor's thread. The network outlives it.
 #pragma once
 
 #include <vector>
@@ -14,19 +14,19 @@ namespace zef::drills {
 
 class Forger {
  public:
-  using Keys = std::vector<std::pair<protocol::ValidatorIndex, crypto::SigningKey>>;  // ascending by place
+  using Keys = std::vector<std::pair<protocol::ValidatorIndex, crypto::SigningKey>>;  // ascending by index
   // `network` as it began.
   Forger(const protocol::Network& network, Keys keys, protocol::Uid thief)
       : network_(network), keys_(std::move(keys)), thief_(std::move(thief)) {}
 
-  // Whether his certificates were valid in the first epoch.
+  // Whether its certificates were valid in the first epoch.
   [[nodiscard]] bool has_quorum() const;
 
-  // Shows all validators of the newest committee payments from these accounts to another one: the next of each, the next as
-  // of the newest epoch, and another one in the place of its first. Nobody else may use the accounts meanwhile.
+  // Sends three forgeries per account to each validator of the newest committee: its next payment, the same certified
+  // in the newest epoch, and a rival of its first payment. No other client may use the accounts meanwhile.
   [[nodiscard]] Task<> pay_from(client::QuorumDriver& current, std::vector<protocol::Uid> accounts);
 
-  // Shows a validator that has just begun, and knows no account's past, the first payment of each of these accounts.
+  // Sends a forged first payment of each account to a new validator, which has no history yet.
   [[nodiscard]] Task<> deceive(Executor& executor, client::ValidatorConnection& newcomer,
                                std::vector<protocol::Uid> accounts);
 

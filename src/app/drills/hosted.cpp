@@ -48,7 +48,7 @@ class HostedDrill : public Testbed {
     return {};
   }
 
-  // An instance that cannot start would keep the clients waiting for ever.
+  // An instance that cannot start would keep the clients waiting indefinitely.
   Task<Result<void>> play() {
     Concurrent played(loop, play_all_parts());
     const Duration time_max = 10min + static_cast<int>(flags_.rounds) * 5min;
@@ -124,7 +124,7 @@ class HostedDrill : public Testbed {
     return {load_->make_order(account, 1), load_->make_order(account, 2)};
   }
 
-  // Past the platform's front.
+  // Bypasses the platform's front.
   Task<bool> votes_for(Instance& instance, protocol::RequestOrder order) {
     net::RpcClient direct(loop, *clients, *net::parse_public_address(instance.process->url()));
     const auto body = co_await direct.call(codec::encode(protocol::Query(protocol::SubmitOrder{order})), timeout);
@@ -183,7 +183,7 @@ class HostedDrill : public Testbed {
     co_return co_await platform_->stop(*other);
   }
 
-  // ---- short lives
+  // ---- short activations
 
   struct Wake {
     costs::Usage privately, publicly;

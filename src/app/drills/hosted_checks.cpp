@@ -40,7 +40,7 @@ Task<Result<StoreContents>> read_contents(net::Loop& loop, const StandInStore& s
       found.garbage.insert(key);
   }
   found.permanent += found.activations + logs.size();
-  // A zombie may have written past the SEAL, so the head tells which slot that is.
+  // A zombie may have written past the SEAL, so the head specifies which slot that is.
   for (const auto& [directory, slots] : logs) {
     if (needed_logs.contains(directory)) continue;
     const auto worker = ledger::WorkerId::parse_hex(directory.substr(directory.find('/') + 1, 32));

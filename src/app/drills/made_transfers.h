@@ -1,5 +1,5 @@
-// Transfers as one worker gets them, as bytes: the signed order, then the certificate with the votes of the other
-// validators. Made by whoever has all keys, so that one worker can be measured without the rest of its network.
+// Encoded transfers as one worker receives them: the signed order, then the certificate with the other validators'
+// votes. All keys are local, so one worker can be measured without the rest of its network.
 //
 // Thread rule: one thread.
 #pragma once
@@ -44,7 +44,7 @@ class MadeTransfers {
   };
   // One more transfer of each of these accounts, to others.
   [[nodiscard]] Part next(std::size_t from, std::size_t count);
-  // So many of each, or fewer up to a multiple of 256, under one certificate: as a validator gets them that was away.
+  // `length` transfers per account under one certificate, as in a catch-up. A chain ends early at a multiple of 256.
   [[nodiscard]] Part next_chains(std::size_t from, std::size_t count, std::size_t length);
   // Adds the votes for the last request of each proof, and the proofs to the part.
   void certify(std::vector<protocol::Proof> proofs, Part& part) const;

@@ -1,8 +1,7 @@
-// Whether all validators of a network say the same, account by account, and whether each of them has exactly the
-// genesis supply (I4). For demos and load tests that know when the network is quiet.
+// Checks that all validators agree on each account, and that each has exactly the genesis supply (I4). The network must
+// be quiet.
 //
-// Thread rule: the executor's thread. States of accounts are signed answers; totals are what each validator says of
-// itself.
+// Thread rule: the executor's thread. Account states are signed; totals are unverified.
 #pragma once
 
 #include <string>
@@ -22,9 +21,9 @@ struct NetworkCheck {
   static constexpr std::size_t unequal_max = 10;
 };
 
-// balances + effects under way + fees not credited yet + what was burned.
+// balances + effects in flight + fees not credited yet + what was burned.
 [[nodiscard]] protocol::Balance supply_in(const protocol::Totals& totals);
-// Nothing is under way: every effect was applied and acknowledged, every fee share credited.
+// Nothing is in flight: every effect was applied and acknowledged, every fee share credited.
 [[nodiscard]] bool is_quiet(const protocol::Totals& totals);
 
 // Waits until every validator is quiet and all have executed as many requests; whether that came in time.
@@ -34,7 +33,7 @@ struct NetworkCheck {
 [[nodiscard]] Task<NetworkCheck> check_network(client::QuorumDriver& quorum, protocol::Balance supply,
                                                std::vector<protocol::Uid> accounts);
 
-// What the validators say about one account, in their order; nothing for one that does not know it or did not answer.
+// The state of one account on each validator; nothing for a validator that does not know it or did not respond.
 [[nodiscard]] Task<std::vector<std::optional<protocol::AccountState>>> states_of(client::QuorumDriver& quorum,
                                                                                  protocol::Uid account);
 

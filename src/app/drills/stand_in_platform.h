@@ -1,5 +1,5 @@
 // A hosting platform for the hosted drill: an HTTP front, below a path, that starts a `zef validator` instance when a
-// request finds none. Like a service mesh, it retries a request that gets 503 or no response. The drill tells it when to
+// request finds none. Like a service mesh, it retries a request that gets 503 or no response. The drill decides when to
 // freeze, double and end instances, and what their clocks show.
 //
 // Thread rule: the loop's thread. What it is given outlives it.
@@ -50,7 +50,7 @@ class StandInPlatform {
   [[nodiscard]] std::size_t instances() const { return instances_.size(); }
   // From the start of the newest instance to the first response that a client got afterwards.
   [[nodiscard]] const std::optional<FirstResponse>& first_response() const { return first_response_; }
-  // Instances that exited without being told to, with their last words.
+  // Instances that exited unexpectedly, with their last log line.
   [[nodiscard]] const std::vector<std::string>& crashes() const { return crashes_; }
 
  private:

@@ -1,6 +1,6 @@
-// Accounts that pay one after the other, so many operations a second in all, whatever each of them takes.
+// Paces payments at a total rate. Each account has at most one operation in flight.
 //
-// Thread rule: the executor's thread. What pays outlives it.
+// Thread rule: the executor's thread. Everything that `pay` uses must outlive the pace.
 #pragma once
 
 #include <functional>
@@ -20,12 +20,12 @@ class SteadyPace {
   SteadyPace(Executor& executor, std::size_t accounts, std::function<Task<void>(std::size_t account)> pay)
       : executor_(executor), accounts_(accounts), pay_(std::move(pay)), all_ended_(executor), rate_changed_(executor) {}
 
-  // Operations a second, all accounts together; from now on.
+  // Operations per second, all accounts together; from now on.
   void set_rate(double per_second);
   // Accounts from this one on do not pay. Before start().
   void leave_out_from(std::size_t account) { accounts_ = account; }
   void start();
-  // No new operations; those under way are finished.
+  // No new operations; those in flight are finished.
   [[nodiscard]] Task<void> stop();
 
  private:

@@ -1,7 +1,7 @@
 // One child process of this program: `zef <arguments>`, its standard output read here, its standard error in a log
 // file.
 //
-// The child gets SIGKILL when this process ends (PR_SET_PDEATHSIG: whoever starts children must be the thread that
+// The child gets SIGKILL when this process ends (PR_SET_PDEATHSIG: the caller of spawn() must be the thread that
 // lives as long as the process, the main thread), inherits no descriptor but the three, and is in a process group of
 // its own, so that Ctrl-C reaches this process alone, which then stops its children in order. Only pids that spawn()
 // returned and that were not reaped are signalled or waited for.

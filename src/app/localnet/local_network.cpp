@@ -23,14 +23,14 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration poll_period = 10ms;
-constexpr Duration follow_period = 200ms;  // of the files that say how many workers there shall be
-constexpr Duration start_time_max = 300s;  // replaying a long log takes its time
+constexpr Duration follow_period = 200ms;  // of the files with the desired numbers of workers
+constexpr Duration start_time_max = 300s;  // replaying a long WAL is slow
 constexpr std::size_t starting_max = 8;    // processes at a time, if a validator has no more
 
 Task<Result<ledger::StoreId>> set_up_store(Executor& executor, const NetworkDirectory& directory, std::size_t index,
                                            bool publish, store::ObjectStore& store, Rng& rng) {
   ZEF_CO_TRY_ASSIGN(const auto& id, co_await pin_store(executor, directory, index, store, rng));
-  if (directory.is_newcomer(index)) {  // so that nobody can tell it of other epochs
+  if (directory.is_newcomer(index)) {  // so that it cannot be shown forged epochs
     const protocol::Network known(directory.genesis);
     ZEF_CO_TRY(client::read_epochs_file(client::epochs_path(directory.network_path()), known));
     ZEF_CO_TRY(co_await ledger::write_epochs(store, known));
@@ -40,7 +40,7 @@ Task<Result<ledger::StoreId>> set_up_store(Executor& executor, const NetworkDire
   co_return id;
 }
 
-// Within what this run allows: the file may be of a run that allowed something else.
+// Clamps the number of workers to this run's limits, because an earlier run may have had others.
 Result<void> prepare_count(const std::filesystem::path& file, const LocalNetworkSettings& settings) {
   int count = 0;
   if (std::error_code ignored; std::filesystem::exists(file, ignored)) {
@@ -280,8 +280,8 @@ Task<Result<void>> LocalNetwork::start(Indices which) {
 
 // ---- stopping
 
-// Balancers first: what clients have under way is answered while the workers still serve. Signers last: workers that
-// drain still want signatures.
+// Balancers stop first, so that the workers can still respond to queries in flight. Signers stop last, because draining
+// workers need signatures.
 Task<void> LocalNetwork::stop(Indices which, int signal, Duration limit) {
   const std::vector<ManagedProcess*> processes = processes_of(which);
   for (const std::size_t index : which) validators_[index].up = false;

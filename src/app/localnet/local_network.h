@@ -1,5 +1,5 @@
-// A whole network on this machine: its directory (network_directory.h), and the processes of its validators as children of this one. What
-// `zef net up`, `zef demo`, `zef bench` and tests start.
+// A network on this machine: its directory (network_directory.h) and its validators' processes, as children of this
+// one. `zef net up`, the demo, the benchmarks and tests use it.
 //
 // Processes: of each validator a balancer, a controller and the workers that the controller wants; a signer, if the
 // workers are not to have the key; a gateway, if there are to be some. Children that die are started again (delays of 0.1 to
@@ -28,7 +28,7 @@ struct ValidatorView {
   std::vector<ProcessView> workers;  // those that are meant to run, or still do
 };
 
-// What happened to a process, for people: "validator-1/w0 (pid 17) was killed by signal 9; started again".
+// Receives events for the user, such as "validator-1/w0 was killed by signal 9; restarting it".
 using LocalNetworkNews = std::function<void(const std::string& line)>;
 
 class LocalNetwork {
@@ -43,14 +43,14 @@ class LocalNetwork {
   LocalNetwork(const LocalNetwork&) = delete;
   LocalNetwork& operator=(const LocalNetwork&) = delete;
 
-  // All validators; returns when every process serves. If one cannot, its last words are the error and all are stopped.
+  // All validators; returns when every process serves. If one cannot, its last log line is the error and all are stopped.
   [[nodiscard]] Task<Result<void>> start() { return start(all()); }
   // SIGTERM to all, so that they drain; after `limit` SIGKILL. Returns when all have ended.
   [[nodiscard]] Task<void> stop(Duration limit = stop_time_max) { return stop(all(), SIGTERM, limit); }
 
   [[nodiscard]] Task<Result<void>> start_validator(std::size_t validator) { return start({validator}); }
-  // One more, which takes this place in the committee with a later epoch (docs/operate/reconfiguration.md); start_validator() starts it. Its
-  // number here: the next one. It has neither signer nor gateway, and is gone from the network when it is opened again.
+  // Adds a validator that gets this committee index in a later epoch (docs/operate/reconfiguration.md), and returns its
+  // number for start_validator(). It has no signer or gateway, and is absent when the network is opened again.
   [[nodiscard]] Result<std::size_t> add_newcomer(protocol::ValidatorIndex seat);
   // As stop(). With SIGKILL: at once, as a crash.
   [[nodiscard]] Task<void> stop_validator(std::size_t validator, int signal = SIGTERM) {

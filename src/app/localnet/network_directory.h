@@ -11,7 +11,7 @@
 //   operator.token           0600: opens the operator's view of the gateways' pages
 //   faucet.url               the faucet that this run offers, if any
 //   live/                    the accounts of the faucet and of background traffic (live_accounts.h)
-//   validator-<i>/key        sealed signing key
+//   validator-<i>/key        encrypted signing key
 //   validator-<i>/tls/       internal certificates
 //   validator-<i>/store/     the object store, unless it is elsewhere
 //   validator-<i>/store-id   the id that its store must have (store_pin.h)
@@ -23,9 +23,9 @@
 // Accounts: 0 to N-1 are for users and hold `balance` each; N to N+V-1 are the reward accounts of the validators and
 // begin empty.
 //
-// Making one is cut short by nothing: the file "making" is there from the first step, net.json appears with the last.
-// A directory with "making" and without net.json was never used, so the next open() removes what was made and begins
-// again. No object store is touched before net.json exists.
+// Creation is safe to interrupt: the file "making" is written first, and net.json last. A directory with "making" and
+// without net.json was never used, so the next open() clears it and starts again. No object store is touched before
+// net.json exists.
 //
 // Thread rule: blocking; the main thread.
 #pragma once
@@ -53,7 +53,7 @@ struct LocalNetworkOptions {
   std::optional<std::uint64_t> balance;              // of each of them: 1,000,000,000
   std::optional<std::string> store;                  // "": in the directory; "file:///base": base/validator-<i>
   std::optional<std::uint64_t> fee_period_ms;        // 10,000
-  std::optional<std::uint64_t> flush_delay_ms;       // of the workers' logs: 2
+  std::optional<std::uint64_t> flush_delay_ms;       // of the workers' WALs: 2
   std::optional<std::uint64_t> checkpoint_every_ms;  // 30,000; 0: never
   std::optional<bool> wallet;                        // true: wallet.sqlite; false: accounts.seed
   // From now on, all validators publish their books in validator-<i>/public/.
@@ -65,13 +65,13 @@ struct LocalNetworkOptions {
   std::string faucet;              // of this run: URL of a faucet that the gateways' pages name
   bool own_faucet = false;         // of this run: choose a port for a LocalFaucet, unless `faucet` is set
   std::string log_level = "info";  // of all processes, in this run
-  // Of this run only: further flags of all workers and all controllers, and how long a process that died stays away.
+  // Of this run only: further flags of all workers and all controllers, and the delay before a process is restarted.
   std::vector<std::string> worker_flags;
   std::vector<std::string> controller_flags;
   Duration restart_delay = std::chrono::milliseconds(100);
 };
 
-// The same, complete: what net.json says.
+// The complete settings, as stored in net.json.
 struct LocalNetworkSettings {
   std::string format;  // local_network_format
   protocol::NetworkId network;
@@ -136,7 +136,7 @@ class NetworkDirectory {
   [[nodiscard]] Result<crypto::SecretBytes> read_seed() const;  // of accounts.seed
   [[nodiscard]] bool is_newcomer(std::size_t validator) const { return validator >= settings.validators; }
 
-  // A validator that takes this place in the committee with a later epoch: its key, its certificates, and its address as the
+  // A validator that gets this committee index in a later epoch: its key, its certificates, and its address as the
   // last one of `endpoints`. Neither net.json nor network.json names it. Errors: io.
   [[nodiscard]] Result<void> add_newcomer(protocol::ValidatorIndex seat);
 

@@ -10,14 +10,14 @@
 
 namespace zef::localnet {
 
-// A validator's place in a new committee. Its reward account is added behind the accounts of users.
+// A member of a new committee. Its reward account is added behind the accounts of users.
 struct Seat {
   std::string name;
   protocol::PublicKey key;
   std::uint64_t weight = 1;
   protocol::PublicKey reward_owner;
 };
-// Accounts 0..N-1 are `accounts`, N..N+V-1 the reward accounts of the seats. invalid_input as check_genesis says.
+// Accounts 0..N-1 are `accounts`, N..N+V-1 the reward accounts of the seats. Errors: invalid_input (check_genesis).
 [[nodiscard]] Result<protocol::Genesis> make_genesis(Rng& rng, std::string network_name, const std::vector<Seat>& seats,
                                                      const protocol::FeeSchedule& fees,
                                                      std::vector<protocol::GenesisAccount> accounts);

@@ -69,7 +69,7 @@ struct Planner {
                            "--workers-min",  std::to_string(settings.workers),
                            "--workers-max",  std::to_string(settings.workers_max),
                            "--network",      directory.network_path().string()};
-    // Nobody bills for reading a disk, and people who try something out want to see soon what it costs.
+    // Reading a local store is free, so the costs can be refreshed often.
     const Words costs = directory.store_url(index).starts_with("file:") ? Words{"--costs-ms", "10000"} : Words();
     const Words pages = ports.controllers.empty() ? Words() : Words{"--metrics", loopback(ports.controllers[index])};
     return plan(ProcessKind::controller, "controller",

@@ -1,5 +1,5 @@
-// A temporary directory of one run, and a place of its own in a store that was asked for: both are removed at the end, as
-// far as they are files.
+// The temporary directory of one run, and its prefix in an object store. The destructor removes the directory, and the
+// prefix too if the store is local.
 #pragma once
 
 #include <filesystem>
@@ -19,10 +19,10 @@ class ScratchDirectory {
   ScratchDirectory& operator=(const ScratchDirectory&) = delete;
   ~ScratchDirectory();
 
-  // In the store that was asked for: stores belong to one network.
+  // A prefix within `asked`, because a store belongs to one network.
   [[nodiscard]] std::string store_url(const std::string& asked);
   [[nodiscard]] const std::filesystem::path& path() const { return path_; }
-  // Both stay after all.
+  // Cancels the removal.
   void keep() { path_ = store_ = std::filesystem::path(); }
 
  private:
