@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "terminal/command.h"
 
 namespace zef::drills {
