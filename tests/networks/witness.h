@@ -1,7 +1,7 @@
 // Listens to everything that validators answer to this process, and holds them to it, whatever crashes (I5):
 //   - a vote is permanent: no other vote for the same account and number, and it is still pending until that number is
 //     executed;
-//   - an execution that was acknowledged is permanent: the account never reverts to before it, and its head is what it was;
+//   - an execution that was acknowledged is permanent: the account never rolls back, and that head never changes;
 //   - all validators that executed an account's operations have the same head after them (I1).
 //
 // Thread rule: the loop's thread.

@@ -43,7 +43,7 @@ class LocalNetwork {
   LocalNetwork(const LocalNetwork&) = delete;
   LocalNetwork& operator=(const LocalNetwork&) = delete;
 
-  // All validators; returns when every process serves. If one cannot, its last log line is the error and all are stopped.
+  // All validators; returns when every process serves. If one cannot, all stop, and its last log line is the error.
   [[nodiscard]] Task<Result<void>> start() { return start(all()); }
   // SIGTERM to all, so that they drain; after `limit` SIGKILL. Returns when all have ended.
   [[nodiscard]] Task<void> stop(Duration limit = stop_time_max) { return stop(all(), SIGTERM, limit); }
