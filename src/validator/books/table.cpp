@@ -92,8 +92,8 @@ store::Range TableIndex::range_of(std::size_t block) const {
 }
 
 std::size_t TableIndex::block_of(const Uid& account) const {
-  const auto index = table_key_of(account);
-  return last_before(blocks_, [&](const Block& block) { return table_key_of(block.first) <= index; });
+  const auto key = table_key_of(account);
+  return last_before(blocks_, [&](const Block& block) { return table_key_of(block.first) <= key; });
 }
 
 Result<std::vector<AccountRow>> TableIndex::read_block(std::size_t block, ByteView bytes) const {

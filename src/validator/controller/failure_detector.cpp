@@ -68,10 +68,8 @@ unsigned FailureDetector::links(const Seen& seen, MonotonicTime now) const {
 
 Duration FailureDetector::timeout(const Seen& seen, MonotonicTime now) const {
   if (seen.gone) return options_.stall;
-  const unsigned new_owner = links(seen, now);
-  if (seen.reached && now - *seen.reached < options_.stall)
-    return options_.busy_max * (1U << std::min(new_owner, options_.doublings_max));
-  return options_.stall * (1U << std::min(new_owner, options_.doublings_max));
+  const bool accepts = seen.reached && now - *seen.reached < options_.stall;
+  return (accepts ? options_.busy_max : options_.stall) * (1U << std::min(links(seen, now), options_.doublings_max));
 }
 
 bool FailureDetector::suspect(const WorkerId& worker, MonotonicTime now) const {

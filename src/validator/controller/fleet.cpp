@@ -308,10 +308,10 @@ Task<Result<std::vector<ledger::OwnedShard>>> Fleet::make_move(WorkerId from, Wo
   const MonotonicTime begun = executor_.now();
   const MonotonicTime until = begun + options_.move_time_max;
   std::vector<ShardId> left = shards;
-  MonotonicTime reported{};
+  MonotonicTime sent{};
   for (;;) {
-    if (reported == MonotonicTime{} || executor_.now() - reported >= options_.resend_after) {
-      reported = executor_.now();
+    if (sent == MonotonicTime{} || executor_.now() - sent >= options_.resend_after) {
+      sent = executor_.now();
       const auto done = co_await command(from, peer::Give{.to = to, .shards = {left.begin(), left.end()}});
       if (!done && left.size() == shards.size()) co_return std::unexpected(done.error());
       if (const auto receiver = members_.find(to); receiver != members_.end() && !receiver->second->asking)

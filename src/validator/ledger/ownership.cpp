@@ -92,9 +92,9 @@ Task<Result<OwnerChanges>> change_owners(Executor& executor, store::ObjectStore&
 }
 
 Task<Result<std::vector<OwnedShard>>> fail_over(Executor& executor, store::ObjectStore& store, Rng& rng,
-                                                WorkerId new_owner, WorkerId victim, ChooseOwner choose) {
+                                                WorkerId sealer, WorkerId victim, ChooseOwner choose) {
   Result<Slot> at = 0;
-  if (victim != WorkerId{}) at = co_await seal_worker({&executor, store, rng, new_owner}, victim);
+  if (victim != WorkerId{}) at = co_await seal_worker({&executor, store, rng, sealer}, victim);
   if (!at) co_return std::unexpected(at.error());
   std::vector<protocol::ShardId> all;
   for (std::uint16_t i = 0; i < protocol::shard_count; ++i) all.emplace_back(i);
@@ -129,7 +129,7 @@ Task<Result<std::vector<OwnedShard>>> fail_over(Executor& executor, store::Objec
   ZEF_CO_TRY_ASSIGN(auto& changed, co_await change_owners(executor, store, rng, std::move(changes)));
   if (victim != WorkerId{})
     log::info("ledger", "worker {} was sealed at slot {} by {}; {} of its shards have new owners", victim.hex(), *at,
-              new_owner.hex(), changed.made.size());
+              sealer.hex(), changed.made.size());
   co_return std::move(changed.made);
 }
 

@@ -41,7 +41,7 @@ Task<Result<OwnerChanges>> change_owners(Executor& executor, store::ObjectStore&
 // of rescuers at once do no harm. Returns what this call changed.
 using ChooseOwner = std::function<WorkerId(protocol::ShardId shard)>;
 Task<Result<std::vector<OwnedShard>>> fail_over(Executor& executor, store::ObjectStore& store, Rng& rng,
-                                                WorkerId new_owner, WorkerId victim, ChooseOwner choose);
+                                                WorkerId sealer, WorkerId victim, ChooseOwner choose);
 
 // The current entries of these shards, in the given order. With `blocked`, those of a damaged group are omitted.
 Task<Result<std::vector<OwnedShard>>> read_entries(Executor& executor, store::ObjectStore& store,

@@ -98,8 +98,7 @@ Task<Result<Slot>> find_seal(Sealer sealer, WorkerId victim, Slot from) {
   for (RetryBudget retries(sealer.executor);;) {
     const std::string key = slot_key(victim, slot);
     // This sealer's SEAL for a slot always has the same bytes, so the write is idempotent.
-    const auto put =
-        co_await create_object(sealer.store, key, store::content(encode_seal({victim, sealer.new_owner, slot})));
+    const auto put = co_await create_object(sealer.store, key, store::content(encode_seal({victim, sealer.id, slot})));
     if (put && *put) co_return slot;
     Result<std::optional<store::Object>> found;
     if (put) found = co_await get_object(sealer.store, key);
@@ -110,7 +109,7 @@ Task<Result<Slot>> find_seal(Sealer sealer, WorkerId victim, Slot from) {
     }
     ZEF_CO_TRY_ASSIGN(const auto& decoded, decode_slot_of(victim, slot, (*found)->bytes));
     const auto* seal = std::get_if<Seal>(&decoded);
-    const bool passes = mutant("pass_foreign_seal") && seal && seal->new_owner != sealer.new_owner;
+    const bool passes = mutant("pass_foreign_seal") && seal && seal->sealer != sealer.id;
     if (seal && !passes) co_return slot;
     ZEF_CO_TRY_ASSIGN(slot, co_await skip_confirmed(sealer, victim, slot + 1, false));
   }

@@ -14,7 +14,7 @@ struct Sealer {
   Executor* executor;  // null: store errors are not retried
   store::ObjectStore& store;
   Rng& rng;
-  WorkerId new_owner;
+  WorkerId id;
 };
 
 // Returns the slot of the SEAL. Every slot that the victim may have acknowledged is below it. Concurrent sealers find

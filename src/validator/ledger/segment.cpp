@@ -109,11 +109,11 @@ Result<std::vector<LogRecord>> read_records(ByteView payload, std::uint32_t coun
 }
 
 Result<Seal> read_seal(const SlotHeader& header, ByteView payload) {
-  const auto new_owner = WorkerId::from(payload);
-  if (!new_owner || header.compression != as_it_is) return corrupt("a SEAL has the wrong length");
+  const auto sealer = WorkerId::from(payload);
+  if (!sealer || header.compression != as_it_is) return corrupt("a SEAL has the wrong length");
   const SegmentHeader expected{header.segment.worker, header.segment.slot, 0, 0, {}};
   if (header.segment != expected) return corrupt("a SEAL has segment fields set");
-  return Seal{header.segment.worker, *new_owner, header.segment.slot};
+  return Seal{header.segment.worker, *sealer, header.segment.slot};
 }
 
 }  // namespace
@@ -145,7 +145,7 @@ Bytes encode_segment(const Segment& segment) {
 }
 
 Bytes encode_seal(const Seal& seal) {
-  return encode_slot(kind_seal, {seal.worker, seal.slot}, seal.new_owner.view(), WorkerId::size);
+  return encode_slot(kind_seal, {seal.worker, seal.slot}, seal.sealer.view(), WorkerId::size);
 }
 
 Result<bool> is_seal(ByteView beginning) {

@@ -55,8 +55,8 @@ struct Segment {
 };
 // Written at the first free slot of a WAL to fence its worker. Later slots are ignored.
 struct Seal {
-  WorkerId worker;     // the WAL's owner
-  WorkerId new_owner;  // the sealer
+  WorkerId worker;  // the WAL's owner
+  WorkerId sealer;
   Slot slot = 0;
 };
 

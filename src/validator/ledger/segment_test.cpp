@@ -99,7 +99,7 @@ TEST(Seal, comes_back_as_it_was) {
   ASSERT_TRUE(decoded.has_value());
   const Seal& seal = std::get<Seal>(*decoded);
   EXPECT_EQ(seal.worker, testing::worker_id(1));
-  EXPECT_EQ(seal.new_owner, testing::worker_id(2));
+  EXPECT_EQ(seal.sealer, testing::worker_id(2));
   EXPECT_EQ(seal.slot, 99U);
 }
 

@@ -27,7 +27,7 @@ std::string who_took_it(const std::string& key, ByteView bytes) {
   if (!decoded)
     return fmt::format("{} contains bytes that this worker did not write: {}", key, decoded.error().message);
   if (const auto* seal = std::get_if<Seal>(&*decoded))
-    return fmt::format("this worker was taken over: worker {} wrote a SEAL at {}", seal->new_owner.hex(), key);
+    return fmt::format("this worker was taken over: worker {} wrote a SEAL at {}", seal->sealer.hex(), key);
   return fmt::format("{} contains a segment that this process did not write", key);
 }
 

@@ -14,11 +14,11 @@ Task<Result<Answer>> RemoteSigner::ask_once(const Request& request) const {
   const auto problem = [this](ErrorKind kind, const std::string& what) {
     return fail(kind, fmt::format("the signer at {} {}", net::to_string(client_.address()), what));
   };
-  const auto reported = co_await client_.call(codec::encode(request), options_.answer_time_max);
-  if (!reported)
-    co_return problem(reported.error().kind == ErrorKind::refused ? ErrorKind::refused : ErrorKind::unavailable,
-                      "does not respond: " + reported.error().message);
-  auto answer = codec::decode<Answer>(*reported);
+  const auto response = co_await client_.call(codec::encode(request), options_.answer_time_max);
+  if (!response)
+    co_return problem(response.error().kind == ErrorKind::refused ? ErrorKind::refused : ErrorKind::unavailable,
+                      "does not respond: " + response.error().message);
+  auto answer = codec::decode<Answer>(*response);
   if (!answer) co_return problem(ErrorKind::refused, "is not a compatible zef signer: cannot decode its response");
   const auto* no = std::get_if<NotSigned>(&*answer);
   if (no != nullptr && !std::holds_alternative<Sign>(request)) {
@@ -43,9 +43,9 @@ void RemoteSigner::note(const Terms& terms) const {
 }
 
 Task<Result<crypto::Signature>> RemoteSigner::ask_for_signature(Request request) const {
-  ZEF_CO_TRY_ASSIGN(const auto& reported, co_await ask(std::move(request), options_.timeout));
-  if (const auto* it = std::get_if<signer::Signed>(&reported)) co_return it->signature;
-  const auto* node = std::get_if<SignedNode>(&reported);
+  ZEF_CO_TRY_ASSIGN(const auto& response, co_await ask(std::move(request), options_.timeout));
+  if (const auto* it = std::get_if<signer::Signed>(&response)) co_return it->signature;
+  const auto* node = std::get_if<SignedNode>(&response);
   if (node == nullptr) co_return fail(ErrorKind::refused, "the signer sent a response of the wrong type");
   note(node->terms);
   co_return node->signature;
@@ -80,9 +80,9 @@ void RemoteSigner::request_probe(const protocol::NetworkId& /*network*/, const c
 
 Task<Result<void>> RemoteSigner::check() const {
   if (worker_ && (!found_old_ || executor_.now() - *found_old_ >= upgrade_look_period)) {
-    const auto reported = co_await ask(AskHealth{worker_()}, Duration::zero());
-    if (!reported && reported.error().kind != ErrorKind::not_found) co_return std::unexpected(reported.error());
-    if (const auto* terms = reported ? std::get_if<Terms>(&*reported) : nullptr) note(*terms);
+    const auto response = co_await ask(AskHealth{worker_()}, Duration::zero());
+    if (!response && response.error().kind != ErrorKind::not_found) co_return std::unexpected(response.error());
+    if (const auto* terms = response ? std::get_if<Terms>(&*response) : nullptr) note(*terms);
     co_return Result<void>{};
   }
   co_return co_await ping();
@@ -94,9 +94,9 @@ Task<Result<void>> RemoteSigner::ping() const {
 }
 
 Task<Result<void>> RemoteSigner::open() {
-  const auto reported = co_await ask(AskKey{}, 3 * options_.timeout);
-  if (!reported) co_return fail(reported.error().kind, "cannot use the signer: " + reported.error().message);
-  const auto* key = std::get_if<Key>(&*reported);
+  const auto response = co_await ask(AskKey{}, 3 * options_.timeout);
+  if (!response) co_return fail(response.error().kind, "cannot use the signer: " + response.error().message);
+  const auto* key = std::get_if<Key>(&*response);
   if (key == nullptr) co_return fail(ErrorKind::refused, "the signer did not return its public key");
   key_ = key->key;
   co_return Result<void>{};
