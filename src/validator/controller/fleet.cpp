@@ -10,6 +10,7 @@
 #include "base/mutant.h"
 #include "controller/fleet_member.h"
 #include "ledger/objects.h"
+#include "ledger/roster.h"
 #include "ledger/seal.h"
 #include "store/errors.h"
 

@@ -5,8 +5,8 @@
 #include "ledger/ballot_store.h"
 #include "ledger/checksummed.h"
 #include "ledger/objects.h"
-#include "ledger/ownership.h"
 #include "ledger/rollback.h"
+#include "ledger/roster.h"
 #include "ledger/seal.h"
 #include "ledger/upgrade.h"
 

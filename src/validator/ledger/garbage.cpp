@@ -30,15 +30,14 @@
 #include "ledger/anchor.h"
 #include "ledger/checkpoint.h"
 #include "ledger/formats.h"
-#include "ledger/ownership.h"
+#include "ledger/roster.h"
 #include "ledger/seal.h"
 
 namespace zef::ledger {
 namespace {
 
 constexpr std::size_t garbage_keys_per_list = 1000;
-constexpr std::size_t keys_per_list_max = 100'000;  // some providers read all keys of a log for each page
-constexpr std::size_t deletions_in_flight = 16;
+constexpr std::size_t keys_per_list_max = 100'000;    // some providers read all keys of a log for each page
 constexpr std::size_t noted_logs_per_pass_max = 256;  // a short-lived worker must finish a pass to save its notes
 
 // The last part of the key of a checkpoint or book.
@@ -82,8 +81,7 @@ Task<void> delete_one(Deletions& all, std::size_t i) {
 Task<Result<void>> delete_all(Executor& executor, store::ObjectStore& store, const std::vector<std::string>& keys,
                               std::uint64_t& count) {
   Deletions all{.store = store, .keys = keys};
-  co_await in_parallel(executor, keys.size(), deletions_in_flight,
-                       [&all](std::size_t i) { return delete_one(all, i); });
+  co_await in_parallel(executor, keys.size(), requests_in_flight, [&all](std::size_t i) { return delete_one(all, i); });
   count += all.done;
   co_return std::move(all.outcome);
 }

@@ -19,6 +19,8 @@
 
 namespace zef::ledger {
 
+inline constexpr std::size_t requests_in_flight = 16;  // the usual width of parallel store requests
+
 // Advises restoring the object only if no older version of it can hide a vote.
 [[nodiscard]] std::unexpected<Error> corrupt_object(std::string_view key, std::string_view what);
 // For an object that is older than other objects prove it to be.

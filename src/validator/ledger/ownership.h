@@ -1,4 +1,4 @@
-// Changes of shard ownership while workers run: in a failover (ledger/failover.h), when the recipient completes a
+// Changes of shard ownership while workers run: in a failover (failover.cpp), when the recipient completes a
 // planned move, and when the source cancels one (docs/internals/shard-map.md).
 //
 // Invariant: an entry changes only by compare-and-set, and only if it has the expected owner and epoch. Each change
@@ -9,9 +9,9 @@
 #pragma once
 
 #include <functional>
-#include <set>
 #include <vector>
 
+#include "ledger/roster.h"
 #include "ledger/takeover.h"
 
 namespace zef::ledger {
@@ -36,9 +36,9 @@ struct OwnerChanges {
 Task<Result<OwnerChanges>> change_owners(Executor& executor, store::ObjectStore& store, Rng& rng,
                                          std::vector<OwnerChange> changes);
 
-// Seals the victim and gives every shard that the map says is its own to the worker that `choose` names, which must
-// have a head; zeros: that one is left as it is. A victim of zeros: the shards that nobody owns. Idempotent; any number
-// of rescuers at once do no harm. Returns what this call changed.
+// Failover: seals the victim, and assigns each of its shards to the worker that `choose` returns, which must have a
+// head; zeros leave the shard unchanged. A victim of zeros selects the unowned shards. Idempotent, and safe to call
+// concurrently. Returns the entries that this call changed.
 using ChooseOwner = std::function<WorkerId(protocol::ShardId shard)>;
 Task<Result<std::vector<OwnedShard>>> fail_over(Executor& executor, store::ObjectStore& store, Rng& rng,
                                                 WorkerId sealer, WorkerId victim, ChooseOwner choose);
@@ -47,18 +47,6 @@ Task<Result<std::vector<OwnedShard>>> fail_over(Executor& executor, store::Objec
 Task<Result<std::vector<OwnedShard>>> read_entries(Executor& executor, store::ObjectStore& store,
                                                    std::vector<protocol::ShardId> shards,
                                                    BlockedShards* blocked = nullptr);
-
-// The ids of all workers, past and present, since heads are never deleted. Costs about one LIST per live worker, and
-// one per few hundred others.
-Task<Result<std::vector<WorkerId>>> list_workers(store::ObjectStore& store);
-
-// The heads of all Active workers, including those without shards. Too costly to call every second. Skips the workers
-// in `sealed` and `alive`, and adds to `sealed` those that are no longer Active.
-Task<Result<std::vector<WorkerHead>>> active_workers(Executor& executor, store::ObjectStore& store,
-                                                     std::set<WorkerId>& sealed, std::set<WorkerId> alive = {});
-// The same, of these workers only. One whose head cannot be read is left out.
-Task<std::vector<WorkerHead>> active_among(Executor& executor, store::ObjectStore& store, std::vector<WorkerId> workers,
-                                           std::set<WorkerId>& sealed, std::set<WorkerId> alive);
 
 // Closes the open lineage entry at `closed_at` and makes `next_owner` the owner at one epoch more.
 void give_entry(ShardEntry& entry, const WorkerId& next_owner, Slot closed_at, Slot from,

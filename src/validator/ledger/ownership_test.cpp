@@ -6,6 +6,7 @@
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
 #include "ledger/objects.h"
+#include "ledger/roster.h"
 #include "ledger/testing/worker_activation.h"
 #include "store/faulty_store.h"
 #include "store/memory_store.h"

@@ -4,12 +4,12 @@
 #include <utility>
 
 #include "ledger/objects.h"
-#include "ledger/ownership.h"
 
 namespace zef::ledger {
 namespace {
 
 constexpr const char* roster_key = "roster";
+constexpr std::size_t keys_per_list = 1000;
 // Of the pause after another worker has written first: many may start at once.
 constexpr std::uint64_t roster_jitter_ms_max = 200;
 
@@ -33,6 +33,25 @@ Task<Result<void>> try_join_roster(Executor& executor, store::ObjectStore& store
   co_return fail(ErrorKind::unavailable, "roster: other workers keep changing it");
 }
 
+// Omits a worker whose head cannot be read.
+Task<std::vector<WorkerHead>> active_among(Executor& executor, store::ObjectStore& store, std::vector<WorkerId> workers,
+                                           std::set<WorkerId>& sealed, std::set<WorkerId> alive) {
+  std::erase_if(workers, [&](const WorkerId& worker) { return sealed.contains(worker) || alive.contains(worker); });
+  std::vector<std::optional<Result<Versioned<WorkerHead>>>> heads(workers.size());
+  co_await in_parallel(executor, workers.size(), requests_in_flight,
+                       [&](std::size_t i) { return await_into(read_head(store, workers[i]), heads[i]); });
+  std::vector<WorkerHead> out;
+  for (auto& read : heads) {
+    if (!*read) continue;  // it may be about to be written
+    WorkerHead& head = (*read)->value;
+    if (std::holds_alternative<Active>(head.state))
+      out.push_back(std::move(head));
+    else
+      sealed.insert(head.worker);
+  }
+  co_return out;
+}
+
 }  // namespace
 
 Task<Result<void>> join_roster(Executor& executor, store::ObjectStore& store, Rng& rng, WorkerId worker) {
@@ -43,6 +62,29 @@ Task<Result<std::vector<WorkerHead>>> active_on_roster(Executor& executor, store
                                                        std::set<WorkerId>& sealed, std::set<WorkerId> alive) {
   ZEF_CO_TRY_ASSIGN(const auto& got, co_await get_object(store, roster_key));
   co_return co_await active_among(executor, store, roster_in(got), sealed, std::move(alive));
+}
+
+Task<Result<std::vector<WorkerId>>> list_workers(store::ObjectStore& store) {
+  const std::string some_head = head_key(WorkerId{});
+  const std::string prefix = some_head.substr(0, some_head.find('/') + 1);
+  std::vector<WorkerId> out;
+  std::string after;
+  for (;;) {
+    ZEF_CO_TRY_ASSIGN(const auto& found, co_await list_objects(store, prefix, after, keys_per_list));
+    if (found.empty()) co_return out;
+    for (const std::string& key : found) {
+      const std::string directory = key.substr(0, key.find('/', prefix.size()));
+      after = directory + "0";  // '0' follows '/': past everything of this worker, of which there may be much
+      const auto worker = WorkerId::parse_hex(directory.substr(prefix.size()));
+      if (worker && (out.empty() || out.back() != *worker)) out.push_back(*worker);
+    }
+  }
+}
+
+Task<Result<std::vector<WorkerHead>>> active_workers(Executor& executor, store::ObjectStore& store,
+                                                     std::set<WorkerId>& sealed, std::set<WorkerId> alive) {
+  ZEF_CO_TRY_ASSIGN(auto& all, co_await list_workers(store));
+  co_return co_await active_among(executor, store, std::move(all), sealed, std::move(alive));
 }
 
 }  // namespace zef::ledger

@@ -17,6 +17,14 @@ inline constexpr std::size_t roster_size_max = 64;
 // Adds a worker that has a head and serves. Errors: unavailable, after about half a minute.
 Task<Result<void>> join_roster(Executor& executor, store::ObjectStore& store, Rng& rng, WorkerId worker);
 
+// The ids of all workers, past and present, since heads are never deleted. Costs about one LIST per live worker, and
+// one per few hundred others.
+Task<Result<std::vector<WorkerId>>> list_workers(store::ObjectStore& store);
+
+// The heads of all Active workers, including those without shards. Too costly to call every second. Skips the workers
+// in `sealed` and `alive`, and adds to `sealed` those that are no longer Active.
+Task<Result<std::vector<WorkerHead>>> active_workers(Executor& executor, store::ObjectStore& store,
+                                                     std::set<WorkerId>& sealed, std::set<WorkerId> alive = {});
 // As active_workers, but only for the workers on the roster.
 Task<Result<std::vector<WorkerHead>>> active_on_roster(Executor& executor, store::ObjectStore& store,
                                                        std::set<WorkerId>& sealed, std::set<WorkerId> alive = {});

@@ -19,7 +19,6 @@ std::unexpected<Error> not_initialised() {
               "this store was not initialised for any network: run 'zef store init', or use another store");
 }
 
-constexpr std::size_t map_reads_in_flight = 16;
 constexpr std::uint64_t spread = 0x9E3779B97F4A7C15;  // golden ratio: neighbouring times come far apart
 
 ShardGroup first_group(std::size_t group, const std::vector<std::string>& names, Rng& rng) {
@@ -147,7 +146,7 @@ Task<Result<bool>> MapReader::read_groups(std::vector<std::size_t> wanted, std::
     return allowing_damage(read_group_unless(store_, wanted[i], tags_[wanted[i]]));
   };
   ZEF_CO_TRY_ASSIGN(auto& groups,
-                    co_await gather<Result<MaybeGroup>>(executor_, wanted.size(), map_reads_in_flight, read));
+                    co_await gather<Result<MaybeGroup>>(executor_, wanted.size(), requests_in_flight, read));
   if (groups.size() == group_count && std::ranges::none_of(groups, [](const auto& group) { return group.has_value(); }))
     co_return std::unexpected(groups.front().error());
   std::vector<Versioned<ShardGroup>> changed;
@@ -163,7 +162,7 @@ Task<Result<bool>> MapReader::read_groups(std::vector<std::size_t> wanted, std::
   const std::vector<WorkerId> owners = owners_with(changed);
   std::vector<Result<WorkerHead>> heads(owners.size());
   const std::vector<std::size_t> chosen = choose_heads(owners, active_heads, doubted, heads);
-  co_await in_parallel(executor_, chosen.size(), map_reads_in_flight,
+  co_await in_parallel(executor_, chosen.size(), requests_in_flight,
                        [&](std::size_t i) { return read_one_head(store_, owners[chosen[i]], heads[chosen[i]]); });
   std::vector<WorkerHead> workers;
   for (std::size_t i = 0; i < owners.size(); ++i) {

@@ -20,8 +20,6 @@
 namespace zef::ledger {
 namespace {
 
-constexpr std::size_t reads_in_flight = 16;
-
 // A sealed worker whose shards this worker may take.
 struct Predecessor {
   Slot at = 0;            // k, once sealed
@@ -173,7 +171,7 @@ Task<Result<ShardGroup>> take_group(Takeover& takeover, Versioned<ShardGroup> go
 Task<Result<Survey>> survey_map(Executor& executor, store::ObjectStore& store) {
   const auto group = [&](std::size_t i) { return allowing_damage(read_group_patiently(&executor, store, i)); };
   ZEF_CO_TRY_ASSIGN(auto& groups,
-                    co_await gather<Result<Versioned<ShardGroup>>>(executor, group_count, reads_in_flight, group));
+                    co_await gather<Result<Versioned<ShardGroup>>>(executor, group_count, requests_in_flight, group));
   Survey survey;
   std::set<WorkerId> distinct;
   for (std::size_t number = 0; number < group_count; ++number) {
@@ -191,7 +189,7 @@ Task<Result<Survey>> survey_map(Executor& executor, store::ObjectStore& store) {
   const std::vector<WorkerId> owners(distinct.begin(), distinct.end());
   const auto head = [&](std::size_t i) { return allowing_damage(read_head_patiently(&executor, store, owners[i])); };
   ZEF_CO_TRY_ASSIGN(auto& heads,
-                    co_await gather<Result<Versioned<WorkerHead>>>(executor, owners.size(), reads_in_flight, head));
+                    co_await gather<Result<Versioned<WorkerHead>>>(executor, owners.size(), requests_in_flight, head));
   for (std::size_t i = 0; i < owners.size(); ++i)
     survey.owners.push_back(heads[i] ? std::move(heads[i]->value) : substitute_head(owners[i]));
   co_return survey;
@@ -213,7 +211,7 @@ Task<Result<std::vector<OwnedShard>>> begin_worker(Executor& executor, store::Ob
     return take_group(takeover, {std::move(plan.survey->groups[group]), std::move(plan.survey->tags[group])});
   };
   ZEF_CO_TRY_ASSIGN(auto& taken,
-                    co_await gather<ShardGroup>(executor, plan.survey->groups.size(), reads_in_flight, take));
+                    co_await gather<ShardGroup>(executor, plan.survey->groups.size(), requests_in_flight, take));
   std::vector<OwnedShard> owned;
   for (ShardGroup& group : taken) {
     for (std::size_t i = 0; i < group_size; ++i) {
