@@ -45,16 +45,9 @@ std::set<std::size_t> groups_in(const std::vector<Publisher::Part>& parts) {
 
 using Upload = std::function<Task<Result<void>>()>;
 
-Task<> upload_unless_failed(const Upload& upload, Result<void>& outcome) {
-  if (!outcome) co_return;
-  if (auto done = co_await upload(); !done) outcome = std::move(done);
-}
-
 Task<Result<void>> upload_all(Executor& executor, std::vector<Upload> uploads, std::size_t width) {
-  Result<void> outcome;
-  co_await in_parallel(executor, uploads.size(), width,
-                       [&](std::size_t i) { return upload_unless_failed(uploads[i], outcome); });
-  co_return outcome;
+  co_return co_await ledger::run_until_error(executor, uploads.size(), width,
+                                             [&](std::size_t i) { return uploads[i](); });
 }
 
 }  // namespace

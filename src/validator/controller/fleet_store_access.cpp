@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "controller/fleet_member.h"
-#include "ledger/objects.h"
+#include "ledger/parallel.h"
 
 namespace zef::controller {
 namespace {
@@ -33,13 +33,12 @@ Task<std::set<WorkerId>> Fleet::find_cut_off() {
     if (heard_lately(*member)) asked.push_back(member);
   std::set<WorkerId> failing;
   if (asked.size() < 2) co_return failing;
-  std::vector<std::optional<std::optional<bool>>> writes(asked.size());
-  co_await in_parallel(executor_, asked.size(), asked.size(),
-                       [&](std::size_t i) { return ledger::await_into(can_write(asked[i], false), writes[i]); });
+  const auto writes = co_await ledger::gather_results<std::optional<bool>>(
+      executor_, asked.size(), asked.size(), [&](std::size_t i) { return can_write(asked[i], false); });
   std::shared_ptr<Member> witness;
   for (std::size_t i = 0; i < asked.size(); ++i) {
-    if (*writes[i] == false) failing.insert(asked[i]->what.head.worker);
-    if (*writes[i] == true && !asked[i]->what.report->draining) witness = asked[i];
+    if (writes[i] == false) failing.insert(asked[i]->what.head.worker);
+    if (writes[i] == true && !asked[i]->what.report->draining) witness = asked[i];
   }
   if (failing.empty() || mutant("cut_off_without_witness")) co_return failing;
   if (!witness || co_await can_write(witness, true) != true) failing.clear();

@@ -60,30 +60,21 @@ bool skips_damage(const Result<T>& step) {
   return true;
 }
 
-struct Deletions {
-  store::ObjectStore& store;
-  const std::vector<std::string>& keys;
-  std::uint64_t done = 0;
-  Result<void> outcome;  // the first trouble, after which nothing more is begun
-};
-
-Task<void> delete_one(Deletions& all, std::size_t i) {
-  if (!all.outcome) co_return;
-  auto gone = co_await all.store.del(all.keys[i]);
-  if (gone)
-    ++all.done;
-  else
-    all.outcome = store_error(all.keys[i], std::move(gone.error()));
+Task<Result<void>> delete_one(store::ObjectStore& store, const std::string& key, std::uint64_t& count) {
+  if (auto gone = co_await store.del(key); !gone) co_return store_error(key, std::move(gone.error()));
+  ++count;
+  co_return Result<void>{};
 }
 
 }  // namespace
 
 Task<Result<void>> delete_all(Executor& executor, store::ObjectStore& store, const std::vector<std::string>& keys,
                               std::uint64_t& count) {
-  Deletions all{.store = store, .keys = keys};
-  co_await in_parallel(executor, keys.size(), requests_in_flight, [&all](std::size_t i) { return delete_one(all, i); });
-  count += all.done;
-  co_return std::move(all.outcome);
+  std::uint64_t deleted = 0;
+  auto outcome = co_await run_until_error(executor, keys.size(), requests_in_flight,
+                                          [&](std::size_t i) { return delete_one(store, keys[i], deleted); });
+  count += deleted;
+  co_return outcome;
 }
 
 // What was garbage a grace period ago.

@@ -8,10 +8,10 @@
 #include <variant>
 
 #include "base/backoff.h"
-#include "base/parallel.h"
 #include "base/result.h"
 #include "base/task.h"
 #include "ledger/blocked.h"
+#include "ledger/parallel.h"
 #include "ledger/read_ahead.h"
 #include "ledger/segment.h"
 #include "ledger/shard_map.h"
@@ -145,48 +145,12 @@ inline auto read_head_patiently(Executor* executor, store::ObjectStore& store, W
 Task<Result<Bytes>> next_existing(Executor& executor, store::ObjectStore& store, ReadAhead& objects, std::string key,
                                   std::string_view if_missing);
 
-template <class T>
-Task<> await_into(Task<T> task, std::optional<T>& out) {
-  out.emplace(co_await std::move(task));
-}
-
 // Moves an error about a damaged object into the inner result.
 template <class T>
 Task<Result<Result<T>>> allowing_damage(Task<Result<T>> task) {
   Result<T> result = co_await std::move(task);
   if (!result && !is_damage(result.error())) co_return Result<Result<T>>(std::unexpect, std::move(result.error()));
   co_return Result<Result<T>>(std::in_place, std::move(result));
-}
-
-// Runs two flows concurrently, or in turn without an executor. Returns both values, or the first flow's error first.
-template <class A, class B>
-Task<Result<std::pair<A, B>>> both(Executor* executor, Task<Result<A>> first, Task<Result<B>> second) {
-  std::optional<Result<A>> a;
-  std::optional<Result<B>> b;
-  const auto run = [&](std::size_t i) {
-    return i == 0 ? await_into(std::move(first), a) : await_into(std::move(second), b);
-  };
-  if (executor != nullptr) {
-    co_await in_parallel(*executor, 2, 2, run);
-  } else {
-    co_await run(0);
-    co_await run(1);
-  }
-  if (!*a || !*b) co_return std::unexpected(*a ? b->error() : a->error());
-  co_return std::pair(std::move(**a), std::move(**b));
-}
-
-// Runs all `count` flows to their end, `width` at a time. Returns their values in order, or the error of the lowest index.
-template <class T, class Flow>
-Task<Result<std::vector<T>>> gather(Executor& executor, std::size_t count, std::size_t width, Flow flow) {
-  std::vector<std::optional<Result<T>>> results(count);
-  co_await in_parallel(executor, count, width, [&](std::size_t i) { return await_into(flow(i), results[i]); });
-  std::vector<T> values;
-  for (auto& result : results) {
-    ZEF_CO_TRY_ASSIGN(auto& value, std::move(*result));
-    values.push_back(std::move(value));
-  }
-  co_return values;
 }
 
 }  // namespace zef::ledger

@@ -37,13 +37,12 @@ Task<Result<void>> try_join_roster(Executor& executor, store::ObjectStore& store
 Task<std::vector<WorkerHead>> active_among(Executor& executor, store::ObjectStore& store, std::vector<WorkerId> workers,
                                            std::set<WorkerId>& sealed, std::set<WorkerId> alive) {
   std::erase_if(workers, [&](const WorkerId& worker) { return sealed.contains(worker) || alive.contains(worker); });
-  std::vector<std::optional<Result<Versioned<WorkerHead>>>> heads(workers.size());
-  co_await in_parallel(executor, workers.size(), requests_in_flight,
-                       [&](std::size_t i) { return await_into(read_head(store, workers[i]), heads[i]); });
+  auto heads = co_await gather_results<Result<Versioned<WorkerHead>>>(
+      executor, workers.size(), requests_in_flight, [&](std::size_t i) { return read_head(store, workers[i]); });
   std::vector<WorkerHead> out;
   for (auto& read : heads) {
-    if (!*read) continue;  // it may be about to be written
-    WorkerHead& head = (*read)->value;
+    if (!read) continue;  // it may be about to be written
+    WorkerHead& head = read->value;
     if (std::holds_alternative<Active>(head.state))
       out.push_back(std::move(head));
     else

@@ -74,18 +74,6 @@ Task<Result<void>> initialise_store(store::ObjectStore& store, Rng& rng, const S
   co_return Result<void>{};
 }
 
-namespace {
-
-Task<void> read_one_head(store::ObjectStore& store, WorkerId worker, Result<WorkerHead>& out) {
-  auto head = co_await read_head(store, worker);
-  if (head)
-    out = std::move(head->value);
-  else
-    out = std::unexpected(std::move(head.error()));
-}
-
-}  // namespace
-
 std::vector<WorkerId> MapReader::owners_with(const std::vector<Versioned<ShardGroup>>& changed) const {
   std::vector<const ShardEntry*> entries;
   for (const ShardEntry& entry : snapshot_.entries) entries.push_back(&entry);
@@ -162,8 +150,11 @@ Task<Result<bool>> MapReader::read_groups(std::vector<std::size_t> wanted, std::
   const std::vector<WorkerId> owners = owners_with(changed);
   std::vector<Result<WorkerHead>> heads(owners.size());
   const std::vector<std::size_t> chosen = choose_heads(owners, active_heads, doubted, heads);
-  co_await in_parallel(executor_, chosen.size(), requests_in_flight,
-                       [&](std::size_t i) { return read_one_head(store_, owners[chosen[i]], heads[chosen[i]]); });
+  auto fresh = co_await gather_results<Result<Versioned<WorkerHead>>>(
+      executor_, chosen.size(), requests_in_flight,
+      [&](std::size_t i) { return read_head(store_, owners[chosen[i]]); });
+  for (std::size_t i = 0; i < chosen.size(); ++i)
+    heads[chosen[i]] = fresh[i] ? Result<WorkerHead>(std::move(fresh[i]->value)) : std::unexpected(fresh[i].error());
   std::vector<WorkerHead> workers;
   for (std::size_t i = 0; i < owners.size(); ++i) {
     if (!heads[i]) {
