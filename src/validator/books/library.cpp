@@ -31,22 +31,20 @@ Library::Library(Executor& executor, store::ObjectStore& store, std::size_t byte
 Task<Library::Indexes::Shared> Library::read_index(BookKey key) {
   const std::string name = ledger::book_key(key.group, key.name.worker, key.name.number);
   ZEF_CO_TRY_ASSIGN(const auto& bytes, co_await ledger::get_book(store_, name, store::Range{0, key.name.index_bytes}));
-  auto index = Index::decode(bytes, key.name.hash);
-  if (!index) co_return ledger::corrupt_object(name, index.error().message);
-  co_return std::make_shared<const Index>(std::move(*index));
+  ZEF_CO_TRY_ASSIGN(auto& index, ledger::in_object(name, Index::decode(bytes, key.name.hash)));
+  co_return std::make_shared<const Index>(std::move(index));
 }
 
 Task<Library::Blocks::Shared> Library::read_block(BookKey key) {
   const std::string name = ledger::book_key(key.group, key.name.worker, key.name.number);
   ZEF_CO_TRY_ASSIGN(const auto& index, co_await indexes_.get({key.group, key.name, 0}));
   ZEF_CO_TRY_ASSIGN(const auto& bytes, co_await ledger::get_book(store_, name, index->range_of(key.block)));
-  auto segments = index->read_block(key.block, bytes);
-  if (!segments) co_return ledger::corrupt_object(name, segments.error().message);
+  ZEF_CO_TRY_ASSIGN(auto& segments, ledger::in_object(name, index->read_block(key.block, bytes)));
   constexpr std::size_t bytes_in_memory = 3;  // for each that was packed
   std::size_t packed = 0;                     // one long proof can make a block many times the usual size
-  for (const AccountSegment& segment : *segments) packed += codec::encode(segment).size();
+  for (const AccountSegment& segment : segments) packed += codec::encode(segment).size();
   co_return std::make_shared<const Block>(
-      Block{std::move(*segments), std::max(packed, BookWriter::block_bytes) * bytes_in_memory});
+      Block{std::move(segments), std::max(packed, BookWriter::block_bytes) * bytes_in_memory});
 }
 
 Task<> Library::get_index(BookKey key) { (void)co_await indexes_.get(key); }

@@ -147,14 +147,12 @@ Bytes encode_checkpoint(std::size_t group, const CheckpointName& name, const std
 Result<Checkpoint> Checkpoint::decode(std::size_t group, const CheckpointName& name, Bytes bytes) {
   Checkpoint result;
   result.key_ = checkpoint_key(group, name.worker, name.number);
-  const auto opened = packed_open(checkpoint_magic, bytes);
-  if (!opened) return corrupt_object(result.key_, opened.error().message);
-  auto header = decode_header(opened->header, result.books_);
-  if (!header) return corrupt_object(result.key_, header.error().message);
-  if (header->group != group || header->name != name)
+  ZEF_TRY_ASSIGN(const auto& opened, in_object(result.key_, packed_open(checkpoint_magic, bytes)));
+  ZEF_TRY_ASSIGN(auto& header, in_object(result.key_, decode_header(opened.header, result.books_)));
+  if (header.group != group || header.name != name)
     return corrupt_object(result.key_, "the header identifies a different checkpoint");
-  std::size_t at = bytes.size() - opened->sections.size();
-  for (ManySections& part : header->parts) {
+  std::size_t at = bytes.size() - opened.sections.size();
+  for (ManySections& part : header.parts) {
     if (!result.positions_.empty() && part.shard <= result.positions_.back().shard)
       return corrupt_object(result.key_, "shards are not in ascending order");
     if (group_of(part.shard) != group) return corrupt_object(result.key_, "a shard belongs to a different group");
@@ -193,12 +191,12 @@ Result<Checkpoint::Part> Checkpoint::part(protocol::ShardId shard) const {
 Result<Bytes> Checkpoint::unpack_joined(std::span<const Section> sections, std::size_t& at) const {
   Bytes joined;
   for (const Section& section : sections) {
-    auto bytes = unpack(section, ByteView(bytes_).subspan(std::exchange(at, at + section.length), section.length));
-    if (!bytes) return corrupt_object(key_, bytes.error().message);
+    const ByteView packed = ByteView(bytes_).subspan(std::exchange(at, at + section.length), section.length);
+    ZEF_TRY_ASSIGN(auto& bytes, in_object(key_, unpack(section, packed)));
     if (joined.empty())
-      joined = std::move(*bytes);
+      joined = std::move(bytes);
     else
-      append(joined, *bytes);
+      append(joined, bytes);
   }
   return joined;
 }
@@ -310,9 +308,8 @@ Task<Result<void>> load_pieces(Executor& executor, store::ObjectStore& store, pr
     const std::string key = key_of(i);
     ZEF_CO_TRY_ASSIGN(const auto& bytes, co_await next_existing(executor, store, objects, key,
                                                                 "missing, although a checkpoint refers to it"));
-    auto history = unpack(pieces[i], bytes);
-    if (!history) co_return corrupt_object(key, history.error().message);
-    if (auto loaded = load(shard, pieces[i], std::move(*history)); !loaded)
+    ZEF_CO_TRY_ASSIGN(auto& history, in_object(key, unpack(pieces[i], bytes)));
+    if (auto loaded = load(shard, pieces[i], std::move(history)); !loaded)
       co_return in_shard(key, shard, loaded.error());
     co_await sleep_for(executor, Duration::zero());
   }
@@ -402,11 +399,9 @@ Task<Result<BookLists>> read_book_lists(store::ObjectStore& store, std::size_t g
     got = co_await get_object(store, key, store::Range{0, packed_beginning((*got)->bytes)});
   if (!got) co_return std::unexpected(std::move(got.error()));
   if (!*got) co_return corrupt_object(key, "missing, although the shard map refers to it");
-  const auto opened = packed_open(checkpoint_magic, (*got)->bytes);
-  if (!opened) co_return corrupt_object(key, opened.error().message);
+  ZEF_CO_TRY_ASSIGN(const auto& opened, in_object(key, packed_open(checkpoint_magic, (*got)->bytes)));
   BookLists books;
-  if (const auto header = decode_header(opened->header, books); !header)
-    co_return corrupt_object(key, header.error().message);
+  ZEF_CO_TRY(in_object(key, decode_header(opened.header, books)));
   co_return books;
 }
 

@@ -11,6 +11,7 @@
 #include "base/result.h"
 #include "base/task.h"
 #include "ledger/blocked.h"
+#include "ledger/corrupt.h"
 #include "ledger/parallel.h"
 #include "ledger/read_ahead.h"
 #include "ledger/segment.h"
@@ -32,11 +33,16 @@ inline constexpr std::size_t requests_in_flight = 16;  // the usual width of par
   return std::unexpected(std::move(out));
 }
 
+// Turns a decoder's error into corrupt_object().
+template <class T>
+[[nodiscard]] Result<T> in_object(std::string_view key, Result<T> decoded) {
+  if (!decoded) return corrupt_object(key, decoded.error().message);
+  return decoded;
+}
+
 template <class T>
 [[nodiscard]] Result<T> decode_object(std::string_view key, ByteView bytes) {
-  auto decoded = codec::decode<T>(bytes);
-  if (!decoded) return corrupt_object(key, codec::to_string(decoded.error()));
-  return std::move(*decoded);
+  return in_object(key, decode_stored<T>(bytes));
 }
 
 template <class T>

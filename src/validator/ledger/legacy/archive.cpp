@@ -39,9 +39,8 @@ Bytes encode_archive(const WorkerId& worker, std::uint64_t block, const Archive&
 
 Result<Archive> decode_archive(const WorkerId& worker, std::uint64_t block, ByteView bytes) {
   const std::string key = archive_key(worker, block);
-  const auto opened = packed_open(archive_magic, bytes);
-  if (!opened) return corrupt_object(key, opened.error().message);
-  ZEF_TRY_ASSIGN(const auto& header, decode_object<ArchiveHeader>(key, opened->header));
+  ZEF_TRY_ASSIGN(const auto& opened, in_object(key, packed_open(archive_magic, bytes)));
+  ZEF_TRY_ASSIGN(const auto& header, decode_object<ArchiveHeader>(key, opened.header));
   if (header.version != archive_version)
     return corrupt_object(
         key, fmt::format("unsupported version {} (this program reads version {})", header.version, archive_version));
@@ -49,9 +48,8 @@ Result<Archive> decode_archive(const WorkerId& worker, std::uint64_t block, Byte
     return corrupt_object(key, "the header identifies a different archive");
   const Slot begin = block * archive_slots;
   if (header.end <= begin || header.end - begin > archive_slots) return corrupt_object(key, "invalid end slot");
-  const auto unpacked = unpack(header.records, opened->sections);
-  if (!unpacked) return corrupt_object(key, unpacked.error().message);
-  ZEF_TRY_ASSIGN(auto& records, decode_object<std::vector<ArchivedRecord>>(key, *unpacked));
+  ZEF_TRY_ASSIGN(const auto& unpacked, in_object(key, unpack(header.records, opened.sections)));
+  ZEF_TRY_ASSIGN(auto& records, decode_object<std::vector<ArchivedRecord>>(key, unpacked));
   const auto position = [](const ArchivedRecord& record) { return std::pair(record.slot, record.index); };
   for (std::size_t i = 0; i < records.size(); ++i) {
     const ArchivedRecord& record = records[i];
