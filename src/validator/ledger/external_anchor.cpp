@@ -96,48 +96,13 @@ Task<Result<void>> write_unless_changed(store::ObjectStore& store, Rng& rng, Anc
 
 }  // namespace
 
-store::ObjectStore& ExternalAnchor::holder_of(std::string_view key) const {
-  return key.starts_with(anchor_prefix) ? *anchor_ : *store_;
-}
-
-Task<store::StoreResult<store::PutIfAbsent>> ExternalAnchor::put_if_absent(std::string key, store::Content bytes) {
-  ObjectStore& holder = holder_of(key);
-  return holder.put_if_absent(std::move(key), std::move(bytes));
-}
-
-Task<store::StoreResult<store::PutIfAbsent>> ExternalAnchor::append(std::string key, store::Content bytes) {
-  return store_->append(std::move(key), std::move(bytes));
-}
-
-Task<store::StoreResult<store::PutIfMatch>> ExternalAnchor::put_if_match(std::string key, store::Content bytes,
-                                                                         store::Tag tag) {
-  ObjectStore& holder = holder_of(key);
-  return holder.put_if_match(std::move(key), std::move(bytes), std::move(tag));
-}
-
 Task<store::StoreResult<std::optional<store::Object>>> ExternalAnchor::get(std::string key,
                                                                            std::optional<store::Range> range) {
-  if (key == owners_key && !mutant("lost_anchor_is_empty")) return get_owners();
-  ObjectStore& holder = holder_of(key);
-  return holder.get(std::move(key), range);
-}
-
-Task<store::StoreResult<std::optional<store::Object>>> ExternalAnchor::get_owners() {
-  auto got = co_await anchor_->get(owners_key);
-  if (got && (!*got || !decode_owners((*got)->bytes)))
+  const bool required = key == owners_key && !mutant("lost_anchor_is_empty");
+  auto got = co_await holder_of(key).get(key, required ? std::nullopt : range);
+  if (required && got && (!*got || !decode_owners((*got)->bytes)))
     co_return store::store_fail(store::StoreErrorKind::denied, lost_anchor_message);
   co_return got;
-}
-
-Task<store::StoreResult<std::monostate>> ExternalAnchor::del(std::string key) {
-  ObjectStore& holder = holder_of(key);
-  return holder.del(std::move(key));
-}
-
-Task<store::StoreResult<std::vector<std::string>>> ExternalAnchor::list(std::string prefix, std::string start_after,
-                                                                        std::size_t limit) {
-  ObjectStore& holder = holder_of(prefix);
-  return holder.list(std::move(prefix), std::move(start_after), limit);
 }
 
 Task<Result<void>> check_enrolment(AnchorPair pair) {

@@ -15,20 +15,29 @@ class ExternalAnchor final : public store::ObjectStore {
   ExternalAnchor(store::StoreRef store, store::StoreRef anchor)
       : store_(std::move(store)), anchor_(std::move(anchor)) {}
 
-  Task<store::StoreResult<store::PutIfAbsent>> put_if_absent(std::string key, store::Content bytes) override;
-  Task<store::StoreResult<store::PutIfAbsent>> append(std::string key, store::Content bytes) override;
+  Task<store::StoreResult<store::PutIfAbsent>> put_if_absent(std::string key, store::Content bytes) override {
+    return holder_of(key).put_if_absent(key, std::move(bytes));
+  }
+  Task<store::StoreResult<store::PutIfAbsent>> append(std::string key, store::Content bytes) override {
+    return store_->append(std::move(key), std::move(bytes));
+  }
   Task<store::StoreResult<store::PutIfMatch>> put_if_match(std::string key, store::Content bytes,
-                                                           store::Tag tag) override;
+                                                           store::Tag tag) override {
+    return holder_of(key).put_if_match(key, std::move(bytes), std::move(tag));
+  }
   Task<store::StoreResult<std::optional<store::Object>>> get(std::string key,
                                                              std::optional<store::Range> range) override;
-  Task<store::StoreResult<std::monostate>> del(std::string key) override;
+  Task<store::StoreResult<std::monostate>> del(std::string key) override { return holder_of(key).del(key); }
   Task<store::StoreResult<std::vector<std::string>>> list(std::string prefix, std::string start_after,
-                                                          std::size_t limit) override;
+                                                          std::size_t limit) override {
+    return holder_of(prefix).list(prefix, std::move(start_after), limit);
+  }
   Task<store::StoreResult<std::monostate>> check_settings() override { return store_->check_settings(); }
 
  private:
-  [[nodiscard]] ObjectStore& holder_of(std::string_view key) const;
-  Task<store::StoreResult<std::optional<store::Object>>> get_owners();
+  [[nodiscard]] ObjectStore& holder_of(std::string_view key) const {
+    return key.starts_with(anchor_prefix) ? *anchor_ : *store_;
+  }
 
   store::StoreRef store_;
   store::StoreRef anchor_;
@@ -47,8 +56,8 @@ Task<Result<void>> check_enrolment(AnchorPair pair);
 
 // What only the operator can know.
 struct Confirmed {
-  bool same_objects =
-      false;                 // the store's URL is another path to the enrolled objects, so the validator may be running
+  // The store's URL is another path to the enrolled objects, so the validator may be running.
+  bool same_objects = false;
   bool anchor_lost = false;  // the store's external anchor is lost, and the store is current
 };
 
