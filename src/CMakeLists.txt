@@ -44,8 +44,8 @@ zef_module(shard USES base codec crypto protocol LIBRARIES Boost::headers TEST_L
 
 zef_layer(validator)
 
-# The worker's write-ahead log, sealing and takeover, the shard map.
-zef_module(ledger USES base codec crypto protocol shard store LIBRARIES zstd::libzstd_shared TEST_USES net)
+# The worker's write-ahead log, fencing, takeover and failover, checkpoints, the shard map.
+zef_module(ledger USES base codec crypto protocol shard store LIBRARIES zstd::libzstd_shared Boost::headers TEST_USES net)
 
 # Idle accounts in the store: blocks, their cache, scans, compaction and repair.
 zef_module(tables USES base codec crypto protocol shard store ledger)

@@ -1,6 +1,6 @@
 #include "ledger/crc32c.h"
 
-#include <array>
+#include <boost/crc.hpp>
 #include <cstring>
 
 #if defined(__x86_64__)
@@ -9,19 +9,6 @@
 
 namespace zef::ledger {
 namespace {
-
-constexpr std::uint32_t polynomial = 0x82f63b78;  // reflected
-
-constexpr std::array<std::uint32_t, 256> make_table() {
-  std::array<std::uint32_t, 256> table{};
-  for (std::uint32_t i = 0; i < 256; ++i) {
-    std::uint32_t value = i;
-    for (int bit = 0; bit < 8; ++bit) value = (value >> 1) ^ ((value & 1) != 0 ? polynomial : 0);
-    table[i] = value;
-  }
-  return table;
-}
-constexpr auto table = make_table();
 
 #if defined(__x86_64__)
 __attribute__((target("sse4.2"))) std::uint32_t crc32c_by_instruction(ByteView bytes) {
@@ -41,9 +28,9 @@ __attribute__((target("sse4.2"))) std::uint32_t crc32c_by_instruction(ByteView b
 }  // namespace
 
 std::uint32_t crc32c_by_table(ByteView bytes) {
-  std::uint32_t crc = 0xffffffff;
-  for (const std::uint8_t byte : bytes) crc = (crc >> 8) ^ table[(crc ^ byte) & 0xff];
-  return ~crc;
+  boost::crc_optimal<32, 0x1EDC6F41, 0xFFFFFFFF, 0xFFFFFFFF, true, true> crc;
+  crc.process_bytes(bytes.data(), bytes.size());
+  return crc.checksum();
 }
 
 std::uint32_t crc32c(ByteView bytes) {
