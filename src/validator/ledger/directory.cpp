@@ -72,21 +72,16 @@ Task<> Directory::run() {
 }
 
 void Directory::adopt() {
-  const auto& [entries, workers, damaged] = snapshot();
-  std::map<WorkerId, int> index;
-  for (std::size_t i = 0; i < workers.size(); ++i)
-    if (std::holds_alternative<Active>(workers[i].state)) index.emplace(workers[i].worker, static_cast<int>(i));
-  worker_of_shard_.assign(entries.size(), -1);
-  for (std::size_t shard = 0; shard < entries.size(); ++shard)
-    if (const auto found = index.find(entries[shard].owner); found != index.end())
-      worker_of_shard_[shard] = found->second;
+  std::map<WorkerId, const WorkerHead*> active;
+  for (const WorkerHead& head : snapshot().workers)
+    if (std::holds_alternative<Active>(head.state)) active.emplace(head.worker, &head);
+  owners_.clear();
+  for (const ShardEntry& entry : snapshot().entries) owners_.push_back(active[entry.owner]);
   if (on_change_) on_change_();
 }
 
 const WorkerHead* Directory::owner_of(protocol::ShardId shard) const {
-  if (shard.value() >= worker_of_shard_.size()) return nullptr;
-  const int index = worker_of_shard_[shard.value()];
-  return index < 0 ? nullptr : &snapshot().workers[static_cast<std::size_t>(index)];
+  return shard.value() < owners_.size() ? owners_[shard.value()] : nullptr;
 }
 
 const std::string* Directory::damage_of(protocol::ShardId shard) const {

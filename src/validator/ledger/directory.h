@@ -51,7 +51,7 @@ class Directory {
   Executor& executor_;
   Options options_;
   MapReader map_;
-  std::vector<int> worker_of_shard_;  // index into snapshot().workers, -1 for none
+  std::vector<const WorkerHead*> owners_;  // by shard; they point into snapshot().workers
   std::move_only_function<void()> on_change_;
   bool all_wanted_ = true;
   std::set<protocol::ShardId> shards_wanted_;

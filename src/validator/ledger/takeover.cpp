@@ -51,15 +51,13 @@ Task<Result<void>> try_put_head(Takeover& takeover, store::Content bytes) {
 
 Task<Result<void>> put_head(Takeover& takeover, bool anchored) {
   const WorkerIdentity& self = takeover.self;
-  WorkerHead head{anchored ? anchored_head_version : head_version,
-                  self.id,
-                  self.name,
-                  self.client_address,
-                  self.internal_address,
-                  Active{},
-                  0,
-                  {}};
-  head.nonce = random_id<decltype(head.nonce)>(takeover.rng);
+  const WorkerHead head{.version = anchored ? anchored_head_version : head_version,
+                        .worker = self.id,
+                        .name = self.name,
+                        .client_address = self.client_address,
+                        .internal_address = self.internal_address,
+                        .state = Active{},
+                        .nonce = random_id<decltype(WorkerHead::nonce)>(takeover.rng)};
   const store::Content bytes = store::content(encode_head(head));
   co_return co_await patiently(takeover.executor, [&] { return try_put_head(takeover, bytes); });
 }

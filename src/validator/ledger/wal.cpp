@@ -31,6 +31,14 @@ std::string who_took_it(const std::string& key, ByteView bytes) {
   return fmt::format("{} contains a segment that this process did not write", key);
 }
 
+// The handler may destroy the WAL, and with it the member that holds the handler.
+void call_handler(const std::weak_ptr<bool>& alive, auto& member, auto argument) {
+  if (alive.expired() || !member) return;
+  auto handler = std::move(member);
+  handler(std::move(argument));
+  if (!alive.expired()) member = std::move(handler);
+}
+
 }  // namespace
 
 Wal::Wal(Executor& executor, store::ObjectStore& store, const WorkerId& worker, const Options& options)
@@ -208,7 +216,7 @@ void Wal::fence(std::string why) {
   log::error("ledger", "worker {}: {}", worker_.hex(), fenced_by_.message);
   executor_.cancel(std::exchange(timer_, TimerId::none));
   pending_.clear();
-  call_later(&Wal::on_fenced_, fenced_by_);
+  call_later(on_fenced_, fenced_by_);
   progress_.set();
   progress_.reset();
 }
@@ -223,10 +231,7 @@ void Wal::notify_confirmed() {
     while (recent_segments_.size() > positions_kept && recent_segments_.front().end <= reported_)
       recent_segments_.pop_front();
     reported_ = confirmed_;
-    if (!on_confirmed_) return;
-    auto callback = std::move(on_confirmed_);  // it may destroy the WAL
-    callback(reported_);
-    if (!still.expired()) on_confirmed_ = std::move(callback);
+    call_handler(still, on_confirmed_, reported_);
   });
 }
 
@@ -235,18 +240,14 @@ void Wal::report_outage(Slot slot, const store::StoreError& error) {
   const bool refuses = error.kind == store::StoreErrorKind::denied || error.kind == store::StoreErrorKind::invalid ||
                        error.kind == store::StoreErrorKind::corrupt;
   if (!refuses || flights_.empty() || slot != flights_.front().slot) return;
-  call_later(&Wal::on_outage_, store::to_error(error));
+  call_later(on_outage_, store::to_error(error));
 }
 
 // Callbacks run from the executor, never inside the WAL's own tasks, so that they may destroy the WAL.
-template <class... Args>
-void Wal::call_later(std::move_only_function<void(Args...)> Wal::* which, std::type_identity_t<Args>... args) {
-  executor_.post([this, which, still = std::weak_ptr<bool>(alive_),
-                  ... kept = std::decay_t<std::type_identity_t<Args>>(args)]() mutable {
-    if (still.expired() || !(this->*which)) return;
-    auto callback = std::move(this->*which);
-    callback(std::move(kept)...);
-    if (!still.expired()) this->*which = std::move(callback);
+template <class Handler>
+void Wal::call_later(Handler& handler, Error error) {
+  executor_.post([&handler, still = std::weak_ptr<bool>(alive_), error = std::move(error)] {
+    call_handler(still, handler, error);
   });
 }
 

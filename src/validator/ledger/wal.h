@@ -147,8 +147,8 @@ class Wal {
   void fence(std::string why);
   void notify_confirmed();
   void report_outage(Slot slot, const store::StoreError& error);
-  template <class... Args>
-  void call_later(std::move_only_function<void(Args...)> Wal::* callback, std::type_identity_t<Args>... args);
+  template <class Handler>
+  void call_later(Handler& handler, Error error);
 
   Executor& executor_;
   store::ObjectStore& store_;
