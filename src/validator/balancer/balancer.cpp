@@ -164,17 +164,19 @@ struct Balancer::State {
   }
 
   void on_call(net::ConnectionId connection, std::uint64_t request_id, ByteView body) {
+    const auto refuse = [&](Refusal why) {
+      server.respond(connection, request_id, record_refusal(connection, body, std::move(why)));
+    };
     ++metrics.queries;
     const auto sized = check_query_size(body);
     const auto route = sized ? route_of(body) : std::unexpected(sized.error());
-    if (!route) return refuse(connection, request_id, body, Malformed{std::string(to_string(route.error()))});
-    if (auto why = local_refusal()) return refuse(connection, request_id, body, std::move(*why));
-    if (!can_hold(body.size())) return refuse(connection, request_id, body, Overloaded{retry_after_ms});
+    if (!route) return refuse(Malformed{std::string(to_string(route.error()))});
+    if (auto why = local_refusal()) return refuse(std::move(*why));
+    if (!can_hold(body.size())) return refuse(Overloaded{retry_after_ms});
     if (is_long_poll(body)) return poll({client_of(connection), request_id, *route, kind_of(body)}, body);
     PageQueue* waiting = page_queue_of(kind_of(body));
     if (waiting == nullptr) return ask({client_of(connection), request_id, *route, kind_of(body)}, body);
-    if (!waiting->add({connection, request_id, *route, to_bytes(body)}))
-      refuse(connection, request_id, body, Overloaded{retry_after_ms});
+    if (!waiting->add({connection, request_id, *route, to_bytes(body)})) refuse(Overloaded{retry_after_ms});
   }
 
   // Clients take turns here, so that a worker's own queues stay short.
@@ -206,15 +208,11 @@ struct Balancer::State {
 
   // One read can hold thousands of queries. Refusing them all at once would lengthen every iteration of the event loop,
   // and a payment needs many iterations.
-  void count_refusal(net::ConnectionId connection) {
+  Bytes record_refusal(net::ConnectionId connection, ByteView body, Refusal reason) {
     if (++metrics.refused % refusals_per_pause == 0) server.pause(connection, std::chrono::milliseconds(1));
-  }
-
-  void refuse(net::ConnectionId connection, std::uint64_t request_id, ByteView body, Refusal reason) {
-    count_refusal(connection);
-    const Bytes why = refusal(std::move(reason));
+    Bytes why = refusal(std::move(reason));
     queries.answered(body, why, {}, "");
-    server.respond(connection, request_id, why);
+    return why;
   }
 
   // The fast path: one attempt, without a coroutine. Failures continue in retry().
@@ -275,10 +273,7 @@ struct Balancer::State {
     scope.spawn(retry(call, std::move(body)));
   }
   void shed(const Call& call, ByteView body, std::uint32_t delay_ms = retry_after_ms) {
-    count_refusal(call.connection());
-    const Bytes why = refusal(Overloaded{delay_ms});
-    queries.answered(body, why, {}, "");
-    respond(call, why);
+    respond(call, record_refusal(call.connection(), body, Overloaded{delay_ms}));
   }
 
   void respond(const Call& call, ByteView answer) {
@@ -461,13 +456,10 @@ Balancer::Balancer(Executor& executor, Rng& rng, store::ObjectStore& store, net:
 Balancer::~Balancer() = default;
 
 Result<net::Address> Balancer::start() {
-  auto address = state_->server.listen(state_->options.address);
-  if (!address) return address;
+  ZEF_TRY_ASSIGN(const auto& address, state_->server.listen(state_->options.address));
   if (std::optional<net::Address>& tls = state_->options.tls_address) {
     tls->tls = true;
-    auto real = state_->server.listen(*tls);
-    if (!real) return real;
-    tls = std::move(*real);
+    ZEF_TRY_ASSIGN(tls, state_->server.listen(*tls));
   }
   if (!state_->options.local) state_->directory.start();
   state_->scope.spawn(state_->watch_workers());
