@@ -85,11 +85,6 @@ bool FailureDetector::alive(const WorkerId& worker, MonotonicTime now) const {
          now - found->second.since < options_.stall;
 }
 
-bool FailureDetector::busy(const WorkerId& worker, MonotonicTime now) const {
-  const auto found = seen_.find(worker);
-  return found != seen_.end() && now - found->second.since >= options_.stall && !suspect(worker, now);
-}
-
 bool FailureDetector::abandoned(const WorkerId& worker, MonotonicTime now) const {
   if (!suspect(worker, now)) return false;
   const Seen& seen = seen_.at(worker);

@@ -46,15 +46,12 @@ class FailureDetector {
   void gone(const WorkerId& worker, bool urgent, MonotonicTime now);
   // Makes a sealed worker suspect at once, which cannot be a false positive.
   void sealed(const WorkerId& worker, MonotonicTime now);
-  void forget(const WorkerId& worker) { seen_.erase(worker); }
   void forget_all_but(const std::set<WorkerId>& workers);
 
   // Whether the worker counts as failed. Unknown workers do not.
   [[nodiscard]] bool suspect(const WorkerId& worker, MonotonicTime now) const;
   // Whether the worker has reported within `stall`, and is not gone.
   [[nodiscard]] bool alive(const WorkerId& worker, MonotonicTime now) const;
-  // Silent, but not yet suspect.
-  [[nodiscard]] bool busy(const WorkerId& worker, MonotonicTime now) const;
   // Suspect, and not expected back.
   [[nodiscard]] bool abandoned(const WorkerId& worker, MonotonicTime now) const;
 

@@ -57,7 +57,7 @@ TEST(FailureDetector, a_worker_that_nobody_looks_for_is_not_suspect) {
   FailureDetector failure_detector;
   EXPECT_FALSE(failure_detector.suspect(worker, start));
   failure_detector.watch(worker, start);
-  failure_detector.forget(worker);
+  failure_detector.forget_all_but({});
   EXPECT_FALSE(failure_detector.suspect(worker, start + seconds(100)));
 }
 
@@ -76,7 +76,7 @@ TEST(FailureDetector, a_process_that_takes_connections_is_busy_and_has_ten_secon
   for (int second = 1; second < 10; ++second) {
     failure_detector.reached(worker, start + seconds(second));
     EXPECT_FALSE(failure_detector.suspect(worker, start + seconds(second)));
-    EXPECT_EQ(failure_detector.busy(worker, start + seconds(second)), second >= 3);
+    EXPECT_EQ(failure_detector.alive(worker, start + seconds(second)), second < 3);
   }
   failure_detector.reached(worker, start + seconds(10));
   EXPECT_TRUE(failure_detector.suspect(worker, start + seconds(10)));

@@ -201,23 +201,6 @@ Task<Result<void>> Fleet::look() {
   co_return Result<void>{};
 }
 
-Task<std::map<WorkerId, std::string>> Fleet::store_errors() {
-  std::vector<std::shared_ptr<Member>> asked;
-  for (const auto& [id, member] : members_)
-    if (member->what.report) asked.push_back(member);
-  std::map<WorkerId, std::string> errors;
-  co_await in_parallel(executor_, asked.size(), asked.size(),
-                       [&](std::size_t i) { return ask_store(asked[i], errors); });
-  co_return errors;
-}
-
-Task<> Fleet::ask_store(std::shared_ptr<Member> member, std::map<WorkerId, std::string>& errors) {
-  const Bytes query = codec::encode(peer::PeerRequest(peer::AskStore{}));
-  const auto state =
-      peer::decode_answer<peer::StoreState>(co_await member->client->call(query, options_.store_time_max));
-  if (state && !state->trouble.empty()) errors.emplace(member->what.head.worker, state->trouble);
-}
-
 std::vector<FleetMember> Fleet::members() const {
   std::vector<FleetMember> out;
   for (const auto& [id, member] : members_) out.push_back(member->what);
@@ -236,7 +219,6 @@ std::vector<WorkerReport> Fleet::reports() {
                    .shards = what.shards,
                    .log_backlog = std::chrono::microseconds(what.report->backlog_us),
                    .flush_interval = std::chrono::microseconds(what.report->flush_us),
-                   .memory_bytes = what.report->memory_bytes,
                    .draining = what.report->draining,
                    .retiring = what.report->retiring});
   }

@@ -29,7 +29,6 @@ struct FleetOptions {
   Duration find_idle_every = std::chrono::seconds(30);
   Duration smoothing{};  // time constant of the shards' load averages; zero: no smoothing
   Duration call_time_max = std::chrono::seconds(2);
-  Duration store_time_max = std::chrono::seconds(4);     // a worker tests its store before it responds
   Duration report_time_max = std::chrono::seconds(10);   // a late report still counts
   Duration move_time_max = std::chrono::seconds(90);     // large shards load slowly
   Duration resend_after = std::chrono::seconds(3);       // for shards that have not moved yet
@@ -57,9 +56,6 @@ class Fleet final : public Workers {
   void start();
   // Discovers and polls the workers once, instead of start(). Errors: unavailable, corrupt (the store).
   Task<Result<void>> look();
-
-  // The store errors that responsive workers report. Takes several seconds during an outage.
-  Task<std::map<WorkerId, std::string>> store_errors();
 
   [[nodiscard]] std::vector<FleetMember> members() const;
   [[nodiscard]] const ledger::MapSnapshot& map() const { return map_.snapshot(); }  // as owners() has read it last
@@ -98,7 +94,6 @@ class Fleet final : public Workers {
   Task<Result<void>> connect_to(net::Address address);
   void note_gone(Member& member);
   Task<> ask(std::shared_ptr<Member> member);
-  Task<> ask_store(std::shared_ptr<Member> member, std::map<WorkerId, std::string>& errors);
   void reach(const std::shared_ptr<Member>& member);
   [[nodiscard]] bool heard_lately(const Member& member) const;
   void take(Member& member, peer::Report report);

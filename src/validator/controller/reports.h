@@ -27,9 +27,8 @@ struct WorkerReport {
   std::vector<ShardLoad> shards;
   Duration log_backlog{};     // age of the oldest record that has not been sent to the store
   Duration flush_interval{};  // the intended batching delay
-  std::uint64_t memory_bytes = 0;
-  bool draining = false;  // gives up its shards and accepts none, for any reason
-  bool retiring = false;  // drains because a controller is scaling down, so it will not be restarted
+  bool draining = false;      // gives up its shards and accepts none, for any reason
+  bool retiring = false;      // drains because a controller is scaling down, so it will not be restarted
 };
 
 // A worker that cannot serve any more, by stronger evidence than silence.
