@@ -19,10 +19,6 @@ constexpr Duration look_every = std::chrono::milliseconds(250);
 constexpr Duration stranded_after = std::chrono::seconds(2);
 constexpr double pool_starved_below = 0.5;
 
-bool contains(const std::vector<WorkerId>& workers, const WorkerId& worker) {
-  return std::ranges::find(workers, worker) != workers.end();
-}
-
 Task<> set_after(Executor& executor, Duration delay, Event& event) {
   co_await sleep_for(executor, delay);
   event.set();
@@ -172,7 +168,7 @@ void Controller::observe() {
   failure_detector_.forget_all_but(remembered);
   if (suspects != status_.suspects) map_is_old_ = true;
   for (const WorkerId& suspect : suspects)
-    if (!contains(status_.suspects, suspect))
+    if (std::ranges::count(status_.suspects, suspect) == 0)
       log::warning("controller", "worker {} owns shards and is not responding", suspect.hex());
   status_.suspects = std::move(suspects);
   status_.orphans = orphans;

@@ -4,13 +4,13 @@
 // Thread rule: one executor. Every task ends in bounded time.
 #pragma once
 
-#include <charconv>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "base/result.h"
 #include "base/task.h"
+#include "base/text.h"
 
 namespace zef::controller {
 
@@ -32,26 +32,20 @@ class FixedDriver final : public Driver {
  public:
   explicit FixedDriver(int count) : count_(count) {}
   Task<Result<int>> current() override { co_return count_; }
-  Task<Result<void>> set(int count) override {
-    if (count == count_) co_return Result<void>{};
-    co_return fail(ErrorKind::refused, "the number of workers is fixed: this controller has no autoscaling driver");
-  }
-  Task<Result<void>> retire(std::string) override {
-    co_return fail(ErrorKind::refused, "the number of workers is fixed: this controller has no autoscaling driver");
-  }
+  Task<Result<void>> set(int count) override { co_return count == count_ ? Result<void>{} : refusal(); }
+  Task<Result<void>> retire(std::string) override { co_return refusal(); }
 
  private:
+  static std::unexpected<Error> refusal() {
+    return fail(ErrorKind::refused, "the number of workers is fixed: this controller has no autoscaling driver");
+  }
+
   int count_;
 };
 
 // "w12" is 12; nothing if the name does not end with a number.
 [[nodiscard]] inline std::optional<int> ordinal_of(std::string_view name) {
-  std::size_t digits = name.size();
-  while (digits > 0 && name[digits - 1] >= '0' && name[digits - 1] <= '9') --digits;
-  int ordinal = 0;
-  const auto [end, error] = std::from_chars(name.data() + digits, name.data() + name.size(), ordinal);
-  if (error != std::errc{} || end != name.data() + name.size()) return std::nullopt;
-  return ordinal;
+  return parse_integer<int>(name.substr(name.find_last_not_of("0123456789") + 1));
 }
 
 }  // namespace zef::controller

@@ -32,14 +32,6 @@ bool is_knock(const LeaseObject& lease) {
   return std::equal(knock_mark.begin(), knock_mark.end(), lease.nonce.bytes.begin());
 }
 
-Task<Result<std::string>> read_lease_holder(store::ObjectStore& store) {
-  ZEF_CO_TRY_ASSIGN(const auto& got, co_await ledger::get_object(store, lease_key));
-  if (!got) co_return std::string();
-  auto object = codec::decode<LeaseObject>(got->bytes);
-  if (!object) co_return ledger::corrupt_object(lease_key, "cannot be decoded");
-  co_return std::move(object->name);
-}
-
 Lease::Lease(Executor& executor, Rng& rng, store::ObjectStore& store, LeaseOptions options)
     : executor_(executor),
       rng_(rng),

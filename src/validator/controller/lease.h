@@ -53,9 +53,6 @@ struct LeaseOptions {
   Duration watched_for = std::chrono::minutes(10);  // after a knock; a standby knocks twice in this time
 };
 
-// The name of the last holder; empty if the lease is free. For operators. Errors: unavailable, corrupt.
-[[nodiscard]] Task<Result<std::string>> read_lease_holder(store::ObjectStore& store);
-
 class Lease {
  public:
   Lease(Executor& executor, Rng& rng, store::ObjectStore& store, LeaseOptions options);

@@ -38,17 +38,18 @@ Task<std::vector<std::uint64_t>> record_takeover(Executor& executor, store::Obje
   if (times.size() == takeovers_kept) times.erase(times.begin());
   times.push_back(milliseconds_in(executor.wall_now().time_since_epoch()));
   if (!got) co_return times;
-  const store::Content bytes = ledger::encode_object(times);
-  auto put = *got ? ledger::write_object(store, takeovers_key, bytes, (*got)->tag)
-                  : ledger::create_object(store, takeovers_key, bytes);
-  (void)co_await std::move(put);  // a lease that flaps is taken again
+  // A failed write is ignored: a lease that flaps is taken again.
+  (void)co_await ledger::write_object(store, takeovers_key, ledger::encode_object(times),
+                                      *got ? std::optional((*got)->tag) : std::nullopt);
   co_return times;
 }
 
 Task<Result<LeaseHealth>> read_lease_health(Executor& executor, store::ObjectStore& store) {
-  ZEF_CO_TRY_ASSIGN(auto& holder, co_await read_lease_holder(store));
+  ZEF_CO_TRY_ASSIGN(const auto& stored, co_await ledger::get_object(store, lease_key));
+  const auto lease = stored ? codec::decode<LeaseObject>(stored->bytes) : LeaseObject{};
+  if (!lease) co_return ledger::corrupt_object(lease_key, "cannot be decoded");
   ZEF_CO_TRY_ASSIGN(const auto& got, co_await ledger::get_object(store, takeovers_key));
-  co_return LeaseHealth{std::move(holder), recent_takeovers(takeovers_in(got), executor.wall_now())};
+  co_return LeaseHealth{lease->name, recent_takeovers(takeovers_in(got), executor.wall_now())};
 }
 
 Task<Result<bool>> lease_holder_responds(Executor& executor, Rng& rng, store::ObjectStore& store, Duration limit) {

@@ -33,7 +33,7 @@ class Board {
       const auto moving = moving_to.find(shard.shard.value());
       moving_.push_back(moving != moving_to.end());
       owner_.push_back(index_of(moving_.back() ? moving->second : shard.owner));
-      if (owner_.back() != nobody) loads_[owner_.back()] += weight(shard_index());
+      if (owner_.back() != nobody) loads_[owner_.back()] += weight(owner_.size() - 1);
     }
   }
 
@@ -44,7 +44,6 @@ class Board {
   }
 
  private:
-  [[nodiscard]] std::size_t shard_index() const { return owner_.size() - 1; }
   [[nodiscard]] std::size_t index_of(const WorkerId& worker) const {
     const auto found = index_of_.find(worker);
     return found == index_of_.end() ? nobody : found->second;

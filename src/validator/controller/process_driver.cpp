@@ -9,6 +9,7 @@
 #include <cstring>
 #include <fstream>
 
+#include "base/text.h"
 #include "files/descriptor.h"
 #include "files/files.h"
 
@@ -37,9 +38,8 @@ Result<int> read_worker_count(const std::filesystem::path& file) {
   if (!in) return io_error(file, "read the file");
   std::string text;
   std::getline(in, text);
-  int count = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), count);
-  if (error != std::errc{} || end != text.data() + text.size() || count < 1 || count > count_max)
+  const int count = parse_integer<int>(text).value_or(0);
+  if (count < 1 || count > count_max)
     return fail(ErrorKind::corrupt,
                 fmt::format("{}: contains \"{}\", but must contain a number of workers from 1 to {}", file.string(),
                             text, count_max));
