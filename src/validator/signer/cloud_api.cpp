@@ -55,10 +55,6 @@ Task<Result<JsonResponse>> send_to(std::string_view service, http::Client& clien
                  fmt::format("cannot reach {}: {}", service, response.error().message));
 }
 
-std::string text_of(const nlohmann::json& json, const char* name) {
-  return json.is_object() && json.contains(name) && json[name].is_string() ? json[name].get<std::string>() : "";
-}
-
 Result<crypto::Signature> signature_from_base64(std::string_view service, const std::string& text) {
   if (const auto signature = crypto::Signature::from(store::from_base64(text).value_or(Bytes()))) return *signature;
   return fail(ErrorKind::refused, fmt::format("{} returned no Ed25519 signature", service));

@@ -23,8 +23,6 @@ struct JsonResponse {
 };
 // `service` is its name in errors.
 Task<Result<JsonResponse>> send_to(std::string_view service, http::Client& client, http::Request request);
-// The string member of that name, or "".
-[[nodiscard]] std::string text_of(const nlohmann::json& json, const char* name);
 
 [[nodiscard]] Result<crypto::Signature> signature_from_base64(std::string_view service, const std::string& text);
 // From SubjectPublicKeyInfo (RFC 8410). refused: not an Ed25519 key.

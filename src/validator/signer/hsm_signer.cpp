@@ -15,17 +15,10 @@ namespace {
 
 constexpr std::size_t queue_max = 256;
 
-struct Module {
-  CK_FUNCTION_LIST* functions = nullptr;
-  Module() = default;
-  Module(const Module&) = delete;
-  Module& operator=(const Module&) = delete;
-  ~Module() {
-    if (functions == nullptr) return;
-    p11_kit_module_finalize(functions);
-    p11_kit_module_release(functions);
-  }
-};
+void unload_module(CK_FUNCTION_LIST* functions) {
+  p11_kit_module_finalize(functions);
+  p11_kit_module_release(functions);
+}
 
 }  // namespace
 
@@ -35,7 +28,7 @@ struct HsmSigner::State {
   Executor& executor;
   HsmUrl url;
   crypto::SecretBytes pin;
-  Module module;
+  std::unique_ptr<CK_FUNCTION_LIST, decltype(&unload_module)> module{nullptr, unload_module};
   std::optional<HsmSession> session;
   crypto::PublicKey key;
   std::shared_ptr<bool> alive = std::make_shared<bool>(true);  // on the executor's thread only
@@ -50,12 +43,12 @@ Result<std::unique_ptr<HsmSigner>> HsmSigner::open(Executor& executor, const std
   ZEF_TRY_ASSIGN(auto& url, parse_hsm_url(text));
   const char* path = p11_kit_uri_get_module_path(url.get());
   auto state = std::make_unique<State>(executor, std::move(url), std::move(pin));
-  state->module.functions = p11_kit_module_load(path, 0);
-  if (state->module.functions == nullptr)
+  state->module.reset(p11_kit_module_load(path, 0));
+  if (!state->module)
     return fail(ErrorKind::io, fmt::format("cannot load the PKCS#11 library {}: {}", path, p11_kit_message()));
-  if (const CK_RV code = p11_kit_module_initialize(state->module.functions); code != CKR_OK)
+  if (const CK_RV code = p11_kit_module_initialize(state->module.get()); code != CKR_OK)
     return std::unexpected(hsm_error(code, "initialise"));
-  state->session.emplace(state->module.functions, state->url.get(), state->pin, std::move(on_refused));
+  state->session.emplace(state->module.get(), state->url.get(), state->pin, std::move(on_refused));
   ZEF_TRY_ASSIGN(state->key, state->session->open());
   const ByteView probe = as_bytes(trial_message);
   ZEF_TRY_ASSIGN(const auto& tried, state->session->sign(probe));

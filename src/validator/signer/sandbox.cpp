@@ -15,10 +15,7 @@
 namespace zef::signer {
 namespace {
 
-struct Release {
-  void operator()(void* filter) const { seccomp_release(filter); }
-};
-using Filter = std::unique_ptr<void, Release>;
+using Filter = std::unique_ptr<void, decltype(&seccomp_release)>;
 
 std::unexpected<Error> cannot(int code) {
   return fail(ErrorKind::io,
@@ -41,7 +38,7 @@ Result<void> give_up_ptrace() {
 }  // namespace
 
 Result<void> allow_only(int descriptor) {
-  const Filter filter(seccomp_init(SCMP_ACT_KILL_PROCESS));
+  const Filter filter(seccomp_init(SCMP_ACT_KILL_PROCESS), seccomp_release);
   if (!filter) return cannot(-ENOMEM);
   const auto only = SCMP_A0(SCMP_CMP_EQ, static_cast<scmp_datum_t>(descriptor));
   for (const int call : {SCMP_SYS(read), SCMP_SYS(write)})
@@ -54,7 +51,7 @@ Result<void> allow_only(int descriptor) {
 
 Result<void> keep_to_itself() {
   ZEF_TRY(give_up_ptrace());
-  const Filter filter(seccomp_init(SCMP_ACT_ALLOW));
+  const Filter filter(seccomp_init(SCMP_ACT_ALLOW), seccomp_release);
   if (!filter) return cannot(-ENOMEM);
   for (const int call : {SCMP_SYS(execve), SCMP_SYS(execveat), SCMP_SYS(ptrace), SCMP_SYS(process_vm_readv),
                          SCMP_SYS(process_vm_writev), SCMP_SYS(pidfd_getfd), SCMP_SYS(kcmp)})

@@ -10,7 +10,6 @@
 #include <cerrno>
 #include <csignal>
 #include <cstring>
-#include <unordered_map>
 
 #include "codec/bcs.h"
 #include "net/asio_transport.h"
@@ -38,12 +37,6 @@ struct KeyOpened {
 
 constexpr std::size_t id_bytes = net::request_id_bytes;
 constexpr std::size_t request_bytes_max = id_bytes + message_bytes_max;
-
-bool write_frame(const files::Descriptor& socket, ByteView payload) {
-  Bytes frame;
-  net::append_frame(frame, payload);
-  return files::write_all(socket, frame);
-}
 
 // The sandbox forbids allocation, so all buffers have a fixed size.
 [[noreturn]] void sign_for_ever(int socket, const Allowed& allowed, const crypto::SigningKey& key) {
@@ -87,7 +80,9 @@ bool write_frame(const files::Descriptor& socket, ByteView payload) {
                             const Vault::Open& open) {
   const auto give_up = [&](const Error& why) {
     const KeyOpened error{.trouble = 1 + static_cast<std::uint32_t>(why.kind), .message = why.message};
-    (void)write_frame(socket, codec::encode(error));
+    Bytes frame;
+    net::append_frame(frame, codec::encode(error));
+    (void)files::write_all(socket, frame);
     ::_exit(1);
   };
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -128,15 +123,6 @@ Result<KeyOpened> first_answer(const files::Descriptor& socket) {
 
 }  // namespace
 
-struct Vault::Calls {
-  std::uint64_t last = 0;
-  std::unordered_map<std::uint64_t, Signed> waiting;
-  Bytes scratch;
-};
-
-Vault::Vault(pid_t child, files::Descriptor socket, const PublicKey& key)
-    : child_(child), socket_(std::move(socket)), key_(key), calls_(std::make_unique<Calls>()) {}
-
 Vault::~Vault() {
   connection_.reset();
   ::kill(child_, SIGKILL);
@@ -158,7 +144,7 @@ Result<std::unique_ptr<Vault>> Vault::start(const protocol::NetworkId& network, 
     run_child(its, self, network, open);
   }
   its = files::Descriptor();
-  std::unique_ptr<Vault> vault(new Vault(child, std::move(ours), {}));
+  std::unique_ptr<Vault> vault(new Vault(child, std::move(ours)));
   ZEF_TRY_ASSIGN(const auto& opened, first_answer(vault->socket_));
   vault->key_ = opened.key;
   return vault;
@@ -174,16 +160,16 @@ void Vault::serve(net::Loop& loop, std::move_only_function<void()> on_gone) {
 
 void Vault::request(ByteView message, Signed then) const {
   ZEF_CHECK(connection_);
-  const std::uint64_t id = ++calls_->last;
-  calls_->waiting.emplace(id, std::move(then));
-  net::write_rpc_frame(calls_->scratch, id, message);
-  connection_->send(calls_->scratch);
+  const std::uint64_t id = ++last_id_;
+  waiting_.emplace(id, std::move(then));
+  net::write_rpc_frame(scratch_, id, message);
+  connection_->send(scratch_);
 }
 
 void Vault::on_frame(ByteView frame) {
   const auto answer = net::read_rpc_frame(frame);
   ZEF_CHECK(answer);
-  auto call = calls_->waiting.extract(answer->request_id);
+  auto call = waiting_.extract(answer->request_id);
   ZEF_CHECK(!call.empty());
   const auto signature = Signature::from(answer->body);
   if (signature) return call.mapped()(*signature);

@@ -12,6 +12,7 @@
 
 #include <functional>
 #include <memory>
+#include <unordered_map>
 
 #include "crypto/keys.h"
 #include "files/descriptor.h"
@@ -39,14 +40,15 @@ class Vault final : public crypto::Signer {
   [[nodiscard]] pid_t pid() const { return child_; }
 
  private:
-  struct Calls;
-  Vault(pid_t child, files::Descriptor socket, const crypto::PublicKey& key);
+  Vault(pid_t child, files::Descriptor socket) : child_(child), socket_(std::move(socket)) {}
   void on_frame(ByteView frame);
 
   pid_t child_;
   files::Descriptor socket_;  // until serve()
   crypto::PublicKey key_;
-  std::unique_ptr<Calls> calls_;
+  mutable std::uint64_t last_id_ = 0;
+  mutable std::unordered_map<std::uint64_t, Signed> waiting_;
+  mutable Bytes scratch_;
   std::unique_ptr<net::Connection> connection_;
 };
 
