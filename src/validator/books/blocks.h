@@ -7,6 +7,7 @@
 
 #include "ledger/corrupt.h"
 #include "ledger/packed.h"
+#include "store/object_store.h"
 
 namespace zef::books {
 
@@ -30,5 +31,43 @@ std::size_t last_before(const auto& blocks, auto before) {
   const auto after = std::ranges::partition_point(blocks, before);
   return after == blocks.begin() ? 0 : static_cast<std::size_t>(after - blocks.begin()) - 1;
 }
+
+// A block as the header lists it.
+template <class Key>
+struct BlockEntry {
+  Key first;
+  ledger::Section section;
+  static constexpr auto fields = codec::fields<&BlockEntry::first, &BlockEntry::section>;
+};
+
+// Locates and verifies the blocks of a book or table.
+template <class Key>
+class BlockIndex {
+ public:
+  [[nodiscard]] std::size_t block_count() const { return blocks_.size(); }
+  [[nodiscard]] const Key& first_of(std::size_t block) const { return blocks_.at(block).first; }
+  [[nodiscard]] store::Range range_of(std::size_t block) const { return ranges_.at(block); }  // in the object
+  [[nodiscard]] Result<Bytes> unpack_block(std::size_t block, ByteView bytes) const {
+    return ledger::unpack(blocks_.at(block).section, bytes);
+  }
+
+ protected:
+  using Block = BlockEntry<Key>;
+
+  // The first block starts at offset `at`. `ordered` compares the first keys of adjacent blocks.
+  Result<void> set_blocks(std::vector<Block> blocks, std::uint64_t at, std::size_t unpacked_max, auto ordered) {
+    blocks_ = std::move(blocks);
+    for (std::size_t i = 0; i < blocks_.size(); ++i) {
+      if (i > 0 && !ordered(first_of(i - 1), first_of(i))) return ledger::corrupt("blocks are not in ascending order");
+      if (blocks_[i].section.unpacked > unpacked_max) return ledger::corrupt("a block is too long");
+      ranges_.push_back({at, blocks_[i].section.length});
+      at += ranges_.back().length;
+    }
+    return {};
+  }
+
+  std::vector<Block> blocks_;
+  std::vector<store::Range> ranges_;
+};
 
 }  // namespace zef::books

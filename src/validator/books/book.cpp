@@ -4,7 +4,6 @@
 #include <cstring>
 #include <utility>
 
-#include "books/blocks.h"
 #include "protocol/uid_digest.h"
 
 namespace zef::books {
@@ -183,28 +182,16 @@ Result<Index> Index::decode(ByteView beginning, const Hash& hash) {
   Index index;
   index.hash_ = hash;
   index.title_ = std::move(header.title);
-  index.counts_ = header.counts;
   index.filter_ = std::move(filter);
-  index.blocks_ = std::move(header.blocks);
-  std::uint64_t at = sections_at + header.filter.length;
-  for (std::size_t i = 0; i < index.blocks_.size(); ++i) {
-    const Block& block = index.blocks_[i];
-    // Evidence may fill a block before the account moves on.
-    if (i > 0 && block.first < index.blocks_[i - 1].first) return corrupt("blocks are not in ascending order");
-    if (block.section.unpacked > block_unpacked_max) return corrupt("a block is too long");
-    index.begins_.push_back(at);
-    at += block.section.length;
-  }
+  // Adjacent blocks may start with the same key, because evidence can fill a block.
+  ZEF_TRY(index.set_blocks(std::move(header.blocks), sections_at + header.filter.length, block_unpacked_max,
+                           std::less_equal()));
   return index;
 }
 
 bool Index::may_contain(const Uid& account) const {
   return all_bits(trace_of(uid_digest(account)), filter_.size(),
                   [this](std::uint64_t bit) { return (filter_[bit / 8] >> bit % 8 & 1) != 0; });
-}
-
-store::Range Index::range_of(std::size_t block) const {
-  return {.from = begins_.at(block), .length = blocks_.at(block).section.length};
 }
 
 std::size_t Index::block_of_executed(const Uid& account, SequenceNumber number) const {

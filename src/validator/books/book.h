@@ -14,8 +14,7 @@
 #include <cstdint>
 
 #include "books/account_segment.h"
-#include "ledger/packed.h"
-#include "store/object_store.h"
+#include "books/blocks.h"
 
 namespace zef::books {
 
@@ -119,52 +118,38 @@ class BookWriter {
 };
 
 // The beginning of a book: finds blocks.
-class Index {
+class Index : public BlockIndex<SortKey> {
  public:
   // `beginning`: at least its first index_bytes. `hash`: the expected book. Errors do not name the object.
   [[nodiscard]] static Result<Index> decode(ByteView beginning, const protocol::Hash& hash);
 
   [[nodiscard]] const protocol::Hash& hash() const { return hash_; }
   [[nodiscard]] const Title& title() const { return title_; }
-  [[nodiscard]] const Counts& counts() const { return counts_; }
   // False: the book does not contain the account. The false positive rate is 1 %.
   [[nodiscard]] bool may_contain(const protocol::Uid& account) const;
 
-  [[nodiscard]] std::size_t block_count() const { return blocks_.size(); }
-  [[nodiscard]] store::Range range_of(std::size_t block) const;  // in the object
-  [[nodiscard]] const SortKey& first_of(std::size_t block) const { return blocks_.at(block).first; }
   // The blocks that may contain a range of shards; at least one.
   struct Blocks {
     std::size_t first = 0;
     std::size_t end = 0;
   };
   [[nodiscard]] Blocks blocks_of(protocol::ShardId first, protocol::ShardId last) const;
+  using BlockIndex::range_of;
   [[nodiscard]] store::Range range_of(Blocks blocks) const;
   // The block that has the account's request with this number, or its credit, if any has.
   [[nodiscard]] std::size_t block_of_executed(const protocol::Uid& account, protocol::SequenceNumber number) const;
   [[nodiscard]] std::size_t block_of_received(const protocol::Uid& account, std::uint64_t number) const;
-  [[nodiscard]] Result<Bytes> unpack_block(std::size_t block, ByteView bytes) const {
-    return ledger::unpack(blocks_.at(block).section, bytes);
-  }
   // For a validator's own books; others are read with a BlockParser.
   [[nodiscard]] Result<std::vector<AccountSegment>> read_block(std::size_t block, ByteView bytes) const;
   [[nodiscard]] std::size_t memory() const { return filter_.size() + blocks_.size() * sizeof(Block); }
 
  private:
-  struct Block {
-    SortKey first;
-    ledger::Section section;
-    static constexpr auto fields = codec::fields<&Block::first, &Block::section>;
-  };
   struct Header;
   friend class BookWriter;
 
   protocol::Hash hash_;
   Title title_;
-  Counts counts_;
   Bytes filter_;
-  std::vector<Block> blocks_;
-  std::vector<std::uint64_t> begins_;  // of the blocks, in the object
 };
 
 // All account segments of a book that is in memory, in their order. An account may have several, one after the other.

@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "books/blocks.h"
-
 namespace zef::books {
 namespace {
 
@@ -74,21 +72,9 @@ Result<TableIndex> TableIndex::decode(ByteView beginning, const Hash& hash) {
   TableIndex index;
   index.title_ = header.title;
   index.accounts_ = header.accounts;
-  index.blocks_ = std::move(header.blocks);
-  std::uint64_t at = sections_at;
-  for (std::size_t i = 0; i < index.blocks_.size(); ++i) {
-    const Block& block = index.blocks_[i];
-    if (i > 0 && table_key_of(block.first) <= table_key_of(index.blocks_[i - 1].first))
-      return corrupt("blocks are not in ascending order");
-    if (block.section.unpacked > table_block_unpacked_max) return corrupt("a block is too long");
-    index.begins_.push_back(at);
-    at += block.section.length;
-  }
+  const auto ordered = [](const Uid& a, const Uid& b) { return table_key_of(a) < table_key_of(b); };
+  ZEF_TRY(index.set_blocks(std::move(header.blocks), sections_at, table_block_unpacked_max, ordered));
   return index;
-}
-
-store::Range TableIndex::range_of(std::size_t block) const {
-  return {.from = begins_.at(block), .length = blocks_.at(block).section.length};
 }
 
 std::size_t TableIndex::block_of(const Uid& account) const {
@@ -97,7 +83,7 @@ std::size_t TableIndex::block_of(const Uid& account) const {
 }
 
 Result<std::vector<AccountRow>> TableIndex::read_block(std::size_t block, ByteView bytes) const {
-  ZEF_TRY_ASSIGN(const auto& unpacked, ledger::unpack(blocks_.at(block).section, bytes));
+  ZEF_TRY_ASSIGN(const auto& unpacked, unpack_block(block, bytes));
   ZEF_TRY_ASSIGN(auto& rows, ledger::decode_stored<std::vector<AccountRow>>(unpacked));
   if (rows.empty() || rows.front().account != blocks_[block].first)
     return corrupt("a block's first account does not match the header");

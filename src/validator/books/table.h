@@ -12,9 +12,8 @@
 
 #include <cstdint>
 
-#include "ledger/packed.h"
+#include "books/blocks.h"
 #include "protocol/messages.h"
-#include "store/object_store.h"
 
 namespace zef::books {
 
@@ -69,32 +68,23 @@ class TableWriter {
 };
 
 // The beginning of a table: finds blocks.
-class TableIndex {
+class TableIndex : public BlockIndex<protocol::Uid> {
  public:
   // `beginning`: at least its first index_bytes. `hash`: the expected table. Errors do not name the object.
   [[nodiscard]] static Result<TableIndex> decode(ByteView beginning, const protocol::Hash& hash);
 
   [[nodiscard]] const TableTitle& title() const { return title_; }
   [[nodiscard]] std::uint64_t accounts() const { return accounts_; }
-  [[nodiscard]] std::size_t block_count() const { return blocks_.size(); }
-  [[nodiscard]] store::Range range_of(std::size_t block) const;  // in the object
   // The block that has the account, if any has; there must be a block.
   [[nodiscard]] std::size_t block_of(const protocol::Uid& account) const;
   [[nodiscard]] Result<std::vector<AccountRow>> read_block(std::size_t block, ByteView bytes) const;
 
  private:
-  struct Block {
-    protocol::Uid first;
-    ledger::Section section;
-    static constexpr auto fields = codec::fields<&Block::first, &Block::section>;
-  };
   struct Header;
   friend class TableWriter;
 
   TableTitle title_;
   std::uint64_t accounts_ = 0;
-  std::vector<Block> blocks_;
-  std::vector<std::uint64_t> begins_;  // of the blocks, in the object
 };
 
 }  // namespace zef::books
