@@ -3,10 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
-#include "base/parallel.h"
 #include "crypto/sha256.h"
 #include "crypto/verify.h"
 #include "ledger/objects.h"

@@ -1,7 +1,6 @@
 #include "controller/lease_health.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "controller/lease.h"
 #include "ledger/objects.h"

@@ -26,7 +26,6 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
-#include "base/parallel.h"
 #include "ledger/anchor.h"
 #include "ledger/checkpoint.h"
 #include "ledger/formats.h"

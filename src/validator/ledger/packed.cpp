@@ -1,9 +1,6 @@
 #include "ledger/packed.h"
 
-#include <fmt/core.h>
-
 #include "crypto/sha256.h"
-#include "ledger/compression.h"
 #include "ledger/corrupt.h"
 
 namespace zef::ledger {

@@ -5,10 +5,8 @@
 #include <algorithm>
 #include <numeric>
 #include <ranges>
-#include <set>
 
 #include "base/log.h"
-#include "base/parallel.h"
 #include "ledger/objects.h"
 
 namespace zef::ledger {

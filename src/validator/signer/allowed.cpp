@@ -1,7 +1,5 @@
 #include "signer/allowed.h"
 
-#include <algorithm>
-
 #include "books/public_files.h"
 
 namespace zef::signer {
