@@ -17,10 +17,10 @@ using ledger::BookList;
 using ledger::BookLists;
 using ledger::BookName;
 
-constexpr std::size_t compactions_max = 4;    // with one checkpoint
-constexpr std::size_t unpublished_max = 128;  // books of a list, until nobody waits for the public bucket any more
+constexpr std::size_t compactions_max = 4;    // per checkpoint
+constexpr std::size_t unpublished_max = 128;  // a longer list is compacted without waiting for publication
 constexpr std::size_t reads_in_flight = 8;
-constexpr std::size_t entries_per_iteration = 256;  // about as much work
+constexpr std::size_t entries_per_iteration = 256;  // comparable to work_per_iteration
 
 std::uint64_t bytes_of(const BookList& books) {
   std::uint64_t bytes = 0;
@@ -28,8 +28,8 @@ std::uint64_t bytes_of(const BookList& books) {
   return bytes;
 }
 
-// Where these books stand in a list: all of them one after the other, or the last ones at its beginning, as the shard
-// had no past before. An empty part: neither.
+// Finds the run in a list. A suffix of the run also matches at the start, where the shard's history begins. Empty if
+// neither matches.
 std::span<const BookName> part_in(const BookList& books, const BookList& run) {
   const auto found = std::ranges::search(books, run);
   if (!found.empty()) return {found.begin(), found.end()};
@@ -93,7 +93,7 @@ Task<Result<std::optional<BookName>>> Bookkeeper::write_journals(std::size_t gro
   std::size_t in_turn = 0;
   for (const Saved& one : saved) {
     const OwnedShard* owned = parts_.shards.find(one.shard);
-    if (owned == nullptr) continue;  // it has left with all that it knows
+    if (owned == nullptr) continue;  // it has moved, with its journal
     lists[one.shard] = owned->books;
     if (mutant("book_without_journal")) continue;
     for (const books::AccountSegment& segment : owned->journal.segments(one.end)) {
@@ -137,7 +137,7 @@ bool Bookkeeper::may_compact(std::span<const BookName> run, std::size_t listed) 
          std::ranges::all_of(run, [this](const BookName& book) { return public_->contains(book.hash); });
 }
 
-// The oldest of so many neighbours of one tier, the lowest tier first.
+// The oldest `compact_from` adjacent books of one tier, lowest tier first.
 std::optional<Bookkeeper::Run> Bookkeeper::run_to_compact(const BookLists& lists) const {
   const auto count = static_cast<std::ptrdiff_t>(options_.compact_from);
   std::optional<Run> result;
@@ -159,7 +159,7 @@ std::optional<Bookkeeper::Run> Bookkeeper::run_to_compact(const BookLists& lists
   return result;
 }
 
-// Of how many of the shards, from the first one on, all that these books tell fits into memory.
+// How many of the run's shards, from the first, can be compacted within the memory limit.
 Task<Result<std::size_t>> Bookkeeper::count_fitting(std::size_t group, const Run& run) {
   std::vector<std::shared_ptr<const books::Index>> indexes;
   for (const BookName& book : run.books) {
@@ -176,7 +176,7 @@ Task<Result<std::size_t>> Bookkeeper::count_fitting(std::size_t group, const Run
   co_return count;
 }
 
-// Not `whole`: what it tells of the shards of the run.
+// Unless `whole`, reads only the blocks of the run's shards.
 Task<Result<books::BookReader>> Bookkeeper::open_book(std::size_t group, BookName name, const Run& run, bool whole) {
   const std::string key = ledger::book_key(group, name.worker, name.number);
   std::shared_ptr<const books::Index> index;
@@ -201,7 +201,7 @@ Task<Result<void>> Bookkeeper::compact(std::size_t group, Run run, BookLists& li
     if (count == 0) co_return Result<void>{};
     run.shards.resize(count);
   }
-  // Of each book, the shards whose past it tells: others in it belong to somebody else's list.
+  // For each book, the shards to keep. Its other shards belong to other lists.
   std::vector<shard::ShardSet> reported(run.books.size());
   for (const ShardId shard : run.shards)
     for (std::size_t count = part_in(lists.at(shard), run.books).size(); count > 0; --count)
@@ -241,7 +241,7 @@ Task<Result<BookLists>> Bookkeeper::write(std::size_t group, std::vector<Saved> 
     auto run = run_to_compact(lists);
     if (!run) break;
     if (const auto merged = co_await compact(group, std::move(*run), lists, next_number); !merged) {
-      // What is not merged takes longer to search, no more.
+      // A failed compaction only slows lookups.
       log::warning("worker", "compaction of the books of group {} failed: {}", group, merged.error().message);
       break;
     }

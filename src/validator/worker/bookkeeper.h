@@ -1,9 +1,9 @@
-// Writes the past of accounts into books, one for each group of the map that is saved, and merges them, so that few are
-// to be looked at (docs/internals/history-files.md).
+// Writes account history into books, one per saved shard group, and compacts them so that lookups read few files
+// (docs/internals/history-files.md).
 //
-// A checkpoint lists the books of a shard in the same object as its state, and the map names that object by one
-// compare-and-set: what a list tells ends where the state does, whoever dies and whoever takes over. All books are made
-// of durable records only, so they all say the truth, also those that no checkpoint came to list.
+// A checkpoint holds a shard's state and its book list in one object, which one compare-and-set commits to the shard
+// map. History and state therefore end at the same record after any crash or takeover. Books contain only durable
+// records, so even a book that no checkpoint lists is correct.
 //
 // Thread rule: one executor.
 #pragma once
@@ -23,10 +23,9 @@ class Bookkeeper {
  public:
   struct Options {
     std::size_t compact_from = 8;  // books of one tier
-    // Of the books that are merged, as they are in memory at that time. Longer ones are merged for a part of their shards
-    // at a time: these have a book of their own then.
+    // Limits the input of a compaction, which is held in memory. Larger inputs are split by shard into several books.
     std::size_t merged_bytes_max = 64U << 20;
-    std::size_t memory_bytes = 64U << 20;  // for blocks that were looked up
+    std::size_t memory_bytes = 64U << 20;  // for the block cache
   };
   struct Parts {
     Executor& executor;
@@ -37,13 +36,13 @@ class Bookkeeper {
   };
   struct Metrics {
     std::uint64_t written = 0, merged = 0, bytes = 0;
-    std::uint64_t parts = 0;  // of the merged ones, those for a part of the shards
+    std::uint64_t parts = 0;  // compactions that were split by shard
   };
   Bookkeeper(Parts parts, Options options);
 
-  // False: the store's format is an older one, and checkpoints say where records stand.
+  // False for older store formats, whose checkpoints index history by WAL position.
   [[nodiscard]] bool writes_books() const { return format_ >= ledger::StoreFormat::books; }
-  // False: some worker may not read what epochs need (docs/reference/epoch-rules.md).
+  // False while some worker may be unable to read the records of epochs (docs/reference/epoch-rules.md).
   [[nodiscard]] bool writes_epochs() const { return format_ >= ledger::StoreFormat::epochs; }
   [[nodiscard]] ledger::StoreFormat format() const { return format_; }
   // Lets the shard log the records that the store's format allows.
@@ -51,36 +50,36 @@ class Bookkeeper {
     if (writes_epochs()) shard.keep_signatures();
     if (format_ >= ledger::StoreFormat::revised_rules) shard.allow_revised_rules();
   }
-  // At the start, before this worker owns anything.
+  // Call at start-up, before this worker owns any shard.
   Task<Result<void>> declare_format(protocol::ValidatorIndex validator);
-  // Before shards are taken over, and now and then: who saves in an older format than others goes on with theirs.
+  // Adopts the store's format if it was raised. Call before each adoption of shards, and periodically.
   Task<Result<void>> look_at_format();
 
-  // A shard that is saved: all its records below `end` are durable.
+  // A shard in a checkpoint. All its records below `end` are durable.
   struct Saved {
     protocol::ShardId shard;
     ledger::RecordNumber end = 0;
   };
-  // Writes a book of what the journals of these shards have, and merges where it is time. `next_number`: of this
-  // worker's objects. Returns the lists for the next checkpoint, which nothing refers to yet: only shards that have one
-  // may be in it, as the others have left before their journals were read.
+  // Writes the journals of these shards as one book, and runs any compactions that are due. `next_number` numbers this
+  // worker's objects. Returns the book lists for the next checkpoint. A shard without a list left before its journal
+  // was read, and must be omitted from that checkpoint.
   Task<Result<ledger::BookLists>> write(std::size_t group, std::vector<Saved> saved, std::uint32_t& next_number);
-  // The map names the checkpoint with these lists for this shard.
+  // Updates the shard once the shard map refers to the checkpoint with these lists.
   static void published(OwnedShard& owned, const Saved& saved, const ledger::BookLists& lists);
 
-  // What earlier releases saved in another way (worker/legacy/converter.h): such books stand before all others in a list, and
-  // merge among themselves only. Nothing if there are no account segments; they need no order.
+  // Books converted from legacy history (worker/legacy/converter.h) come first in a list, and are compacted only with
+  // each other. write_converted() takes segments in any order, and returns nullopt if there are none.
   static constexpr std::uint32_t converted_tier = 1000;
   [[nodiscard]] static bool is_converted(const ledger::BookName& book) { return book.tier >= converted_tier; }
   Task<Result<std::optional<ledger::BookName>>> write_converted(std::size_t group,
                                                                 std::vector<books::AccountSegment> segments,
                                                                 std::uint32_t& next_number);
 
-  // Of a validator that publishes: books that are public. From then on others are merged only when a list grows too long:
-  // `zef books follow` need not read a merged book if it has read those that it was made of.
+  // Sets the books that are already published. Others are then compacted only if a list grows too long, because `zef
+  // books follow` can skip a compacted book only if it has read the inputs.
   void set_public(std::optional<std::set<protocol::Hash>> books) { public_ = std::move(books); }
 
-  // Reads which books a shard has, where that is not known yet.
+  // Loads the shard's book list, unless it is already known.
   Task<Result<void>> find_list(protocol::ShardId shard);
   [[nodiscard]] books::Library& library() { return library_; }
   [[nodiscard]] const books::Library& library() const { return library_; }
@@ -92,7 +91,7 @@ class Bookkeeper {
   [[nodiscard]] books::BookWriter writer_for(std::size_t group, std::uint32_t tier) const;
   Task<Result<std::optional<ledger::BookName>>> put(std::size_t group, books::WrittenBook book, std::uint32_t tier,
                                                     std::uint32_t number);
-  // Neighbours in a list, which are to become one book, and the shards that have them.
+  // Adjacent books to compact into one, and the shards that list them.
   struct Run {
     ledger::BookList books;
     std::vector<protocol::ShardId> shards;  // ascending
@@ -109,7 +108,7 @@ class Bookkeeper {
   ledger::StoreFormat format_ = ledger::StoreFormat::places;
   books::Library library_;
   std::optional<std::set<protocol::Hash>> public_;
-  std::set<std::pair<protocol::ShardId, protocol::Hash>> too_long_;  // runs, by their first book: they stay as they are
+  std::set<std::pair<protocol::ShardId, protocol::Hash>> too_long_;  // runs too large to compact, by first book
   Metrics metrics_;
 };
 

@@ -14,9 +14,9 @@ namespace zef::worker {
 namespace {
 
 constexpr Duration look_again_max = std::chrono::milliseconds(100);
-// Saves that run, in all: each holds up turns, and keeps a group in memory.
+// Each concurrent save stalls the event loop and keeps a group in memory.
 constexpr std::size_t saves_at_a_time = 4;
-// Packing that much takes some milliseconds. Beyond so many sections, larger ones: a header names those of 64 shards.
+// Compressing a section takes milliseconds. Sections grow beyond `sections_max`, as a header lists those of 64 shards.
 constexpr std::size_t section_bytes = 1U << 20;
 constexpr std::size_t sections_max = 256;
 
@@ -51,8 +51,7 @@ bool Checkpointer::owns_any_of(std::size_t group) const {
   return false;
 }
 
-// One group after the other: what is allowed for each is shared among those of which this worker owns something, often
-// few, as all its shards begin side by side.
+// Groups are saved in rotation, so each limit is divided by the number of groups in which this worker owns shards.
 bool Checkpointer::due() const {
   std::size_t groups = 0;
   for (std::size_t group = 0; group < ledger::group_count; ++group) groups += owns_any_of(group) ? 1 : 0;
@@ -176,7 +175,7 @@ void Checkpointer::count_stall(MonotonicTime began) {
   metrics_.stall_max = std::max(metrics_.stall_max, parts_.executor.now() - began);
 }
 
-// In one turn: the state and the end of the log belong together.
+// Must not suspend: the state must match the end of the WAL.
 Checkpointer::Taken Checkpointer::take(protocol::ShardId id, OwnedShard& owned, Bytes& state) {
   Taken taken{.shard = id, .epoch = owned.epoch, .end = parts_.log.appended()};
   taken.tables = shard::names_of(owned.shard.tables());
@@ -187,7 +186,7 @@ Checkpointer::Taken Checkpointer::take(protocol::ShardId id, OwnedShard& owned, 
     taken.nothing_new = true;
     return taken;
   }
-  // One place is for an object that only lists books.
+  // One entry of the chain is reserved for an object that only lists books.
   taken.whole = chain.broken || chain.objects.empty() || chain.objects.size() + 1 >= ledger::checkpoint_objects_max ||
                 chain.changes_bytes > chain.whole_bytes / 2 || owned.shard.needs_whole();
   chain.broken = true;  // until it is published
@@ -200,13 +199,13 @@ Checkpointer::Taken Checkpointer::take(protocol::ShardId id, OwnedShard& owned, 
   return taken;
 }
 
-// In every turn between taking a state and knowing its place: the log forgets old ones.
+// Call in every iteration until all positions are known, because the WAL forgets old ones.
 void Checkpointer::locate(std::vector<Taken>& all) const {
   for (Taken& taken : all)
     if (!taken.at && taken.end <= parts_.log.confirmed()) taken.at = position_of(taken.end);
 }
 
-// The state of the last one that was taken. Ends in another turn than it began in.
+// Compresses the newest snapshot, and yields after each section.
 Task<> Checkpointer::pack_state(std::vector<Taken>& all, Bytes state) {
   const std::size_t size = std::max(section_bytes, state.size() / sections_max + 1);
   for (std::size_t from = 0; from < state.size(); from += size) {
@@ -219,8 +218,8 @@ Task<> Checkpointer::pack_state(std::vector<Taken>& all, Bytes state) {
   }
 }
 
-// The past of the accounts that were taken, up to where their state was. Parts of a whole one that are full become
-// pieces; a later save goes on behind them, also if this one comes to nothing.
+// Saves the history index up to the snapshot. In a full save, complete parts become pieces, which later saves reuse
+// even if this one fails.
 Task<Result<void>> Checkpointer::save_history(Taken& taken) {
   History::Save save{.accounts = std::move(taken.accounts),
                      .whole = taken.whole,
@@ -259,7 +258,7 @@ OwnedShard* Checkpointer::find(const Taken& taken) {
   return owned != nullptr && owned->epoch == taken.epoch ? owned : nullptr;
 }
 
-// Where what comes after these records begins. They are confirmed.
+// The WAL position of record `end`. All earlier records must be confirmed.
 ledger::LogPosition Checkpointer::position_of(ledger::RecordNumber end) const {
   if (end == parts_.log.confirmed()) return {parts_.log.slots_confirmed(), 0};  // none of it is written yet
   if (end == 0) return {};
@@ -267,7 +266,7 @@ ledger::LogPosition Checkpointer::position_of(ledger::RecordNumber end) const {
   return {position.slot, position.index + 1};
 }
 
-// All shards of the group with their places in the log, which is confirmed up to there.
+// Snapshots the group's shards, and waits until their records are durable.
 Task<Result<std::vector<Checkpointer::Taken>>> Checkpointer::take_group(std::size_t group) {
   std::vector<Taken> all;
   for (std::size_t i = 0; i < ledger::group_size; ++i) {
@@ -294,7 +293,7 @@ struct Checkpointer::Saving {
   Saving& operator=(const Saving&) = delete;
   ~Saving() {
     checkpointer.saving_.reset(group);
-    checkpointer.save_ended_.set();  // who waits looks again, and waits for the next end
+    checkpointer.save_ended_.set();  // waiters recheck their conditions
     checkpointer.save_ended_.reset();
   }
   Checkpointer& checkpointer;
@@ -376,7 +375,7 @@ Task<Result<void>> Checkpointer::save(std::size_t group) {
   co_return published;
 }
 
-// Nothing: this store has none.
+// Returns nullopt if the store's format has no books.
 Task<Result<std::optional<ledger::BookLists>>> Checkpointer::write_books(std::size_t group,
                                                                          const std::vector<Taken>& taken) {
   if (parts_.books == nullptr || !parts_.books->writes_books()) co_return std::nullopt;
@@ -404,7 +403,7 @@ Task<Result<void>> Checkpointer::publish(std::size_t group, std::vector<Taken> t
     }
     std::vector<ledger::CheckpointName> objects = chain.objects;
     if (it.nothing_new && !objects.empty() && objects.size() < ledger::checkpoint_objects_max) {
-      // Also for who has not changed: the books that it named before may have been merged.
+      // Unchanged shards need the new list too, as their books may have been compacted.
       if (object && books) chain.listing = *object;
       if (chain.listing) objects.push_back(*chain.listing);
     }

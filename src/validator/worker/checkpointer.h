@@ -1,13 +1,12 @@
-// When a worker saves its shards: one group of the map after the other, spread over the period, so that a restart or a
-// takeover has little of the log to replay, whatever its length (docs/internals/checkpoints.md, "Checkpoints").
-// A group in which nothing but fee totals and acknowledgements has changed misses its turn until the log has grown by
-// 128 slots: that only keeps more of the log.
+// Checkpoints a worker's shards, which bounds the WAL replay after a restart or takeover. Shard groups are saved in
+// rotation, spread over the period (docs/internals/checkpoints.md).
 //
-// The state of one shard is taken in one turn of the event loop, so a turn is held up by the accounts that changed in
-// one shard (or, when changes are merged into a new whole state, by all of its accounts). All else is done in small
-// parts, a turn each: packing it, and the past of its accounts, of which whole states save only what no piece holds.
-// What is saved is exactly what the records up to that moment have made; it is put into the store when they are
-// confirmed, then named in the map.
+// A group with no changes except fee totals and acknowledgements is skipped until the WAL has grown by 128 slots. This
+// only retains more WAL, and counts as a save in oldest_save(). Explicit saves are never skipped.
+//
+// Each shard's snapshot is taken in one iteration of the event loop, so the stall is proportional to its changed
+// accounts, or to all of them for a full snapshot. Compression and the legacy history index run in slices. A snapshot
+// reflects exactly the records appended before it. It is stored once they are durable, then committed to the shard map.
 //
 // Thread rule: one executor.
 #pragma once
@@ -28,15 +27,15 @@ namespace zef::worker {
 class Checkpointer {
  public:
   struct Options {
-    Duration every = std::chrono::seconds(30);  // for each group, and at the end; zero: never
-    std::uint64_t log_bytes = 256U << 20;       // and sooner when so much was logged
-    std::uint64_t log_slots = 0;                // or so many slots, each of which a takeover reads; zero: any number
-    std::size_t piece_bytes = 512U << 10;       // of history, packed in one turn
-    // By which the log may grow before an unchanged group's place in it is moved on; zero: no save is skipped.
+    Duration every = std::chrono::seconds(30);  // per group; zero also disables the final save
+    std::uint64_t log_bytes = 256U << 20;       // WAL growth that triggers an early save
+    std::uint64_t log_slots = 0;                // likewise in slots, which a takeover reads; zero: no limit
+    std::size_t piece_bytes = 512U << 10;       // legacy history compressed per iteration
+    // WAL growth after which even an unchanged group is saved. Zero: never skip a save.
     std::uint64_t skipped_slots_max = 128;
   };
-  // All must outlive this. `note_confirmed` brings the histories up to the newest confirmed record; false: this
-  // worker has stopped, and they are no longer kept.
+  // All must outlive this. `note_confirmed` updates the history indexes to the newest durable record, or returns false
+  // if the worker has stopped.
   struct Parts {
     Executor& executor;
     store::ObjectStore& store;
@@ -45,73 +44,72 @@ class Checkpointer {
     ShardTable& shards;
     ledger::Wal& log;
     std::function<bool()> note_confirmed;
-    Bookkeeper* books = nullptr;                                 // without, checkpoints say where records stand
+    Bookkeeper* books = nullptr;                                 // nullptr: index history by WAL position
     std::function<void(std::size_t group)> on_unexpected_map{};  // the group is damaged, or names another owner
   };
   struct Metrics {
     std::uint64_t objects = 0, whole_shards = 0, changed_shards = 0, bytes = 0, failures = 0;
-    std::uint64_t pieces = 0;  // of history, in objects of their own; their bytes are among `bytes`
-    Duration stall_max{};      // the longest that saving held up a turn
+    std::uint64_t pieces = 0;  // legacy history objects; included in `bytes`
+    Duration stall_max{};      // longest stall of the event loop
   };
 
   Checkpointer(Parts parts, Options options);
 
-  // This worker begins to serve a shard whose state is what this chain holds (none: the genesis) and changes that the
-  // shard knows of. The first part and all others take so many bytes. `listing`: an object after them that only lists
-  // its books. A shard of which nothing was said begins with a whole state.
+  // Registers the checkpoint chain from which an adopted shard was loaded; empty for the genesis. `listing` is a later
+  // object that only lists its books. The sizes are those of the full snapshot and of all incremental ones. The first
+  // save of an unregistered shard is a full one.
   void loaded(protocol::ShardId shard, std::uint64_t epoch, std::vector<ledger::CheckpointName> objects,
               std::optional<ledger::CheckpointName> listing, std::size_t whole_bytes, std::size_t changes_bytes);
   void note_size(std::size_t group, const ledger::CheckpointName& object, std::size_t bytes) {
     sizes_[group][object] = bytes;
   }
-  // After loaded(): the map still needs the log of an earlier owner for this shard, so its next save is not skipped.
+  // Call after loaded() if the shard still needs an earlier owner's WAL. Its next save is then not skipped.
   void has_closed_lineage(protocol::ShardId shard);
-  // Begins in the background, until stop() or destruction. Not from within a callback of this.
+  // Saves in the background until stop() or destruction. Do not call either from a callback of this class.
   void start();
   void stop() { scope_.clear(); }
-  // Saves what this worker owns of a group, now; of all groups. A save of the same group that is under way goes first.
+  // Saves this worker's shards in the group, after any save of that group that is in progress.
   Task<Result<void>> save(std::size_t group);
-  Task<Result<void>> save_all();  // side by side
-  // Until all records that there are now are durable, and the histories know them.
+  Task<Result<void>> save_all();  // concurrently
+  // Waits until all records appended so far are durable and in the history indexes.
   Task<Result<void>> note_all();
-  // No save of the group begins as long as the result lives: what happens to the lists of books of its shards until then
-  // is part of the next one.
+  // Blocks saves of the group while the result exists. The next save includes any changes to its book lists.
   Task<Result<std::shared_ptr<void>>> hold_saves(std::size_t group);
-  // The next save of this shard is a whole one, whatever has changed.
+  // Forces a full snapshot in the shard's next save.
   void save_whole(protocol::ShardId shard);
   [[nodiscard]] std::uint32_t& next_number() { return next_number_; }  // of this worker's checkpoints and books
-  // Saves these groups side by side, unless nothing is saved at all; what fails is only logged.
+  // Saves these groups concurrently, unless checkpoints are disabled. Failures are only logged.
   Task<> save_some(std::vector<std::size_t> groups);
 
   [[nodiscard]] const Metrics& metrics() const { return metrics_; }
-  // How long ago the group was saved whose turn is longest ago; zero before start().
+  // The age of the oldest checkpoint of any group; zero before start().
   [[nodiscard]] Duration oldest_save() const;
 
  private:
-  // What the map names for a shard, and what is known of it.
+  // A shard's checkpoint objects, as listed in the shard map.
   struct Chain {
     std::uint64_t epoch = 0;
     std::vector<ledger::CheckpointName> objects;
-    std::optional<ledger::CheckpointName> listing;  // after them: a newer object with the list of books
+    std::optional<ledger::CheckpointName> listing;  // a later object that only lists books
     std::size_t whole_bytes = 0;
     std::size_t changes_bytes = 0;
-    bool broken = false;  // changes were taken that never got into the map: the next one must be whole
+    bool broken = false;  // a snapshot was taken but not committed, so the next must be full
     bool closed_lineage = false;
   };
-  // A shard as it was at one moment.
+  // A snapshot of one shard.
   struct Taken {
     protocol::ShardId shard;
     std::uint64_t epoch = 0;
-    ledger::RecordNumber end = 0;           // all records below are in it
-    std::optional<ledger::LogPosition> at;  // where those behind them begin, once they are confirmed
-    bool nothing_new = false;               // only its position moves on
+    ledger::RecordNumber end = 0;           // includes all records below this number
+    std::optional<ledger::LogPosition> at;  // the WAL position of `end`, once durable
+    bool nothing_new = false;               // only the position advances
     bool whole = false;
     std::vector<protocol::Uid> accounts;
     std::vector<shard::TableName> tables;
     ledger::CheckpointPart part;
-    std::size_t unpacked_bytes = 0;  // of the part, which is gone once it is in the object
+    std::size_t unpacked_bytes = 0;  // of `part`, which is moved into the object
   };
-  // A checkpoint of which nobody knows whether the map names it: if so, its lists of books hold from then on.
+  // A checkpoint whose commit to the shard map has an unknown outcome. If it succeeded, its book lists apply.
   struct InDoubt {
     struct Saved {
       std::uint64_t epoch = 0;
@@ -122,7 +120,7 @@ class Checkpointer {
     std::vector<Saved> shards;
   };
   Task<Result<void>> settle_doubt(std::size_t group);
-  // While it lives, no other save of the group begins.
+  // A guard that blocks other saves of the group.
   struct Saving;
   Task<> run();
   Task<> save_and_count(std::size_t group);

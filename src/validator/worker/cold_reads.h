@@ -1,5 +1,5 @@
-// Reads the cold rows that messages need, outside the tick, with a bounded number of reads in flight. Clients take turns.
-// Effects are paid for, and have as many slots again, which queries cannot use.
+// Reads the cold rows that messages need, outside the tick, with a bounded number of reads in flight. Clients are
+// served round-robin. Effects are paid for, so they have a separate pool of the same size.
 //
 // Thread rule: one executor.
 #pragma once
@@ -10,7 +10,7 @@
 
 namespace zef::worker {
 
-// What one message has learnt from one table list. It owns the rows, so progress does not depend on the cache.
+// The rows that one message has read from one table list. It owns them, so progress does not depend on the cache.
 struct ColdRows {
   protocol::ShardId shard;
   shard::Tables tables;
@@ -26,7 +26,7 @@ struct ColdRows {
 
 // Waits for a slot of the queue. The caller then calls finish().
 Task<> wait_for_turn(net::FairQueue& queue, net::FlowId flow);
-// What a client is told about a failed read.
+// The refusal that a client gets after a failed read.
 [[nodiscard]] protocol::Refusal refusal_for_read(const Error& error);
 
 class ColdReads {
@@ -37,10 +37,10 @@ class ColdReads {
   };
   ColdReads(tables::Reader& reader, std::size_t reads_max);
 
-  // Adds a cold row to `found` or `missing`. First discards what `rows` says about another table list.
+  // Adds a cold row to `found` or `missing`. Resets `rows` first if the shard's table list has changed.
   void look_up(std::unique_ptr<ColdRows>& rows, const shard::Shard& shard, shard::RowId id);
 
-  // Reads the missing rows, or sets `failure`, and then calls `done`. No client: for effects. `rows` must live until then.
+  // Reads the missing rows or sets `failure`, then calls `done`. `rows` must live until then. Effects have no client.
   void read(std::optional<net::FlowId> client, ColdRows& rows, Callback done);
 
   [[nodiscard]] const Metrics& metrics() const { return metrics_; }

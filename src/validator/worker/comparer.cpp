@@ -15,7 +15,7 @@ void Comparer::compare(std::shared_ptr<const Proof> proof, ledger::RecordNumber 
 
 Task<> Comparer::run() {
   while (!waiting_.empty()) {
-    co_await sleep_for(parts_.executor, Duration::zero());  // not in the turn that answers
+    co_await sleep_for(parts_.executor, Duration::zero());  // not inside the tick
     Waiting next = std::move(waiting_.front());
     waiting_.pop_front();
     co_await look(std::move(next));
@@ -36,7 +36,7 @@ Task<> Comparer::look(Waiting waiting) {
                             0,      waiting.end,     waiting.executed};
     const Answer answer = co_await reader.read(QueryExecuted{account, from, 1});
     const auto* page = std::get_if<ExecutedPage>(&answer);
-    if (page == nullptr || page->proofs.empty()) co_return;  // the store does not answer: nobody waits for it
+    if (page == nullptr || page->proofs.empty()) co_return;  // best effort
     const auto executed = requests_of(parts_.network, page->proofs.front());
     if (!executed) co_return;
     const std::size_t before = i;

@@ -1,6 +1,6 @@
-// Compares proofs of old requests, which shards have forgotten, with what was executed: two certified requests for one
-// number are evidence against validators (C5). Whoever sent the proof has his answer already, and nobody waits for
-// this: so few wait here, and beyond them a proof is not compared.
+// Detects equivocation in proofs of requests that shards no longer hold in memory, by comparing them with the history.
+// Two certified requests with one sequence number are evidence against validators (C5). The check is best effort: the
+// client does not wait for it, and proofs are dropped when the queue is full.
 //
 // Thread rule: one executor.
 #pragma once
@@ -16,7 +16,7 @@ namespace zef::worker {
 
 class Comparer {
  public:
-  static constexpr std::size_t proofs_max = 64;  // that wait
+  static constexpr std::size_t proofs_max = 64;  // in the queue
 
   struct Parts {
     Executor& executor;
@@ -24,12 +24,12 @@ class Comparer {
     Bookkeeper& books;
     const protocol::Network& network;
     ShardTable& shards;
-    // Another request was executed at this number than the one that the proof vouches for.
+    // Called if the account executed a different request at this sequence number.
     std::function<void(std::shared_ptr<const protocol::Proof>, protocol::SequenceNumber)> on_conflict;
   };
   explicit Comparer(Parts parts) : parts_(std::move(parts)), work_(parts_.executor, bytes_per_iteration) {}
 
-  // All records that this worker has made so far are below `end`. The account's row is working or lent.
+  // `end` is the next WAL record number. The account's row must be working or lent.
   void compare(std::shared_ptr<const protocol::Proof> proof, ledger::RecordNumber end);
 
  private:
@@ -37,7 +37,7 @@ class Comparer {
   struct Waiting {
     std::shared_ptr<const protocol::Proof> proof;
     ledger::RecordNumber end = 0;
-    std::uint64_t executed = 0;  // by the account, which may cool meanwhile
+    std::uint64_t executed = 0;  // the account's request count, copied because its row may cool
   };
   Task<> run();
   Task<> look(Waiting waiting);

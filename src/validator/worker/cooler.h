@@ -1,5 +1,5 @@
 // Moves idle rows from a worker's shards into tables, and deletes the tables that this replaces
-// (docs/internals/tables.md). A merge may be abandoned at any point: only the record Cooled commits it.
+// (docs/internals/tables.md). A compaction may be abandoned at any point: only the record Cooled commits it.
 //
 // Thread rule: one executor.
 #pragma once
@@ -66,7 +66,7 @@ class Cooler {
   TableOptions options_;
   std::uint64_t next_number_ = 0;
   std::size_t shard_rows_max_ = SIZE_MAX;                       // no limit while there is memory
-  std::vector<MonotonicTime> retry_at_{protocol::shard_count};  // after a failed merge, even if memory is short
+  std::vector<MonotonicTime> retry_at_{protocol::shard_count};  // after a failed compaction, even under pressure
   bool resting_ = false;
   std::optional<std::uint64_t> rested_at_;  // `activity`
   std::optional<Error> failure_;            // of this round

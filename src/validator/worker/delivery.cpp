@@ -9,7 +9,7 @@ namespace {
 
 using namespace protocol;
 
-// Effects between shards of one worker that one turn takes; the rest stay in their outboxes until the next.
+// Further local effects stay in their outboxes until the next tick.
 constexpr std::size_t own_effects_per_tick_max = 1U << 14;
 
 // An upper bound of the bytes that a proof takes in a message.
@@ -143,7 +143,7 @@ std::vector<shard::Record> Delivery::settle(const DeliveryResult& result) {
   const auto* accepted = std::get_if<Accepted>(&result.result);
   if (!accepted) return retry_later(result.source, result.destination), std::vector<shard::Record>{};
   shard::Outcome outcome = owned->shard.acknowledge(result.destination, accepted->up_to);
-  if (outcome.records.empty()) {  // not at once again: it would turn in a circle
+  if (outcome.records.empty()) {  // an immediate retry would spin
     log::error("worker",
                "shard {} acknowledged effects of shard {} below index {}, which covers none of the effects sent",
                result.destination.value(), result.source.value(), accepted->up_to);

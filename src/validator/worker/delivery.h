@@ -1,17 +1,15 @@
-// Effects on their way from the shards of this worker to other shards, from the outbox of the source until the
-// destination has durably applied them:
+// Delivers effects from the outboxes of this worker's shards, until the destination has durably applied them:
 //
-//   touch(source)    its outboxes may hold something to send
-//   queue()          one batch for each destination that has none under way goes into the release queue, or, if the
-//                    destination is in this worker, straight to take_own(): its record follows its cause in the same
-//                    log, so it is never durable alone
-//   leave(batch)     the records that it depends on are durable: it goes to the worker that serves the destination
-//                    (worker/peers) or, if that is this one by now, to take_own()
-//   settle(result)   it was applied there: the outbox drops it, and the source is touched again. Or it failed: then the
-//                    source is touched after a while, and a new batch is built.
+//   touch(source)    marks a shard whose outboxes may have effects to send.
+//   queue()          puts one batch per idle destination into the release queue. A local batch goes straight to
+//                    take_own(): its record follows its cause in the same WAL, so it is never durable alone.
+//   leave(batch)     sends a batch whose records are durable (worker/peers.h), or passes it to take_own() if the
+//                    destination has become local.
+//   settle(result)   drops an applied batch from the outbox and touches the source. A failed batch is rebuilt later.
 //
-// Nothing is kept here that is not in an outbox too: a batch is only a name until it goes. So a shard that leaves this
-// worker takes with it what waits, and whatever fails is sent again for ever.
+// The outboxes hold all state: until it is sent, a batch is only an index range. A shard that moves therefore takes its
+// pending effects along, and failures are retried indefinitely. A destination that must read cold rows responds
+// Fetching, applies the batch when they arrive, and acknowledges the retry.
 //
 // Thread rule: one executor.
 #pragma once
@@ -44,31 +42,30 @@ class Delivery {
     ReleaseQueue& releases;
   };
   struct Handlers {
-    std::function<void()> on_work;                  // has_work(): the next turn is wanted
-    std::function<void(DeliveryResult)> on_result;  // another worker's: for settle(), in the next turn
+    std::function<void()> on_work;                  // requests a tick, because has_work() is true
+    std::function<void(DeliveryResult)> on_result;  // from another worker; pass it to settle() in the next tick
   };
   Delivery(Parts parts, Handlers handlers, Options options);
   ~Delivery() { *alive_ = false; }
 
   void touch(protocol::ShardId source) { touched_.insert(source); }
-  // The shard has left this worker: nothing of it is under way any more.
+  // Drops the delivery state of a shard that has left this worker.
   void forget(protocol::ShardId source);
 
-  // Whether a turn has something to take or to queue. Effects between shards of this worker may be so many that they
-  // take several turns.
+  // Whether a tick has batches to queue or apply. A large backlog of local effects takes several ticks.
   [[nodiscard]] bool has_work() const { return !touched_.empty() || !own_.empty(); }
-  // At the end of a turn; `after` as in ReleaseQueue::push().
+  // Call at the end of a tick. `after`: as in ReleaseQueue::push().
   void queue(ledger::RecordNumber after);
-  // After queue(): as many as one turn applies.
+  // Returns the local batches for one tick. Call after queue().
   [[nodiscard]] std::vector<shard::VerifiedEffects> take_own();
   // A batch for another worker waits for at most `linger` to share a message, unless more effects wait behind it.
   void leave(const EffectsOut& batch, Duration linger = Duration::zero());
   // Whether a batch can only be sent once this result is settled.
   [[nodiscard]] bool holds_up_effects(const DeliveryResult& result) const;
-  // The records of the acknowledgement, for the log; none if the batch failed or its source is not here.
+  // Returns the acknowledgement's WAL records; none if the batch failed or its source has left.
   [[nodiscard]] std::vector<shard::Record> settle(const DeliveryResult& result);
 
-  // The map has changed: drops the connections to workers that it no longer names.
+  // Drops the connections to workers that the shard map no longer lists.
   void forget_gone_workers() { peers_.forget_gone(); }
 
  private:
@@ -81,7 +78,7 @@ class Delivery {
   Handlers handlers_;
   Duration retry_delay_;
   shard::ShardSet touched_;
-  std::vector<shard::ShardSet> in_flight_;  // by source: destinations with a batch under way, or waiting to be retried
+  std::vector<shard::ShardSet> in_flight_;  // by source: destinations with a batch in flight or awaiting a retry
   std::deque<EffectsOut> own_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   Peers peers_;

@@ -36,7 +36,7 @@ void EpochKeeper::look_soon() {
 }
 
 Task<> EpochKeeper::look_once() {
-  (void)co_await look();  // who asks again makes it look again
+  (void)co_await look();  // the client's retry triggers another read
   next_look_ = executor_.now() + look_gap;
   looking_ = false;
 }

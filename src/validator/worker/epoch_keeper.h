@@ -1,5 +1,5 @@
-// What a worker knows of epochs: all that its validator's store has, and what clients show it (docs/reference/epoch-rules.md). Workers learn
-// of them from each other through the store, when somebody speaks of an epoch that they do not know.
+// Learns epochs from the store and from clients (docs/reference/epoch-rules.md). Workers share them through the store,
+// which a worker rereads when a message refers to an unknown epoch.
 //
 // Thread rule: one executor.
 #pragma once
@@ -16,13 +16,13 @@ namespace zef::worker {
 
 class EpochKeeper {
  public:
-  // `on_new`: there is another epoch.
+  // `on_new` is called when the newest known epoch advances.
   EpochKeeper(Executor& executor, store::ObjectStore& store, const protocol::Network& network, std::size_t page_bytes,
               std::function<void()> on_new)
       : executor_(executor), store_(store), network_(network), page_bytes_(page_bytes), on_new_(std::move(on_new)) {}
 
   Task<Result<void>> look();
-  // Five times a second at most: anybody can speak of epochs that nobody knows.
+  // Rereads the store at most five times per second, because any client can refer to an unknown epoch.
   void look_soon();
   // Stores and learns the decisions of a query. One query at a time: a sweep shows the same decision for hundreds of
   // accounts at once, and only the first needs a verification and a write.

@@ -1,6 +1,6 @@
-// What keeps a worker from doing its job, learnt from doing it: every signature goes through this class, and every
-// confirmed slot is reported to it. A check tests whatever has not been done recently. Without a check it makes no store
-// request and no signature; it only asks a key outside this process for its state (ledger::check_key).
+// Detects a worker's faults by observing its work: every signature passes through this class, and every confirmed slot
+// is reported to it. check() tests whatever has not succeeded recently. Otherwise the class makes no store request and
+// no signature, and only pings an external key (ledger::check_key).
 //
 // Thread rule: one executor.
 #pragma once
@@ -33,7 +33,7 @@ class HealthWatch final : public ledger::ExternalKey {
     const protocol::NetworkId& network;
     const crypto::Signer& key;
     LostVotes& lost_votes;
-    std::function<Task<std::string>()> test_store;  // writes; returns what is wrong, or ""
+    std::function<Task<std::string>()> test_store;  // writes; returns the error, or ""
     std::function<std::string()> known_store_error;
     std::function<Duration()> log_writing;  // Wal::writing()
     std::function<std::string()> publication_failure;
@@ -48,7 +48,7 @@ class HealthWatch final : public ledger::ExternalKey {
   void request_node(ByteView prefix, const crypto::Hash& left, const crypto::Hash& right, Signed then) const override;
   [[nodiscard]] Task<Result<void>> check() const override { return ledger::check_key(parts_.key); }
   [[nodiscard]] ledger::SigningPace pace() const override { return ledger::pace_of(parts_.key); }
-  // Since this worker was made: a key may serve several workers in turn.
+  // Counts from this worker's construction, because successive workers may share a key.
   [[nodiscard]] std::uint64_t billed() const override { return ledger::billed_signatures(parts_.key) - billed_before_; }
 
   // Begins to ping the signer.
@@ -58,12 +58,12 @@ class HealthWatch final : public ledger::ExternalKey {
   // Tests the store and the key, each unless it has worked within `fresh_for` and has no fault. Callers share the tests
   // that are in flight. Returns after `check_time_max` at the latest; a later outcome still counts.
   Task<> check(Duration fresh_for);
-  // Signs a batch root that nobody can open, and verifies the signature.
+  // Signs a batch root over a random leaf, and verifies the signature.
   Task<Result<void>> test_signature();
   [[nodiscard]] std::vector<ledger::peer::Fault> faults() const;
 
  private:
-  // Shared with the callbacks of signatures, which may come after this is gone.
+  // Shared with signature callbacks, which may outlive this object.
   struct Signatures {
     std::multiset<MonotonicTime> asked;  // of those in flight
     std::optional<MonotonicTime> succeeded;

@@ -67,7 +67,7 @@ Task<> HistoryQueue::serve(WaitingQuery request, std::uint64_t number) {
     answer = Refused{Moved{shard}};
   } else if (!found) {
     answer = Refused{Unavailable{"cannot read the history from the store"}};
-  } else if (executor_.now() - request.asked < options_.wait_max) {  // else nobody waits for it much longer
+  } else if (executor_.now() - request.asked < options_.wait_max) {  // otherwise the client is about to time out
     const HistoryRead& read = request.read;
     const PageReader reader{*owned, segments_, books_.library(), network_,           work_,
                             number, read.end,  read.count,       options_.page_bytes};

@@ -1,8 +1,7 @@
-// Where questions about the past wait and are answered, in their order, beside everything else that a worker does. They
-// are small, cost nothing, and their answers are large, so everything about them is bounded: how many wait and for how
-// long, how many pages are read at a time, how much work they take in a turn (worker/page_work.h), and how many bytes
-// of answers are on their way on one connection, which a balancer shares among all its clients. Beyond, the answer is
-// Overloaded.
+// Queues history queries and serves them in order, between ticks. They are small and free, but their responses are
+// large. HistoryOptions therefore bounds the queue length, waiting time, concurrent reads, work per iteration
+// (worker/page_work.h), and unsent bytes per connection, which all clients of a balancer share. Excess queries are
+// refused as Overloaded.
 //
 // Thread rule: one executor.
 #pragma once
@@ -16,29 +15,29 @@
 namespace zef::worker {
 
 struct HistoryOptions {
-  std::size_t queries_max = 256;                        // that wait, in each of the two queues
-  Duration wait_max = std::chrono::seconds(2);          // before a page is begun, and again before it leaves
+  std::size_t queries_max = 256;                        // in each of the two queues
+  Duration wait_max = std::chrono::seconds(2);          // before a page is read, and again before it is sent
   std::size_t reads_max = 16;                           // pages at a time: each holds a few MiB
-  std::size_t bytes_per_iteration = 64U << 10;          // of records and answers worked on
-  std::size_t unsent_bytes_max = std::size_t{1} << 20;  // of a connection; pages are slowed while more wait there
+  std::size_t bytes_per_iteration = 64U << 10;          // of records and responses processed
+  std::size_t unsent_bytes_max = std::size_t{1} << 20;  // per connection; above this, pages are throttled
   std::size_t page_bytes = page_bytes_max;              // of history and of epochs
 };
 
 class HistoryQueue {
  public:
-  // What the desk needs from its worker.
+  // Callbacks into the worker.
   struct Worker {
-    std::move_only_function<const OwnedShard*(protocol::ShardId)> shard;  // nullptr: it is not here
+    std::move_only_function<const OwnedShard*(protocol::ShardId)> shard;  // nullptr if not owned
     std::move_only_function<void(Caller, const protocol::Answer&)> answer;
     std::move_only_function<std::uint64_t(net::ConnectionId)> unsent_bytes;
-    std::move_only_function<void(Caller, ConfirmedAnswer)> sign = {};  // signs it, and answers with it
+    std::move_only_function<void(Caller, ConfirmedAnswer)> sign = {};  // signs and sends the response
   };
   HistoryQueue(Executor& executor, ledger::SegmentCache& segments, Bookkeeper& books,
                const protocol::NetworkId& network, Worker worker, HistoryOptions options);
 
-  // Answered later, or at once if too many wait.
+  // Queues the query, or refuses it if the queue is full.
   void ask(HistoryRead query);
-  // All that was sent on some connection has left, or a connection has closed.
+  // Call when a connection has drained its send buffer or closed.
   void on_drained() { drained_.set(); }
 
  private:
@@ -65,7 +64,7 @@ class HistoryQueue {
   std::size_t reading_ = 0;
   bool beginning_ = false;
   std::uint64_t last_number_ = 0;
-  MonotonicTime next_page_{};  // from then on, one page may leave on a full connection
+  MonotonicTime next_page_{};  // when the next page may be sent on a full connection
   Event drained_;
   TaskScope scope_;  // last: its tasks use all of the above
 };

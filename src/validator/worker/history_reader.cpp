@@ -67,9 +67,9 @@ Task<Answer> PageReader::read(QueryExecuted query) const {
   }
   if (next >= newest_from)
     for (Proof& proof : newest) add(std::move(proof));
-  co_await work.take(query_number, page_cost_min + worked);  // for what follows, and for encoding the answer
+  co_await work.take(query_number, page_cost_min + worked);  // for merging and encoding
   if (next.value() < count) page.more_from = next;
-  // One certificate for each chain of requests, not one for each request: who lacks them reads and checks far less.
+  // One certificate per chain of requests leaves the client far less to read and verify.
   // Merging only drops certificates, so the page stays within its budget.
   if (page.proofs.size() > 1) page.proofs = merge_proofs(std::move(page.proofs), bytes_max);
   co_return page;

@@ -1,5 +1,5 @@
-// Serves pages of an account's past. It stands in up to three places, one after the other: records that the history
-// names (of stores that had no books yet), books, and what no book has. A page ends where one of them does.
+// Reads pages of an account's history. Its sources, from oldest to newest, are WAL records in the legacy index, books,
+// and the shard's journal.
 #pragma once
 
 #include "books/library.h"
@@ -9,17 +9,17 @@
 
 namespace zef::worker {
 
-// Always answers: a page, or Unavailable when the store does not. The shard is used before the first wait only: it may
-// leave meanwhile. The rest must outlive the reading.
+// Returns a page, or Unavailable if the store fails. `owned` is used only before the first suspension, because the
+// shard may move. The other references must outlive the read.
 struct PageReader {
   const OwnedShard& owned;
   ledger::SegmentCache& segments;
   books::Library& library;
   const protocol::NetworkId& network;
   PageWork& work;
-  std::uint64_t query_number;  // its place among all that wait for work
-  ledger::RecordNumber end;    // records that were there when it was asked, and so many ...
-  std::uint64_t count;         // ... requests or credits that the account had
+  std::uint64_t query_number;  // priority in `work`
+  ledger::RecordNumber end;    // the next WAL record number when the query arrived
+  std::uint64_t count;         // the account's number of requests or credits at that time
   std::size_t bytes_max = page_bytes_max;
 
   [[nodiscard]] Task<protocol::Answer> read(protocol::QueryExecuted query) const;

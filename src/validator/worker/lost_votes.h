@@ -1,9 +1,9 @@
-// Stops a validator from voting whose store has forgotten votes: it was lost, or replaced by an older copy, and the key
-// went on. Such a key could help to certify two requests for one number, so it never votes again. Everything else goes
-// on: certificates are executed, and questions answered.
+// Prevents equivocation by a validator whose store was lost or rolled back while its key stayed in use. That key could
+// help to certify two requests with one sequence number, so it never votes again. The validator still executes
+// certificates and serves queries.
 //
-// Each worker tells the others through the store. A sealed worker does not know its successor's votes either, so a
-// worker records lost votes only if its own head is still Active after it saw the certificate (rule Z1).
+// Workers share the finding through the store. A sealed worker does not know its successor's votes either, so a worker
+// records lost votes only if its own head is still Active after it saw the certificate (rule Z1).
 //
 // Thread rule: one executor.
 #pragma once
@@ -25,16 +25,16 @@ class LostVotes {
     store::ObjectStore& store;
     const ledger::WorkerId& self;
     std::function<void(Error)> on_fenced;  // the unknown vote may be a successor's: this worker must stop
-    std::function<void()> on_recorded{};   // the store has the object now: other workers should look
+    std::function<void()> on_recorded{};   // the finding is stored, and other workers should read it
   };
-  // `object`: where this key's are told of.
+  // `object`: the store key of the finding (lost_votes_object).
   LostVotes(Parts parts, std::string object) : parts_(std::move(parts)), object_(std::move(object)) {}
 
-  // Whether any worker of this validator has ever seen some.
+  // Reads whether any worker of this validator has recorded lost votes.
   Task<Result<void>> look();
-  // Looks every minute from now on.
+  // Calls look() every minute.
   void start() { scope_.spawn(watch()); }
-  // A valid certificate has a vote of ours that we do not remember.
+  // Reports a valid certificate with a vote by this validator that the shard has no record of.
   void report(const protocol::Uid& account, protocol::SequenceNumber number);
   // Whether this worker must not vote: votes are lost, or a report is still being checked.
   [[nodiscard]] bool any() const { return reported_ || confirmed_; }

@@ -100,8 +100,8 @@ void Moves::begin(const ledger::OwnedShard& one, OwnedShard owned) {
   parts_.delivery.touch(shard);
 }
 
-// The map names this worker in this entry, and `arrival` is the state of the shard up to it. Its next checkpoint goes
-// on from the one that the map names, if that is the one that was loaded.
+// Serves a shard that the map assigns to this worker. Its next checkpoint extends the chain in the map only if
+// `arrival` was loaded from that chain.
 void Moves::arrive(const ledger::OwnedShard& one, Arrival arrival) {
   const auto& checkpoint = one.entry.checkpoint;
   if (arrival.objects == (checkpoint ? checkpoint->objects : std::vector<ledger::CheckpointName>{})) {
@@ -113,7 +113,7 @@ void Moves::arrive(const ledger::OwnedShard& one, Arrival arrival) {
     if (std::ranges::any_of(one.entry.lineage, [](const auto& range) { return range.to && !range.empty(); }))
       parts_.checkpoints.has_closed_lineage(one.shard);
   } else if (!arrival.owned.books.empty()) {
-    // They may have been merged since. Where there were none, the journal has all that books told later.
+    // The books may have been compacted since. If there were none, the journal has the whole history.
     arrival.owned.listed_in = checkpoint->objects.back();
   }
   begin(one, std::move(arrival.owned));
@@ -188,8 +188,8 @@ Task<> Moves::watch() {
   }
 }
 
-// Whoever is sealed cannot write: each slot that is confirmed says that it is not. Without writes, it must not answer
-// for long what was true once.
+// A confirmed slot proves that this worker is not sealed. Without writes it must read its head, or it could serve stale
+// state indefinitely.
 bool Moves::ought_to_look_at_head() {
   const Unsealed now{parts_.executor.now(), parts_.log.slots_confirmed(), parts_.tick.metrics().queries};
   const bool written = now.confirmed != unsealed_.confirmed;
@@ -251,11 +251,11 @@ Task<> Moves::adopt_named() {
   std::erase_if(shards, [this](ShardId shard) { return !parts_.shards.find(shard); });
   if (shards.empty()) co_return;
   log::info("worker", "{} adopted {} shards assigned by the shard map", parts_.self.name, shards.size());
-  // Else whoever takes over from this one soon would read the other's log again, and all of this one's too.
+  // Otherwise the next owner would replay both the previous owner's WAL and this one's.
   scope_.spawn(shorten_tails(std::move(shards)));
 }
 
-// While the map names a worker that was sealed, anyone resumes: whoever began its takeover may be dead.
+// Any worker resumes the failover of a sealed owner, because the process that started it may have crashed.
 Task<> Moves::fail_over_sealed() {
   std::vector<WorkerId> live{parts_.self.id};
   std::map<WorkerId, MonotonicTime> sealed;

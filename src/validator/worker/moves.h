@@ -1,10 +1,10 @@
-// Shards that come to a running worker and leave it: adopting what the map gives it, planned moves in both directions,
-// rescuing the shards of workers that were sealed (docs/internals/shard-map.md, "Planned moves", "Failover").
+// Moves shards to and from a running worker: adoption of shards that the map assigns to it, planned moves, and failover
+// of sealed workers (docs/internals/shard-map.md).
 //
-// Invariants. A shard is served only at an epoch at which the map names this worker, and each epoch is begun at most
-// once (known_): an old copy of the map can never bring back a state that has gone on. From the hand-over on the shard
-// is out of the shard table, so nothing of it is accepted, acknowledgements, effects and timers included; it comes back
-// only by a new epoch that this worker wrote into the map itself.
+// Invariants. A shard is served only at a shard epoch for which the map names this worker. Each epoch starts at most
+// once (known_), so a stale map cannot restore an old state. A hand-over removes the shard from the shard table, which
+// stops all its messages, acknowledgements, effects and timers. It returns only at a new epoch that this worker itself
+// wrote to the map.
 //
 // Thread rule: one executor.
 #pragma once
@@ -35,12 +35,12 @@ class Tick;
 
 struct MoveOptions {
   Duration cancel_after = std::chrono::seconds(5);       // after a durable hand-over that the map does not show
-  Duration save_time_max = std::chrono::seconds(10);     // to wait for checkpoints that make reading short
-  Duration prepare_time_max = std::chrono::seconds(60);  // for the receiver to read what there is
-  Duration watch_period = std::chrono::seconds(1);       // of looking at one's own head, while clients ask and ...
-  Duration watch_idle_period = std::chrono::minutes(1);  // ... while they do not; a log that is written needs none
-  Duration failover_after = std::chrono::seconds(3);     // a sealed worker's successor of its own name goes first
-  Duration successor_wait{};  // a drain serves on for so long while no other worker can take its shards
+  Duration save_time_max = std::chrono::seconds(10);     // for checkpoints that shorten the replay
+  Duration prepare_time_max = std::chrono::seconds(60);  // for the receiver to catch up
+  Duration watch_period = std::chrono::seconds(1);       // between fencing checks, with queries but no WAL writes
+  Duration watch_idle_period = std::chrono::minutes(1);  // likewise, without queries
+  Duration failover_after = std::chrono::seconds(3);     // gives a successor of the same name priority
+  Duration successor_wait{};  // how long a drain keeps serving while no other worker can take its shards
 };
 
 class Moves {
@@ -65,28 +65,28 @@ class Moves {
     Anchoring& anchoring;
   };
   struct Handlers {
-    std::function<void()> on_came;             // the tick has something to do
-    std::function<void(Error why)> on_sealed;  // somebody has sealed this worker: stop at once
+    std::function<void()> on_came;             // shards have arrived, and need a tick
+    std::function<void(Error why)> on_sealed;  // this worker was sealed, and must stop at once
   };
   Moves(Parts parts, Handlers handlers, MoveOptions options);
 
-  // Loads the checkpoints of these shards, replays the lineage behind them and serves them. Entries that this worker
-  // has begun before, at their epoch or a later one, are left out. Damage blocks the shards that it affects.
+  // Loads these shards' checkpoints, replays their lineage and serves them. Skips shards that this worker has already
+  // served at the same or a later epoch. Damage blocks the shards that it affects.
   Task<Result<void>> adopt(std::vector<ledger::OwnedShard> owned);
-  // Begins to watch the map and the own head.
+  // Starts watching the shard map and this worker's head.
   void start() { scope_.spawn(watch()); }
   void look_soon() { wanted_.set(); }
 
-  // The giver's part of a move; returns when the map has told what became of it. Errors: refused (not ours, on
-  // their way already, or the receiver does not want), unavailable, fenced.
+  // The giver's side of a move. Returns when the map shows the outcome. Errors: refused (not owned, already moving, or
+  // declined by the receiver), unavailable, fenced.
   Task<Result<void>> give(std::vector<protocol::ShardId> shards, ledger::WorkerId to);
   // The receiver's part.
   Task<TakeAnswer> prepare(Take take);
   Task<HandedOverAnswer> receive(HandedOver handed);
-  // Gives everything away, if there are others; takes nothing any more. Bounded by `limit` and `successor_wait`.
+  // Moves all shards to other workers, if any, and accepts no more. Bounded by `limit` and `successor_wait`.
   Task<void> give_all(Duration limit);
 
-  // A controller empties this worker (it takes nothing any more), or lets it stay after all.
+  // Sets whether a controller is emptying this worker, which then accepts no shards.
   void retire(bool away) { retiring_ = away; }
 
   // A shard that was handed over and may come back; nullptr for all others.
@@ -101,7 +101,7 @@ class Moves {
   struct Arrival {
     OwnedShard owned;
     std::vector<ledger::CheckpointName> objects;
-    std::size_t parts = 0;  // so many of them hold some of it; the last may only list books
+    std::size_t parts = 0;  // objects that hold state; the last object may only list books
     std::size_t whole_bytes = 0;
     std::size_t changes_bytes = 0;
   };
@@ -126,19 +126,19 @@ class Moves {
   Task<std::vector<ledger::WorkerId>> find_siblings(Draining& state);
   Task<> give_some(std::vector<protocol::ShardId> shards, ledger::WorkerId to, std::shared_ptr<Draining> state);
   Task<Result<void>> hand_over(const std::vector<protocol::ShardId>& shards, ledger::WorkerId to);
-  // Saves those of which the next owner would have much to read.
+  // Checkpoints the groups in which a new owner would have a long replay.
   Task<> shorten_tails(std::vector<protocol::ShardId> shards);
   Task<> save_groups(std::vector<std::size_t> groups, std::shared_ptr<Event> done);
-  // The hand-overs of those that are still here, logged; which they were.
+  // Logs a hand-over for each shard that is still served, and returns those shards.
   std::vector<protocol::ShardId> freeze(const std::vector<protocol::ShardId>& shards);
   Task<> settle(std::vector<protocol::ShardId> shards, ledger::Slot end, MonotonicTime cancel_at);
-  // Of the shards handed over, takes out those of which the map says what became; true if none is left.
+  // Resolves the hand-overs whose outcome the entries show. Returns true if none remains open.
   Task<bool> sort_out(const std::vector<ledger::OwnedShard>& entries);
   void come_back(const ledger::OwnedShard& one);
   void begin(const ledger::OwnedShard& one, OwnedShard owned);
   void arrive(const ledger::OwnedShard& one, Arrival arrival);
 
-  // All shards as their checkpoints have them, or as the genesis has.
+  // Loads each shard from its checkpoint, or from the genesis.
   Task<Result<Arriving>> load(const std::vector<ledger::OwnedShard>& shards, ledger::BlockedShards* blocked = nullptr);
   Task<Result<Arriving>> load_and_replay(const std::vector<ledger::OwnedShard>& shards, ledger::BlockedShards& blocked);
   Task<Result<void>> note_blocked(ledger::BlockedShards blocked);
@@ -152,20 +152,20 @@ class Moves {
   std::map<protocol::ShardId, OwnedShard> leaving_;
   std::map<std::pair<ledger::WorkerId, std::uint64_t>, std::shared_ptr<Session>> sessions_;  // by giver and move
   std::uint64_t last_move_ = 0;
-  std::set<protocol::ShardId> being_given_;  // from the first question to the receiver on
+  std::set<protocol::ShardId> being_given_;  // for the whole duration of give()
   std::set<protocol::ShardId> being_received_;
   std::map<ledger::WorkerId, MonotonicTime> sealed_since_;  // owners in the map whose head is not Active
   std::uint64_t replayed_ = 0;
   Backoff blocked_delays_{std::chrono::seconds(1), std::chrono::minutes(1)};
   MonotonicTime retry_blocked_at_;
-  // When it was last known that nobody had sealed this worker.
+  // When this worker last knew that it was not sealed.
   struct Unsealed {
     MonotonicTime at;
     ledger::Slot confirmed = 0;
     std::uint64_t queries = 0;
   };
   Unsealed unsealed_;
-  bool draining_ = false;  // this process ends
+  bool draining_ = false;  // this process is exiting
   bool retiring_ = false;
   Event wanted_;
   TaskScope scope_;  // last: its tasks use everything above

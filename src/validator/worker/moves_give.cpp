@@ -16,7 +16,7 @@ Task<> Moves::shorten_tails(std::vector<ShardId> shards) {
   // before a move, and after an adoption, is quicker and costs less: a GET is a tenth of a PUT.
   constexpr ledger::Slot slots_worth_reading = 128;
   const auto entries = co_await ledger::read_entries(parts_.executor, parts_.store, std::move(shards));
-  if (!entries) co_return;  // whoever needs them reads them again
+  if (!entries) co_return;  // only an optimisation
   const ledger::Slot end = parts_.log.slots_confirmed();
   std::set<std::size_t> groups;
   for (const auto& [shard, entry] : *entries) {
@@ -29,7 +29,7 @@ Task<> Moves::shorten_tails(std::vector<ShardId> shards) {
   if (groups.empty()) co_return;
   const auto done = std::make_shared<Event>(parts_.executor);
   scope_.spawn(save_groups({groups.begin(), groups.end()}, done));
-  co_await done->wait_for(options_.save_time_max);  // a store that is slower than this makes the reading long, no more
+  co_await done->wait_for(options_.save_time_max);  // a timeout only lengthens the replay
 }
 
 Task<> Moves::save_groups(std::vector<std::size_t> groups, std::shared_ptr<Event> done) {
@@ -57,7 +57,7 @@ Task<Result<void>> Moves::give(std::vector<ShardId> shards, WorkerId to) {
   const auto twice = std::ranges::unique(shards);
   shards.erase(twice.begin(), twice.end());
   std::erase_if(shards, [](ShardId shard) { return shard.value() >= shard_count; });
-  // Who asks may ask again before the receiver has read everything: once is enough.
+  // The controller may repeat its request while the receiver catches up.
   if (std::erase_if(shards, [this](ShardId shard) { return being_given_.contains(shard); }) > 0 && shards.empty())
     co_return fail(ErrorKind::refused, "these shards are already being moved");
   being_given_.insert(shards.begin(), shards.end());
@@ -110,7 +110,7 @@ Task<> Moves::settle(std::vector<ShardId> shards, ledger::Slot end, MonotonicTim
       std::vector<ledger::OwnerChange> changes;
       for (const ShardId shard : shards)
         changes.push_back({shard, parts_.self.id, leaving_.at(shard).epoch, parts_.self.id, end, end});
-      // Done, lost or in doubt: the entries tell, when they are read again.
+      // The entries show the outcome.
       (void)co_await ledger::change_owners(parts_.executor, parts_.store, parts_.rng, std::move(changes));
       if (const auto entries = co_await ledger::read_entries(parts_.executor, parts_.store, shards))
         if (co_await sort_out(*entries)) break;
@@ -131,7 +131,7 @@ Task<bool> Moves::sort_out(const std::vector<ledger::OwnedShard>& entries) {
     if (one.entry.owner == parts_.self.id && one.entry.epoch == epoch) {
       all = false;  // unchanged
     } else if (one.entry.owner == parts_.self.id && one.entry.epoch == epoch + 1) {
-      cancelled.push_back(one);  // nobody but us names us at this epoch: our cancelling
+      cancelled.push_back(one);  // only this worker's cancellation writes such an entry
     } else {
       leaving_.erase(found);
     }

@@ -98,7 +98,7 @@ Task<HandedOverAnswer> Moves::receive(HandedOver handed) {
   }
   const auto changed = co_await take_and_claim(changes);
   for (const ledger::OwnerChange& change : changes) being_received_.erase(change.shard);
-  if (!changed) {  // the map tells whether it happened: adopt_named then reads all of it again
+  if (!changed) {  // if the map did change, adopt_named() reloads the shards
     log::warning("worker", "the outcome of a move from worker {} is unknown: {}", handed.giver.hex(),
                  changed.error().message);
     look_soon();

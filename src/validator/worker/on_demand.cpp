@@ -24,7 +24,7 @@ constexpr Duration last_visits_time_max = std::chrono::seconds(2);
 constexpr Duration stop_publication_time_max = std::chrono::seconds(3);
 constexpr Duration rest_publication_time_max = std::chrono::seconds(8);
 
-// Of the faults that are kept between lives.
+// For the faults that are kept between activations.
 bool is_failed_wake(const Fault& fault) { return fault.cause == std::string_view(cause::store); }
 
 }  // namespace
@@ -114,7 +114,7 @@ Task<Result<void>> OnDemand::check_store() {
 // ---- visits
 
 Task<Result<OnDemand::Visit>> OnDemand::enter() {
-  // Counted from here on: a worker does not rest before those have had their turn who woke it.
+  // Counted before the wake, so that the worker cannot rest before it has served the queries that woke it.
   ++visits_->open;
   Visit visit(visits_.get(), [visits = visits_, &clock = world_.executor](void* /*unused*/) {
     --visits->open;
@@ -171,7 +171,7 @@ Duration OnDemand::retry_after() const {
   return std::max(back_off_until_ - world_.executor.now(), Duration::zero());
 }
 
-// ---- a life
+// ---- an activation
 
 void OnDemand::fence(Error why) {
   if (!fenced_) fenced_ = std::move(why);

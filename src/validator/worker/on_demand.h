@@ -1,13 +1,14 @@
 // The only worker of a validator, which exists while clients need it (docs/internals/single-process.md).
 //
-//   resting -> waking -> awake -> falling_asleep -> resting       a wake or a life that fails -> backing_off -> resting
+//   resting -> waking -> awake -> falling_asleep -> resting       after a failure: backing_off -> resting
 //
 // Each wake is an ordinary takeover by a new worker. No write reaches the store before the probe has passed, or if the
-// store lacks what the previous worker left (ledger/footprint.h).
-// At rest there is no worker, no timer and no store request.
+// store lacks what the previous worker left (ledger/footprint.h). Before resting, the worker pays out fees, delivers
+// effects for at most 2 s, saves all groups, publishes for at most 8 s (3 s when stopping), and seals its WAL. At rest
+// there is no worker, timer or store request.
 //
-// Thread rule: one executor. Destroying it at any moment is a crash. Handlers are never called inside a worker's call,
-// but for on_taken.
+// Thread rule: one executor. Destruction at any moment is equivalent to a crash. Only the handler on_taken is called
+// from inside the worker.
 #pragma once
 
 #include <functional>
@@ -24,11 +25,10 @@ class OnDemand {
  public:
   struct Options {
     WorkerOptions worker;
-    // Without a visit, before the rest; zero: never. Timers of instances (L5) run for up to 60 s and restart at each wake.
+    // Time without visits before a rest; zero: never. Instance timers (L5) run for up to 60 s and restart at each wake.
     Duration idle_time = std::chrono::seconds(120);
     std::function<Task<Result<void>>()> admit;  // whether this is the right store; reads only; may be empty
-    // After a failed wake or a lost life, visits are refused for half of this time to all of it. It doubles with each
-    // further one.
+    // After a failed wake or fencing, visits are refused for 50 to 100 % of this time, which doubles with each failure.
     Duration back_off_first = std::chrono::seconds(10);
     Duration back_off_max = std::chrono::minutes(5);
   };
@@ -41,7 +41,7 @@ class OnDemand {
   enum class State { resting, waking, awake, falling_asleep, backing_off, stopped };
   struct Metrics {
     std::uint64_t wakes = 0, rests = 0;
-    std::uint64_t losses = 0;  // lives that another process has ended
+    std::uint64_t losses = 0;  // activations that another process has fenced
     std::uint64_t failed_wakes = 0;
   };
   using Visit = std::shared_ptr<void>;
@@ -53,10 +53,10 @@ class OnDemand {
   // Checks that the store is this validator's, and probes it. Call it once; visits may come meanwhile. After an error, all
   // visits are refused.
   Task<Result<void>> start();
-  // For each query of a client: wakes the worker if need be, and returns when the query may be sent to it. The worker does
+  // Call for each client query. Wakes the worker if necessary, and returns when it can take the query. The worker does
   // not rest while the visit exists, but it may be fenced. Errors: unavailable, with the cause.
   Task<Result<Visit>> enter();
-  // Refuses further visits, waits briefly for those that exist, and rests. An error: the next worker has to seal this one.
+  // Refuses new visits, waits briefly for open ones, and rests. After an error, the next worker must seal this one.
   Task<Result<void>> stop();
 
   [[nodiscard]] State state() const { return state_; }
@@ -64,10 +64,10 @@ class OnDemand {
   [[nodiscard]] Duration retry_after() const;
   // nullptr unless it is awake.
   [[nodiscard]] Worker* worker() const { return state_ == State::awake ? worker_.get() : nullptr; }
-  // Also of a worker that is waking or falling asleep, which signs too. Zero if there is none.
+  // Includes a worker that is waking or falling asleep, which also signs. Zero without a worker.
   [[nodiscard]] ledger::WorkerId worker_id() const { return worker_ ? worker_->id() : ledger::WorkerId{}; }
   [[nodiscard]] const Metrics& metrics() const { return metrics_; }
-  // Those of the worker. Without one: what the last worker knew of lost votes, and why the last wake failed.
+  // The worker's faults. Without a worker: the last one's lost votes and damage, and the cause of a failed wake.
   [[nodiscard]] std::vector<Fault> faults() const;
   // Worker::check_health() while it is awake; otherwise no request is made. It neither wakes the worker nor keeps it awake.
   Task<Health> check_health(Duration fresh_for);
@@ -101,11 +101,11 @@ class OnDemand {
   State state_ = State::resting;
   Metrics metrics_;
   Event admitted_{world_.executor};   // Options::admit has returned
-  Event changed_{world_.executor};    // set and reset at once: whoever waits looks again
-  Event interrupt_{world_.executor};  // the life has something to do before its next heartbeat
+  Event changed_{world_.executor};    // pulsed, so that waiters recheck their conditions
+  Event interrupt_{world_.executor};  // wakes the activation before its next heartbeat
   std::shared_ptr<Visits> visits_ = std::make_shared<Visits>();
   std::optional<Error> unusable_;  // why start() failed
-  std::optional<Error> fenced_;    // of this life
+  std::optional<Error> fenced_;    // in this activation
   std::string refusal_;            // while backing off
   MonotonicTime back_off_until_;
   std::vector<Fault> last_faults_;
@@ -115,7 +115,7 @@ class OnDemand {
   MonotonicTime seen_;
   WallTime seen_wall_;
   std::uint64_t pauses_ = 0;
-  std::uint64_t pauses_checked_ = 0;  // the worker's head was Active after so many
+  std::uint64_t pauses_checked_ = 0;  // the value of pauses_ when the head was last found Active
   bool checking_head_ = false;
   std::unique_ptr<Worker> worker_;
   TaskScope of_worker_;  // tasks that use worker_

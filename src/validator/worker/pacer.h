@@ -23,14 +23,14 @@ class Pacer {
  public:
   struct Options {
     std::size_t busy_from = 32;   // load
-    std::size_t batch_max = 256;  // so many messages never wait
+    std::size_t batch_max = 256;  // a batch of this size never waits
     Duration delay_per_query = std::chrono::microseconds(50);
     Duration delay_max = std::chrono::milliseconds(25);
     Duration acknowledgement_delay = std::chrono::milliseconds(25);
   };
   struct Handlers {
     std::function<std::size_t()> unanswered;  // client queries, including those that wait for a tick
-    std::function<void()> tick;               // called at the end of a turn of the executor
+    std::function<void()> tick;               // called at the end of an iteration of the event loop
   };
   Pacer(Executor& executor, Handlers handlers, Options options);
   ~Pacer() { executor_.cancel(timer_); }
@@ -68,7 +68,7 @@ class Pacer {
   MonotonicTime last_tick_{};
   TimerId timer_ = TimerId::none;
   MonotonicTime deadline_ = MonotonicTime::max();  // of the timer
-  bool scheduled_ = false;                         // for the end of this turn
+  bool scheduled_ = false;                         // for the end of this iteration
   bool waits_ = true;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

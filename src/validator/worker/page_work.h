@@ -1,8 +1,7 @@
-// Shares each turn of a worker between pages of history and all else: reading a page takes processor time that nobody
-// pays for, so all pages together may work on a bounded number of bytes in a turn, and the rest waits for the next. The
-// oldest question goes first.
+// Limits the CPU time of history queries, which pay no fee. All pages share a budget of bytes per iteration of the
+// event loop, and the oldest query goes first.
 //
-// Bytes, not time: what a piece of work costs is known before, and is the same in every run of a simulation.
+// The budget counts bytes rather than time, because sizes are known in advance and are deterministic in a simulation.
 //
 // Thread rule: one executor.
 #pragma once
@@ -51,8 +50,7 @@ class PageWork {
   PageWork(const PageWork&) = delete;
   PageWork& operator=(const PageWork&) = delete;
 
-  // Returns when the page of this question may work on so many bytes. A piece larger than a turn's share is done in one
-  // go, and later turns do less.
+  // Waits until this query may process `bytes`. Work above the budget runs in one piece, and later iterations do less.
   Task<> take(std::uint64_t query_number, std::size_t bytes) {
     if (left_ <= 0 || !waiting_.empty()) {
       co_await from_callback<Go>([&](auto done) { waiting_.emplace(query_number, std::move(done)); });
@@ -65,7 +63,7 @@ class PageWork {
  private:
   struct Go {};
 
-  // The end of this turn is still this turn: the new share comes after everything else that is ready had its own.
+  // Posts from the end of the iteration, so that all other ready work runs before the budget is renewed.
   void renew_next_iteration() {
     if (std::exchange(renewing_, true)) return;
     executor_.at_turn_end([this, alive = std::weak_ptr(alive_)] {
@@ -80,15 +78,15 @@ class PageWork {
     left_ = std::min(left_ + bytes_per_iteration_, bytes_per_iteration_);
     while (left_ > 0 && !waiting_.empty()) {
       auto next = waiting_.extract(waiting_.begin());
-      next.mapped()(Go{});  // goes on here and now, up to its next wait
+      next.mapped()(Go{});  // runs inline until its next suspension
     }
     if (left_ < bytes_per_iteration_) renew_next_iteration();
   }
 
   Executor& executor_;
   const std::int64_t bytes_per_iteration_;
-  std::int64_t left_;  // of this turn; below 0: work that later turns pay for
-  std::multimap<std::uint64_t, std::move_only_function<void(Go)>> waiting_;  // by the number of the question
+  std::int64_t left_;                                                        // in this iteration; negative: a debt
+  std::multimap<std::uint64_t, std::move_only_function<void(Go)>> waiting_;  // by query number
   bool renewing_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

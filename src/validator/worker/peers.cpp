@@ -126,7 +126,7 @@ void Peers::finish(const std::string& address, std::vector<std::pair<ShardId, Sh
     return fail_all();
   }
   const auto results = codec::decode<DeliveryResults>(*answer);
-  if (results && results->results.empty()) {  // what a worker says until it serves
+  if (results && results->results.empty()) {  // the response of a worker that is not serving yet
     report_wait("the worker is starting");
     return fail_all();
   }

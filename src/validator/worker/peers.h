@@ -1,6 +1,5 @@
-// Effects on their way to other workers of the same validator: one queue and one connection for each of them, several
-// messages under way at a time, so that a worker that is away holds up nobody else. Nothing is kept here that is not in
-// a shard's outbox too: what fails is reported, and worker/delivery sends it again later.
+// Sends effects to the other workers of this validator. Each has its own queue and pipelined connection, so an
+// unavailable worker delays no other. The outboxes hold all state: failures are reported, and Delivery retries.
 //
 // Thread rule: one executor.
 #pragma once
@@ -23,13 +22,13 @@ class Peers {
   struct Options {
     std::size_t messages_in_flight_max = 4;  // to one worker
     Duration answer_time_max = std::chrono::seconds(10);
-    std::size_t batches_wanted = 128;  // in one message; so many never linger
+    std::size_t batches_wanted = 128;  // a message of this size is sent without lingering
   };
   struct Handlers {
-    // BCS(EffectBatch), when it goes: what waits here is only its name. Empty: there is nothing to send any more.
+    // Encodes the EffectBatch just before it is sent. Empty if nothing is left to send.
     std::function<Bytes(const EffectsOut& effects)> build;
     std::function<void(DeliveryResult)> on_result;  // durable at the destination
-    // Not delivered: to be sent again, but not at once.
+    // The batch was not delivered, and should be retried after a delay.
     std::function<void(protocol::ShardId source, protocol::ShardId destination)> on_failed;
   };
 
@@ -38,10 +37,10 @@ class Peers {
         Options options);
   ~Peers();
 
-  // Sends effects to the worker that owns their destination now, with others for that worker. They wait for more for at
-  // most `linger`; zero: until the end of the turn.
+  // Queues effects for the current owner of their destination. They wait at most `linger` to share a message; with
+  // zero, until the end of the iteration.
   void send(const EffectsOut& effects, Duration linger);
-  // Drops the connections to workers that the map no longer names. Not from within a callback of this.
+  // Drops the connections to workers that the map no longer lists. Do not call it from a handler.
   void forget_gone();
 
  private:
@@ -51,7 +50,7 @@ class Peers {
     Bytes front;  // the queue's first batch, if it was built and did not fit the last message
     std::size_t in_flight = 0;
     bool due = false;     // the queue no longer lingers
-    bool silent = false;  // it has not taken the last message; the log has said so
+    bool silent = false;  // the last message failed, and that was logged
   };
   void flush_due();
   void flush(const std::string& address, Peer& peer);

@@ -1,7 +1,7 @@
 // Builds the public tables of account states (books/table.h) from working and cold rows.
 //
 // A table of cold accounts is expensive, so the private object `published/<table hash>` notes when and from which state
-// it was built. That outlasts a worker's life. It is only a hint: without it, the table is built again.
+// it was built. The note survives restarts. It is only a hint: without it, the table is rebuilt.
 //
 // Thread rule: one executor.
 #pragma once

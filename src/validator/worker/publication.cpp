@@ -20,7 +20,7 @@ constexpr Duration first_round_delay = std::chrono::milliseconds(500);  // the f
 constexpr Duration cold_round_time = std::chrono::seconds(1);  // in a flush, no cold table is begun later in its round
 constexpr int rounds_in_a_row_max = 20;
 constexpr std::size_t groups_flushed_at_a_time = 4;
-// A backlog gets a head after this much, so that short lives make progress.
+// A backlog gets a head after this much, so that short activations make progress.
 constexpr std::size_t backlog_step_files = 64;
 constexpr std::uint64_t backlog_step_bytes = 32U << 20;
 

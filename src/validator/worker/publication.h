@@ -1,5 +1,5 @@
-// Publishes what this worker knows of its shards, every few minutes, where the validator's store says so
-// (ledger/public_urls.h, docs/operate/auditing.md): each time the shards are saved first, so that their books are whole.
+// Periodically publishes this worker's books and account tables to the buckets configured in the store
+// (ledger/public_urls.h, docs/operate/auditing.md). Each round checkpoints first, so that the books are complete.
 //
 // Payments never wait for a public bucket, and neither do checkpoints: what cannot be published now is published later.
 // Each round compares the shards with the public catalogs and publishes only the difference. An idle validator therefore
@@ -26,8 +26,8 @@ class Publication {
     Duration every = std::chrono::minutes(5);
     Duration tables_every = std::chrono::hours(1);  // all accounts of a group
     OpenStore open;                                 // with retries; none: this worker never publishes
-    std::uint64_t book_set_accounts_max =
-        500'000;  // released auditors read a book once for each book set that lists it
+    // Released auditors read a book once for each book set that lists it.
+    std::uint64_t book_set_accounts_max = 500'000;
   };
   struct Parts {
     Executor& executor;
@@ -52,12 +52,12 @@ class Publication {
   // Publishes now instead of at the end of the period, and waits for that, at most `limit`.
   Task<> flush(Duration limit);
 
-  // Why the last attempt failed; empty: it did not.
+  // The error of the last attempt; empty after a success.
   [[nodiscard]] const std::string& failure() const { return failure_; }
-  [[nodiscard]] std::uint64_t heads() const { return heads_; }  // that had something of this worker
+  [[nodiscard]] std::uint64_t heads() const { return heads_; }  // public heads that this worker has published
 
  private:
-  // The epochs of the shards that were here before the newest head was read: of others it proves nothing.
+  // The epochs of the shards owned before the newest head was read. That read proves nothing about other shards.
   using Epochs = std::map<protocol::ShardId, std::uint64_t>;
   using Rows = std::map<protocol::ShardId, AccountsView>;
   using BookSets = std::vector<books::Publisher::Part>;
@@ -78,7 +78,7 @@ class Publication {
     std::uint64_t cold_rows_built = 0;
     bool tables_deferred = false;
     bool tables_missing = false;  // a deferred book set has no table at all, so no head can be proven yet
-    bool late = false;            // a predecessor's book set took the place of one of ours
+    bool late = false;            // a predecessor's book set has superseded one of this worker's
   };
   struct GroupTables {
     Epochs epochs;
@@ -109,7 +109,7 @@ class Publication {
   std::shared_ptr<store::ObjectStore> states_;
   std::unique_ptr<books::Publisher> publisher_;
   std::array<GroupTables, ledger::group_count> tables_;
-  std::optional<std::set<protocol::Hash>> lost_tables_;  // listed, but not in the bucket; nothing: not checked yet
+  std::optional<std::set<protocol::Hash>> lost_tables_;  // listed, but not in the bucket; nullopt: not checked yet
   bool caught_up_ = false;                               // a round has ended since the buckets were opened
   MonotonicTime started_;
   ledger::RecordNumber inherited_end_ = 0;  // journal entries below this number are those of predecessors

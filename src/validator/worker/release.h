@@ -1,8 +1,8 @@
 // Output commit: everything that leaves a worker waits here until the records that it depends on are durable
-// (docs/internals/wal.md, "Commit rules"). One queue, in order, because record numbers only grow: an answer that made no
-// record depends on the newest record that existed when it was computed. Answers that are signed wait for that, too.
+// (docs/internals/wal.md). One FIFO queue suffices, because record numbers only grow: a response without a record
+// depends on the newest record at the time it was computed. Signed responses also wait for their signature.
 //
-// Thread rule: one thread. Memory: bounded by the worker, which takes no new requests while too much waits.
+// Thread rule: one thread. The worker bounds the queue by refusing queries while it is long.
 #pragma once
 
 #include <deque>
@@ -22,11 +22,11 @@ namespace zef::worker {
 
 using namespace ledger::peer;
 
-// Whom to answer: a call of a client (through the balancer) or of another worker.
+// Identifies a call from a client, through a balancer, or from another worker.
 struct Caller {
   net::ConnectionId connection{};
   std::uint64_t request_id = 0;
-  MonotonicTime asked{};  // when its turn began, of clients
+  MonotonicTime asked{};  // clients only: when its tick started gathering
 };
 
 struct ClientAnswer {
@@ -37,32 +37,31 @@ struct PeerAnswer {
   Caller caller;
   Bytes body;  // BCS(DeliveryResults)
 };
-// A history page is read from the store, hence only after what it may name is durable.
+// A history query. It reads the store, so it waits until the records that it may return are durable.
 struct HistoryRead {
   Caller caller;
   std::variant<protocol::QueryExecuted, protocol::QueryReceived> query;
-  // When it was asked: the records that there were, and how many requests or credits the account had.
+  // The next WAL record number, and the account's number of requests or credits, when the query arrived.
   ledger::RecordNumber end = 0;
   std::uint64_t count = 0;
-  bool testifies = false;  // the answer is a testimony of the first request that is asked for, in the place of the page
-  // C1: the answer is this state, if that request has this hash.
+  bool testifies = false;  // respond with a testimony of the first request instead of the page
+  // C1: respond with this state if the first request has this hash.
   struct Acknowledgement {
     protocol::Hash request;
     protocol::AccountState state;
   };
   std::shared_ptr<const Acknowledgement> acknowledges = {};
 };
-// An answer that the history has confirmed, still to be signed.
+// A response that the history has confirmed, still to be signed.
 using ConfirmedAnswer = std::variant<protocol::Testimony, protocol::AccountState>;
-// Effects leave for their shard: what the outbox of the source holds for the destination below the index `end`. The
-// batch is built from the outbox only when it goes (worker/delivery): one long proof may have effects for all shards,
-// and a copy of it for each of them must not wait in memory.
+// The effects below index `end` in the source's outbox for the destination. The batch is built only when it is sent
+// (worker/delivery.h): one long proof may have effects for all shards, and must not be queued once for each.
 struct EffectsOut {
   protocol::ShardId source;
   protocol::ShardId destination;
   std::uint64_t end = 0;
 };
-// A record of which the history takes a note, in stores without books.
+// A record for the legacy history index, in stores without books.
 struct HistoryNote {
   protocol::ShardId shard;
   ledger::RecordNumber number = 0;
@@ -72,8 +71,8 @@ using Release = std::variant<ClientAnswer, PeerAnswer, HistoryRead, EffectsOut, 
 
 class ReleaseQueue {
  public:
-  // Answers that one signature covers: they leave when their records are durable and the signature is there, whichever
-  // comes last. What was pushed later does not wait for the signature.
+  // Responses under one signature. They are released once they are both durable and signed. Later entries do not wait
+  // for the signature.
   struct Signed {
     std::vector<ClientAnswer> answers;
     std::size_t count = 0;
@@ -82,7 +81,7 @@ class ReleaseQueue {
   };
   using Reservation = std::shared_ptr<Signed>;
 
-  // `after`: all records with a number below it must be durable first. Never lower than that of the one before.
+  // All records below `after` must be durable first. `after` must never decrease.
   void push(ledger::RecordNumber after, Release release) {
     ++size_;
     bytes_ += bytes_of(release);
@@ -101,7 +100,7 @@ class ReleaseQueue {
     reservation->filled = true;
     if (reservation->durable) late_.push_back(reservation);
   }
-  // Hands over everything that may leave now; what waits for the log alone, in order.
+  // Passes everything releasable to `consume`. Entries that wait only for the WAL keep their order.
   template <class Consumer>
   void release(ledger::RecordNumber confirmed, Consumer consume) {
     for (const Reservation& reservation : std::exchange(late_, {})) hand_over(*reservation, consume);
@@ -119,7 +118,7 @@ class ReleaseQueue {
       }
     }
   }
-  [[nodiscard]] std::size_t size() const { return size_; }  // answers that wait for a signature included
+  [[nodiscard]] std::size_t size() const { return size_; }  // includes responses that await a signature
   // Whether a response of this size may wait here. Small ones are bounded by their number.
   [[nodiscard]] bool has_space_for(std::size_t bytes) const { return bytes <= 1024 || bytes_ <= 16U << 20; }
 
@@ -131,7 +130,7 @@ class ReleaseQueue {
   struct Waiting {
     ledger::RecordNumber after;
     Release release;
-    Reservation reservation;  // in the place of `release`
+    Reservation reservation;  // if set, replaces `release`
   };
   void add(bool early, Waiting waiting) {
     if (early) {
@@ -154,7 +153,7 @@ class ReleaseQueue {
   }
 
   std::deque<Waiting> queue_;
-  std::vector<Reservation> late_;  // durable for a while, signed only now
+  std::vector<Reservation> late_;  // signed after they became durable
   std::size_t size_ = 0;
   std::size_t bytes_ = 0;  // of the client responses from push()
 };

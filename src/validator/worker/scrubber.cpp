@@ -171,7 +171,7 @@ Task<Result<bool>> Scrubber::repair_group(std::size_t group, std::vector<ledger:
       if (is_same_ownership(one.entry, entry_of(one.shard))) own.push_back({one.shard, entry_of(one.shard)});
     co_return true;
   }
-  // Nobody can have taken a shard that an Active worker still serves.
+  // No other worker can have taken a shard that an Active worker still serves.
   if (!mutant("zombie_repairs")) ZEF_CO_TRY(co_await ledger::check_active(parts_.store, parts_.self));
   std::vector<ShardId> rewritten;
   for (const ledger::OwnedShard& one : served) {

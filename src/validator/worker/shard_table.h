@@ -12,7 +12,7 @@
 
 namespace zef::worker {
 
-// What executing requests came to, by whichever workers.
+// Totals over executed requests.
 struct Executed {
   std::uint64_t operations = 0;  // requests executed
   protocol::Balance fees = 0;    // this validator's share of what they paid
@@ -23,16 +23,16 @@ struct Executed {
 
 struct OwnedShard {
   shard::Shard shard;
-  std::uint64_t epoch = 0;  // of the shard map: stands in every record
-  History history;          // where its records stand that are in no book; it comes and goes with the shard
+  std::uint64_t epoch = 0;  // the shard epoch in the map, stored in every record
+  History history;          // legacy index of the records that are in no book
   std::uint64_t work = 0;   // messages handled
-  books::Journal journal;   // what no checkpoint has yet
-  // The books that its newest checkpoint lists, or that checkpoint, as long as nobody has looked there.
+  books::Journal journal;   // history since the last checkpoint
+  // The books in the newest checkpoint. If `listed_in` is set, the list must first be read from that checkpoint.
   ledger::BookList books;
   std::optional<ledger::CheckpointName> listed_in;
-  Executed came_with{};       // what had been done before this worker had it
-  bool worth_saving = false;  // it has logged more than fee totals and acknowledgements since its state was last taken
-  ledger::ShardEntry adopted{};                  // a version of its entry at this epoch, for repairs
+  Executed came_with{};          // totals at adoption
+  bool worth_saving = false;     // has logged more than fee totals and acknowledgements since its last snapshot
+  ledger::ShardEntry adopted{};  // a version of its entry at this epoch, for repairs
   std::vector<shard::TableName> saved_tables{};  // in a checkpoint that the map has named, the newest first
 };
 
@@ -46,7 +46,7 @@ class ShardTable {
     shards_[id.value()]->came_with = executed_by(shards_[id.value()]->shard);
     return *shards_[id.value()];
   }
-  // Takes a shard out: from now on this worker answers Moved for it.
+  // Removes a shard. Its queries are then refused as Moved.
   [[nodiscard]] OwnedShard remove(protocol::ShardId id) {
     ZEF_CHECK(shards_[id.value()]);
     OwnedShard out = std::move(*shards_[id.value()]);
@@ -57,7 +57,7 @@ class ShardTable {
   // Shards that this worker should serve, but cannot.
   [[nodiscard]] ledger::BlockedShards& blocked() { return blocked_; }
   [[nodiscard]] const ledger::BlockedShards& blocked() const { return blocked_; }
-  // By this worker, also for shards that it has no more.
+  // What this worker has executed, including in shards that have left.
   [[nodiscard]] Executed done() const {
     Executed done = done_before_;
     for_each([&done](protocol::ShardId, const OwnedShard& owned) { add_done(done, owned); });

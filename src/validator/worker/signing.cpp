@@ -157,7 +157,7 @@ void Signing::finish(Batch& batch, const Result<Signature>& signature) {
       if (signature) {
         answers.push_back(answer(item, std::move(signatures[next++])));
       } else {
-        // What was logged stays so: who asks again gets the same vote as soon as somebody signs it.
+        // The vote stays in the WAL, so a retry gets the same vote once signing works.
         answers.push_back({item.caller, codec::encode(Answer(Refused{Unavailable{"the signing key is unavailable"}}))});
       }
     }

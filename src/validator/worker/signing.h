@@ -1,11 +1,11 @@
-// Signs what a worker answers: all votes and account states of a turn under one Merkle batch signature.
+// Signs a worker's responses. One Merkle batch signature covers all votes and account states of a tick.
 //
-// Whoever holds the validator's key may need time (crypto/signer.h): the answers of a turn then wait in the release
-// queue for the signature as well as for the log, and what later turns want signed is gathered meanwhile and signed
-// together. So there is never more than one signature under way, and a slow signer costs latency, not throughput. Where
-// signatures are dear, they have a period: no more than one is asked for in this time. A key in this process signs each
-// turn at its end, unless the turn is *held*: while a WAL write is in flight, later turns share the next slot, and can
-// share one signature too. That signature is made while their slot is being written, so it adds no latency.
+// Signing may be asynchronous (crypto/signer.h). Responses then wait in the release queue for both the signature and
+// the WAL, while later ticks accumulate into the next batch. At most one signature is in flight, so a slow signer costs
+// latency but not throughput. `period` limits the rate of expensive signatures.
+//
+// An in-process key signs at the end of each tick, unless the tick is *held*: while a WAL write is in flight, later
+// ticks share the next slot and one signature. It is made while that slot is being written, so it adds no latency.
 //
 // A KMS bills each signature, and queries are free. So batches without a new record have a budget of their own
 // (ledger::SigningPace). Beyond it they wait for the next vote, or for the budget; votes never wait for it.
@@ -40,14 +40,14 @@ class Signing {
     ShardTable& shards;
     ReleaseQueue& releases;
     StageClock& stages;
-    // A signature came after its turn: the release queue may have something.
+    // Called when a signature arrives after its tick, so that the worker checks the release queue.
     std::function<void()> on_late;
     Duration period = Duration::zero();
     // Receives the signed root of each batch with a vote, so that certificates need no verification of that vote.
     // nullptr for a key outside the process: a faulty signer must not make this worker accept an invalid certificate.
     crypto::RootCache* own_roots = nullptr;
   };
-  // A quiet worker may sign so many batches of free queries at once.
+  // The burst size of the budget for free queries, in batches.
   static constexpr int free_burst = 60;
   // One signature covers all responses that wait for the budget, so only those beyond a batch are refused. A balancer
   // admits fewer, and shares them among its clients.
@@ -58,13 +58,13 @@ class Signing {
   Signing(const Signing&) = delete;
   Signing& operator=(const Signing&) = delete;
 
-  // What is to be signed for whom, in the turn that runs.
+  // A response of the current tick that needs a signature.
   using What = std::variant<shard::VoteToSign, protocol::AccountState, protocol::Standing, protocol::Testimony>;
   void add(Caller caller, protocol::ShardId shard, What what) { current_.push_back({caller, shard, std::move(what)}); }
-  // Puts the answers of the turn into the release queue, signed now or later. `after`: as in ReleaseQueue::push().
-  // With `hold`, signing waits for sign_held() or for a turn that is not held.
+  // Puts the tick's responses into the release queue, signed now or later. `after`: as in ReleaseQueue::push(). With
+  // `hold`, signing waits for sign_held() or for a tick that is not held.
   void end_tick(ledger::RecordNumber after, bool hold = false);
-  // Signs held turns, once the executor's current turn has sent its responses and its WAL write.
+  // Signs held ticks, after the current iteration has sent its responses and its WAL write.
   void sign_held();
 
  private:
@@ -73,7 +73,7 @@ class Signing {
     protocol::ShardId shard;
     What what;
   };
-  struct Part {  // of a turn, or all of it
+  struct Part {  // the items of one tick, up to the batch size
     std::vector<Item> items;
     ReleaseQueue::Reservation reservation;
   };
@@ -85,21 +85,21 @@ class Signing {
   [[nodiscard]] ClientAnswer answer(Item& item, crypto::BatchSignature signature);
 
   Parts parts_;
-  Bytes prefix_;                                     // of what a batch signature signs
-  protocol::TickHashes leaves_;                      // of what is signed next
-  std::vector<Item> current_;                        // of the turn that runs
-  std::vector<Item> room_;                           // an empty vector that keeps its memory
-  std::vector<Part> gathered_;                       // of turns that have ended
+  Bytes prefix_;                                     // of the signed message
+  protocol::TickHashes leaves_;                      // of the next batch
+  std::vector<Item> current_;                        // of the current tick
+  std::vector<Item> room_;                           // empty; reused for its capacity
+  std::vector<Part> gathered_;                       // of finished ticks
   std::size_t gathered_count_ = 0;                   // of their items
-  std::shared_ptr<Batch> batch_;                     // that is being signed
-  MonotonicTime next_{};                             // no signature is asked for before
+  std::shared_ptr<Batch> batch_;                     // in flight
+  MonotonicTime next_{};                             // earliest time of the next signature
   MonotonicTime free_spent_ = MonotonicTime::min();  // until then, the budget for free queries is spent
-  ledger::RecordNumber logged_ = 0;                  // at the end of the last turn
-  bool paid_ = false;                                // a gathered turn has made a record
+  ledger::RecordNumber logged_ = 0;                  // at the end of the last tick
+  bool paid_ = false;                                // a gathered tick has appended a record
   TimerId timer_ = TimerId::none;
   bool held_ = false;
   bool in_tick_ = false;  // a signature that comes now is not late
-  bool failing_ = false;  // told already
+  bool failing_ = false;  // the failure was logged
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

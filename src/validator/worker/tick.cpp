@@ -141,7 +141,7 @@ Tick::Prepared Tick::prepare_query(FromClient& message) {
     return refuse(Unavailable{ledger::blocked_shard_refusal(parts_.shards.blocked().at(prepared.shard).message)});
   misled_ |= owned == nullptr;
   if (!owned) return refuse(Moved{prepared.shard});
-  ++owned->work;                                        // questions and what is refused cost time too
+  ++owned->work;                                        // reads and refusals cost time too
   if (asks_for_vote(query) && parts_.lost_votes.any())  // unconfirmed: a successor may have voted, and can answer
     return refuse(
         Unavailable{parts_.lost_votes.confirmed()
@@ -199,7 +199,7 @@ bool Tick::has_seat(Epoch epoch) const {
 std::optional<Refusal> Tick::seat_problem(const Query& query, const shard::Shard& shard) const {
   std::optional<Epoch> epoch;
   if (const auto* submit = std::get_if<SubmitOrder>(&query)) {
-    if (!shard.is_open(submit->order.request.account)) return std::nullopt;       // the rules say what it lacks
+    if (!shard.is_open(submit->order.request.account)) return std::nullopt;       // the shard refuses it
     if (submit->order.approved && !shard.supports_groups()) return std::nullopt;  // S5 comes first, for probes
     epoch = shard.votes_in(submit->order.request.account);
   }
@@ -207,7 +207,7 @@ std::optional<Refusal> Tick::seat_problem(const Query& query, const shard::Shard
   if (const auto* shown = std::get_if<ShowStandings>(&query))
     epoch = Epoch(shown->standings.front().standing.epoch.value() + 1);
   if (!epoch || has_seat(*epoch)) return std::nullopt;
-  // Whoever wants its vote brings the account into an epoch in which it has one.
+  // The client must first bring the account into an epoch in which this validator has a seat.
   return WrongEpoch{parts_.network.newest().epoch};
 }
 
@@ -414,7 +414,7 @@ void Tick::look_for_lost_vote(const VerifiedProof& proof, const OwnedShard& owne
   const Certificate& certificate = proof.proof().certificate;
   const auto* confirm = std::get_if<Confirm>(&certificate.value.kind);
   if (confirm == nullptr || parts_.lost_votes.any()) return;
-  // Of an epoch that the account has left, votes are forgotten, and the key may be anybody's by now.
+  // Votes of an epoch that the account has left are forgotten, and its keys may have leaked.
   const Epoch certified = confirm->request.epoch;
   if (!has_seat(certified) || certified < owned.shard.votes_in(confirm->request.account)) return;
   const auto own =

@@ -1,7 +1,7 @@
-// The tick: what a worker does with all messages of one turn of the event loop.
+// The tick: processes a batch of messages in one iteration of the event loop.
 //
 //   add(...) for each message  ->  run():  1. look up what needs no signature check
-//                                          2. verify all signatures of the turn together
+//                                          2. verify all signatures together
 //                                          3. hand each message to its shard, in the order of arrival; log the records
 //                                          4. have all new votes and account states signed (worker/signing.h)
 //                                          5. apply the effects between this worker's own shards
@@ -9,7 +9,7 @@
 //
 // A message that needs a cold row which is not cached leaves the tick, and joins a later one with that row.
 //
-// Thread rule: one thread. The tick reads no socket and no store, and time is the caller's; only signatures have a
+// Thread rule: one thread. The tick reads no socket or store, and the caller supplies the time. Only signing has a
 // timer.
 #pragma once
 
@@ -56,39 +56,38 @@ class Tick {
     Listings& listings;
     CreditWaiters& waiters;
     std::function<bool(const shard::Shard&)> is_full;  // Cooler::is_full
-    std::function<void()> on_rows_read;                // a message is back, and wants a tick
-    // A valid proof of requests that its shard has forgotten: somebody compares it with the books (C5).
+    std::function<void()> on_rows_read;                // a message has its cold rows, and needs a tick
+    // Receives valid proofs of requests that are no longer in memory, to check them for equivocation (C5).
     std::function<void(std::shared_ptr<const protocol::Proof>)> on_forgotten;
-    std::function<void()> on_signed_late;  // the release queue may have something, without a turn
-    Duration signing_period;               // zero: each turn is signed at its end
+    std::function<void()> on_signed_late;  // Signing::Parts::on_late
+    Duration signing_period;               // zero: each tick is signed at its end
     bool key_in_process = false;           // its signatures are immediate and need no verification; see sign_held()
   };
   explicit Tick(Parts parts);
 
-  // The messages of this turn.
+  // These queue messages for the next run().
   void add(Caller caller, protocol::Query query) { messages_.emplace_back(FromClient{caller, std::move(query)}); }
   void add(Caller caller, DeliverEffects effects) { messages_.emplace_back(FromPeer{caller, std::move(effects)}); }
   void add(Caller caller, ConfirmedAnswer what) { messages_.emplace_back(FromHistory{caller, std::move(what)}); }
-  // Another worker's answer to effects of ours.
+  // Another worker's response to a batch of effects.
   void add_result(DeliveryResult result) { messages_.emplace_back(std::move(result)); }
   void add_fee_totals() { messages_.emplace_back(FeeTime{}); }
-  // Books show another request at this number than the proof (C5).
+  // Evidence of equivocation (C5): the history has a different request than the proof at this sequence number.
   void add_accusation(std::shared_ptr<const protocol::Proof> proof, protocol::SequenceNumber at) {
     messages_.emplace_back(Accusation{std::move(proof), at});
   }
 
   [[nodiscard]] bool empty() const { return messages_.empty() && !parts_.delivery.has_work(); }
-  // What may be left afterwards (not empty()): effects between shards of this worker, so many that they take more
-  // turns.
+  // `now` times the rounds of instances (L5). A backlog of local effects may remain, so check empty() afterwards.
   void run(MonotonicTime now);
-  // Between two runs, for the shards that are here now.
-  void answer_totals(Caller caller);  // `now` times rounds of instances (L5)
-  void commit(OwnedShard& owned,
-              std::vector<shard::Record> records);  // likewise, for records that no message has caused
+  // Responds with the totals of the shards owned now. Call between runs.
+  void answer_totals(Caller caller);
+  // Logs records that no message has caused. Call between runs.
+  void commit(OwnedShard& owned, std::vector<shard::Record> records);
   // With a key in this process: to be called whenever the WAL confirms a slot.
   void sign_held() { signing_.sign_held(); }
 
-  // Whether somebody asked, since the last call, for a shard that is not here: the map may say that it is.
+  // Whether a message since the last call was for a shard that is not here, which suggests a stale shard map.
   [[nodiscard]] bool take_misled() { return std::exchange(misled_, false); }
 
   struct Metrics {
@@ -125,7 +124,7 @@ class Tick {
   };
   using Message = std::variant<FromClient, FromPeer, DeliveryResult, FeeTime, Accusation, FromHistory, Effects>;
 
-  // What needs no verification: an answer, a vote to sign again, an account to sign.
+  // A result that needs no verification: a response, a vote to sign again, or an account state to sign.
   using Early = std::variant<protocol::Answer, shard::VoteToSign, protocol::AccountState>;
   struct Prepared {
     protocol::ShardId shard;           // that a client's message is about
@@ -133,10 +132,10 @@ class Tick {
     std::unique_ptr<Early> early;
     bool waits = false;                                              // the message has left this tick
     std::optional<std::pair<shard::RowKind, protocol::Uid>> cold{};  // its row, if that is in the tables
-    std::vector<std::vector<std::size_t>> batches;  // of each effect batch: where its proofs are to be verified
+    std::vector<std::vector<std::size_t>> batches;  // for each effect batch, the indexes of its proofs in batch_
   };
 
-  // What goes into the verification batch is moved there.
+  // Moves whatever needs verification into batch_.
   Prepared prepare(Message& message);
   [[nodiscard]] bool decided_here(const protocol::RequestOrder& order) const;
   Prepared prepare_query(FromClient& message);
@@ -168,34 +167,34 @@ class Tick {
   void finish_client(Caller caller, protocol::ShardId id, shard::Outcome outcome);
   [[nodiscard]] DeliveryResult apply_batch(const shard::EffectBatch& effects, std::span<const std::size_t> indexes);
   [[nodiscard]] DeliveryResult not_mine(protocol::ShardId source, protocol::ShardId destination);
-  // Nothing: these are own effects, which wait for their rows.
+  // Returns nullopt for local effects that wait for cold rows.
   [[nodiscard]] std::optional<DeliveryResult> apply_effects(Effects effects);
   void resume_effects(Effects effects);
   void apply_result(const DeliveryResult& result);
   // Whether this validator's key is in the committee of that epoch.
   [[nodiscard]] bool has_seat(protocol::Epoch epoch) const;
-  // Of what asks for a vote or a standing, or shows some: why this validator can give none there.
+  // Refuses orders and standings for an epoch in which this validator has no seat.
   [[nodiscard]] std::optional<protocol::Refusal> seat_problem(const protocol::Query& query,
                                                               const shard::Shard& shard) const;
-  // Whether the certificate has a vote of ours that our store has forgotten.
+  // Reports a vote by this validator that is in the certificate but not in the store.
   void look_for_lost_vote(const protocol::VerifiedProof& proof, const OwnedShard& owned);
-  // `executed_from`: of an execution, the first request that was new.
+  // `executed_from`: the first newly executed request, if the records are of an execution.
   void log_records(protocol::ShardId id, OwnedShard& owned, std::vector<shard::Record> records,
                    protocol::SequenceNumber executed_from = {});
   void answer(Caller caller, const protocol::Answer& answer, bool made_record = true);
 
   Parts parts_;
-  protocol::VerificationBatch batch_;  // of this turn
+  protocol::VerificationBatch batch_;  // of this tick
   Signing signing_;
   std::vector<Message> messages_;
-  // Of the turn that runs; they keep their room.
+  // Buffers of the current tick, reused for their capacity.
   std::vector<Message> current_;
   std::vector<Prepared> prepared_;
-  Bytes record_;                                // of log_records, which keeps its room
-  MonotonicTime now_;                           // of this turn
+  Bytes record_;                                // encoding buffer
+  MonotonicTime now_;                           // of this tick
   std::vector<ledger::LogRecord> late_causes_;  // for a mutant
-  std::set<std::pair<protocol::ShardId, protocol::ShardId>>
-      fetching_;  // sources and destinations of effects that wait for rows
+  // The sources and destinations of effects that wait for cold rows.
+  std::set<std::pair<protocol::ShardId, protocol::ShardId>> fetching_;
   std::size_t fetching_effects_ = 0;
   bool misled_ = false;
   Metrics metrics_;

@@ -6,7 +6,7 @@ namespace zef::worker {
 
 using namespace protocol;
 
-// The records keep their order in the log: cause, effect, acknowledgement. None can be durable without those before it.
+// The WAL order is cause, effect, acknowledgement, so none can be durable without those before it.
 void Tick::deliver() {
   parts_.delivery.queue(parts_.log.appended());
   for (shard::VerifiedEffects& batch : parts_.delivery.take_own())

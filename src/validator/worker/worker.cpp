@@ -14,8 +14,7 @@ using namespace protocol;
 
 // A shard with more closed lineage than this is saved before it is served: what is to be replayed stays bounded.
 constexpr std::size_t lineage_max = 4;
-// Garbage is looked for several times in a grace period, but no more often than in this time, nor more rarely than
-// that.
+// Garbage is collected several times per grace period, within these bounds.
 constexpr Duration garbage_period_min = std::chrono::seconds(1);
 constexpr Duration garbage_period_max = std::chrono::minutes(10);
 constexpr Duration last_publication_time_max = std::chrono::seconds(8);  // twice in a drain
@@ -59,7 +58,7 @@ Worker::Worker(World world, const Genesis& genesis, const crypto::Signer& key, W
       epochs_(world_.executor, world_.store, network_, options_.history.page_bytes,
               [this] {
                 caches_.keys = make_key_tables(network_.newest().committee, options_.busy_keys);
-                // Whichever worker was told: the next committee wants to see the owners' signatures with votes.
+                // The next committee needs the owners' signatures with pending votes.
                 shards_.for_each([](ShardId /*id*/, OwnedShard& owned) { owned.shard.keep_signatures(); });
               }),
       comparer_({world_.executor, segments_, books_, network_, shards_,
@@ -262,7 +261,7 @@ Task<> Worker::tidy_up() {
   }
 }
 
-// Other workers would otherwise go on voting until their next look at the store.
+// Other workers would otherwise keep voting until they next read the store.
 void Worker::broadcast_lost_votes() {
   for (const ledger::WorkerHead& head : directory_.snapshot().workers) {
     const auto address = net::parse_address(head.internal_address);
@@ -293,14 +292,13 @@ void Worker::schedule_fee_totals() {
   });
 }
 
-// The map says who owns a shard, and our head whether our log still takes records. A worker that finds itself
-// replaced or sealed stops, whether its log noticed yet or not: nobody is sent to a sealed one, so it might never
-// write again.
+// Stops a worker that the directory shows as replaced or sealed. Its WAL may never notice: a sealed worker gets no
+// queries, so it may not write again.
 void Worker::check_ownership() {
   bool lost = false;
   shards_.for_each([&](ShardId id, const OwnedShard& shard) {
     const ledger::ShardEntry* entry = directory_.entry_of(id);
-    // With an anchor, the scrubber tells a takeover from a stale map.
+    // With an anchor, the scrubber distinguishes a takeover from a stale map.
     lost |= shard.adopted.range_id() == 0 && entry && entry->epoch > shard.epoch && entry->owner != self_.id;
   });
   for (const ledger::WorkerHead& head : directory_.snapshot().workers)
@@ -346,7 +344,7 @@ Task<Result<void>> Worker::rest(Duration publication_time_max) {
   pacer_.stop_waiting();
   waiters_.stop();
   world_.executor.cancel(fee_timer_);
-  // Twice: the first turn may still execute requests, whose fees the second one pays out.
+  // At least twice: the first tick may still execute requests, whose fees the second one pays out.
   const MonotonicTime give_up = world_.executor.now() + last_effects_time_max;
   for (int ticks = 0; !stopped_ && (ticks < 2 || totals().effects_waiting > 0) && world_.executor.now() < give_up;
        ++ticks) {

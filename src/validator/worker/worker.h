@@ -1,8 +1,8 @@
-// A worker process' life: begin (take over what earlier workers of its name own, replay), serve, and stop. Shards come
-// and go while it serves (worker/moves). It wires the tick, the log, the release queue, the connections to other
-// workers and the served history together; decisions are made below it.
+// A worker's life cycle: it takes over and replays the shards of earlier workers of its name, serves, and stops. Shards
+// may move while it serves (worker/moves.h). This class connects the tick, WAL, release queue, peers and history; those
+// components make the decisions.
 //
-// Thread rule: one executor. Destroying a worker at any moment is what a crash is: nothing acknowledged is lost.
+// Thread rule: one executor. Destruction at any moment is equivalent to a crash, and loses nothing acknowledged.
 #pragma once
 
 #include <functional>
@@ -34,10 +34,10 @@
 namespace zef::worker {
 
 struct WorkerOptions {
-  std::string name;               // "w0": whose predecessors' shards it takes over at its start
+  std::string name;               // such as "w0"; it takes over from earlier workers of this name
   net::Address client_address;    // balancers connect here
   net::Address internal_address;  // other workers connect here, with mutual TLS
-  // What the store tells others in the place of these two; an empty host, or port 0: what it listens at.
+  // The addresses advertised in the store. An empty host or port 0 defaults to that of the listener.
   net::Address client_advertised;
   net::Address internal_advertised;
   ledger::Wal::Options log;
@@ -48,39 +48,39 @@ struct WorkerOptions {
   Delivery::Options delivery;
   Checkpointer::Options checkpoints;
   TableOptions tables;
-  Duration garbage_grace = std::chrono::hours(1);  // kept so long after nobody needs it; zero: for ever
+  Duration garbage_grace = std::chrono::hours(1);  // retention of unreferenced objects; zero: never delete
   MoveOptions moves;
   Duration drain_time_max = std::chrono::seconds(20);  // for giving all shards away
-  double cores = 1;                                    // CPU that this process may use: what a controller reckons with
-  std::uint64_t queries_max = 0;  // a second, if not the processor is what limits them; 0: not known
-  // What this process has used, for reports; without it they say zero.
+  double cores = 1;                                    // CPU capacity, for the autoscaler
+  std::uint64_t queries_max = 0;                       // capacity per second, if not CPU-bound; 0: unknown
+  // The resource usage of this process. Reports contain zeros if `usage` is empty.
   struct Usage {
     Duration cpu{};
     std::uint64_t memory_bytes = 0;
     StoreUsage store;
   };
   std::function<Usage()> usage;
-  // What is wrong with the store at this moment, "" if nothing; for operators who ask.
+  // Tests the store, and returns its error or "".
   std::function<Task<std::string>()> store_error;
-  std::function<std::string()> known_store_error;  // the same by what is known, without a request
-  // For how long the running worker of this name is given to respond before it is sealed (worker/succession.h). Zero:
-  // it is sealed without a check.
+  std::function<std::string()> known_store_error;  // the last known error, without a request
+  // How long the running worker of this name may take to respond before it is sealed (worker/succession.h). Zero: seal
+  // it without a check.
   Duration predecessor_wait = Duration::zero();
-  // The only worker of its validator, which may live for minutes (worker/on_demand.h): it takes all shards, and keeps its
-  // sightings of garbage in the store.
+  // This is the validator's only worker, and may run for just minutes (worker/on_demand.h). It takes all shards, and
+  // persists the garbage collector's observations in the store.
   bool single = false;
-  bool raise_format = false;  // of a single worker: the operator says that no earlier release can start any more (G3)
-  // Of a single worker: what the store must still hold, as its process remembers it.
+  bool raise_format = false;  // single worker: the operator asserts that no earlier release can start (G3)
+  // Single worker: what the store must still contain, according to this process.
   std::optional<ledger::StoreId> store_id;
   std::optional<ledger::Footprint> predecessor;
   std::function<Task<Result<void>>()> check_anchor;  // of a single worker, before its first write; may be empty
   std::function<void()> on_taken;                    // the map names this worker, which has yet to load its shards
-  StageClock::Clocks clocks;                         // to count where processor time goes; none: it is not counted
-  // Where a signature costs more than that of a key in this process: no more than one is asked for in this time.
+  StageClock::Clocks clocks;                         // for CPU time by stage; optional
+  // The minimum interval between signatures, for keys that are expensive to use.
   Duration signing_period = Duration::zero();
-  bool newcomer = false;  // its key is to have a seat in the next epoch: until then it executes, and does not vote
+  bool newcomer = false;  // the key joins the committee in the next epoch; until then it executes but does not vote
   Duration fee_period = std::chrono::seconds(10);
-  std::size_t releases_max = 200'000;  // answers waiting for the log: beyond, clients are told Overloaded
+  std::size_t releases_max = 200'000;  // responses awaiting the WAL; further queries get Overloaded
   // Reads all that a balancer admits: a pause would hold orders behind queries that wait for the signing budget.
   net::RpcServerOptions server{.limits = {}, .calls_per_connection_max = Signing::free_waiting_max};
   HistoryOptions history;
@@ -93,7 +93,7 @@ struct WorkerOptions {
   std::size_t busy_keys = 1U << 10;  // clients whose keys have tables, 9 KiB each
 };
 
-// What monitoring wants to know of a worker at one moment. Counters begin with the process.
+// A snapshot of a worker's metrics. Counters start at zero with the worker.
 struct Metrics {
   bool serving = false;
   std::size_t shards = 0, leaving = 0;
@@ -102,26 +102,26 @@ struct Metrics {
   ledger::Wal::Metrics log;
   std::size_t log_backlog_bytes = 0, log_slots_in_flight = 0;
   Duration log_waiting{};
-  std::size_t answers_waiting = 0;  // for the log
+  std::size_t answers_waiting = 0;  // for the WAL
   std::size_t connections = 0;      // of balancers
   std::uint64_t replayed_records = 0;
-  std::uint64_t replayed_at_start = 0;  // a worker that ended in order leaves nothing to the next of its name
+  std::uint64_t replayed_at_start = 0;  // zero after the predecessor's clean shutdown
   Checkpointer::Metrics checkpoints;
   Duration oldest_checkpoint{};
   Bookkeeper::Metrics books;
-  ledger::ReadCounts history_reads;  // of books, for questions about the past
+  ledger::ReadCounts history_reads;  // of books, for history queries
   ledger::GarbageCollector::Metrics garbage;
   std::uint64_t working_rows = 0, table_bytes = 0;
   ColdReads::Metrics cold_reads;
   tables::Reader::Metrics table_reads;
   Cooler::Metrics cooling;
   std::uint64_t public_heads = 0;
-  bool lost_votes = false;  // its store once had forgotten votes: it votes no more
+  bool lost_votes = false;  // the store has lost votes, so the validator no longer votes
 };
 
 class Worker {
  public:
-  // What a worker needs from the world; all must outlive it.
+  // The worker's environment. All must outlive it.
   struct World {
     Executor& executor;
     Rng& rng;
@@ -132,13 +132,13 @@ class Worker {
   Worker(World world, const protocol::Genesis& genesis, const crypto::Signer& key, WorkerOptions options);
   ~Worker();
 
-  // Listens, takes its shards over, replays, and serves once this has returned. Errors: refused (the key is not of the
-  // committee, a foreign store), io (a busy port), corrupt (all its shards are blocked), unavailable (the store), fenced.
+  // Listens, takes over its shards, replays them and starts serving. Errors: refused (key not in the committee, or a
+  // foreign store), io (port in use), corrupt (all shards blocked), unavailable (the store), fenced.
   Task<Result<void>> start();
-  // Called once when this process must stop at once: another one has taken its log over.
+  // The callback runs once, when this worker is fenced and must stop immediately.
   void on_fatal(std::move_only_function<void(Error why)> callback) { fatal_ = std::move(callback); }
-  // Gives all shards to the other workers, if there are any; then takes no new requests, answers those under way, waits
-  // until all is durable and seals its log.
+  // Moves all shards to other workers, if any. Then refuses new queries, completes those in flight, and flushes and
+  // seals the WAL.
   Task<Result<void>> drain();
   // The drain of a single worker, whose caller has stopped its clients: delivers fee totals and effects, saves all groups,
   // and publishes what the catalogs lack, for at most `publication_time_max`. The caller then destroys the worker and
@@ -151,18 +151,17 @@ class Worker {
   // To be called while a single worker is idle. Whether it is still cooling accounts, which shortens the next wake.
   [[nodiscard]] bool delays_rest() { return cooler_->delays_rest(tick_->metrics().queries); }
 
-  // What keeps this worker from doing its job, by what is known; no request is made.
+  // The known faults. Makes no request.
   [[nodiscard]] std::vector<Fault> faults() const;
   [[nodiscard]] const ledger::BlockedShards& blocked() const { return shards_.blocked(); }
-  // The same after a real write and a real signature, unless one has succeeded within `fresh_for`. Takes 4 s at most.
+  // The faults after a test write and signature, each skipped if one succeeded within `fresh_for`. Takes at most 4 s.
   Task<Health> check_health(Duration fresh_for);
   // Verifies and repairs all of its stored state in the background, if it serves.
   void scrub_soon() {
     if (serving_) scrubber_->scrub_all_soon();
   }
 
-  // Gives shards to another worker (docs/internals/shard-map.md, "Planned moves"). Returns when the map has told what became of it:
-  // given, or cancelled. Errors: refused, unavailable, fenced.
+  // Moves shards to another worker; see Moves::give().
   Task<Result<void>> give(std::vector<protocol::ShardId> shards, ledger::WorkerId to) {
     return moves_->give(std::move(shards), to);
   }
@@ -175,9 +174,8 @@ class Worker {
   [[nodiscard]] Done done() const { return shards_.done(); }
   [[nodiscard]] std::size_t shard_count() const { return shards_.size(); }
   [[nodiscard]] bool serves(protocol::ShardId shard) const { return shards_.find(shard) != nullptr; }
-  [[nodiscard]] bool moving() const {
-    return moves_ && moves_->leaving_count() > 0;
-  }  // shards that were handed over may come back
+  // Whether a hand-over is unresolved, so that its shards may return.
+  [[nodiscard]] bool moving() const { return moves_ && moves_->leaving_count() > 0; }
   [[nodiscard]] ledger::WorkerId id() const { return self_.id; }
   [[nodiscard]] Report report();
   [[nodiscard]] Metrics metrics() const;
@@ -292,8 +290,8 @@ class Worker {
   bool tidying_ = false;
   std::map<protocol::ShardId, std::uint64_t> taken_at_;  // shard epochs of the takeover
   bool serving_ = false;
-  bool stopped_ = false;                                      // fenced: nothing leaves any more
-  MonotonicTime slow_if_before_;                              // what was asked before is a slow answer
+  bool stopped_ = false;                                      // fenced: sends nothing more
+  MonotonicTime slow_if_before_;                              // responses to earlier queries are logged as slow
   log::Digest slow_answers_{world_.executor, "worker", 100};  // lines per minute
   TaskScope scope_;
 };

@@ -187,13 +187,13 @@ Task<> Worker::answer_when_done(Caller caller, Task<T> task) {
 }
 Task<> Worker::give_asked(std::vector<ShardId> ids, ledger::WorkerId to) {
   const auto given = co_await moves_->give(std::move(ids), to);
-  if (!given && given.error().kind == ErrorKind::refused)  // told again, or what it was told is no longer so
+  if (!given && given.error().kind == ErrorKind::refused)  // a repeated or outdated command
     log::debug("worker", "{} refused to move shards: {}", options_.name, given.error().message);
   else if (!given)
     log::warning("worker", "{} failed to move shards: {}", options_.name, given.error().message);
 }
 
-// ---- the turn
+// ---- the tick
 
 void Worker::on_delivery_result(DeliveryResult result) {
   if (delivery_.holds_up_effects(result))
@@ -211,7 +211,7 @@ void Worker::run_tick() {
   if (!tick_->empty()) schedule_tick();
 }
 
-// ---- what leaves
+// ---- output
 
 void Worker::release() {
   if (stopped_) return;
@@ -220,8 +220,7 @@ void Worker::release() {
   releases_.release(anchoring_->watermark().releasable(), [this](Release item) { leave(item); });
   stages_.enter(before);
 }
-// For the service log: what was answered, how late, and the newest slot in the store then. A refusal does not say
-// whom it is for: the balancer's log does.
+// Logs a response, its latency and the newest durable slot. Refusals name no account, so the balancer logs them.
 void Worker::log_response(const ClientAnswer& answer) {
   constexpr std::string_view slow = "slow answer";
   const Duration time = world_.executor.now() - answer.caller.asked;
@@ -248,7 +247,7 @@ void Worker::leave(Release& item) {
                       [this](HistoryNote& note) {
                         OwnedShard* owned = shards_.find(note.shard);
                         if (owned == nullptr) owned = moves_->leaving(note.shard);
-                        if (owned == nullptr) return;  // whoever has it now reads the log
+                        if (owned == nullptr) return;  // the new owner replays the WAL
                         const auto position = log_->position_of(note.number);
                         owned->history.note({.worker = self_.id, .slot = position.slot, .index = position.index},
                                             note.record);

@@ -53,7 +53,7 @@ Task<Result<void>> Converter::convert(std::size_t group) {
   if (shards.empty()) co_return Result<void>{};
   {
     ZEF_CO_TRY_ASSIGN([[maybe_unused]] const auto& held, co_await parts_.checkpoints.hold_saves(group));
-    for (const auto& [id, shard] : shards)  // what somebody has left who did not finish
+    for (const auto& [id, shard] : shards)  // left by an unfinished conversion
       if (OwnedShard* owned = find(id, shard)) std::erase_if(owned->books, Bookkeeper::is_converted);
   }
   for (std::size_t bytes = 0;;) {
@@ -65,7 +65,7 @@ Task<Result<void>> Converter::convert(std::size_t group) {
     if (read == 0) break;
   }
   ZEF_CO_TRY_ASSIGN([[maybe_unused]] const auto& held, co_await parts_.checkpoints.hold_saves(group));
-  // In one turn: from now on books say it, and the next checkpoint says no places any more.
+  // Switch to the books without suspending. The next checkpoint omits the index.
   for (const auto& [id, shard] : shards) {
     OwnedShard* owned = find(id, shard);
     if (owned == nullptr || owned->history.counts() != shard.done) continue;
@@ -77,7 +77,7 @@ Task<Result<void>> Converter::convert(std::size_t group) {
 }
 
 Task<Result<std::size_t>> Converter::read_some(Shards& shards) {
-  // What comes next of each account stands in these; of them those that were written first, as far as that is known.
+  // The oldest archives that hold the next entry of any account.
   std::set<ArchiveName> archives;
   for (auto& [id, shard] : shards) {
     const OwnedShard* owned = find(id, shard);

@@ -1,8 +1,8 @@
-// Brings the past of shards that was saved by earlier releases, as places in logs and archives, into books: a group of
-// the map after the other, in the background, while the places are still served from.
+// Converts the history of earlier releases, an index of positions in WALs and archives, into books. It runs in the
+// background, one shard group at a time, while the index still serves queries.
 //
-// The books of a conversion that is not finished are listed in checkpoints like all others, ahead of them and with tiers
-// of their own. Whoever takes the shards over meanwhile still has the places, and begins again.
+// Checkpoints list the books of an unfinished conversion first, with separate tiers. A new owner of the shards still
+// has the index, and restarts the conversion.
 //
 // Thread rule: one executor.
 #pragma once
@@ -32,7 +32,7 @@ class Converter {
   [[nodiscard]] std::uint64_t converted() const { return converted_; }  // shards
 
  private:
-  // A shard whose past is being converted, and how far that has come.
+  // The progress of one shard's conversion.
   struct Shard {
     std::uint64_t epoch = 0;
     std::map<protocol::Uid, History::Counts> all;
@@ -43,7 +43,7 @@ class Converter {
 
   Task<> run();
   Task<Result<void>> convert(std::size_t group);
-  // The next records of all accounts, as far as they stand in a few archives; their bytes, 0: there are none left.
+  // Reads each account's next records from a few archives. Returns the bytes read, or 0 at the end.
   Task<Result<std::size_t>> read_some(Shards& shards);
   Task<Result<std::size_t>> read_entry(books::AccountSegment& segment, ledger::ReadPosition position,
                                        std::uint32_t effect, std::optional<protocol::SequenceNumber> executed_from);

@@ -1,5 +1,5 @@
-// A list that only grows. Each entry is added at the same price, however many there are: full pages never move, where a
-// vector of millions moves all of them in the one turn in which it is full. An empty one has no memory of its own.
+// An append-only list with a bounded cost per append. Full pages never move, whereas reallocating a vector of millions
+// of entries would stall the event loop. An empty list allocates nothing.
 #pragma once
 
 #include <algorithm>
@@ -29,7 +29,7 @@ class GrowingList {
     for (std::size_t i = from; i < to; ++i) result.push_back((*this)[i]);
     return result;
   }
-  // The first place from `from` on whose entry is not `before`, as all behind it are not.
+  // The first index from `from` whose entry fails `before`. The list must be partitioned by `before`.
   template <class Before>
   [[nodiscard]] std::size_t find_first_not(std::size_t from, Before before) const {
     const auto positions = std::views::iota(from, std::max(from, size()));
@@ -38,7 +38,7 @@ class GrowingList {
   }
 
  private:
-  static constexpr std::size_t page_size = 4096;  // a power of two: a vector that grows to it has no room to spare
+  static constexpr std::size_t page_size = 4096;  // a power of two, so that a full vector has no spare capacity
   std::vector<std::vector<T>> full_;
   std::vector<T> last_;
 };

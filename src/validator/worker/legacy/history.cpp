@@ -26,8 +26,8 @@ struct SavedHistoryIndex {
 template <class Log>
 struct SavedHistoryOf {
   std::uint16_t version = 0;
-  bool whole = false;     // earlier programs wrote it; what is whole says so by following nothing
-  std::vector<Log> logs;  // Place::log is an index into them
+  bool whole = false;     // unused; earlier releases set it
+  std::vector<Log> logs;  // indexed by Position::log
   std::vector<SavedHistoryIndex> accounts;
   static constexpr auto fields =
       codec::fields<&SavedHistoryOf::version, &SavedHistoryOf::whole, &SavedHistoryOf::logs, &SavedHistoryOf::accounts>;
@@ -42,8 +42,7 @@ std::unexpected<Error> corrupt(std::string_view what) {
 History::Position position_of(const History::Position& position) { return position; }
 History::Position position_of(const History::Executed& executed) { return executed.place; }
 
-// Its places name logs by their index in `logs`: from now on in a list of its own, of those that it needs. A worker may
-// know those of thousands of predecessors.
+// Renumbers the positions' WALs into a list of only those in use. A worker may know thousands of predecessors.
 void name_logs(SavedHistory& saved, const std::vector<History::LogRange>& logs) {
   constexpr std::uint32_t unnamed = UINT32_MAX;
   std::vector<std::uint32_t> names(logs.size(), unnamed);
@@ -151,7 +150,7 @@ std::map<protocol::Uid, History::Counts> History::counts() const {
 }
 
 bool History::keeps(ByteView body) {
-  // The first byte of a record says which one it is: the variant has fewer alternatives than a byte's ULEB128 holds.
+  // A record's first byte is its whole ULEB128 variant tag.
   static_assert(std::variant_size_v<shard::Record> < 0x80);
   static const std::set<std::uint8_t> kept = {codec::encode(shard::Record(shard::Executed{})).front(),
                                               codec::encode(shard::Record(shard::EffectsReceived{})).front(),
@@ -200,7 +199,7 @@ Bytes History::save_part(Save& save) {
                               .received = history.received.part(from.received, to.received)});
     history.saved = to;
     save.part.emplace_back(uid, to);
-    if (to != all) break;  // the next part goes on with this account
+    if (to != all) break;  // the next part continues with this account
   }
   name_logs(saved, logs_);
   return encode_saved(std::move(saved));

@@ -1,6 +1,6 @@
-// Where in the logs each account's past stands: executed requests by sequence number, received credits by their order
-// of arrival. Only places are kept in memory (24 bytes an entry); what they name is read from the store when somebody
-// asks. An account without a past takes no memory. Everything in here is durable already.
+// The legacy history index: the WAL positions of each account's executed requests, by sequence number, and of its
+// credits, in order of arrival. An entry takes 24 bytes of memory; the records are read from the store on demand.
+// Accounts without history take no memory. Only durable records are indexed.
 //
 // Thread rule: one thread.
 #pragma once
@@ -20,7 +20,7 @@ namespace zef::worker {
 
 class History {
  public:
-  // 2^32 slots of a log, so that a place needs half of a slot's number.
+  // 2^32 slots of a WAL, so that a position stores only the lower half of a slot number.
   struct LogRange {
     ledger::WorkerId worker;
     std::uint32_t upper = 0;  // upper half of the numbers of its slots
@@ -40,11 +40,11 @@ class History {
     static constexpr auto fields = codec::fields<&Executed::first, &Executed::place>;
   };
 
-  // Takes notes of a durable record at that place: of executions, and of credits received.
+  // Indexes the executions and received credits of a durable record.
   void note(const ledger::ReadPosition& position, const shard::Record& record);
 
-  // Executions from the record that contains `from` on, at most `limit` records. Where nothing contains it, the last
-  // one: how far that reaches stands in the record.
+  // At most `limit` executions, starting with the record that contains `from`. Beyond the end, returns the last entry,
+  // because only its record shows where the history ends.
   [[nodiscard]] std::vector<Executed> executed(const protocol::Uid& account, protocol::SequenceNumber from,
                                                std::size_t limit) const;
   // Received credits from..from + limit.
@@ -54,16 +54,16 @@ class History {
   [[nodiscard]] ledger::ReadPosition where(const Position& position) const;
   [[nodiscard]] bool empty() const { return accounts_.empty(); }
 
-  // Whether a record must outlive its slot: it is asked for later, or it is evidence (C5).
+  // Whether a record must outlive its slot: it is history, or evidence of equivocation (C5).
   [[nodiscard]] static bool keeps(ByteView body);
 
-  // How many entries of an account's past.
+  // The number of entries in an account's history.
   struct Counts {
     std::size_t executed = 0;
     std::size_t received = 0;
     friend bool operator==(const Counts&, const Counts&) = default;
   };
-  // Of all accounts, and single entries of them.
+  // Access for the converter.
   [[nodiscard]] std::map<protocol::Uid, Counts> counts() const;
   [[nodiscard]] const Executed& executed_entry(const protocol::Uid& account, std::size_t i) const {
     return accounts_.at(account).executed[i];
@@ -72,29 +72,29 @@ class History {
     return accounts_.at(account).received[i];
   }
 
-  // What a checkpoint saves of the past of these accounts, as far as it stands before `end` in the log of `self`. It is
-  // made in parts, so that none takes long, however much has happened.
+  // The progress of saving these accounts' entries before `end` in the WAL of `self`. A save is split into parts to
+  // bound the stall of the event loop.
   struct Save {
     std::vector<protocol::Uid> accounts;
-    bool whole = false;  // all that no piece holds; else what came since it was saved or loaded last
+    bool whole = false;  // true: all entries that are in no piece; false: those since the last save or load
     ledger::WorkerId self;
     ledger::LogPosition end;
     std::size_t part_bytes = 512U << 10;  // takes some milliseconds
 
-    std::size_t next = 0;                                // of the accounts: the next part begins with it
-    std::vector<std::pair<protocol::Uid, Counts>> part;  // the newest one ends there
+    std::size_t next = 0;                                // index of the next part's first account
+    std::vector<std::pair<protocol::Uid, Counts>> part;  // where the newest part ends
     [[nodiscard]] bool ended() const { return next == accounts.size(); }
   };
-  // The next part, of some `part_bytes` but for the last one, which may say nothing. A whole save needs every part but
-  // the last to be a piece before it goes on.
+  // Encodes the next part of about `part_bytes`; the last may be empty. In a full save, call keep_as_piece() before
+  // requesting another part.
   [[nodiscard]] Bytes save_part(Save& save);
-  // The newest part of a whole save is in the store, as an object of its own: no later save repeats it.
+  // Records that the newest part of a full save is stored as a separate object, which later saves omit.
   void keep_as_piece(const Save& save, const ledger::Section& piece);
-  // What no save repeats: a checkpoint names them all, in this order.
+  // A checkpoint lists all pieces, in this order.
   [[nodiscard]] const std::vector<ledger::Section>& pieces() const { return pieces_; }
 
-  // What save_part() has made, in the order in which it was made. Pieces first, each with its name. Fails (corrupt) on
-  // anything else, and changes nothing then.
+  // Loads the outputs of save_part() in their original order, pieces first and with their names. Any other input fails
+  // as corrupt and changes nothing.
   [[nodiscard]] Result<void> load(ByteView saved, const std::optional<ledger::Section>& piece = std::nullopt);
 
  private:
@@ -102,11 +102,11 @@ class History {
     GrowingList<Executed> executed;
     GrowingList<Position> received;
     Counts in_pieces;
-    Counts saved;  // so many stand in the newest checkpoint
+    Counts saved;  // in the newest checkpoint
     [[nodiscard]] Counts size() const { return {executed.size(), received.size()}; }
   };
   std::uint32_t log_index(const LogRange& log);
-  // So much of it stands before the end of a save; `from` does.
+  // Counts the entries before the save's end. `from` is a lower bound.
   [[nodiscard]] Counts before_end(const AccountHistory& history, const Counts& from, const Save& save) const;
 
   std::vector<LogRange> logs_;

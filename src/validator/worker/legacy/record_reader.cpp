@@ -33,7 +33,7 @@ Task<Result<std::vector<Proof>>> RecordReader::read(const History& history, Quer
     if (!loaded) break;
     auto* executed = std::get_if<shard::Executed>(&record_);
     if (!executed) co_return fail(ErrorKind::corrupt, "a WAL record does not match the history index");
-    // Beyond the end the history gives its last record, as that alone says where the end is.
+    // Beyond its end, the index returns its last record.
     if (proofs.empty() && books::numbers_of(*executed->proof).value_or(books::Numbers{}).end <= query.from) break;
     proofs.push_back(std::move(executed->proof));
   }

@@ -1,4 +1,4 @@
-// Reads the part of one page of history that is still in log records (stores from before books).
+// Reads the part of a history page that is still in WAL records, in stores that predate books.
 //
 // Thread rule: one executor. The History is used only before the first wait, as its shard may leave.
 #pragma once
