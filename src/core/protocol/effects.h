@@ -74,7 +74,7 @@ using Effect = std::variant<Credit, Open, Start, FeeTotal, OpenIn, OpenWithoutWi
 // Numbered in the order of first payment: the index in this list is the effect's ordinal. Payments to Burn cause none.
 [[nodiscard]] std::vector<Effect> effects_of(const Request& request, const Hash& request_hash);
 
-// What the account pays, all validators' shares together (a multiple of the committee's size). LockInto is free.
+// The fee rule (protocol/fees.cpp): the sum of the equal shares of all validators. LockInto is free.
 [[nodiscard]] Amount fee_of(const Network& network, const Request& request);
 
 // Sum of all amounts and the funding, fee not included; nothing if it does not fit 64 bits.

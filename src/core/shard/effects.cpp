@@ -1,6 +1,5 @@
-// Effects between shards: what other shards send here, what they acknowledge, and fee totals (docs/reference/protocol.md, C3 and
-// C4; docs/internals/architecture.md, "Effects between shards"). No effect can fail or wait for another: each is applied exactly
-// once, by its index.
+// Receives and acknowledges effects between shards (C3, C4; docs/internals/architecture.md). No effect can fail or wait
+// for another: each is applied exactly once, by its index.
 #include "base/log.h"
 #include "base/mutant.h"
 #include "shard/caused_effects.h"
@@ -165,14 +164,6 @@ Outcome Shard::acknowledge(ShardId destination, std::uint64_t up_to) {
   return outcome;
 }
 
-Outcome Shard::queue_fee_totals() {
-  if (!fee_totals_changed()) return {};
-  state_->apply_fee_totals();
-  Outcome outcome;
-  outcome.records.emplace_back(FeeTotalsQueued{});
-  return outcome;
-}
-
 void Shard::State::apply_effects(ShardId source, std::uint64_t first, std::span<const Effect> effects) {
   for (const Effect& effect : effects) apply_effect(source, effect);
   advance_watermark(source, first + effects.size());
@@ -240,22 +231,6 @@ void Shard::State::credit(AccountRecord& account, Balance amount) {
 void Shard::State::apply_acknowledgement(ShardId destination, std::uint64_t up_to) {
   changes.any = true;
   outboxes.drop_below(destination, up_to);
-}
-
-// Every validator of an epoch gets the same share of every fee of that epoch (a fee is a multiple of their number); those
-// of one reward account go there as one total.
-void Shard::State::apply_fee_totals() {
-  std::map<Uid, Balance> by_account;
-  for (std::size_t epoch = 0; epoch <= later_fees.size(); ++epoch) {
-    const auto& validators = network->in(Epoch(epoch)).committee.validators();
-    Balance share = fees_of(epoch) / static_cast<Balance>(validators.size());
-    if (mutant("fee_share_rounded")) share = share / 10 * 10;
-    for (const ValidatorInfo& validator : validators) by_account[validator.reward_account] += share;
-  }
-  for (const auto& [uid, total] : by_account)
-    outboxes.push(shard_of(uid), {.effect = FeeTotal{uid, total}, .proof = {}});
-  fees_queued = totals.fees;
-  changes.any = true;
 }
 
 }  // namespace zef::shard

@@ -61,27 +61,6 @@ std::uint64_t Shard::received_count(const Uid& account) const {
   return record == nullptr ? 0 : record->received.count;
 }
 
-Balance Shard::fee_share() const {
-  Balance share = 0;
-  for (std::size_t epoch = 0; epoch <= state_->later_fees.size(); ++epoch)
-    share += state_->fees_of(epoch) / static_cast<Balance>(state_->network->in(Epoch(epoch)).committee.size());
-  return share;
-}
-
-Balance Shard::fees_received(const Uid& account) const {
-  Balance sum = 0;
-  for (auto total = state_->fee_totals.lower_bound({account, ShardId(0)});
-       total != state_->fee_totals.end() && total->first.first == account; ++total)
-    sum += total->second;
-  return sum;
-}
-
-std::map<Uid, Balance> Shard::fees_received() const {
-  std::map<Uid, Balance> sums;
-  for (const auto& [key, total] : state_->fee_totals) sums[key.first] += total;
-  return sums;
-}
-
 std::uint64_t Shard::watermark(ShardId source) const { return state_->watermarks[source]; }
 
 void Shard::expect(ShardId source) const { state_->watermarks.prefetch(source); }
@@ -121,8 +100,6 @@ void Shard::forget_old_requests() {
     account.executed.shrink_to_fit();
   }
 }
-
-bool Shard::fee_totals_changed() const { return state_->totals.fees != state_->fees_queued; }
 
 Totals Shard::totals() const {
   Totals totals = state_->totals;

@@ -217,10 +217,9 @@ class Shard {
   // Whether this validator may have voted for the request with this number and hash: it did, or has executed others
   // since.
   [[nodiscard]] bool may_have_voted(const Uid& account, SequenceNumber number, const Hash& request) const;
-  [[nodiscard]] std::uint64_t received_count(const Uid& account) const;  // of account(); 0: never heard of
-  [[nodiscard]] Balance fee_share() const;                               // of one validator in all fees so far
-  [[nodiscard]] Balance fees_received(const Uid& account) const;         // by fee totals; of reward accounts
-  [[nodiscard]] std::map<Uid, Balance> fees_received() const;
+  [[nodiscard]] std::uint64_t received_count(const Uid& account) const;       // of account(); 0: never heard of
+  [[nodiscard]] Balance fee_share() const;                                    // of one validator in all fees so far
+  [[nodiscard]] std::map<Uid, Balance> fees_received() const;                 // by reward account
   [[nodiscard]] std::optional<InstanceState> instance(const Uid& uid) const;  // nothing: never heard of
   [[nodiscard]] protocol::Answer last_timeout(const Uid& uid) const;          // the response to QueryTimeout
   [[nodiscard]] std::uint64_t watermark(ShardId source) const;                // next effect index expected from there
