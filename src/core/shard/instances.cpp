@@ -5,7 +5,6 @@
 // replay alike. Nothing of an instance is visible before its record is durable (the caller's output commit).
 #include <algorithm>
 
-#include "base/log.h"
 #include "base/mutant.h"
 #include "protocol/rounds.h"
 #include "protocol/votes.h"
@@ -20,7 +19,6 @@ const Decision& decision_of(const Agreement& value) {
   return value.proposal.decision;
 }
 const PreCommit& precommit_of(const Certificate& certificate) { return std::get<PreCommit>(certificate.value.kind); }
-const Commit& commit_of(const Certificate& certificate) { return std::get<Commit>(certificate.value.kind); }
 const Request& lock_request(const Certificate& certificate) { return std::get<Lock>(certificate.value.kind).request; }
 
 // One message being handled: reads the instance, collects the change.
@@ -177,6 +175,7 @@ InstanceStep::Answer InstanceStep::on(const SubmitProposal& message) {
     for (Request& request : confirmed_requests(terms, locks)) value.requests.push_back(std::move(request));
   }
 
+  // A vote for both decisions of one round would be equivocation.
   if (change_.voted && *change_.voted != proposal.decision && !mutant("vote_for_both_decisions"))
     return refused("this validator has voted for the other decision in this round");
   if (carried != nullptr) {  // (a)
@@ -306,7 +305,7 @@ std::optional<Refusal> Shard::look_up(const InstanceMessage& message) const {
   // L6: the decision answers everything, but another decision is evidence, once.
   if (const auto* shown = std::get_if<SubmitInstanceCertificate>(&message); shown && !instance->conflicted) {
     const auto* commit = std::get_if<Commit>(&shown->certificate.value.kind);
-    if (commit != nullptr && decision_of(*commit) != decision_of(commit_of(*instance->decided))) return std::nullopt;
+    if (commit != nullptr && decision_of(*commit) != committed_decision(*instance->decided)) return std::nullopt;
   }
   return Refusal(InstanceRefused{"the instance is already decided", 0, instance->state()});
 }
@@ -322,19 +321,8 @@ Outcome Shard::handle(const VerifiedInstanceMessage& message, MonotonicTime now)
     return {.answer = Refusal(InstanceRefused{"the instance's epoch has ended", 0, known->state()}), .records = {}};
   if (known != nullptr && known->decided) {
     outcome.answer = Refusal(InstanceRefused{"the instance is already decided", 0, known->state()});
-    const auto* shown = std::get_if<SubmitInstanceCertificate>(&message.message());
-    const auto* commit = shown ? std::get_if<Commit>(&shown->certificate.value.kind) : nullptr;
-    // What keys sign after they have left accuses nobody (E11).
-    if (commit != nullptr && commit->proposal.instance == uid && !known->conflicted &&
-        commit->epoch == known->start.epoch &&
-        speaks_for_itself(*state_->network, state_->network->newest().epoch, shown->certificate) &&
-        decision_of(*commit) != decision_of(commit_of(*known->decided))) {
-      log::error("shard",
-                 "evidence of equivocation: an instance was decided twice, so more than f validators are Byzantine",
-                 {{"instance", uid.text()}});
-      outcome.records.emplace_back(InstanceConflictSeen{uid, shown->certificate});
-      state_->apply_instance_conflict(uid);
-    }
+    if (const auto* shown = std::get_if<SubmitInstanceCertificate>(&message.message()))
+      state_->check_equivocation(*known, shown->certificate, outcome);
     return outcome;
   }
 
@@ -402,13 +390,6 @@ void Shard::State::apply_instance_change(const InstanceChanged& change) {
   for (const Certificate& lock : change.shown)
     instance.shown[*index_of_lock(instance.terms(), lock_request(lock))] = lock;
   if (change.decided) instance.decided = change.decided;
-}
-
-void Shard::State::apply_instance_conflict(const Uid& instance) {
-  InstanceRecord& decided = *find_instance(instance);
-  touch(decided);
-  decided.conflicted = true;
-  ++totals.conflicts;
 }
 
 }  // namespace zef::shard

@@ -37,7 +37,8 @@ RuleResult<AccountRecord*> Shard::State::check_order(const RequestOrder& order) 
   const bool repeats = account->pending && account->pending->request == request;
   if (!repeats)
     if (auto ok = check_epoch(*account, request); !ok) return refuse(std::move(ok.error()));  // E5, E6
-  if (account->pending && !repeats && !mutant("skip_pending_check"))                          // R5
+  // R5 prevents equivocation: a second request at this sequence number gets no vote.
+  if (account->pending && !repeats && !mutant("skip_pending_check"))
     return refuse(PreviousRequestPending{account->pending->request});
   return account;
 }

@@ -6,7 +6,6 @@
 // closed, be the close executed already or earlier in the same proof. Nothing of such a proof is executed, not even the
 // requests before the contradiction: a quorum that lies vouches for nothing. Where a request is impossible by itself,
 // it is an invalid certificate, on every validator alike.
-#include "base/log.h"
 #include "base/mutant.h"
 #include "protocol/votes.h"
 #include "shard/state.h"
@@ -148,7 +147,7 @@ Outcome Shard::execute(const VerifiedProof& proof, const Reliance& reliance) {
   Outcome outcome;
   if (const auto* conflict = std::get_if<Conflict>(&verdict)) {  // C5
     outcome.answer = Refusal(ConflictingCertificate{conflict->at});
-    if (state_->take_evidence(uid, conflict->at)) outcome.records.emplace_back(ConflictSeen{proof.proof()});
+    if (state_->note_equivocation(uid, conflict->at)) outcome.records.emplace_back(ConflictSeen{proof.proof()});
     return outcome;
   }
   if (const auto* done = std::get_if<AlreadyDone>(&verdict); done != nullptr && done->forgotten) {  // C1
@@ -257,29 +256,6 @@ void Shard::State::apply_request(AccountRecord& account, const std::shared_ptr<c
   account.next = after(account.next);
   account.head = item.hash;
   ++totals.executed;
-}
-
-Outcome Shard::accuse(const Proof& proof, SequenceNumber at) {
-  Outcome outcome;
-  if (state_->take_evidence(proof.account, at)) outcome.records.emplace_back(OldConflictSeen{proof, at});
-  return outcome;
-}
-
-// One piece of evidence for each position is enough.
-bool Shard::State::take_evidence(const Uid& account, SequenceNumber at) {
-  if (conflicts.contains({account, at})) return false;
-  log::error(
-      "shard",
-      "evidence of equivocation: two certified requests contradict each other, so more than f validators are Byzantine",
-      {{"account", account.text()}, {"sequence_number", at.value()}});
-  apply_conflict(account, at);
-  return true;
-}
-
-void Shard::State::apply_conflict(const Uid& account, SequenceNumber at) {
-  changes.any = true;
-  conflicts.emplace(account, at);
-  ++totals.conflicts;
 }
 
 }  // namespace zef::shard

@@ -303,9 +303,9 @@ TEST(OldRequests, are_forgotten_but_for_the_newest_256_numbers_and_may_be_accuse
   EXPECT_TRUE(contradicting.forgotten && contradicting.records.empty());
   Shard& shard = validator.shard_with(net.uid(0));
   const Proof proof = validator.certifier().proof(std::span(&other, 1));
-  const Outcome accused = shard.accuse(proof, SequenceNumber(0));
+  const Outcome accused = shard.record_equivocation(proof, SequenceNumber(0));
   ASSERT_EQ(accused.records.size(), 1U);
-  EXPECT_TRUE(shard.accuse(proof, SequenceNumber(0)).records.empty()) << "once is enough";
+  EXPECT_TRUE(shard.record_equivocation(proof, SequenceNumber(0)).records.empty()) << "once is enough";
   EXPECT_EQ(shard.totals().conflicts, 1U);
 }
 

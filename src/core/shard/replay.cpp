@@ -16,16 +16,6 @@ std::unexpected<Error> corrupt_log(std::string_view what) {
   return fail(ErrorKind::corrupt, fmt::format("cannot replay a WAL record: {}", what));
 }
 
-template <class Agreement>
-bool is_of(const Certificate& certificate, const Uid& instance) {
-  const auto* value = std::get_if<Agreement>(&certificate.value.kind);
-  return value != nullptr && value->proposal.instance == instance;
-}
-
-const Decision& committed_decision(const Certificate& commit) {
-  return std::get<Commit>(commit.value.kind).proposal.decision;
-}
-
 }  // namespace
 
 // One overload for each kind of record.

@@ -155,9 +155,9 @@ class Shard {
   // Puts fee totals that changed into the outboxes, one for each distinct reward account; no record if none did.
   [[nodiscard]] Outcome queue_fee_totals();
   // From now on only requests of an account's newest 256 numbers (of the multiple of 256 that its last one is in) are
-  // remembered: books have the others. C5 is kept for them by whoever compares with those, and calls accuse().
+  // remembered: books have the others. C5 is kept for them by whoever compares with those, and calls record_equivocation().
   void forget_old_requests();
-  [[nodiscard]] Outcome accuse(const Proof& proof, SequenceNumber at);
+  [[nodiscard]] Outcome record_equivocation(const Proof& proof, SequenceNumber at);
   // The shard goes to another worker: the last record of this epoch. Afterwards only replay(Adopted) may follow, when
   // the move was cancelled.
   [[nodiscard]] Outcome hand_off();

@@ -44,13 +44,6 @@ Result<SnapshotWithTables> decode_snapshot(ByteView bytes) {
   return SnapshotWithTables{std::move(*decoded), {.revised = revised, .listed = std::move(listed)}};
 }
 
-template <class Agreement>
-bool is_absent_or_of(const std::optional<Certificate>& certificate, const Uid& instance) {
-  if (!certificate) return true;
-  const auto* value = std::get_if<Agreement>(&certificate->value.kind);
-  return value != nullptr && value->proposal.instance == instance;
-}
-
 template <class List, class Key>
 bool ascends(const List& list, Key key) {
   return std::ranges::adjacent_find(list, [&](const auto& a, const auto& b) { return !(key(a) < key(b)); }) ==
@@ -64,7 +57,8 @@ std::optional<InstanceRecord> instance_from(const InstanceSnapshot& snapshot) {
   if (!std::holds_alternative<StartInstance>(state.start.operation)) return std::nullopt;
   InstanceRecord result(state.start);
   const Uid& uid = result.terms().new_id;
-  if (!is_absent_or_of<PreCommit>(state.lock, uid) || !is_absent_or_of<Commit>(state.decided, uid)) return std::nullopt;
+  if (state.lock && !is_of<PreCommit>(*state.lock, uid)) return std::nullopt;
+  if (state.decided && !is_of<Commit>(*state.decided, uid)) return std::nullopt;
   std::size_t next_position = 0;
   for (const Certificate& shown : state.locks) {
     const auto* lock = std::get_if<Lock>(&shown.value.kind);

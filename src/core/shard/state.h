@@ -151,7 +151,9 @@ struct Shard::State {
   void apply_effects(ShardId source, std::uint64_t first, std::span<const Effect> effects);
   void apply_acknowledgement(ShardId destination, std::uint64_t up_to);
   void apply_fee_totals();
-  bool take_evidence(const Uid& account, SequenceNumber at);  // whether it is new
+  bool note_equivocation(const Uid& account, SequenceNumber at);  // returns whether the evidence is new
+  // L6: logs the verified certificate as evidence if it contradicts the instance's decision.
+  void check_equivocation(const InstanceRecord& instance, const Certificate& shown, Outcome& outcome);
   void apply_conflict(const Uid& account, SequenceNumber at);
   void apply_start(const Request& start);  // the first one counts
   void apply_instance_change(const InstanceChanged& change);
@@ -177,6 +179,17 @@ struct Shard::State {
   void advance_watermark(ShardId source, std::uint64_t to);
   void update_listing(AccountRecord& account, std::uint8_t wanted);
 };
+
+// Whether this is the instance's PreCommit or Commit certificate.
+template <class Agreement>
+[[nodiscard]] bool is_of(const Certificate& certificate, const Uid& instance) {
+  const auto* value = std::get_if<Agreement>(&certificate.value.kind);
+  return value != nullptr && value->proposal.instance == instance;
+}
+
+[[nodiscard]] inline const Decision& committed_decision(const Certificate& commit) {
+  return std::get<Commit>(commit.value.kind).proposal.decision;
+}
 
 // S5: the refusal below store format 4.
 [[nodiscard]] Refusal groups_not_supported();

@@ -150,7 +150,7 @@ void BookChecker::check_proof(std::size_t index) {
   if (view_->requests > before) count_votes(verified->proof().certificate);
 }
 
-void BookChecker::report_conflict(const Item& item, const Fact& known) {
+void BookChecker::report_equivocation(const Item& item, const Fact& known) {
   const std::uint64_t number = item.request->sequence_number.value();
   const auto other = std::ranges::find(work_.sources, known.source, [](const SourceState& it) { return it.chain.id; });
   if (number < view_->requests || other == work_.sources.end() || &*other == &reading_.source)
@@ -164,7 +164,7 @@ void BookChecker::check_request(const Item& item) {
   const std::uint64_t number = request.sequence_number.value();
   if (number < record_.facts.size)
     if (const Fact& known = work_.accounts.fact(record_, number); known.after.head != item.hash)
-      return report_conflict(item, known);
+      return report_equivocation(item, known);
   if (number < view_->requests) return count(&Counters::requests, number);
 
   const std::vector<Delivery> deliveries = deliveries_of(request, item.hash);

@@ -66,7 +66,7 @@ class BookChecker {
   void begin_account(const AccountKey& key);
   void check_proof(std::size_t index);
   void check_request(const Item& item);
-  void report_conflict(const Item& item, const Fact& known);
+  void report_equivocation(const Item& item, const Fact& known);
   void check_credit(const books::NumberedCredit& entry);
   [[nodiscard]] bool follows(std::uint64_t Counters::* kind, std::uint64_t number);
   void count(std::uint64_t Counters::* kind, std::uint64_t number);

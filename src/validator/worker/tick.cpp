@@ -238,8 +238,8 @@ void Tick::handle(Message& message, Prepared& prepared) {
     parts_.releases.push(parts_.log.appended(), PeerAnswer{peer->caller, codec::encode(results)});
   } else if (auto* result = std::get_if<DeliveryResult>(&message)) {
     apply_result(*result);
-  } else if (auto* accusation = std::get_if<Accusation>(&message)) {
-    accuse(*accusation);
+  } else if (auto* evidence = std::get_if<Evidence>(&message)) {
+    record_equivocation(*evidence);
   } else if (auto* effects = std::get_if<Effects>(&message)) {
     resume_effects(std::move(*effects));
   } else if (auto* read = std::get_if<FromHistory>(&message)) {

@@ -73,8 +73,8 @@ class Tick {
   void add_result(DeliveryResult result) { messages_.emplace_back(std::move(result)); }
   void add_fee_totals() { messages_.emplace_back(FeeTime{}); }
   // Evidence of equivocation (C5): the history has a different request than the proof at this sequence number.
-  void add_accusation(std::shared_ptr<const protocol::Proof> proof, protocol::SequenceNumber at) {
-    messages_.emplace_back(Accusation{std::move(proof), at});
+  void add_evidence(std::shared_ptr<const protocol::Proof> proof, protocol::SequenceNumber at) {
+    messages_.emplace_back(Evidence{std::move(proof), at});
   }
 
   [[nodiscard]] bool empty() const { return messages_.empty() && !parts_.delivery.has_work(); }
@@ -108,7 +108,7 @@ class Tick {
     DeliverEffects effects;
   };
   struct FeeTime {};
-  struct Accusation {
+  struct Evidence {
     std::shared_ptr<const protocol::Proof> proof;
     protocol::SequenceNumber at;
     std::unique_ptr<ColdRows> cold{};
@@ -122,7 +122,7 @@ class Tick {
     Caller caller;
     ConfirmedAnswer confirmed;
   };
-  using Message = std::variant<FromClient, FromPeer, DeliveryResult, FeeTime, Accusation, FromHistory, Effects>;
+  using Message = std::variant<FromClient, FromPeer, DeliveryResult, FeeTime, Evidence, FromHistory, Effects>;
 
   // A result that needs no verification: a response, a vote to sign again, or an account state to sign.
   using Early = std::variant<protocol::Answer, shard::VoteToSign, protocol::AccountState>;
@@ -152,7 +152,7 @@ class Tick {
   // Makes the targets working rows. False: some are unknown.
   [[nodiscard]] bool fetch_targets(Effects& effects, OwnedShard& owned);
   void wait_for_rows(std::optional<net::FlowId> client, ColdRows& rows, Message message);
-  void accuse(Accusation& accusation);
+  void record_equivocation(Evidence& evidence);
 
   void prepare_order(Prepared& prepared, protocol::RequestOrder& order, const OwnedShard& owned);
   void prepare_proof(Prepared& prepared, protocol::Proof& proof, const OwnedShard& owned);

@@ -66,17 +66,17 @@ bool Tick::fetch_targets(Effects& effects, OwnedShard& owned) {
 }
 
 // Dropped if the row cannot be read, like a comparison whose book cannot.
-void Tick::accuse(Accusation& accusation) {
-  const shard::RowId id{shard::RowKind::account, &accusation.proof->account};
+void Tick::record_equivocation(Evidence& evidence) {
+  const shard::RowId id{shard::RowKind::account, &evidence.proof->account};
   OwnedShard* owned = parts_.shards.find(shard_of(*id.uid));
   if (owned == nullptr) return;
   if (owned->shard.needs_read(id)) {
-    parts_.cold.look_up(accusation.cold, owned->shard, id);
-    ColdRows& rows = *accusation.cold;
-    if (!rows.missing.empty()) return wait_for_rows(std::nullopt, rows, std::move(accusation));
+    parts_.cold.look_up(evidence.cold, owned->shard, id);
+    ColdRows& rows = *evidence.cold;
+    if (!rows.missing.empty()) return wait_for_rows(std::nullopt, rows, std::move(evidence));
     if (rows.failure || !lend(*owned, rows.found.front())) return;
   }
-  log_records(owned->shard.id(), *owned, owned->shard.accuse(*accusation.proof, accusation.at).records);
+  log_records(owned->shard.id(), *owned, owned->shard.record_equivocation(*evidence.proof, evidence.at).records);
   owned->shard.end_loan();
 }
 

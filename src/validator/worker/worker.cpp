@@ -61,11 +61,11 @@ Worker::Worker(World world, const Genesis& genesis, const crypto::Signer& key, W
                 // The next committee needs the owners' signatures with pending votes.
                 shards_.for_each([](ShardId /*id*/, OwnedShard& owned) { owned.shard.keep_signatures(); });
               }),
-      comparer_({world_.executor, segments_, books_, network_, shards_,
-                 [this](std::shared_ptr<const Proof> proof, SequenceNumber at) {
-                   tick_->add_accusation(std::move(proof), at);
-                   schedule_tick();
-                 }}),
+      equivocation_({world_.executor, segments_, books_, network_, shards_,
+                     [this](std::shared_ptr<const Proof> proof, SequenceNumber at) {
+                       tick_->add_evidence(std::move(proof), at);
+                       schedule_tick();
+                     }}),
       history_(world_.executor, segments_, books_, network_.id, history_handlers(), options_.history),
       clients_(world_.executor, world_.client_transport, client_handlers(), options_.server),
       internals_(
@@ -173,29 +173,29 @@ void Worker::make_tick(ValidatorIndex index) {
   cooler_ = std::make_unique<Cooler>(Cooler::Parts{world_.executor, world_.rng, tables_, shards_, *checkpointer_,
                                                    books_, commit, options_.garbage_grace > Duration::zero()},
                                      options_.tables);
-  tick_ = std::make_unique<Tick>(
-      Tick::Parts{world_.executor,
-                  network_,
-                  index,
-                  health_,
-                  caches_,
-                  shards_,
-                  *log_,
-                  releases_,
-                  delivery_,
-                  stages_,
-                  books_,
-                  lost_votes_,
-                  epochs_,
-                  cold_,
-                  listings_,
-                  waiters_,
-                  std::bind_front(&Cooler::is_full, cooler_.get()),
-                  [this] { pacer_.add_effects(1); },
-                  [this](std::shared_ptr<const Proof> proof) { comparer_.compare(std::move(proof), log_->appended()); },
-                  [this] { release(); },
-                  options_.signing_period,
-                  dynamic_cast<const crypto::SigningKey*>(&key_) != nullptr});
+  tick_ = std::make_unique<Tick>(Tick::Parts{
+      world_.executor,
+      network_,
+      index,
+      health_,
+      caches_,
+      shards_,
+      *log_,
+      releases_,
+      delivery_,
+      stages_,
+      books_,
+      lost_votes_,
+      epochs_,
+      cold_,
+      listings_,
+      waiters_,
+      std::bind_front(&Cooler::is_full, cooler_.get()),
+      [this] { pacer_.add_effects(1); },
+      [this](std::shared_ptr<const Proof> proof) { equivocation_.compare(std::move(proof), log_->appended()); },
+      [this] { release(); },
+      options_.signing_period,
+      dynamic_cast<const crypto::SigningKey*>(&key_) != nullptr});
 }
 
 void Worker::start_background_work(ValidatorIndex index) {

@@ -18,9 +18,9 @@
 #include "net/rpc.h"
 #include "protocol/genesis.h"
 #include "worker/checkpointer.h"
-#include "worker/comparer.h"
 #include "worker/cooler.h"
 #include "worker/delivery.h"
+#include "worker/equivocation_checker.h"
 #include "worker/health.h"
 #include "worker/history_queue.h"
 #include "worker/legacy/converter.h"
@@ -259,7 +259,7 @@ class Worker {
   LostVotes lost_votes_;
   HealthWatch health_;  // signatures go through it
   EpochKeeper epochs_;
-  Comparer comparer_;
+  EquivocationChecker equivocation_;
   HistoryQueue history_;
   tables::Reader tables_{world_.executor, world_.store, options_.tables.cache_bytes,
                          [this](const tables::TableId& table) {

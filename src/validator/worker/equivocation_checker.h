@@ -14,7 +14,7 @@
 
 namespace zef::worker {
 
-class Comparer {
+class EquivocationChecker {
  public:
   static constexpr std::size_t proofs_max = 64;  // in the queue
 
@@ -25,9 +25,9 @@ class Comparer {
     const protocol::Network& network;
     ShardTable& shards;
     // Called if the account executed a different request at this sequence number.
-    std::function<void(std::shared_ptr<const protocol::Proof>, protocol::SequenceNumber)> on_conflict;
+    std::function<void(std::shared_ptr<const protocol::Proof>, protocol::SequenceNumber)> on_equivocation;
   };
-  explicit Comparer(Parts parts) : parts_(std::move(parts)), work_(parts_.executor, bytes_per_iteration) {}
+  explicit EquivocationChecker(Parts parts) : parts_(std::move(parts)), work_(parts_.executor, bytes_per_iteration) {}
 
   // `end` is the next WAL record number. The account's row must be working or lent.
   void compare(std::shared_ptr<const protocol::Proof> proof, ledger::RecordNumber end);

@@ -1,4 +1,4 @@
-#include "worker/comparer.h"
+#include "worker/equivocation_checker.h"
 
 #include "protocol/verification.h"
 
@@ -6,14 +6,14 @@ namespace zef::worker {
 
 using namespace protocol;
 
-void Comparer::compare(std::shared_ptr<const Proof> proof, ledger::RecordNumber end) {
+void EquivocationChecker::compare(std::shared_ptr<const Proof> proof, ledger::RecordNumber end) {
   if (waiting_.size() >= proofs_max) return;
   const SequenceNumber next = parts_.shards.find(shard_of(proof->account))->shard.next(proof->account);
   waiting_.push_back({std::move(proof), end, next.value()});
   if (!std::exchange(running_, true)) scope_.spawn(run());
 }
 
-Task<> Comparer::run() {
+Task<> EquivocationChecker::run() {
   while (!waiting_.empty()) {
     co_await sleep_for(parts_.executor, Duration::zero());  // not inside the tick
     Waiting next = std::move(waiting_.front());
@@ -23,7 +23,7 @@ Task<> Comparer::run() {
   running_ = false;
 }
 
-Task<> Comparer::look(Waiting waiting) {
+Task<> EquivocationChecker::look(Waiting waiting) {
   const Uid& account = waiting.proof->account;
   const auto items = requests_of(parts_.network, *waiting.proof);
   if (!items) co_return;
@@ -42,7 +42,7 @@ Task<> Comparer::look(Waiting waiting) {
     const std::size_t before = i;
     for (const auto& item : *executed) {
       if (i == items->size() || item.request->sequence_number != (*items)[i].request->sequence_number) continue;
-      if (item.hash != (*items)[i].hash) co_return parts_.on_conflict(waiting.proof, item.request->sequence_number);
+      if (item.hash != (*items)[i].hash) co_return parts_.on_equivocation(waiting.proof, item.request->sequence_number);
       ++i;
     }
     if (i == before) co_return;
