@@ -151,7 +151,7 @@ TEST_F(ShardGroups, snapshots_have_version_5_only_while_they_hold_approvals) {
   const Bytes with_vote = shards[0].take_changes().bytes;
   EXPECT_EQ(version_of(with_vote), 5);
 
-  auto damaged = codec::decode<SnapshotWithGroups>(with_vote).value();
+  auto damaged = codec::decode<VersionedSnapshot>(with_vote).value();
   damaged.groups.at(0).approved.group.threshold = 1;
   EXPECT_TRUE(follower.load(codec::encode(damaged)).error().message.contains("not those of the account's owner"));
   damaged.groups.at(0).account = 9;

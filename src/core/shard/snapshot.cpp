@@ -57,7 +57,7 @@ std::optional<AccountInEpoch> in_epoch(std::uint32_t index, const AccountRecord&
   return result;
 }
 
-void add_account(SnapshotWithTables& snapshot, const AccountRecord& account, std::uint64_t executed_before) {
+void add_account(VersionedSnapshot& snapshot, const AccountRecord& account, std::uint64_t executed_before) {
   const auto index = static_cast<std::uint32_t>(snapshot.shard.accounts.size());
   snapshot.shard.accounts.push_back(snapshot_of(account, executed_before));
   snapshot.tables.listed.push_back(account.listed);
@@ -85,29 +85,50 @@ void pack_counters(ShardSnapshot& snapshot, TablePart& part) {
   });
 }
 
-// In the oldest version that can hold it.
-Bytes encode(SnapshotWithTables snapshot, const auto& state) {
-  const bool revised = state.revised;
-  snapshot.epochs.of_newest = snapshot.shard.version == snapshot_version_of_newest;
-  if (state.uses_tables) {
-    snapshot.shard.version = snapshot_version_of_tables;
-    snapshot.tables.revised = revised;
-    snapshot.tables.cold = state.cold;
-    if (snapshot.shard.whole) pack_counters(snapshot.shard, snapshot.tables);
-    return codec::encode(snapshot);
-  }
-  if (!revised && snapshot.epochs.fees.empty() && snapshot.epochs.accounts.empty())
-    return codec::encode(snapshot.shard);
-  if (!snapshot.groups.empty()) {  // implies `revised`
-    snapshot.shard.version = snapshot_version_of_groups;
-    return codec::encode<SnapshotWithGroups>(snapshot);
-  }
-  snapshot.shard.version = revised ? snapshot_version_of_revised_rules : snapshot_version_of_epochs;
-  if (revised) return codec::encode<RevisedSnapshot>(snapshot);
-  return codec::encode(SnapshotInEpochs{std::move(snapshot.shard), std::move(snapshot.epochs)});
+// Adds what full and incremental snapshots have in common, and encodes them in the oldest version that suffices.
+Bytes finish_snapshot(VersionedSnapshot parts, const auto& state, const Totals& totals) {
+  ShardSnapshot& snapshot = parts.shard;
+  snapshot.network = state.network->id;
+  snapshot.shard = state.id;
+  snapshot.totals = totals;
+  snapshot.fees_queued = state.fees_queued;
+  snapshot.fee_totals.assign(state.fee_totals.begin(), state.fee_totals.end());
+  snapshot.conflicts.assign(state.conflicts.begin(), state.conflicts.end());
+  parts.epochs.of_newest = state.forgets;
+  parts.epochs.fees = state.later_fees;
+  parts.tables.revised = state.revised;
+  parts.tables.cold = state.cold;
+  if (state.uses_tables && snapshot.whole) pack_counters(snapshot, parts.tables);
+
+  if (state.forgets) snapshot.version = snapshot_version_of_newest;
+  if (!parts.epochs.fees.empty() || !parts.epochs.accounts.empty()) snapshot.version = snapshot_version_of_epochs;
+  if (state.revised) snapshot.version = snapshot_version_of_revised_rules;
+  if (!parts.groups.empty()) snapshot.version = snapshot_version_of_groups;  // implies `revised`
+  if (state.uses_tables) snapshot.version = snapshot_version_of_tables;
+  return codec::encode(parts);
+}
+
+void for_each_part(auto& snapshot, auto visit) {
+  visit(snapshot.shard);
+  const std::uint16_t version = snapshot.shard.version;
+  if (version > snapshot_version_of_tables) return;  // the loader refuses it
+  if (version >= snapshot_version_of_epochs) visit(snapshot.epochs);
+  if (version >= snapshot_version_of_revised_rules) visit(snapshot.revised);
+  if (version >= snapshot_version_of_groups) visit(snapshot.groups);
+  if (version >= snapshot_version_of_tables) visit(snapshot.tables);
 }
 
 }  // namespace
+
+void VersionedSnapshot::encode(codec::Writer& writer) const {
+  for_each_part(*this, [&](const auto& part) { codec::write(writer, part); });
+}
+
+VersionedSnapshot VersionedSnapshot::decode(codec::Reader& reader) {
+  VersionedSnapshot snapshot;
+  for_each_part(snapshot, [&]<class Part>(Part& part) { part = codec::read<Part>(reader); });
+  return snapshot;
+}
 
 void DenseCounters::encode(codec::Writer& writer) const {
   writer.length(values.size());
@@ -129,16 +150,10 @@ Shard::Snapshot Shard::take_whole() {
   static_cast<void>(state.outboxes.take_changed());
 
   Snapshot result;
-  SnapshotWithTables parts;
+  VersionedSnapshot parts;
   ShardSnapshot& snapshot = parts.shard;
-  if (state.forgets) snapshot.version = snapshot_version_of_newest;
-  snapshot.network = state.network->id;
-  snapshot.shard = state.id;
-  snapshot.totals = totals();
-  snapshot.fees_queued = state.fees_queued;
   snapshot.accounts.reserve(state.accounts.size());
   result.accounts.reserve(state.accounts.size());
-  parts.epochs.fees = state.later_fees;
   for (const AccountRecord* account : state.accounts.sorted()) {
     add_account(parts, *account, 0);
     result.accounts.push_back(account->uid);
@@ -151,9 +166,7 @@ Shard::Snapshot Shard::take_whole() {
   snapshot.watermarks = state.watermarks.list();
   parts.tables.owner_entries.assign(state.owner_entries.begin(), state.owner_entries.end());
   if (state.tables) parts.tables.tables = codec::encode(*state.tables);
-  snapshot.fee_totals.assign(state.fee_totals.begin(), state.fee_totals.end());
-  snapshot.conflicts.assign(state.conflicts.begin(), state.conflicts.end());
-  result.bytes = encode(std::move(parts), state);
+  result.bytes = finish_snapshot(std::move(parts), state, totals());
   return result;
 }
 
@@ -164,15 +177,9 @@ Shard::Snapshot Shard::take_changes() {
   std::ranges::sort(changes.instances);
 
   Snapshot result;
-  SnapshotWithTables parts;
+  VersionedSnapshot parts;
   ShardSnapshot& snapshot = parts.shard;
-  if (state.forgets) snapshot.version = snapshot_version_of_newest;
   snapshot.whole = false;
-  snapshot.network = state.network->id;
-  snapshot.shard = state.id;
-  snapshot.totals = totals();
-  snapshot.fees_queued = state.fees_queued;
-  parts.epochs.fees = state.later_fees;
   for (const auto& [account, executed_before] : changes.accounts) {
     account->changed = false;
     add_account(parts, *account, executed_before);
@@ -191,9 +198,7 @@ Shard::Snapshot Shard::take_changes() {
   changes.watermarks.for_each([&](ShardId source) {
     if (!mutant("checkpoint_without_marks")) snapshot.watermarks.emplace_back(source, state.watermarks[source]);
   });
-  snapshot.fee_totals.assign(state.fee_totals.begin(), state.fee_totals.end());
-  snapshot.conflicts.assign(state.conflicts.begin(), state.conflicts.end());
-  result.bytes = encode(std::move(parts), state);
+  result.bytes = finish_snapshot(std::move(parts), state, totals());
   return result;
 }
 

@@ -93,11 +93,6 @@ struct EpochPart {
   std::vector<AccountInEpoch> accounts;  // ascending
   static constexpr auto fields = codec::fields<&EpochPart::of_newest, &EpochPart::fees, &EpochPart::accounts>;
 };
-struct SnapshotInEpochs {
-  ShardSnapshot shard;
-  EpochPart epochs;
-  static constexpr auto fields = codec::fields<&SnapshotInEpochs::shard, &SnapshotInEpochs::epochs>;
-};
 
 // What accounts keep under the revised rules; those without any of it are left out.
 struct RevisedAccount {
@@ -108,13 +103,6 @@ struct RevisedAccount {
       codec::fields<&RevisedAccount::account, &RevisedAccount::named, &RevisedAccount::start>;
 };
 using RevisedPart = std::vector<RevisedAccount>;  // ascending
-struct RevisedSnapshot {
-  ShardSnapshot shard;
-  EpochPart epochs;
-  RevisedPart revised;
-  static constexpr auto fields =
-      codec::fields<&RevisedSnapshot::shard, &RevisedSnapshot::epochs, &RevisedSnapshot::revised>;
-};
 
 // Pending::approved, for the accounts that have it.
 struct AccountApprovals {
@@ -123,11 +111,6 @@ struct AccountApprovals {
   static constexpr auto fields = codec::fields<&AccountApprovals::account, &AccountApprovals::approved>;
 };
 using GroupPart = std::vector<AccountApprovals>;  // ascending
-struct SnapshotWithGroups : RevisedSnapshot {
-  GroupPart groups;
-  static constexpr auto fields = codec::fields<&SnapshotWithGroups::shard, &SnapshotWithGroups::epochs,
-                                               &SnapshotWithGroups::revised, &SnapshotWithGroups::groups>;
-};
 
 // A counter for each shard, or none at all, as a sequence of ULEB128. 0: unused, or listed in ShardSnapshot.
 struct DenseCounters {
@@ -149,11 +132,16 @@ struct TablePart {
       codec::fields<&TablePart::revised, &TablePart::cold, &TablePart::listed, &TablePart::owner_entries,
                     &TablePart::tables, &TablePart::watermarks, &TablePart::idle_outboxes>;
 };
-struct SnapshotWithTables : SnapshotWithGroups {
+
+// A snapshot of any version. Only the parts that `shard.version` has are encoded.
+struct VersionedSnapshot {
+  ShardSnapshot shard;
+  EpochPart epochs;
+  RevisedPart revised;
+  GroupPart groups;
   TablePart tables;
-  static constexpr auto fields =
-      codec::fields<&SnapshotWithTables::shard, &SnapshotWithTables::epochs, &SnapshotWithTables::revised,
-                    &SnapshotWithTables::groups, &SnapshotWithTables::tables>;
+  void encode(codec::Writer& writer) const;
+  static VersionedSnapshot decode(codec::Reader& reader);
 };
 
 }  // namespace zef::shard

@@ -15,33 +15,14 @@ std::unexpected<Error> corrupt_snapshot(std::string_view what) {
   return fail(ErrorKind::corrupt, fmt::format("invalid snapshot: {}", what));
 }
 
-// Parts that its version lacks are empty.
-std::expected<SnapshotWithGroups, codec::DecodeError> decode_without_tables(ByteView bytes) {
-  const auto version = codec::Reader(bytes).fixed<std::uint16_t>();
-  if (version == snapshot_version_of_groups) return codec::decode<SnapshotWithGroups>(bytes);
-  if (version == snapshot_version_of_revised_rules) {
-    ZEF_TRY_ASSIGN(auto& decoded, codec::decode<RevisedSnapshot>(bytes));
-    return SnapshotWithGroups{std::move(decoded), {}};
-  }
-  if (version == snapshot_version_of_epochs) {
-    ZEF_TRY_ASSIGN(auto& decoded, codec::decode<SnapshotInEpochs>(bytes));
-    return SnapshotWithGroups{{std::move(decoded.shard), std::move(decoded.epochs), {}}, {}};
-  }
-  ZEF_TRY_ASSIGN(auto& decoded, codec::decode<ShardSnapshot>(bytes));
-  return SnapshotWithGroups{{std::move(decoded), {}, {}}, {}};
-}
-
-Result<SnapshotWithTables> decode_snapshot(ByteView bytes) {
-  if (codec::Reader(bytes).fixed<std::uint16_t>() == snapshot_version_of_tables) {
-    auto decoded = codec::decode<SnapshotWithTables>(bytes);
-    if (!decoded) return corrupt_snapshot(codec::to_string(decoded.error()));
-    return std::move(*decoded);
-  }
-  auto decoded = decode_without_tables(bytes);
+Result<VersionedSnapshot> decode_snapshot(ByteView bytes) {
+  auto decoded = codec::decode<VersionedSnapshot>(bytes);
   if (!decoded) return corrupt_snapshot(codec::to_string(decoded.error()));
-  const bool revised = decoded->shard.version >= snapshot_version_of_revised_rules;
-  Bytes listed(decoded->shard.accounts.size());
-  return SnapshotWithTables{std::move(*decoded), {.revised = revised, .listed = std::move(listed)}};
+  if (decoded->shard.version < snapshot_version_of_tables) {
+    decoded->tables.revised = decoded->shard.version >= snapshot_version_of_revised_rules;
+    decoded->tables.listed.resize(decoded->shard.accounts.size());
+  }
+  return std::move(*decoded);
 }
 
 template <class List, class Key>

@@ -15,8 +15,7 @@ Row synthetic_row(const Uid& uid, const PublicKey& owner, Balance balance, const
 }
 
 Bytes synthetic_snapshot(Shard shard, SyntheticTables cold) {
-  SnapshotWithTables snapshot;
-  snapshot.shard = codec::decode<ShardSnapshot>(shard.take_whole().bytes).value();
+  auto snapshot = codec::decode<VersionedSnapshot>(shard.take_whole().bytes).value();
   snapshot.shard.version = snapshot_version_of_tables;
   snapshot.shard.totals.accounts += cold.accounts;
   snapshot.shard.totals.balances += cold.balances;
