@@ -40,7 +40,6 @@ class InstanceStep {
 
   [[nodiscard]] bool changed() const { return changed_; }
   [[nodiscard]] const InstanceChanged& change() const { return change_; }
-  [[nodiscard]] bool conflict() const { return conflict_; }
   // Whether the message belongs to the instance: only such a one starts the clock of round 0.
   [[nodiscard]] bool valid() const { return valid_; }
 
@@ -85,7 +84,6 @@ class InstanceStep {
   MonotonicTime now_;
   InstanceChanged change_;
   bool changed_ = false;
-  bool conflict_ = false;
   bool valid_ = false;
 };
 
@@ -186,9 +184,8 @@ InstanceStep::Answer InstanceStep::on(const SubmitProposal& message) {
       changed_ = true;
     }
   }
-  if (!change_.voted ||
-      mutant(
-          "vote_for_both_decisions")) {  // (b); a vote of this round is given again, whatever `lock` has become since
+  // (b). A vote of this round is repeated even if `lock` has changed since.
+  if (!change_.voted || mutant("vote_for_both_decisions")) {
     if (lock() && decision_of(precommit_of(*lock())) != proposal.decision && !mutant("ignore_lock"))
       return refused("a PreCommit certificate locks this validator on the other decision");
     change_.voted = proposal.decision;
@@ -363,15 +360,6 @@ protocol::Answer Shard::last_timeout(const Uid& uid) const {
   const InstanceRecord* instance = state_->find_instance(uid);
   if (instance == nullptr || !instance->timeout || mutant("timeout_certificate_not_kept")) return Refused{NotFound{}};
   return LastTimeout{*instance->timeout};
-}
-
-const InstanceRecord* Shard::State::find_instance(const Uid& uid) const {
-  const auto found = instances.find(uid);
-  return found == instances.end() ? nullptr : &found->second;
-}
-InstanceRecord* Shard::State::find_instance(const Uid& uid) {
-  const auto found = instances.find(uid);
-  return found == instances.end() ? nullptr : &found->second;
 }
 
 // L1: created by the effect or by a shown proof, whichever is first. Two different ones prove more than f Byzantine:

@@ -21,10 +21,7 @@ RuleResult<> check_new_uid(const Request& request) {
   const auto* open = std::get_if<OpenAccount>(&request.operation);
   const auto* start = std::get_if<StartInstance>(&request.operation);
   if ((open == nullptr && start == nullptr) || mutant("uid_unchecked")) return {};
-  const auto& parts = (open != nullptr ? open->new_id : start->new_id).parts();
-  const auto& parent = request.account.parts();
-  if (parts.size() != parent.size() + 1 || parts.back() != request.sequence_number.value() ||
-      !std::equal(parent.begin(), parent.end(), parts.begin()))
+  if (!check_child(request, open != nullptr ? open->new_id : start->new_id))
     return refuse(InvalidCertificate{"the new UID does not match the request"});
   return {};
 }

@@ -34,8 +34,15 @@ struct Shard::Replay {
     return {};
   }
 
-  Result<void> operator()(const HandedOff&) const { return {}; }  // checked in Shard::replay
-  Result<void> operator()(const NewestHandedOff&) const { return {}; }
+  Result<void> operator()(const HandedOff& record) const {
+    if (record.digest != shard.digest()) return corrupt_log("handover digest does not match the shard's state");
+    state.handed_off = true;
+    return {};
+  }
+  Result<void> operator()(const NewestHandedOff& record) const {
+    shard.forget_old_requests();
+    return (*this)(HandedOff{record.digest});
+  }
 
   Result<void> operator()(const VoteMade& record) const { return vote(record.request, {}); }
   Result<void> operator()(const OrderVoted& record) const { return vote(record.request, record.signature); }
@@ -240,17 +247,8 @@ struct Shard::Replay {
 };
 
 Result<void> Shard::replay(const Record& record) {
-  const auto* handed = std::get_if<HandedOff>(&record);
-  const auto* newest = std::get_if<NewestHandedOff>(&record);
-  if (handed != nullptr || newest != nullptr) {
-    if (state_->handed_off) return corrupt_log("second handover");
-    if (newest != nullptr) forget_old_requests();
-    if ((handed != nullptr ? handed->digest : newest->digest) != digest())
-      return corrupt_log("handover digest does not match the shard's state");
-    state_->handed_off = true;
-    return {};
-  }
-  if (state_->handed_off && !std::holds_alternative<Adopted>(record)) return corrupt_log("record after the handover");
+  if (state_->handed_off && !std::holds_alternative<Adopted>(record))
+    return corrupt_log(is_hand_over(record) ? "second handover" : "record after the handover");
   return std::visit(Replay{*this, *state_}, record);
 }
 

@@ -68,8 +68,6 @@ struct Shard::Loader {
   Tables tables = state.tables;
   bool of_newest = false;
   std::vector<InstanceRecord> instances{};
-  std::uint64_t accounts_after = 0;
-  Balance balances_after = 0;
 
   [[nodiscard]] Result<void> check() {
     if (snapshot.version < snapshot_version || snapshot.version > snapshot_version_of_tables)
@@ -121,7 +119,8 @@ struct Shard::Loader {
   Result<void> check_accounts() {
     if (!ascends(snapshot.accounts, [](const auto& it) -> const Uid& { return it.uid; }))
       return corrupt_snapshot("accounts are not in ascending order");
-    accounts_after = state.accounts.size() + part.cold.accounts;
+    std::uint64_t accounts_after = state.accounts.size() + part.cold.accounts;
+    Balance balances_after = 0;
     if (__builtin_sub_overflow(state.totals.balances, state.cold.balances, &balances_after) ||
         __builtin_add_overflow(balances_after, part.cold.balances, &balances_after))
       return corrupt_snapshot("the sum of balances overflows");

@@ -22,15 +22,6 @@ struct ReceivedKey {
   }
 };
 
-template <class Map>
-std::vector<typename Map::const_pointer> sorted(const Map& map) {
-  std::vector<typename Map::const_pointer> entries;
-  entries.reserve(map.size());
-  for (const auto& entry : map) entries.push_back(&entry);
-  std::ranges::sort(entries, {}, [](const auto* entry) -> const auto& { return entry->first; });
-  return entries;
-}
-
 // Of an account, what I3 compares.
 void write_comparable(codec::Writer& writer, const AccountRecord& account) {
   codec::write(writer, account.owner);
@@ -171,10 +162,10 @@ Hash Shard::digest() const {
     if (state.uses_tables) writer.fixed(account.listed);
   }
   writer.fixed(std::uint64_t{state.instances.size()});
-  for (const auto* entry : sorted(state.instances)) {
-    codec::write(writer, entry->first);
-    codec::write(writer, entry->second.state());
-    codec::write(writer, entry->second.conflicted);
+  for (const Uid& uid : instances()) {
+    codec::write(writer, uid);
+    codec::write(writer, state.instances.at(uid).state());
+    codec::write(writer, state.instances.at(uid).conflicted);
   }
   const std::vector<ShardId> destinations = state.outboxes.used().list();
   writer.fixed(std::uint64_t{destinations.size()});
@@ -193,15 +184,9 @@ Hash Shard::digest() const {
   }
   const auto watermarks = state.watermarks.list();
   writer.fixed(std::uint64_t{watermarks.size()});
-  for (const auto& [source, watermark] : watermarks) {
-    codec::write(writer, source);
-    writer.fixed(watermark);
-  }
+  for (const auto& entry : watermarks) codec::write(writer, entry);
   writer.fixed(std::uint64_t{state.fee_totals.size()});
-  for (const auto& [key, total] : state.fee_totals) {
-    codec::write(writer, key);
-    codec::write(writer, total);
-  }
+  for (const auto& entry : state.fee_totals) codec::write(writer, entry);
   writer.fixed(std::uint64_t{state.conflicts.size()});
   for (const auto& position : state.conflicts) codec::write(writer, position);
   for (const Balance fees : state.later_fees) codec::write(writer, fees);

@@ -166,8 +166,10 @@ struct Shard::State {
   [[nodiscard]] std::vector<Uid> sorted_instances() const;
   void touch(AccountRecord& account);
   void touch(InstanceRecord& instance);
-  [[nodiscard]] const InstanceRecord* find_instance(const Uid& uid) const;
-  [[nodiscard]] InstanceRecord* find_instance(const Uid& uid);
+  [[nodiscard]] auto* find_instance(this auto& self, const Uid& uid) {
+    const auto found = self.instances.find(uid);
+    return found == self.instances.end() ? nullptr : &found->second;
+  }
 
  private:
   [[nodiscard]] static Verdict judge_old(AccountRecord& account, std::span<const VerifiedProof::Item> items);

@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 
 #include "base/parallel.h"
+#include "base/text.h"
 #include "crypto/sha256.h"
 #include "store/errors.h"
 
@@ -19,9 +19,7 @@ constexpr Duration time_per_byte = std::chrono::microseconds(50);
 
 // Some hosts and proxies answer with status 200 and a page of their own.
 bool is_web_page(ByteView bytes) {
-  std::string start(as_text(bytes.first(std::min<std::size_t>(bytes.size(), 64))));
-  start.erase(0, start.find_first_not_of(" \t\r\n\xEF\xBB\xBF"));
-  for (char& c : start) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  const std::string start = lower(trimmed(as_text(bytes).substr(0, 64), " \t\r\n\xEF\xBB\xBF"));
   return start.starts_with("<!doctype html") || start.starts_with("<html");
 }
 
