@@ -32,14 +32,6 @@ std::size_t unpacked_bytes(const ledger::CheckpointPart& part) {
 Checkpointer::Checkpointer(Parts parts, Options options)
     : parts_(std::move(parts)), options_(options), save_ended_(parts_.executor), last_(parts_.executor.now()) {}
 
-void Checkpointer::loaded(protocol::ShardId shard, std::uint64_t epoch, std::vector<ledger::CheckpointName> objects,
-                          std::optional<ledger::CheckpointName> listing, std::size_t whole_bytes,
-                          std::size_t changes_bytes) {
-  chains_[shard] = {epoch, std::move(objects), listing, whole_bytes, changes_bytes};
-}
-
-void Checkpointer::has_closed_lineage(protocol::ShardId shard) { chains_[shard].closed_lineage = true; }
-
 void Checkpointer::start() {
   saved_at_.fill(parts_.executor.now());
   if (options_.every > Duration::zero()) scope_.spawn(run());
@@ -252,12 +244,6 @@ Task<Result<void>> Checkpointer::save_history(Taken& taken) {
   co_return Result<void>{};
 }
 
-// The shard, if it is still the one that was taken: it may have left meanwhile.
-OwnedShard* Checkpointer::find(const Taken& taken) {
-  OwnedShard* owned = parts_.shards.find(taken.shard);
-  return owned != nullptr && owned->epoch == taken.epoch ? owned : nullptr;
-}
-
 // The WAL position of record `end`. All earlier records must be confirmed.
 ledger::LogPosition Checkpointer::position_of(ledger::RecordNumber end) const {
   if (end == parts_.log.confirmed()) return {parts_.log.slots_confirmed(), 0};  // none of it is written yet
@@ -324,8 +310,8 @@ Task<Result<void>> Checkpointer::settle_doubt(std::size_t group) {
   const InDoubt doubt = std::move(*std::exchange(in_doubt_[group], std::nullopt));
   for (const auto& [epoch, saved] : doubt.shards) {
     const auto& checkpoint = map.value.entries[saved.shard.value() % ledger::group_size].checkpoint;
-    OwnedShard* owned = parts_.shards.find(saved.shard);
-    if (owned != nullptr && owned->epoch == epoch && checkpoint && checkpoint->objects.back() == doubt.object)
+    OwnedShard* owned = parts_.shards.find(saved.shard, epoch);
+    if (owned != nullptr && checkpoint && checkpoint->objects.back() == doubt.object)
       Bookkeeper::published(*owned, saved, doubt.books);
   }
   co_return Result<void>{};

@@ -53,18 +53,24 @@ class Checkpointer {
     Duration stall_max{};      // longest stall of the event loop
   };
 
+  // A shard's checkpoint objects, as listed in the shard map.
+  struct Chain {
+    std::uint64_t epoch = 0;
+    std::vector<ledger::CheckpointName> objects;    // empty: the genesis
+    std::optional<ledger::CheckpointName> listing;  // a later object that only lists books
+    std::size_t whole_bytes = 0;                    // of the full snapshot
+    std::size_t changes_bytes = 0;                  // of all incremental ones
+    bool broken = false;                            // a snapshot was taken but not committed, so the next must be full
+    bool closed_lineage = false;  // an earlier owner's WAL is still needed, so the next save is not skipped
+  };
+
   Checkpointer(Parts parts, Options options);
 
-  // Registers the checkpoint chain from which an adopted shard was loaded; empty for the genesis. `listing` is a later
-  // object that only lists its books. The sizes are those of the full snapshot and of all incremental ones. The first
-  // save of an unregistered shard is a full one.
-  void loaded(protocol::ShardId shard, std::uint64_t epoch, std::vector<ledger::CheckpointName> objects,
-              std::optional<ledger::CheckpointName> listing, std::size_t whole_bytes, std::size_t changes_bytes);
+  // Registers the chain from which an adopted shard was loaded. Otherwise its first save is a full one.
+  void loaded(protocol::ShardId shard, Chain chain) { chains_[shard] = std::move(chain); }
   void note_size(std::size_t group, const ledger::CheckpointName& object, std::size_t bytes) {
     sizes_[group][object] = bytes;
   }
-  // Call after loaded() if the shard still needs an earlier owner's WAL. Its next save is then not skipped.
-  void has_closed_lineage(protocol::ShardId shard);
   // Saves in the background until stop() or destruction. Do not call either from a callback of this class.
   void start();
   void stop() { scope_.clear(); }
@@ -86,16 +92,6 @@ class Checkpointer {
   [[nodiscard]] Duration oldest_save() const;
 
  private:
-  // A shard's checkpoint objects, as listed in the shard map.
-  struct Chain {
-    std::uint64_t epoch = 0;
-    std::vector<ledger::CheckpointName> objects;
-    std::optional<ledger::CheckpointName> listing;  // a later object that only lists books
-    std::size_t whole_bytes = 0;
-    std::size_t changes_bytes = 0;
-    bool broken = false;  // a snapshot was taken but not committed, so the next must be full
-    bool closed_lineage = false;
-  };
   // A snapshot of one shard.
   struct Taken {
     protocol::ShardId shard;
@@ -135,7 +131,7 @@ class Checkpointer {
   void locate(std::vector<Taken>& all) const;
   Task<> pack_state(std::vector<Taken>& all, Bytes state);
   Task<Result<void>> save_history(Taken& taken);
-  OwnedShard* find(const Taken& taken);
+  OwnedShard* find(const Taken& taken) { return parts_.shards.find(taken.shard, taken.epoch); }
   [[nodiscard]] ledger::LogPosition position_of(ledger::RecordNumber end) const;
   Task<Result<std::vector<Taken>>> take_group(std::size_t group);
   Task<Result<void>> publish(std::size_t group, std::vector<Taken> taken, std::optional<ledger::CheckpointName> object,

@@ -135,8 +135,8 @@ Task<> Cooler::cool(ShardId id) {
   const shard::Tables before = owned->shard.tables();
   const tables::TableId output{id, {owned->epoch, next_number_++, parts_.rng.next_u64()}};
   const auto after = co_await tables::compact(parts_.reader, output, before, rows, options_.compaction);
-  owned = parts_.shards.find(id);
-  if (owned == nullptr || owned->epoch != output.name.shard_epoch) co_return;  // T2
+  owned = parts_.shards.find(id, output.name.shard_epoch);
+  if (owned == nullptr) co_return;  // T2
   if (!after) {
     ++metrics_.failures;
     failure_ = after.error();

@@ -35,15 +35,15 @@ Task<Result<Moves::Arriving>> Moves::load(const std::vector<ledger::OwnedShard>&
   for (const auto& [id, entry] : shards) {
     Arrival arrival{.owned = {.shard = shard::Shard(id, parts_.network)}};
     if (entry.checkpoint)
-      arrival.objects = entry.checkpoint->objects;
+      arrival.chain.objects = entry.checkpoint->objects;
     else
       arrival.owned.shard.apply_genesis(parts_.genesis, genesis_accounts_[id.value()]);
     arriving.emplace(id, std::move(arrival));
   }
   const auto load_part = [this, &arriving](ShardId id, const ledger::Checkpoint::Part& part) -> Result<void> {
     Arrival& arrival = arriving.at(id);
-    parts_.checkpoints.note_size(ledger::group_of(id), arrival.objects[arrival.parts++], part.object_bytes);
-    std::size_t& bytes = part.whole ? arrival.whole_bytes : arrival.changes_bytes;
+    parts_.checkpoints.note_size(ledger::group_of(id), arrival.chain.objects[arrival.parts++], part.object_bytes);
+    std::size_t& bytes = part.whole ? arrival.chain.whole_bytes : arrival.chain.changes_bytes;
     bytes += part.state.size();
     ZEF_TRY(arrival.owned.shard.load(part.state));
     arrival.owned.saved_tables = shard::names_of(arrival.owned.shard.tables());
@@ -64,8 +64,9 @@ Task<Result<Moves::Arriving>> Moves::load(const std::vector<ledger::OwnedShard>&
   co_return arriving;
 }
 
-Result<void> Moves::replay(OwnedShard& owned, const ledger::ReadPosition& position, ByteView body,
-                           bool& handed_off) const {
+Result<void> Moves::replay(Arriving& arriving, ShardId id, const ledger::ReadPosition& position, ByteView body) const {
+  Arrival& arrival = arriving.at(id);
+  OwnedShard& owned = arrival.owned;
   auto record = codec::decode<shard::Record>(body);
   if (!record)
     return fail(ErrorKind::corrupt,
@@ -74,7 +75,7 @@ Result<void> Moves::replay(OwnedShard& owned, const ledger::ReadPosition& positi
   const auto* executed = std::get_if<shard::Executed>(&*record);
   const SequenceNumber next = executed != nullptr ? owned.shard.next(executed->proof->account) : SequenceNumber();
   ZEF_TRY(owned.shard.replay(*record));
-  handed_off = shard::is_hand_over(*record);
+  arrival.handed_off = shard::is_hand_over(*record);
   if (parts_.books.writes_books())
     owned.journal.note(0, *record, next, owned.shard);  // durable: below every number of our own log
   else
@@ -104,14 +105,13 @@ void Moves::begin(const ledger::OwnedShard& one, OwnedShard owned) {
 // `arrival` was loaded from that chain.
 void Moves::arrive(const ledger::OwnedShard& one, Arrival arrival) {
   const auto& checkpoint = one.entry.checkpoint;
-  if (arrival.objects == (checkpoint ? checkpoint->objects : std::vector<ledger::CheckpointName>{})) {
-    std::optional<ledger::CheckpointName> listing;
-    if (arrival.objects.size() > arrival.parts) listing = arrival.objects.back();
-    arrival.objects.resize(arrival.parts);
-    parts_.checkpoints.loaded(one.shard, one.entry.epoch, std::move(arrival.objects), listing, arrival.whole_bytes,
-                              arrival.changes_bytes);
-    if (std::ranges::any_of(one.entry.lineage, [](const auto& range) { return range.to && !range.empty(); }))
-      parts_.checkpoints.has_closed_lineage(one.shard);
+  Checkpointer::Chain& chain = arrival.chain;
+  if (chain.objects == (checkpoint ? checkpoint->objects : std::vector<ledger::CheckpointName>{})) {
+    chain.epoch = one.entry.epoch;
+    if (chain.objects.size() > arrival.parts) chain.listing = chain.objects.back();
+    chain.objects.resize(arrival.parts);
+    chain.closed_lineage = std::ranges::any_of(one.entry.lineage, [](const auto& it) { return it.to && !it.empty(); });
+    parts_.checkpoints.loaded(one.shard, std::move(chain));
   } else if (!arrival.owned.books.empty()) {
     // The books may have been compacted since. If there were none, the journal has the whole history.
     arrival.owned.listed_in = checkpoint->objects.back();
@@ -124,10 +124,7 @@ void Moves::arrive(const ledger::OwnedShard& one, Arrival arrival) {
 Task<Result<Moves::Arriving>> Moves::load_and_replay(const std::vector<ledger::OwnedShard>& shards,
                                                      ledger::BlockedShards& blocked) {
   ZEF_CO_TRY_ASSIGN(auto& arriving, co_await load(shards, &blocked));
-  const auto deliver = [this, &arriving](ShardId id, const ledger::ReadPosition& position, ByteView body) {
-    bool handed_off = false;
-    return replay(arriving.at(id).owned, position, body, handed_off);
-  };
+  const auto deliver = std::bind_front(&Moves::replay, this, std::ref(arriving));
   ZEF_CO_TRY_ASSIGN(const auto count,
                     co_await ledger::replay_lineage(parts_.executor, parts_.store, shards, deliver, {&blocked}));
   replayed_ += count;

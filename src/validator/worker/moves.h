@@ -100,17 +100,15 @@ class Moves {
   // A shard that is not served yet, and the checkpoints that its state was loaded from.
   struct Arrival {
     OwnedShard owned;
-    std::vector<ledger::CheckpointName> objects;
-    std::size_t parts = 0;  // objects that hold state; the last object may only list books
-    std::size_t whole_bytes = 0;
-    std::size_t changes_bytes = 0;
+    Checkpointer::Chain chain;
+    std::size_t parts = 0;    // objects that hold state; the last object may only list books
+    bool handed_off = false;  // the last record replayed was a hand-over
   };
   using Arriving = std::map<protocol::ShardId, Arrival>;
   // What a receiver holds between Take and HandedOver.
   struct Session {
     MonotonicTime since;
     Arriving arriving;
-    std::set<protocol::ShardId> handed_off;
     std::unique_ptr<ledger::LogFollower> follower;
   };
 
@@ -142,7 +140,8 @@ class Moves {
   Task<Result<Arriving>> load(const std::vector<ledger::OwnedShard>& shards, ledger::BlockedShards* blocked = nullptr);
   Task<Result<Arriving>> load_and_replay(const std::vector<ledger::OwnedShard>& shards, ledger::BlockedShards& blocked);
   Task<Result<void>> note_blocked(ledger::BlockedShards blocked);
-  Result<void> replay(OwnedShard& owned, const ledger::ReadPosition& position, ByteView body, bool& handed_off) const;
+  Result<void> replay(Arriving& arriving, protocol::ShardId id, const ledger::ReadPosition& position,
+                      ByteView body) const;
 
   Parts parts_;
   Handlers handlers_;

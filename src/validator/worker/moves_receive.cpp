@@ -45,14 +45,7 @@ Task<TakeAnswer> Moves::prepare(Take take) {
   auto loaded = co_await load(*entries);
   if (!loaded) co_return TakeAnswer{loaded.error().message};
   session->arriving = std::move(*loaded);
-  const auto deliver = [this, session = session.get()](ShardId id, const ledger::ReadPosition& position,
-                                                       ByteView body) {
-    bool handed_off = false;
-    auto done = replay(session->arriving.at(id).owned, position, body, handed_off);
-    if (done && handed_off) session->handed_off.insert(id);
-    if (done && !handed_off) session->handed_off.erase(id);
-    return done;
-  };
+  const auto deliver = std::bind_front(&Moves::replay, this, std::ref(session->arriving));
   const auto closed = co_await ledger::replay_lineage(parts_.executor, parts_.store, std::move(*entries), deliver);
   if (!closed) co_return TakeAnswer{closed.error().message};
   session->follower = std::make_unique<ledger::LogFollower>(parts_.executor, parts_.store, take.giver, from,
@@ -90,7 +83,7 @@ Task<HandedOverAnswer> Moves::receive(HandedOver handed) {
   for (const ShardId shard : handed.shards) {
     const auto arriving = session->arriving.find(shard);
     if (arriving == session->arriving.end()) continue;
-    if (!session->handed_off.contains(shard) && !mutant("take_unread")) continue;
+    if (!arriving->second.handed_off && !mutant("take_unread")) continue;
     if (draining_ || parts_.shards.find(shard) || leaving_.contains(shard) || !being_received_.insert(shard).second)
       continue;
     changes.push_back({shard, handed.giver, session->follower->epoch_of(shard), parts_.self.id, handed.end,

@@ -163,10 +163,9 @@ Task<Result<void>> Publication::read_catalogs(Round& round) {
 
 // Null unless the shard has been here since the round began, and none of its history awaits conversion into books.
 const OwnedShard* Publication::publishable(const Round& round, ShardId shard) const {
-  const OwnedShard* owned = parts_.shards.find(shard);
   const auto here = round.epochs.find(shard);
-  if (owned == nullptr || here == round.epochs.end() || here->second != owned->epoch) return nullptr;
-  return owned->history.empty() ? owned : nullptr;
+  const OwnedShard* owned = here != round.epochs.end() ? parts_.shards.find(shard, here->second) : nullptr;
+  return owned != nullptr && owned->history.empty() ? owned : nullptr;
 }
 
 // Whether the catalogs lack history or a table, or the period of tables has passed. Saves nothing.

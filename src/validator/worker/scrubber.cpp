@@ -130,8 +130,7 @@ Task<Result<void>> Scrubber::pass(Groups groups, bool full) {
 }
 
 bool Scrubber::still_serves(const ledger::OwnedShard& one) const {
-  const OwnedShard* owned = parts_.shards.find(one.shard);
-  return owned != nullptr && owned->epoch == one.entry.epoch;
+  return parts_.shards.find(one.shard, one.entry.epoch) != nullptr;
 }
 
 // The copy may be stale, which only the anchor of format 5 can detect.

@@ -40,6 +40,11 @@ class ShardTable {
  public:
   [[nodiscard]] OwnedShard* find(protocol::ShardId id) { return shards_[id.value()].get(); }
   [[nodiscard]] const OwnedShard* find(protocol::ShardId id) const { return shards_[id.value()].get(); }
+  // For use after a suspension: nullptr if the shard has left, even if it has returned at a later epoch.
+  [[nodiscard]] OwnedShard* find(protocol::ShardId id, std::uint64_t epoch) {
+    OwnedShard* owned = find(id);
+    return owned != nullptr && owned->epoch == epoch ? owned : nullptr;
+  }
   OwnedShard& add(protocol::ShardId id, OwnedShard owned) {
     blocked_.erase(id);
     shards_[id.value()] = std::make_unique<OwnedShard>(std::move(owned));

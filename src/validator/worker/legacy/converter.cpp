@@ -33,11 +33,6 @@ Task<> Converter::run() {
   }
 }
 
-OwnedShard* Converter::find(ShardId id, const Shard& shard) {
-  OwnedShard* owned = parts_.shards.find(id);
-  return owned != nullptr && owned->epoch == shard.epoch ? owned : nullptr;
-}
-
 Task<Result<void>> Converter::convert(std::size_t group) {
   // Records from before the store had books may still be on their way into the histories.
   ZEF_CO_TRY(co_await parts_.checkpoints.note_all());
@@ -54,7 +49,8 @@ Task<Result<void>> Converter::convert(std::size_t group) {
   {
     ZEF_CO_TRY_ASSIGN([[maybe_unused]] const auto& held, co_await parts_.checkpoints.hold_saves(group));
     for (const auto& [id, shard] : shards)  // left by an unfinished conversion
-      if (OwnedShard* owned = find(id, shard)) std::erase_if(owned->books, Bookkeeper::is_converted);
+      if (OwnedShard* owned = parts_.shards.find(id, shard.epoch))
+        std::erase_if(owned->books, Bookkeeper::is_converted);
   }
   for (std::size_t bytes = 0;;) {
     ZEF_CO_TRY_ASSIGN(const auto& read, co_await read_some(shards));
@@ -67,7 +63,7 @@ Task<Result<void>> Converter::convert(std::size_t group) {
   ZEF_CO_TRY_ASSIGN([[maybe_unused]] const auto& held, co_await parts_.checkpoints.hold_saves(group));
   // Switch to the books without suspending. The next checkpoint omits the index.
   for (const auto& [id, shard] : shards) {
-    OwnedShard* owned = find(id, shard);
+    OwnedShard* owned = parts_.shards.find(id, shard.epoch);
     if (owned == nullptr || owned->history.counts() != shard.done) continue;
     owned->history = {};
     parts_.checkpoints.save_whole(id);
@@ -80,7 +76,7 @@ Task<Result<std::size_t>> Converter::read_some(Shards& shards) {
   // The oldest archives that hold the next entry of any account.
   std::set<ArchiveName> archives;
   for (auto& [id, shard] : shards) {
-    const OwnedShard* owned = find(id, shard);
+    const OwnedShard* owned = parts_.shards.find(id, shard.epoch);
     if (owned == nullptr) continue;
     for (const auto& [uid, counts] : shard.all) {
       const History::Counts done = shard.done.at(uid);
@@ -98,7 +94,7 @@ Task<Result<std::size_t>> Converter::read_some(Shards& shards) {
     for (const auto& [uid, counts] : shard.all) {
       History::Counts& done = shard.done.at(uid);
       const OwnedShard* owned = nullptr;
-      while ((owned = find(id, shard)) != nullptr) {  // it may leave while something is read
+      while ((owned = parts_.shards.find(id, shard.epoch)) != nullptr) {  // it may leave while something is read
         const auto* executed =
             done.executed < counts.executed ? &owned->history.executed_entry(uid, done.executed) : nullptr;
         std::optional<SequenceNumber> executed_from;
@@ -157,7 +153,7 @@ Task<Result<void>> Converter::write_book(std::size_t group, Shards& shards) {
   if (!book) co_return Result<void>{};
   bool listed = false;
   for (const auto& [id, shard] : shards) {
-    OwnedShard* owned = find(id, shard);
+    OwnedShard* owned = parts_.shards.find(id, shard.epoch);
     if (owned == nullptr) continue;
     const auto rest = std::ranges::find_if_not(owned->books, Bookkeeper::is_converted);
     owned->books.insert(rest, *book);

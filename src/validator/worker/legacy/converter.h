@@ -48,7 +48,6 @@ class Converter {
   Task<Result<std::size_t>> read_entry(books::AccountSegment& segment, ledger::ReadPosition position,
                                        std::uint32_t effect, std::optional<protocol::SequenceNumber> executed_from);
   Task<Result<void>> write_book(std::size_t group, Shards& shards);
-  OwnedShard* find(protocol::ShardId id, const Shard& shard);
 
   Parts parts_;
   Options options_;
