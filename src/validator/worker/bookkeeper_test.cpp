@@ -103,7 +103,7 @@ TEST_F(BookkeeperTest, the_whole_past_is_served_from_few_books_after_each_restar
     validator.start_all();
     pay_for_a_while(150);
     expect_whole_past();
-    merged += validator.find("w0")->book_metrics().merged + validator.find("w1")->book_metrics().merged;
+    merged += validator.find("w0")->metrics().books.merged + validator.find("w1")->metrics().books.merged;
   }
   EXPECT_GT(merged, 5U);
   validator.executor().advance(seconds(60));

@@ -25,22 +25,11 @@ std::optional<Hash> hash_at(const NetworkId& network, const ExecutedPage& page, 
 
 }  // namespace
 
-HistoryQueue::HistoryQueue(Executor& executor, ledger::SegmentCache& segments, Bookkeeper& books,
-                           const NetworkId& network, Worker worker, HistoryOptions options)
-    : executor_(executor),
-      segments_(segments),
-      books_(books),
-      network_(network),
-      worker_(std::move(worker)),
-      options_(options),
-      work_(executor, options.bytes_per_iteration),
-      drained_(executor) {}
-
 void HistoryQueue::ask(HistoryRead query) {
   std::deque<WaitingQuery>& waiting = query.acknowledges ? proofs_ : pages_;
   if (waiting.size() >= options_.queries_max)
-    return worker_.answer(query.caller, Refused{Overloaded{history_retry_after_ms}});
-  waiting.push_back({std::move(query), executor_.now()});
+    return parts_.answer(query.caller, Refused{Overloaded{history_retry_after_ms}});
+  waiting.push_back({std::move(query), parts_.executor.now()});
   begin_next();
 }
 
@@ -62,15 +51,15 @@ Task<> HistoryQueue::serve(WaitingQuery request, std::uint64_t number) {
   const ShardId shard = shard_of(request.read);
   Answer answer = Refused{Overloaded{history_retry_after_ms}};
   co_await work_.take(number, 0);  // a reader starts by copying up to a page
-  const auto found = co_await books_.find_list(shard);
-  if (const OwnedShard* owned = worker_.shard(shard); owned == nullptr) {
+  const auto found = co_await parts_.books.find_list(shard);
+  if (const OwnedShard* owned = parts_.shards.find(shard); owned == nullptr) {
     answer = Refused{Moved{shard}};
   } else if (!found) {
     answer = Refused{Unavailable{"cannot read the history from the store"}};
-  } else if (executor_.now() - request.asked < options_.wait_max) {  // otherwise the client is about to time out
+  } else if (parts_.executor.now() - request.asked < options_.wait_max) {  // otherwise the client is about to time out
     const HistoryRead& read = request.read;
-    const PageReader reader{*owned, segments_, books_.library(), network_,           work_,
-                            number, read.end,  read.count,       options_.page_bytes};
+    const PageReader reader{*owned,   parts_.segments, parts_.books.library(), parts_.network, work_, number,
+                            read.end, read.count,      options_.page_bytes};
     answer = co_await std::visit([&](const auto& query) { return reader.read(query); }, request.read.query);
     if (!co_await room_on(caller.connection)) answer = Refused{Overloaded{history_retry_after_ms}};
   }
@@ -78,33 +67,33 @@ Task<> HistoryQueue::serve(WaitingQuery request, std::uint64_t number) {
   if (page != nullptr && (request.read.testifies || request.read.acknowledges))
     confirm(request.read, *page);
   else
-    worker_.answer(caller, answer);
+    parts_.answer(caller, answer);
   --reading_;
   begin_next();
 }
 
 void HistoryQueue::confirm(const HistoryRead& read, const ExecutedPage& page) {
   const auto& asked = std::get<QueryExecuted>(read.query);
-  const auto executed = hash_at(network_, page, asked.from);
-  if (!executed) return worker_.answer(read.caller, Refused{NotFound{}});
-  if (read.testifies) return worker_.sign(read.caller, Testimony{asked.account, asked.from, *executed});
-  if (*executed == read.acknowledges->request) return worker_.sign(read.caller, read.acknowledges->state);
+  const auto executed = hash_at(parts_.network, page, asked.from);
+  if (!executed) return parts_.answer(read.caller, Refused{NotFound{}});
+  if (read.testifies) return parts_.sign(read.caller, Testimony{asked.account, asked.from, *executed});
+  if (*executed == read.acknowledges->request) return parts_.sign(read.caller, read.acknowledges->state);
   // No evidence (C5): retired keys may have signed it.
-  worker_.answer(read.caller,
-                 Refused{InvalidCertificate{"the account executed a different request at this sequence number"}});
+  parts_.answer(read.caller,
+                Refused{InvalidCertificate{"the account executed a different request at this sequence number"}});
 }
 
 // Waits until a page may leave on this connection; false if it should not any more.
 Task<bool> HistoryQueue::room_on(net::ConnectionId connection) {
-  const MonotonicTime give_up = executor_.now() + options_.wait_max;
-  while (worker_.unsent_bytes(connection) > options_.unsent_bytes_max) {
-    const MonotonicTime now = executor_.now();
+  const MonotonicTime give_up = parts_.executor.now() + options_.wait_max;
+  while (parts_.unsent_bytes(connection) > options_.unsent_bytes_max) {
+    const MonotonicTime now = parts_.executor.now();
     if (now >= next_page_) break;  // a flood of other responses may never let the connection drain
     if (now >= give_up) co_return false;
     drained_.reset();
     co_await drained_.wait_for(std::min(give_up, next_page_) - now);
   }
-  next_page_ = executor_.now() + page_gap_max;
+  next_page_ = parts_.executor.now() + page_gap_max;
   co_return true;
 }
 

@@ -25,15 +25,18 @@ struct HistoryOptions {
 
 class HistoryQueue {
  public:
-  // Callbacks into the worker.
-  struct Worker {
-    std::move_only_function<const OwnedShard*(protocol::ShardId)> shard;  // nullptr if not owned
-    std::move_only_function<void(Caller, const protocol::Answer&)> answer;
-    std::move_only_function<std::uint64_t(net::ConnectionId)> unsent_bytes;
-    std::move_only_function<void(Caller, ConfirmedAnswer)> sign = {};  // signs and sends the response
+  // All must outlive the queue.
+  struct Parts {
+    Executor& executor;
+    ledger::SegmentCache& segments;
+    Bookkeeper& books;
+    const protocol::NetworkId& network;
+    const ShardTable& shards;
+    std::function<void(Caller, const protocol::Answer&)> answer;
+    std::function<std::uint64_t(net::ConnectionId)> unsent_bytes;
+    std::function<void(Caller, ConfirmedAnswer)> sign;  // signs and sends the response
   };
-  HistoryQueue(Executor& executor, ledger::SegmentCache& segments, Bookkeeper& books,
-               const protocol::NetworkId& network, Worker worker, HistoryOptions options);
+  HistoryQueue(Parts parts, HistoryOptions options) : parts_(std::move(parts)), options_(options) {}
 
   // Queues the query, or refuses it if the queue is full.
   void ask(HistoryRead query);
@@ -50,13 +53,9 @@ class HistoryQueue {
   void confirm(const HistoryRead& read, const protocol::ExecutedPage& page);
   Task<bool> room_on(net::ConnectionId connection);
 
-  Executor& executor_;
-  ledger::SegmentCache& segments_;
-  Bookkeeper& books_;
-  const protocol::NetworkId& network_;
-  Worker worker_;
+  Parts parts_;
   HistoryOptions options_;
-  PageWork work_;
+  PageWork work_{parts_.executor, options_.bytes_per_iteration};
   // Balancers limit the pages of each client, but cannot tell which proofs need the history (C1). The two kinds
   // therefore wait separately and alternate, so that replayed proofs cannot displace pages.
   std::deque<WaitingQuery> pages_;
@@ -65,7 +64,7 @@ class HistoryQueue {
   bool beginning_ = false;
   std::uint64_t last_number_ = 0;
   MonotonicTime next_page_{};  // when the next page may be sent on a full connection
-  Event drained_;
+  Event drained_{parts_.executor};
   TaskScope scope_;  // last: its tasks use all of the above
 };
 

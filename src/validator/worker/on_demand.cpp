@@ -27,6 +27,11 @@ constexpr Duration rest_publication_time_max = std::chrono::seconds(8);
 // For the faults that are kept between activations.
 bool is_failed_wake(const Fault& fault) { return fault.cause == std::string_view(cause::store); }
 
+Task<> run_step(Task<Result<void>> step, std::optional<Result<void>>& outcome, Event& done) {
+  outcome = co_await std::move(step);
+  done.set();
+}
+
 }  // namespace
 
 std::string_view name_of(OnDemand::State state) {
@@ -75,11 +80,6 @@ Task<Result<void>> OnDemand::start() {
   co_return checked;
 }
 
-Task<> OnDemand::probe_store(std::optional<Result<void>>& outcome, Event& done) {
-  outcome = co_await store::probe(world_.store, world_.executor, world_.rng, ledger::probe_prefix);
-  done.set();
-}
-
 // The identity is checked at each wake too. Here it lets a process with the wrong key or genesis fail at its start.
 Task<Result<void>> OnDemand::check_store() {
   if (options_.admit) ZEF_CO_TRY(co_await options_.admit());
@@ -87,7 +87,7 @@ Task<Result<void>> OnDemand::check_store() {
   std::optional<Result<void>> probed;
   Event done(world_.executor);
   TaskScope scope;
-  scope.spawn(probe_store(probed, done));
+  scope.spawn(run_step(store::probe(world_.store, world_.executor, world_.rng, ledger::probe_prefix), probed, done));
   const protocol::Network network(genesis_);
   const auto seat =
       co_await ledger::find_seat(world_.store, network, key_.public_key(), options_.worker.newcomer, &world_.executor);
@@ -178,16 +178,11 @@ void OnDemand::fence(Error why) {
   interrupt_.set();
 }
 
-Task<> OnDemand::run_step(Task<Result<void>> step, std::optional<Result<void>>& outcome) {
-  outcome = co_await std::move(step);
-  interrupt_.set();
-}
-
 // A fenced worker may never finish the step, which is then dropped.
 Task<Result<void>> OnDemand::unless_fenced(Task<Result<void>> step) {
   std::optional<Result<void>> outcome;
   TaskScope scope;
-  scope.spawn(run_step(std::move(step), outcome));
+  scope.spawn(run_step(std::move(step), outcome, interrupt_));
   while (!outcome && !fenced_) {
     interrupt_.reset();
     co_await interrupt_.wait();

@@ -78,12 +78,10 @@ class OnDemand {
     MonotonicTime last;
   };
   Task<Result<void>> check_store();
-  Task<> probe_store(std::optional<Result<void>>& outcome, Event& done);
   Task<> live();
   Task<Result<void>> wake_serve_and_rest();
   Task<> stay_awake();
   Task<Result<void>> unless_fenced(Task<Result<void>> step);
-  Task<> run_step(Task<Result<void>> step, std::optional<Result<void>>& outcome);
   Task<> run_check(Duration fresh_for, std::shared_ptr<std::optional<Health>> outcome);
   void look_for_pause();
   Task<> check_head();

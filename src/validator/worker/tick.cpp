@@ -133,7 +133,7 @@ Tick::Prepared Tick::prepare_query(FromClient& message) {
   if (!shard) return prepared;
   prepared.shard = *shard;
   const auto refuse = [&prepared](Refusal why) {
-    prepared.early = std::make_unique<Early>(refused(std::move(why)));
+    prepared.settle(std::move(why));
     return std::move(prepared);
   };
   OwnedShard* owned = parts_.shards.find(prepared.shard);
@@ -159,10 +159,7 @@ Tick::Prepared Tick::prepare_query(FromClient& message) {
 }
 
 void Tick::prepare_with_row(Prepared& prepared, Query& query, const OwnedShard& owned) {
-  if (auto problem = seat_problem(query, owned.shard)) {
-    prepared.early = std::make_unique<Early>(refused(std::move(*problem)));
-    return;
-  }
+  if (auto problem = seat_problem(query, owned.shard)) return prepared.settle(std::move(*problem));
   std::visit(Overload{[&](SubmitOrder& q) { prepare_order(prepared, q.order, owned); },
                       [&](OneOf<SubmitProof, SubmitTestified> auto& q) { prepare_proof(prepared, q.proof, owned); },
                       [&](ToInstance auto& q) { prepare_instance_message(prepared, std::move(q), owned); },
@@ -174,21 +171,14 @@ void Tick::prepare_with_row(Prepared& prepared, Query& query, const OwnedShard& 
 }
 
 void Tick::prepare_proof(Prepared& prepared, Proof& proof, const OwnedShard& owned) {
-  auto early = owned.shard.look_up(proof);  // C1, C2
-  if (!early) {
-    prepared.index = batch_.add(std::move(proof));
-  } else if (auto* refusal = std::get_if<Refusal>(&*early)) {
-    prepared.early = std::make_unique<Early>(refused(std::move(*refusal)));
-  } else {
-    prepared.early = std::make_unique<Early>(std::get<AccountState>(std::move(*early)));
-  }
+  if (auto early = owned.shard.look_up(proof))  // C1, C2
+    return std::visit([&](auto& result) { prepared.settle(std::move(result)); }, *early);
+  prepared.index = batch_.add(std::move(proof));
 }
 
 void Tick::prepare_instance_message(Prepared& prepared, InstanceMessage message, const OwnedShard& owned) {
-  if (auto refusal = owned.shard.look_up(message))
-    prepared.early = std::make_unique<Early>(refused(std::move(*refusal)));
-  else
-    prepared.index = batch_.add(std::move(message));
+  if (auto refusal = owned.shard.look_up(message)) return prepared.settle(std::move(*refusal));
+  prepared.index = batch_.add(std::move(message));
 }
 
 bool Tick::has_seat(Epoch epoch) const {
@@ -212,19 +202,12 @@ std::optional<Refusal> Tick::seat_problem(const Query& query, const shard::Shard
 }
 
 void Tick::prepare_order(Prepared& prepared, RequestOrder& order, const OwnedShard& owned) {
-  auto early = owned.shard.look_up(order);  // R1 to R5, no signature needed
-  if (mutant("lock_looks_at_instance") && decided_here(order)) {
-    prepared.early = std::make_unique<Early>(refused(InvalidOperation{"the instance is already decided"}));
-  } else if (!early) {
-    const bool proof_too = owned.shard.affordable(order);
-    prepared.index = batch_.add(std::move(order), proof_too);
-  } else if (auto* refusal = std::get_if<Refusal>(&*early)) {
-    prepared.early = std::make_unique<Early>(refused(std::move(*refusal)));
-  } else if (auto* vote = std::get_if<Vote>(&*early)) {
-    prepared.early = std::make_unique<Early>(Voted{std::move(*vote)});
-  } else {
-    prepared.early = std::make_unique<Early>(std::get<shard::VoteToSign>(std::move(*early)));
-  }
+  if (mutant("lock_looks_at_instance") && decided_here(order))
+    return prepared.settle(Refusal(InvalidOperation{"the instance is already decided"}));
+  if (auto early = owned.shard.look_up(order))  // R1 to R5, no signature needed
+    return std::visit([&](auto& result) { prepared.settle(std::move(result)); }, *early);
+  const bool proof_too = owned.shard.affordable(order);
+  prepared.index = batch_.add(std::move(order), proof_too);
 }
 
 void Tick::handle(Message& message, Prepared& prepared) {
@@ -272,12 +255,12 @@ void Tick::handle_query(FromClient& message, Prepared& prepared) {
   ++metrics_.queries;
   const Caller caller = message.caller;
   const ShardId id = prepared.shard;
-  if (prepared.early) {
-    if (const auto* known = std::get_if<Answer>(&*prepared.early)) return answer(caller, *known, false);
-    if (auto* repeat = std::get_if<shard::VoteToSign>(&*prepared.early))
-      return signing_.add(caller, id, std::move(*repeat));
-    return signing_.add(caller, id, std::get<AccountState>(std::move(*prepared.early)));
-  }
+  if (prepared.early)
+    return std::visit(
+        Overload{[&](Refusal& why) { answer(caller, refused(std::move(why)), false); },
+                 [&](Vote& vote) { answer(caller, Voted{std::move(vote)}, false); },
+                 [&](OneOf<shard::VoteToSign, AccountState> auto& it) { signing_.add(caller, id, std::move(it)); }},
+        *prepared.early);
 
   const auto shard = [&]() -> shard::Shard& { return parts_.shards.find(id)->shard; };
   std::visit(

@@ -124,8 +124,8 @@ class Tick {
   };
   using Message = std::variant<FromClient, FromPeer, DeliveryResult, FeeTime, Evidence, FromHistory, Effects>;
 
-  // A result that needs no verification: a response, a vote to sign again, or an account state to sign.
-  using Early = std::variant<protocol::Answer, shard::VoteToSign, protocol::AccountState>;
+  // A result that needs no verification.
+  using Early = std::variant<protocol::Refusal, protocol::Vote, shard::VoteToSign, protocol::AccountState>;
   struct Prepared {
     protocol::ShardId shard;           // that a client's message is about
     std::optional<std::size_t> index;  // of the order, proof or message to an instance to verify
@@ -133,6 +133,8 @@ class Tick {
     bool waits = false;                                              // the message has left this tick
     std::optional<std::pair<shard::RowKind, protocol::Uid>> cold{};  // its row, if that is in the tables
     std::vector<std::vector<std::size_t>> batches;  // for each effect batch, the indexes of its proofs in batch_
+
+    void settle(Early result) { early = std::make_unique<Early>(std::move(result)); }
   };
 
   // Moves whatever needs verification into batch_.

@@ -66,7 +66,7 @@ Worker::Worker(World world, const Genesis& genesis, const crypto::Signer& key, W
                        tick_->add_evidence(std::move(proof), at);
                        schedule_tick();
                      }}),
-      history_(world_.executor, segments_, books_, network_.id, history_handlers(), options_.history),
+      history_(history_parts(), options_.history),
       clients_(world_.executor, world_.client_transport, client_handlers(), options_.server),
       internals_(
           world_.executor, world_.internal_transport,
@@ -230,10 +230,7 @@ void Worker::start_background_work(ValidatorIndex index) {
     garbage_ = std::make_unique<ledger::GarbageCollector>(
         ledger::GarbageCollector::Parts{world_.executor, world_.store, world_.rng, self_.id, &History::keeps},
         options_.garbage_grace);
-    if (options_.single)
-      scope_.spawn(tidy_up());
-    else
-      scope_.spawn(collect_garbage());
+    scope_.spawn(options_.single ? tidy_up() : collect_garbage());
   }
 }
 
@@ -379,10 +376,10 @@ Metrics Worker::metrics() const {
                   .replayed_records = replayed_records(),
                   .replayed_at_start = replayed_at_start_,
                   .checkpoints = checkpoint_metrics(),
-                  .books = book_metrics(),
+                  .books = books_.metrics(),
                   .history_reads = books_.library().counts(),
                   .garbage = garbage_metrics(),
-                  .public_heads = public_heads(),
+                  .public_heads = publication_ ? publication_->heads() : 0,
                   .lost_votes = lost_votes_.confirmed()};
   metrics.cold_reads = cold_.metrics();
   metrics.table_reads = tables_.metrics();

@@ -188,15 +188,13 @@ class Worker {
   [[nodiscard]] ledger::GarbageCollector::Metrics garbage_metrics() const {
     return garbage_ ? garbage_->metrics() : ledger::GarbageCollector::Metrics{};
   }
-  [[nodiscard]] Bookkeeper::Metrics book_metrics() const { return books_.metrics(); }
   [[nodiscard]] std::uint64_t kms_signatures() const { return health_.billed(); }
-  [[nodiscard]] std::uint64_t public_heads() const { return publication_ ? publication_->heads() : 0; }
   [[nodiscard]] std::uint64_t converted_shards() const { return converter_ ? converter_->converted() : 0; }
 
  private:
   // worker_requests.cpp
   net::RpcServer::Handlers client_handlers();
-  HistoryQueue::Worker history_handlers();
+  HistoryQueue::Parts history_parts();
   void on_client_call(Caller caller, ByteView body);
   void sum_totals(Caller caller, ByteView call);
   Task<> learn_epochs(Caller caller, protocol::ShowEpochs shown);

@@ -6,6 +6,7 @@
 #include "ledger/totals_call.h"
 #include "ledger/transport_refusal.h"
 #include "protocol/log_facts.h"
+#include "worker/lost_votes_record.h"
 #include "worker/worker.h"
 
 namespace zef::worker {
@@ -37,18 +38,17 @@ net::RpcServer::Handlers Worker::client_handlers() {
           .on_drained = [this](net::ConnectionId) { history_.on_drained(); },
           .refusal_body = ledger::transport_refusal};
 }
-HistoryQueue::Worker Worker::history_handlers() {
-  return {.shard = [this](ShardId id) -> const OwnedShard* { return shards_.find(id); },
-          .answer =
-              [this](Caller caller, const Answer& answer) {
-                if (!stopped_) respond(caller, codec::encode(answer));
-              },
-          .unsent_bytes = [this](net::ConnectionId connection) { return clients_.unsent_bytes(connection); },
-          .sign =
-              [this](Caller caller, ConfirmedAnswer confirmed) {
-                tick_->add(caller, std::move(confirmed));
-                schedule_tick();
-              }};
+
+HistoryQueue::Parts Worker::history_parts() {
+  const auto answer = [this](Caller caller, const Answer& response) {
+    if (!stopped_) respond(caller, codec::encode(response));
+  };
+  const auto unsent_bytes = [this](net::ConnectionId connection) { return clients_.unsent_bytes(connection); };
+  const auto sign = [this](Caller caller, ConfirmedAnswer confirmed) {
+    tick_->add(caller, std::move(confirmed));
+    schedule_tick();
+  };
+  return {world_.executor, segments_, books_, network_.id, shards_, answer, unsent_bytes, sign};
 }
 
 void Worker::on_client_call(Caller caller, ByteView body) {
@@ -166,8 +166,7 @@ void Worker::on_peer_call(Caller caller, ByteView body) {
 }
 
 Task<StoreState> Worker::state_of_store() {
-  if (lost_votes_.confirmed())
-    co_return StoreState{"the store has lost votes, so this validator no longer votes: replace its key"};
+  if (lost_votes_.confirmed()) co_return StoreState{lost_votes_detail};
   if (!options_.store_error) co_return StoreState{};
   co_return StoreState{co_await options_.store_error()};
 }

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "protocol/verification.h"
+#include "shard/received.h"
 
 namespace zef::worker {
 namespace {
@@ -117,9 +118,7 @@ void History::note(const ledger::ReadPosition& at, const shard::Record& record) 
     list.push_back({.first = first, .place = position});
   } else if (const auto* received = std::get_if<shard::EffectsReceived>(&record)) {
     for (const protocol::Effect& effect : received->effects) {
-      const bool credits = std::holds_alternative<protocol::Credit>(effect) ||
-                           (protocol::opening(effect) != nullptr && amount_of(effect).value() > 0);
-      if (credits) accounts_[target_of(effect)].received.push_back(position);
+      if (const auto entry = shard::received_entry(effect)) accounts_[entry->recipient].received.push_back(position);
       ++position.effect;
     }
   }
@@ -248,11 +247,6 @@ Result<void> History::load(ByteView bytes, const std::optional<ledger::Section>&
   }
   if (piece) pieces_.push_back(*piece);
   return {};
-}
-
-std::uint64_t History::received_count(const protocol::Uid& account) const {
-  const auto found = accounts_.find(account);
-  return found == accounts_.end() ? 0 : found->second.received.size();
 }
 
 }  // namespace zef::worker

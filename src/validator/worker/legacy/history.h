@@ -50,7 +50,6 @@ class History {
   // Received credits from..from + limit.
   [[nodiscard]] std::vector<Position> received(const protocol::Uid& account, std::uint64_t from,
                                                std::size_t limit) const;
-  [[nodiscard]] std::uint64_t received_count(const protocol::Uid& account) const;
   [[nodiscard]] ledger::ReadPosition where(const Position& position) const;
   [[nodiscard]] bool empty() const { return accounts_.empty(); }
 

@@ -58,8 +58,8 @@ class BusyHistory : public ::testing::Test {
     ASSERT_TRUE(into.load(rest).has_value());
   }
   void expect_same(const History& other) {
-    ASSERT_EQ(other.received_count(merchant), history.received_count(merchant));
-    for (std::uint64_t from = 0; from < history.received_count(merchant); from += 999)
+    ASSERT_EQ(other.counts()[merchant].received, history.counts()[merchant].received);
+    for (std::uint64_t from = 0; from < history.counts()[merchant].received; from += 999)
       ASSERT_EQ(positions(other, merchant, from), positions(history, merchant, from));
   }
 
@@ -128,8 +128,8 @@ TEST_F(BusyHistory, parts_in_another_order_are_refused_and_change_nothing) {
   ASSERT_TRUE(other.load(parts[1]).has_value());
   EXPECT_FALSE(other.load(parts[2], names[2]).has_value()) << "a piece behind what is in none";
   EXPECT_EQ(other.pieces().size(), 1U);
-  EXPECT_GT(other.received_count(merchant), 2 * 32'000U);
-  EXPECT_LT(other.received_count(merchant), 2 * 33'000U);
+  EXPECT_GT(other.counts()[merchant].received, 2 * 32'000U);
+  EXPECT_LT(other.counts()[merchant].received, 2 * 33'000U);
 }
 
 // Programs before there were pieces saved everything at once.

@@ -1,6 +1,7 @@
 #include "worker/legacy/record_reader.h"
 
 #include "books/account_segment.h"
+#include "shard/received.h"
 
 namespace zef::worker {
 
@@ -51,11 +52,7 @@ Task<Result<std::vector<ReceivedCredit>>> RecordReader::read(const History& hist
     const auto* received = std::get_if<shard::EffectsReceived>(&record_);
     if (!received || index >= received->effects.size())
       co_return fail(ErrorKind::corrupt, "a WAL record does not match the history index");
-    const Effect& effect = received->effects[index];
-    if (const auto* credit = std::get_if<Credit>(&effect))
-      credits.push_back({credit->sender, credit->sequence_number, credit->amount});
-    else if (const Open* open = opening(effect))
-      credits.push_back({*open->new_id.parent(), SequenceNumber(open->new_id.parts().back()), open->funding});
+    if (auto entry = shard::received_entry(received->effects[index])) credits.push_back(std::move(entry->credit));
   }
   co_return credits;
 }

@@ -18,7 +18,6 @@ class RecordReader {
   // Both are empty if the history has nothing at the query's `from`.
   Task<Result<std::vector<protocol::Proof>>> read(const History& history, protocol::QueryExecuted query);
   Task<Result<std::vector<protocol::ReceivedCredit>>> read(const History& history, protocol::QueryReceived query);
-  [[nodiscard]] std::size_t bytes() const { return bytes_; }  // of all records that were read
 
  private:
   // Loads record_; false if the page is full. Many credits may be in one record, which is read once.
