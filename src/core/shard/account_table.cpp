@@ -84,12 +84,12 @@ void AccountTable::set_owner(AccountRecord& account, const std::optional<PublicK
 
 // Any two accounts of one owner are both marked: the later one was inserted next to an account of that owner.
 void AccountTable::link(AccountRecord& account) {
-  const auto watermark = [&account](AccountRecord& neighbour) {
+  const auto mark_shared = [&account](AccountRecord& neighbour) {
     if (neighbour.owner == account.owner) neighbour.shares_owner = account.shares_owner = true;
   };
   const auto at = by_owner_.insert(account).first;
-  if (at != by_owner_.begin()) watermark(*std::prev(at));
-  if (const auto next = std::next(at); next != by_owner_.end()) watermark(*next);
+  if (at != by_owner_.begin()) mark_shared(*std::prev(at));
+  if (const auto next = std::next(at); next != by_owner_.end()) mark_shared(*next);
 }
 
 void AccountTable::unlink(AccountRecord& account) {

@@ -325,24 +325,24 @@ Outcome Shard::handle(const VerifiedInstanceMessage& message, MonotonicTime now)
 
   std::optional<InstanceRecord> fresh;  // becomes known only if the message belongs to it
   if (known == nullptr) fresh.emplace(*message.start());
-  InstanceStep turn(known != nullptr ? *known : *fresh, *state_->network, now);
-  outcome.answer = std::visit([&](const auto& it) { return turn.on(it); }, message.message());
-  if (fresh && turn.valid()) {
+  InstanceStep step(known != nullptr ? *known : *fresh, *state_->network, now);
+  outcome.answer = std::visit([&](const auto& it) { return step.on(it); }, message.message());
+  if (fresh && step.valid()) {
     state_->apply_start(fresh->start);
     outcome.records.emplace_back(InstanceShown{fresh->start});
   }
   InstanceRecord* instance = state_->find_instance(uid);
-  if (turn.changed()) {
+  if (step.changed()) {
     const Round before = instance->round;
-    state_->apply_instance_change(turn.change());
+    state_->apply_instance_change(step.change());
     if (instance->round != before) instance->entered = now;
     const auto* shown = std::get_if<SubmitInstanceCertificate>(&message.message());
     if (shown != nullptr && std::holds_alternative<Timeout>(shown->certificate.value.kind))
       instance->timeout = shown->certificate;
     if (instance->decided) instance->timeout.reset();
-    outcome.records.emplace_back(turn.change());
+    outcome.records.emplace_back(step.change());
   }
-  if (instance != nullptr && turn.valid() && !instance->entered) instance->entered = now;
+  if (instance != nullptr && step.valid() && !instance->entered) instance->entered = now;
   if (std::holds_alternative<InstanceState>(outcome.answer)) outcome.answer = instance->state();
   if (auto* refusal = std::get_if<Refusal>(&outcome.answer))
     if (auto* refused = std::get_if<InstanceRefused>(refusal))

@@ -63,9 +63,9 @@ void Outboxes::restore_idle(ShardId destination, std::uint64_t next) {
 }
 
 void Outboxes::restore(ShardId destination, Outbox box) {
-  Outbox& position = open(destination);
-  waiting_ = waiting_ - position.view().waiting() + box.view().waiting();
-  position = std::move(box);
+  Outbox& current = open(destination);
+  waiting_ = waiting_ - current.view().waiting() + box.view().waiting();
+  current = std::move(box);
   close_if_empty(destination);
 }
 

@@ -125,9 +125,9 @@ Outcome Shard::execute(const VerifiedProof& proof, const Reliance& reliance) {
   // E11 takes the place of E7 while the account stands in an epoch that is not relied on: a testimony is about the request, and
   // old keys may have certified a true one as of a later epoch than those that follow it.
   const AccountRecord* known = reliance.from > first_epoch ? state_->find(uid) : nullptr;
-  const bool in_history = known != nullptr && !known->closed && known->epoch < reliance.from.value();
+  const bool in_retired_epoch = known != nullptr && !known->closed && known->epoch < reliance.from.value();
   const Epoch certified = epoch_of(proof.proof().certificate.value);
-  Verdict verdict = state_->judge(uid, items, in_history ? reliance.from : certified);
+  Verdict verdict = state_->judge(uid, items, in_retired_epoch ? reliance.from : certified);
   if (auto* refusal = std::get_if<Refusal>(&verdict)) return {.answer = std::move(*refusal)};
   // Also for a request that the bound allows: the same keys may have forged the standings behind that bound.
   if (!reliance.believed && !std::holds_alternative<AlreadyDone>(verdict) && !mutant("believes_retired_keys"))
@@ -135,7 +135,7 @@ Outcome Shard::execute(const VerifiedProof& proof, const Reliance& reliance) {
 
   // E7: retired keys can forge both a bound and its certificate, so that request needs R6. A true one passed it at a quorum.
   if (const auto* old = std::get_if<Executable>(&verdict);
-      old != nullptr && !in_history && certified < state_->trusted_from(*old->account) &&
+      old != nullptr && !in_retired_epoch && certified < state_->trusted_from(*old->account) &&
       !speaks_for_itself(*state_->network, state_->network->newest().epoch, proof.proof().certificate) &&
       !mutant("old_certificates"))
     if (auto ok = check_operation(*state_->network, old->account->facts(), *items.back().request); !ok)

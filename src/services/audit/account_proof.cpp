@@ -38,10 +38,10 @@ Task<Result<AccountProof>> AccountAudit::prove() {
   std::map<SourceId, std::uint64_t> heads;  // that the verdicts describe
   for (const Source& source : sources_) {
     if (source.state() == nullptr || source.has_faults()) continue;
-    const Statistics metrics = source.report().statistics;
-    heads[source.state()->replay.id] = metrics.head;
+    const Statistics statistics = source.report().statistics;
+    heads[source.state()->replay.id] = statistics.head;
     is_known |= source.state()->replay.last.coverage.rows > 0;
-    counters.requests = std::max(counters.requests, metrics.requests);
+    counters.requests = std::max(counters.requests, statistics.requests);
   }
   Balance income = work_.accounts.genesis_balance(account);
   std::optional<std::pair<Uid, std::uint64_t>> counted;

@@ -90,7 +90,7 @@ Task<Result<std::optional<BookName>>> Bookkeeper::put(std::size_t group, books::
 Task<Result<std::optional<BookName>>> Bookkeeper::write_journals(std::size_t group, const std::vector<Saved>& saved,
                                                                  BookLists& lists, std::uint32_t& next_number) {
   books::BookWriter writer = writer_for(group, 0);
-  std::size_t in_turn = 0;
+  std::size_t entries = 0;
   for (const Saved& one : saved) {
     const OwnedShard* owned = parts_.shards.find(one.shard);
     if (owned == nullptr) continue;  // it has moved, with its journal
@@ -98,10 +98,10 @@ Task<Result<std::optional<BookName>>> Bookkeeper::write_journals(std::size_t gro
     if (mutant("book_without_journal")) continue;
     for (const books::AccountSegment& segment : owned->journal.segments(one.end)) {
       writer.add(segment);
-      in_turn += segment.executed.size() + segment.received.size();
+      entries += segment.executed.size() + segment.received.size();
     }
-    if (in_turn < entries_per_iteration) continue;
-    in_turn = 0;
+    if (entries < entries_per_iteration) continue;
+    entries = 0;
     co_await next_iteration(parts_.executor);
   }
   if (writer.empty()) co_return std::nullopt;
@@ -202,14 +202,14 @@ Task<Result<void>> Bookkeeper::compact(std::size_t group, Run run, BookLists& li
     run.shards.resize(count);
   }
   // For each book, the shards to keep. Its other shards belong to other lists.
-  std::vector<shard::ShardSet> reported(run.books.size());
+  std::vector<shard::ShardSet> kept(run.books.size());
   for (const ShardId shard : run.shards)
     for (std::size_t count = part_in(lists.at(shard), run.books).size(); count > 0; --count)
-      reported[run.books.size() - count].insert(shard);
+      kept[run.books.size() - count].insert(shard);
   const auto open = [&](std::size_t i) { return open_book(group, run.books[i], run, whole); };
   ZEF_CO_TRY_ASSIGN(auto& readers, co_await ledger::gather<books::BookReader>(parts_.executor, run.books.size(),
                                                                               reads_in_flight, open));
-  books::Compactor compactor(std::move(readers), std::move(reported));
+  books::Compactor compactor(std::move(readers), std::move(kept));
   for (std::size_t done = 0;;) {
     ZEF_CO_TRY_ASSIGN(const auto& more, compactor.step());
     if (!more) break;

@@ -61,7 +61,7 @@ Task<> HistoryQueue::serve(WaitingQuery request, std::uint64_t number) {
     const PageReader reader{*owned,   parts_.segments, parts_.books.library(), parts_.network, work_, number,
                             read.end, read.count,      options_.page_bytes};
     answer = co_await std::visit([&](const auto& query) { return reader.read(query); }, request.read.query);
-    if (!co_await room_on(caller.connection)) answer = Refused{Overloaded{history_retry_after_ms}};
+    if (!co_await wait_for_space(caller.connection)) answer = Refused{Overloaded{history_retry_after_ms}};
   }
   const auto* page = std::get_if<ExecutedPage>(&answer);
   if (page != nullptr && (request.read.testifies || request.read.acknowledges))
@@ -84,7 +84,7 @@ void HistoryQueue::confirm(const HistoryRead& read, const ExecutedPage& page) {
 }
 
 // Waits until a page may leave on this connection; false if it should not any more.
-Task<bool> HistoryQueue::room_on(net::ConnectionId connection) {
+Task<bool> HistoryQueue::wait_for_space(net::ConnectionId connection) {
   const MonotonicTime give_up = parts_.executor.now() + options_.wait_max;
   while (parts_.unsent_bytes(connection) > options_.unsent_bytes_max) {
     const MonotonicTime now = parts_.executor.now();

@@ -51,7 +51,7 @@ class HistoryQueue {
   void begin_next();
   Task<> serve(WaitingQuery request, std::uint64_t number);
   void confirm(const HistoryRead& read, const protocol::ExecutedPage& page);
-  Task<bool> room_on(net::ConnectionId connection);
+  Task<bool> wait_for_space(net::ConnectionId connection);
 
   Parts parts_;
   HistoryOptions options_;

@@ -153,7 +153,7 @@ Task<Result<void>> Moves::adopt(std::vector<ledger::OwnedShard> owned) {
   blocked.merge(refused);
   for (const ledger::OwnedShard& one : owned)
     if (!blocked.contains(one.shard)) arrive(one, std::move(arriving.at(one.shard)));
-  handlers_.on_came();
+  handlers_.on_arrived();
   co_return co_await note_blocked(std::move(blocked));
 }
 

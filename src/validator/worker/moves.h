@@ -65,7 +65,7 @@ class Moves {
     Anchoring& anchoring;
   };
   struct Handlers {
-    std::function<void()> on_came;             // shards have arrived, and need a tick
+    std::function<void()> on_arrived;          // shards have arrived, and need a tick
     std::function<void(Error why)> on_sealed;  // this worker was sealed, and must stop at once
   };
   Moves(Parts parts, Handlers handlers, MoveOptions options);

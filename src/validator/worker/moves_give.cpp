@@ -118,7 +118,7 @@ Task<> Moves::settle(std::vector<ShardId> shards, ledger::Slot end, MonotonicTim
     co_await sleep_for(parts_.executor, settle_pause);
   }
   parts_.directory.refresh_soon();
-  handlers_.on_came();
+  handlers_.on_arrived();
 }
 
 Task<bool> Moves::sort_out(const std::vector<ledger::OwnedShard>& entries) {

@@ -103,7 +103,7 @@ Task<HandedOverAnswer> Moves::receive(HandedOver handed) {
     arrive(one, std::move(session->arriving.at(one.shard)));
     ++answer.taken;
   }
-  handlers_.on_came();
+  handlers_.on_arrived();
   parts_.directory.refresh_soon();
   log::info("worker", "{} received {} shards from worker {}", parts_.self.name, answer.taken, handed.giver.hex());
   co_return answer;

@@ -235,8 +235,8 @@ Task<Result<void>> Scrubber::repair_objects(std::vector<ledger::OwnedShard> own)
 
 // Each table has its hour in the day. A new suspect is read at once, and a damaged one in every full scrub.
 Task<Result<void>> Scrubber::scrub_tables(bool full) {
-  constexpr std::uint64_t ticks = 24;
-  const auto turn = static_cast<std::uint64_t>(parts_.executor.wall_now().time_since_epoch() / period_);
+  constexpr std::uint64_t cycle = 24;
+  const auto hour = static_cast<std::uint64_t>(parts_.executor.wall_now().time_since_epoch() / period_);
   const bool all = full && std::exchange(all_tables_, false);
   if (!full)  // what a successor has deleted is no damage
     ZEF_CO_TRY(co_await ledger::allowing_damage(ledger::check_active(parts_.store, parts_.self)));
@@ -248,7 +248,7 @@ Task<Result<void>> Scrubber::scrub_tables(bool full) {
     const shard::Tables list = tables_of(ShardId(i));
     for (const shard::Table& table : tables::all_of(list)) {
       const tables::TableId id{ShardId(i), table.name()};
-      const bool due = full && !finishing_ && (all || id.name.nonce % ticks == turn % ticks);
+      const bool due = full && !finishing_ && (all || id.name.nonce % cycle == hour % cycle);
       if (!due && !(suspect_tables_.contains(id) && (full || suspect_tables_.at(id).empty()))) continue;
       suspect_tables_.try_emplace(id);  // what this scrub finds must not ask for another
       auto read = co_await tables::scrub(parts_.tables, id.shard, table, tables::OnDamage::repair);
@@ -269,11 +269,11 @@ Task<Result<void>> Scrubber::scrub_tables(bool full) {
 
 // Each book has its hour in the month, so the schedule survives restarts and moves. A damaged one is read every time.
 Task<Result<void>> Scrubber::scrub_books(const ScrubReport& report) {
-  constexpr std::uint64_t ticks = 720;
-  const auto turn = static_cast<std::uint64_t>(parts_.executor.wall_now().time_since_epoch() / period_);
+  constexpr std::uint64_t cycle = 720;
+  const auto hour = static_cast<std::uint64_t>(parts_.executor.wall_now().time_since_epoch() / period_);
   std::map<std::string, std::string> damaged;
   for (const auto& [key, book] : report.books) {
-    if (codec::Reader(book.hash.view()).fixed<std::uint64_t>() % ticks != turn % ticks && !damaged_books_.contains(key))
+    if (codec::Reader(book.hash.view()).fixed<std::uint64_t>() % cycle != hour % cycle && !damaged_books_.contains(key))
       continue;
     auto read = co_await scrub_book(parts_.executor, parts_.store, key, book);
     if (!read && !ledger::is_damage(read.error())) co_return read;

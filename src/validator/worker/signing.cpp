@@ -35,7 +35,7 @@ void Signing::end_tick(ledger::RecordNumber after, bool hold) {
   }
   if (!current_.empty()) {
     const std::size_t count = current_.size();
-    gathered_.push_back({std::exchange(current_, std::exchange(room_, {})), parts_.releases.reserve(after, count)});
+    gathered_.push_back({std::exchange(current_, std::exchange(spare_, {})), parts_.releases.reserve(after, count)});
   }
   held_ = hold && !gathered_.empty();
   if (held_) return;
@@ -163,7 +163,7 @@ void Signing::finish(Batch& batch, const Result<Signature>& signature) {
     }
     parts_.releases.fill(part.reservation, std::move(answers));
     part.items.clear();
-    if (room_.capacity() < part.items.capacity()) room_ = std::move(part.items);
+    if (spare_.capacity() < part.items.capacity()) spare_ = std::move(part.items);
   }
   parts_.stages.enter(before);
 }

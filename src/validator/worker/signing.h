@@ -88,7 +88,7 @@ class Signing {
   Bytes prefix_;                                     // of the signed message
   protocol::TickHashes leaves_;                      // of the next batch
   std::vector<Item> current_;                        // of the current tick
-  std::vector<Item> room_;                           // empty; reused for its capacity
+  std::vector<Item> spare_;                          // empty; reused for its capacity
   std::vector<Part> gathered_;                       // of finished ticks
   std::size_t gathered_count_ = 0;                   // of their items
   std::shared_ptr<Batch> batch_;                     // in flight

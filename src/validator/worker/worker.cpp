@@ -26,9 +26,9 @@ Duration garbage_period(Duration grace) {
   return std::clamp<Duration>(grace / 4, garbage_period_min, garbage_period_max);
 }
 
-std::string advertised(net::Address real, const net::Address& reported) {
-  if (!reported.host.empty()) real.host = reported.host;
-  if (reported.port != 0) real.port = reported.port;
+std::string advertised(net::Address real, const net::Address& configured) {
+  if (!configured.host.empty()) real.host = configured.host;
+  if (configured.port != 0) real.port = configured.port;
   return net::to_string(real);
 }
 
@@ -151,7 +151,7 @@ Task<Result<void>> Worker::start() {
   moves_ = std::make_unique<Moves>(
       Moves::Parts{world_.executor, world_.rng, world_.store, world_.internal_transport, network_, genesis_, directory_,
                    self_, shards_, *log_, *tick_, delivery_, *checkpointer_, books_, epochs_, *anchoring_},
-      Moves::Handlers{.on_came = [this] { schedule_tick(); }, .on_sealed = stopper()}, options_.moves);
+      Moves::Handlers{.on_arrived = [this] { schedule_tick(); }, .on_sealed = stopper()}, options_.moves);
   ZEF_CO_TRY(co_await moves_->adopt(owned));
   if (shards_.size() == 0 && !blocked().empty()) co_return std::unexpected(blocked().begin()->second);
   std::erase_if(taken_at_, [this](const auto& taken) { return !serves(taken.first); });
