@@ -92,7 +92,9 @@ void for_each_typing_error(const std::string& address, Each each) {
   }
 }
 
-// docs/reference/protocol.md states these counts. 20 check bits miss one in 1,048,576 errors that reach them.
+// docs/reference/protocol.md states the share of missed errors, 0.012 %. The 20 check bits miss one in 1,048,576 wrong
+// UIDs. Also, 1 % of checks consist of digits, and become part of a bare UID if the "-" is dropped or replaced by a
+// digit or "/". Such a UID rarely names an open account, and wallets refuse recipients that are not open.
 // It takes seconds, so tests/CMakeLists.txt runs it with the long tests.
 TEST_F(Addresses, DISABLED_miss_the_documented_share_of_all_typing_errors_in_10000_samples) {
   testing::Source source(1);

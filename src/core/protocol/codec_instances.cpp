@@ -1,4 +1,4 @@
-// The codecs of this room's large types, compiled once (ZEF_CODEC_DECLARE in their headers).
+// The codecs of this module's large types, compiled once (ZEF_CODEC_DECLARE in their headers).
 #include "protocol/ballot.h"
 #include "protocol/effects.h"
 #include "protocol/genesis.h"

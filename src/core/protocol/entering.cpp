@@ -36,7 +36,7 @@ bool is_owners(AuthorisedOrders& authorised, const RequestOrder& order, const St
   const Request& request = order.request;
   if (request.account != standing.account || request.sequence_number != standing.next) return false;
   if (request.previous != head || order.owner != owner) return false;
-  if (order.proof || !check_shape(request)) return false;  // it is kept, and told further on
+  if (order.proof || !check_shape(request)) return false;  // it would be stored and passed on
   return authorised.contains(order);
 }
 

@@ -59,7 +59,7 @@ std::expected<void, std::string> check_next(const Network& newest, const NewEpoc
     if (seat.address.empty() || seat.address.size() > address_bytes_max)
       return bad_epoch(fmt::format("validator '{}' needs a client address of 1 to {} bytes", seat.validator.name,
                                    address_bytes_max));
-    // Stores, books and answers name a validator by its place.
+    // Stores, books and responses identify a validator by its index.
     const auto seat_index = newest.committee.index_of(seat.validator.public_key);
     if (seat_index && seat_index->value() != validators.size())
       return bad_epoch(fmt::format("validator '{}' keeps its key, so it must keep its index {}", seat.validator.name,

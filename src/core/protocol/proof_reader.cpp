@@ -13,7 +13,7 @@
 namespace zef::protocol {
 namespace {
 
-// One request of a proof, apart from its place in the chain.
+// Checks one request of a proof, apart from its position in the chain.
 RuleResult<> check_certified(const Proof& proof, const Request& request, Epoch certified) {
   if (request.account != proof.account) return invalid("a request belongs to a different account");
   if (request.epoch > certified) return invalid("a request has a later epoch than its certificate");

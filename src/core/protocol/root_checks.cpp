@@ -9,8 +9,7 @@
 namespace zef::protocol {
 namespace {
 
-// With all of it: signatures are not checked yet, so anybody chooses every byte, and as many roots for one signature as
-// fit into a turn.
+// Hashes every field: nothing is verified yet, so an attacker can send many roots with one signature.
 std::size_t hash_of(const SignedRoot& signed_root) {
   KeyedHash hash;
   hash.add(signed_root.signature.view());
@@ -31,7 +30,7 @@ void RootChecks::make_table(std::size_t size) {
   for (std::size_t i = 0; i < checks_.size(); ++i) slot_of(checks_[i].signed_root) = static_cast<std::uint32_t>(i + 1);
 }
 
-// Where the root stands, or the free slot where it belongs.
+// The root's slot, or the free slot where it belongs.
 std::uint32_t& RootChecks::slot_of(const SignedRoot& signed_root) {
   const std::size_t mask = table_.size() - 1;
   std::size_t at = hash_of(signed_root) & mask;

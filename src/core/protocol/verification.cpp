@@ -1,6 +1,5 @@
-// How C1 and R3 are kept cheaply: everything that needs no signature is checked first, in the order of its cost; what a
-// turn hashes is hashed side by side; roots that the caches know cost a look-up; what is left is verified together,
-// each (key, root, signature) once.
+// Enforces C1 and R3 cheaply. Checks that need no signature come first, in order of cost. A tick's hashes are computed
+// together, cached roots cost one lookup, and each remaining (key, root, signature) is verified once, in a batch.
 #include "protocol/verification.h"
 
 #include <fmt/format.h>
@@ -54,7 +53,7 @@ RuleResult<std::optional<Request>> shown_start(const codec::Rare<Proof>& proof, 
   return *start;
 }
 
-// Places `first` to `first + count - 1` of a list that all messages of the turn share.
+// A slice of a list that all messages of the tick share.
 struct Range {
   std::size_t first = 0;
   std::size_t count = 0;
@@ -63,10 +62,10 @@ struct Range {
 
 // A message and what it needs to be valid: perhaps its client's signature, a proof that is linked, certificates.
 struct Pending {
-  const PublicKey* client = nullptr;  // who signed the message itself; nullptr: nobody
+  const PublicKey* client = nullptr;  // the message's signer; nullptr if it has none
   const BatchSignature* signature = nullptr;
   TickHashes::Index client_leaf = 0;
-  std::optional<std::size_t> client_root;  // place in the root checks; nothing: the batch signature has a wrong form
+  std::optional<std::size_t> client_root;  // index in the root checks; nullopt if the batch signature is malformed
 
   ProofReader proof;  // proof.proof is nullptr: there is none
   TickHashes::Index proof_hashes = 0;
@@ -109,7 +108,7 @@ struct VerificationBatch::State {
     TickHashes::Index leaf;
   };
   struct Vote {
-    std::size_t root;  // place in the root checks
+    std::size_t root;  // index in the root checks
     ValidatorIndex signer;
   };
 
@@ -268,9 +267,9 @@ struct VerificationBatch::State {
 
   // ---- last: signatures
 
-  // What a message needs, step by step, each only if it passed the one before: the client's signature, if it has one;
-  // one unknown root; all its votes. So a worthless certificate costs one verification, however many signers it names
-  // (C1: stop at the first bad one), and whoever sends it: anybody can sign a message to an instance.
+  // Each step runs only if the previous one passed: the client's signature, if any; one unknown root; all votes. A
+  // forged certificate thus costs one verification however many signers it names (C1). This holds for signed messages
+  // too, since any key can sign a message to an instance.
   static constexpr std::size_t steps = 3;
   void collect(const Pending& pending, std::size_t step) {
     if (pending.client != nullptr) {

@@ -12,9 +12,8 @@
 
 namespace zef::shard {
 
-// The first 128 bits of a request hash: tells an executed request from any other one. Two requests with the same
-// fingerprint take 2^64 work to find, by a signer of both, and would only hide evidence against its maker's validators
-// (C5): what was executed does not change.
+// The first 128 bits of a request hash. A collision takes 2^64 work by the signer of both requests. It would only hide
+// evidence of equivocation (C5), and cannot change what was executed.
 using Fingerprint = FixedBytes<struct FingerprintTag, 16>;
 [[nodiscard]] Fingerprint fingerprint_of(const Hash& request_hash);
 
@@ -63,13 +62,13 @@ using OwnerLinks = boost::intrusive::set_base_hook<boost::intrusive::link_mode<b
 //   closed                 tombstone: keeps next and head, has neither owner nor balance, and is never removed
 struct AccountRecord : OwnerLinks {
   std::optional<PublicKey> owner;  // changed by AccountTable::set_owner() only
-  bool changed = false;            // since the last checkpoint: it stands in Changes
+  bool changed = false;            // since the last checkpoint, so it is listed in Changes
   bool closed : 1 = false;
   bool left : 1 = false;          // its epoch (E3)
   bool shares_owner : 1 = false;  // false: no other account of the shard has this owner
   bool active : 1 = false;        // changed in this cooling period; not stored
   std::uint8_t listed = 0;        // 1 + the magnitude in the owner entry that was last sent; 0: it has no entry
-  std::uint32_t epoch = 0;        // in which it stands here
+  std::uint32_t epoch = 0;        // the account's epoch at this validator
   Uid uid;
   SequenceNumber next;
   Balance balance = 0;  // changed by AccountTable::set_balance() only

@@ -1,4 +1,4 @@
-// Sets of shards, and a number for each shard: one look into memory, whatever the shard is.
+// Sets of shards and per-shard numbers, each with lookups of one memory access.
 #pragma once
 
 #include <array>
@@ -26,7 +26,7 @@ class ShardSet {
   [[nodiscard]] bool contains(ShardId id) const { return (words_[id.value() / 64] & bit_of(id)) != 0; }
   [[nodiscard]] bool empty() const { return words_ == Words{}; }
 
-  // Ascending. The set may change meanwhile: what is visited was in it when its turn came, or shortly before.
+  // In ascending order. The visitor may change the set, but may then still see a shard that it has just erased.
   template <class Visitor>
   void for_each(Visitor visit) const {
     for (std::size_t word = 0; word < words_.size(); ++word)

@@ -1,5 +1,5 @@
-// What certified requests cause, for whoever needs single effects of it: a request with many payments is derived once,
-// however many shards it credits. Requests are known by where they stand: they outlive this, unchanged.
+// Caches the effects of certified requests, so that a large transfer is derived once however many shards it credits.
+// Requests are identified by address, so they must outlive the cache unchanged.
 #pragma once
 
 #include <unordered_map>
@@ -20,7 +20,7 @@ class CausedEffects {
 
  private:
   const protocol::NetworkId& network_;
-  const protocol::Request* newest_ = nullptr;               // effects of one request mostly stand together
+  const protocol::Request* newest_ = nullptr;               // effects of one request are usually adjacent
   const std::vector<protocol::Effect>* effects_ = nullptr;  // its
   std::vector<protocol::Effect> few_;
   std::unordered_map<const protocol::Request*, std::vector<protocol::Effect>> many_;

@@ -70,7 +70,7 @@ RuleResult<VerifiedEffects> VerifiedEffects::derive(const Network& network, cons
   result.destination_ = batch.destination;
   result.first_ = batch.first;
   result.effects_.reserve(batch.effects.size());
-  const VerifiedProof::Item* derived_from = nullptr;  // effects of one request mostly stand together
+  const VerifiedProof::Item* derived_from = nullptr;  // effects of one request are usually adjacent
   std::vector<Effect> derived;
   for (const SentEffect& sent : batch.effects) {
     if (const auto* entry = std::get_if<Listed>(&sent)) {
@@ -132,7 +132,7 @@ VerifiedEffects VerifiedEffects::of_neighbour(const Shard& source, ShardId desti
 Outcome Shard::receive(const VerifiedEffects& effects) {
   ZEF_CHECK(effects.destination() == state_->id);
   const std::uint64_t expected = mutant("forget_inbox_mark") ? effects.first() : watermark(effects.source());
-  // A gap: what is missing comes first, and this again after it. All below the mark: its acknowledgement was lost.
+  // A batch after a gap will be resent. One below the watermark is a retry after a lost acknowledgement.
   if (effects.first() > expected || effects.end() <= expected) return {};
   Outcome outcome;
   const auto& listings = effects.listings_;

@@ -1,4 +1,4 @@
-// Accounts between epochs: rules E3 to E6 and E12 (docs/reference/epoch-rules.md). What a later certificate does (E7) stands in proofs.cpp.
+// Accounts between epochs: rules E3 to E6 and E12 (docs/reference/epoch-rules.md). E7 is in proofs.cpp.
 #include <algorithm>
 
 #include "base/mutant.h"
@@ -8,7 +8,7 @@
 
 namespace zef::shard {
 
-// E5, E6. A vote that was made before is given again whatever this says.
+// E5, E6. An earlier vote is repeated without this check.
 RuleResult<> Shard::State::check_epoch(const AccountRecord& account, const Request& request) const {
   const Epoch here(account.epoch);
   const bool is_late = request.epoch < here && account.epoch_entry &&

@@ -1,8 +1,8 @@
 // Rules L3 to L6: what an instance makes of a message whose certificates and signature are valid (docs/reference/protocol.md,
 // section 6).
 //
-// Every handler fills in one InstanceChanged record; what it says is applied and logged at the end, live and in a
-// replay alike. Nothing of an instance is visible before its record is durable (the caller's output commit).
+// Each handler fills in one InstanceChanged record, which live handling and replay apply alike. The caller's output
+// commit hides the change until the record is durable.
 #include <algorithm>
 
 #include "base/mutant.h"
@@ -61,7 +61,7 @@ class InstanceStep {
   [[nodiscard]] bool may_end(const PublicKey& key) const { return std::ranges::count(members_, key) > 0; }
   [[nodiscard]] std::optional<std::string> proposer_problem(const SubmitProposal& message, bool certified) const;
   void show(const Certificate& lock);
-  // The lock request at a place, from what was shown now or before.
+  // A participant's lock request, from this message or an earlier one.
   [[nodiscard]] const Request* lock_at(std::size_t index) const;
   [[nodiscard]] std::optional<std::size_t> index_of_delegate(const PublicKey& delegate) const;
   [[nodiscard]] const Certificate* lock() const {
@@ -156,7 +156,7 @@ InstanceStep::Answer InstanceStep::on(const SubmitProposal& message) {
       (carried == nullptr || carried->proposal.instance != terms.new_id || carried->epoch != epoch()))
     return malformed("a proposal may carry only a PreCommit certificate of its own instance");
   valid_ = true;
-  for (const Certificate& lock : message.locks) show(lock);  // certified, whoever sends them
+  for (const Certificate& lock : message.locks) show(lock);  // certified, so the sender does not matter
 
   const bool certified = carried != nullptr && carried->proposal.decision == proposal.decision;
   if (auto problem = proposer_problem(message, certified)) return refused(std::move(*problem));
@@ -266,9 +266,8 @@ InstanceStep::Answer InstanceStep::on(const AskTimeout& message) {
   valid_ = true;
   show(message.lock);
   if (message.round > change_.round) return refused("the instance is in a different round");
-  // A round that is over here is over: the vote binds nothing, and whoever got no Timeout certificate of it, because
-  // its maker died or likes it so, can get one as long as a quorum answers. Else no round might have a quorum ever
-  // again.
+  // A Timeout vote for a past round binds nothing. It lets any client rebuild a certificate whose collector crashed or
+  // withholds it. Otherwise no round might ever reach a quorum again.
   if (message.round < change_.round) return VoteToSign{Value{Timeout{epoch(), change_.instance, message.round}}};
   const Duration passed = instance_.entered ? now_ - *instance_.entered : Duration::zero();
   const Duration timeout = round_duration(change_.round);
@@ -311,7 +310,7 @@ Outcome Shard::handle(const VerifiedInstanceMessage& message, MonotonicTime now)
   const Uid& uid = instance_of(message.message());
   Outcome outcome;
   const InstanceRecord* known = state_->find_instance(uid);
-  // E9: with the keys of an old committee, anybody could start instances. Those that were paid for come by their effects.
+  // E9: leaked keys of an old committee could start instances for free. Genuine old ones arrive as effects.
   const bool may_begin = message.start() != nullptr && message.start()->epoch == state_->network->newest().epoch;
   if (known == nullptr && !may_begin) return {.answer = Refusal(NotFound{}), .records = {}};
   if (known != nullptr && !known->decided && state_->is_over(known->start.epoch))

@@ -1,5 +1,5 @@
-// Rules R: from a request to a vote. Checks in the order of docs/reference/protocol.md, section 4; the first that fails is the
-// answer.
+// Rules R: from a request to a vote. The first failed check, in the order of docs/reference/protocol.md, is the
+// refusal.
 #include "base/mutant.h"
 #include "protocol/votes.h"
 #include "shard/state.h"
@@ -47,7 +47,7 @@ std::optional<std::variant<Refusal, VoteToSign, Vote>> Shard::look_up(const Requ
   using Early = std::variant<Refusal, VoteToSign, Vote>;
   const auto account = state_->check_order(order);
   if (!account) {
-    // What the owner has signed is nobody else's business: handle() shows it, once the signature is verified (R3).
+    // The pending request is private: handle() discloses it only after verifying the owner's signature (R3).
     if (std::holds_alternative<PreviousRequestPending>(account.error())) return std::nullopt;
     return Early(account.error());
   }

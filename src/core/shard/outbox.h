@@ -58,7 +58,7 @@ class Outboxes {
  public:
   void push(ShardId destination, WaitingEffect effect);
   void drop_below(ShardId destination, std::uint64_t up_to);
-  // Puts a queue of a checkpoint in the place of what is there, and does not count it as changed.
+  // Replaces a queue with one from a checkpoint, without marking it as changed.
   void restore(ShardId destination, Outbox box);
   void restore_idle(ShardId destination, std::uint64_t next);  // faster, for an empty queue that was never used
   // Queues pushed to or dropped from since the last call, ascending.
@@ -78,7 +78,7 @@ class Outboxes {
   void close_if_empty(ShardId destination);
 
   std::vector<Busy> boxes_;  // in no order
-  // Of a busy destination, its place in boxes_; of any other, the index of its next effect.
+  // For a busy destination, its index in boxes_; for any other, the index of its next effect.
   ShardNumbers<std::uint64_t> numbers_;
   ShardSet used_;
   ShardSet busy_;

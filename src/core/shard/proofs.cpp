@@ -1,11 +1,9 @@
 // Rules C: from a certificate to its execution (docs/reference/protocol.md, section 5).
 //
-// judge() decides, apply_execution() does. A certificate may contain what no honest validator votes for only if more
-// than f of the committee are Byzantine. Where that shows a contradiction between two certified requests, the proof is
-// kept as evidence (C5): another request at an executed number, another `previous`, or a request after the account was
-// closed, be the close executed already or earlier in the same proof. Nothing of such a proof is executed, not even the
-// requests before the contradiction: a quorum that lies vouches for nothing. Where a request is impossible by itself,
-// it is an invalid certificate, on every validator alike.
+// judge() decides, and apply_execution() executes. A proof that contradicts a certified request is evidence of
+// equivocation (C5): a different request at an executed number, a different `previous`, or a request after a close,
+// even one in the same proof. No part of such a proof is executed, because a Byzantine quorum vouches for nothing. A
+// request that is impossible by itself makes the certificate invalid, at every validator alike.
 #include "base/mutant.h"
 #include "protocol/votes.h"
 #include "shard/state.h"
@@ -30,7 +28,7 @@ SequenceNumber after(SequenceNumber number) { return SequenceNumber(number.value
 
 }  // namespace
 
-// What a closed account did last is known here, unless this validator was away: then the newest committee shows it.
+// Only the newest committee can contradict the history of a closed account.
 Epoch Shard::State::trusted_from(const AccountRecord& account) const {
   return account.closed ? network->newest().epoch : Epoch(account.epoch);
 }
@@ -71,8 +69,8 @@ Verdict Shard::State::judge(const Uid& uid, std::span<const VerifiedProof::Item>
   return Executable{account, from};
 }
 
-// E7: of a committee whose epoch the account has left, whoever holds its keys by now. It may have certified what the bound
-// allows, and nothing else that is not done already.
+// E7: the account has left this committee's epoch, so its keys are not trusted. The only new request that it can
+// certify is one that the bound allows.
 Verdict Shard::State::judge_old(AccountRecord& account, std::span<const VerifiedProof::Item> items) {
   const auto none = [] {
     return Refusal(
@@ -122,8 +120,8 @@ std::optional<std::variant<Refusal, AccountState>> Shard::look_up(const Proof& p
 Outcome Shard::execute(const VerifiedProof& proof, const Reliance& reliance) {
   const Uid& uid = proof.proof().account;
   const std::span<const VerifiedProof::Item> items = proof.requests();
-  // E11 takes the place of E7 while the account stands in an epoch that is not relied on: a testimony is about the request, and
-  // old keys may have certified a true one as of a later epoch than those that follow it.
+  // E11 replaces E7 while the account is in a retired epoch. A testimony covers only the request, and old keys may have
+  // certified a genuine one in a later epoch than its successors.
   const AccountRecord* known = reliance.from > first_epoch ? state_->find(uid) : nullptr;
   const bool in_retired_epoch = known != nullptr && !known->closed && known->epoch < reliance.from.value();
   const Epoch certified = epoch_of(proof.proof().certificate.value);
@@ -166,8 +164,8 @@ Outcome Shard::execute(const VerifiedProof& proof, const Reliance& reliance) {
 
 namespace {
 
-// E8, of a request that only a later certificate vouches for: nobody here knows in which epoch it was certified. What it opens
-// begins as early as it can have begun, or this validator could not take what was certified there then.
+// E8, for a request that only a later certificate vouches for, so the epoch of its own certificate is unknown. The
+// child starts in the earliest possible epoch, or this validator could not accept the child's certificates from then.
 OpeningPosition earliest_position(const OpeningPosition& before, const Request& request) {
   if (request.epoch > before.epoch) return {request.epoch, false};
   return before;
@@ -248,7 +246,7 @@ void Shard::State::apply_request(AccountRecord& account, const std::shared_ptr<c
     accounts.set_balance(account, 0);
   }
   if (forgets && account.next.value() % proof_requests_max == 0)
-    account.executed = std::vector<Fingerprint>();  // with its room
+    account.executed = std::vector<Fingerprint>();  // frees its memory
   account.remember(fingerprint_of(item.hash));
   account.next = after(account.next);
   account.head = item.hash;

@@ -1,6 +1,5 @@
-// What a shard writes to the worker's log. Everything that changes a shard's state is one of these records, and
-// replaying them in order gives the state again, bit for bit (Shard::replay). The order of the alternatives is part of
-// the stored format.
+// A shard's WAL records. Every state change is one of them, and replaying them in order restores the state exactly
+// (Shard::replay). The order of the alternatives is part of the stored format.
 #pragma once
 
 #include "codec/shared.h"
@@ -11,7 +10,7 @@
 
 namespace zef::shard {
 
-using namespace protocol;  // the shard room speaks of nothing else
+using namespace protocol;
 
 // The first record of a shard at an epoch: the worker begins, takes over, receives a move or cancels its own.
 struct Adopted {
@@ -71,7 +70,7 @@ struct InstanceChanged {
       codec::fields<&InstanceChanged::instance, &InstanceChanged::round, &InstanceChanged::voted,
                     &InstanceChanged::lock, &InstanceChanged::shown, &InstanceChanged::decided>;
 };
-// A second decision, against the first: proof of more than f Byzantine validators. Kept; the first one stands.
+// Evidence of equivocation: a second, different decision. The first remains in force.
 struct InstanceConflictSeen {
   Uid instance;
   Certificate certificate;
@@ -104,12 +103,12 @@ struct OrderVoted {
   BatchSignature signature;
   static constexpr auto fields = codec::fields<&OrderVoted::request, &OrderVoted::signature>;
 };
-// E3: no new vote for the account in the epoch in which it stands.
+// E3: the account gets no new vote in its current epoch.
 struct Left {
   Uid account;
   static constexpr auto fields = codec::fields<&Left::account>;
 };
-// E4: the account stands in this epoch; `bound`: E5.
+// E4: the account enters this epoch. `bound`: E5.
 struct Entered {
   Uid account;
   Epoch epoch;
@@ -187,8 +186,7 @@ using Record = std::variant<Adopted, VoteMade, Executed, EffectsReceived, Effect
 
 // ---- between workers
 
-// An effect on its way: its place in a certified request that the batch carries a proof of, or a fee total (which has
-// no certificate: it speaks for the validator's own bookkeeping only).
+// An effect in transit, as a reference into one of the batch's proofs.
 struct CertifiedEffect {
   std::uint32_t proof = 0;  // index into EffectBatch::proofs
   SequenceNumber sequence_number;
@@ -196,7 +194,7 @@ struct CertifiedEffect {
   static constexpr auto fields =
       codec::fields<&CertifiedEffect::proof, &CertifiedEffect::sequence_number, &CertifiedEffect::ordinal>;
 };
-// Of a request that opens an account: where the account that made it stood after it (E8).
+// The epoch state that a new account inherits from its parent (E8).
 struct OpeningPosition {
   Epoch epoch;
   bool left = false;
@@ -204,7 +202,7 @@ struct OpeningPosition {
   friend bool operator==(const OpeningPosition&, const OpeningPosition&) = default;
   static constexpr auto fields = codec::fields<&OpeningPosition::epoch, &OpeningPosition::left>;
 };
-// For other places than epoch 0, not left.
+// For any position but the default.
 struct CertifiedOpening {
   CertifiedEffect effect;
   OpeningPosition place;
@@ -236,7 +234,7 @@ using QueuedEffect = std::variant<FeeTotal, CertifiedEffect, Listed>;  // in an 
   }
   return std::nullopt;
 }
-// What a request causes, as it stands in that place: an Open becomes one of another epoch.
+// Applies the position to an Open. Other effects are unchanged.
 [[nodiscard]] inline Effect with_position(Effect effect, const OpeningPosition& position) {
   if (position == OpeningPosition{}) return effect;
   auto* open = std::get_if<Open>(&effect);

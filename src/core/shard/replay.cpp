@@ -1,6 +1,5 @@
-// Replay of the log: every record is checked against the state as if it were new, then goes through the same apply_...
-// as in live handling. Signatures are not verified again: the log is the worker's own. A record that this state
-// excludes means that the log is not what was written, or belongs to another state.
+// WAL replay. Each record is checked against the state, and then applied as in live handling. Signatures are not
+// verified again, as this validator wrote the WAL. A failed check means that the WAL is corrupt or of another state.
 #include <fmt/format.h>
 
 #include "base/mutant.h"
@@ -28,7 +27,7 @@ struct Shard::Replay {
     return state.judge(account, items, state.network->newest().epoch);
   }
 
-  // Says who wrote what follows, and changes nothing else.
+  // Marks a new owner, and changes nothing else.
   Result<void> operator()(const Adopted&) const {
     state.handed_off = false;
     return {};
@@ -233,7 +232,7 @@ struct Shard::Replay {
     return {};
   }
 
-  // What it contradicts stands in a book.
+  // The request that it contradicts is in a book.
   Result<void> operator()(const OldConflictSeen& record) const {
     const AccountRecord* account = state.find(record.proof.account);
     const auto items = requests_of(*state.network, record.proof);

@@ -1,5 +1,5 @@
-// One shard of a validator: the accounts whose UIDs hash to it, what they owe other shards (outboxes) and what they
-// have received from them (marks). Pure: a message in, an outcome out; it never sends, sleeps or writes.
+// One shard of a validator: the accounts whose UIDs hash to it, their effects for other shards (outboxes), and the
+// watermarks of received effects. Pure: it turns a message into an outcome, and never sends, sleeps or writes.
 //
 // Thread rule: one thread owns a shard. Everything is checked first, then the record is made and applied; live handling
 // and replay go through the same apply(), so a replayed shard is the same, bit for bit. The caller must make the
@@ -19,7 +19,7 @@
 
 namespace zef::shard {
 
-// A vote still to be signed: the worker signs all votes of a turn together and gives the signature back with
+// A vote still to be signed. The worker signs a tick's votes together and returns each signature through
 // Shard::attach_signature, so that a repeated request gets the identical vote.
 struct VoteToSign {
   Value value;
@@ -125,11 +125,11 @@ class Shard {
   [[nodiscard]] Outcome execute(const VerifiedProof& proof, const Reliance& reliance = {});  // rules C, E11
   // Rules L. `now` only times rounds (L5).
   [[nodiscard]] Outcome handle(const VerifiedInstanceMessage& message, MonotonicTime now);
-  // Epochs (docs/reference/epoch-rules.md). E3: the account gives no more votes in this epoch, and how it stands; a record if that is new.
+  // E3: ends the account's voting in this epoch, and returns its standing. Only the first call makes a record.
   // `aborted`: of a valid certificate, the decision of the instance into which the account is locked.
   [[nodiscard]] Outcome leave(const Uid& account, Epoch epoch, const Commit* aborted = nullptr);
-  // E4, E5: the account stands in the epoch after that of the standings, or in a later one already. E12: if it is there
-  // with a bound, the standings narrow that.
+  // E4, E5: moves the account into the epoch after that of the standings, unless it is further. E12: if it is already
+  // there with a bound, the standings narrow that bound.
   [[nodiscard]] Outcome enter(const VerifiedStandings& standings);
   // S4: the order that the account's vote or bound is for, with the start of its instance if that was kept.
   // NotFound: there is none at that number, or the query is not signed by the owner or a member.
@@ -154,8 +154,8 @@ class Shard {
   [[nodiscard]] Outcome acknowledge(ShardId destination, std::uint64_t up_to);
   // Puts fee totals that changed into the outboxes, one for each distinct reward account; no record if none did.
   [[nodiscard]] Outcome queue_fee_totals();
-  // From now on only requests of an account's newest 256 numbers (of the multiple of 256 that its last one is in) are
-  // remembered: books have the others. C5 is kept for them by whoever compares with those, and calls record_equivocation().
+  // From now on, an account remembers only the requests in its newest block of 256 sequence numbers. For older ones,
+  // the worker enforces C5 by comparing with the books and calling record_equivocation().
   void forget_old_requests();
   [[nodiscard]] Outcome record_equivocation(const Proof& proof, SequenceNumber at);
   // The shard goes to another worker: the last record of this epoch. Afterwards only replay(Adopted) may follow, when
@@ -197,7 +197,7 @@ class Shard {
   // Between two records only, as everything here.
   struct Snapshot {
     Bytes bytes;
-    std::vector<Uid> accounts;  // whose state stands in it, ascending
+    std::vector<Uid> accounts;  // those in the snapshot, ascending
   };
   [[nodiscard]] bool changed() const;      // since the last one
   [[nodiscard]] bool needs_whole() const;  // rows have cooled since, which take_changes() cannot express

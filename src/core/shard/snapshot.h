@@ -1,9 +1,8 @@
-// The state of a shard as bytes, for checkpoints: whole, or what changed since the snapshot before it. BCS of
-// ShardSnapshot. Private to this room: the public face is Shard::take_whole, take_changes and load.
+// The BCS encoding of a shard's state for checkpoints, full or incremental. Private to this module: use
+// Shard::take_whole, take_changes and load.
 //
-// Everything that Shard::digest covers is in it, so that a shard that is loaded has the same digest and goes on as the
-// one it was taken from. Lists ascend and name nothing twice: a state has one whole snapshot. Signatures of votes are
-// not in it, as they are not in the log.
+// A snapshot holds everything that Shard::digest covers, so a loaded shard behaves like the original. Lists strictly
+// ascend, so each state has exactly one full snapshot. Like the WAL, it omits this validator's signatures.
 #pragma once
 
 #include "shard/state.h"
@@ -31,7 +30,7 @@ struct AccountSnapshot {
   Hash head;
   ReceivedSet received;
   std::optional<Request> pending;
-  std::uint64_t executed_before = 0;      // so many stand in earlier snapshots, or are forgotten
+  std::uint64_t executed_before = 0;      // requests in earlier snapshots, or forgotten
   std::vector<Fingerprint> fingerprints;  // of the requests at executed_before and after
   static constexpr auto fields =
       codec::fields<&AccountSnapshot::uid, &AccountSnapshot::owner, &AccountSnapshot::closed, &AccountSnapshot::balance,
@@ -80,7 +79,7 @@ struct ShardSnapshot {
 
 // What accounts have beside AccountSnapshot (docs/reference/epoch-rules.md); those without any of it are left out.
 struct AccountInEpoch {
-  std::uint32_t account = 0;  // its place in ShardSnapshot::accounts
+  std::uint32_t account = 0;  // its index in ShardSnapshot::accounts
   OpeningPosition position;
   std::optional<BatchSignature> pending;  // the owner's
   std::optional<std::pair<SequenceNumber, std::vector<RequestOrder>>> epoch_entry;

@@ -138,8 +138,8 @@ struct Shard::Loader {
         return corrupt_snapshot("a closed account still has an owner or a balance");
       if (it.pending && (!it.owner || it.pending->account != it.uid || it.pending->sequence_number != it.next))
         return corrupt_snapshot("invalid vote for an account");
-      // A balance has no bounds of its own: who is only shown the requests of an account that receives and spends the
-      // same money again and again ends far below zero (C3), and the other account far above.
+      // A single balance is unbounded: if two accounts pass money back and forth and this validator sees only one's
+      // requests, that account ends far below zero (C3), and the other far above.
       Balance grown = 0;
       if (__builtin_sub_overflow(it.balance, known != nullptr ? known->balance : 0, &grown) ||
           __builtin_add_overflow(balances_after, grown, &balances_after))

@@ -93,7 +93,7 @@ AccountRecord& Shard::State::find_or_add(const Uid& uid) {
   return accounts.add(uid);
 }
 
-// There may be millions of these lists: the room that a vector takes in advance would be much of a worker's memory.
+// Grows in small steps: the spare capacity of millions of vectors would take much of a worker's memory.
 void AccountRecord::remember(const Fingerprint& request) {
   constexpr std::size_t more = 16;
   if (executed.size() == executed.capacity() && executed.size() < proof_requests_max)

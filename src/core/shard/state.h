@@ -1,8 +1,7 @@
-// What a shard keeps in memory (Shard::State). Private to this room: the public face is shard/shard.h.
+// A shard's in-memory state. Private to this module: use shard/shard.h.
 //
-// The members named apply_... change the state and cannot fail: whoever calls them, live handling (orders.cpp,
-// proofs.cpp, effects.cpp) or replay (replay.cpp), has checked first. Nothing else changes the state, except signatures
-// attached to votes, which no record determines and no digest covers.
+// The apply_... members change the state and cannot fail, because both live handling and replay validate first. Nothing
+// else changes the state, except signatures attached to votes, which no record or digest covers.
 //
 // Totals are kept as running sums, so I4 can be read at any moment without a scan.
 #pragma once
@@ -26,10 +25,10 @@ struct InstanceRecord {
   Round round;
   std::optional<Decision> voted;  // PreCommit, in this round
   std::optional<Certificate> lock;
-  std::vector<std::optional<Certificate>> shown;  // Lock certificates, by place of the account
+  std::vector<std::optional<Certificate>> shown;  // Lock certificates, by participant index
   std::optional<Certificate> decided;
-  bool conflicted = false;  // evidence of a second decision is in the log
-  bool changed = false;     // since the last checkpoint: it stands in Changes
+  bool conflicted = false;  // evidence of a second decision is in the WAL
+  bool changed = false;     // since the last checkpoint, so it is listed in Changes
   bool active = false;      // changed in this cooling period; not stored
   // When the round was entered; nothing before the first message to this process: timers restart (L5).
   std::optional<MonotonicTime> entered;
@@ -43,7 +42,7 @@ struct InstanceRecord {
 
 // What the rules say about a proof, before anything is done.
 struct AlreadyDone {
-  bool forgotten = false;  // or another request was done in its place
+  bool forgotten = false;  // too old to compare: a different request may have been executed
 };
 struct Conflict {
   SequenceNumber at;
@@ -95,15 +94,15 @@ struct Shard::State {
   Outboxes outboxes;
   ShardNumbers<std::uint64_t> watermarks;                 // by source: the next index expected
   std::map<std::pair<Uid, ShardId>, Balance> fee_totals;  // by reward account and source: the highest total seen
-  std::set<std::pair<Uid, SequenceNumber>> conflicts;     // C5: positions of which evidence is in the log
+  std::set<std::pair<Uid, SequenceNumber>> conflicts;     // C5: where equivocation was recorded
   Balance fees_queued = 0;                                // of totals.fees, what queue_fee_totals has sent
   bool forgets = false;                                   // old requests
-  bool handed_off = false;          // nothing but Adopted may follow; says who may write, and is no part of the digest
-  bool keeps_signatures = false;    // of owners, with votes
-  bool may_revise = false;          // the store allows RulesRevised
-  bool revised = false;             // RulesRevised is in the log
-  std::vector<Balance> later_fees;  // of totals.fees, those of the epochs from 1 on (E10)
-  Totals totals;                    // of this shard; effects_waiting is outboxes.waiting()
+  bool handed_off = false;                                // only Adopted may follow; not part of the digest
+  bool keeps_signatures = false;                          // of owners, with votes
+  bool may_revise = false;                                // the store allows RulesRevised
+  bool revised = false;                                   // RulesRevised is in the log
+  std::vector<Balance> later_fees;                        // of totals.fees, those of the epochs from 1 on (E10)
+  Totals totals;                                          // of this shard; effects_waiting is outboxes.waiting()
   Changes changes;
   bool uses_tables = false;  // it has logged a record of store format 5
   Tables tables;
@@ -115,7 +114,7 @@ struct Shard::State {
     return epoch > 0 ? later_fees[epoch - 1]
                      : std::accumulate(later_fees.begin(), later_fees.end(), totals.fees, std::minus<>());
   }
-  // Whether its committee's keys may be anybody's: the epoch after the next one has begun.
+  // Whether that committee's keys may have leaked, because two later epochs have begun.
   [[nodiscard]] bool is_over(Epoch epoch) const { return network->newest().epoch.value() > epoch.value() + 1; }
   [[nodiscard]] const AccountRecord* find(const Uid& uid) const { return accounts.find(uid); }
   [[nodiscard]] AccountRecord* find(const Uid& uid) { return accounts.find(uid); }

@@ -12,7 +12,7 @@
 
 namespace zef::shard {
 
-// Ascends with each merge of a shard.
+// Ascends with each compaction of a shard.
 struct TableName {
   std::uint64_t shard_epoch = 0;
   std::uint64_t number = 0;

@@ -50,7 +50,7 @@ Task<Result<void>> Follower::read_all(PublicReader& reader, books::Head head) {
   co_return Result<void>{};
 }
 
-// What was executed before opens accounts, a little later.
+// Retries accounts that were not open: executing their parents' requests opens them after a delay.
 Task<Result<void>> Follower::catch_up_waiting() {
   for (int i = 0; i < follow_tries_max && !waiting_.empty(); ++i) {
     const std::size_t before = waiting_.size();
@@ -129,7 +129,7 @@ void Follower::keep(Uid account, Executed executed) {
   waiting_.emplace(std::move(account), Waiting{std::move(executed), bytes});
 }
 
-// The newest first: the answer says how far the validator is, and so what comes next.
+// Submits the newest proof first. The response shows the validator's sequence number, and so the next proof to send.
 Task<Result<Follower::Step>> Follower::catch_up(const Uid& account, const Executed& executed) {
   const auto end_of = [](const books::Certified& it) {
     const auto numbers = books::numbers_of(it);
@@ -154,7 +154,7 @@ Task<Result<Follower::Step>> Follower::catch_up(const Uid& account, const Execut
         co_return Step::done;
       }
       is_new = true;
-      if (std::exchange(before, has) == has) ++tries;  // it does not go on
+      if (std::exchange(before, has) == has) ++tries;  // no progress
       const auto found = std::ranges::find_if(executed, [&](const books::Certified& it) {
         const auto numbers = books::numbers_of(it);
         return numbers && numbers->first <= has && has < numbers->end;

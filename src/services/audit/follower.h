@@ -1,6 +1,5 @@
-// Brings a validator that begins late, or was away, up to date from the public books of another one: it gets the
-// certified operations that it lacks, as wallets bring them, and verifies each. Nobody has to be trusted, and it serves
-// meanwhile.
+// Catches up a new or lagging validator from another's public books, by submitting the proofs that it lacks as a wallet
+// would. The validator verifies each proof, so the source need not be trusted, and it keeps serving meanwhile.
 //
 // Use one follower for each source, so that nothing kept from a dishonest source can spoil what an honest one offers.
 //
@@ -19,7 +18,7 @@ namespace zef::audit {
 
 class Follower {
  public:
-  // Hands a proof to the validator that lags, and waits for its answer; an error: it does not answer.
+  // Submits a proof to the lagging validator. Fails if there is no response.
   using Submit = std::function<Task<Result<protocol::Answer>>(protocol::Proof)>;
   struct Parts {
     Executor& executor;
@@ -59,7 +58,7 @@ class Follower {
   Task<Result<Step>> catch_up(const protocol::Uid& account, const Executed& executed);
 
   Parts parts_;
-  std::set<protocol::Hash> read_;  // books, and those that they were merged from
+  std::set<protocol::Hash> read_;  // books, including the inputs of compacted ones
   struct Waiting {
     Executed executed;
     std::size_t bytes = 0;
@@ -67,7 +66,7 @@ class Follower {
   std::map<protocol::Uid, Waiting> waiting_;  // for the operation that opens the account
   std::size_t waiting_bytes_max_;
   std::size_t waiting_bytes_ = 0;
-  std::uint64_t left_out_ = 0;  // accounts for which there was no room
+  std::uint64_t left_out_ = 0;  // accounts beyond the memory limit
   Metrics metrics_;
 };
 

@@ -29,7 +29,7 @@ class HeadSearch {
   HeadSearch(PublicReader& certified, const Network& network) : certified_(certified), network_(network) {}
 
   Task<Result<NewestHead>> run(std::uint64_t known) {
-    // certified/head only says where to start.
+    // certified/head is only a starting point.
     ZEF_CO_TRY_ASSIGN(const NewestHead& hint, co_await probe(0));
     const std::optional<Error> denial = certified_.denial();
     std::optional<Error> mismatch;

@@ -80,7 +80,7 @@ class Ledger {
   Sums& sums_;
   Table<> withdrawn_;                  // accounts with requests that wait
   Table<> unfunded_;                   // the work list of settle()
-  Sorter deliveries_;                  // place, whether it credits, amount, the opening if any
+  Sorter deliveries_;                  // account key, whether it credits, amount, the opening if any
   std::optional<AccountKey> doubted_;  // last
   bool has_grown_ = false;
 };

@@ -80,7 +80,9 @@ struct Statistics {
 // What the counts show to be unproven, one sentence for each kind.
 [[nodiscard]] std::vector<std::string> gaps_of(const Statistics& statistics);
 
-// How often one member's vote is in the certificates of one epoch that a source has kept.
+// How often one member's vote is in the certificates of one epoch that a source has kept. Four equal members average 75
+// %, and a share near 0 indicates a slow or absent member. A validator can choose among valid certificates, so compare
+// several sources.
 struct VoteShare {
   std::uint64_t epoch = 0;
   std::string validator;

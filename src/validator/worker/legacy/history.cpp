@@ -13,7 +13,7 @@ namespace {
 constexpr std::uint16_t version_of_workers = 1;
 constexpr std::uint16_t version_of_ranges = 2;
 
-// An account's past in a checkpoint: what follows the first `..._before` entries.
+// An account's index in a checkpoint, without its first `..._before` entries.
 struct SavedHistoryIndex {
   protocol::Uid account;
   std::uint64_t executed_before = 0;
