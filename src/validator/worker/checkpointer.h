@@ -19,7 +19,6 @@
 #include "base/task.h"
 #include "ledger/checkpoint.h"
 #include "worker/bookkeeper.h"
-#include "worker/legacy/history.h"
 #include "worker/shard_table.h"
 
 namespace zef::worker {

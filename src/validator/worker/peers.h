@@ -9,7 +9,6 @@
 #include <map>
 #include <memory>
 
-#include "base/task.h"
 #include "ledger/directory.h"
 #include "ledger/peer_messages.h"
 #include "net/rpc.h"

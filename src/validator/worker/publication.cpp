@@ -1,7 +1,6 @@
 #include "worker/publication.h"
 
 #include <algorithm>
-#include <iterator>
 #include <set>
 #include <utility>
 

@@ -2,8 +2,6 @@
 
 #include <fmt/core.h>
 
-#include <utility>
-
 #include "ledger/addressee.h"
 #include "net/rpc.h"
 #include "protocol/messages.h"

@@ -16,7 +16,6 @@
 #include <set>
 #include <vector>
 
-#include "base/mutant.h"
 #include "crypto/signer.h"
 #include "ledger/wal.h"
 #include "protocol/messages.h"
