@@ -1,6 +1,6 @@
-// How the members of a committee decide on the next epoch (docs/reference/epoch-rules.md, E2): as an instance decides (L4), but nobody leads
-// and nothing times out, as a validator is in the round that its operator says. Pure: whoever holds a ballot keeps it before
-// the vote leaves.
+// How a committee decides on the next epoch (docs/reference/epoch-rules.md, E2). It works like an instance (L4), but
+// without leaders or timeouts: operators choose the round. Pure; the caller must store the ballot before sending a
+// vote.
 #pragma once
 
 #include "protocol/epochs.h"

@@ -64,8 +64,8 @@ struct Timeout {
   static constexpr auto fields = codec::fields<&Timeout::epoch, &Timeout::instance, &Timeout::round>;
 };
 
-// A request of an earlier epoch, certified by the committee of a later one (docs/reference/epoch-rules.md, E6). Of a LockInto it vouches for
-// the Skip in its place: nobody has locked the account in the request's own epoch, and nobody will.
+// A request of an earlier epoch, certified by a later committee (E6). A late LockInto is executed as a Skip, because
+// the account was not locked in the request's own epoch and no longer can be.
 struct Late {
   Epoch epoch;
   Request request;
@@ -107,7 +107,7 @@ struct Certificate {
 // Consecutive requests of one account and the certificate that vouches for them:
 //   Confirm(r)             vouches for `earlier` and r, which follows them
 //   Lock(r)                vouches for `earlier` only (at least one); r is not executed
-//   Late(r)                the same; of a LockInto, the Skip in its place
+//   Late(r)                like Confirm(r), but a LockInto is executed as a Skip
 //   Commit of Confirmed    vouches for `earlier` and the account's request among those it contains
 //   Commit of Aborted      with `lock`, the account's Lock certificate: vouches for `earlier` and the derived Skip
 // A certificate alone is the proof with empty `earlier`.
@@ -120,7 +120,7 @@ struct Proof {
   static constexpr auto fields = codec::fields<&Proof::account, &Proof::earlier, &Proof::certificate, &Proof::lock>;
 };
 
-// What an instance tells (rules L4). The certificates speak for themselves; the rest is believed for progress only.
+// The state of an instance (L4). Its certificates can be verified; the rest is trusted for progress only.
 struct InstanceState {
   Request start;  // its operation is StartInstance
   Round round;

@@ -37,8 +37,7 @@ struct FeeTotal {
   friend bool operator==(const FeeTotal&, const FeeTotal&) = default;
   static constexpr auto fields = codec::fields<&FeeTotal::reward_account, &FeeTotal::total>;
 };
-// Open, by an account that stands in this epoch, and has perhaps left it: so does the new one (docs/reference/epoch-rules.md, E8). Of epoch 0,
-// not left, it is a plain Open.
+// An Open whose new account inherits its parent's epoch state (E8). For epoch 0, not left, a plain Open is used.
 struct OpenIn {
   Open open;
   Epoch epoch;

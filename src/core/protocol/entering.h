@@ -1,5 +1,5 @@
-// How an account comes from one epoch into the next (docs/reference/epoch-rules.md, E3 to E5): validators of the old committee say how it
-// stands with them, and who enters it concludes what the old committee may have certified. Pure.
+// How an account enters the next epoch (docs/reference/epoch-rules.md, E3 to E5). The old committee's members sign
+// standings, from which a validator derives what that committee may have certified. Pure.
 #pragma once
 
 #include "protocol/genesis.h"
@@ -10,7 +10,7 @@ namespace zef::protocol {
 
 struct RootCaches;
 
-// What a validator says when it gives no more votes for the account in this epoch.
+// An account's status at a validator that has stopped voting for it in this epoch.
 struct Standing {
   Uid account;
   Epoch epoch;
@@ -44,12 +44,12 @@ class VerifiedStandings {
   [[nodiscard]] Epoch left() const { return epoch_; }
   [[nodiscard]] SequenceNumber highest() const;  // `next` of those that have executed most
   [[nodiscard]] bool name_group_orders() const;  // S5
-  // Whether more than f of the weight has the account at exactly this place. Who was not there in the epoch that is left needs
-  // that: what it has executed may be certified by committees before, whose keys anybody may have by now.
+  // Whether more than f of the weight reports exactly this `next` and head. A validator that missed the old epoch needs
+  // this, because its own history may rest on earlier committees, whose keys may have leaked.
   [[nodiscard]] bool vouch_for(const Network& network, SequenceNumber next, const Hash& head) const;
 
-  // E5: the orders that the old committee may have certified at `next`, where the account stands here: none, or the one
-  // that alone gets votes there. Two: nothing does until a certificate tells which. `next` is at least highest().
+  // E5: the orders that the old committee may have certified at the account's `next`, which is at least highest(). With
+  // one, only that order gets votes. With two, none does until a certificate decides.
   [[nodiscard]] std::vector<RequestOrder> bound(const Network& network, SequenceNumber next, const Hash& head,
                                                 const PublicKey& owner) const;
 

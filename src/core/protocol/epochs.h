@@ -1,5 +1,5 @@
-// Epochs: the committees and fees that a network has one after the other (docs/reference/epoch-rules.md). The genesis begins epoch 0; each
-// next one is decided by a quorum of the committee before it, and whoever has the genesis can check the whole chain.
+// Epochs: a network's successive committees and fees (docs/reference/epoch-rules.md). The genesis starts epoch 0, and a
+// quorum of each committee decides the next, so the genesis suffices to verify the whole chain.
 //
 // Thread rule: one thread for all networks that are made of one another.
 #pragma once
@@ -49,7 +49,7 @@ inline constexpr std::string_view signing_domain<Approve> = "Approve";
 template <>
 inline constexpr std::string_view signing_domain<Adopt> = "Adopt";
 
-// Each with the signatures of a quorum of members, strictly increasing by their places.
+// Signatures of a quorum, in strictly ascending order of validator index.
 using BallotVotes = codec::Bounded<std::pair<ValidatorIndex, BatchSignature>, 1, committee_size_max>;
 struct Approval {
   Approve what;
@@ -73,7 +73,7 @@ class Epochs {
 
   [[nodiscard]] const Network* find(Epoch epoch) const;
   [[nodiscard]] const Network* newest() const { return all_.empty() ? nullptr : all_.back().get(); }
-  // The one at place i began epoch i + 1.
+  // Decision i started epoch i + 1.
   [[nodiscard]] const std::vector<Adoption>& decisions() const { return decisions_; }
 
  private:

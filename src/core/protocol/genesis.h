@@ -86,8 +86,8 @@ class Committee {
 
 class Epochs;
 
-// Everything that rules need to know about the network in one epoch; made once, shared by const reference. Later epochs
-// are found through it as soon as anybody has learnt of them (protocol/epochs.h); they live as long as the first one.
+// What the rules need to know about the network in one epoch; built once and shared by const reference. It also gives
+// access to all epochs learnt since (protocol/epochs.h), which live as long as the first.
 struct Network {
   explicit Network(const Genesis& genesis);
   NetworkId id;

@@ -69,8 +69,8 @@ namespace zef::protocol {
 
 // 2 to 9 burns of one unit, whose memos hold "zefgroup" and BCS(group). They go into one transfer, consecutively.
 [[nodiscard]] std::vector<Payment> describe_group(const Group& group);
-// The valid groups that the request describes, if it is a transfer. Anybody can write a description, so use one only if
-// its group key is the account's owner.
+// The valid groups that a transfer describes. Any account can write a description, so use one only if its group key is
+// the account's owner.
 [[nodiscard]] std::vector<Group> described_groups(const Request& request);
 // The one of those with this group key.
 [[nodiscard]] std::optional<Group> find_group(const Request& request, const PublicKey& owner);

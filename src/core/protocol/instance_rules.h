@@ -14,11 +14,11 @@ namespace zef::protocol {
 // L1, on the request alone (its operation is StartInstance).
 [[nodiscard]] RuleResult<> check_start(const Network& network, const Request& request);
 
-// The place of a lock's account in the instance; nothing unless the lock names this instance, and the instance exactly
-// the lock's account and sequence number.
+// The participant index of a lock's account; nullopt unless the lock names this instance, and the instance lists the
+// lock's account and sequence number.
 [[nodiscard]] std::optional<std::size_t> index_of_lock(const StartInstance& instance, const Request& lock);
 
-// L2: what the dearer outcome costs the account at `place`: amounts and fee of its derived request.
+// L2: the cost of the more expensive outcome to this participant: the amounts and fee of its derived request.
 [[nodiscard]] Balance cost_of_lock(const Network& network, const StartInstance& instance, const Request& lock,
                                    std::size_t index);
 

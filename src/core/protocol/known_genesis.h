@@ -1,5 +1,4 @@
-// A genesis that was checked before. Its NetworkId tells: whoever checked it wrote the id down, and any other genesis
-// has another one.
+// A cheaper check for a genesis that was fully checked before, as shown by a recorded NetworkId.
 #pragma once
 
 #include "protocol/genesis.h"

@@ -23,7 +23,7 @@ using LogFacts = std::vector<log::Field>;
 
 // Of a message as it was sent. `network`: nullptr if it is not known yet; requests have no id then.
 [[nodiscard]] LogFacts facts_of_query(const NetworkId* network, ByteView query);
-// Of an answer, as far as it tells what it is for. Nothing: not at all, as with refusals.
+// The subject of a response. Empty if the response identifies none, as with refusals.
 [[nodiscard]] LogFacts facts_of_answer(const NetworkId& network, const Answer& answer);
 
 // "InsufficientFunds"

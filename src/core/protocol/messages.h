@@ -83,7 +83,7 @@ struct QueryInstance {  // -> InstanceState
   static constexpr auto fields = codec::fields<&QueryInstance::instance>;
 };
 
-// E9: a member of a committee proposes to abort, as nobody has locked an account.
+// E9: a committee member proposes to abort an instance that has no locked account.
 struct EndInstance {  // -> Voted (PreCommit)
   Proposal proposal;
   PublicKey member;

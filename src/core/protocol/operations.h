@@ -1,6 +1,6 @@
 // What an owner asks of an account: operations, requests, signed orders (docs/reference/protocol.md, section 2).
 //
-// Limits that are part of a type are kept by its decoder; everything else of R1 stands in request_rules.h.
+// Decoders enforce the limits that are part of a type. The rest of R1 is in request_rules.h.
 #pragma once
 
 #include "protocol/types.h"

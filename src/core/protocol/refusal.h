@@ -1,5 +1,5 @@
-// Why a validator says no, with what the client needs to go on (docs/reference/protocol.md, sections 4 and 5). The order of the
-// alternatives is part of the wire format.
+// Why a validator refuses a query, with what the client needs to continue (docs/reference/protocol.md). The order of
+// the alternatives is part of the wire format.
 #pragma once
 
 #include "protocol/certificate.h"
@@ -112,15 +112,15 @@ struct InstanceRefused {
       codec::fields<&InstanceRefused::why, &InstanceRefused::retry_after_ms, &InstanceRefused::state>;
 };
 
-// E3: the account cannot leave its epoch before the instance has decided into which this order locks it. Whoever wants to go
-// on can finish it with the order.
+// E3: the account cannot leave its epoch until the instance into which this order locks it is decided. The client can
+// use the order to finish that instance.
 struct AccountLocked {
   RequestOrder order;
   friend bool operator==(const AccountLocked&, const AccountLocked&) = default;
   static constexpr auto fields = codec::fields<&AccountLocked::order>;
 };
 
-// E11: the keys of this certificate may be anybody's by now. Members of a committee from this epoch on have to bear it out.
+// E11: the certificate's keys are retired. Members of this or a later epoch must attest that they executed it.
 struct TestimonyNeeded {
   Epoch from;
   friend bool operator==(const TestimonyNeeded&, const TestimonyNeeded&) = default;

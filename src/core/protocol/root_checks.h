@@ -1,4 +1,4 @@
-// The signed roots of a turn, each once: those that a cache knows cost a look-up, the others are verified together.
+// The distinct signed roots of a tick. Cached ones cost a lookup, and the others are verified together.
 #pragma once
 
 #include <vector>
@@ -18,13 +18,13 @@ class RootChecks {
  public:
   RootChecks(const NetworkId& network, RootCaches& caches);
 
-  static constexpr std::size_t known = ~std::size_t{0};  // the place of a root that the cache knows
+  static constexpr std::size_t known = ~std::size_t{0};  // the index of any cached root
   // One of the two caches of RootCaches: it is asked, and told of the root if it is valid.
   [[nodiscard]] std::size_t index_of(crypto::RootCache& cache, const SignedRoot& signed_root);
   [[nodiscard]] std::size_t place_of(crypto::RootCache& cache, const SignedRoot& root) {  // the released name
     return index_of(cache, root);
   }
-  // Verifies those at these places that were not yet, in one call.
+  // Verifies these roots in one batch, skipping those already done.
   void run(std::span<const std::size_t> indexes);
   [[nodiscard]] bool valid(std::size_t index) const { return index == known || checks_[index].valid; }
   [[nodiscard]] std::size_t verified() const { return verified_; }  // since clear()
@@ -44,8 +44,8 @@ class RootChecks {
   Bytes prefix_;
   std::vector<Check> checks_;
   std::size_t verified_ = 0;
-  std::vector<std::uint32_t> table_;  // open addressing, a power of two: 1 + a place in checks_, or 0
-  // Of run(), which keep their room.
+  std::vector<std::uint32_t> table_;  // open addressing, a power of two: 1 + an index into checks_, or 0
+  // Buffers of run(), reused for their capacity.
   std::vector<Check*> wanted_;
   Bytes messages_;
   std::vector<crypto::SignedItem> items_;

@@ -13,8 +13,7 @@ namespace zef::protocol {
 
 struct AccountState;
 
-// The domains of all types that anybody signs. They are part of the protocol: a type may get another name in this code,
-// but never another domain.
+// The domains of all signed types. They are part of the protocol, so renaming a type must not change its domain.
 template <class T>
 inline constexpr std::string_view signing_domain{};  // not signed
 template <>
@@ -50,7 +49,7 @@ template <class T>
 // What a batch signature signs, without the root that follows it.
 [[nodiscard]] Bytes batch_root_prefix(const NetworkId& network);
 
-// The Merkle leaf of a value in somebody's batch signature.
+// The Merkle leaf of a value in a batch signature.
 template <class T>
 [[nodiscard]] Hash signing_leaf(const NetworkId& network, const T& value) {
   return crypto::leaf_hash(signed_message(network, value));

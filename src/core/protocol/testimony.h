@@ -1,6 +1,6 @@
-// Certificates whose keys may be anybody's by now (docs/reference/epoch-rules.md, E11). A committee is relied on until all accounts have left
-// its epoch. Who meets one of its certificates later, as a new validator does, wants to hear from members of a younger
-// committee that they have executed the request. Pure.
+// Certificates of retired committees, whose keys may have leaked (docs/reference/epoch-rules.md, E11). A committee is
+// trusted until all accounts have left its epoch. After that, a validator needs testimonies: attestations by members of
+// a later committee that they executed the request. Pure.
 #pragma once
 
 #include "protocol/genesis.h"
@@ -23,15 +23,15 @@ struct Testimony {
 template <>
 inline constexpr std::string_view signing_domain<Testimony> = "Testimony";
 
-// Signatures over one Testimony by members of the committee of `epoch`, strictly increasing by their places.
+// Signatures over one Testimony by members of `epoch`, in strictly ascending order of validator index.
 struct Testimonies {
   Epoch epoch;
   codec::Bounded<std::pair<ValidatorIndex, BatchSignature>, 1, committee_size_max> signatures;
   static constexpr auto fields = codec::fields<&Testimonies::epoch, &Testimonies::signatures>;
 };
 
-// The earliest committee that this validator relies on: the one before the newest, if it has a part in the move from there.
-// Of any other validator nobody knows whether that move is over.
+// The earliest epoch that this validator trusts: the previous one if it is in either of the last two committees. Any
+// other validator cannot know whether the transition is over, and trusts only the newest.
 [[nodiscard]] Epoch relied_on_from(const Network& network, const PublicKey& validator);
 
 // Whether a valid certificate is enough for who relies on the committees from that epoch on: it is of one of them, or of a

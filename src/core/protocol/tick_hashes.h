@@ -1,6 +1,5 @@
-// What the messages of one turn are known by, hashed side by side. A request is encoded once: its hash, its signing
-// leaf and the leaf of the value that a vote for it signs are hashes of different prefixes before the same bytes, as
-// BCS(Value{Confirm{request}}) is the byte 0 and BCS(request), and with Lock the byte 1.
+// Computes the hashes of one tick's messages together. A request is encoded once: its hash, signing leaf and vote leaf
+// differ only in their prefix, as BCS(Value) is the byte 0 (Confirm) or 1 (Lock) followed by BCS(request).
 #pragma once
 
 #include <span>
@@ -15,7 +14,7 @@ class TickHashes {
  public:
   explicit TickHashes(const NetworkId& network);
 
-  // Each of these returns the place of a hash that run() makes.
+  // Identifies a hash that run() computes.
   using Index = std::size_t;
   using Place = Index;               // the released name
   void set(const Request& request);  // which the next three speak of

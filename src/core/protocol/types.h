@@ -32,7 +32,7 @@ using SequenceNumber = Strong<struct SequenceNumberTag, std::uint64_t, (1ULL << 
 inline constexpr SequenceNumber sequence_number_last{SequenceNumber::max - 1};
 using Epoch = Strong<struct EpochTag, std::uint64_t>;
 using Round = Strong<struct RoundTag, std::uint32_t>;
-using ValidatorIndex = Strong<struct ValidatorIndexTag, std::uint16_t>;  // place in the committee
+using ValidatorIndex = Strong<struct ValidatorIndexTag, std::uint16_t>;  // in the committee
 
 // 10 bits of SHA-256(BCS(UID)), for ever; shards are never split.
 using ShardId = Strong<struct ShardIdTag, std::uint16_t, 1023>;
@@ -124,7 +124,7 @@ using Address = std::variant<Burn, Account>;
 
 }  // namespace zef::protocol
 
-// With the key of this process (base/keyed_hash.h): anybody pays to any identifier.
+// Keyed per process (base/keyed_hash.h), because clients choose the UIDs that they pay.
 template <>
 struct std::hash<zef::protocol::Uid> {
   std::size_t operator()(const zef::protocol::Uid& uid) const;

@@ -1,8 +1,7 @@
-// From received to verified. Only this file's classes can make a Verified..., and only that can be handed to a shard:
-// the compiler says what is trusted.
+// Verifies received messages. Only this file's classes can construct the Verified... types, and shards accept only
+// those, so the compiler enforces what is trusted.
 //
-// A turn of the worker adds everything that needs a signature check to one VerificationBatch and runs it once, so that
-// all signatures are verified together; roots of batch signatures that were verified before are found in the caches.
+// Each tick of a worker runs one VerificationBatch, which verifies all its signatures together and skips cached roots.
 #pragma once
 
 #include <memory>
@@ -17,7 +16,7 @@
 namespace zef::protocol {
 
 // The certified requests of a proof, ascending by sequence number: pointers into the proof, which must outlive this,
-// but for the Skip of an aborted lock, which stands in no message.
+// except for the Skip of an aborted lock, which is in no message.
 class ProvenRequests {
  public:
   struct Item {
@@ -48,7 +47,7 @@ class VerifiedOrder {
   [[nodiscard]] const RequestOrder& order() const { return order_; }
   [[nodiscard]] const Request& request() const { return order_.request; }
   [[nodiscard]] const Hash& request_hash() const { return hash_; }
-  // The signing leaf of the value that a vote for the request says (R7).
+  // The signing leaf of a vote for the request (R7).
   [[nodiscard]] const Hash& vote_leaf() const { return vote_leaf_; }
 
  private:
@@ -123,7 +122,7 @@ struct RootCaches {
 [[nodiscard]] RootCaches make_caches(const Committee& committee, std::size_t validator_roots, std::size_t client_roots,
                                      std::size_t busy_keys);
 
-// Tables for the keys of another committee, in the place of those of before: a newer epoch's (RootCaches::keys).
+// Builds RootCaches::keys for a new epoch's committee.
 [[nodiscard]] crypto::KeyTables make_key_tables(const Committee& committee, std::size_t busy_keys);
 
 class VerificationBatch {
@@ -131,19 +130,18 @@ class VerificationBatch {
   // Both must outlive the batch.
   VerificationBatch(const Network& network, RootCaches& caches);
 
-  // Each returns the place of its result. Nothing is verified before run(). The proof that an order carries is verified
+  // Each returns the index of its result. Nothing is verified before run(). The proof that an order carries is verified
   // only with `proof_too`, and only if the order's own signature is valid (R6: attached proofs are checked last).
   std::size_t add(RequestOrder order, bool proof_too = true);
   std::size_t add(Proof proof);
-  // The same proof may come several times in a turn, for each shard that it credits: it has one place then, and is
-  // taken from it as often as it was added.
+  // A proof may arrive once for each shard that it credits. The copies share an index, which is taken once per copy.
   std::size_t add(std::shared_ptr<const Proof> proof);
   std::size_t add(InstanceMessage message);
 
   void run();
   // The signatures that run() has verified. Roots found in the caches do not count.
   [[nodiscard]] std::size_t signatures_verified() const;
-  // Ready for another turn, with the memory that this one needed.
+  // Resets the batch for the next tick, and keeps its memory.
   void clear();
 
   // After run(), once for each time that it was added. Errors: InvalidSignature; InvalidCertificate{why};

@@ -5,8 +5,7 @@
 
 namespace zef::protocol {
 
-// A request is confirmed, but one that joins an instance only locks its account: what is executed in its place is the
-// instance's to decide. In a later epoch than the request's own it is Late.
+// The value of a vote: Confirm, or Lock for a request that joins an instance, or Late in a later epoch than its own.
 [[nodiscard]] inline Value value_of(const Request& request, Epoch epoch) {
   if (request.epoch != epoch) return Value{Late{epoch, request}};
   if (std::holds_alternative<LockInto>(request.operation)) return Value{Lock{request}};

@@ -46,7 +46,7 @@ struct EffectsAcknowledged {
 struct FeeTotalsQueued {
   static constexpr auto fields = codec::fields<>;
 };
-// C5: proof of more than f Byzantine validators. Kept; nothing was executed.
+// C5: evidence of equivocation by more than f validators. Nothing was executed.
 struct ConflictSeen {
   Proof proof;
   static constexpr auto fields = codec::fields<&ConflictSeen::proof>;

@@ -1,5 +1,5 @@
-// Queries that list accounts: those of an owner, and those that a sweep has to visit. They run between ticks, and combine
-// working rows with tables. A page is complete or refused, never cut short (T7).
+// Queries that list accounts: those of an owner, and those that a sweep has to visit. They run between ticks, and
+// combine working rows with tables. A page is complete or refused, never cut short (T7).
 //
 // Thread rule: one executor.
 #pragma once

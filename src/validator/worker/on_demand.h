@@ -50,8 +50,8 @@ class OnDemand {
   OnDemand(Worker::World world, const protocol::Genesis& genesis, const crypto::Signer& key, Options options,
            Handlers handlers);
 
-  // Checks that the store is this validator's, and probes it. Call it once; visits may come meanwhile. After an error, all
-  // visits are refused.
+  // Checks that the store is this validator's, and probes it. Call it once; visits may come meanwhile. After an error,
+  // all visits are refused.
   Task<Result<void>> start();
   // Call for each client query. Wakes the worker if necessary, and returns when it can take the query. The worker does
   // not rest while the visit exists, but it may be fenced. Errors: unavailable, with the cause.
@@ -69,7 +69,8 @@ class OnDemand {
   [[nodiscard]] const Metrics& metrics() const { return metrics_; }
   // The worker's faults. Without a worker: the last one's lost votes and damage, and the cause of a failed wake.
   [[nodiscard]] std::vector<Fault> faults() const;
-  // Worker::check_health() while it is awake; otherwise no request is made. It neither wakes the worker nor keeps it awake.
+  // Worker::check_health() while it is awake; otherwise no request is made. It neither wakes the worker nor keeps it
+  // awake.
   Task<Health> check_health(Duration fresh_for);
 
  private:

@@ -2,8 +2,9 @@
 // (ledger/public_urls.h, docs/operate/auditing.md). Each round checkpoints first, so that the books are complete.
 //
 // Payments never wait for a public bucket, and neither do checkpoints: what cannot be published now is published later.
-// Each round compares the shards with the public catalogs and publishes only the difference. An idle validator therefore
-// adds nothing to its buckets, and any successor resumes an interrupted publication (docs/internals/publication.md).
+// Each round compares the shards with the public catalogs and publishes only the difference. An idle validator
+// therefore adds nothing to its buckets, and any successor resumes an interrupted publication
+// (docs/internals/publication.md).
 //
 // Thread rule: one executor.
 #pragma once

@@ -24,8 +24,8 @@ Task<Result<ScrubReport>> scrub_shards(Executor& executor, store::ObjectStore& s
 // Errors: corrupt, and those of the store.
 Task<Result<void>> scrub_book(Executor& executor, store::ObjectStore& store, std::string key, ledger::BookName book);
 
-// Verifies a whole store, whose workers may be running: the anchor, the map, the owners' heads, all shards, and then the
-// tables and books. Adds one line per finding to `found` as it goes, so the task may be dropped at any time.
+// Verifies a whole store, whose workers may be running: the anchor, the map, the owners' heads, all shards, and then
+// the tables and books. Adds one line per finding to `found` as it goes, so the task may be dropped at any time.
 Task<Result<void>> scrub_store(Executor& executor, store::ObjectStore& store, Rng& rng, std::set<std::string>& found);
 
 }  // namespace zef::worker

@@ -19,9 +19,9 @@ struct Successor {
   Duration wait;  // for the running worker's first response
 };
 
-// Succeeds if `running` does not respond as a worker of this validator. Otherwise the worker `self`, which listens and has
-// a head, must show that the running one accepts its certificate, that its advertised addresses lead to it, and that it
-// can sign. Errors: refused.
+// Succeeds if `running` does not respond as a worker of this validator. Otherwise the worker `self`, which listens and
+// has a head, must show that the running one accepts its certificate, that its advertised addresses lead to it, and
+// that it can sign. Errors: refused.
 Task<Result<void>> check_succession(Successor successor, ledger::StoreIdentity validator, ledger::WorkerIdentity self,
                                     ledger::WorkerHead running);
 

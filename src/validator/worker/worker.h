@@ -140,9 +140,9 @@ class Worker {
   // Moves all shards to other workers, if any. Then refuses new queries, completes those in flight, and flushes and
   // seals the WAL.
   Task<Result<void>> drain();
-  // The drain of a single worker, whose caller has stopped its clients: delivers fee totals and effects, saves all groups,
-  // and publishes what the catalogs lack, for at most `publication_time_max`. The caller then destroys the worker and
-  // seals its log, which has at least slots_confirmed() slots.
+  // The drain of a single worker, whose caller has stopped its clients: delivers fee totals and effects, saves all
+  // groups, and publishes what the catalogs lack, for at most `publication_time_max`. The caller then destroys the
+  // worker and seals its log, which has at least slots_confirmed() slots.
   Task<Result<void>> rest(Duration publication_time_max);
   [[nodiscard]] ledger::Slot slots_confirmed() const { return log_ ? log_->slots_confirmed() : 0; }
   [[nodiscard]] ledger::Footprint footprint() const { return {self_.id, slots_confirmed(), taken_at_}; }
