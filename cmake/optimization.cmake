@@ -69,7 +69,9 @@ function(zef_compile_as target module)
     message(FATAL_ERROR "module '${module}': OPTIMIZE is speed, size or none, not '${level}'")
   endif()
   if(arg_SHIPPED)
-    set_property(TARGET zef_${module} APPEND PROPERTY ZEF_OBJECTS_${level} $<TARGET_OBJECTS:${target}>)
+    # Files named *_released.cpp only keep libzef-dev compatible. They stay in the archive, which links them on demand.
+    set_property(TARGET zef_${module} APPEND PROPERTY ZEF_OBJECTS_${level}
+      "$<FILTER:$<TARGET_OBJECTS:${target}>,EXCLUDE,_released[.]cpp>")
   endif()
   set(options ${ZEF_FLAGS_${level}})
   if(ZEF_FUZZERS AND level STREQUAL "none")
