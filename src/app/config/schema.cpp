@@ -10,14 +10,11 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/text.h"
 #include "config/suggestion.h"
 
 namespace zef::config {
 namespace {
-
-using Words = std::initializer_list<std::string_view>;
-
-bool is_one_of(std::string_view word, Words words) { return std::ranges::find(words, word) != words.end(); }
 
 // A confirmation must be given anew each time. The others select what one run does, or a local network.
 bool is_command_line_only(std::string_view key) {
@@ -86,12 +83,6 @@ std::string_view wrong_type(const Flag& flag, const Entry& entry) {
   return entry.kind == text ? "" : "text in quotes";
 }
 
-std::string_view trimmed(std::string_view text) {
-  constexpr std::string_view blanks = " \t\r\n";
-  text.remove_prefix(std::min(text.find_first_not_of(blanks), text.size()));
-  return text.substr(0, text.find_last_not_of(blanks) + 1);
-}
-
 Result<std::optional<Setting>> from_variable(const Flag& flag, const std::string& name,
                                              const Environment& environment) {
   const auto found = environment.find(name);
@@ -100,16 +91,14 @@ Result<std::optional<Setting>> from_variable(const Flag& flag, const std::string
   if (value.empty() || is_foreign(name, value)) return std::nullopt;
   Setting setting{.key = flag.key, .values = {}, .origin = name};
   if (flag.type == Flag::Type::boolean) {
-    for (char& c : value) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    value = lower(value);
     const bool on = is_one_of(value, {"true", "1", "yes", "on"});
     if (!on && !is_one_of(value, {"false", "0", "no", "off"}))
       return fail(ErrorKind::invalid_input, name + ": expected true or false");
     value = on ? "true" : "false";
   }
-  std::string_view rest = value;
-  for (; flag.repeats && rest.contains(','); rest.remove_prefix(rest.find(',') + 1))
-    setting.values.emplace_back(trimmed(rest.substr(0, rest.find(','))));
-  setting.values.emplace_back(trimmed(rest));
+  for (const std::string_view one : flag.repeats ? split(value, ',') : std::vector<std::string_view>{value})
+    setting.values.emplace_back(trimmed(one));
   for (const std::string& one : setting.values)
     if (const auto plain = check_no_tilde(flag, one); !plain)
       return fail(ErrorKind::invalid_input, name + ": " + plain.error().message);
@@ -179,8 +168,8 @@ std::string Schema::why_unknown(const Entry& entry) const {
     return fmt::format("'{}' has no effect {}: move it above the first table", key, where);
   if (!tables.empty())
     return fmt::format("'{}' has no effect {}: move it to [{}]", key, where, fmt::join(tables, "] or ["));
-  std::string spelt = key.substr(std::min(key.find_first_not_of('-'), key.size()));
-  for (char& c : spelt) c = c == '_' ? '-' : static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  std::string spelt = lower(key.substr(std::min(key.find_first_not_of('-'), key.size())));
+  std::ranges::replace(spelt, '_', '-');
   return fmt::format("unknown key '{}'{}{}", key, entry.table.empty() ? "" : " " + where,
                      suggestion_of(nearest_names(spelt, keys)));
 }

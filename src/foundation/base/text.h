@@ -1,7 +1,9 @@
 // Helpers for ASCII text, independent of the locale. Returned views refer to the argument. Pure; any thread.
 #pragma once
 
+#include <algorithm>
 #include <charconv>
+#include <initializer_list>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,6 +15,10 @@ namespace zef {
 [[nodiscard]] std::string_view trimmed(std::string_view text, std::string_view blanks = " \t\r\n");
 
 [[nodiscard]] std::string lower(std::string_view text);
+
+[[nodiscard]] inline bool is_one_of(std::string_view word, std::initializer_list<std::string_view> words) {
+  return std::ranges::find(words, word) != words.end();
+}
 
 // The parts between separators, including empty ones. Empty text has no parts.
 [[nodiscard]] std::vector<std::string_view> split(std::string_view text, char separator);

@@ -11,17 +11,13 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/text.h"
 #include "http/transfer.h"
 
 namespace zef::http {
 namespace {
 
 constexpr std::size_t spare_handles_max = 64;
-
-bool same_name(std::string_view a, std::string_view b) {
-  const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; };
-  return std::ranges::equal(a, b, {}, lower, lower);
-}
 
 bool global_init() {
   static const bool good = curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK;
@@ -42,8 +38,7 @@ std::string_view name_of(Method method) {
 }
 
 std::string_view Response::header(std::string_view name) const {
-  const auto found =
-      std::ranges::find_if(headers, [name](const Header& header) { return same_name(header.name, name); });
+  const auto found = std::ranges::find(headers, lower(name), [](const Header& header) { return lower(header.name); });
   return found == headers.end() ? std::string_view() : std::string_view(found->value);
 }
 

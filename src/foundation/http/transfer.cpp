@@ -7,6 +7,8 @@
 #include <string>
 #include <utility>
 
+#include "base/text.h"
+
 namespace zef::http {
 namespace {
 
@@ -15,12 +17,6 @@ constexpr std::size_t beginning_bytes = 64;
 
 long milliseconds(Duration duration) {
   return std::max<long>(1, static_cast<long>(std::chrono::duration_cast<std::chrono::milliseconds>(duration).count()));
-}
-
-std::string_view trimmed(std::string_view text) {
-  const auto from = text.find_first_not_of(" \t\r\n");
-  if (from == std::string_view::npos) return {};
-  return text.substr(from, text.find_last_not_of(" \t\r\n") - from + 1);
 }
 
 // Scheme and host only: paths are long, and queries may hold signatures.

@@ -8,6 +8,7 @@
 
 #include <utility>
 
+#include "base/text.h"
 #include "net/asio.h"
 #include "net/http_server.h"
 // Beast after Asio, which this module compiles once.
@@ -50,10 +51,7 @@ class HttpRequestParser final : public boost::beast::http::basic_parser<true> {
     ++fields_;
     charge(name.size() + value.size() + std::string_view(":\r\n").size(), error);
     if (error || in_body_) return;  // trailers are discarded
-    std::string lower(name);
-    for (char& c : lower)
-      if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-    request_.headers[std::move(lower)] = value;
+    request_.headers[lower(name)] = value;
   }
   void on_header_impl(ErrorCode& /*error*/) override { in_body_ = true; }
   void on_chunk_header_impl(std::uint64_t /*size*/, Text extensions, ErrorCode& error) override {

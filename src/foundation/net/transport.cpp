@@ -3,8 +3,8 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
-#include <charconv>
 
+#include "base/text.h"
 #include "net/http_address.h"
 
 namespace zef::net {
@@ -59,19 +59,13 @@ Result<Address> parse_address(std::string_view text) {
   const std::size_t colon = text.rfind(':');
   if (colon == std::string_view::npos) return bad_address(text);
   std::string_view host = text.substr(0, colon);
-  const std::string_view port = text.substr(colon + 1);
+  const auto port = parse_integer<std::uint16_t>(text.substr(colon + 1));
 
   const bool bracketed = host.starts_with('[') && host.ends_with(']') && host.size() > 2;
   if (bracketed) host = host.substr(1, host.size() - 2);
-  if (host.empty() || host.size() > host_bytes_max) return bad_address(text);
-  for (const char c : host) {
-    if (bracketed ? !is_ipv6_character(c) : !is_host_character(c)) return bad_address(text);
-  }
-
-  Address address{.host = std::string(host)};
-  const auto [end, error] = std::from_chars(port.data(), port.data() + port.size(), address.port);
-  if (port.empty() || error != std::errc{} || end != port.data() + port.size()) return bad_address(text);
-  return address;
+  if (!port || host.empty() || host.size() > host_bytes_max) return bad_address(text);
+  if (!std::ranges::all_of(host, bracketed ? is_ipv6_character : is_host_character)) return bad_address(text);
+  return Address{.host = std::string(host), .port = *port};
 }
 
 Result<Address> parse_listen_address(std::string_view text) {

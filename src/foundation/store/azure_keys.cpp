@@ -3,9 +3,9 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <charconv>
 #include <nlohmann/json.hpp>
 
+#include "base/text.h"
 #include "crypto/private_file.h"
 #include "store/errors.h"
 #include "store/json_member.h"
@@ -55,10 +55,7 @@ StoreResult<http::Request> managed_identity_request(const Environment& environme
 std::chrono::seconds lifetime_of(const nlohmann::json& token, WallTime now) {
   const auto seconds = [&token](const char* name) -> std::optional<std::int64_t> {
     if (token.contains(name) && token[name].is_number_integer()) return token[name].get<std::int64_t>();
-    const std::string text = text_member(token, name);
-    std::int64_t value = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-    return error == std::errc() && end == text.data() + text.size() ? std::optional(value) : std::nullopt;
+    return parse_integer<std::int64_t>(text_member(token, name));
   };
   constexpr std::int64_t day = 86'400;
   const std::int64_t began = std::chrono::floor<std::chrono::seconds>(now.time_since_epoch()).count();

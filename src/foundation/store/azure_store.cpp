@@ -6,12 +6,12 @@
 #include <pugixml.hpp>
 #include <utility>
 
+#include "base/text.h"
 #include "http/client.h"
 #include "store/errors.h"
 #include "store/http_call.h"
 #include "store/keys.h"
 #include "store/signing.h"
-#include "store/text.h"
 
 namespace zef::store {
 namespace {

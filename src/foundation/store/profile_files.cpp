@@ -4,8 +4,8 @@
 #include <fstream>
 #include <iterator>
 
+#include "base/text.h"
 #include "codec/text.h"
-#include "store/text.h"
 
 namespace zef::store {
 namespace {
@@ -63,10 +63,7 @@ std::optional<ProfileSettings> settings_of(std::string_view text, std::string_vi
       inside = line.contains(']') && name_of_section(line) == section;
       if (inside && !settings) settings.emplace();
     } else if (const auto equals = line.find('='); inside && equals != std::string_view::npos) {
-      std::string name(trimmed(line.substr(0, equals), blanks));
-      std::ranges::transform(name, name.begin(),
-                             [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
-      (*settings)[std::move(name)] = trimmed(line.substr(equals + 1), blanks);
+      (*settings)[lower(trimmed(line.substr(0, equals), blanks))] = trimmed(line.substr(equals + 1), blanks);
     }
   }
   return settings;

@@ -6,12 +6,12 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cctype>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
 #include <utility>
 
+#include "base/text.h"
 #include "files/descriptor.h"
 #include "http/client.h"
 #include "store/errors.h"
@@ -106,9 +106,7 @@ class ReadDirectory final : public ReadOnlyStore {
 
 // By content, as some hosts label every file without an extension as HTML.
 bool starts_as_html(ByteView beginning) {
-  std::string text(as_text(beginning));
-  text.erase(0, text.find_first_not_of(" \t\r\n\xEF\xBB\xBF"));
-  for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  const std::string text = lower(trimmed(as_text(beginning), " \t\r\n\xEF\xBB\xBF"));
   return text.starts_with("<!doctype html") || text.starts_with("<html");
 }
 

@@ -11,11 +11,11 @@
 #include <pugixml.hpp>
 
 #include "base/result.h"
+#include "base/text.h"
 #include "codec/text.h"
 #include "store/errors.h"
 #include "store/http_errors.h"
 #include "store/json_member.h"
-#include "store/text.h"
 
 namespace zef::store {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <string_view>
 
-#include "store/text.h"
+#include "base/text.h"
 
 namespace zef::store {
 namespace {

@@ -6,27 +6,16 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <chrono>
 #include <map>
 
 #include "base/check.h"
+#include "base/text.h"
 #include "crypto/sha256.h"
+#include "store/keys.h"
 
 namespace zef::store {
 namespace {
-
-bool is_unreserved(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_' ||
-         c == '.' || c == '~';
-}
-
-std::string lower(std::string_view text) {
-  std::string out(text);
-  std::ranges::transform(out, out.begin(),
-                         [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
-  return out;
-}
 
 struct CivilTime {
   std::chrono::year_month_day day;
@@ -84,7 +73,7 @@ std::string percent_encoded(std::string_view text, bool keep_slash) {
   std::string out;
   out.reserve(text.size());
   for (const char c : text) {
-    if (is_unreserved(c) || (keep_slash && c == '/')) {
+    if (is_key_character(c) || c == '~' || (keep_slash && c == '/')) {
       out.push_back(c);
     } else {
       out += fmt::format("%{:02X}", static_cast<unsigned char>(c));
@@ -116,10 +105,7 @@ std::optional<WallTime> parse_time(std::string_view text) {
       text.back() != 'Z')
     return std::nullopt;
   const auto number = [text](std::size_t from, std::size_t length) {
-    int value = -1;
-    const char* const begin = text.data() + from;
-    const auto [end, error] = std::from_chars(begin, begin + length, value);
-    return error == std::errc() && end == begin + length ? value : -1;
+    return parse_integer<int>(text.substr(from, length)).value_or(-1);
   };
   const int hour = number(11, 2);
   const int minute = number(14, 2);

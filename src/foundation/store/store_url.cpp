@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "base/bytes.h"
+#include "base/text.h"
 #include "store/keys.h"
 
 namespace zef::store {
@@ -15,23 +15,6 @@ constexpr std::size_t prefix_size_max = 256;
 
 std::unexpected<Error> bad(std::string_view what) {
   return fail(ErrorKind::invalid_input, fmt::format("store URL: {}", what));
-}
-
-Result<std::string> percent_decoded(std::string_view text) {
-  std::string out;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      out.push_back(text[i]);
-      continue;
-    }
-    const auto byte = from_hex(text.substr(i + 1, std::min<std::size_t>(2, text.size() - i - 1)));
-    if (!byte || byte->size() != 1) return bad("'%' is not followed by two hexadecimal digits");
-    out.push_back(static_cast<char>(byte->front()));
-    i += 2;
-  }
-  if (std::ranges::any_of(out, [](char c) { return static_cast<unsigned char>(c) < ' ' || c == '\x7f'; }))
-    return bad("control characters are not allowed");
-  return out;
 }
 
 Result<void> parse_parameters(std::string_view query, std::span<const std::string_view> known, StoreUrl& out) {
@@ -45,8 +28,11 @@ Result<void> parse_parameters(std::string_view query, std::span<const std::strin
           fmt::format("there is no setting \"{}\"; the settings are: {}", name.substr(0, 40), fmt::join(known, ", ")));
     if (equals == std::string_view::npos || equals + 1 == item.size())
       return bad(fmt::format("the setting \"{}\" has no value", name));
-    ZEF_TRY_ASSIGN(auto& value, percent_decoded(item.substr(equals + 1)));
-    if (!out.parameters.emplace(name, std::move(value)).second)
+    auto value = percent_decoded(item.substr(equals + 1));
+    if (!value) return bad("'%' is not followed by two hexadecimal digits");
+    if (std::ranges::any_of(*value, [](char c) { return static_cast<unsigned char>(c) < ' ' || c == '\x7f'; }))
+      return bad("control characters are not allowed");
+    if (!out.parameters.emplace(name, std::move(*value)).second)
       return bad(fmt::format("the setting \"{}\" is given twice", name));
   }
   return {};

@@ -4,9 +4,9 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
 #include "base/result.h"
+#include "base/text.h"
 #include "codec/json_text.h"
 #include "crypto/sha256.h"
 
@@ -31,9 +31,8 @@ struct MediaType {
   std::string name;
   bool other_charset = false;
 };
-MediaType media_type(std::string text) {
-  std::ranges::transform(text, text.begin(),
-                         [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
+MediaType media_type(std::string_view header) {
+  std::string text = lower(header);
   std::erase_if(text, [](char c) { return c == ' ' || c == '\t' || c == '"'; });
   const std::size_t end = std::min(text.find(';'), text.size());
   const std::size_t charset = text.find("charset=", end);
@@ -95,12 +94,11 @@ Understood ask_instance(const rest::Request& asked) {
 
 // "12:3/0/17": the magnitude and the account.
 std::optional<OwnedAccount> parse_owned_cursor(std::string_view text) {
-  std::uint8_t magnitude = 0;
-  const auto [next, error] = std::from_chars(text.data(), text.data() + text.size(), magnitude);
-  text.remove_prefix(static_cast<std::size_t>(next - text.data()));
-  auto account = error == std::errc() && text.starts_with(':') ? Uid::parse(text.substr(1)) : std::nullopt;
-  if (!account) return std::nullopt;
-  return OwnedAccount{std::move(*account), magnitude};
+  const std::size_t colon = text.find(':');
+  const auto magnitude = parse_integer<std::uint8_t>(text.substr(0, colon));
+  auto account = colon == std::string_view::npos ? std::nullopt : Uid::parse(text.substr(colon + 1));
+  if (!magnitude || !account) return std::nullopt;
+  return OwnedAccount{std::move(*account), *magnitude};
 }
 
 Understood ask_owned(const rest::Request& asked) {

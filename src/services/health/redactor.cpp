@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cctype>
 
+#include "base/text.h"
+
 namespace zef::health {
 namespace {
 
@@ -12,8 +14,8 @@ constexpr std::size_t name_bytes_max = 64;
 constexpr std::size_t user_bytes_max = 1024;
 
 bool suggests_secret(std::string_view spelt) {
-  std::string name;
-  for (const char c : spelt) name += c == '-' ? '_' : static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  std::string name = lower(spelt);
+  std::ranges::replace(name, '-', '_');
   for (const std::string_view location : {"_file", "_fd", "_source", "_uri", "_url", "_path"})
     if (name.ends_with(location)) return false;
   if (name == "sig" || name == "pin" || name == "sas" || name.ends_with("_pin") || name.ends_with("accountkey"))

@@ -4,12 +4,10 @@
 #include <zstd.h>
 
 #include <algorithm>
-#include <charconv>
 #include <ctime>
-#include <ranges>
-#include <vector>
 
 #include "base/check.h"
+#include "base/text.h"
 
 namespace zef::logs {
 namespace {
@@ -27,12 +25,6 @@ bool has_shape(std::string_view text, std::string_view shape) {
          });
 }
 
-std::vector<std::string_view> split(std::string_view text, char at) {
-  std::vector<std::string_view> parts;
-  for (const auto part : std::views::split(text, at)) parts.emplace_back(part.begin(), part.end());
-  return parts;
-}
-
 // Between the forms of a time in lines and in keys, which have the same places.
 std::string shaped(std::string_view time, std::string_view shape) {
   std::string out(shape);
@@ -48,11 +40,9 @@ std::string ChunkName::text() const { return fmt::format("{}.{}.{}.{}", role, na
 std::optional<ChunkName> ChunkName::parse(std::string_view text) {
   const auto parts = split(text, '.');
   if (parts.size() != 4 || parts[2].size() != process_digits) return std::nullopt;
-  ChunkName out{std::string(parts[0]), std::string(parts[1]), std::string(parts[2]), 0};
-  const char* end = parts[3].data() + parts[3].size();
-  const auto read = std::from_chars(parts[3].data(), end, out.number);
-  if (read.ec != std::errc{} || read.ptr != end || out.text() != text) return std::nullopt;
-  return out;
+  const auto number = parse_integer<std::uint64_t>(parts[3]);
+  if (!number || std::to_string(*number) != parts[3]) return std::nullopt;
+  return ChunkName{std::string(parts[0]), std::string(parts[1]), std::string(parts[2]), *number};
 }
 
 std::string plain_name(std::string_view name) {
@@ -106,11 +96,7 @@ std::string_view time_of(std::string_view line) {
 
 std::optional<WallTime> parse_time(std::string_view text) {
   if (!has_shape(text, time_shape)) return std::nullopt;
-  const auto number = [&](std::size_t at, std::size_t digits) {
-    int value = 0;
-    std::from_chars(text.data() + at, text.data() + at + digits, value);
-    return value;
-  };
+  const auto number = [&](std::size_t at, std::size_t digits) { return *parse_integer<int>(text.substr(at, digits)); };
   std::tm parts{};
   parts.tm_year = number(0, 4) - 1900;
   parts.tm_mon = number(5, 2) - 1;

@@ -4,8 +4,9 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <vector>
+
+#include "base/text.h"
 
 namespace zef::logs {
 namespace {
@@ -66,15 +67,12 @@ std::string to_text(const Json& line, std::string_view source) {
 }
 
 std::optional<WallTime> parse_moment(std::string_view text, WallTime now) {
-  std::uint32_t count = 0;
-  const char* const end = text.data() + text.size();
-  const auto read = std::from_chars(text.data(), end, count);
-  if (read.ec == std::errc{} && read.ptr + 1 == end) {
-    switch (*read.ptr) {
-      case 's': return now - std::chrono::seconds(count);
-      case 'm': return now - std::chrono::minutes(count);
-      case 'h': return now - std::chrono::hours(count);
-      case 'd': return now - std::chrono::days(count % 100'000);
+  if (const auto count = parse_integer<std::uint32_t>(text.substr(0, text.size() - 1))) {
+    switch (text.back()) {
+      case 's': return now - std::chrono::seconds(*count);
+      case 'm': return now - std::chrono::minutes(*count);
+      case 'h': return now - std::chrono::hours(*count);
+      case 'd': return now - std::chrono::days(*count % 100'000);
       default: return std::nullopt;
     }
   }

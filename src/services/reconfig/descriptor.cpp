@@ -2,11 +2,10 @@
 
 #include <fmt/core.h>
 
-#include <cctype>
-
 #include <algorithm>
 #include <utility>
 
+#include "base/text.h"
 #include "codec/json.h"
 #include "crypto/verify.h"
 #include "files/files.h"
@@ -127,12 +126,12 @@ bool reward_is_unspendable(const Descriptor& descriptor) {
 }
 
 bool is_same_address(const std::string& one, const std::string& other) {
-  const auto position = [](const std::string& text) {
+  const auto normalised = [](const std::string& text) {
     net::Address address = net::parse_public_address(text).value_or(net::Address{text, 0});
-    for (char& c : address.host) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    address.host = lower(address.host);
     return std::pair(address.host == "localhost" ? "127.0.0.1" : address.host, address.port);
   };
-  return position(one) == position(other);
+  return normalised(one) == normalised(other);
 }
 
 }  // namespace zef::reconfig

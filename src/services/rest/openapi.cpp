@@ -3,16 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text.h"
+
 namespace zef::rest {
 namespace {
 
 using codec::Json;
-
-std::string lower(std::string_view text) {
-  std::string out(text);
-  std::ranges::transform(out, out.begin(), [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
-  return out;
-}
 
 // GET /v1/accounts/{account}/events: getAccountsByAccountEvents.
 std::string operation_id(const Endpoint& endpoint) {

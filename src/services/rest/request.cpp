@@ -3,41 +3,16 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
+
+#include "base/text.h"
 
 namespace zef::rest {
-namespace {
-
-// Nothing: a '%' is not followed by two hexadecimal digits.
-std::optional<std::string> percent_decode(std::string_view text) {
-  std::string out;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      out += text[i];
-      continue;
-    }
-    const auto byte = i + 2 < text.size() ? from_hex(text.substr(i + 1, 2)) : std::nullopt;
-    if (!byte) return std::nullopt;
-    out += static_cast<char>(byte->front());
-    i += 2;
-  }
-  return out;
-}
-
-std::optional<std::uint64_t> parse_number(std::string_view text) {
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return value;
-}
-
-}  // namespace
 
 std::expected<Request, Problem> decode_target(net::HttpRequest request) {
   Request decoded{std::move(request)};
   std::string_view query = decoded.target;
   const std::size_t end = std::min(query.find('?'), query.size());
-  auto path = percent_decode(query.substr(0, end));
+  auto path = percent_decoded(query.substr(0, end));
   if (!path) return bad_request("a '%' in the path is not followed by two hexadecimal digits");
   decoded.path = std::move(*path);
   // A proxy that strips a prefix may leave two slashes.
@@ -52,7 +27,7 @@ std::expected<Request, Problem> decode_target(net::HttpRequest request) {
     if (decoded.parameters.size() == parameters_max)
       return bad_request(fmt::format("the query has more than {} parameters", parameters_max));
     const std::size_t equals = std::min(one.find('='), one.size());
-    auto value = percent_decode(one.substr(std::min(one.size(), equals + 1)));
+    auto value = percent_decoded(one.substr(std::min(one.size(), equals + 1)));
     if (!value)
       return bad_request(fmt::format("{}: a '%' is not followed by two hexadecimal digits", one.substr(0, equals)));
     decoded.parameters[std::string(one.substr(0, equals))] = std::move(*value);
@@ -64,7 +39,7 @@ std::expected<std::uint64_t, Problem> number_in(const Request& request, const st
                                                 std::uint64_t otherwise, std::uint64_t largest) {
   const auto found = request.parameters.find(name);
   if (found == request.parameters.end()) return otherwise;
-  if (const auto value = parse_number(found->second); value && *value <= largest) return *value;
+  if (const auto value = parse_integer<std::uint64_t>(found->second); value && *value <= largest) return *value;
   return bad_request(fmt::format("{} is '{}': give a whole number up to {}", name, found->second, largest));
 }
 
@@ -73,7 +48,7 @@ std::expected<std::optional<std::uint64_t>, Problem> cursor_in(const Request& re
   if (const auto after = request.parameters.find("after"); text.empty() && after != request.parameters.end())
     text = after->second;
   if (text.empty()) return std::nullopt;
-  if (const auto id = parse_number(text)) return id;
+  if (const auto id = parse_integer<std::uint64_t>(text)) return id;
   return bad_request("after: give the id of the last event received, a whole number");
 }
 

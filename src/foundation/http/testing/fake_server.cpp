@@ -12,15 +12,10 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/text.h"
 
 namespace zef::http::testing {
 namespace {
-
-std::string lower(std::string text) {
-  std::ranges::transform(text, text.begin(),
-                         [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
-  return text;
-}
 
 std::string percent_decoded(std::string_view text) {
   std::string out;
