@@ -34,4 +34,13 @@ std::optional<std::string> percent_decoded(std::string_view text) {
   return out.append(text);
 }
 
+UrlParts split_url(std::string_view url) {
+  const std::size_t colon = url.find("://");
+  const std::string_view scheme = colon == std::string_view::npos ? "" : url.substr(0, colon);
+  if (colon != std::string_view::npos) url.remove_prefix(colon + 3);
+  const std::string_view location = url.substr(0, url.find('?'));
+  const std::string_view authority = location.substr(0, location.find('/'));
+  return {scheme, authority, location.substr(authority.size()), url.substr(std::min(location.size() + 1, url.size()))};
+}
+
 }  // namespace zef

@@ -26,6 +26,15 @@ namespace zef {
 // Nothing if a '%' is not followed by two hexadecimal digits. A '+' is kept.
 [[nodiscard]] std::optional<std::string> percent_decoded(std::string_view text);
 
+struct UrlParts {
+  std::string_view scheme;     // without "://"; empty if there is none
+  std::string_view authority;  // the host and port, or a bucket
+  std::string_view path;       // empty, or starts with '/'
+  std::string_view query;      // without '?'
+};
+// Neither validates nor decodes: '@' and '#' stay in the part that has them.
+[[nodiscard]] UrlParts split_url(std::string_view url);
+
 // Nothing unless all of `text` is a number that fits in T. Blanks and '+' are refused.
 template <class T>
 [[nodiscard]] std::optional<T> parse_integer(std::string_view text, int base = 10) {

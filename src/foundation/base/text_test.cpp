@@ -25,6 +25,18 @@ TEST(AsciiText, decodes_percent_escapes_once) {
   for (const char* text : {"%", "a%4", "%4g", "%-1", "%+1", "% 1", "%0x"}) EXPECT_FALSE(percent_decoded(text)) << text;
 }
 
+TEST(AsciiText, splits_urls_with_missing_parts) {
+  using Parts = std::vector<std::string_view>;
+  const auto parts = [](std::string_view url) {
+    const auto [scheme, authority, path, query] = split_url(url);
+    return Parts{scheme, authority, path, query};
+  };
+  EXPECT_EQ(parts("https://[::1]:8/a/b?c=?"), (Parts{"https", "[::1]:8", "/a/b", "c=?"}));
+  EXPECT_EQ(parts("s3://b?endpoint=http://h/"), (Parts{"s3", "b", "", "endpoint=http://h/"}));
+  EXPECT_EQ(parts("host/"), (Parts{"", "host", "/", ""}));
+  EXPECT_EQ(parts(""), Parts(4));
+}
+
 TEST(AsciiText, parses_only_whole_integers_in_range) {
   EXPECT_EQ(parse_integer<int>("-012"), -12);
   EXPECT_EQ(parse_integer<int>("fF", 16), 255);

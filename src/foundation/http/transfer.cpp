@@ -21,8 +21,8 @@ long milliseconds(Duration duration) {
 
 // Scheme and host only: paths are long, and queries may hold signatures.
 std::string server_of(std::string_view url) {
-  const auto host = url.find("://");
-  return std::string(host == std::string_view::npos ? url : url.substr(0, url.find_first_of("/?", host + 3)));
+  const UrlParts parts = split_url(url);
+  return parts.scheme.empty() ? std::string(url) : fmt::format("{}://{}", parts.scheme, parts.authority);
 }
 
 }  // namespace

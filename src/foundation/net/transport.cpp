@@ -42,14 +42,12 @@ Result<Address> parse_http_address(std::string_view text) {
   if (text.find_first_of("@?#") != std::string_view::npos) return bad("it has a user name, a query or a fragment");
   const std::string_view url = text.substr(0, text.find_last_not_of('/') + 1);
   if (!is_http(url)) return bad("it has no host");
-  const std::string_view rest = url.substr(url.find("://") + 3);
-  const std::string_view server = rest.substr(0, rest.find('/'));
+  const auto [scheme, server, path, query] = split_url(url);
   const bool has_port = server.contains(':') && !server.ends_with(']');
   const auto parsed = parse_address(has_port ? std::string(server) : std::string(server) + ":443");
   if (!parsed || parsed->port == 0) return bad("its host or port is invalid");
   const auto fits_path = [](char c) { return is_host_character(c) || c == '/' || c == '~' || c == '%'; };
-  if (!std::ranges::all_of(rest.substr(server.size()), fits_path))
-    return bad("its path has a character that must be percent-encoded");
+  if (!std::ranges::all_of(path, fits_path)) return bad("its path has a character that must be percent-encoded");
   return Address{.host = std::string(url)};
 }
 

@@ -4,6 +4,7 @@
 
 #include <array>
 
+#include "base/text.h"
 #include "store/azure_store.h"
 #include "store/signing.h"
 
@@ -35,9 +36,8 @@ Result<AzureOptions> parse_azure_location(std::string_view url) {
 }
 
 ObjectLocation location_of(const AzureOptions& options, std::string_view key) {
-  const std::size_t slash = options.endpoint.find('/', options.endpoint.find("://") + 3);
-  ObjectLocation location{.server = options.endpoint.substr(0, slash), .path = {}};
-  if (slash != std::string::npos) location.path = options.endpoint.substr(slash);
+  const UrlParts endpoint = split_url(options.endpoint);
+  ObjectLocation location{fmt::format("{}://{}", endpoint.scheme, endpoint.authority), std::string(endpoint.path)};
   while (location.path.ends_with('/')) location.path.pop_back();
   location.path += "/" + options.container;
   if (!key.empty()) location.path += "/" + percent_encoded(fmt::format("{}{}", options.prefix, key), true);

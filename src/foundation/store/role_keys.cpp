@@ -2,8 +2,6 @@
 
 #include <fmt/core.h>
 
-#include <algorithm>
-#include <array>
 #include <fstream>
 #include <iterator>
 #include <nlohmann/json.hpp>
@@ -46,15 +44,11 @@ TemporaryKeys keys_in_json(const std::string& text, std::string_view who) {
 
 // Keys go over plain http only from this machine, or from the addresses that Amazon's agents have.
 bool is_trusted_without_tls(std::string_view url) {
-  if (url.starts_with("https://")) return true;
-  constexpr std::string_view scheme = "http://";
-  if (!url.starts_with(scheme)) return false;
-  const std::string_view location = url.substr(scheme.size(), url.find_first_of("/?#", scheme.size()) - scheme.size());
+  const auto [scheme, server, path, query] = split_url(url);
+  if (scheme != "http") return scheme == "https";
   const std::string_view host =
-      location.starts_with('[') ? location.substr(0, location.find(']') + 1) : location.substr(0, location.find(':'));
-  constexpr std::array<std::string_view, 6> agents{"169.254.170.2", "169.254.170.23", "[fd00:ec2::23]",
-                                                   "[::1]",         "localhost",      "127.0.0.1"};
-  return std::ranges::find(agents, host) != agents.end();
+      server.substr(0, server.starts_with('[') ? server.find(']') + 1 : server.find_first_of(":#"));
+  return is_one_of(host, {"169.254.170.2", "169.254.170.23", "[fd00:ec2::23]", "[::1]", "localhost", "127.0.0.1"});
 }
 
 }  // namespace

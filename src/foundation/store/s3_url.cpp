@@ -4,6 +4,7 @@
 
 #include <array>
 
+#include "base/text.h"
 #include "store/s3_store.h"
 #include "store/signing.h"
 
@@ -105,9 +106,8 @@ Result<S3Options> parse_gcs_url(std::string_view url, const Environment& environ
 ObjectLocation location_of(const S3Options& options, std::string_view key) {
   const std::string in_bucket = key.empty() ? "" : percent_encoded(fmt::format("{}{}", options.prefix, key), true);
   if (!options.virtual_host) return {options.endpoint, fmt::format("/{}/{}", options.bucket, in_bucket)};
-  const std::size_t host = options.endpoint.find("://") + 3;
-  return {fmt::format("{}{}.{}", options.endpoint.substr(0, host), options.bucket, options.endpoint.substr(host)),
-          "/" + in_bucket};
+  const UrlParts endpoint = split_url(options.endpoint);
+  return {fmt::format("{}://{}.{}", endpoint.scheme, options.bucket, endpoint.authority), "/" + in_bucket};
 }
 
 }  // namespace zef::store

@@ -46,25 +46,22 @@ std::string StoreUrl::value(std::string_view name) const {
 }
 
 Result<StoreUrl> parse_store_url(std::string_view url, std::span<const std::string_view> known) {
-  const auto scheme_end = url.find("://");
-  if (scheme_end == std::string_view::npos) return bad("expected the form scheme://bucket/prefix?setting=value");
-  const std::string_view scheme = url.substr(0, scheme_end);
-  const std::string_view rest = url.substr(scheme_end + 3);
-  const std::string_view location = rest.substr(0, rest.find('?'));
+  if (!url.contains("://")) return bad("expected the form scheme://bucket/prefix?setting=value");
+  const auto [scheme, bucket, path, query] = split_url(url);
   if (url.contains('@'))
     return bad("'@' is not allowed: credentials never belong in a URL; they come from the environment or a file");
   StoreUrl out;
-  out.bucket = location.substr(0, location.find('/'));
+  out.bucket = bucket;
   if (out.bucket.empty() || !std::ranges::all_of(out.bucket, is_key_character) || out.bucket.starts_with('.'))
     return bad(fmt::format("no bucket is named; expected the form {}://bucket/prefix", scheme));
-  if (location.contains('/')) out.prefix = location.substr(location.find('/') + 1);
+  if (!path.empty()) out.prefix = path.substr(1);
   while (out.prefix.ends_with('/')) out.prefix.pop_back();
   if (!out.prefix.empty()) {
     if (const auto wrong = check_key(out.prefix)) return bad(fmt::format("the prefix: {}", wrong->message));
     if (out.prefix.size() > prefix_size_max) return bad("the prefix is longer than 256 bytes");
     out.prefix.push_back('/');
   }
-  if (location.size() < rest.size()) ZEF_TRY(parse_parameters(rest.substr(location.size() + 1), known, out));
+  ZEF_TRY(parse_parameters(query, known, out));
   return out;
 }
 
@@ -78,16 +75,11 @@ Result<bool> choice(const StoreUrl& url, std::string_view name, std::string_view
 }
 
 Result<void> check_endpoint(std::string_view endpoint, bool path_allowed) {
-  for (const std::string_view scheme : {std::string_view("http://"), std::string_view("https://")}) {
-    if (!endpoint.starts_with(scheme)) continue;
-    const std::string_view location = endpoint.substr(scheme.size());
-    const std::string_view host = location.substr(0, location.find('/'));
-    const auto of_host = [](char c) { return is_key_character(c) || c == ':' || c == '[' || c == ']'; };
-    if (host.empty() || !std::ranges::all_of(host, of_host)) break;
-    const std::string_view path = location.substr(host.size());
-    if (!path.empty() && (!path_allowed || check_key(path.substr(1)))) break;
-    return {};
-  }
+  const auto [scheme, host, path, query] = split_url(endpoint);
+  const auto of_host = [](char c) { return is_key_character(c) || c == ':' || c == '[' || c == ']'; };
+  const bool good_host = !host.empty() && std::ranges::all_of(host, of_host);
+  const bool good_path = path.empty() || (path_allowed && !check_key(path.substr(1)));
+  if (is_one_of(scheme, {"http", "https"}) && good_host && good_path && !endpoint.contains('?')) return {};
   return bad(fmt::format("endpoint must be https://host or https://host:port{}, or the same with http",
                          path_allowed ? ", optionally with a path" : ""));
 }

@@ -40,8 +40,7 @@ std::string text_of(const Descriptor& descriptor) { return codec::to_json(descri
 Result<void> check_seat_address(const std::string& text) {
   auto address = net::parse_public_address(text);
   if (address && net::is_http(*address)) {
-    const std::size_t start = text.find("://") + 3;
-    const std::string server = text.substr(start, text.find('/', start) - start);
+    const std::string server(split_url(text).authority);
     address = net::parse_address(server);
     if (!address) address = net::parse_address(server + ":443");
   }
