@@ -6,7 +6,7 @@
 namespace zef::store {
 
 FaultyStore::FaultyStore(StoreRef inner, Executor& executor, Rng& rng, FaultPlan plan)
-    : inner_(std::move(inner)), executor_(executor), rng_(rng) {
+    : ForwardingStore(std::move(inner)), executor_(executor), rng_(rng) {
   set_plan(plan);
 }
 
@@ -96,7 +96,5 @@ Task<StoreResult<std::vector<std::string>>> FaultyStore::list(std::string prefix
       },
       false);
 }
-
-Task<StoreResult<std::monostate>> FaultyStore::check_settings() { return inner_->check_settings(); }
 
 }  // namespace zef::store

@@ -9,8 +9,7 @@
 #include <optional>
 
 #include "base/executor.h"
-#include "store/object_store.h"
-#include "store/store_ref.h"
+#include "store/forwarding_store.h"
 
 namespace zef::store {
 
@@ -28,7 +27,7 @@ struct FaultPlan {
   Duration late_max = std::chrono::seconds(10);
 };
 
-class FaultyStore final : public ObjectStore {
+class FaultyStore final : public ForwardingStore {
  public:
   FaultyStore(StoreRef inner, Executor& executor, Rng& rng, FaultPlan plan = {});
 
@@ -38,7 +37,6 @@ class FaultyStore final : public ObjectStore {
   Task<StoreResult<std::monostate>> del(std::string key) override;
   Task<StoreResult<std::vector<std::string>>> list(std::string prefix, std::string start_after,
                                                    std::size_t limit) override;
-  Task<StoreResult<std::monostate>> check_settings() override;
 
   void set_plan(FaultPlan plan);
   // Every request fails with this, untouched, until set to nothing: a full disk, withdrawn credentials, an outage.
@@ -58,7 +56,6 @@ class FaultyStore final : public ObjectStore {
   template <class Start>
   static Task<void> apply_late(Executor& executor, Duration delay, Start start);
 
-  StoreRef inner_;
   Executor& executor_;
   Rng& rng_;
   FaultPlan plan_;

@@ -54,17 +54,4 @@ Task<StoreResult<std::optional<Object>>> HedgingStore::get(std::string key, std:
   co_return std::move(*race.outcome);
 }
 
-Task<StoreResult<PutIfAbsent>> HedgingStore::put_if_absent(std::string key, Content bytes) {
-  return inner_->put_if_absent(std::move(key), std::move(bytes));
-}
-Task<StoreResult<PutIfMatch>> HedgingStore::put_if_match(std::string key, Content bytes, Tag tag) {
-  return inner_->put_if_match(std::move(key), std::move(bytes), std::move(tag));
-}
-Task<StoreResult<std::monostate>> HedgingStore::del(std::string key) { return inner_->del(std::move(key)); }
-Task<StoreResult<std::vector<std::string>>> HedgingStore::list(std::string prefix, std::string start_after,
-                                                               std::size_t limit) {
-  return inner_->list(std::move(prefix), std::move(start_after), limit);
-}
-Task<StoreResult<std::monostate>> HedgingStore::check_settings() { return inner_->check_settings(); }
-
 }  // namespace zef::store

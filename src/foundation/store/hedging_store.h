@@ -14,8 +14,7 @@
 #include <optional>
 
 #include "base/executor.h"
-#include "store/object_store.h"
-#include "store/store_ref.h"
+#include "store/forwarding_store.h"
 
 namespace zef::store {
 
@@ -25,22 +24,16 @@ struct HedgeMetrics {
   std::uint64_t second_was_first = 0;  // the second one answered first
 };
 
-class HedgingStore final : public ObjectStore {
+class HedgingStore final : public ForwardingStore {
  public:
   static constexpr std::size_t window = 128;    // reads whose latencies are remembered
   static constexpr std::size_t reads_min = 32;  // before that many nothing is hedged
   static constexpr std::uint64_t one_in = 20;
   static constexpr std::uint64_t range_bytes_max = 128U << 10;  // a longer read is slow because of its size
 
-  HedgingStore(StoreRef inner, Executor& executor) : inner_(std::move(inner)), executor_(executor) {}
+  HedgingStore(StoreRef inner, Executor& executor) : ForwardingStore(std::move(inner)), executor_(executor) {}
 
-  Task<StoreResult<PutIfAbsent>> put_if_absent(std::string key, Content bytes) override;
-  Task<StoreResult<PutIfMatch>> put_if_match(std::string key, Content bytes, Tag tag) override;
   Task<StoreResult<std::optional<Object>>> get(std::string key, std::optional<Range> range = std::nullopt) override;
-  Task<StoreResult<std::monostate>> del(std::string key) override;
-  Task<StoreResult<std::vector<std::string>>> list(std::string prefix, std::string start_after,
-                                                   std::size_t limit) override;
-  Task<StoreResult<std::monostate>> check_settings() override;
 
   [[nodiscard]] const HedgeMetrics& metrics() const { return metrics_; }
   // After which time a read gets a second one; nothing if too few are known.
@@ -51,7 +44,6 @@ class HedgingStore final : public ObjectStore {
   Task<void> run(Race& race, std::string key, std::optional<Range> range, bool second);
   void note(Duration latency);
 
-  StoreRef inner_;
   Executor& executor_;
   std::array<Duration, window> latencies_{};
   std::uint64_t noted_ = 0;

@@ -1,15 +1,12 @@
 // Counts what a store is asked, for the price sheet and the dashboards: requests by class with failures included (a
 // provider bills them too), bytes both ways, latencies. Wrap it directly around the provider, below the retries.
-//
-// Thread rule: that of the store inside. Tasks must end, or be dropped, before the wrapper.
 #pragma once
 
 #include <cstdint>
 
 #include "base/executor.h"
 #include "base/latency_summary.h"
-#include "store/object_store.h"
-#include "store/store_ref.h"
+#include "store/forwarding_store.h"
 
 namespace zef::store {
 
@@ -31,9 +28,9 @@ struct StoreMetrics {
   std::uint64_t bytes_read = 0;     // bodies received
 };
 
-class MeteredStore final : public ObjectStore {
+class MeteredStore final : public ForwardingStore {
  public:
-  MeteredStore(StoreRef inner, const Clock& clock) : inner_(std::move(inner)), clock_(clock) {}
+  MeteredStore(StoreRef inner, const Clock& clock) : ForwardingStore(std::move(inner)), clock_(clock) {}
 
   Task<StoreResult<PutIfAbsent>> put_if_absent(std::string key, Content bytes) override;
   Task<StoreResult<PutIfAbsent>> append(std::string key, Content bytes) override;
@@ -42,7 +39,6 @@ class MeteredStore final : public ObjectStore {
   Task<StoreResult<std::monostate>> del(std::string key) override;
   Task<StoreResult<std::vector<std::string>>> list(std::string prefix, std::string start_after,
                                                    std::size_t limit) override;
-  Task<StoreResult<std::monostate>> check_settings() override;
 
   [[nodiscard]] const StoreMetrics& metrics() const { return metrics_; }
 
@@ -51,7 +47,6 @@ class MeteredStore final : public ObjectStore {
   template <class T>
   Task<StoreResult<T>> measure(RequestMetrics& metrics, Task<StoreResult<T>> call);
 
-  StoreRef inner_;
   const Clock& clock_;
   StoreMetrics metrics_;
 };

@@ -36,7 +36,7 @@ struct RetryingStore::Attempts {
 };
 
 RetryingStore::RetryingStore(StoreRef inner, Executor& executor, Rng& rng, RetryOptions options)
-    : inner_(std::move(inner)),
+    : ForwardingStore(std::move(inner)),
       executor_(executor),
       rng_(rng),
       options_(options),

@@ -19,16 +19,13 @@
 //
 // Budget: each retry takes a token, each success gives a tenth of one back. Without tokens a retry waits for the full
 // delay_max, so a store in trouble sees little more than its usual load; no call fails because of the budget.
-//
-// Thread rule: that of the store inside. Tasks must end, or be dropped, before the wrapper.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 
 #include "base/executor.h"
-#include "store/object_store.h"
-#include "store/store_ref.h"
+#include "store/forwarding_store.h"
 
 namespace zef::store {
 
@@ -46,7 +43,7 @@ struct RetryOptions {
   std::uint32_t budget_max = 100;  // tokens, also at the start
 };
 
-class RetryingStore final : public ObjectStore {
+class RetryingStore final : public ForwardingStore {
  public:
   RetryingStore(StoreRef inner, Executor& executor, Rng& rng, RetryOptions options = {});
 
@@ -74,7 +71,6 @@ class RetryingStore final : public ObjectStore {
   template <class T, class Start>
   Task<StoreResult<T>> repeat(const RetryPolicy& policy, Start start);
 
-  StoreRef inner_;
   Executor& executor_;
   Rng& rng_;
   const RetryOptions options_;

@@ -37,7 +37,7 @@ struct WatchedStore::Opened {
 };
 
 WatchedStore::WatchedStore(StoreRef inner, Executor& executor, Rng& rng)
-    : inner_(std::move(inner)), executor_(executor), test_key_(key_for_tests(rng)) {}
+    : ForwardingStore(std::move(inner)), executor_(executor), test_key_(key_for_tests(rng)) {}
 
 template <class T>
 Task<StoreResult<T>> WatchedStore::note(Side& side, std::size_t bytes, Task<StoreResult<T>> call) {
@@ -179,8 +179,6 @@ Task<StoreResult<std::vector<std::string>>> WatchedStore::list(std::string prefi
                                                                std::size_t limit) {
   return note(reads_, 0, inner_->list(std::move(prefix), std::move(start_after), limit));
 }
-// Deletions work on a full store, and garbage may wait: they say nothing of either side.
-Task<StoreResult<std::monostate>> WatchedStore::del(std::string key) { return inner_->del(std::move(key)); }
 Task<StoreResult<std::monostate>> WatchedStore::check_settings() { return note(reads_, 0, inner_->check_settings()); }
 
 }  // namespace zef::store

@@ -5,8 +5,7 @@
 // the store is asked by a small request of ours if nobody else asks it: a key that is not there, or an object that is
 // written and deleted. So a single failure is no trouble, and the end of an outage is told when it ends.
 //
-// Wrap it around the provider, below the retries. Thread rule: that of the store inside. Tasks must end, or be dropped,
-// before the wrapper.
+// Wrap it around the provider, below the retries. Deletions are not watched: they succeed on a full store.
 #pragma once
 
 #include <functional>
@@ -14,12 +13,11 @@
 #include <string>
 
 #include "base/executor.h"
-#include "store/object_store.h"
-#include "store/store_ref.h"
+#include "store/forwarding_store.h"
 
 namespace zef::store {
 
-class WatchedStore final : public ObjectStore {
+class WatchedStore final : public ForwardingStore {
  public:
   static constexpr Duration timeout = std::chrono::seconds(3);
   static constexpr Duration test_every = std::chrono::seconds(5);
@@ -32,7 +30,6 @@ class WatchedStore final : public ObjectStore {
   Task<StoreResult<PutIfAbsent>> append(std::string key, Content bytes) override;
   Task<StoreResult<PutIfMatch>> put_if_match(std::string key, Content bytes, Tag tag) override;
   Task<StoreResult<std::optional<Object>>> get(std::string key, std::optional<Range> range = std::nullopt) override;
-  Task<StoreResult<std::monostate>> del(std::string key) override;
   Task<StoreResult<std::vector<std::string>>> list(std::string prefix, std::string start_after,
                                                    std::size_t limit) override;
   Task<StoreResult<std::monostate>> check_settings() override;
@@ -70,7 +67,6 @@ class WatchedStore final : public ObjectStore {
   Task<> test(Side& side, std::shared_ptr<Event> done);
   Task<> ask(Side& side);
 
-  StoreRef inner_;
   Executor& executor_;
   const std::string test_key_;
   std::function<void(bool, const std::string&)> notify_;
