@@ -9,7 +9,7 @@
 #include "base/text.h"
 #include "http/client.h"
 #include "store/errors.h"
-#include "store/http_call.h"
+#include "store/http_store.h"
 #include "store/keys.h"
 #include "store/signing.h"
 
@@ -20,7 +20,7 @@ constexpr std::string_view api_version = "2021-12-02";
 constexpr std::string_view start_from_version = "2026-02-06";  // the first whose listings take startFrom
 constexpr std::size_t azure_page_max = 5000;
 
-class AzureStore final : public ObjectStore, public KeyHolder {
+class AzureStore final : public HttpStore {
  public:
   AzureStore(AzureOptions options, Executor& executor, std::unique_ptr<http::Client> client,
              std::unique_ptr<http::Client> login)
@@ -32,19 +32,28 @@ class AzureStore final : public ObjectStore, public KeyHolder {
 
   Task<StoreResult<PutIfAbsent>> put_if_absent(std::string key, Content bytes) override;
   Task<StoreResult<PutIfMatch>> put_if_match(std::string key, Content bytes, Tag tag) override;
-  Task<StoreResult<std::optional<Object>>> get(std::string key, std::optional<Range> range) override;
   Task<StoreResult<std::monostate>> del(std::string key) override;
   Task<StoreResult<std::vector<std::string>>> list(std::string prefix, std::string start_after,
                                                    std::size_t limit) override;
   [[nodiscard]] std::optional<WallTime> keys_end() override { return keys_.end(); }
 
  private:
-  Task<StoreResult<http::Response>> send(HttpCall call);
+  Task<StoreResult<http::Response>> send(HttpCall call) override;
   Task<StoreResult<TemporaryCredentials<AzureKeys>>> find_keys();
   [[nodiscard]] http::Request signed_request(const HttpCall& call, const AzureKeys& keys) const;
-  Task<StoreResult<http::Response>> put(std::string key, Content bytes, http::Header condition);
-  Task<StoreResult<std::optional<Object>>> head(std::string key);
-  [[nodiscard]] StoreError error_of(const http::Response& response, bool writes) const {
+  [[nodiscard]] bool has_no_object(const http::Response& response) const override {
+    return response.status == 404 && is_one_of(refusal_of(response).code, {"BlobNotFound", "ResourceNotFound"});
+  }
+  // The ETag with its quotes.
+  [[nodiscard]] Tag tag_of(const http::Response& response) const override {
+    return {std::string(response.header("etag"))};
+  }
+  template <class Written>
+  [[nodiscard]] StoreResult<Written> written(const http::Response& response) const {
+    if (response.status == 201 && !tag_of(response).text.empty()) return Written{tag_of(response)};
+    return store_fail(StoreErrorKind::ambiguous, "the store accepted the blob but returned no version (ETag)");
+  }
+  [[nodiscard]] StoreError error_of(const http::Response& response, bool writes) const override {
     return azure_error(refusal_of(response), writes, options_);
   }
 
@@ -56,18 +65,10 @@ class AzureStore final : public ObjectStore, public KeyHolder {
   RenewedKeys<AzureKeys> keys_;          // last: its tasks use all of the above
 };
 
-// The ETag stands as it came, quotes included.
-Tag etag_of(const http::Response& response) { return {std::string(response.header("etag"))}; }
-
 bool refuses_keys(const Refusal& refusal) {
   return refusal.code.empty() ||  // to HEAD no reason may be told
          is_one_of(refusal.code, {"AuthenticationFailed", "InvalidAuthenticationInfo", "AuthorizationFailure"}) ||
          refusal.message.contains("failed to authenticate");
-}
-
-// A 404 of the key, not of the container.
-bool has_no_blob(const http::Response& response) {
-  return response.status == 404 && is_one_of(refusal_of(response).code, {"BlobNotFound", "ResourceNotFound"});
 }
 
 Task<StoreResult<http::Response>> AzureStore::send(HttpCall call) {
@@ -88,6 +89,8 @@ Task<StoreResult<TemporaryCredentials<AzureKeys>>> AzureStore::find_keys() {
 http::Request AzureStore::signed_request(const HttpCall& call, const AzureKeys& keys) const {
   const ObjectLocation location = location_of(options_, call.key);
   std::vector<http::Header> headers = call.headers;
+  if (call.method == http::Method::put)
+    headers.insert(headers.end(), {{"x-ms-blob-type", "BlockBlob"}, {"Content-Type", "application/octet-stream"}});
   const bool starts_from = std::ranges::count(call.query, "startFrom", &Query::value_type::first) > 0;
   headers.push_back({"x-ms-version", std::string(starts_from ? start_from_version : api_version)});
   headers.push_back({"x-ms-date", http_time(executor_.wall_now())});
@@ -109,58 +112,25 @@ http::Request AzureStore::signed_request(const HttpCall& call, const AzureKeys& 
   return call.request(location, query, std::move(headers));
 }
 
-Task<StoreResult<http::Response>> AzureStore::put(std::string key, Content bytes, http::Header condition) {
-  if (auto large = check_size(bytes->size())) co_return std::unexpected(std::move(*large));
-  HttpCall call = HttpCall::of(http::Method::put, std::move(key), std::move(bytes));
-  call.headers = {std::move(condition), {"x-ms-blob-type", "BlockBlob"}, {"Content-Type", "application/octet-stream"}};
-  co_return co_await send(std::move(call));
-}
-
 Task<StoreResult<PutIfAbsent>> AzureStore::put_if_absent(std::string key, Content bytes) {
-  if (auto bad = check_key(key)) co_return std::unexpected(std::move(*bad));
   ZEF_CO_TRY_ASSIGN(const auto& answer, co_await put(std::move(key), std::move(bytes), {"If-None-Match", "*"}));
-  if (answer.status == 201 && !etag_of(answer).text.empty()) co_return Created{etag_of(answer)};
-  if (answer.status < 300)
-    co_return store_fail(StoreErrorKind::ambiguous, "the store accepted the blob but returned no version (ETag)");
-  const Refusal refusal = refusal_of(answer);
-  if (is_one_of(refusal.code, {"BlobAlreadyExists", "ConditionNotMet"})) co_return Exists{};
-  co_return std::unexpected(azure_error(refusal, true, options_));
+  if (answer.status < 300) co_return written<Created>(answer);
+  if (is_one_of(refusal_of(answer).code, {"BlobAlreadyExists", "ConditionNotMet"})) co_return Exists{};
+  co_return std::unexpected(error_of(answer, true));
 }
 
 Task<StoreResult<PutIfMatch>> AzureStore::put_if_match(std::string key, Content bytes, Tag tag) {
-  if (auto bad = check_key(key)) co_return std::unexpected(std::move(*bad));
   std::string etag = tag.text.starts_with('"') ? std::move(tag.text) : fmt::format("\"{}\"", tag.text);
   ZEF_CO_TRY_ASSIGN(const auto& answer, co_await put(std::move(key), std::move(bytes), {"If-Match", std::move(etag)}));
-  if (answer.status == 201 && !etag_of(answer).text.empty()) co_return Updated{etag_of(answer)};
-  if (answer.status < 300)
-    co_return store_fail(StoreErrorKind::ambiguous, "the store accepted the blob but returned no version (ETag)");
-  const Refusal refusal = refusal_of(answer);
-  if (refusal.code == "ConditionNotMet" || has_no_blob(answer)) co_return Mismatch{};
-  co_return std::unexpected(azure_error(refusal, true, options_));
-}
-
-Task<StoreResult<std::optional<Object>>> AzureStore::get(std::string key, std::optional<Range> range) {
-  if (auto bad = check_key(key)) co_return std::unexpected(std::move(*bad));
-  if (range && is_beyond_servers(*range)) co_return co_await head(std::move(key));
-  ZEF_CO_TRY_ASSIGN(auto& answer, co_await send(HttpCall::read(key, range)));
-  if (has_no_blob(answer)) co_return std::nullopt;
-  if (answer.status == 416) co_return co_await head(std::move(key));
-  if (answer.status != 200 && answer.status != 206) co_return std::unexpected(error_of(answer, false));
-  co_return Object{std::move(answer.body), etag_of(answer)};
-}
-
-// For ranges that hold nothing: the version is wanted all the same.
-Task<StoreResult<std::optional<Object>>> AzureStore::head(std::string key) {
-  ZEF_CO_TRY_ASSIGN(const auto& answer, co_await send(HttpCall::of(http::Method::head, std::move(key))));
-  if (has_no_blob(answer)) co_return std::nullopt;
-  if (answer.status != 200) co_return std::unexpected(error_of(answer, false));
-  co_return Object{{}, etag_of(answer)};
+  if (answer.status < 300) co_return written<Updated>(answer);
+  if (refusal_of(answer).code == "ConditionNotMet" || has_no_object(answer)) co_return Mismatch{};
+  co_return std::unexpected(error_of(answer, true));
 }
 
 Task<StoreResult<std::monostate>> AzureStore::del(std::string key) {
   if (auto bad = check_key(key)) co_return std::unexpected(std::move(*bad));
   ZEF_CO_TRY_ASSIGN(const auto& answer, co_await send(HttpCall::of(http::Method::del, std::move(key))));
-  if (answer.status == 202 || has_no_blob(answer)) co_return std::monostate{};
+  if (answer.status == 202 || has_no_object(answer)) co_return std::monostate{};
   co_return std::unexpected(error_of(answer, true));
 }
 
@@ -245,10 +215,8 @@ StoreError azure_error(const Refusal& refusal, bool writes, const AzureOptions& 
 }
 
 Result<std::unique_ptr<ObjectStore>> make_azure_store(Executor& executor, AzureOptions options) {
-  ZEF_TRY_ASSIGN(auto& client, http::Client::make(executor, {.ca_file = options.ca_file,
-                                                             .total_timeout = options.total_timeout,
-                                                             .connections_max = store_connections_max,
-                                                             .body_max = object_size_max}));
+  ZEF_TRY_ASSIGN(auto& client,
+                 http::Client::make(executor, store_client_options(options.ca_file, options.total_timeout)));
   std::unique_ptr<http::Client> login;
   if (options.keys == AzureKeys{}) {
     ZEF_TRY_ASSIGN(auto& made, http::Client::make(executor, {.body_max = 1U << 20}));

@@ -17,7 +17,7 @@
 #include "store/errors.h"
 #include "store/file_layout.h"
 #include "store/http_errors.h"
-#include "store/http_range.h"
+#include "store/http_store.h"
 #include "store/open_store.h"
 #include "store/retrying_store.h"
 
@@ -119,7 +119,7 @@ class WebStore final : public ReadOnlyStore {
     if (grouped_) std::ranges::reverse(all);
     Read absent = std::nullopt;  // the first denial, if there is any
     for (const std::string& location : all) {
-      auto object = co_await get_position(location, range);
+      auto object = co_await get_at(location, range);
       if (object && *object) {
         if (all.size() > 1) grouped_ = location != key;
         co_return object;
@@ -131,11 +131,9 @@ class WebStore final : public ReadOnlyStore {
   }
 
  private:
-  Task<Read> get_position(std::string location, std::optional<Range> range) {
-    http::Request request{.url = url_ + location, .headers = {}, .body = {}, .total_timeout = {}};
-    if (range) request.window = {range->from, range->length};
-    if (range && !is_beyond_servers(*range)) request.headers.push_back({"Range", range_header(*range)});
-    auto answer = co_await client_->send(std::move(request));
+  Task<Read> get_at(std::string location, std::optional<Range> range) {
+    const HttpCall call = HttpCall::read(location, range);
+    auto answer = co_await client_->send({.url = url_ + location, .headers = call.headers, .window = call.window});
     if (!answer) co_return std::unexpected(to_store_error(answer.error()));
     const int status = answer->status;
     if (status == 200 || status == 206) {

@@ -10,8 +10,8 @@
 #include "crypto/sha256.h"
 #include "http/client.h"
 #include "store/errors.h"
-#include "store/http_call.h"
 #include "store/http_errors.h"
+#include "store/http_store.h"
 #include "store/keys.h"
 #include "store/s3_errors.h"
 #include "store/signing.h"
@@ -32,7 +32,7 @@ bool is_number(std::string_view text) {
   return !text.empty() && text.find_first_not_of("0123456789") == std::string_view::npos;
 }
 
-class S3Store final : public ObjectStore, public KeyHolder {
+class S3Store final : public HttpStore {
  public:
   S3Store(S3Options options, Executor& executor, std::unique_ptr<http::Client> client,
           std::unique_ptr<CredentialSource> credentials)
@@ -44,23 +44,28 @@ class S3Store final : public ObjectStore, public KeyHolder {
 
   Task<StoreResult<PutIfAbsent>> put_if_absent(std::string key, Content bytes) override;
   Task<StoreResult<PutIfMatch>> put_if_match(std::string key, Content bytes, Tag tag) override;
-  Task<StoreResult<std::optional<Object>>> get(std::string key, std::optional<Range> range) override;
   Task<StoreResult<std::monostate>> del(std::string key) override;
   Task<StoreResult<std::vector<std::string>>> list(std::string prefix, std::string start_after,
                                                    std::size_t limit) override;
   Task<StoreResult<std::monostate>> check_settings() override;
-  [[nodiscard]] std::optional<WallTime> keys_end() override {
-    return credentials_ ? credentials_->end() : std::nullopt;
-  }
+  [[nodiscard]] std::optional<WallTime> keys_end() override { return credentials_->end(); }
 
  private:
-  Task<StoreResult<http::Response>> send(HttpCall call);
+  Task<StoreResult<http::Response>> send(HttpCall call) override;
   [[nodiscard]] http::Request signed_request(const HttpCall& call, const SigningCredentials& keys) const;
   Task<StoreResult<PutIfMatch>> put_on_condition(std::string key, Content bytes, http::Header condition);
-  Task<StoreResult<std::optional<Object>>> head(std::string key);
-  [[nodiscard]] StoreError error_of(const http::Response& response, bool writes) const;
+  [[nodiscard]] StoreError error_of(const http::Response& response, bool writes) const override;
   [[nodiscard]] bool google() const { return options_.dialect == S3Dialect::google; }
-  [[nodiscard]] Tag tag_of(const http::Response& response) const {
+  [[nodiscard]] bool has_no_object(const http::Response& response) const override {
+    return response.status == 404 && refusal_of(response).code != "NoSuchBucket";
+  }
+  template <class Written>
+  [[nodiscard]] StoreResult<Written> written(const http::Response& response) const {
+    if (response.status != 200) return std::unexpected(error_of(response, true));
+    if (Tag tag = tag_of(response); !tag.text.empty()) return Written{std::move(tag)};
+    return store_fail(StoreErrorKind::ambiguous, "the store accepted the object but returned no version (ETag)");
+  }
+  [[nodiscard]] Tag tag_of(const http::Response& response) const override {
     return {std::string(google() ? response.header("x-goog-generation") : without_quotes(response.header("etag")))};
   }
 
@@ -119,23 +124,13 @@ StoreError S3Store::error_of(const http::Response& response, bool writes) const 
 }
 
 Task<StoreResult<PutIfAbsent>> S3Store::put_if_absent(std::string key, Content bytes) {
-  if (auto bad = check_key(key)) co_return std::unexpected(std::move(*bad));
-  if (auto large = check_size(bytes->size())) co_return std::unexpected(std::move(*large));
-  HttpCall call = HttpCall::of(http::Method::put, std::move(key), std::move(bytes));
-  call.headers.push_back(google() ? http::Header{"x-goog-if-generation-match", "0"}
-                                  : http::Header{"If-None-Match", "*"});
-  ZEF_CO_TRY_ASSIGN(const auto& answer, co_await send(std::move(call)));
+  auto condition = google() ? http::Header{"x-goog-if-generation-match", "0"} : http::Header{"If-None-Match", "*"};
+  ZEF_CO_TRY_ASSIGN(const auto& answer, co_await put(std::move(key), std::move(bytes), std::move(condition)));
   if (answer.status == 412) co_return Exists{};
-  if (answer.status != 200) co_return std::unexpected(error_of(answer, true));
-  Tag tag = tag_of(answer);
-  if (tag.text.empty())
-    co_return store_fail(StoreErrorKind::ambiguous, "the store accepted the object but returned no version (ETag)");
-  co_return Created{std::move(tag)};
+  co_return written<Created>(answer);
 }
 
 Task<StoreResult<PutIfMatch>> S3Store::put_if_match(std::string key, Content bytes, Tag tag) {
-  if (auto bad = check_key(key)) co_return std::unexpected(std::move(*bad));
-  if (auto large = check_size(bytes->size())) co_return std::unexpected(std::move(*large));
   // No object of Google's ever has generation 1: they count microseconds.
   if (google())
     co_return co_await put_on_condition(
@@ -160,42 +155,16 @@ Task<StoreResult<PutIfMatch>> S3Store::put_if_match(std::string key, Content byt
 }
 
 Task<StoreResult<PutIfMatch>> S3Store::put_on_condition(std::string key, Content bytes, http::Header condition) {
-  HttpCall call = HttpCall::of(http::Method::put, std::move(key), std::move(bytes));
-  call.headers.push_back(std::move(condition));
-  ZEF_CO_TRY_ASSIGN(const auto& answer, co_await send(std::move(call)));
-  if (answer.status == 412) co_return Mismatch{};
-  if (answer.status == 404 && refusal_of(answer).code != "NoSuchBucket") co_return Mismatch{};
-  if (answer.status != 200) co_return std::unexpected(error_of(answer, true));
-  Tag now = tag_of(answer);
-  if (now.text.empty())
-    co_return store_fail(StoreErrorKind::ambiguous, "the store accepted the object but returned no version (ETag)");
-  co_return Updated{std::move(now)};
-}
-
-Task<StoreResult<std::optional<Object>>> S3Store::get(std::string key, std::optional<Range> range) {
-  if (auto bad = check_key(key)) co_return std::unexpected(std::move(*bad));
-  if (range && is_beyond_servers(*range)) co_return co_await head(std::move(key));
-  ZEF_CO_TRY_ASSIGN(auto& answer, co_await send(HttpCall::read(key, range)));
-  if (answer.status == 404 && refusal_of(answer).code != "NoSuchBucket") co_return std::nullopt;
-  if (answer.status == 416) co_return co_await head(std::move(key));
-  if (answer.status != 200 && answer.status != 206) co_return std::unexpected(error_of(answer, false));
-  co_return Object{std::move(answer.body), tag_of(answer)};
-}
-
-// For ranges that hold nothing: the version is wanted all the same.
-Task<StoreResult<std::optional<Object>>> S3Store::head(std::string key) {
-  ZEF_CO_TRY_ASSIGN(const auto& answer, co_await send(HttpCall::of(http::Method::head, std::move(key))));
-  if (answer.status == 404) co_return std::nullopt;
-  if (answer.status != 200) co_return std::unexpected(error_of(answer, false));
-  co_return Object{{}, tag_of(answer)};
+  ZEF_CO_TRY_ASSIGN(const auto& answer, co_await put(std::move(key), std::move(bytes), std::move(condition)));
+  if (answer.status == 412 || has_no_object(answer)) co_return Mismatch{};
+  co_return written<Updated>(answer);
 }
 
 Task<StoreResult<std::monostate>> S3Store::del(std::string key) {
   if (auto bad = check_key(key)) co_return std::unexpected(std::move(*bad));
   ZEF_CO_TRY_ASSIGN(const auto& answer, co_await send(HttpCall::of(http::Method::del, std::move(key))));
-  if (answer.status == 404 && refusal_of(answer).code != "NoSuchBucket") co_return std::monostate{};
-  if (answer.status != 204 && answer.status != 200) co_return std::unexpected(error_of(answer, true));
-  co_return std::monostate{};
+  if (answer.status == 200 || answer.status == 204 || has_no_object(answer)) co_return std::monostate{};
+  co_return std::unexpected(error_of(answer, true));
 }
 
 Task<StoreResult<std::vector<std::string>>> S3Store::list(std::string prefix, std::string start_after,
@@ -264,10 +233,8 @@ Task<StoreResult<std::monostate>> S3Store::check_settings() {
 }  // namespace
 
 Result<std::unique_ptr<ObjectStore>> make_s3_store(Executor& executor, S3Options options) {
-  ZEF_TRY_ASSIGN(auto& client, http::Client::make(executor, {.ca_file = options.ca_file,
-                                                             .total_timeout = options.total_timeout,
-                                                             .connections_max = store_connections_max,
-                                                             .body_max = object_size_max}));
+  ZEF_TRY_ASSIGN(auto& client,
+                 http::Client::make(executor, store_client_options(options.ca_file, options.total_timeout)));
   ZEF_TRY_ASSIGN(auto& credentials, CredentialSource::make(executor, options.credentials));
   return std::make_unique<S3Store>(std::move(options), executor, std::move(client), std::move(credentials));
 }

@@ -1,0 +1,118 @@
+// What the S3 and Azure providers share: requests, reads, and sending with keys that may have been replaced.
+//
+// Thread rule: the executor's thread. Tasks must end, or be dropped, before what they refer to.
+#pragma once
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "http/client.h"
+#include "store/errors.h"
+#include "store/http_errors.h"
+#include "store/keys.h"
+#include "store/object_store.h"
+#include "store/renewed_keys.h"
+#include "store/signing.h"
+#include "store/store_url.h"
+
+namespace zef::store {
+
+inline constexpr std::uint64_t range_end_max = std::uint64_t{1} << 62;  // servers use signed 64-bit offsets
+
+// A Range header can express neither an empty range nor one beyond `range_end_max`.
+[[nodiscard]] inline bool is_beyond_servers(const Range& range) {
+  return range.length == 0 || range.from >= range_end_max;
+}
+
+struct HttpCall {
+  http::Method method = http::Method::get;
+  std::string key;  // "" for the bucket or container itself
+  Query query;
+  std::vector<http::Header> headers;
+  Content body;
+  std::optional<http::Window> window = {};
+
+  [[nodiscard]] static HttpCall of(http::Method method, std::string key, Content body = nullptr) {
+    return {method, std::move(key), {}, {}, std::move(body)};
+  }
+  [[nodiscard]] static HttpCall read(std::string key, const std::optional<Range>& range) {
+    HttpCall call = of(http::Method::get, std::move(key));
+    if (!range) return call;
+    call.window = {range->from, range->length};
+    if (is_beyond_servers(*range)) return call;
+    const std::uint64_t last = range->from + std::min(range->length, range_end_max - range->from) - 1;
+    call.headers.push_back({"Range", fmt::format("bytes={}-{}", range->from, last)});
+    return call;
+  }
+  // `head` (books::newest_head_key) is the only public object that changes. Google caches it for an hour by default.
+  [[nodiscard]] bool writes_public_head() const { return method == http::Method::put && key == "head"; }
+  [[nodiscard]] http::Request request(const ObjectLocation& location, std::string_view encoded_query,
+                                      std::vector<http::Header> signed_headers) const {
+    return {method,
+            fmt::format("{}{}{}", location.url(), encoded_query.empty() ? "" : "?", encoded_query),
+            std::move(signed_headers),
+            body,
+            std::nullopt,
+            window};
+  }
+};
+
+// Keys that were replaced since they were read are read again, and the request is repeated with the new ones: a refusal
+// of its keys says that it had no effect. `sign` makes the request from the keys.
+template <class Source, class Sign>
+Task<StoreResult<http::Response>> send_with_keys(http::Client& client, Source& source, Sign sign,
+                                                 bool (*refuses_keys)(const http::Response&)) {
+  for (bool again = false;; again = true) {
+    ZEF_CO_TRY_ASSIGN(const auto& keys, co_await source.get());
+    auto answer = co_await client.send(sign(keys));
+    if (!answer) co_return std::unexpected(to_store_error(answer.error()));
+    if (!refuses_keys(*answer) || again || !co_await source.replaced(keys)) co_return std::move(*answer);
+  }
+}
+
+// Allows more connections than all callers use together, so that a WAL write never waits behind table reads.
+inline http::ClientOptions store_client_options(const std::string& ca_file, Duration timeout) {
+  return {.ca_file = ca_file, .total_timeout = timeout, .connections_max = 1024, .body_max = object_size_max};
+}
+
+class HttpStore : public ObjectStore, public KeyHolder {
+ public:
+  Task<StoreResult<std::optional<Object>>> get(std::string key, std::optional<Range> range) final {
+    if (auto bad = check_key(key)) co_return std::unexpected(std::move(*bad));
+    if (range && is_beyond_servers(*range)) co_return co_await head(std::move(key));
+    ZEF_CO_TRY_ASSIGN(auto& response, co_await send(HttpCall::read(key, range)));
+    if (has_no_object(response)) co_return std::nullopt;
+    if (response.status == 416) co_return co_await head(std::move(key));
+    if (response.status != 200 && response.status != 206) co_return std::unexpected(error_of(response, false));
+    co_return Object{std::move(response.body), tag_of(response)};
+  }
+
+ protected:
+  virtual Task<StoreResult<http::Response>> send(HttpCall call) = 0;
+  // Whether it is a 404 for the key, rather than for the bucket.
+  [[nodiscard]] virtual bool has_no_object(const http::Response& response) const = 0;
+  [[nodiscard]] virtual Tag tag_of(const http::Response& response) const = 0;
+  [[nodiscard]] virtual StoreError error_of(const http::Response& response, bool writes) const = 0;
+
+  // Reads only the tag.
+  Task<StoreResult<std::optional<Object>>> head(std::string key) {
+    ZEF_CO_TRY_ASSIGN(const auto& response, co_await send(HttpCall::of(http::Method::head, std::move(key))));
+    if (has_no_object(response)) co_return std::nullopt;
+    if (response.status != 200) co_return std::unexpected(error_of(response, false));
+    co_return Object{{}, tag_of(response)};
+  }
+
+  Task<StoreResult<http::Response>> put(std::string key, Content bytes, http::Header condition) {
+    if (auto bad = check_key(key)) co_return std::unexpected(std::move(*bad));
+    if (auto large = check_size(bytes->size())) co_return std::unexpected(std::move(*large));
+    HttpCall call = HttpCall::of(http::Method::put, std::move(key), std::move(bytes));
+    call.headers.push_back(std::move(condition));
+    co_return co_await send(std::move(call));
+  }
+};
+
+}  // namespace zef::store
