@@ -36,11 +36,8 @@ StoreResult<http::Request> exchange_request(const Environment& environment) {
                    {"grant_type", "client_credentials"},
                    {"client_assertion_type", "urn:ietf:params:oauth:client-assertion-type:jwt-bearer"},
                    {"client_assertion", own}};
-  return http::Request{
-      .method = http::Method::post,
-      .url = fmt::format("{}/{}/oauth2/v2.0/token", authority, percent_encoded(environment("AZURE_TENANT_ID"))),
-      .headers = {{"Content-Type", "application/x-www-form-urlencoded"}},
-      .body = content(to_bytes(canonical_query(form)))};
+  const std::string tenant = percent_encoded(environment("AZURE_TENANT_ID"));
+  return form_request(fmt::format("{}/{}/oauth2/v2.0/token", authority, tenant), canonical_query(form));
 }
 
 StoreResult<http::Request> managed_identity_request(const Environment& environment) {
@@ -104,7 +101,7 @@ Task<StoreResult<TemporaryCredentials<AzureKeys>>> token_of_workload(http::Clien
     const std::string why = text_member(json, "error_description") + text_member(json, "message");
     const std::string identity = environment("AZURE_CLIENT_ID");
     co_return store_fail(
-        answer->status >= 500 || answer->status == 429 ? StoreErrorKind::unavailable : StoreErrorKind::denied,
+        kind_of_status(answer->status),
         fmt::format("{} issued no token for the identity {} ({} {})", who,
                     identity.empty() ? "of this workload; set AZURE_CLIENT_ID if it is user-assigned" : identity,
                     answer->status, why.substr(0, why.find_first_of("\r\n"))));

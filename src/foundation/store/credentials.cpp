@@ -40,11 +40,6 @@ std::string unsupported_source(const ProfileSettings& settings) {
   return "";
 }
 
-std::string profile_of(const CredentialOptions& options) {
-  if (!options.profile.empty()) return options.profile;
-  return options.environment(options.variable_prefix + "PROFILE");
-}
-
 // Keys in the environment; nothing if there are none.
 StoreResult<std::optional<SigningCredentials>> from_environment(const CredentialOptions& options) {
   const auto value = [&options](const char* name) { return options.environment(options.variable_prefix + name); };
@@ -109,9 +104,9 @@ Task<CredentialSource::Found> CredentialSource::find() {
     co_return co_await keys_of_web_identity(*client_, options_, {role, file, variable("AWS_ROLE_SESSION_NAME")});
   }
 
-  const std::string named = profile_of(options_);
-  const auto profile = read_profile(profile_files(options_.environment, options_.variable_prefix),
-                                    named.empty() ? std::string_view("default") : named);
+  const std::string named = options_.environment(options_.variable_prefix + "PROFILE");
+  const ProfileFiles files = profile_files(options_.environment, options_.variable_prefix);
+  const auto profile = read_profile(files, named.empty() ? std::string_view("default") : named);
   // A default profile may hold other settings only, such as the region.
   const auto lends = [](const ProfileSettings& settings) {
     return settings.contains("role_arn") || !unsupported_source(settings).empty();
@@ -123,14 +118,10 @@ Task<CredentialSource::Found> CredentialSource::find() {
   const std::string disabled = variable("AWS_EC2_METADATA_DISABLED");
   if (client_ && disabled != "true" && disabled != "TRUE" && disabled != "True")
     co_return co_await keys_of_machine(*client_, options_);
-  co_return std::unexpected(none());
-}
-
-StoreError CredentialSource::none() const {
-  return {
+  co_return store_fail(
       StoreErrorKind::denied,
       fmt::format("no credentials: set {0}ACCESS_KEY_ID and {0}SECRET_ACCESS_KEY, or write them to {1}",
-                  options_.variable_prefix, profile_files(options_.environment, options_.variable_prefix).credentials)};
+                  options_.variable_prefix, files.credentials));
 }
 
 Task<CredentialSource::Found> CredentialSource::from_profile(std::string profile) {

@@ -52,7 +52,6 @@ class CredentialSource {
   Task<Found> find();
   [[nodiscard]] Task<Found> from_profile(std::string profile);
   [[nodiscard]] Task<Found> from_google();
-  [[nodiscard]] StoreError none() const;
 
   Executor& executor_;
   const CredentialOptions options_;

@@ -11,6 +11,7 @@
 #include "files/files.h"
 #include "store/errors.h"
 #include "store/json_member.h"
+#include "store/role_keys.h"
 
 namespace zef::store {
 namespace {
@@ -44,10 +45,6 @@ std::optional<Bytes> sign_rsa(const std::string& pem, std::string_view text) {
   if (EVP_DigestSign(context.get(), signature.data(), &size, data, text.size()) != 1) return std::nullopt;
   signature.resize(size);
   return signature;
-}
-
-http::Request form_request(const std::string& url, const std::string& body) {
-  return {http::Method::post, url, {{"Content-Type", "application/x-www-form-urlencoded"}}, content(to_bytes(body))};
 }
 
 // RFC 6749, section 6. The token gets the scopes of the user's login.
@@ -123,10 +120,9 @@ Task<GoogleToken::Found> GoogleToken::ask(http::Request request, std::string who
   const auto answer = nlohmann::json::parse(as_text(response->body), nullptr, false);
   std::string token = text_member(answer, "access_token");
   if (response->status != 200 || token.empty())
-    co_return store_fail(
-        response->status >= 500 || response->status == 429 ? StoreErrorKind::unavailable : StoreErrorKind::denied,
-        fmt::format("cannot get an access token: {} returned {} {}", who, response->status,
-                    text_member(answer, "error")));
+    co_return store_fail(kind_of_status(response->status),
+                         fmt::format("cannot get an access token: {} returned {} {}", who, response->status,
+                                     text_member(answer, "error")));
   const std::int64_t seconds = answer.contains("expires_in") && answer["expires_in"].is_number_integer()
                                    ? answer["expires_in"].get<std::int64_t>()
                                    : 0;

@@ -35,12 +35,12 @@ std::string in_home(const Environment& environment, std::string path) {
   return path.starts_with("~/") ? environment("HOME") + path.substr(1) : path;
 }
 
-std::string text_of(const std::string& path) {
+}  // namespace
+
+std::string read_text_file(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
   return codec::plain_text(std::string(std::istreambuf_iterator<char>(file), {})).value_or("");
 }
-
-}  // namespace
 
 ProfileFiles profile_files(const Environment& environment, const std::string& variable_prefix) {
   const auto path = [&](const char* variable, const char* usual) {
@@ -70,8 +70,8 @@ std::optional<ProfileSettings> settings_of(std::string_view text, std::string_vi
 }
 
 std::optional<ProfileSettings> read_profile(const ProfileFiles& files, std::string_view profile) {
-  auto settings = settings_of(text_of(files.credentials), profile);
-  const std::string config = text_of(files.config);
+  auto settings = settings_of(read_text_file(files.credentials), profile);
+  const std::string config = read_text_file(files.config);
   auto more = settings_of(config, "profile " + std::string(profile));
   if (!more && profile == "default") more = settings_of(config, profile);
   if (!settings) return more;

@@ -11,6 +11,9 @@
 
 namespace zef::store {
 
+// The file as UTF-8; "" if it cannot be read or decoded.
+[[nodiscard]] std::string read_text_file(const std::string& path);
+
 struct ProfileFiles {
   std::string credentials;  // sections [name]
   std::string config;       // sections [profile name], and [default]

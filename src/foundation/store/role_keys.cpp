@@ -2,18 +2,16 @@
 
 #include <fmt/core.h>
 
-#include <fstream>
-#include <iterator>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <pugixml.hpp>
 
 #include "base/result.h"
 #include "base/text.h"
-#include "codec/text.h"
 #include "store/errors.h"
 #include "store/http_errors.h"
 #include "store/json_member.h"
+#include "store/profile_files.h"
 
 namespace zef::store {
 namespace {
@@ -25,21 +23,23 @@ Task<StoreResult<std::string>> ask(http::Client& client, http::Request request, 
     co_return store_fail(StoreErrorKind::unavailable,
                          fmt::format("no credentials: {} does not respond ({})", who, answer.error().message));
   if (answer->status != 200)
-    co_return store_fail(
-        answer->status >= 500 || answer->status == 429 ? StoreErrorKind::unavailable : StoreErrorKind::denied,
-        fmt::format("no credentials: {} returned {}", who, answer->status));
+    co_return store_fail(kind_of_status(answer->status),
+                         fmt::format("no credentials: {} returned {}", who, answer->status));
   co_return std::string(as_text(answer->body));
 }
 
-// What both services that speak JSON answer.
+// `field` returns a field of the service's response by name.
+template <class Field>
+TemporaryKeys issued_keys(Field field, const char* token_name, std::string_view who) {
+  SigningCredentials keys{field("AccessKeyId"), field("SecretAccessKey"), field(token_name)};
+  if (keys.access_key.empty() || keys.secret_key.empty())
+    return store_fail(StoreErrorKind::unavailable, fmt::format("{} returned no credentials", who));
+  return TemporaryCredentials<SigningCredentials>{std::move(keys), parse_time(field("Expiration"))};
+}
+
 TemporaryKeys keys_in_json(const std::string& text, std::string_view who) {
   const auto json = nlohmann::json::parse(text, nullptr, false);
-  const auto value = [&json](const char* name) { return text_member(json, name); };
-  TemporaryCredentials<SigningCredentials> issued{{value("AccessKeyId"), value("SecretAccessKey"), value("Token")},
-                                                  parse_time(value("Expiration"))};
-  if (issued.keys.access_key.empty() || issued.keys.secret_key.empty())
-    return store_fail(StoreErrorKind::unavailable, fmt::format("{} returned no credentials", who));
-  return issued;
+  return issued_keys([&json](const char* name) { return text_member(json, name); }, "Token", who);
 }
 
 // Keys go over plain http only from this machine, or from the addresses that Amazon's agents have.
@@ -53,9 +53,16 @@ bool is_trusted_without_tls(std::string_view url) {
 
 }  // namespace
 
+http::Request form_request(const std::string& url, std::string_view form) {
+  return {http::Method::post, url, {{"Content-Type", "application/x-www-form-urlencoded"}}, content(to_bytes(form))};
+}
+
+StoreErrorKind kind_of_status(int status) {
+  return status >= 500 || status == 429 ? StoreErrorKind::unavailable : StoreErrorKind::denied;
+}
+
 StoreResult<std::string> read_token(const std::string& path, std::string_view variable) {
-  std::ifstream file(path, std::ios::binary);
-  const std::string text = codec::plain_text(std::string(std::istreambuf_iterator<char>(file), {})).value_or("");
+  const std::string text = read_text_file(path);
   const std::string_view token = trimmed(text);
   if (token.empty())
     return store_fail(StoreErrorKind::denied,
@@ -80,10 +87,9 @@ Task<TemporaryKeys> keys_of_container(http::Client& client, const CredentialOpti
                          "container's agent; use https");
   std::string token = options.environment("AWS_CONTAINER_AUTHORIZATION_TOKEN");
   if (const std::string file = options.environment("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"); !file.empty()) {
-    ZEF_CO_TRY_ASSIGN(auto& read, read_token(file, "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"));
-    token = std::move(read);
+    ZEF_CO_TRY_ASSIGN(token, read_token(file, "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"));
   }
-  http::Request request{.url = url, .headers = {}, .body = nullptr, .total_timeout = std::nullopt};
+  http::Request request{.url = url, .headers = {}};
   if (!token.empty()) request.headers.push_back({"Authorization", token});
   ZEF_CO_TRY_ASSIGN(const auto& text, co_await ask(client, std::move(request), "the container's credential service"));
   co_return keys_in_json(text, "the container's credential service");
@@ -100,11 +106,7 @@ Task<TemporaryKeys> keys_of_machine(http::Client& client, const CredentialOption
   if (base.empty()) base = options.metadata_endpoint;
   while (base.ends_with('/')) base.pop_back();
   const auto request = [&base](http::Method method, std::string_view path, http::Header header) {
-    return http::Request{.method = method,
-                         .url = fmt::format("{}{}", base, path),
-                         .headers = {std::move(header)},
-                         .body = nullptr,
-                         .total_timeout = std::nullopt};
+    return http::Request{.method = method, .url = fmt::format("{}{}", base, path), .headers = {std::move(header)}};
   };
   ZEF_CO_TRY_ASSIGN(const auto& token, co_await ask(client,
                                                     request(http::Method::put, "/latest/api/token",
@@ -138,12 +140,8 @@ TemporaryKeys keys_in_xml(const Bytes& body) {
   document.load_buffer(body.data(), body.size());
   const pugi::xml_node keys =
       document.child("AssumeRoleWithWebIdentityResponse").child("AssumeRoleWithWebIdentityResult").child("Credentials");
-  TemporaryCredentials<SigningCredentials> issued{
-      {keys.child_value("AccessKeyId"), keys.child_value("SecretAccessKey"), keys.child_value("SessionToken")},
-      parse_time(keys.child_value("Expiration"))};
-  if (issued.keys.access_key.empty() || issued.keys.secret_key.empty())
-    return store_fail(StoreErrorKind::unavailable, "the token service (STS) returned no credentials");
-  return issued;
+  return issued_keys([&keys](const char* name) { return keys.child_value(name); }, "SessionToken",
+                     "the token service (STS)");
 }
 
 }  // namespace
@@ -155,12 +153,9 @@ Task<TemporaryKeys> keys_of_web_identity(http::Client& client, const CredentialO
                    {"RoleArn", identity.role},
                    {"RoleSessionName", identity.session.empty() ? "zef" : identity.session},
                    {"WebIdentityToken", token}};
-  const std::string endpoint = token_service(options);
-  const auto answer = co_await client.send({.method = http::Method::post,
-                                            .url = endpoint + "/",
-                                            .headers = {{"Content-Type", "application/x-www-form-urlencoded"}},
-                                            .body = content(to_bytes(canonical_query(form))),
-                                            .total_timeout = std::chrono::seconds(10)});
+  http::Request request = form_request(token_service(options) + "/", canonical_query(form));
+  request.total_timeout = std::chrono::seconds(10);
+  const auto answer = co_await client.send(std::move(request));
   if (!answer)
     co_return store_fail(
         StoreErrorKind::unavailable,
@@ -169,9 +164,8 @@ Task<TemporaryKeys> keys_of_web_identity(http::Client& client, const CredentialO
   const Refusal refusal = refusal_of(*answer);
   // STS reports InvalidIdentityToken also while it cannot fetch the issuer's keys.
   const bool passes =
-      answer->status >= 500 || answer->status == 429 ||
       is_one_of(refusal.code, {"IDPCommunicationError", "Throttling", "ThrottlingException", "InvalidIdentityToken"});
-  co_return store_fail(passes ? StoreErrorKind::unavailable : StoreErrorKind::denied,
+  co_return store_fail(passes ? StoreErrorKind::unavailable : kind_of_status(answer->status),
                        fmt::format("the token service (STS) issued no keys of the role {} for the token in {} ({})",
                                    identity.role, identity.token_file, shown(refusal)));
 }

@@ -17,6 +17,11 @@ namespace zef::store {
 // The one line of a file with a token, which is named by that variable.
 [[nodiscard]] StoreResult<std::string> read_token(const std::string& path, std::string_view variable);
 
+// A POST of a URL-encoded form.
+[[nodiscard]] http::Request form_request(const std::string& url, std::string_view form);
+// Whether a credential service's error status is worth a retry (`unavailable`) or not (`denied`).
+[[nodiscard]] StoreErrorKind kind_of_status(int status);
+
 using TemporaryKeys = StoreResult<TemporaryCredentials<SigningCredentials>>;
 
 // AWS_CONTAINER_CREDENTIALS_FULL_URI or _RELATIVE_URI is set.
