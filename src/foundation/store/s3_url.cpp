@@ -20,25 +20,26 @@ bool region_is_good(std::string_view region) {
 }
 
 std::string region_of(const StoreUrl& url, const Environment& environment) {
-  for (std::string region :
-       {url.value("region"), environment("AWS_REGION"), environment("AWS_DEFAULT_REGION"), std::string("us-east-1")})
+  for (std::string region : {url.value("region"), environment("AWS_REGION"), environment("AWS_DEFAULT_REGION")})
     if (!region.empty()) return region;
-  return "";
+  return "us-east-1";
+}
+
+S3Options common_options(const StoreUrl& url, const Environment& environment) {
+  return {.bucket = url.bucket,
+          .prefix = url.prefix,
+          .ca_file = url.value("ca"),
+          .credentials = {.profile = url.value("profile"), .environment = environment}};
 }
 
 Result<void> set_switches(const StoreUrl& url, S3Options& out) {
   // Amazon's certificates do not cover buckets with dots in the host's name.
-  auto virtual_host =
-      choice(url, "addressing", "virtual", "path", url.value("endpoint").empty() && !url.bucket.contains('.'));
-  auto quotes = choice(url, "etag_quotes", "on", "off", true);
-  auto checksum = choice(url, "checksum", "on", "off", true);
-  auto pays = choice(url, "requester_pays", "1", "0", false);
-  for (const auto* read : {&virtual_host, &quotes, &checksum, &pays})
-    if (!*read) return std::unexpected(read->error());
-  out.virtual_host = *virtual_host;
-  if (!url.value("etag_quotes").empty()) out.quote_etags = *quotes;
-  out.checksum = *checksum;
-  out.requester_pays = *pays;
+  const bool host_fits = url.value("endpoint").empty() && !url.bucket.contains('.');
+  ZEF_TRY_ASSIGN(out.virtual_host, choice(url, "addressing", "virtual", "path", host_fits));
+  ZEF_TRY_ASSIGN(const bool quotes, choice(url, "etag_quotes", "on", "off", true));
+  if (!url.value("etag_quotes").empty()) out.quote_etags = quotes;
+  ZEF_TRY_ASSIGN(out.checksum, choice(url, "checksum", "on", "off", true));
+  ZEF_TRY_ASSIGN(out.requester_pays, choice(url, "requester_pays", "1", "0", false));
   return {};
 }
 
@@ -61,9 +62,7 @@ bool is_directory_bucket(const S3Options& options) {
 
 Result<S3Options> parse_s3_url(std::string_view url, const Environment& environment) {
   ZEF_TRY_ASSIGN(auto& parsed, parse_store_url(url, s3_settings));
-  S3Options out;
-  out.bucket = parsed.bucket;
-  out.prefix = parsed.prefix;
+  S3Options out = common_options(parsed, environment);
   out.region = region_of(parsed, environment);
   if (!region_is_good(out.region))
     return fail(ErrorKind::invalid_input, "store URL: a region consists of lower-case letters, digits and '-'");
@@ -78,28 +77,20 @@ Result<S3Options> parse_s3_url(std::string_view url, const Environment& environm
                             out.bucket));
   out.credentials.region = out.region;
   ZEF_TRY(set_switches(parsed, out));
-  out.ca_file = parsed.value("ca");
-  out.credentials.profile = parsed.value("profile");
-  out.credentials.environment = environment;
   return out;
 }
 
 Result<S3Options> parse_gcs_url(std::string_view url, const Environment& environment) {
   ZEF_TRY_ASSIGN(auto& parsed, parse_store_url(url, gcs_settings));
-  S3Options out;
+  S3Options out = common_options(parsed, environment);
   out.dialect = S3Dialect::google;
-  out.bucket = parsed.bucket;
-  out.prefix = parsed.prefix;
   out.region = "auto";
   ZEF_TRY(set_endpoint(parsed, "https://storage.googleapis.com", out));
-  out.ca_file = parsed.value("ca");
   out.credentials.variable_prefix = "GCS_";
   out.credentials.roles = false;
   ZEF_TRY_ASSIGN(out.credentials.google_identity, choice(parsed, "auth", "identity", "hmac", false));
   if (out.credentials.google_identity && !parsed.value("profile").empty())
     return fail(ErrorKind::invalid_input, "store URL: a profile holds HMAC keys; remove it or auth=identity");
-  out.credentials.profile = parsed.value("profile");
-  out.credentials.environment = environment;
   return out;
 }
 
