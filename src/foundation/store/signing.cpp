@@ -1,11 +1,11 @@
 #include "store/signing.h"
 
+#include <fmt/chrono.h>
 #include <fmt/core.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <map>
 
@@ -16,18 +16,6 @@
 
 namespace zef::store {
 namespace {
-
-struct CivilTime {
-  std::chrono::year_month_day day;
-  std::chrono::hh_mm_ss<std::chrono::seconds> clock;
-  std::chrono::weekday weekday;
-};
-
-CivilTime civil(WallTime time) {
-  const auto seconds = std::chrono::floor<std::chrono::seconds>(time);
-  const auto day = std::chrono::floor<std::chrono::days>(seconds);
-  return {std::chrono::year_month_day(day), std::chrono::hh_mm_ss(seconds - day), std::chrono::weekday(day)};
-}
 
 std::string hash_hex(std::string_view text) { return crypto::sha256(as_bytes(text)).hex(); }
 
@@ -82,23 +70,9 @@ std::string percent_encoded(std::string_view text, bool keep_slash) {
   return out;
 }
 
-std::string compact_time(WallTime time) {
-  const CivilTime t = civil(time);
-  return fmt::format("{:04}{:02}{:02}T{:02}{:02}{:02}Z", static_cast<int>(t.day.year()),
-                     static_cast<unsigned>(t.day.month()), static_cast<unsigned>(t.day.day()), t.clock.hours().count(),
-                     t.clock.minutes().count(), t.clock.seconds().count());
-}
+std::string compact_time(WallTime time) { return fmt::format("{:%Y%m%dT%H%M%S}Z", fmt::gmtime(time)); }
 
-std::string http_time(WallTime time) {
-  constexpr std::array<std::string_view, 7> days{"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
-  constexpr std::array<std::string_view, 12> months{"Jan", "Feb", "Mar", "Apr", "May", "Jun",
-                                                    "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
-  const CivilTime t = civil(time);
-  return fmt::format("{}, {:02} {} {:04} {:02}:{:02}:{:02} GMT", days[t.weekday.c_encoding()],
-                     static_cast<unsigned>(t.day.day()), months[static_cast<unsigned>(t.day.month()) - 1],
-                     static_cast<int>(t.day.year()), t.clock.hours().count(), t.clock.minutes().count(),
-                     t.clock.seconds().count());
-}
+std::string http_time(WallTime time) { return fmt::format("{:%a, %d %b %Y %H:%M:%S} GMT", fmt::gmtime(time)); }
 
 std::optional<WallTime> parse_time(std::string_view text) {
   if (text.size() < 20 || text[4] != '-' || text[7] != '-' || text[10] != 'T' || text[13] != ':' || text[16] != ':' ||
