@@ -9,9 +9,13 @@
 #include <cstddef>
 #include <deque>
 #include <functional>
+#include <memory>
 #include <mutex>
+#include <optional>
 #include <thread>
 #include <vector>
+
+#include "base/task.h"
 
 namespace zef::store {
 
@@ -26,11 +30,25 @@ class BlockingPool {
 
   // False if the queue is full; `work` is then untouched.
   [[nodiscard]] bool submit(Work&& work);
+  // Runs `call` on the pool, and resumes on `executor` with its result, or with nothing if the queue is full. The pool
+  // must then be destroyed on the executor's thread, after which no task resumes.
+  template <class Call, class Outcome = std::optional<std::invoke_result_t<Call>>>
+  Task<Outcome> run(Executor& executor, Call call) {
+    co_return co_await from_callback<Outcome>([&](auto done) {
+      const bool queued = submit([&executor, done, call = std::move(call), alive = std::weak_ptr(alive_)] {
+        executor.post([done, outcome = Outcome(call()), alive]() mutable {
+          if (!alive.expired()) done(std::move(outcome));
+        });
+      });
+      if (!queued) done(std::nullopt);
+    });
+  }
 
  private:
   void serve(std::condition_variable& wake);
 
   const std::size_t queue_max_;
+  const std::shared_ptr<int> alive_ = std::make_shared<int>();
   std::mutex mutex_;
   // The thread that became idle last is woken first: its stack and allocator cache are still warm.
   std::vector<std::condition_variable> wakes_;  // one for each thread

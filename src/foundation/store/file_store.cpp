@@ -149,27 +149,16 @@ class FileStore final : public ObjectStore {
   // `of_empty_store`: the outcome while the directory is no store; nothing if the call makes it one.
   template <class T, class Call>
   Task<StoreResult<T>> in_directory(std::string key, std::optional<T> of_empty_store, Call call) {
-    return on_thread<T>([late = directory_.get(), key = std::move(key), of_empty_store = std::move(of_empty_store),
-                         call = std::move(call)]() -> StoreResult<T> {
+    auto work = [late = directory_.get(), key = std::move(key), of_empty_store = std::move(of_empty_store),
+                 call = std::move(call)]() -> StoreResult<T> {
       if (of_empty_store && !late->holds(key)) return *of_empty_store;
       auto directory = late->open();
       if (directory) return call(**directory, key);
       return cannot_open(directory.error());
-    });
-  }
-
-  template <class T, class Work>
-  Task<StoreResult<T>> on_thread(Work work) {
-    co_return co_await from_callback<StoreResult<T>>([this, &work](auto done) {
-      auto waiting = std::make_shared<decltype(done)>(std::move(done));
-      const bool queued = pool_.submit([waiting, work = std::move(work), executor = &executor_, alive = alive_] {
-        executor->post([waiting, outcome = work(), alive]() mutable {
-          // After the store's end nobody may go on as if it still existed.
-          if (*alive) (*waiting)(std::move(outcome));
-        });
-      });
-      if (!queued) (*waiting)(too_many_disk_calls());
-    });
+    };
+    auto outcome = co_await pool_.run(executor_, std::move(work));
+    if (!outcome) co_return too_many_disk_calls();
+    co_return std::move(*outcome);
   }
 
   Executor& executor_;

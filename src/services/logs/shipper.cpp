@@ -8,23 +8,6 @@ constexpr Duration store_timeout = std::chrono::seconds(10);
 
 }  // namespace
 
-// What `work` returns, made on the other thread.
-template <class Work>
-auto Shipper::on_thread(Work work) {
-  using T = std::invoke_result_t<Work>;
-  return from_callback<std::optional<T>>([this, work = std::move(work)](auto done) mutable {
-    auto waiting = std::make_shared<decltype(done)>(std::move(done));
-    const bool queued =
-        pool_.submit([waiting, work = std::move(work), executor = &executor_, alive = alive_]() mutable {
-          auto outcome = std::make_shared<std::optional<T>>(work());
-          executor->post([waiting, outcome, alive] {
-            if (*alive) (*waiting)(std::move(*outcome));
-          });
-        });
-    if (!queued) (*waiting)(std::nullopt);
-  });
-}
-
 void Shipper::start() {
   scope_.spawn(ship_when_due());
   scope_.spawn(sweep_now_and_then());
@@ -47,7 +30,7 @@ Task<> Shipper::ship(bool all) {
 }
 
 Task<bool> Shipper::put(std::shared_ptr<const WaitingChunk> chunk) {
-  auto packed = co_await on_thread([chunk] { return pack(chunk->lines); });
+  auto packed = co_await pool_.run(executor_, [chunk] { return pack(chunk->lines); });
   if (!packed) co_return false;
   const std::string key = key_of({log::to_text(chunk->newest), chunk->name});
   // Whatever is there already are these lines. Nothing is logged: it would have to be shipped, too.
@@ -80,7 +63,7 @@ Task<> Shipper::sweep_now_and_then() {
 
 Task<> Shipper::ship_left_over() {
   for (;;) {
-    const auto taken = co_await on_thread([spool = &spool_] { return spool->take_left_over(); });
+    const auto taken = co_await pool_.run(executor_, [spool = &spool_] { return spool->take_left_over(); });
     if (!taken || *taken == nullptr || !co_await put(*taken)) co_return;
     Spool::remove(**taken);
   }

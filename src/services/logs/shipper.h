@@ -27,9 +27,6 @@ class Shipper {
   };
   Shipper(Executor& executor, Rng& rng, store::ObjectStore& store, Spool& spool, Options options)
       : executor_(executor), rng_(rng), store_(store), spool_(spool), options_(options) {}
-  ~Shipper() { *alive_ = false; }
-  Shipper(const Shipper&) = delete;
-  Shipper& operator=(const Shipper&) = delete;
 
   void start();
   // Ships all that there is, for at most this time. What is left stays in the spool's directory. Nothing is shipped any
@@ -44,15 +41,12 @@ class Shipper {
   Task<> ship_left_over();
   Task<> delete_old();
   Task<bool> put(std::shared_ptr<const WaitingChunk> chunk);
-  template <class Work>
-  auto on_thread(Work work);
 
   Executor& executor_;
   Rng& rng_;
   store::ObjectStore& store_;
   Spool& spool_;
   const Options options_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  // read and written on the executor's thread only
   TaskScope scope_;
   store::BlockingPool pool_{1, 16};  // last: its thread ends first
 };
