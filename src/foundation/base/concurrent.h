@@ -30,4 +30,14 @@ class Concurrent {
   TaskScope scope_;
 };
 
+// Starts `task` in `scope`, and waits at most `limit` for it. Returns whether it finished; otherwise it keeps running.
+inline Task<bool> spawn_and_wait(Executor& executor, TaskScope& scope, Task<> task, Duration limit) {
+  const auto done = std::make_shared<Event>(executor);
+  scope.spawn([](Task<> work, std::shared_ptr<Event> finished) -> Task<> {
+    co_await std::move(work);
+    finished->set();
+  }(std::move(task), done));
+  co_return co_await done->wait_for(limit);
+}
+
 }  // namespace zef

@@ -4,6 +4,7 @@
 
 #include <filesystem>
 
+#include "base/concurrent.h"
 #include "base/log.h"
 #include "store/errors.h"
 #include "store/faulty_store.h"
@@ -69,7 +70,7 @@ void ServerStore::log_outages() {
 
 namespace {
 
-Task<> try_to_read(ObjectStore& store, Executor& executor, Duration time_max, Result<void>& outcome, Event& done) {
+Task<> try_to_read(ObjectStore& store, Executor& executor, Duration time_max, Result<void>& outcome) {
   const MonotonicTime give_up = executor.now() + time_max;
   for (;;) {
     const auto read = co_await store.get("network");
@@ -78,7 +79,6 @@ Task<> try_to_read(ObjectStore& store, Executor& executor, Duration time_max, Re
     if (read || executor.now() >= give_up) break;
     co_await sleep_for(executor, std::chrono::seconds(1));
   }
-  done.set();
 }
 
 }  // namespace
@@ -87,10 +87,8 @@ Task<Result<void>> ServerStore::reach() {
   constexpr Duration time_max = std::chrono::seconds(4);  // no try begins after it
   constexpr Duration one_try = std::chrono::seconds(1);
   Result<void> outcome = fail(ErrorKind::unavailable, "it does not respond");
-  Event done(*executor_);
   TaskScope scope;
-  scope.spawn(try_to_read(*watched_, *executor_, time_max, outcome, done));
-  co_await done.wait_for(time_max + one_try);
+  co_await spawn_and_wait(*executor_, scope, try_to_read(*watched_, *executor_, time_max, outcome), time_max + one_try);
   if (!outcome)
     outcome.error().message = "the store cannot be used; check --store and its credentials: " + outcome.error().message;
   co_return outcome;

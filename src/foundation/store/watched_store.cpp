@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/concurrent.h"
 #include "store/errors.h"
 
 namespace zef::store {
@@ -126,7 +127,7 @@ Task<> WatchedStore::look_again_and_again() {
 }
 
 // The outcome is noted like that of any request.
-Task<> WatchedStore::test(Side& side, std::shared_ptr<Event> done) {
+Task<> WatchedStore::test(Side& side) {
   if (&side == &reads_) {
     (void)co_await get(test_key_);
   } else {
@@ -137,14 +138,9 @@ Task<> WatchedStore::test(Side& side, std::shared_ptr<Event> done) {
     (void)co_await note(writes_, 0, inner_->put_if_absent(test_key_, content(Bytes(size))));
     (void)co_await inner_->del(test_key_);
   }
-  done->set();
 }
 
-Task<> WatchedStore::ask(Side& side) {
-  const auto done = std::make_shared<Event>(executor_);
-  scope_.spawn(test(side, done));
-  co_await done->wait_for(timeout);
-}
+Task<> WatchedStore::ask(Side& side) { co_await spawn_and_wait(executor_, scope_, test(side), timeout); }
 
 Task<std::string> WatchedStore::check() {
   if (std::string known = outage(); !known.empty()) co_return known;  // the watch asks every few seconds

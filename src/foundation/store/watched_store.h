@@ -64,7 +64,7 @@ class WatchedStore final : public ForwardingStore {
   [[nodiscard]] bool is_failing(const Side& side) const;
   Task<> watch();
   Task<> look_again_and_again();
-  Task<> test(Side& side, std::shared_ptr<Event> done);
+  Task<> test(Side& side);
   Task<> ask(Side& side);
 
   Executor& executor_;

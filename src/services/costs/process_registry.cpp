@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/backoff.h"
+#include "base/concurrent.h"
 #include "base/log.h"
 #include "ledger/pool.h"
 #include "store/errors.h"
@@ -52,14 +53,7 @@ Task<void> ProcessRecord::end(Duration time_max) {
   scope_.clear();
   page_.reset();  // a write of it may be under way
   me_.ended = true;
-  const auto done = std::make_shared<Event>(executor_);
-  scope_.spawn(flush_last(done));
-  co_await done->wait_for(time_max);
-}
-
-Task<> ProcessRecord::flush_last(std::shared_ptr<Event> done) {
-  co_await flush();
-  done->set();
+  co_await spawn_and_wait(executor_, scope_, flush(), time_max);
 }
 
 Task<bool> ProcessRecord::read_page() {

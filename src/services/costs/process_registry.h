@@ -45,7 +45,6 @@ class ProcessRecord {
 
  private:
   Task<> run();
-  Task<> flush_last(std::shared_ptr<Event> done);
   Task<void> flush();
   Task<bool> read_page();  // false: it cannot be written now
 

@@ -1,5 +1,7 @@
 #include "logs/shipper.h"
 
+#include "base/concurrent.h"
+
 namespace zef::logs {
 namespace {
 
@@ -39,15 +41,8 @@ Task<bool> Shipper::put(std::shared_ptr<const WaitingChunk> chunk) {
 
 Task<> Shipper::finish(Duration limit) {
   scope_.clear();
-  const auto done = std::make_shared<Event>(executor_);
-  scope_.spawn(ship_rest(done));
-  co_await done->wait_for(limit);
+  co_await spawn_and_wait(executor_, scope_, ship(true), limit);
   scope_.clear();
-}
-
-Task<> Shipper::ship_rest(std::shared_ptr<Event> done) {
-  co_await ship(true);
-  done->set();
 }
 
 // At the start, so that the last words of a predecessor can be read soon; then now and then.

@@ -37,7 +37,6 @@ class Shipper {
   Task<> ship_when_due();
   Task<> sweep_now_and_then();
   Task<> ship(bool all);
-  Task<> ship_rest(std::shared_ptr<Event> done);
   Task<> ship_left_over();
   Task<> delete_old();
   Task<bool> put(std::shared_ptr<const WaitingChunk> chunk);
