@@ -18,7 +18,6 @@
 #include "store/keys.h"
 
 namespace zef::store {
-namespace {}  // namespace
 
 FileDirectory::Temp::~Temp() {
   if (file.valid() && !name.empty()) ::unlinkat(directory->temps_.get(), name.c_str(), 0);

@@ -88,14 +88,10 @@ class ReadDirectory final : public ReadOnlyStore {
     if (length > object_size_max)
       return store_fail(StoreErrorKind::corrupt, path.string() + ": the object is too long");
     Object object{.bytes = Bytes(length), .tag = {}};
-    for (std::uint64_t done = 0; done < length;) {
-      const ::ssize_t count =
-          ::pread(file.get(), object.bytes.data() + done, length - done, static_cast<::off_t>(from + done));
-      if (count < 0 && errno == EINTR) continue;
-      if (count < 0) return failed(path);
-      if (count == 0) return store_fail(StoreErrorKind::corrupt, path.string() + ": the object was truncated");
-      done += static_cast<std::uint64_t>(count);
-    }
+    if (::lseek(file.get(), static_cast<::off_t>(from), SEEK_SET) < 0) return failed(path);
+    const auto count = files::read_up_to(file, object.bytes);
+    if (!count) return failed(path);
+    if (*count < length) return store_fail(StoreErrorKind::corrupt, path.string() + ": the object was truncated");
     return object;
   }
 

@@ -22,26 +22,18 @@ OperatorView::OperatorView(Executor& executor, const OperatorOptions& options)
 }
 
 Task<rest::Response> OperatorView::look(std::string authorization) {
-  if (!open())
-    co_return std::unexpected(rest::Problem{
-        .status = 404, .kind = "NoSuchPath", .detail = "the operator view is not enabled on this gateway"});
+  if (!open()) co_return rest::problem(404, "NoSuchPath", "the operator view is not enabled on this gateway");
   const bool known =
       authorization.starts_with(scheme) && crypto::sha256(as_bytes(authorization).subspan(scheme.size())) == token_;
   if (!known)
-    co_return std::unexpected(rest::Problem{.status = 401,
-                                            .kind = "Unauthorized",
-                                            .detail =
-                                                "send the header 'Authorization: Bearer <token>' with the token that "
-                                                "the gateway was started with"});
+    co_return rest::problem(
+        401, "Unauthorized",
+        "send the header 'Authorization: Bearer <token>' with the token that the gateway was started with");
   const auto answer = co_await client_->send({.url = controller_ + "/status.json", .headers = {}, .body = nullptr});
-  if (!answer || answer->status != 200)
-    co_return std::unexpected(
-        rest::Problem{.status = 504,
-                      .kind = "NoAnswer",
-                      .detail = "the validator's controller does not respond: " +
-                                (answer ? "status " + std::to_string(answer->status) : answer.error().message),
-                      .retry_after = 5});
-  co_return net::Page{.content_type = "application/json", .body = std::string(as_text(answer->body))};
+  if (answer && answer->status == 200)
+    co_return net::Page{.content_type = "application/json", .body = std::string(as_text(answer->body))};
+  const std::string why = answer ? "status " + std::to_string(answer->status) : answer.error().message;
+  co_return rest::problem(504, "NoAnswer", "the validator's controller does not respond: " + why, 5);
 }
 
 }  // namespace zef::gateway
