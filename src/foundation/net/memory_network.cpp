@@ -256,13 +256,4 @@ void MemoryNetwork::freeze(const Address& address, bool frozen) {
 
 void MemoryNetwork::set_delay(Duration delay) { state_->delay = delay; }
 
-std::size_t MemoryNetwork::open_connections() const {
-  std::size_t count = 0;
-  for (const auto& weak : state_->ends) {
-    const auto end = weak.lock();
-    if (end && !end->closed()) ++count;
-  }
-  return (count + 1) / 2;
-}
-
 }  // namespace zef::net

@@ -36,8 +36,6 @@ class MemoryNetwork {
   // Frames travel this long. Default: zero (delivered by a post).
   void set_delay(Duration delay);
 
-  [[nodiscard]] std::size_t open_connections() const;
-
   struct State;
 
  private:

@@ -31,7 +31,7 @@ class TlsContext {
   ~TlsContext();
   TlsContext(const TlsContext&) = delete;
   TlsContext& operator=(const TlsContext&) = delete;
-  // One for a stream of Asio's, which then owns it.
+  // Deprecated: use TlsSession. The caller owns the returned session.
   [[nodiscard]] ssl_st* new_server_session() const;
 
  private:

@@ -1,9 +1,8 @@
-// Making store errors, naming them, and translating them for the rooms above. Pure; any thread.
+// Creates store errors, and translates them for higher modules. Pure; any thread.
 #pragma once
 
 #include <optional>
 #include <string>
-#include <string_view>
 #include <utility>
 
 #include "store/object_store.h"
@@ -12,18 +11,6 @@ namespace zef::store {
 
 [[nodiscard]] inline std::unexpected<StoreError> store_fail(StoreErrorKind kind, std::string message) {
   return std::unexpected(StoreError{kind, std::move(message)});
-}
-
-[[nodiscard]] constexpr std::string_view name_of(StoreErrorKind kind) {
-  switch (kind) {
-    case StoreErrorKind::throttled: return "throttled";
-    case StoreErrorKind::unavailable: return "unavailable";
-    case StoreErrorKind::ambiguous: return "ambiguous";
-    case StoreErrorKind::denied: return "denied";
-    case StoreErrorKind::corrupt: return "corrupt";
-    case StoreErrorKind::invalid: return "invalid";
-  }
-  return "unknown";
 }
 
 // Nothing if a put may take it.

@@ -1,6 +1,7 @@
 // Appended objects in packs: races with other writers, kill -9, power cuts, damage and deletion.
 
 #include "store/file_pack.h"
+#include "store/testing/error_names.h"
 
 #include <fcntl.h>
 #include <fmt/core.h>

@@ -70,8 +70,7 @@ std::optional<std::string_view> directory_of_store(std::string_view url) {
 
 Result<std::unique_ptr<ObjectStore>> open_store(Executor& executor, std::string_view url, const OpenOptions& options) {
   ZEF_TRY(check_store_url(url));
-  if (url == "memory:")
-    return make_memory_store(executor, options.memory ? options.memory : std::make_shared<MemoryState>());
+  if (url == "memory:") return make_memory_store(executor);
   if (const auto directory = directory_of_store(url))
     return make_file_store(executor, std::string(*directory), options.file);
   if (url.starts_with(azure_scheme)) {

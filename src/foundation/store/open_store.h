@@ -25,8 +25,6 @@ namespace zef::store {
 
 struct OpenOptions {
   FileOptions file;
-  // What "memory:" opens; nothing: a new, empty bucket.
-  std::shared_ptr<MemoryState> memory;
 };
 
 [[nodiscard]] Result<std::unique_ptr<ObjectStore>> open_store(Executor& executor, std::string_view url,

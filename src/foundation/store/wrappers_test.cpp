@@ -14,6 +14,7 @@
 #include "store/metered_store.h"
 #include "store/open_store.h"
 #include "store/prefixed_store.h"
+#include "store/testing/error_names.h"
 
 namespace zef::store {
 namespace {
@@ -199,11 +200,9 @@ TEST(OpenStore, opens_files_and_memory) {
   ASSERT_TRUE(file.has_value()) << file.error().message;
   ASSERT_TRUE(executor.run_until((*file)->put_if_absent("a", text("x"))).has_value());
   EXPECT_TRUE(std::filesystem::exists(directory / "bucket/a"));
-  OpenOptions options;
-  options.memory = std::make_shared<MemoryState>();
-  const auto memory = open_store(executor, "memory:", options);
+  const auto memory = open_store(executor, "memory:");
   ASSERT_TRUE(executor.run_until((*memory)->put_if_absent("a", text("x"))).has_value());
-  EXPECT_EQ(options.memory->object_count(), 1U);
+  EXPECT_TRUE(executor.run_until((*memory)->get("a")).value().has_value());
 }
 
 TEST(OpenStore, says_what_is_wrong_with_a_url) {
