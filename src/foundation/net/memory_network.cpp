@@ -3,36 +3,11 @@
 #include <fmt/core.h>
 
 #include <deque>
-#include <map>
-#include <set>
 #include <utility>
-#include <vector>
 
 #include "net/memory_connection.h"
 
 namespace zef::net {
-namespace {
-
-class End;
-
-struct ListenerState {
-  Limits limits;
-  std::function<void(std::unique_ptr<Connection>)> on_accept;
-};
-
-}  // namespace
-
-struct MemoryNetwork::State {
-  explicit State(Executor& e) : executor(e) {}
-
-  Executor& executor;
-  std::map<Address, std::shared_ptr<ListenerState>> listeners;
-  std::set<Address> denied;
-  std::set<Address> frozen;
-  std::vector<std::weak_ptr<End>> ends;  // of both sides
-  Duration delay = Duration::zero();
-  std::uint16_t next_port = 40000;
-};
 
 namespace {
 
@@ -46,7 +21,6 @@ class End final : public MemoryEnd {
         listening_(std::move(listening)) {}
 
   void join(const std::shared_ptr<End>& other) { other_ = other; }
-  [[nodiscard]] const Address& listening() const { return listening_; }
 
   void send(ByteView frame) override {
     if (!sends()) return;
@@ -143,7 +117,7 @@ class MemoryTransport final : public Transport {
                                              "holds it",
                                              real.port, real.host));
     }
-    network_->listeners.emplace(real, std::make_shared<ListenerState>(limits, std::move(on_accept)));
+    network_->listeners.emplace(real, std::make_shared<Network::Listening>(limits, std::move(on_accept)));
     return std::make_unique<MemoryListener>(network_, real);
   }
 
@@ -168,14 +142,14 @@ class MemoryTransport final : public Transport {
     const auto found = network->listeners.find(address);
     if (found == network->listeners.end() || network->denied.contains(address))
       return done(fail(ErrorKind::unavailable, "nothing listens at " + to_string(address)));
-    const std::shared_ptr<ListenerState> listener = found->second;
+    const auto listener = found->second;
     const auto ours = std::make_shared<End>(network, address, limits, to_string(address));
     const auto theirs = std::make_shared<End>(network, address, listener->limits, "client of " + to_string(address));
     ours->join(theirs);
     theirs->join(ours);
-    std::erase_if(network->ends, [](const std::weak_ptr<End>& end) { return end.expired(); });
-    network->ends.push_back(ours);
-    network->ends.push_back(theirs);
+    std::erase_if(network->ends, [](const auto& end) { return end.second.expired(); });
+    network->ends.emplace_back(address, ours);
+    network->ends.emplace_back(address, theirs);
     listener->on_accept(std::make_unique<MemoryConnection>(theirs));
     done(std::make_unique<MemoryConnection>(ours));
   }
@@ -216,44 +190,11 @@ class TwinTransport final : public Transport {
 }  // namespace
 
 MemoryNetwork::MemoryNetwork(Executor& executor) : state_(std::make_shared<State>(executor)) {}
-MemoryNetwork::~MemoryNetwork() = default;
 
 std::unique_ptr<Transport> MemoryNetwork::transport() { return std::make_unique<MemoryTransport>(state_); }
 
 std::unique_ptr<Transport> MemoryNetwork::transport(Transport& outer) {
   return std::make_unique<TwinTransport>(state_, outer);
 }
-
-std::size_t MemoryNetwork::cut(const Address& address) {
-  std::size_t count = 0;
-  for (const auto& weak : std::vector(state_->ends)) {
-    const auto end = weak.lock();
-    if (!end || end->closed() || end->listening() != address) continue;
-    end->close({ErrorKind::unavailable, "the connection was cut"});
-    ++count;
-  }
-  return count / 2;
-}
-
-void MemoryNetwork::deny(const Address& address, bool denied) {
-  if (denied)
-    state_->denied.insert(address);
-  else
-    state_->denied.erase(address);
-}
-
-void MemoryNetwork::freeze(const Address& address, bool frozen) {
-  if (frozen) {
-    state_->frozen.insert(address);
-    return;
-  }
-  state_->frozen.erase(address);
-  for (const auto& weak : state_->ends) {
-    const auto end = weak.lock();
-    if (end && end->listening() == address) end->wake();
-  }
-}
-
-void MemoryNetwork::set_delay(Duration delay) { state_->delay = delay; }
 
 }  // namespace zef::net

@@ -1,23 +1,26 @@
 // Connections inside one process, between the parts of `zef validator` and in tests: deterministic, in the order of the
-// sends, on any Executor. A network holds what listens; tests cut, deny and freeze addresses.
+// sends, on any Executor. Tests inject faults through testing/memory_transport.h.
 //
 // Thread rule: the executor's thread. The network outlives its transports, listeners and connections.
 #pragma once
 
+#include <map>
 #include <memory>
-#include <string>
+#include <set>
+#include <vector>
 
 #include "base/executor.h"
 #include "net/transport.h"
 
 namespace zef::net {
 
+class MemoryEnd;
+
 class MemoryNetwork {
  public:
   explicit MemoryNetwork(Executor& executor);
   MemoryNetwork(const MemoryNetwork&) = delete;
   MemoryNetwork& operator=(const MemoryNetwork&) = delete;
-  ~MemoryNetwork();
 
   // All transports of a network reach the same addresses.
   [[nodiscard]] std::unique_ptr<Transport> transport();
@@ -26,19 +29,22 @@ class MemoryNetwork {
   [[nodiscard]] std::unique_ptr<Transport> transport(Transport& outer);
   static constexpr const char* inside_host = "in-process.invalid";
 
-  // Connections to this listening address break now (both sides: unavailable); what was sent and not delivered is lost.
-  // How many there were.
-  std::size_t cut(const Address& address);
-  // Connecting fails from now on, or no longer. Connections that exist go on.
-  void deny(const Address& address, bool denied = true);
-  // Nothing arrives on connections to this address, and connecting takes until its time is over; or no longer.
-  void freeze(const Address& address, bool frozen = true);
-  // Frames travel this long. Default: zero (delivered by a post).
-  void set_delay(Duration delay);
+  struct State {
+    struct Listening {
+      Limits limits;
+      std::function<void(std::unique_ptr<Connection>)> on_accept;
+    };
+    explicit State(Executor& e) : executor(e) {}
+    Executor& executor;
+    std::map<Address, std::shared_ptr<Listening>> listeners;
+    std::set<Address> denied;
+    std::set<Address> frozen;
+    std::vector<std::pair<Address, std::weak_ptr<MemoryEnd>>> ends;  // of both sides, with the listening address
+    Duration delay = Duration::zero();
+    std::uint16_t next_port = 40000;
+  };
 
-  struct State;
-
- private:
+ protected:
   std::shared_ptr<State> state_;
 };
 
