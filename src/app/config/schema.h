@@ -63,7 +63,7 @@ class Schema {
   [[nodiscard]] std::set<std::string> roles_of(const File& file, const Environment& environment) const;
 
  private:
-  // A place where a flag's value may be: a variable, or else a key of the file.
+  // A source of a flag's value: a variable, or else a key of the file.
   struct Source {
     std::string variable;
     std::string table;

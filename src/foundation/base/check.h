@@ -1,5 +1,5 @@
-// ZEF_CHECK: our own bugs. It is alive in release builds, prints where and why, and aborts the process; what comes
-// from outside is answered with a Result instead.
+// ZEF_CHECK detects bugs, in release builds too: it prints the location and condition, and aborts. Invalid external
+// input gets a Result instead.
 #pragma once
 
 #include <string_view>

@@ -1,4 +1,4 @@
-// Time, timers, deferred calls and randomness, as interfaces: the real ones stand in net/, the simulated ones in sim/.
+// Time, timers, deferred calls and randomness, as interfaces: the real ones are in net/, the simulated ones in sim/.
 // Everything that waits (ledger, worker, balancer, client, store wrappers) takes an Executor& and never asks the
 // machine for the time or sleeps.
 //

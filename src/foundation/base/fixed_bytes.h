@@ -38,7 +38,7 @@ struct FixedBytes {
 
 }  // namespace zef
 
-// For hash tables, with the key of this process: strangers choose keys, signatures and, by trying, hashes.
+// For hash tables, with the key of this process: untrusted clients choose keys, signatures and, by trying, hashes.
 template <class Tag, std::size_t N>
 struct std::hash<zef::FixedBytes<Tag, N>> {
   std::size_t operator()(const zef::FixedBytes<Tag, N>& value) const {

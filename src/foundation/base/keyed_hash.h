@@ -1,6 +1,6 @@
-// The hash of all tables whose keys strangers choose: SipHash-1-3 with a secret key that each process draws when it
-// starts. Whoever does not know the key cannot tell which of his keys share a bucket, nor find out by trying: SipHash
-// is made for this (Aumasson and Bernstein, "SipHash: a fast short-input PRF"), with these few rounds as well.
+// The hash for tables whose keys untrusted clients choose: SipHash-1-3 with a secret key that each process draws at
+// start-up. Without that key, an attacker can neither compute nor discover by trial which keys share a bucket, even
+// with these few rounds (Aumasson and Bernstein, "SipHash: a fast short-input PRF").
 //
 // So the order in which such a table is walked differs between processes: nothing that is stored, signed, sent or
 // compared may follow it.

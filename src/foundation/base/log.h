@@ -1,5 +1,5 @@
-// Service logs: one line an event, "time level room: message key=value ...", to stderr, ready to be collected; as JSON
-// if that is asked for (base/log_line.h). Never log a secret, a passphrase or a whole request. Thread-safe.
+// Service logs: one line per event, "time level module: message key=value ...", to stderr, ready to be collected; as
+// JSON if that is asked for (base/log_line.h). Never log a secret, a passphrase or a whole request. Thread-safe.
 //
 // What differs from event to event is best given as fields, so that programs find it by name:
 //
@@ -26,7 +26,7 @@ void set_format(Format format);
 void set_process(Process process);
 [[nodiscard]] const Process& this_process();
 
-// Also gets every line, as JSON, on the thread that writes it; {}: nobody. It logs nothing itself.
+// Also gets every line, as JSON, on the thread that writes it; {}: none. It logs nothing itself.
 using Collector = std::function<void(Level level, WallTime time, std::string_view json)>;
 void set_collector(Collector collector);
 
@@ -51,7 +51,7 @@ void error(std::string_view room, fmt::format_string<Args...> format, Args&&... 
   if (enabled(Level::error)) write(Level::error, room, fmt::format(format, std::forward<Args>(args)...));
 }
 
-// Fields are made even if nobody wants the line: ask enabled() first where that may cost something.
+// Fields are built even for a disabled level, so check enabled() first if they are expensive.
 using Fields = std::initializer_list<Field>;
 inline void debug(std::string_view room, std::string_view message, Fields fields) {
   if (enabled(Level::debug)) write(Level::debug, room, message, fields);

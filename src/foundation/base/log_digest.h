@@ -1,6 +1,5 @@
-// Service logs of what may happen as often as somebody else likes: stray connections, refused requests. The first
-// events of a kind are lines at once, so many as `lines_max` says; those of the rest of the minute are counted and
-// become one line at its end, and so on until a minute without any.
+// Rate-limited logging for events that peers can cause at will, such as refused requests. The first `lines_max` events
+// of a kind are logged at once. The rest of each minute is counted and logged as one line, until a minute has none.
 //
 // Thread rule: the executor's thread. The executor outlives it.
 #pragma once

@@ -19,7 +19,7 @@ void append_escaped(std::string& text, std::string_view raw) {
   }
 }
 
-// A value that could be taken for more than one word stands in quotes.
+// Quotes a value that could be read as several words.
 void append_value(std::string& text, std::string_view value) {
   const bool one_word = !value.empty() && std::ranges::none_of(value, [](char c) {
     return static_cast<unsigned char>(c) <= ' ' || c == '"' || c == '=';

@@ -1,4 +1,4 @@
-// What a line of a service log says, and its two forms: for people, and as a JSON object for programs. Pure.
+// A line of a service log, as text and as JSON. Pure.
 //
 //   text   2026-12-24T03:00:00.123456Z warning net: peer refused peer=10.0.0.7:40112 why="no certificate"
 //   json   {"time":"2026-12-24T03:00:00.123456Z","level":"warning","role":"worker","name":"w0","room":"net",
@@ -54,7 +54,7 @@ struct Line {
 
 // "2026-12-24T03:00:00.123456Z": in the order of time, as texts too.
 [[nodiscard]] std::string to_text(WallTime time);
-// What stands behind time and level, with control characters escaped.
+// The part after time and level, with control characters escaped.
 [[nodiscard]] std::string to_text(const Line& line);
 // Without an end of line. What is no UTF-8 becomes U+FFFD.
 [[nodiscard]] std::string to_json(const Line& line, const Process& process);

@@ -8,13 +8,13 @@
 
 namespace zef {
 
-// A kind exists only where somebody reacts differently to it.
+// A kind exists only where a caller reacts differently to it.
 enum class ErrorKind {
   invalid_input,  // the caller's flags, file or message: fix it and call again
   not_found,      // what was named does not exist
-  refused,        // a rule says no (wrong network, foreign store, file mode too wide)
+  refused,        // a rule forbids it (wrong network, foreign store, file mode too wide)
   corrupt,        // stored bytes are not what was written
-  unavailable,    // somebody else does not answer now: try again later
+  unavailable,    // a peer does not respond: retry later
   fenced,         // another process owns what this one believed to own: stop at once
   io,             // the machine does not allow it: disk full, port busy, permission
   cancelled,      // this process is stopping

@@ -5,9 +5,9 @@
 //
 // Rules. A task starts when it is awaited (or spawned) and runs on the thread that resumes it; every flow stays on its
 // executor's thread. Tasks do not throw: an exception that reaches a task's edge ends the process. Destroying a
-// TaskScope destroys its unfinished tasks where they stand, and callbacks that arrive later find nobody (see
-// from_callback), so a whole process can be dropped at any moment. Parameters of coroutines are taken by value or
-// refer to something that outlives the scope; never write a capturing lambda coroutine.
+// TaskScope destroys its unfinished tasks at their suspension points, and callbacks that arrive later are dropped (see
+// from_callback), so a whole process can be dropped at any moment. Parameters of coroutines are taken by value or refer
+// to something that outlives the scope; never write a capturing lambda coroutine.
 #pragma once
 
 #include <coroutine>
@@ -120,7 +120,7 @@ class TaskScope {
   // Starts the task at once, on this thread, up to its first wait.
   void spawn(Task<void> task) { run(std::move(task), roots_); }
   [[nodiscard]] std::size_t running() const { return roots_.size(); }
-  // Destroys all unfinished tasks where they stand. Must not be called from inside one of them.
+  // Destroys all unfinished tasks at their suspension points. Must not be called from inside one of them.
   void clear() {
     while (!roots_.empty()) {
       const auto handle = std::coroutine_handle<>::from_address(*roots_.begin());
@@ -172,12 +172,12 @@ template <class T, class Start>
 
     [[nodiscard]] bool await_ready() const noexcept { return false; }
     bool await_suspend(std::coroutine_handle<> caller) {
-      const std::shared_ptr<State> shared = state;  // `this` may be gone once start() has resumed somebody
+      const std::shared_ptr<State> shared = state;  // `this` may be gone once start() has resumed a task
       start([shared](T result) {
         shared->value.emplace(std::move(result));
         if (const auto waiter = std::exchange(shared->waiter, nullptr)) waiter.resume();
       });
-      if (shared->value) return false;  // it was called at once: go on without suspending
+      if (shared->value) return false;  // it was called at once: continue without suspending
       shared->waiter = caller;
       return true;
     }

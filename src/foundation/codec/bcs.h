@@ -74,7 +74,7 @@ class Writer {
     }
     fixed(static_cast<std::uint8_t>(value));
   }
-  // What stands there so far, what was there before the writer included. Until the next write.
+  // The output so far, including what preceded this writer. Valid until the next write.
   [[nodiscard]] ByteView written() const { return ByteView(bytes_).first(size_); }
 
  private:
@@ -86,7 +86,7 @@ class Writer {
   void grow(std::size_t count);
 
   Bytes& out_;
-  Bytes bytes_;  // its size is the room that there is
+  Bytes bytes_;  // its size is the writer's capacity
   std::size_t size_;
 };
 
@@ -346,7 +346,8 @@ void encode_into(Bytes& out, const T& value) {
 
 namespace detail {
 
-// A buffer of this thread that keeps its room, so that encoding a value allocates once, exactly what its bytes need.
+// A buffer of this thread that keeps its capacity, so that encoding a value allocates once, exactly what its bytes
+// need.
 class Scratch {
  public:
   Scratch();
@@ -384,7 +385,8 @@ template <class T>
 }  // namespace zef::codec
 
 // Compiles the codec of a large type once, in one .cpp, instead of in every file that uses it: ZEF_CODEC_DECLARE at the
-// end of the header that defines the type, ZEF_CODEC_DEFINE in a codec_instances.cpp of its room. Both at global scope.
+// end of the header that defines the type, ZEF_CODEC_DEFINE in a codec_instances.cpp of its module. Both at global
+// scope.
 #define ZEF_CODEC_INSTANCE(linkage, ...)                                                         \
   linkage template void zef::codec::write<__VA_ARGS__>(zef::codec::Writer&, const __VA_ARGS__&); \
   linkage template __VA_ARGS__ zef::codec::read<__VA_ARGS__>(zef::codec::Reader&);               \

@@ -176,7 +176,7 @@ void from_json(const Json& json, T& value, const std::string& path) {
 
 }  // namespace detail
 
-// The value, or a sentence that names the place and what was expected there. Unknown fields are refused.
+// The value, or a sentence that names the location and what was expected there. Unknown fields are refused.
 template <class T>
 [[nodiscard]] std::expected<T, std::string> from_json(std::string_view text) {
   const auto json = parse_json(text);

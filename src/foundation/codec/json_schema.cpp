@@ -9,7 +9,7 @@ Json Schemas::reference(std::string_view name, std::type_index type, std::initia
   const auto [known, is_new] = types_.emplace(key, type);
   ZEF_CHECK(known->second == type);
   if (is_new) {
-    structs_[key] = nullptr;  // keeps its place before the structs that it contains
+    structs_[key] = nullptr;  // keeps its position before the structs that it contains
     Json schema = object(members);
     structs_[key] = std::move(schema);
   }

@@ -1,5 +1,5 @@
-// JSON Schema (2020-12) of what codec/json.h writes and reads, from the same lists of fields. So a description of an
-// interface says what the program does.
+// JSON Schema (2020-12) of what codec/json.h writes and reads, from the same lists of fields. So an API description
+// matches the program.
 #pragma once
 
 #include <initializer_list>
@@ -15,7 +15,7 @@ namespace zef::codec {
 // Gathers the structs that schemas refer to, by name.
 class Schemas {
  public:
-  // `place`: where the structs will stand, as "#/components/schemas/".
+  // The argument is the prefix of references to structs, such as "#/components/schemas/".
   explicit Schemas(std::string location) : location_(std::move(location)) {}
 
   template <class T>

@@ -1,5 +1,5 @@
-// The text that codec/json.h gives, written at once, without a tree of values in between: a tenth of the time. For answers by
-// the thousand.
+// The text that codec/json.h gives, written at once, without a tree of values in between: a tenth of the time. For
+// frequent responses.
 #pragma once
 
 #include <fmt/format.h>

@@ -1,5 +1,4 @@
-// An optional value that is mostly absent: it takes the room of a pointer where it stands. Used and encoded as
-// std::optional is.
+// An optional value that is mostly absent: it has the size of a pointer. Used and encoded as std::optional is.
 #pragma once
 
 #include <memory>

@@ -1,4 +1,4 @@
-// A value that nobody changes and many hold: copies share it. Its bytes are those of the value itself.
+// An immutable value that its copies share. Its bytes are those of the value itself.
 #pragma once
 
 #include <memory>

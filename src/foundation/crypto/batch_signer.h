@@ -1,5 +1,5 @@
-// Batch signatures: one Ed25519 signature over the Merkle root of many messages. What exactly is signed for a root is
-// the protocol's to say: it gives the bytes that stand before the root.
+// Batch signatures: one Ed25519 signature over the Merkle root of many messages. The protocol supplies the prefix that
+// is signed with the root.
 #pragma once
 
 #include <optional>

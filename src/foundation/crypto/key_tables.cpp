@@ -18,9 +18,9 @@ constexpr std::size_t large_tables_max = 128;  // 22 MiB; more pinned keys get s
 constexpr std::uint8_t often = 8;
 constexpr std::size_t uses_that_pay = 24;
 constexpr std::size_t seen_per_slot = 4;
-constexpr std::uint64_t idle_after = 4;  // times as many signatures as there are places
+constexpr std::uint64_t idle_after = 4;  // times as many signatures as there are slots
 
-// Which of so many sets, a power of two. Nobody can choose keys that share one: the hash has a secret.
+// The index of the key's set; the number of sets is a power of two. The hash is keyed, so clients cannot choose it.
 std::size_t set_index(const PublicKey& key, std::size_t sets) { return std::hash<PublicKey>{}(key) & (sets - 1); }
 
 }  // namespace
@@ -30,7 +30,7 @@ struct KeyTables::Group {
   static constexpr std::size_t size_max = 64;
   std::array<SignedItem, size_max> items;
   std::array<ed25519::KnownKey, size_max> tables;  // without words if the key has no table
-  std::array<std::size_t, size_max> indexes;       // of the answers
+  std::array<std::size_t, size_max> indexes;       // of the results
   std::size_t size = 0;
   const ed25519::TableMemory* memory;
 
@@ -104,7 +104,7 @@ void KeyTables::verify(std::span<const SignedItem> items, std::span<std::uint8_t
     flush(*group, valid);
   }
   flush(without, valid);
-  // Not before all are verified: a new table takes the place of another.
+  // Not before all are verified: a new table evicts another.
   if (waiting_count_ == waiting_.size() || waiting_uses_ >= uses_that_pay) make_tables();
 }
 
@@ -155,8 +155,8 @@ void KeyTables::make_tables() {
   std::size_t count = 0;
   for (const PublicKey& key : std::span(waiting_).first(waiting_count_)) {
     Slot& slot = *std::ranges::min_element(set_of(key), {}, &Slot::last_use);
-    // Not the place of one that is in use itself: more busy keys than places would push each other out before their
-    // tables have paid. Nor a fifth one of this set that of the first.
+    // Never evicts a table in use: with more busy keys than slots, tables would be evicted before they pay off. Nor may
+    // a fifth new key of this set evict the first.
     if (slot.last_use != 0 && slot.last_use + idle_after * slots_.size() > before) continue;
     slot = {.key = key, .last_use = ++uses_};
     indices[count] = static_cast<std::size_t>(&slot - slots_.data());

@@ -1,11 +1,10 @@
 // Verification that costs less for keys that come often, by tables of their multiples. All vector paths use such
 // tables; with libsodium nothing is kept, and everything is verified as without.
 //
-// Pinned keys, those of validators, have tables from the start and for ever: nobody can push them out. Another key gets
-// one after some valid signatures within a short time, in fixed sets of four, of which the one that was idle for
-// longest makes place, if it is idle at all. So memory never grows after construction, and whoever signs with many keys
-// to push out the tables of others reaches one set with each, for at least eight verifications a table. Tables never
-// change an answer, only its cost. Thread rule: one thread.
+// Pinned keys, those of validators, have permanent tables. Another key gets one after several valid signatures in a
+// short time. Those tables form fixed sets of four, and a set evicts its longest idle table, if any is idle. Memory
+// therefore never grows after construction, and an attacker with many keys reaches one set per key, at a cost of at
+// least eight verifications per table. Tables change only the cost of a result. Thread rule: one thread.
 #pragma once
 
 #include <array>
@@ -67,7 +66,7 @@ class KeyTables {
   std::vector<Slot> slots_;              // set i is places_[4i .. 4i+3]
   std::uint64_t uses_ = 0;               // signatures by keys that are not pinned
   std::vector<Seen> seen_;               // keys without a table, in sets of four
-  std::vector<std::uint8_t> next_seen_;  // per set: the one that makes place next
+  std::vector<std::uint8_t> next_seen_;  // per set: the next to be evicted
   std::array<PublicKey, 8> waiting_;     // for their tables, which are made together
   std::size_t waiting_count_ = 0;
   std::size_t waiting_uses_ = 0;

@@ -1,5 +1,5 @@
 // Ed25519 keys from one seed by SLIP-0010: a tree whose every node is a private key and a chain code, of 32 bytes each.
-// All steps are hardened, so no key tells anything about another one.
+// All steps are hardened, so no key reveals anything about another one.
 #pragma once
 
 #include "crypto/keys.h"

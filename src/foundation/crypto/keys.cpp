@@ -104,7 +104,7 @@ Result<void> protect_process() {
   if (prctl(PR_SET_DUMPABLE, 0) != 0)
     return fail(ErrorKind::io,
                 std::string("cannot protect the process's memory from debuggers: ") + std::strerror(errno));
-  // sodium_malloc locks where it may and says nothing where it may not, so it is tried here.
+  // sodium_malloc ignores a failure to lock memory, so locking is tested here.
   SecretBytes probe(4096);
   if (sodium_mlock(probe.data(), probe.size()) != 0)
     return fail(ErrorKind::refused, "cannot lock memory for secrets: raise the limit (ulimit -l, or LimitMEMLOCK)");

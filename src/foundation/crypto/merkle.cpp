@@ -25,14 +25,14 @@ Hash node_hash(const Hash& left, const Hash& right) {
 
 constexpr std::size_t width_above(std::size_t width) { return width / 2 + width % 2; }
 
-// What index and size say about a path: how many hashes it has, and for each, from bit 0 on, whether it stands left.
+// The shape of the path for an index and size: its length, and one bit per hash that is set for a left sibling.
 struct PathForm {
   std::size_t length;
   std::uint64_t lefts;
 };
 
 // From some level on, the nodes above this leaf are the nodes above the last leaf too. Below it, each has a neighbour;
-// from there on only those with an odd index, and it stands left.
+// from there on only those with an odd index, and it is on the left.
 PathForm path_form(std::uint64_t index, std::uint64_t size) {
   const int level = std::bit_width(index ^ (size - 1));
   return {.length = static_cast<std::size_t>(level + std::popcount(index >> level)),
@@ -159,7 +159,7 @@ void find_roots(std::span<const Climb> climbs, std::span<std::optional<Hash>> ro
     busy &= static_cast<Mask>(~finished);
   }
 
-  // Few are left: they go on one by one from where they are.
+  // Few are left: they continue one by one from where they are.
   std::array<Hash, lane_count> reached;
   WritableRows reached_rows;
   for (std::size_t lane = 0; lane < lane_count; ++lane) reached_rows[lane] = reached[lane].bytes.data();

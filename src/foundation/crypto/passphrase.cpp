@@ -265,7 +265,7 @@ Result<Passphrase> passphrase_from_descriptor(int descriptor) {
   SecretBytes buffer(text_size_max);
   std::size_t size = 0;
   while (size < buffer.size() && !at_line_end(buffer.view().first(size))) {
-    // Byte by byte: what follows the line is somebody else's.
+    // Byte by byte: what follows the line belongs to another reader.
     const ssize_t got = ::read(descriptor, buffer.data() + size, 1);
     if (got < 0 && errno == EINTR) continue;
     if (got < 0)

@@ -2,8 +2,8 @@
 // programs can read. The result is one line without its line end, 1 to 1024 bytes, in locked memory.
 //
 // Some editors put a byte-order mark before the text, or save it as UTF-16. A passphrase is what such a file shows: the
-// UTF-8 of its text without the mark, the same as from any other editor or typed at the prompt. Spaces at its end are part
-// of it, but nobody sees them: what does not open with them is tried without.
+// UTF-8 of its text without the mark, the same as from any other editor or typed at the prompt. Spaces at its end are
+// part of it, but are invisible, so a failed decryption is retried without them.
 #pragma once
 
 #include <filesystem>
@@ -27,7 +27,7 @@ struct Passphrase : SecretBytes {
   std::optional<SecretBytes> without_spaces;
 };
 
-// What may be wrong with one that is refused, to be said behind that; "" if nothing is known.
+// A hint to append to the error for a refused passphrase; "" if there is none.
 [[nodiscard]] std::string doubts_about(const SecretBytes& passphrase);
 
 // What `open` makes of the passphrase; if that is `refused`, of the one with the mark or without spaces.

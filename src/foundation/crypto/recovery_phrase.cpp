@@ -32,7 +32,7 @@ SecretBytes secret_of(ByteView bytes) {
   return copy;
 }
 
-// The places of a phrase's words in the list, two bytes each.
+// The indexes of a phrase's words in the list, two bytes each.
 class WordIndexes {
  public:
   void add(std::uint16_t index) { set(count_++, index); }

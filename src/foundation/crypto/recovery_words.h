@@ -13,7 +13,7 @@ inline constexpr std::size_t recovery_word_size_max = 8;
 
 [[nodiscard]] const std::array<std::string_view, recovery_words_count>& recovery_words();
 
-// The place in the list of a word in small letters, or of its first four letters or more.
+// The index in the list of a word in lower case, or of its first four letters or more.
 [[nodiscard]] std::optional<std::uint16_t> find_recovery_word(std::string_view word);
 
 // How many letters have to be put in, taken out, replaced, or exchanged with their neighbour to make one the other.

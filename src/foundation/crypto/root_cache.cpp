@@ -10,8 +10,8 @@ namespace zef::crypto {
 RootCache::RootCache(std::size_t entries)
     : entries_(std::bit_ceil(std::max(entries, ways))), next_(entries_.size() / ways), used_(entries_.size() / ways) {}
 
-// The key of this process decides what shares a set, so nobody can choose whose roots he pushes out. The encoded R of a
-// signature and the root are enough: only who signs one root many times with one R has several of both.
+// The process's secret key selects the set, so an attacker cannot choose which roots to evict. Hashing the signature's
+// R and the root suffices: entries share both only if one root is signed many times with one R.
 std::size_t RootCache::set_of(const Entry& entry) const {
   KeyedHash hash;
   hash.add(entry.signature.view().first(32));

@@ -1,9 +1,9 @@
 // Signatures of batch roots that were already found valid, so that each is verified once however many messages lead to
 // it. Kept apart for validators and for clients, so that no client can push out what validators signed.
 //
-// A fixed table: sets of four entries, the oldest of a set makes place. Its memory never grows after construction, and
-// whatever roots somebody chooses, a look-up compares four entries and evicts only within one set. A cache never
-// changes an answer, only its cost. Thread rule: one thread.
+// A fixed table: sets of four entries, the oldest of a set is evicted. Its memory never grows after construction, and
+// whatever roots an attacker chooses, a look-up compares four entries and evicts only within one set. A cache never
+// changes a result, only its cost. Thread rule: one thread.
 #pragma once
 
 #include <cstddef>
@@ -37,7 +37,7 @@ class RootCache {
   [[nodiscard]] bool set_contains(std::size_t set, const Entry& entry) const;
 
   std::vector<Entry> entries_;      // set i is entries_[4i .. 4i+3]
-  std::vector<std::uint8_t> next_;  // per set: the entry that makes place next
+  std::vector<std::uint8_t> next_;  // per set: the next entry to be evicted
   std::vector<std::uint8_t> used_;  // per set: how many entries hold something
 };
 

@@ -35,7 +35,7 @@ inline constexpr std::size_t sealed_size_max = 4096;
 // looks the same).
 [[nodiscard]] Result<SigningKey> open_sealed(ByteView sealed, const SecretBytes& passphrase);
 
-// What the file says its key is, unverified until it is opened.
+// The public key that the file claims; unverified until the file is decrypted.
 [[nodiscard]] Result<PublicKey> sealed_public_key(ByteView sealed);
 
 // Files of mode 0600 (crypto/private_file.h).

@@ -1,4 +1,4 @@
-// Longer secrets than passphrases (crypto/passphrase.h), such as recovery phrases, from the same places and with the
+// Longer secrets than passphrases (crypto/passphrase.h), such as recovery phrases, from the same sources and with the
 // same care: UTF-8 without a byte-order mark, of several lines perhaps, up to 4096 bytes. Defined in passphrase.cpp.
 #pragma once
 

@@ -9,7 +9,7 @@ namespace zef::crypto {
 // The hash of the two pieces one after the other, without joining them first.
 [[nodiscard]] Hash sha256(ByteView first, ByteView second);
 
-// The hash of a message that stands in whole blocks of 64 bytes already, with all that SHA-256 puts after it: a byte
+// The hash of a message that is padded to whole blocks of 64 bytes already, with all that SHA-256 puts after it: a byte
 // 0x80, zeros, and its length in bits as a big-endian number of 8 bytes.
 [[nodiscard]] Hash sha256_padded(ByteView blocks);
 // How long these blocks are together for a message of `size` bytes.

@@ -2,7 +2,7 @@
 //
 // This is code for processors with AVX-512 in a program that runs on others too: it is compiled for those instructions
 // between ZEF_SHA256_LANES_BEGIN and _END, after all includes. No file is compiled with -mavx512...: then the inline
-// functions of shared headers would be as well, and the linker could choose these copies for everybody. For the same
+// functions of shared headers would be as well, and the linker could choose these copies for all callers. For the same
 // reason all that this header defines there is always inlined.
 #pragma once
 
@@ -33,7 +33,7 @@ using Lanes = std::uint32_t __attribute__((vector_size(64)));
 using Mask = std::uint16_t;          // bit i: yes or no for lane i
 using Words = std::array<Lanes, 8>;  // a hash in each lane, as eight big-endian numbers
 
-using Rows = std::array<const std::uint8_t*, lane_count>;  // a place in memory for each lane, aligned or not
+using Rows = std::array<const std::uint8_t*, lane_count>;  // an address for each lane, aligned or not
 using WritableRows = std::array<std::uint8_t*, lane_count>;
 
 // Whether this processor, and its operating system, have all that the functions are compiled for.
@@ -97,7 +97,7 @@ Lanes combine(Lanes a, Lanes b, Lanes c) {
 }
 inline Lanes exclusive_or(Lanes a, Lanes b, Lanes c) { return combine<0b10010110>(a, b, c); }
 
-// Sixteen of the 64 rounds, from `first` on. Each word makes place for the one sixteen rounds later, if there is one.
+// Sixteen of the 64 rounds, from `first` on. Each word is replaced by the one sixteen rounds later, if there is one.
 template <bool IsLast>
 void do_rounds(Words& state, std::array<Lanes, 16>& words, std::size_t first) {
 #pragma clang loop unroll(full)

@@ -1,5 +1,5 @@
-// Who signs for a validator: a key in the memory of this process (SigningKey, crypto/keys.h), or somebody who holds it
-// elsewhere and takes his time: another process, an HSM, a cloud's key service (room `signer`).
+// The signer of a validator: a key in this process (SigningKey, crypto/keys.h), or a slower one in another process, an
+// HSM or a cloud KMS (module `signer`).
 #pragma once
 
 #include <functional>

@@ -10,7 +10,7 @@ using Hash = FixedBytes<struct HashTag, 32>;            // SHA-256
 using PublicKey = FixedBytes<struct PublicKeyTag, 32>;  // Ed25519, RFC 8032
 using Signature = FixedBytes<struct SignatureTag, 64>;  // Ed25519, RFC 8032
 
-// One Ed25519 signature over the root of a Merkle tree of messages (RFC 9162), and the place of one message in it. One
+// One Ed25519 signature over the root of a Merkle tree of messages (RFC 9162), and the index of one message in it. One
 // message alone is the tree of one leaf, with an empty path.
 struct BatchSignature {
   static constexpr std::uint32_t batch_size_max = 1U << 16;

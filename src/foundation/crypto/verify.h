@@ -17,7 +17,7 @@ struct SignedItem {
 };
 
 [[nodiscard]] bool verify(const PublicKey& key, ByteView message, const Signature& signature);
-// result[i] tells whether items[i] is valid; an invalid item never affects another. Any number of items; on paths that
+// result[i] is whether items[i] is valid; an invalid item never affects another. Any number of items; on paths that
 // take several at a time, 64 or more in a call cost least.
 [[nodiscard]] std::vector<bool> verify_many(std::span<const SignedItem> items);
 // The same without allocating: valid[i] becomes 1 or 0. Both spans have the same length.

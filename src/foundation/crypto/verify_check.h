@@ -1,6 +1,6 @@
-// Whether this process verifies signatures as docs/reference/protocol.md says ("One predicate"). All validators must agree about
-// every signature, and what verifies depends on the processor and on libraries that are installed: so servers ask
-// before they serve.
+// Whether this process verifies signatures as docs/reference/protocol.md specifies ("One predicate"). All validators
+// must agree about every signature, and what verifies depends on the CPU and on libraries that are installed: so
+// servers check before they serve.
 #pragma once
 
 #include <functional>

@@ -76,7 +76,7 @@ Result<VerifyPath> choose_verify_path(std::optional<std::string_view> wanted) {
 
 const Result<VerifyPath>& chosen_verify_path() {
   static const Result<VerifyPath> chosen = [] {
-    const char* const wanted = std::getenv("ZEF_VERIFY");  // NOLINT(concurrency-mt-unsafe): nobody writes it
+    const char* const wanted = std::getenv("ZEF_VERIFY");  // NOLINT(concurrency-mt-unsafe): no thread writes it
     return choose_verify_path(wanted != nullptr ? std::optional<std::string_view>(wanted) : std::nullopt);
   }();
   return chosen;

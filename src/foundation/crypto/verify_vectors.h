@@ -1,6 +1,6 @@
-// Signatures that tell the accept set of docs/reference/protocol.md ("One predicate") from its neighbours: with cofactor, with
-// other encodings, with a challenge that is not reduced, with points of small order. Each answer follows from the rule
-// alone, and was computed from it with exact arithmetic; no library was asked.
+// Signatures that distinguish the accept set of docs/reference/protocol.md ("One predicate") from its neighbours: with
+// cofactor, with other encodings, with a challenge that is not reduced, with points of small order. Each result follows
+// from the rule alone, and was computed from it with exact arithmetic; no library was asked.
 #pragma once
 
 #include <span>

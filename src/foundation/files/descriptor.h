@@ -39,9 +39,9 @@ class Descriptor {
   int fd_ = -1;
 };
 
-// All of it; false: errno says why not.
+// Writes all of `content`. On failure, returns false and sets errno.
 [[nodiscard]] bool write_all(const Descriptor& file, ByteView content);
-// Until `out` is full or the file ends: how much it was; nothing: errno says why.
+// Reads until `out` is full or the file ends, and returns the size. On failure, returns nothing and sets errno.
 [[nodiscard]] std::optional<std::size_t> read_up_to(const Descriptor& file, std::span<std::uint8_t> out);
 
 }  // namespace zef::files

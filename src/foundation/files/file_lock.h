@@ -1,5 +1,5 @@
-// A lock that ends with its process, however that ends: what locks is the open file, not its being there. The file
-// stays, so that nobody can hold a lock of a file that is gone.
+// A lock that is released when its process exits for any reason. The lock belongs to the open file. The file is never
+// removed, so that no process can hold the lock of a deleted file.
 #pragma once
 
 #include <filesystem>

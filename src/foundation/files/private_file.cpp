@@ -20,7 +20,7 @@ std::unexpected<Error> private_file_error(const std::filesystem::path& path, con
               path.string() + ": cannot " + action + ": " + std::strerror(error));
 }
 
-// Not blocking, so that a pipe in the file's place cannot hang us before it is refused.
+// Non-blocking, so that opening a FIFO cannot hang before it is refused.
 constexpr int private_read_flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK;
 
 bool is_mounted_secret(const Descriptor& file) {
@@ -41,7 +41,7 @@ Result<Descriptor> open_private_file(const std::filesystem::path& path) {
   if (!file.valid() && errno == ELOOP)
     return fail(ErrorKind::refused, path.string() + ": is a symbolic link; name the file itself");
   if (!file.valid()) return private_file_error(path, "open", errno);
-  // Of the open file, not of the name, so nobody can swap the file between check and use.
+  // Checks the open file, so that it cannot be swapped between check and use.
   struct stat status{};
   if (::fstat(file.get(), &status) != 0) return private_file_error(path, "examine", errno);
   if (!S_ISREG(status.st_mode)) return fail(ErrorKind::refused, path.string() + ": is not a regular file");
@@ -51,7 +51,7 @@ Result<Descriptor> open_private_file(const std::filesystem::path& path) {
   return file;
 }
 
-// Written beside its place, synced, then linked there: link() never replaces, and a crash leaves either nothing or the
+// Writes and syncs a temporary file, then links it: link() never replaces, and a crash leaves either nothing or the
 // whole file (and perhaps a hidden temporary file).
 Result<void> write_private_file(const std::filesystem::path& path, ByteView content) {
   const std::filesystem::path directory = path.has_parent_path() ? path.parent_path() : std::filesystem::path(".");

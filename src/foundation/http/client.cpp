@@ -206,7 +206,7 @@ Task<Outcome> Client::send(Request request) {
     transfers_->submit(std::make_unique<Transfer>(
         std::move(request), deadline, [waiting, executor = &executor_, alive = alive_](Outcome outcome) {
           executor->post([waiting, outcome = std::move(outcome), alive]() mutable {
-            // After the client's end nobody may go on as if it still existed.
+            // No task may resume after the client is destroyed.
             if (*alive) (*waiting)(std::move(outcome));
           });
         }));

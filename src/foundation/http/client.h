@@ -1,14 +1,14 @@
 // Asynchronous HTTP/1.1 requests: what the object stores of other companies speak. Connections are kept and used again.
 //
-// What matters most here is what a failure says: `never_sent` means that not one byte of the request left, so it
-// certainly had no effect; anything else may have been received, and may take effect even later. A request that may
-// have been received is never sent again by this room if it is a PUT or POST. (GET, HEAD and DELETE do no more when
-// they come twice: libcurl repeats them when a connection that was used before turns out to be closed.)
+// The failure `never_sent` means that not one byte of the request left, so it certainly had no effect; anything else
+// may have been received, and may take effect even later. A request that may have been received is never sent again by
+// this module if it is a PUT or POST. (GET, HEAD and DELETE are idempotent: libcurl repeats them when a connection that
+// was used before turns out to be closed.)
 //
 // Thread rule: a client and its tasks belong to one executor; transfers run on one thread of the client's own, and
-// their outcomes are posted. It may be destroyed with transfers under way: they are cut off, and tasks that still wait
+// their outcomes are posted. It may be destroyed with transfers in flight: they are cut off, and tasks that still wait
 // are never resumed (their owner drops them). The executor must outlive the client. Redirects are not followed, proxies
-// of the environment are used only on request, answers are not decompressed.
+// of the environment are used only on request, responses are not decompressed.
 #pragma once
 
 #include <cstdint>
@@ -67,7 +67,7 @@ enum class FailureKind {
   never_sent,  // no connection, no name, no time left before the first byte
   untrusted,   // never sent either: the server's certificate is not trusted, so trying again will not help
   unknown,     // it may have been received
-  too_large,   // an answer came, and it is larger than the limit
+  too_large,   // the response exceeds the limit
 };
 
 struct Failure {

@@ -42,7 +42,7 @@ bool Transfer::prepare(Easy easy, const ClientOptions& options) {
   curl_easy_setopt(handle, CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt(handle, CURLOPT_TCP_NODELAY, 1L);
   curl_easy_setopt(handle, CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
-  if (!options.ca_file.empty()) {  // these authorities and no others: libcurl would go on to look at the machine's
+  if (!options.ca_file.empty()) {  // only these CAs: libcurl would also trust the system's
     curl_easy_setopt(handle, CURLOPT_CAINFO, options.ca_file.c_str());
     curl_easy_setopt(handle, CURLOPT_CAPATH, nullptr);
   }
@@ -151,7 +151,7 @@ std::size_t Transfer::on_header(char* data, std::size_t size, std::size_t count,
     transfer.too_large_ = true;
     return 0;
   }
-  if (line.starts_with("HTTP/")) {  // another answer begins: what came before was an interim one
+  if (line.starts_with("HTTP/")) {  // a new response: the previous one was interim
     transfer.response_.headers.clear();
     return line.size();
   }

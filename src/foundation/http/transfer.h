@@ -1,4 +1,4 @@
-// One request on its way through libcurl. Inside the room only.
+// One request on its way through libcurl. Internal to this module.
 //
 // Thread rule: made on any thread, then used by the client's transfer thread alone.
 #pragma once
@@ -35,7 +35,7 @@ class Transfer {
   [[nodiscard]] CURL* easy() const { return easy_.get(); }
   [[nodiscard]] Easy take_easy() { return std::move(easy_); }
   [[nodiscard]] MonotonicTime deadline() const { return deadline_; }
-  // Makes the outcome of what libcurl says, and hands it on.
+  // Translates libcurl's result, and passes it to the callback.
   void finish(CURLcode code);
   void fail(FailureKind kind, std::string_view message);
 

@@ -1,4 +1,4 @@
-// Boost.Asio as this room uses it: compiled once (asio_impl.cpp), error codes instead of exceptions. Included by .cpp
+// Boost.Asio as this module uses it: compiled once (asio_impl.cpp), error codes instead of exceptions. Included by .cpp
 // files and internal headers of net only.
 #pragma once
 

@@ -1,4 +1,4 @@
-// Listening at an address of this machine, with errors for people. For this room only.
+// Listening at an address of this machine, with errors for people. For this module only.
 #pragma once
 
 #include <filesystem>
@@ -11,9 +11,9 @@
 namespace zef::net {
 
 [[nodiscard]] Address to_address(const Tcp::endpoint& endpoint);
-// Errors: io, which says what to do about a busy port or an address that is not ours.
+// Errors: io, with a remedy for a busy port or an address that is not ours.
 [[nodiscard]] Result<Tcp::acceptor> open_acceptor(Loop& loop, const Address& address);
-// At a Unix socket. One that nobody listens at any more, as after a crash, is replaced. Errors: io.
+// Listens on a Unix socket, replacing a stale one that a crash left. Errors: io.
 [[nodiscard]] Result<Local::acceptor> open_local_acceptor(Loop& loop, const std::filesystem::path& path);
 [[nodiscard]] Address address_of(const Tcp::acceptor& acceptor);  // with the real port
 

@@ -82,7 +82,7 @@ void ConnectionCore::handshake(Duration time_max, std::move_only_function<void(R
 void ConnectionCore::step_handshake() {
   const auto done = tls_->handshake();
   if (!done) {
-    flush();  // the alert that tells the peer why; best effort
+    flush();  // sends the TLS alert; best effort
     return fail(done.error());
   }
   need_iteration_end();
@@ -181,7 +181,7 @@ void ConnectionCore::decrypt_all() {
     parser_.feed(ByteView(plain).first(*got));
     deliver_frames();
   }
-  need_iteration_end();  // TLS may have something to say itself
+  need_iteration_end();  // TLS may have output of its own
 }
 
 void ConnectionCore::deliver_frames() {
@@ -290,7 +290,7 @@ void ConnectionCore::arm_write() {
   });
 }
 
-// Sends what is queued, says that nothing follows, and waits until the peer closes too: a socket closed with unread
+// Sends what is queued, shuts down the sending side, and waits until the peer closes too: a socket closed with unread
 // input would make the kernel throw away what the peer has not received yet.
 void ConnectionCore::finish(Error why) {
   if (closed_ || finishing_) return;
@@ -304,7 +304,7 @@ void ConnectionCore::fail(Error why) {
   if (closed_) return;
   why_ = std::move(why);
   close_socket();
-  // In the constructor there is nobody to tell yet: start() and handshake() look at closed_.
+  // The constructor has no owner to notify yet: start() and handshake() check closed_.
   if (auto self = weak_from_this().lock()) loop_.post([self = std::move(self)] { self->report_close(); });
 }
 

@@ -1,7 +1,7 @@
 // One TCP connection with its frames and, if asked for, its TLS. Internal to the Asio transport.
 //
-// The core is shared by the handle that the owner holds (AsioConnection) and by operations under way; when the handle
-// goes, the core closes the socket and calls nobody any more, and dies with its last operation.
+// The core is shared by the handle that the owner holds (AsioConnection) and by operations in flight; when the handle
+// goes, the core closes the socket and makes no more callbacks, and dies with its last operation.
 #pragma once
 
 #include <memory>
@@ -35,7 +35,7 @@ class ConnectionCore final : public TurnWork, public std::enable_shared_from_thi
   void abandon();
   [[nodiscard]] const std::string& peer() const { return peer_; }
   [[nodiscard]] std::string peer_name() const { return tls_ ? tls_->peer_name() : std::string(); }
-  [[nodiscard]] bool heard() const { return heard_; }  // the peer has said something
+  [[nodiscard]] bool heard() const { return heard_; }  // the peer has sent data
 
   void turn_ended() override;
 

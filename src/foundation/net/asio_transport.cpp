@@ -21,7 +21,7 @@ namespace {
 // Accepted connections whose TLS handshake is not done. Beyond, one gives way: of the address that has the most of them, or
 // else the oldest.
 constexpr std::size_t handshakes_max = 512;
-// After the machine said that it has no descriptor (or memory) left for a connection.
+// After an accept failed for lack of descriptors or memory.
 constexpr Duration accept_retry_delay = std::chrono::milliseconds(100);
 
 std::string peer_text(const Tcp::socket& socket) {
@@ -108,7 +108,7 @@ class ListenerCore : public std::enable_shared_from_this<ListenerCore> {
     const std::shared_ptr<ConnectionCore> core = take_from_handshakes(id);
     if (result)
       deliver(core);
-    else if (core->heard())  // else somebody only looked whether we take connections
+    else if (core->heard())  // otherwise it was only a port probe
       digest_.warning("peer refused", {{"peer", core->peer()}, {"why", result.error().message}});
     accept();
   }
@@ -128,7 +128,7 @@ class ListenerCore : public std::enable_shared_from_this<ListenerCore> {
   std::map<ConnectionId, std::string> peers_;                           // of them: their names grow with the handshake
   Crowds crowds_;
   std::uint64_t last_id_ = 0;
-  log::Digest digest_{loop_, "net"};  // of what strangers can cause at will
+  log::Digest digest_{loop_, "net"};  // for events that untrusted peers can cause
   TimerId retry_ = TimerId::none;
   bool accepting_ = false;
   bool closed_ = false;
@@ -179,7 +179,7 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
     }
   }
 
-  // Nobody is called any more.
+  // Stops without calling back.
   void abandon() {
     done_ = nullptr;
     stop();
@@ -295,7 +295,7 @@ class AsioTransport final : public Transport {
     if (!for_clients_) for_clients_ = TlsContext::for_clients();
     attempt(address, limits, for_clients_,
             [this, done = std::move(done)](Result<std::unique_ptr<Connection>> made) mutable {
-              // Whoever asks several servers goes on with the others, and may never tell why one was silent.
+              // A caller that queries several servers continues with the others, and may never report this error.
               if (!made && made.error().kind == ErrorKind::refused)
                 digest_.warning("server refused", {{"why", made.error().message}});
               done(std::move(made));

@@ -1,9 +1,10 @@
 // Real connections over TCP, plain or with mutual TLS 1.3. See transport.h for what they promise; the loop outlives
 // transports, listeners and connections.
 //
-// Plain: the public port and clients; an Address with `tls` has TLS there, whose server alone shows a certificate. TLS: the
-// internal ports; a peer without a certificate of the same authority is closed and logged before anybody sees the
-// connection (a connecting client may learn it only by on_closed). Certificates are read again when their files change.
+// Plain: the public port and clients; an Address with `tls` has TLS there, whose server alone shows a certificate. TLS:
+// the internal ports; a peer without a certificate of the same CA is closed and logged before the listener's owner sees
+// the connection (a connecting client may learn it only by on_closed). Certificates are read again when their files
+// change.
 #pragma once
 
 #include <memory>

@@ -51,7 +51,7 @@ std::string_view content_of(const Bio& bio) {
   return {data, static_cast<std::size_t>(size)};
 }
 
-// The certificate first: whoever finds the key finds both.
+// Writes the certificate first, so that a key never exists without it.
 Result<void> write_pair(const std::filesystem::path& certificate_path, const Certificate& certificate,
                         const std::filesystem::path& key_path, const Key& key) {
   const Bio certificate_text(BIO_new(BIO_s_mem()));

@@ -1,6 +1,7 @@
 // The internal network's own certificate authority: it signs one certificate for each process of a validator, so that
 // workers, balancers and controllers know each other (mutual TLS). Files: ca.pem, ca.key, <name>.pem, <name>.key; PEM,
-// Ed25519, valid for ten years unless told otherwise; keys have mode 0600. Written aside, synced and renamed: a crash leaves no half file.
+// Ed25519, valid for ten years by default; keys have mode 0600. Written aside, synced and renamed: a crash leaves no
+// half file.
 //
 // Thread rule: blocking file access; call it at set-up, from any thread.
 #pragma once
@@ -20,7 +21,7 @@ struct TlsFiles {
   std::filesystem::path key;          // ours; refused when others than its owner may read it
 };
 
-// What the public port of a validator shows. The certificate's authority, and those between, follow it in its file.
+// The certificate and key of a validator's public port. The file also holds the chain of CAs.
 struct PublicTlsFiles {
   std::filesystem::path certificate;
   std::filesystem::path key;  // refused when others than its owner may read it
@@ -31,10 +32,10 @@ struct CertificateOptions {
   std::chrono::days valid{3650};
 };
 
-// Makes the directory (0700) and the authority in it. An authority that exists is kept.
+// Creates the directory (0700) and a CA in it. An existing CA is kept.
 [[nodiscard]] Result<void> make_internal_ca(const std::filesystem::path& dir);
 
-// Makes a certificate for a process (its name: letters, digits, '.', '-', at most 63), signed by the authority in the
+// Makes a certificate for a process (its name: letters, digits, '.', '-', at most 63), signed by the CA in the
 // directory, for both sides of a connection. One that exists is kept unless it is to be renewed.
 [[nodiscard]] Result<TlsFiles> make_node_certificate(const std::filesystem::path& dir, std::string_view name,
                                                      const CertificateOptions& options = {});

@@ -1,6 +1,6 @@
-// Who gives way when a server has no room for one more connection: of the address that has the most, the oldest. So one
-// address cannot keep all others out, however many connections it opens, and where all come from one address, as from a
-// load balancer, those that are there stay. Of IPv6, a network of 64 bits counts as one address.
+// Selects the connection that a full server evicts: the oldest of the address that has the most. One address thus
+// cannot lock out the others, and if all connections share an address, as behind a load balancer, none is evicted. An
+// IPv6 /64 counts as one address.
 //
 // Thread rule: one thread.
 #pragma once

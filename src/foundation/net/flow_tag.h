@@ -1,5 +1,5 @@
-// How a proxy tells a server which of its clients a call is from: by a tag in the upper half of the request id. Servers
-// only echo that id, so those that know no tags work as before. A tag decides whose turn it is, and nothing else. Pure.
+// A proxy identifies the client of a call by a tag in the upper half of the request id. Servers only echo that id, so
+// those that know no tags work as before. A tag affects only scheduling. Pure.
 #pragma once
 
 #include "net/fair_shares.h"

@@ -25,7 +25,7 @@ class FrameParser {
   // The chunk must stay valid until save(); feeding twice without a save() between is a bug.
   void feed(ByteView chunk);
   // The next frame's payload, valid until the next call of anything here; nothing when more bytes are needed; an
-  // invalid_input error for ever once a frame was too long.
+  // invalid_input error permanently once a frame was too long.
   [[nodiscard]] Result<std::optional<ByteView>> next();
   // Keeps what next() has not returned yet.
   void save();
@@ -35,7 +35,7 @@ class FrameParser {
   void clear();
 
  private:
-  // Makes sure that at least `bytes` unread bytes stand in kept_, taking them from the chunk.
+  // Makes sure that at least `bytes` unread bytes are in kept_, taking them from the chunk.
   bool top_up(std::size_t bytes);
   [[nodiscard]] std::unexpected<Error> too_long(std::uint32_t length);
 

@@ -60,7 +60,7 @@ struct Refusal {
   std::string_view why;
 };
 
-// Nothing: the peer is gone, or said nothing in time.
+// Nothing: the peer is gone, or sent nothing in time.
 std::optional<Refusal> refusal_of(const ErrorCode& error) {
   if (error == http::error::body_limit) return Refusal{413, "the body is too long"};
   if (error == http::error::header_limit || error == http::error::buffer_overflow)
@@ -132,7 +132,7 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
       http::async_write(stream_, *serializer_, written);
   }
 
-  // ---- answers that go on
+  // ---- streamed responses
 
   void begin(const Page& page) {
     working_ = false;
@@ -268,7 +268,7 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
 
   // ---- the end
 
-  // A peer that still sends would lose the answer if the connection were closed at once.
+  // A peer that still sends would lose the response if the connection were closed at once.
   void finish() {
     if (closed_) return;
     count(0);
@@ -291,7 +291,7 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
 
   // ---- streams
 
-  // While an answer goes on: the peer goes away one day.
+  // Reads during a streamed response, to notice when the peer disconnects.
   void watch() {
     if (closed_) return;
     if (!std::exchange(watching_, true)) request_bytes_ = 0;
@@ -340,12 +340,12 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
   std::uint64_t request_bytes_ = 0;  // read of this request, as they were sent
   bool working_ = false;             // a handler has the request
   bool closed_ = false;
-  // Of the request that is answered:
+  // Of the current request:
   unsigned version_ = 11;
   bool head_only_ = false;
   bool keep_alive_ = false;
   bool wants_events_ = false;
-  // Of an answer that goes on:
+  // Of a streamed response:
   std::string waiting_;
   std::string sending_;
   bool finishing_ = false;
@@ -377,7 +377,7 @@ class AnswerOf final : public HttpAnswer {
   }
 
  private:
-  std::shared_ptr<Visitor> visitor_;  // until it is answered
+  std::shared_ptr<Visitor> visitor_;  // until the response is sent
 };
 
 void Visitor::take_turn() {

@@ -19,7 +19,7 @@ constexpr Duration pause_max = std::chrono::milliseconds(50);
 constexpr std::size_t accepts_at_once = 512;
 constexpr std::size_t refusals_max = 64;  // connections beyond the limit that wait for their 503
 
-// Pages for everybody who asks by GET or HEAD.
+// A handler that serves `pages` for GET and HEAD.
 HttpServer::Handler handler_of(HttpServer::Pages pages) {
   return {.on_request =
               [pages = std::move(pages)](const HttpRequest& request, const std::unique_ptr<HttpAnswer>& answer) {

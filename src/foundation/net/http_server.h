@@ -1,5 +1,4 @@
-// A small HTTP/1.1 server: for those who look at a process, whose pages are made at once from what it knows, and for
-// programs, whose answers may come later or go on.
+// A small HTTP/1.1 server, for status endpoints that respond at once, and for APIs with deferred or streamed responses.
 //
 // Every byte that is read or kept counts against a limit of Options (docs/concepts/security.md); at a limit, the address that uses
 // the most gives way (http_clients.h). An exception in a handler closes that connection only. Requests are handled on the
@@ -26,7 +25,7 @@ struct Page {
   unsigned status = 200;
   std::string content_type = "text/plain; charset=utf-8";
   std::string body;
-  std::vector<std::pair<std::string, std::string>> headers{};  // beside the usual ones, or in their place
+  std::vector<std::pair<std::string, std::string>> headers{};  // add to or replace the default ones
 };
 
 struct HttpRequest {
@@ -46,7 +45,7 @@ struct HttpRequest {
 [[nodiscard]] Page event_stream_page(Duration retry = std::chrono::seconds(2));
 [[nodiscard]] bool wants_event_stream(const HttpRequest& request);
 
-// An answer that goes on. Destroying it ends the answer.
+// A streamed response, which ends when this is destroyed.
 class HttpStream {
  public:
   virtual ~HttpStream() = default;
@@ -55,14 +54,14 @@ class HttpStream {
   [[nodiscard]] virtual bool open() const = 0;
 };
 
-// Answers one request, once, by one of the two. Destroyed without an answer, it closes the connection.
+// Responds to one request, by one call of either method. If destroyed before that, it closes the connection.
 class HttpAnswer {
  public:
   virtual ~HttpAnswer() = default;
   // An EventSource gives up on any status but 200, so a request that wants_event_stream() gets an empty stream with a
   // retry delay in place of 503 or 504.
   virtual void send(Page page) = 0;
-  // The page's body, if it has one, is the beginning. The connection ends with the answer.
+  // The page's body, if it has one, is the beginning. The connection ends with the response.
   [[nodiscard]] virtual std::unique_ptr<HttpStream> begin(Page page) = 0;
 };
 
@@ -79,8 +78,8 @@ class HttpServer {
     std::uint32_t head_bytes_max = 16U << 10;
     std::uint64_t body_bytes_max = 0;
     std::uint64_t bodies_bytes_max = 64U << 20;  // of all connections together: buffers, requests and unsent responses
-    std::size_t unsent_bytes_max = 256U << 10;   // of an answer that goes on
-    Duration idle_max = std::chrono::seconds(30);  // for a request, and for an answer to be taken
+    std::size_t unsent_bytes_max = 256U << 10;   // of a streamed response
+    Duration idle_max = std::chrono::seconds(30);  // to send a request, or to read a response
     ListenerOptions door{};
   };
   // `path` is as it was asked, without what follows a '?'. Only GET and HEAD are answered.
@@ -92,14 +91,14 @@ class HttpServer {
     std::function<Page(unsigned status, std::string_view why)> refuse;
   };
 
-  // Errors: io (a busy port), which says what to do.
+  // Errors: io (a busy port), with a remedy.
   [[nodiscard]] static Result<std::unique_ptr<HttpServer>> listen(Loop& loop, const Address& address, Pages pages,
                                                                   const Options& options);
   [[nodiscard]] static Result<std::unique_ptr<HttpServer>> serve(Loop& loop, const Address& address, Handler handler,
                                                                  const Options& options);
   HttpServer(const HttpServer&) = delete;
   HttpServer& operator=(const HttpServer&) = delete;
-  ~HttpServer();  // closes everything; answers and streams that are left do nothing
+  ~HttpServer();  // closes everything; responses and streams that are left do nothing
 
   // Accepts no more connections, and closes each open one after its next response.
   void stop_listening();

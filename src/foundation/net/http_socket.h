@@ -39,7 +39,7 @@ class HttpSocket {
       writing_.emplace_back(*it);
     write_some(std::forward<Handler>(handler));
   }
-  // Says that nothing follows, if there is TLS.
+  // Sends the TLS close notification, if there is TLS.
   void end(Done done);
 
   // What is below TLS: time limits, and closing.

@@ -10,7 +10,7 @@
 namespace zef::net {
 namespace {
 
-// The machine cannot even give an epoll descriptor: nothing to go on with.
+// The process cannot run without an epoll descriptor.
 template <class Make>
 auto make_or_die(Make make) {
   try {

@@ -25,9 +25,9 @@ class Loop final : public Executor {
 
   // Turns until stop(). May be called again.
   void run();
-  // Makes run() return after the turn under way; before run(), it makes the next run() return at once.
+  // Makes run() return after the current iteration; before run(), it makes the next run() return at once.
   void stop();
-  // One turn; waits for at most `wait_max` (for ever if absent). False if nothing was ready in that time.
+  // One iteration; waits for at most `wait_max` (indefinitely if absent). False if nothing was ready in that time.
   bool turn(std::optional<Duration> wait_max = std::nullopt);
 
   void post(Callback callback) override;
@@ -40,7 +40,7 @@ class Loop final : public Executor {
   // Calls back, on the loop, each time the process receives one of these signals, for as long as the loop lives.
   void on_signals(const std::vector<int>& signals, std::move_only_function<void(int signal)> callback);
 
-  struct Impl;  // net/loop_impl.h, for this room only
+  struct Impl;  // net/loop_impl.h, for this module only
   [[nodiscard]] Impl& impl() { return *impl_; }
 
  private:

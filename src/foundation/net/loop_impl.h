@@ -82,7 +82,7 @@ struct Loop::Impl {
   std::deque<Signals> signals;  // a deque: sets do not move
   static void await_signal(Signals& entry);
 
-  // Reused by all connections: nobody keeps bytes in them after its read handler.
+  // Reused by all connections: none keeps bytes in them after its read handler.
   Bytes read_buffer = Bytes(read_bytes_max);
   Bytes plain_buffer = Bytes(record_bytes_max);
 

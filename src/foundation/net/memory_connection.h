@@ -1,5 +1,5 @@
-// Connections inside one process: what the owner of one side sees (net/transport.h).
-// How frames travel, how long that takes and what gets lost is for whoever derives from MemoryEnd.
+// Connections inside one process: what the owner of one side sees (net/transport.h). Subclasses of MemoryEnd implement
+// delivery, delay and loss.
 //
 // Thread rule: the executor's thread.
 #pragma once
@@ -16,7 +16,7 @@
 
 namespace zef::net {
 
-// One side. Shared by its handle and by callbacks under way.
+// One side. Shared by its handle and by pending callbacks.
 class MemoryEnd : public std::enable_shared_from_this<MemoryEnd> {
  public:
   MemoryEnd(Executor& executor, const Limits& limits, std::string peer)

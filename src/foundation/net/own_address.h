@@ -15,8 +15,7 @@ namespace zef::net {
 // Addresses of this machine's interfaces that are up, in the system's order, without those that only it reaches.
 [[nodiscard]] std::vector<std::string> own_addresses();
 
-// The best for others who are told one: of the kind that `host`, which is every address, stands for, else of the other
-// kind; loopback if there is none.
+// The address to advertise for the wildcard `host`: one of the same family, else of the other, else loopback.
 [[nodiscard]] std::string address_for_others(std::string_view host, const std::vector<std::string>& own);
 
 }  // namespace zef::net

@@ -1,8 +1,8 @@
-// Requests and answers over connections: what clients, balancers and workers speak with each other. Works on the
+// Requests and responses over connections: what clients, balancers and workers speak with each other. Works on the
 // abstract Transport and Executor, so simulation runs the same code.
 //
-// Payload of a frame: request id (u64, little-endian) and body. The caller chooses ids from 1 on; the answer carries
-// the id of its request; answers come in any order. Id 0 is used by servers only: a refusal of the whole connection
+// Payload of a frame: request id (u64, little-endian) and body. The caller chooses ids from 1 on; the response carries
+// the id of its request; responses come in any order. Id 0 is used by servers only: a refusal of the whole connection
 // (too many connections, a frame too long), after which the server closes.
 //
 // Thread rule: everything on the executor's thread. Callbacks never run inside the call that asked for them.
@@ -38,9 +38,9 @@ struct RpcClientOptions {
 };
 
 // One connection to one address. It connects at the first call and again after it was lost. A call fails with
-//   unavailable    no connection, connection lost, no answer in time, or too much outstanding: it may have been
-//   executed refused        the server refused the connection (see explain_refusal) invalid_input  the body is longer
-//   than a frame may be
+//   unavailable    no connection, connection lost, timeout, or too much outstanding: it may have been executed
+//   refused        the server refused the connection (see explain_refusal)
+//   invalid_input  the body exceeds the frame limit
 // Destroying the client closes the connection and forgets all calls without calling back; it is allowed in callbacks.
 class RpcClient {
  public:
@@ -54,18 +54,18 @@ class RpcClient {
   // `done` is called exactly once, later. All calls of a turn leave in one write. The body is copied.
   void call(ByteView body, Duration timeout, Done done);
   [[nodiscard]] Task<Result<Bytes>> call(Bytes body, Duration timeout);
-  // For proxies: `tag` becomes the upper half of the request id, by which a server can tell the proxy's clients apart.
+  // For proxies: `tag` becomes the upper half of the request id, by which a server can distinguish the proxy's clients.
   void call_tagged(std::uint32_t tag, ByteView body, Duration timeout, Done done);
   [[nodiscard]] Task<Result<Bytes>> call_tagged(std::uint32_t tag, Bytes body, Duration timeout);
 
-  // Closes the connection; all calls fail, later, with this error: their answers are no longer worth waiting for.
+  // Closes the connection; all calls fail, later, with this error: their responses are no longer worth waiting for.
   void abandon(Error why);
 
   [[nodiscard]] const Address& address() const;
   [[nodiscard]] bool connected() const;
   [[nodiscard]] std::size_t outstanding() const;
   [[nodiscard]] std::uint64_t answers() const;       // so far, in time
-  [[nodiscard]] std::uint64_t late_answers() const;  // answers that nobody waited for any more
+  [[nodiscard]] std::uint64_t late_answers() const;  // responses to calls that had already failed
 
  private:
   struct Impl;
@@ -79,11 +79,11 @@ struct RpcServerOptions {
   std::size_t connections_max = 4096;             // beyond, an address that has the most gives way to others (crowds.h)
   std::size_t refusals_max = 64;                  // refused connections that wait for their refusal to leave
   std::size_t calls_per_connection_max = 4096;    // unanswered ones; reading pauses there until half are answered
-  std::uint64_t queued_bytes_pause = 4ULL << 20;  // unsent answers of one connection; reading pauses until they left
+  std::uint64_t queued_bytes_pause = 4ULL << 20;  // unsent responses of one connection; reading pauses until they left
   Duration idle_time_max = Duration::zero();      // a connection without calls is closed after this time; zero: never
-  // Unsent answers and unfinished frames of all connections, looked at ten times a second: beyond, connections are
-  // closed, first those in which nothing has moved for a second, then by address, lag and size. 0: no limit.
-  // With a limit, a frame must also arrive within 30 s plus 1 s per 32 KiB.
+  // Unsent responses and unfinished frames of all connections, looked at ten times a second: beyond, connections are
+  // closed, first those in which nothing has moved for a second, then by address, lag and size. 0: no limit. With a
+  // limit, a frame must also arrive within 30 s plus 1 s per 32 KiB.
   std::uint64_t held_bytes_max = 0;
 };
 
@@ -97,11 +97,11 @@ class RpcServer {
     // After the last on_call of one read of one connection.
     std::move_only_function<void(ConnectionId connection)> on_batch_end;
     std::move_only_function<void(ConnectionId connection, const std::string& peer)> on_opened;
-    std::move_only_function<void(ConnectionId connection)> on_closed;  // calls without an answer stay unanswered
+    std::move_only_function<void(ConnectionId connection)> on_closed;  // its pending calls get no response
     // Everything that was sent on this connection has left: unsent_bytes() is 0 again.
     std::move_only_function<void(ConnectionId connection)> on_drained;
     // The body of the refusal (id 0) sent before a connection is closed for a reason that is the peer's fault or for
-    // want of room (unavailable: too many connections; invalid_input: bad framing). Without it nothing is sent.
+    // lack of capacity (unavailable: too many connections; invalid_input: bad framing). Without it nothing is sent.
     std::move_only_function<Bytes(const Error& why)> refusal_body;
   };
 
@@ -122,7 +122,7 @@ class RpcServer {
   void resume_all();
   // No on_call follows on this connection for `time`.
   void pause(ConnectionId connection, Duration time);
-  // Accepts no more connections; those that are open go on.
+  // Accepts no more connections; those that are open continue.
   void stop_listening();
   // Stops listening and reading; each connection is closed when its calls are answered; then calls `done`, once.
   void drain(Callback done);
@@ -133,7 +133,7 @@ class RpcServer {
   [[nodiscard]] std::size_t outstanding() const;  // calls not answered yet
   [[nodiscard]] std::size_t outstanding(ConnectionId connection) const;
   [[nodiscard]] std::uint64_t refused_connections() const;
-  [[nodiscard]] std::uint64_t answered_bytes() const;  // so far, in all answers
+  [[nodiscard]] std::uint64_t answered_bytes() const;  // so far, in all responses
 
  private:
   struct Impl;

@@ -200,7 +200,7 @@ void RpcClient::Impl::on_frame(ByteView frame) {
                                       : Error{ErrorKind::refused, "the server refused the connection"};
     return;  // the server closes; the calls then fail with this
   }
-  delay = Duration::zero();  // a server that answers is a good one
+  delay = Duration::zero();  // a response shows that the server works
   delays.reset();
   auto call = calls.take(call_number_of(parsed->request_id, last_id));
   if (!call) {
@@ -214,7 +214,7 @@ void RpcClient::Impl::on_frame(ByteView frame) {
 void RpcClient::Impl::lost(const Error& why) {
   connection.reset();
   state = State::idle;
-  // A server that accepts and closes at once must not be hammered: only an answer resets the delay.
+  // A server that accepts and closes at once must not be hammered: only a response resets the delay.
   attempt_not_before = executor.now() + delay;
   delay = delays.take();
   if (options.on_lost)

@@ -75,7 +75,7 @@ struct RpcServer::Impl {
   TimerId idle_timer = TimerId::none;
   TimerId memory_timer = TimerId::none;
   TimerId drained_timer = TimerId::none;
-  log::Digest digest{executor, "net"};  // what strangers can cause at will
+  log::Digest digest{executor, "net"};  // for events that untrusted peers can cause
 };
 
 RpcServer::RpcServer(Executor& executor, Transport& transport, Handlers handlers, RpcServerOptions options)
@@ -127,7 +127,7 @@ void RpcServer::Impl::accept(std::unique_ptr<Connection> connection) {
   if (handlers.on_opened) handlers.on_opened(id, peer.connection->peer());
 }
 
-// Closed at once, so that its place is free: who has the most connections may not read what is said.
+// Closes the connection at once to free its slot, because that peer might never read a refusal.
 void RpcServer::Impl::make_way(ConnectionId id) {
   ++refused_count;
   digest.warning("too many connections, closing one of the address that has the most",
@@ -179,7 +179,7 @@ void RpcServer::Impl::on_frame(ConnectionId id, ByteView frame) {
     peer.full = true;
     peer.connection->pause_reading();
   }
-  // Last: it may answer at once, or finish this connection.
+  // Last: it may respond at once, or finish this connection.
   handlers.on_call(id, parsed->request_id, parsed->body);
 }
 

@@ -1,6 +1,6 @@
-// TLS of one connection as a transformer of bytes: no socket here. Between processes of a validator, both sides must show
-// a certificate that the authority signed. The name in it is for logs: whoever holds a certificate of the authority
-// belongs to the validator. At the public port only the server shows one, which names its host.
+// TLS of one connection as a transformer of bytes: no socket here. Between processes of a validator, both sides must
+// show a certificate that the CA signed. The name in it is for logs: any holder of a certificate of the CA belongs to
+// the validator. At the public port only the server shows one, which names its host.
 //
 // Usage: feed() what the socket received; then handshake() until it is true, then read() until it gives 0; write() what
 // is to be sent; after each of them take_output() and send that.
@@ -24,7 +24,7 @@ class TlsContext {
  public:
   // refused: the key file may be read by others; not_found, corrupt, invalid_input (certificate and key differ).
   [[nodiscard]] static Result<std::shared_ptr<TlsContext>> load(const TlsFiles& files);
-  // Of a server for everybody. Errors: the same.
+  // For a public server, with the same errors.
   [[nodiscard]] static Result<std::shared_ptr<TlsContext>> load(const PublicTlsFiles& files);
   // Of clients of such servers: trusts whom this machine trusts (OpenSSL's, or SSL_CERT_FILE and SSL_CERT_DIR).
   [[nodiscard]] static std::shared_ptr<TlsContext> for_clients();
@@ -43,7 +43,7 @@ class TlsContext {
 class TlsSession {
  public:
   enum class Role { client, server };
-  // `host`: whom a client wants; "": any whom the authority knows.
+  // `host`: the name that a client expects; "": any certificate of the CA.
   TlsSession(const TlsContext& context, Role role, const std::string& host = {});
   ~TlsSession();
   TlsSession(const TlsSession&) = delete;
@@ -56,7 +56,7 @@ class TlsSession {
   // the peer refuses us, or sent what is not TLS.
   [[nodiscard]] Result<std::size_t> read(std::span<std::uint8_t> out);
   [[nodiscard]] Result<void> write(ByteView plain);
-  void shutdown();                       // says that nothing follows
+  void shutdown();                       // queues the close notification
   void take_output(Bytes& out);          // appends
   [[nodiscard]] bool has_input() const;  // that was fed and not read yet
   void release_buffers();                // those that are empty

@@ -1,6 +1,6 @@
-// A process's certificate and key for TLS, which may be replaced while it runs: connections that are made after new files
-// are there use these, at the latest ten seconds later. Files that do not fit together, as while somebody writes them,
-// change nothing.
+// A process's certificate and key for TLS, which may be replaced while it runs: connections that are made after new
+// files are there use these, at the latest ten seconds later. Files that do not fit together, as while they are being
+// written, change nothing.
 //
 // Thread rule: one thread. Reads small files when a connection is made.
 #pragma once

@@ -1,11 +1,11 @@
 // Connections that carry frames, as interfaces: the real ones (Asio, TLS) are made by net/asio_transport.h, simulated
 // ones by sim. A frame on the wire is a u32 little-endian length and as many payload bytes.
 //
-// Thread rule: everything happens on the executor's thread. Ownership: whoever holds the unique_ptr owns the
-// connection; destroying it closes it at once and no callback follows. Frames sent in one turn of the loop leave in
-// one write. Sending never blocks: queued_bytes() tells how much has not left yet, and the owner decides what to do
-// about it (stop reading with pause_reading(), refuse, or close). A connection whose peer does not read is closed by
-// the transport when more than Limits::queued_bytes_max wait.
+// Thread rule: everything happens on the executor's thread. Ownership: the holder of the unique_ptr owns the
+// connection; destroying it closes it at once and no callback follows. Frames sent in one iteration of the loop leave
+// in one write. Sending never blocks: queued_bytes() reiterations how much has not left yet, and the owner decides what
+// to do about it (stop reading with pause_reading(), refuse, or close). A connection whose peer does not read is closed
+// by the transport when more than Limits::queued_bytes_max wait.
 #pragma once
 
 #include <cstdint>
@@ -41,7 +41,7 @@ inline constexpr std::string_view nothing_listens_at = "nothing listens at ";
 }
 
 struct Limits {
-  std::uint32_t frame_bytes_max = 4U << 20;             // a longer frame is a protocol error: on_closed says so
+  std::uint32_t frame_bytes_max = 4U << 20;             // a longer frame is a protocol error: see on_closed
   std::uint64_t queued_bytes_max = 64ULL << 20;         // unsent bytes before the connection is given up
   Duration connect_time_max = std::chrono::seconds(5);  // name look-up, TCP and (on both sides) TLS
   Duration finish_time_max = std::chrono::seconds(5);   // from finish() until the connection is closed regardless
@@ -59,11 +59,11 @@ class Connection {
     std::move_only_function<void()> on_batch_end;
     // Everything that send() queued has left: queued_bytes() is 0 again.
     std::move_only_function<void()> on_drained;
-    // The peer broke the framing (a frame too long). Last chance to send an answer; the connection then finishes as by
+    // The peer broke the framing (a frame too long). Last chance to send a response; the connection then finishes as by
     // finish(), and on_closed follows with the same error.
     std::move_only_function<void(const Error& why)> on_protocol_error;
     // At most once, and last: the connection is dead, destroy it. invalid_input: the peer broke the framing; refused:
-    // TLS says no; cancelled: after finish(); unavailable: the peer closed, does not read, or the network failed.
+    // TLS failed; cancelled: after finish(); unavailable: the peer closed, does not read, or the network failed.
     std::move_only_function<void(Error why)> on_closed;
   };
   // Must be called once; frames are delivered from then on, never inside this call.
@@ -94,14 +94,14 @@ class Transport {
  public:
   virtual ~Transport() = default;  // forgets pending connects without a call
   // Calls on_accept for every connection (of TLS: after the handshake). A busy port or an address that is not ours is
-  // an io error that says so. The listener may outlive the transport.
+  // an io error. The listener may outlive the transport.
   virtual Result<std::unique_ptr<Listener>> listen(const Address& address, const Limits& limits,
                                                    std::function<void(std::unique_ptr<Connection>)> on_accept) = 0;
   // Calls `done` exactly once, later; with a connection that start() was not called on yet, or with the reason.
   virtual void connect(const Address& address, const Limits& limits,
                        std::move_only_function<void(Result<std::unique_ptr<Connection>>)> done) = 0;
-  // Whether a process takes connections there, be it too busy to serve them: nothing is said over this one, not even
-  // TLS. `done` is called like that of connect().
+  // Checks whether a process accepts connections there, even if it is too busy to serve them. Sends nothing, not even a
+  // TLS handshake. `done` is called as for connect().
   virtual void reach(const Address& address, Duration time_max, std::move_only_function<void(Result<void>)> done) {
     connect(address, {.connect_time_max = time_max},
             [done = std::move(done)](const Result<std::unique_ptr<Connection>>& made) mutable {

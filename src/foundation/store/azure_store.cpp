@@ -66,7 +66,7 @@ class AzureStore final : public HttpStore {
 };
 
 bool refuses_keys(const Refusal& refusal) {
-  return refusal.code.empty() ||  // to HEAD no reason may be told
+  return refusal.code.empty() ||  // a response to HEAD may have no code
          is_one_of(refusal.code, {"AuthenticationFailed", "InvalidAuthenticationInfo", "AuthorizationFailure"}) ||
          refusal.message.contains("failed to authenticate");
 }
@@ -134,7 +134,7 @@ Task<StoreResult<std::monostate>> AzureStore::del(std::string key) {
   co_return std::unexpected(error_of(answer, true));
 }
 
-// Azure cannot begin in the middle: what stands before `start_after` is read and left out.
+// A server without startFrom lists from the beginning, so keys up to `start_after` are filtered out here.
 Task<StoreResult<std::vector<std::string>>> AzureStore::list(std::string prefix, std::string start_after,
                                                              std::size_t limit) {
   if (auto bad = check_key_prefix(prefix)) co_return std::unexpected(std::move(*bad));

@@ -42,7 +42,7 @@ struct AzureOptions {
 
 [[nodiscard]] Result<std::unique_ptr<ObjectStore>> make_azure_store(Executor& executor, AzureOptions options);
 
-// For answers that are no outcome of their own: which error it is, and what to do.
+// Translates an unexpected response into an error with a remedy.
 [[nodiscard]] StoreError azure_error(const Refusal& refusal, bool writes, const AzureOptions& options);
 
 }  // namespace zef::store

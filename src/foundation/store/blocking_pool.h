@@ -1,7 +1,6 @@
-// Threads for calls that block (files). Work is taken in order; whoever submits it sees to it that the outcome reaches
-// the right thread.
+// A thread pool for blocking calls, such as file I/O. Work starts in the order of submission.
 //
-// Thread rule: submit() from any thread. The destructor forgets queued work, waits for work under way, joins.
+// Thread rule: submit() from any thread. The destructor drops queued work, waits for running work, and joins.
 // Invariant: at most `queue_max` pieces of work wait.
 #pragma once
 

@@ -1,4 +1,4 @@
-// Asks a store, before the first vote, whether it keeps the promises that safety stands on: of 32 racing creations of
+// Checks, before the first vote, that a store gives the guarantees that safety depends on: of 32 racing creations of
 // one key exactly one wins, what was written is read back, a stale put_if_match and one on nothing are refused, and of
 // two racing put_if_match exactly one wins. Several look-alikes of S3 ignore the conditions; a validator on such a
 // store could sign twice.

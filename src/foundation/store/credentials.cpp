@@ -25,9 +25,9 @@ std::string value_of(const ProfileSettings& settings, std::string_view name) {
   return found == settings.end() ? std::string() : found->second;
 }
 
-// What lends keys to Amazon's own tools for such a profile, and is not supported here; "" if nothing does. Keys that
-// stand beside it count, as others write them there for programs like this one; but those beside a role that are not
-// lent themselves are of the user who may take it, not of the role.
+// The profile's credential source, if only Amazon's tools support it; else "". Keys in the same profile take
+// precedence, because other tools export them there. The exception is long-term keys beside a role: they belong to the
+// user who may assume the role.
 std::string unsupported_source(const ProfileSettings& settings) {
   const auto has = [&settings](std::string_view name) { return !value_of(settings, name).empty(); };
   if (has_keys(settings) && has("aws_session_token")) return "";

@@ -25,10 +25,10 @@ using Environment = std::function<std::string(const std::string& name)>;
 struct CredentialOptions {
   std::string variable_prefix = "AWS_";  // AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN
   std::string profile;                   // if it is named, only the files are asked
-  bool roles = true;                     // services that lend a role's keys may be asked
+  bool roles = true;                     // may request a role's temporary credentials
   bool google_identity = false;          // instead of all that: a token of google_token.h, as `session_token`
   std::string region = "us-east-1";      // whose token service is asked
-  // Where these services are when the environment does not say it. Tests name servers of their own here.
+  // Defaults for when the environment names no endpoint. Tests substitute their own servers.
   std::string metadata_endpoint = "http://169.254.169.254";
   std::string container_endpoint = "http://169.254.170.2";
   Environment environment = process_environment();
@@ -38,7 +38,7 @@ class CredentialSource {
  public:
   [[nodiscard]] static Result<std::unique_ptr<CredentialSource>> make(Executor& executor, CredentialOptions options);
 
-  // `denied`, with what to do, if there are none; `unavailable` if a service that lends them does not answer.
+  // `denied`, with a remedy, if there are none; `unavailable` if their issuer does not respond.
   [[nodiscard]] Task<StoreResult<SigningCredentials>> get() { return keys_.get(); }
   // The store refused these: all sources are read again. Whether there are others now.
   [[nodiscard]] Task<bool> replaced(SigningCredentials refused) { return keys_.replaced(std::move(refused)); }

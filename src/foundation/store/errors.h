@@ -20,7 +20,7 @@ namespace zef::store {
                     "an object of " + std::to_string(size) + " bytes exceeds the limit of " + std::to_string(max)};
 }
 
-// For callers that only report: the kind that tells their own caller what to do.
+// For callers that only pass the error on.
 [[nodiscard]] inline Error to_error(StoreError error) {
   switch (error.kind) {
     case StoreErrorKind::throttled:
@@ -33,7 +33,7 @@ namespace zef::store {
   return {ErrorKind::io, std::move(error.message)};
 }
 
-// Nobody else need log it: the store refuses or does not answer, which its watch tells (watched_store.h).
+// Whether the store refuses or does not respond. WatchedStore logs that, so callers need not.
 [[nodiscard]] inline bool is_store_outage(const Error& error) {
   return error.kind == ErrorKind::unavailable || error.kind == ErrorKind::io;
 }

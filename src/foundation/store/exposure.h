@@ -1,5 +1,5 @@
-// Whether everybody may read a store: an object of it is asked for without credentials, at the address where the store
-// itself reads. A validator's own store must be closed, its public buckets open (docs/operate/object-stores.md).
+// Checks whether a store is publicly readable, by requesting an object without credentials, at the address where the
+// store itself reads. A validator's own store must be closed, its public buckets open (docs/operate/object-stores.md).
 //
 // Thread rule: the executor's thread.
 #pragma once
@@ -13,9 +13,9 @@
 namespace zef::store {
 
 enum class Exposure {
-  open,     // strangers are given the object
-  closed,   // and here they are refused
-  unknown,  // no server, where files have modes instead; or it did not answer
+  open,     // anonymous reads succeed
+  closed,   // anonymous reads are refused
+  unknown,  // a local store, or no response
 };
 
 // One GET, without retries. `key` names an object that is there.

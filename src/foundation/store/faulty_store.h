@@ -1,8 +1,7 @@
-// Injected faults, for tests, drills and simulations: a store that loses requests and answers, applies writes late, throttles,
-// delays, damages what is read, or refuses everything. The same seed gives the same faults.
+// Injected faults, for tests, drills and simulations: a store that loses requests and responses, applies writes late,
+// throttles, delays, damages what is read, or refuses everything. The same seed gives the same faults.
 //
-// Thread rule: that of the store inside. Tasks must end, or be dropped, before the wrapper; late writes that are still
-// under way are dropped with it.
+// Late writes that are still pending are dropped with the wrapper.
 #pragma once
 
 #include <cstdint>

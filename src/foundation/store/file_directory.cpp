@@ -90,7 +90,7 @@ Result<void> FileDirectory::prepare() {
   if (!locks_.valid()) return problem("open", lock_directory);
   FileStage::create_all(locks_);
   remove_old_temps();
-  // A directory that cannot be written is told now, not at the first vote.
+  // A directory that cannot be written is reported now, not at the first vote.
   if (const auto temp = write_temp({}); !temp) return std::unexpected(to_error(temp.error()));
   return {};
 }
@@ -194,7 +194,7 @@ StoreResult<std::optional<files::Descriptor>> FileDirectory::link_temp(const Tem
       if (errno == EEXIST) return std::nullopt;
       if (errno == EPERM || errno == EOPNOTSUPP) return std::unexpected(no_hard_links(path_));
       if (errno != ENOENT) return std::unexpected(failed(errno, "create", location));
-      // Somebody removed the directory (or our unfinished file): it is made again.
+      // Another process removed the directory (or our unfinished file): it is made again.
       directory = std::unexpected(failed(ENOENT, "create", location));
       forget_open_directories();
     }

@@ -1,8 +1,8 @@
 // A local directory as an object store, in blocking calls; FileStore gives them to its threads.
 //
-// An object is a plain file, so that any tool can read it, unless append() put it into a pack (file_directory_packs.cpp).
-// Where it lies is told in file_layout.h. A key cannot also be the directory of another key. Names that no key can have
-// are ours: ~tmp, ~new or ~work for files being written, ~lock for locks, groups and packs.
+// An object is a plain file, so that any tool can read it, unless append() put it into a pack
+// (file_directory_packs.cpp). file_layout.h specifies its path. A key cannot also be the directory of another key.
+// Names that no key can have are ours: ~tmp, ~new or ~work for files being written, ~lock for locks, groups and packs.
 //
 // Several processes may use one directory at the same time (one machine; not NFS). Why that is safe:
 //   - a file is complete and on disk before it gets its name, and is never written again; readers see whole objects;
@@ -112,7 +112,7 @@ class FileDirectory {
                                                           const std::string& unless_packed = "");
   // Whether a file or directory has this key.
   StoreResult<bool> is_taken(const std::string& key) const;
-  // The answer to who finds its key taken.
+  // The outcome of a creation whose key is taken.
   StoreResult<PutIfAbsent> settle_taken(const std::string& key);
   // The open file of an object, settled or not, or nothing.
   StoreResult<std::optional<Found>> find(const std::string& key);
@@ -129,7 +129,7 @@ class FileDirectory {
   // For the mode of a new object or directory.
   [[nodiscard]] unsigned pending_bit() const;
   StoreResult<std::monostate> sync(const files::Descriptor& directory, std::string_view name) const;
-  // Makes the file's new name in `folder` durable. A failure is `ambiguous`, because the name is there.
+  // Makes the file's new name in its directory durable. A failure is `ambiguous`, because the name is there.
   StoreResult<std::monostate> settle(const files::Descriptor& file, const files::Descriptor& directory,
                                      const std::string& location) const;
   StoreResult<bool> settle_found(const std::string& key, const Found& found, int tries);

@@ -118,7 +118,7 @@ std::optional<PackWriter> FileDirectory::start_pack(const PackLocation& location
   ZEF_CHECK(::getrandom(nonce.bytes.data(), PackNonce::size, 0) == static_cast<ssize_t>(PackNonce::size));
   const auto temp = write_temp(PackWriter::empty_pack(nonce, location.index));
   if (!temp) return std::nullopt;
-  // The lock only tells other processes that records may follow. It ends with the descriptor.
+  // The lock only signals to other processes that records may follow. It ends with the descriptor.
   files::Descriptor file(::fcntl(temp->file.get(), F_DUPFD_CLOEXEC, 0));
   if (!file.valid() || ::flock(file.get(), LOCK_EX | LOCK_NB) != 0) return std::nullopt;
   const auto directory = link_temp(*temp, location.path);
@@ -126,7 +126,7 @@ std::optional<PackWriter> FileDirectory::start_pack(const PackLocation& location
   return PackWriter(std::move(file), nonce, location.index);
 }
 
-// ---- everybody else
+// ---- readers and other writers
 
 StoreResult<std::optional<PackReader>> FileDirectory::open_pack(const std::string& path, int access) {
   files::Descriptor file(::openat(root_.get(), path.c_str(), access | O_CLOEXEC | O_NONBLOCK));

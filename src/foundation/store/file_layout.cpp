@@ -20,7 +20,7 @@ bool is_hex(std::string_view text) {
   return std::ranges::all_of(text, [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); });
 }
 
-// Whether the marker is a file, which it becomes if it does not exist. Else what errno said.
+// Whether the marker is a file, which it becomes if it does not exist. Else an errno.
 std::expected<bool, int> claim_marker(const files::Descriptor& root, const char* marker) {
   constexpr int tries_max = 10;  // each but the first because another process made or removed the marker in between
   for (int tries = 0; tries < tries_max; ++tries) {

@@ -4,23 +4,23 @@
 // which there may be millions side by side. Three layouts:
 //
 //   flat      every object is at its key's path. So wrote earlier versions.
-//   grouped   a new object with a numbered key gets its name in a group, a sub-folder for 4,096 successive numbers:
+//   grouped   a new object with a numbered key gets its name in a group, a subdirectory for 4,096 successive numbers:
 //             workers/w/log/00000000000f4240 is the file workers/w/log/~00000000000f4/00000000000f4240. All others are
 //             at their key's path, and so are numbered objects that were written flat.
 //   packed    as grouped, but appended objects share a pack (file_pack.h), a file for 256 successive numbers: the key
 //             above is object 0x40 of workers/w/log/~00000000000f42.pack.
 //
-// Whether a store is flat is told by one name in its root, ~tmp: a directory means flat, a file means grouped. Both
+// Whether a store is flat is decided by one name in its root, ~tmp: a directory means flat, a file means grouped. Both
 // kinds of process make that name before anything else, and one name can be made only once. So:
 //   - processes of earlier versions and of this one on one directory agree on flat;
 //   - an earlier version cannot open a grouped store: it needs ~tmp to be a directory;
-//   - a flat store becomes grouped when its ~tmp is removed and a process of this version starts. Whoever still has it
+//   - a flat store becomes grouped when its ~tmp is removed and a process of this version starts. A process with it
 //     open as flat cannot write any more: all that it writes begins as a file in that directory, which is gone.
-// Hence nobody creates at a numbered key's path while somebody creates in groups. What was seen absent there stays
+// Hence no process creates at a numbered key's path while another creates in groups. What was seen absent there stays
 // absent, so to look there first and then to create the name in the group creates each key once. A power cut could
 // bring back what was deleted there, so its absence is on disk before the name is created (FileDirectory::open_for_names).
 //
-// The name ~new tells the other two layouts apart in the same way. In a grouped store it is the directory for files
+// The name ~new distinguishes the other two layouts in the same way. In a grouped store it is the directory for files
 // being written. In a packed store it is a file, so versions that cannot read packs cannot open the store.
 #pragma once
 
@@ -42,7 +42,7 @@ inline constexpr const char* lock_directory = "~lock";
 
 enum class DirectoryLayout : std::uint8_t { flat, grouped, packed };
 
-// The layout of the store in this directory, which it gets now if it has none. Else what errno said.
+// The layout of the store in this directory, which it gets now if it has none. Else an errno.
 [[nodiscard]] std::expected<DirectoryLayout, int> choose_layout(const files::Descriptor& root);
 
 // The marker (~tmp or ~new) that an earlier version has made as a directory in a store of a later layout, or nullptr.

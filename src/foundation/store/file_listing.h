@@ -1,8 +1,8 @@
 // Lists the keys of a local directory in byte order, whichever layout it has (file_layout.h). Any thread.
 //
-// Cost: the names of the directories on the way are read, and those of groups and packs that the page needs. Where objects lie flat
-// each page reads all names of their directory, so ask for large pages. Memory: in proportion to `limit`, and to the
-// number of sub-folders.
+// Cost: the names of the directories on the way are read, and those of groups and packs that the page needs. Where
+// objects lie flat each page reads all names of their directory, so ask for large pages. Memory: in proportion to
+// `limit`, and to the number of subdirectories.
 #pragma once
 
 #include <cstddef>
@@ -21,7 +21,7 @@ namespace zef::store {
 [[nodiscard]] files::Descriptor open_directory(const files::Descriptor& base, const std::string& directory);
 
 enum class EntryType { file, directory };
-// Calls `found` with each file and directory in it, in any order, until it returns false. Returns 0, or what errno said.
+// Calls `found` with each file and directory in it, in any order, until it returns false. Returns 0, or an errno.
 [[nodiscard]] int read_directory(const files::Descriptor& directory,
                                  const std::function<bool(std::string_view, EntryType)>& found);
 

@@ -119,7 +119,7 @@ StoreResult<std::uint64_t> pack_file_size(const files::Descriptor& file, const s
 }
 
 // Follows the records up to the end marker. After an invalid header it continues at the next valid one, whose watermark
-// tells damage from an interrupted write.
+// distinguishes damage from an interrupted write.
 StoreResult<PackScan> scan_pack(const files::Descriptor& file, const std::string& path, const PackNonce& nonce) {
   ZEF_TRY_ASSIGN(const std::uint64_t size, pack_file_size(file, path));
   PackScan scan;

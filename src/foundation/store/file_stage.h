@@ -44,7 +44,7 @@ class FileStage {
   FileStage(FileStage&&) noexcept = default;
   ~FileStage();
 
-  // Moves one file into the stage, where it is removed in the end. False: errno says why, ENOENT after a revocation.
+  // Moves one file into the stage, where it is removed in the end. False: errno is set, ENOENT after a revocation.
   [[nodiscard]] bool move_in(const files::Descriptor& from, const std::string& path);
   // Renames the staged file. Fails like move_in().
   [[nodiscard]] bool move_out(const files::Descriptor& to, const std::string& name);

@@ -42,7 +42,7 @@ class LateDirectory {
   [[nodiscard]] bool may_pack() const { return may_pack_; }
 
  private:
-  // Also true if the answer is an error, which opening then reports.
+  // Also true if the check fails with another error, which opening then reports.
   [[nodiscard]] bool has_entry(std::string_view name) const {
     return ::access(fmt::format("{}/{}", path_, name).c_str(), F_OK) == 0 || errno != ENOENT;
   }

@@ -2,9 +2,9 @@
 // several processes may share a directory, and for what survives what.
 //
 // Thread rule: the store and its tasks belong to one executor; disk calls run on `threads` threads of its own, and
-// appends on one more; their outcomes are posted.
-// The store may be destroyed with work under way: it waits for the disk calls that have started,
-// and tasks that still wait are never resumed (their owner drops them). The executor must outlive the store.
+// appends on one more; their outcomes are posted. The store may be destroyed with work in progress: it waits for the
+// disk calls that have started, and tasks that still wait are never resumed (their owner drops them). The executor must
+// outlive the store.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
-// Access tokens for Google's services: of the service account or user whose file GOOGLE_APPLICATION_CREDENTIALS names, else of
-// the one that the machine, pod or function runs as, which its metadata service lends.
+// Access tokens for Google's services: of the service account or user whose file GOOGLE_APPLICATION_CREDENTIALS names,
+// else of the one that the machine, pod or function runs as, which its metadata service issues.
 //
 // Thread rule: the executor's thread. Tasks must end, or be dropped, before the source.
 #pragma once

@@ -6,7 +6,7 @@
 
 namespace zef::store {
 
-// Two reads at most; who wins is told by the event, so that the waiting task resumes outside both.
+// At most two reads. An event signals the winner, so that the waiting task resumes outside both.
 struct HedgingStore::Race {
   Event answered;
   std::optional<StoreResult<std::optional<Object>>> outcome;
@@ -30,7 +30,7 @@ Task<void> HedgingStore::run(Race& race, std::string key, std::optional<Range> r
   auto outcome = co_await inner_->get(std::move(key), range);
   --race.open;
   if (outcome) note(executor_.now() - start);
-  // An error is the answer only if nobody else is still asked.
+  // An error counts only if no other read is in flight.
   if (!race.outcome && (outcome || race.open == 0)) {
     race.outcome = std::move(outcome);
     if (second) ++metrics_.second_was_first;

@@ -1,9 +1,8 @@
-// Hedged reads: a GET that takes longer than nearly all others gets a second one beside it, and the first answer
-// counts. A store of many machines answers most reads quickly and a few very slowly, and a replay waits for the
-// slowest.
+// Hedged reads: an unusually slow GET is sent a second time, and the first response counts. Distributed stores have a
+// long latency tail, and a replay waits for its slowest read.
 //
 // Only get() is hedged; everything else is passed on. The delay is the 95th percentile of the last reads. At most one
-// read in twenty gets a second one, so a store that is slow for everybody sees little more than its usual load.
+// read in twenty gets a second one, so a store that is uniformly slow sees little more than its usual load.
 //
 // Thread rule: that of the store inside. Tasks must end, or be dropped, before the wrapper. Wrap it around a
 // MeteredStore, which then counts both reads, as the store bills them.
@@ -21,7 +20,7 @@ namespace zef::store {
 struct HedgeMetrics {
   std::uint64_t reads = 0;
   std::uint64_t second_reads = 0;
-  std::uint64_t second_was_first = 0;  // the second one answered first
+  std::uint64_t second_was_first = 0;  // the second one finished first
 };
 
 class HedgingStore final : public ForwardingStore {

@@ -9,7 +9,7 @@
 namespace zef::store {
 namespace {
 
-// What a server says is shown to people: one short printable line.
+// Reduces a server's text to one short printable line.
 std::string one_line(std::string_view text) {
   std::string line(text.substr(0, std::min<std::size_t>(text.find('\n'), 300)));
   std::ranges::replace_if(line, [](char c) { return c < ' ' || c > '~'; }, '?');
@@ -38,7 +38,7 @@ Refusal refusal_of(const http::Response& response) {
     if (!error) error = document.child("ErrorResponse").child("Error");  // of Amazon's token service
     refusal.code = one_line(error.child_value("Code"));
     refusal.message = one_line(error.child_value("Message"));
-    // Azure says there, and only there, what exactly was wrong with a signature or its time.
+    // Only this Azure field explains what was wrong with a signature or its time.
     if (const std::string_view detail = error.child_value("AuthenticationErrorDetail"); !detail.empty())
       refusal.message += " " + one_line(detail);
   }

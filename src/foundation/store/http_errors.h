@@ -1,4 +1,4 @@
-// From what an HTTP server answered, or did not, to errors of a store; what the providers over HTTP share. Any thread.
+// Translates HTTP failures and error responses into store errors, for all providers. Any thread.
 #pragma once
 
 #include <string>
@@ -18,7 +18,7 @@ struct Refusal {
   std::string code;     // "" if there is none
   std::string message;  // one line
 };
-// An answer without a body (to HEAD) has no code.
+// A response without a body (to HEAD) has no code.
 [[nodiscard]] Refusal refusal_of(const http::Response& response);
 
 // The line for people: "403 AccessDenied: Access Denied".

@@ -61,8 +61,8 @@ struct HttpCall {
   }
 };
 
-// Keys that were replaced since they were read are read again, and the request is repeated with the new ones: a refusal
-// of its keys says that it had no effect. `sign` makes the request from the keys.
+// Sends the request that `sign` builds from the current keys. If the store refuses them and reloading yields others, it
+// is sent once more. That is safe, because such a refusal has no effect.
 template <class Source, class Sign>
 Task<StoreResult<http::Response>> send_with_keys(http::Client& client, Source& source, Sign sign,
                                                  bool (*refuses_keys)(const http::Response&)) {

@@ -15,7 +15,7 @@ struct RequestMetrics {
   std::uint64_t failures = 0;   // ended with a StoreError
   std::uint64_t throttled = 0;  // of the failures
   std::uint64_t ambiguous = 0;  // of the failures
-  std::uint64_t refused = 0;    // conditional writes answered Exists or Mismatch
+  std::uint64_t refused = 0;    // conditional writes that returned Exists or Mismatch
   LatencySummary latency;       // of all requests that ended
 };
 

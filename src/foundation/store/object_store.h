@@ -33,7 +33,7 @@ enum class StoreErrorKind {
   throttled,    // slow down, try again
   unavailable,  // it certainly did not happen, try again
   ambiguous,    // a time-out or reset after the request left: it may have happened, or may still happen later
-  denied,       // credentials, permissions, a full or read-only disk: do not try again, tell the operator
+  denied,       // credentials, permissions, a full or read-only disk: do not retry, alert the operator
   corrupt,      // bytes that the store itself knows to be damaged
   invalid,      // a key or an argument that no store accepts
 };
@@ -94,7 +94,7 @@ class ObjectStore {
   // For garbage collection and checks only, never on a hot path.
   virtual Task<StoreResult<std::vector<std::string>>> list(std::string prefix, std::string start_after,
                                                            std::size_t limit) = 0;
-  // What the store itself can say about how it is set up, before it is used: `denied` and `invalid` say what is wrong.
+  // Checks the store's configuration before use. `denied` and `invalid` describe a misconfiguration.
   virtual Task<StoreResult<std::monostate>> check_settings() { return no_op(); }
 
  protected:

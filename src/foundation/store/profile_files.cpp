@@ -13,14 +13,14 @@ namespace {
 constexpr std::string_view blanks = " \t";
 constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
 
-// A remark begins a line, or stands behind a space.
+// A comment starts at the beginning of a line, or after a blank.
 std::string_view without_remark(std::string_view line) {
   for (std::size_t i = 0; i < line.size(); ++i)
     if ((line[i] == '#' || line[i] == ';') && (i == 0 || blanks.contains(line[i - 1]))) return line.substr(0, i);
   return line;
 }
 
-// "[profile  a]" is named "profile a", and "[ b ]" "b"; names may stand in quotes.
+// "[profile  a]" is named "profile a", and "[ b ]" "b"; names may be quoted.
 std::string name_of_section(std::string_view line) {
   std::string name;
   for (const char c : trimmed(line.substr(1, line.find(']') - 1), blanks)) {

@@ -18,7 +18,7 @@ struct ProfileFiles {
   std::string credentials;  // sections [name]
   std::string config;       // sections [profile name], and [default]
 };
-// As AWS_SHARED_CREDENTIALS_FILE and AWS_CONFIG_FILE say, or at their usual places.
+// The paths in AWS_SHARED_CREDENTIALS_FILE and AWS_CONFIG_FILE, or the defaults.
 [[nodiscard]] ProfileFiles profile_files(const Environment& environment, const std::string& variable_prefix);
 
 using ProfileSettings = std::map<std::string, std::string, std::less<>>;

@@ -1,8 +1,8 @@
 // Buckets and directories of others, which are read by GET alone: no LIST, no probe, nothing is written.
 //
-//   https://host/path                     any web server, and buckets that everybody may read
+//   https://host/path                     any web server, and public buckets
 //   /path, file:///path                   a directory, which may be read-only
-//   s3://..., azure://..., gcs://...      as open_store.h says, with credentials
+//   s3://..., azure://..., gcs://...      as in open_store.h, with credentials
 //
 // A directory may be one that a local store wrote (file_layout.h), also behind a web server.
 //
@@ -18,9 +18,9 @@
 
 namespace zef::store {
 
-// Bucket `part` of the URL. Temporary failures are retried for `patience`. Many hosts respond to a missing object with a
-// denial, a redirect or a web page. All three are `denied`; only the caller knows whether the object has to exist.
-// A ranged GET keeps only its range in memory, whatever the server sends.
+// Bucket `part` of the URL. Temporary failures are retried for `timeout`. Many hosts respond to a missing object with a
+// denial, a redirect or a web page. All three are `denied`; only the caller knows whether the object has to exist. A
+// ranged GET keeps only its range in memory, whatever the server sends.
 [[nodiscard]] Result<std::unique_ptr<ObjectStore>> open_public_store(Executor& executor, Rng& rng, std::string_view url,
                                                                      std::string_view part,
                                                                      Duration timeout = std::chrono::minutes(1));

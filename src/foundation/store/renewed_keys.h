@@ -1,8 +1,8 @@
 // Keys or tokens that may expire or be replaced while the process runs: asked for anew in time, and when the store
 // refuses them.
 //
-// What expires is renewed five minutes before, without anybody waiting. If whoever lends it does not answer, the old
-// keys stay in use even when they have expired: he may extend them, and the store is the one to judge.
+// Temporary credentials are renewed in the background, five minutes before they expire. If the issuer does not respond,
+// the old ones stay in use even after expiry: the issuer may have extended them, and the store decides.
 //
 // Thread rule: the executor's thread. Tasks must end, or be dropped, before it.
 #pragma once
@@ -16,7 +16,7 @@
 
 namespace zef::store {
 
-// Of services that lend keys: they are near, or on the same machine.
+// Credential services are nearby, or on the same machine.
 inline constexpr Duration renew_before = std::chrono::minutes(5);
 inline constexpr Duration ask_again_after = std::chrono::minutes(1);  // for what expires soon, or has expired
 
@@ -26,7 +26,7 @@ struct TemporaryCredentials {
   std::optional<WallTime> expires;
 };
 
-// A store whose keys are lent.
+// A store that may use temporary credentials.
 class KeyHolder {
  public:
   virtual ~KeyHolder() = default;

@@ -18,7 +18,7 @@ bool worth_another_try(const StoreError& error) {
   return nothing_happened(error) || error.kind == StoreErrorKind::ambiguous;
 }
 
-// What a conditional write ends with when it cannot go on.
+// The error of a conditional write that stops retrying.
 std::unexpected<StoreError> give_up(bool maybe_applied, StoreError error) {
   // An invalid key or content never was acceptable, so no earlier try can have happened either.
   if (maybe_applied && error.kind != StoreErrorKind::ambiguous && error.kind != StoreErrorKind::invalid)

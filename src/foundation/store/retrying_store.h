@@ -1,6 +1,6 @@
 // Retries, and the one resolver of ambiguous conditional writes.
 //
-// Throttled and Unavailable say that nothing happened: wait (exponential back-off with jitter) and try again. Reads,
+// Throttled and Unavailable mean that nothing happened: wait (exponential back-off with jitter) and try again. Reads,
 // lists and deletes are tried again after Ambiguous too: they are idempotent. Conditional writes are not:
 //
 //   put_if_absent, ambiguous: send the *identical* bytes again until Created; or until Exists, then read and compare:
@@ -9,16 +9,16 @@
 //   put_if_match, ambiguous: read. Our own bytes mean Updated; the old tag still there means send again (both requests
 //     carry the same tag, so at most one of them takes effect); another version, or nothing, means Mismatch.
 //
-// What this stands on, and what callers must keep: equal bytes are ours, because every object that is compared carries
-// its writer and a nonce; tags do not come back, for the same reason. What it cannot know: after an ambiguous
-// put_if_match our version may have been there for a moment and been replaced by somebody's next one. So a Mismatch
-// says "our bytes are not there now", never "they never were"; callers judge what they read by its contents.
+// Callers must put their identity and a nonce into every object that is compared, so that equal bytes are their own and
+// tags never recur. After an ambiguous put_if_match, the caller's version may have existed briefly before another
+// writer replaced it. Mismatch therefore means only that the bytes are not there now, and callers must judge what they
+// read by its contents.
 //
 // With a deadline, the call gives up: with `ambiguous` if a write may have happened or may still happen, else with the
-// last error. Without one it goes on until it knows. Denied, Corrupt and Invalid end a call at once.
+// last error. Without one it retries until the outcome is known. Denied, Corrupt and Invalid end a call at once.
 //
 // Budget: each retry takes a token, each success gives a tenth of one back. Without tokens a retry waits for the full
-// delay_max, so a store in trouble sees little more than its usual load; no call fails because of the budget.
+// delay_max, so a failing store sees little more than its usual load; no call fails because of the budget.
 #pragma once
 
 #include <cstdint>
@@ -32,7 +32,7 @@ namespace zef::store {
 struct RetryPolicy {
   Duration delay_first = std::chrono::milliseconds(20);
   Duration delay_max = std::chrono::seconds(5);
-  std::optional<Duration> deadline;  // from the start of the call: no try begins after it; none: for ever
+  std::optional<Duration> deadline;  // from the start of the call: no try begins after it; none: no limit
 };
 
 struct RetryOptions {

@@ -1,5 +1,5 @@
-// Keys of roles, which others lend for some hours: the service beside a container (ECS, EKS pod identity), the metadata
-// service of a machine (IMDSv2), and Amazon's token service for a web identity (roles of Kubernetes service accounts).
+// Temporary credentials of AWS roles, from the service beside a container (ECS, EKS pod identity), the metadata service
+// of a machine (IMDSv2), and Amazon's token service for a web identity (roles of Kubernetes service accounts).
 //
 // Thread rule: the executor's thread, as for the client that is used. Tasks must end, or be dropped, before what they
 // refer to.

@@ -48,7 +48,7 @@ std::string advice(const Refusal& refusal, const S3Location& location) {
 bool refuses_credentials(const Refusal& refusal) {
   return has_expired(refusal) ||
          is_one_of(refusal.code, {"InvalidAccessKeyId", "SignatureDoesNotMatch", "InvalidSecurity", "InvalidToken"}) ||
-         (refusal.code.empty() && refusal.status == 403);  // to HEAD no reason is told
+         (refusal.code.empty() && refusal.status == 403);  // a response to HEAD has no code
 }
 
 StoreError s3_error(const Refusal& refusal, bool writes, const S3Location& location) {
@@ -57,9 +57,9 @@ StoreError s3_error(const Refusal& refusal, bool writes, const S3Location& locat
   if (is_one_of(code, {"SlowDown", "ServiceUnavailable", "Busy", "RequestLimitExceeded", "ThrottlingException"}) ||
       refusal.status == 429)
     return throttling(refusal, writes);
-  // It did not wait longer, and does not say what it has done; without a code it is whoever stands before the store.
+  // A timeout of the store or, without a code, of a proxy. A write may have taken effect.
   if (refusal.status == 408) return {writes ? StoreErrorKind::ambiguous : StoreErrorKind::unavailable, text};
-  // Another conditional write of the key was under way; or the body did not arrive whole. Nothing happened.
+  // Another conditional write of the key was in progress; or the body did not arrive whole. Nothing happened.
   if (is_one_of(code, {"ConditionalRequestConflict", "OperationAborted", "RequestTimeout", "IncompleteBody",
                        "BadDigest", "XAmzContentSHA256Mismatch", "XAmzContentChecksumMismatch", "TemporaryRedirect"}))
     return {StoreErrorKind::unavailable, text};

@@ -14,8 +14,8 @@ struct S3Location {
   std::string region;
 };
 
-// For answers that are no outcome of their own (412 of a condition, 404 of a key): which error it is, and what to do.
-// `writes`: a server that failed in the middle of a write may have done it.
+// Translates an unexpected response into an error with a remedy; callers handle a 412 for a condition and a 404 for a
+// key. `writes`: the request may have taken effect although the server failed.
 [[nodiscard]] StoreError s3_error(const Refusal& refusal, bool writes, const S3Location& location);
 
 // The store does not take the credentials of the request: others may be there by now.

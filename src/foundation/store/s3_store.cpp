@@ -212,7 +212,7 @@ Task<StoreResult<std::monostate>> S3Store::check_settings() {
                  "votes are not safe there (docs/operate/object-stores.md)",
                  options_.endpoint);
   if (answer.status != 200) {
-    // Not everybody may read this setting; the probe of the conditions follows in any case.
+    // The credentials may not allow reading this setting; the probe of the conditions follows in any case.
     const Refusal refusal = refusal_of(answer);
     if (refusal.code == "AccessDenied" || refusal.status == 501) co_return std::monostate{};
     co_return std::unexpected(error_of(answer, false));

@@ -40,7 +40,7 @@ Result<std::unique_ptr<ServerStore>> ServerStore::open(Executor& executor, Rng& 
     made->hedging_ = hedging.get();
     below = std::move(hedging);
   }
-  // Writes are tried until their outcome is known; whoever reads for somebody else's sake must answer in time.
+  // Writes are retried until their outcome is known. Reads have a deadline, because clients wait for them.
   const RetryPolicy reads{.deadline = std::chrono::seconds(30)};
   made->top_ = std::make_unique<RetryingStore>(std::move(below), executor, rng,
                                                RetryOptions{.put = {}, .get = reads, .list = reads});

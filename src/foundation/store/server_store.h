@@ -1,5 +1,4 @@
-// The store of a URL as servers use it, and whoever looks after them: metered, watched,
-// with retries; over a network also with hedged reads.
+// A store as servers and operator commands use it: metered, watched and retried, with hedged reads if it is remote.
 //
 // Thread rule: the executor's thread.
 #pragma once
@@ -39,27 +38,27 @@ class ServerStore {
   [[nodiscard]] ServerStore* companion() { return companion_.get(); }
   [[nodiscard]] ObjectStore& without_companion() { return *top_; }
 
-  // When the keys that a service lent expire, unless it renews them; nothing: they do not.
+  // When the temporary credentials expire unless renewed; nothing: they do not expire.
   [[nodiscard]] std::optional<WallTime> keys_end() const { return keys_ ? keys_->keys_end() : std::nullopt; }
 
-  // "" unless this is a file:// store to which nothing was ever written: then a line that says so.
+  // "" unless this is a file:// store to which nothing was ever written: then an error message.
   [[nodiscard]] std::string missing_directory() const;
 
-  // Servers tell in their logs when the store is away, and when it is back.
+  // Logs the start and end of each outage from now on.
   void log_outages();
   // Ends the requests of that watch, until the next log_outages().
   void stop_watching() { watched_->stop_watching(); }
   // What is wrong with the store at this moment, "" if nothing; see watched_store.h.
   [[nodiscard]] Task<std::string> outage();
   [[nodiscard]] std::string known_outage() const { return watched_->outage(); }  // without asking it
-  // For commands, whose user may have mistyped the address: tries for some seconds. What the store says of itself when
-  // it is there is no error. Errors: unavailable, io, with what to do.
+  // Tries to read for a few seconds, for commands whose user may have mistyped the URL. An empty store is no error.
+  // Errors: unavailable, io, with a remedy.
   [[nodiscard]] Task<Result<void>> reach();
-  // Whether everybody may read it, which a validator's own store must not allow: asked about an object that is there.
+  // Whether the store is publicly readable, which a validator's own store must not be. `key` must exist.
   [[nodiscard]] Task<Exposure> exposure(std::string key = "network") {
     return exposure_of(*executor_, url_, std::move(key));
   }
-  // "" unless everybody may read it: then what to do about that.
+  // The remedy if the store is publicly readable, else "".
   [[nodiscard]] Task<std::string> leak() {
     co_return co_await exposure() == Exposure::open ? too_open(url_) : std::string();
   }

@@ -139,7 +139,7 @@ std::string azure_text_to_sign(std::string_view account, const AzureToSign& requ
     const auto found = sorted.find(name);
     return found == sorted.end() ? std::string() : found->second;
   };
-  // Date is empty: x-ms-date stands in its place.
+  // Date is empty: x-ms-date replaces it.
   std::string text = fmt::format("{}\n\n\n{}\n{}\n{}\n\n{}\n{}\n{}\n{}\n{}\n", request.method,
                                  request.body_size == 0 ? "" : std::to_string(request.body_size), value("content-md5"),
                                  value("content-type"), value("if-modified-since"), value("if-match"),

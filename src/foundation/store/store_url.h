@@ -20,7 +20,7 @@ struct StoreUrl {
 };
 
 // Refuses names that are not `known`, with the list of those that are, and anything that looks like credentials: they
-// never stand in a URL, which is logged and seen in process lists.
+// never belong in a URL, which is logged and seen in process lists.
 [[nodiscard]] Result<StoreUrl> parse_store_url(std::string_view url, std::span<const std::string_view> known);
 
 // The value of a parameter that is one of two words; `otherwise` if it is not there.

@@ -22,7 +22,7 @@ constexpr std::size_t test_bytes_max = 1 << 20;
 
 std::int64_t seconds(Duration time) { return std::chrono::duration_cast<std::chrono::seconds>(time).count(); }
 
-// The store has answered for itself: it says that these bytes, or this request, are wrong.
+// These errors concern one object or request, and show that the store is available.
 bool store_is_well(const StoreError& error) {
   return error.kind == StoreErrorKind::corrupt || error.kind == StoreErrorKind::invalid;
 }
@@ -131,7 +131,7 @@ Task<> WatchedStore::test(Side& side) {
   if (&side == &reads_) {
     (void)co_await get(test_key_);
   } else {
-    // Before, too: that an earlier test's object is still there would say nothing about writes now.
+    // Deletes first too: finding an earlier test's object would not prove that writes work.
     if (writes_.failures > 0) (void)co_await inner_->del(test_key_);
     // A full disk may still have room for less than what failed.
     const std::size_t size = std::clamp(writes_.failed_bytes, test_bytes_min, test_bytes_max);

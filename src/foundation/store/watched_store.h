@@ -1,9 +1,9 @@
-// Notices when a store answers nothing or takes no writes, and when that is over: for the log, and for whoever asks.
+// Detects the start and end of store outages, for service logs and health checks.
 //
-// Reads and writes are judged apart, as a full store still answers reads. One of them is in trouble when it had no
-// success for `patience` since a request that failed or is not answered yet. Before that is told, and while it lasts,
-// the store is asked by a small request of ours if nobody else asks it: a key that is not there, or an object that is
-// written and deleted. So a single failure is no trouble, and the end of an outage is told when it ends.
+// Reads and writes are judged separately, because a full store still serves reads. Either is failing if it had no
+// success for `timeout` since a request that failed or is still in flight. Before reporting an outage, and during one,
+// the wrapper probes an otherwise idle store: it reads a missing key, or writes and deletes an object. A single failure
+// is therefore no outage, and recovery is reported promptly.
 //
 // Wrap it around the provider, below the retries. Deletions are not watched: they succeed on a full store.
 #pragma once
@@ -34,14 +34,14 @@ class WatchedStore final : public ForwardingStore {
                                                    std::size_t limit) override;
   Task<StoreResult<std::monostate>> check_settings() override;
 
-  // Told a line for people when trouble begins, now and then while it lasts, and (`over`) when it ends.
+  // `notify` gets a message when an outage starts, periodically during it, and (`over`) when it ends.
   void on_outage(std::function<void(bool over, const std::string& line)> notify) { notify_ = std::move(notify); }
   // From now on the store is read at least so often, for processes that would not notice for minutes: 0.1 $ a month.
   void look_now_and_then() { scope_.spawn(look_again_and_again()); }
   // For a process that comes to rest: forgets what is known, and asks nothing until the store is used again.
   void stop_watching();
-  // What is wrong with the store at this moment, "" if nothing: it is asked, unless a write has just succeeded. Takes
-  // hardly longer than `patience`.
+  // What is wrong with the store at this moment, "" if nothing: it is probed, unless a write has just succeeded. Takes
+  // hardly longer than `timeout`.
   Task<std::string> check();
   // The same by what is known, without asking.
   [[nodiscard]] std::string outage() const;
@@ -54,7 +54,7 @@ class WatchedStore final : public ForwardingStore {
     std::size_t failed_bytes = 0;            // of the last one that failed
     std::optional<StoreError> last;
     std::size_t open = 0;
-    Duration allowance{};  // more patience, for large bodies
+    Duration allowance{};  // extra time for large bodies
   };
   struct Opened;  // counts a request as open until its end, or until its task is dropped
 
@@ -73,7 +73,7 @@ class WatchedStore final : public ForwardingStore {
   Side reads_;
   Side writes_;
   bool watching_ = false;
-  std::optional<MonotonicTime> reported_since_;  // the beginning of the trouble that was told
+  std::optional<MonotonicTime> reported_since_;  // the start of the reported outage
   TaskScope scope_;                              // last: its tasks use everything above
 };
 

@@ -1,4 +1,4 @@
-// What a validator has used, as its register tells it: in all, and for how long. Pure.
+// A validator's total resource usage and running time, from its process registry. Pure.
 #pragma once
 
 #include "costs/process_registry.h"

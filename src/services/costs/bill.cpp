@@ -6,7 +6,7 @@ namespace zef::costs {
 namespace {
 
 constexpr double hours_in_a_month = 730;
-constexpr double log_hours = 1;  // how long logs and checkpoints stay that nobody needs (zef worker --garbage-grace-s)
+constexpr double log_hours = 1;  // retention of obsolete WALs and checkpoints (zef worker --garbage-grace-s)
 
 }  // namespace
 

@@ -41,7 +41,7 @@ Task<> CostMeter::run() {
     } else if (!next) {
       next = executor_.now() + std::min(options_.first, options_.every);
     } else if (executor_.now() >= *next) {
-      // Trouble with the store is told elsewhere; what was known stays, with its time.
+      // WatchedStore reports outages. Meanwhile the last rates are kept, with their time.
       if (const auto all = co_await read_registry(store_))
         rates_ = rates_of(*all, options_.prices, executor_.wall_now());
       next = executor_.now() + options_.every;

@@ -1,6 +1,6 @@
 // What a validator costs and earns an hour, for monitoring: from the register of its processes, by a price sheet.
 //
-// Cost: a LIST and up to 16 GETs every 10 minutes, by the one process that measures. Nothing is read when somebody asks.
+// Cost: a LIST and up to 16 GETs every 10 minutes, by the one process that measures. Reading the rates costs nothing.
 //
 // Thread rule: one executor.
 #pragma once
@@ -22,7 +22,7 @@ namespace zef::costs {
 struct Prices {
   PriceSheet sheet;
   BillOptions bill;
-  double unit_dollars = 0;  // what one unit of the network is worth; 0: nobody told
+  double unit_dollars = 0;  // what one unit of the network is worth; 0: unknown
 };
 
 // All but `until` in an hour.
@@ -33,9 +33,9 @@ struct Rates {
   };
   std::vector<Class> classes;         // that have a price
   double fees = 0;                    // earned, in units of the network
-  std::optional<double> income;       // these in dollars; nothing: nobody told what a unit is worth
+  std::optional<double> income;       // in dollars; nothing: the value of a unit is unknown
   std::optional<double> per_million;  // dollars for a million operations; nothing: there was none
-  WallTime until{};                   // when a process last told what it uses
+  WallTime until{};                   // the time of the latest usage report
   double cold_reads = 0;
   std::optional<double> cache_hit_rate{};
 };
@@ -47,7 +47,7 @@ class CostMeter {
   struct Options {
     Prices prices;
     std::function<bool()> measures;             // whether it falls to this process now
-    Duration first = std::chrono::seconds(30);  // after that began: by then processes have told what they use
+    Duration first = std::chrono::seconds(30);  // after that began: by then processes have reported their usage
     Duration every = std::chrono::minutes(10);
   };
   // What it is given outlives it.

@@ -24,8 +24,8 @@ struct FeePlanOptions {
   double unit_dollars = 0;  // what one unit of the network is worth
   double years = 10;        // for which fees pay for what a request leaves behind
   Deployment deployment{};
-  // Whether fees must pay for the records of unopened recipients. A fee cannot tell those from other recipients, so
-  // every payment then pays for one. Otherwise cheapest_fees() sets the minimum payment to the cost of a record.
+  // Whether fees must pay for the records of unopened recipients. A fee cannot distinguish those from other recipients,
+  // so every payment then pays for one. Otherwise cheapest_fees() sets the minimum payment to the cost of a record.
   bool unopened_pay = true;
 };
 

@@ -37,7 +37,7 @@ std::string_view data_file(std::string_view name) {
 
 std::uint64_t rounded(double value) { return static_cast<std::uint64_t>(std::llround(value)); }
 
-// Nothing is sent to clients, and nothing executed, while nobody asks.
+// An idle validator sends nothing to clients and executes nothing.
 Usage idle_from(const codec::Json& json) {
   const auto an_hour = [&json](const char* key) { return rounded(number_at(json, key)); };
   return {.puts = an_hour("puts"),

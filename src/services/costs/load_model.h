@@ -1,8 +1,8 @@
-// What a validator uses at a load that nobody has seen yet: between what was measured at some loads, and beyond the
-// highest of them by as many times as much. Pure.
+// Estimates a validator's resource usage at any load. It interpolates between measured loads, and scales proportionally
+// beyond the highest. Pure.
 //
-// The measured figures are the output of `zef bench cost --json`. Those in costs/data/measured.json are of one worker
-// whose log is written at most 40 times a second; scripts/measure-costs renews them. What an idle validator asks of its
+// The measurements are the output of `zef bench cost --json`. Those in costs/data/measured.json are of one worker whose
+// WAL is written at most 40 times per second; scripts/measure-costs renews them. What an idle validator asks of its
 // store, with one worker, balancer and controller, is in costs/data/idle.json; IdleCost.* compares. That file also has
 // the billed requests of one wake, which `zef drill hosted` counts, with a tenth of the daily garbage pass.
 #pragma once
@@ -33,14 +33,14 @@ class LoadModel {
  public:
   // What `zef bench cost --json` printed. invalid_input, naming what is missing.
   [[nodiscard]] static Result<LoadModel> parse(std::string_view json);
-  // The figures that are part of the program.
+  // The model of the embedded measurements.
   [[nodiscard]] static LoadModel built_in();
 
   // In one hour at so many operations a second.
   [[nodiscard]] Usage in_an_hour(double operations_per_second) const;
   // The same for this deployment. `utilisation`: of each worker's core, at most.
   [[nodiscard]] Usage in_an_hour(double operations_per_second, const Deployment& deployment, double utilisation) const;
-  // Bytes that stay in the store for ever, for each operation.
+  // Bytes that stay in the store permanently, for each operation.
   [[nodiscard]] double kept_bytes() const { return kept_bytes_; }
   [[nodiscard]] double highest_measured() const { return points_.back().load; }
 

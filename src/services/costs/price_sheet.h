@@ -4,7 +4,7 @@
 //   {"format": "zefchain-prices-1", "title": "Amazon S3 Standard, us-east-1",
 //    "prices": {"million_puts": {"dollars": 5, "date": "2026-06", "source": "https://..."}, ...}}
 //
-// A price that is not known is left out, and bills say so. The dollars may be of any currency, as long as all are.
+// A price that is not known is left out, and bills report that. The dollars may be of any currency, as long as all are.
 #pragma once
 
 #include <array>
@@ -48,7 +48,7 @@ struct PriceSheet {
   [[nodiscard]] std::optional<double> dollars(std::string_view price) const;
 };
 
-// invalid_input, naming the place.
+// invalid_input, naming the field.
 [[nodiscard]] Result<PriceSheet> parse_price_sheet(std::string name, std::string_view text);
 // Those that are part of the program.
 [[nodiscard]] std::vector<PriceSheet> known_price_sheets();

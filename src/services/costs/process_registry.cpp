@@ -51,7 +51,7 @@ Task<> ProcessRecord::run() {
 
 Task<void> ProcessRecord::end(Duration time_max) {
   scope_.clear();
-  page_.reset();  // a write of it may be under way
+  page_.reset();  // a write of it may be in flight
   me_.ended = true;
   co_await spawn_and_wait(executor_, scope_, flush(), time_max);
 }

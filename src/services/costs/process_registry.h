@@ -1,4 +1,4 @@
-// Writing a process into the register of its validator, and reading all of it (registry_page.h says what stands there).
+// Writes a process's record to its validator's registry, and reads the whole registry (format: registry_page.h).
 //
 // Cost: a PUT when a process begins, some more in its first minutes, one every 10 minutes, and one at its end; with
 // each a GET if another process has written the page meanwhile. That is 0.001 $ a day for a process at 5 $ for a
@@ -23,7 +23,7 @@ namespace zef::costs {
 // The part of a process' usage that its store has counted.
 [[nodiscard]] Usage asked_of_store(const store::StoreMetrics& asked);
 
-// How a server process tells of itself, until it is destroyed. Trouble with the store costs nothing but news.
+// Reports a server process's usage periodically, until destroyed. A store outage only delays the reports.
 class ProcessRecord {
  public:
   struct Options {
@@ -33,12 +33,12 @@ class ProcessRecord {
     Duration first = std::chrono::seconds(15);  // the second time; then it takes twice as long each time, up to `every`
     Duration every = std::chrono::minutes(10);
   };
-  // The store without retries: what does not get through is told the next time.
+  // Pass the store without retries: the next report covers a failed one.
   ProcessRecord(Executor& executor, Rng& rng, store::ObjectStore& store, Options options);
 
-  // For others to know, with the next time that it tells.
+  // Published with the next report.
   void set_fact(const std::string& name, std::string text) { me_.facts[name] = std::move(text); }
-  // Begins to tell.
+  // Starts reporting.
   void start() { scope_.spawn(run()); }
   // The last words. Takes `time_max` at most.
   Task<void> end(Duration time_max = std::chrono::seconds(2));
@@ -66,7 +66,7 @@ struct Registry {
   std::vector<ProcessInfo> processes;  // by role and name, the newest first
   std::vector<UsagePeriod> history;    // from the oldest on, one for each role and time
 };
-// Damaged pages are left out, and logged. Errors: as the store says.
+// Damaged pages are left out, and logged. Errors: those of the store.
 [[nodiscard]] Task<Result<Registry>> read_registry(store::ObjectStore& store);
 
 // Whether a process is alive, as far as the register knows: one that was killed is missed after some time.

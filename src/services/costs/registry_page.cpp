@@ -108,7 +108,7 @@ void RegistryPage::add(const std::string& role, std::uint64_t from_ms, std::uint
 
 void RegistryPage::forget_old(std::uint64_t now_ms) {
   const auto older_than = [now_ms](std::uint64_t time, std::uint64_t age) { return time + age <= now_ms; };
-  // A day takes its hours together, so that nobody sees a part of it twice as old as the rest.
+  // All hours of a day are folded into it at once, so that readers never see a partly folded day.
   std::vector<Period> hours;
   std::erase_if(stored_.history, [&](const Period& period) {
     const bool moves = period.hours == 1 && older_than(period.from_ms - period.from_ms % day_ms, hours_kept_ms);

@@ -1,15 +1,15 @@
 // The register of a validator's processes, in its store: who runs or ran lately, since when, what others want to know of
 // them, and what all processes have used, by hour and by day. It is for people, metrics and bills: nothing depends on it.
 //
-// It has 16 pages, the objects processes/<0 to f>. A process stands in the page that its role and name choose, so a
-// page has few writers; they change it by compare-and-set. What a process has used is noted as the difference to what
-// the page says of it already: a write of which nobody knows whether it happened is simply made again.
+// It has 16 pages, the objects processes/<0 to f>. A process's role and name select its page, so each page has few
+// writers, which use compare-and-set. Usage is added as the difference from the page's record of the process, so an
+// ambiguous write can simply be repeated.
 //
-// Format (BCS): see registry_page.cpp. Quantities stand under their names, once in each page, so that later
-// releases can add some; who does not know one keeps it as it is. So it is with what is told of a process.
+// Format (BCS): see registry_page.cpp. Each page lists the names of its quantities once, so that later releases can add
+// some. Writers preserve unknown quantities, and unknown facts about a process.
 //
 // Bounds: hours are kept for 3 days, then they are added to their days; days for 400. Processes that ended or fell
-// silent stay for a week, and at most `processes_max` stand in a page.
+// silent stay for a week, and at most `processes_max` are in a page.
 //
 // Pure; time is the caller's.
 #pragma once
@@ -29,7 +29,7 @@
 
 namespace zef::costs {
 
-using ProcessId = FixedBytes<struct ProcessIdTag, 16>;  // random, of one process' life
+using ProcessId = FixedBytes<struct ProcessIdTag, 16>;  // random, new at each start
 
 // The role of `zef validator`, which registers once for each wake.
 inline constexpr std::string_view single_role = "validator";
@@ -40,7 +40,7 @@ struct ProcessInfo {
   std::string name;  // "w0"
   WallTime began{};
   WallTime seen{};                             // when it wrote this
-  bool ended = false;                          // and said so; one that was killed did not
+  bool ended = false;                          // it reported its exit; a killed process does not
   std::map<std::string, std::string> facts{};  // text by name, such as where its metrics are
   Usage used{};                                // since it began
 };
@@ -66,8 +66,8 @@ class RegistryPage {
   // `nonce`: of this write, so that no two writes are the same bytes.
   [[nodiscard]] Bytes encode(const ProcessId& nonce) const;
 
-  // Notes what the process says of itself, and adds what it has used since the page last heard of it; `told`: what it
-  // has told before, for a page that has forgotten it.
+  // Updates the process's record, and adds its usage since that record. `reported`: its previous total, for a page that
+  // has dropped the record.
   void note(const ProcessInfo& process, const Usage& reported);
 
   [[nodiscard]] std::vector<ProcessInfo> processes() const;

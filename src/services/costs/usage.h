@@ -16,7 +16,7 @@ struct Usage {
   std::uint64_t puts = 0, gets = 0, lists = 0, deletes = 0;  // requests to the store, failed ones included
   std::uint64_t failed = 0;                                  // of these
   std::uint64_t bytes_written = 0, bytes_read = 0;           // bodies, to and from the store
-  std::uint64_t bytes_sent = 0;                              // answers to clients
+  std::uint64_t bytes_sent = 0;                              // responses to clients
   std::uint64_t cpu_us = 0;                                  // processor time
   std::uint64_t kept_mb_s = 0;   // books and tables in the store: megabytes, each times the seconds that it was there
   std::uint64_t operations = 0;  // requests of accounts that were executed

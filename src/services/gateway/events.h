@@ -1,11 +1,11 @@
-// Tells programs what happens to accounts, as server-sent events:
+// Reports changes of accounts as server-sent events:
 //
 //   credit   one that the account received: each once, in the order in which this validator learned of it. The event's id
 //            is the number of credits with it: who comes back with that gets what came later
 //   state    the account's signed state, at first and when it has changed. Its id is that of the last credit, so a
 //            client has a cursor before it has a credit
 //
-// The validator is asked once in a while for each account that somebody watches, however many do.
+// The gateway polls the validator once per period for each watched account, however many streams watch it.
 //
 // Thread rule: the executor's thread.
 #pragma once
@@ -30,7 +30,7 @@ class Events {
     std::size_t streams_max = 5000;
     std::uint32_t page = 100;  // credits asked for at a time
   };
-  // Nothing: no answer, or a refusal; it is asked again.
+  // Nothing: no response, or a refusal. The query is repeated later.
   using Ask = std::function<Task<std::optional<protocol::Answer>>(protocol::Query)>;
   Events(Executor& executor, Ask ask, const Options& options)
       : executor_(executor), ask_(std::move(ask)), options_(options) {}

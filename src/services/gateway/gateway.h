@@ -1,5 +1,5 @@
-// A door for programs: HTTP and JSON before the balancers of one validator. It keeps nothing, so any number of gateways
-// may stand side by side, and it is trusted with nothing: what matters in its answers is signed.
+// The HTTP and JSON API in front of one validator's balancers. It is stateless, so any number of gateways may run.
+// Clients need not trust it, because the responses that matter are signed.
 //
 // Thread rule: the loop's thread.
 #pragma once
@@ -21,11 +21,11 @@ namespace zef::gateway {
 struct Options {
   net::Address address;
   net::ListenerOptions listener{};
-  std::vector<net::Address> balancers;  // of the validator; one that does not answer is left for another
+  std::vector<net::Address> balancers;  // of the validator; the gateway fails over between them
   std::string version;                  // of the program
   PageOptions page;
   OperatorOptions operator_view{};
-  Duration answer_time_max = std::chrono::seconds(20);  // a balancer holds a question for 15 while a worker is replaced
+  Duration answer_time_max = std::chrono::seconds(20);  // a balancer holds a query for 15 s during a failover
   std::size_t connections_max = 8192;
   std::size_t queries_max = 4096;  // in flight; beyond, the heaviest clients get 503
   std::size_t events_max = 5000;   // streams of events

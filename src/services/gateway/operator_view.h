@@ -1,5 +1,5 @@
-// The operator's view of a validator, for whoever holds a token: what its controller tells at /status.json, passed on. The
-// gateway itself sees neither the store nor the workers.
+// The operator's view of a validator, protected by a token: a proxy for the controller's /status.json. The gateway
+// itself sees neither the store nor the workers.
 //
 // Thread rule: the executor's thread.
 #pragma once
@@ -28,7 +28,7 @@ class OperatorView {
 
  private:
   std::string controller_;
-  crypto::Hash token_;  // its hash: what is compared tells nothing of it
+  crypto::Hash token_;  // hashed, so that comparing leaks nothing about the token
   std::unique_ptr<http::Client> client_;
 };
 

@@ -19,7 +19,7 @@ std::string_view type_of(std::string_view file) {
   return "text/javascript; charset=utf-8";
 }
 
-// Nothing from other hosts, and no script but the page's own. Questions go to the gateways.
+// Nothing from other hosts, and no script but the page's own. Queries go to the gateways.
 std::string policy(const PageOptions& options) {
   std::string text = "default-src 'none'; script-src 'self' " + std::string(inline_script) +
                      "; style-src 'self'; img-src data:; connect-src 'self'";

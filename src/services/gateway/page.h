@@ -1,6 +1,5 @@
-// The page for people: files that are part of the program, and what they need to know of the network. The page checks in the
-// browser what all validators say, so it is told where the gateways of all of them are.
-// Pure; any thread.
+// The web UI: its embedded files and its network configuration. The UI verifies the responses of all validators in the
+// browser, so it needs the URLs of all their gateways. Pure; any thread.
 #pragma once
 
 #include <optional>

@@ -24,7 +24,7 @@ constexpr std::string_view bcs_type = "application/octet-stream";
 constexpr std::string_view json_type = "application/json";
 constexpr std::uint32_t page_length = 100;
 
-// ---- what a request says
+// ---- requests
 
 // The media type without its parameters, in lower case; and whether these name another charset than UTF-8.
 struct MediaType {
@@ -157,9 +157,9 @@ std::vector<Parameter> page_parameters(std::string_view from) {
            {{"type", "integer"}, {"minimum", 0}, {"default", page_length}}}};
 }
 
-// ---- what is answered
+// ---- responses
 
-// The state of an account but for what differs from answer to answer.
+// The ETag of an account's state, which ignores the nonce.
 std::string tag_of(const SignedAccountState& answer) {
   AccountState state = answer.state;
   state.nonce = {};

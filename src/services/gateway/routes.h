@@ -1,4 +1,5 @@
-// The HTTP endpoints that stand for a query of the protocol (docs/develop/gateway.md), and the translation in both directions.
+// The HTTP endpoints that map to a query of the protocol (docs/develop/gateway.md), and the translation in both
+// directions.
 //
 // Bodies are JSON, or the protocol's own bytes (BCS) for who verifies signatures: `application/octet-stream` as
 // Content-Type for what is sent, as Accept for what comes back.

@@ -1,9 +1,9 @@
 // The gateway's connections to its balancers, shared fairly among HTTP clients.
 //
-// An HTTP connection has one request in flight, so a flow is the queries of one kind from one address. A balancer tells
-// clients apart only by connection. Light flows, heavy flows and pages therefore use one connection each: an overloaded
-// balancer refuses the heavy one, and no payment waits behind a page. Queries that a balancer would queue in arrival
-// order wait here instead, where addresses take turns.
+// An HTTP connection has one request in flight, so a flow is the queries of one kind from one address. A balancer
+// distinguishes clients only by connection. Light flows, heavy flows and pages therefore use one connection each: an
+// overloaded balancer refuses the heavy one, and no payment waits behind a page. Queries that a balancer would queue in
+// arrival order wait here instead, where addresses take turns.
 //
 // Thread rule: one executor.
 #pragma once

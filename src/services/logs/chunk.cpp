@@ -25,7 +25,7 @@ bool has_shape(std::string_view text, std::string_view shape) {
          });
 }
 
-// Between the forms of a time in lines and in keys, which have the same places.
+// Converts between the time formats of lines and keys, whose digits have the same offsets.
 std::string shaped(std::string_view time, std::string_view shape) {
   std::string out(shape);
   for (std::size_t i = 0; i < std::min(time.size(), out.size()); ++i)

@@ -39,7 +39,7 @@ struct ChunkName {
   static std::optional<ChunkName> parse(std::string_view text);
 };
 
-// A name as it stands in those of chunks: other letters than those of keys become '_', and so does the dot.
+// A name as it appears in those of chunks: other letters than those of keys become '_', and so does the dot.
 [[nodiscard]] std::string plain_name(std::string_view name);
 
 struct StoredChunk {

@@ -1,5 +1,5 @@
 // Reads the service logs of all processes of one or more validators, merged by time: what is in their stores, and on
-// this machine what waits in spools. Each line is told once, however often read() is called.
+// this machine what waits in spools. Each line is emitted once, however often read() is called.
 //
 // Only objects that the time range needs are read. Memory: the lines of some 20 minutes. Thread rule: one executor;
 // reading a spool blocks for local files.
@@ -30,8 +30,8 @@ class Reader {
   Reader(Executor& executor, std::vector<Source> sources, Wanted wanted, OnLine on_line)
       : executor_(executor), sources_(std::move(sources)), wanted_(std::move(wanted)), on_line_(std::move(on_line)) {}
 
-  // Tells what it has not told yet of the time from `since` on (a text; not before that of `wanted`). What can be read
-  // is told even if there is an error: unavailable, io, ..., corrupt (a damaged object is left out).
+  // Emits the new lines from `since` on (a text; not before that of `wanted`). What can be read is emitted even if
+  // there is an error: unavailable, io, ..., corrupt (a damaged object is left out).
   Task<Result<void>> read(std::string since = {});
 
  private:

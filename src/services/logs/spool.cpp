@@ -105,7 +105,7 @@ void Spool::begin_chunk() {
   open_->path = options_.directory / (open_->name.text() + std::string(spool_suffix));
   open_->file = files::Descriptor(
       ::open(open_->path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0640));
-  // Whoever looks for what is left over holds the lock of an empty file for no longer than a look at it.
+  // This blocks only briefly: a process that collects leftovers unlocks an empty file right after examining it.
   if (!open_->file.valid() || ::flock(open_->file.get(), LOCK_EX) != 0) file_failed_ = true;
 }
 

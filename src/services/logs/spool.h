@@ -1,12 +1,11 @@
-// Gathers the lines of this process until they are in the store, in chunks. With a directory, each chunk is also a file
-// there from its first line on, so that what a process that died had still to ship is shipped by whoever looks into the
-// directory next.
+// Buffers this process's lines in chunks until they are in the store. With a directory, each chunk is also a file from
+// its first line on, so that another process can ship it after a crash.
 //
-// Files are <chunk>.jsonl and locked by the process that writes them; one that nobody locks is left over. Whoever takes
-// it keeps the lock until it is shipped.
+// Files are <chunk>.jsonl and locked by the process that writes them; an unlocked one is left over. The process that
+// takes it keeps the lock until it is shipped.
 //
-// Bounds: `bytes_max` in memory and in files. Beyond, the oldest chunk goes, and a line tells how many are missing.
-// Thread-safe; add() makes one short write to a local file, and nothing here waits for anybody.
+// Bounds: `bytes_max` in memory and in files. Beyond, the oldest chunk is dropped, and a line reports how many are
+// missing. Thread-safe; add() makes one short write to a local file, and nothing here waits for other processes.
 #pragma once
 
 #include <deque>
@@ -68,7 +67,7 @@ class Spool {
   void begin_chunk();
   void drop_oldest(WallTime time);
 
-  // Lines that were dropped, until a chunk that tells of all of them is in the store: one that told of some may be
+  // Lines that were dropped, until a chunk that reports all of them is in the store: one that reported some may be
   // dropped, too.
   struct Missing {
     std::uint64_t lines = 0;

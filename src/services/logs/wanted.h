@@ -1,4 +1,4 @@
-// Which lines of service logs somebody wants to see, and how people see them. Pure.
+// Filters and formats the lines of service logs. Pure.
 #pragma once
 
 #include <optional>
@@ -24,7 +24,7 @@ struct Wanted {
   [[nodiscard]] bool matches(const codec::Json& line) const;
 };
 
-// "2026-12-24T03:05:07.123456Z warning w0 net: peer refused peer=10.0.0.7:40112". `source` stands before the name.
+// "2026-12-24T03:05:07.123456Z warning w0 net: peer refused peer=10.0.0.7:40112". `source` precedes the name.
 [[nodiscard]] std::string to_text(const codec::Json& line, std::string_view source = {});
 
 // "10m" (s, m, h, d: so long ago), "2026-12-24", "2026-12-24T03:05", "2026-12-24T03:05:07.5Z": of UTC.

@@ -1,8 +1,8 @@
-// A page of figures for Prometheus and those who read its text format. Names follow its conventions and OpenMetrics':
-// base units (seconds, bytes), counters end in _total.
+// Metrics in the Prometheus text format. Names follow its conventions and OpenMetrics': base units (seconds, bytes),
+// counters end in _total.
 //
-// A page is made when somebody asks, from counts that the rooms keep anyway: nothing is counted twice, and nothing is
-// added to the way of a payment. Thread rule: one thread.
+// Each scrape builds them from counters that the modules keep anyway, so nothing is counted twice and payments do no
+// extra work. Thread rule: one thread.
 #pragma once
 
 #include <prometheus/metric_family.h>
@@ -27,7 +27,7 @@ struct Sample {
 
 class Exposition {
  public:
-  explicit Exposition(Labels common) : common_(std::move(common)) {}  // stand at every figure
+  explicit Exposition(Labels common) : common_(std::move(common)) {}  // added to every metric
 
   // A name that comes again, with other labels, needs no help text.
   void counter(std::string_view name, std::string_view help, Sample sample, const Labels& labels = {});

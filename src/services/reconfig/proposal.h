@@ -13,7 +13,7 @@ namespace zef::reconfig {
 
 struct EpochProposal {
   using Votes = codec::Bounded<std::pair<protocol::ValidatorIndex, protocol::BatchSignature>, 0,
-                               protocol::committee_size_max>;  // by place
+                               protocol::committee_size_max>;  // by validator index
   protocol::NetworkId network;
   protocol::Round round;
   protocol::NewEpoch next;

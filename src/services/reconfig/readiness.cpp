@@ -13,7 +13,7 @@ namespace {
 
 constexpr Duration answer_time = std::chrono::seconds(15);  // a validator at rest must wake first
 
-// The answer, if it is of this type; otherwise why not.
+// The response, if it is of this type; otherwise why not.
 template <class T>
 Task<std::expected<T, std::string>> ask(Executor& executor, net::RpcClient& validator, protocol::Query query) {
   const auto bytes =
@@ -38,7 +38,7 @@ Task<std::string> find_error(Executor& executor, net::Transport& transport, cons
   if (info->validator != seat_index)
     co_return fmt::format("uses the store of validator index {}, but the proposal assigns index {}",
                           info->validator.value(), seat_index.value());
-  // Any account will do: what is said of it is signed.
+  // Any account will do: its state is signed.
   const auto state = co_await ask<protocol::SignedAccountState>(
       executor, validator, protocol::QueryAccount{.account = protocol::Uid::genesis(0), .nonce = {}});
   if (!state) co_return state.error();

@@ -1,4 +1,4 @@
-// Whether the validators of a proposed epoch are there: each is asked at its address, before anybody adopts the proposal.
+// Checks, before a proposal is adopted, that each of its validators responds at its address.
 //
 // Thread rule: the executor's thread.
 #pragma once
@@ -15,7 +15,7 @@ namespace zef::reconfig {
 struct SeatReadiness {
   protocol::Seat seat;
   std::string error;           // empty: it is ready
-  std::uint64_t executed = 0;  // operations, as it says
+  std::uint64_t executed = 0;  // operations, as reported
 };
 
 // Of all seats with weight, in their order; some seconds at most. `newest`: the epoch before the proposed one.

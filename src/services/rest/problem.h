@@ -14,7 +14,7 @@ struct Problem {
   unsigned status = 400;
   std::string kind;          // "Overloaded"; the last part of the problem's type
   std::string detail;        // what happened and what to do; shortened if it quotes a long input
-  codec::Json refusal{};     // of a validator: with all that a client needs to go on
+  codec::Json refusal{};     // of a validator: with all that a client needs to continue
   unsigned retry_after = 0;  // seconds; 0: a retry changes nothing
   std::string allow{};       // the methods of a path that does not take this one
 };

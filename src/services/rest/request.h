@@ -11,7 +11,7 @@ namespace zef::rest {
 
 struct Request : net::HttpRequest {
   std::string path{};                               // decoded, without the query
-  std::string argument{};                           // the part of the path that stands for the endpoint's placeholder
+  std::string argument{};                           // the part of the path that matches the endpoint's placeholder
   std::map<std::string, std::string> parameters{};  // of the query; of one that is repeated, the last
 };
 [[nodiscard]] std::expected<Request, Problem> decode_target(net::HttpRequest request);

@@ -17,10 +17,10 @@ namespace zef::rest {
 
 struct RequestCounts {
   std::uint64_t requests = 0;
-  std::uint64_t problems = 0;  // answered with a status from 400 on
+  std::uint64_t problems = 0;  // responses with a status of 400 or more
 };
 
-// Answers one request, once. Destroyed without an answer, it closes the connection.
+// Responds to one request, once. Destroyed without a response, it closes the connection.
 class Reply {
  public:
   Reply(std::unique_ptr<net::HttpAnswer> answer, RequestCounts& counts, bool any_origin)

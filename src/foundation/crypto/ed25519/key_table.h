@@ -21,8 +21,8 @@ struct alignas(128) KeyTable {
 // tables[i] becomes that of keys[i]; both spans have the same length. Eight or more at a time are made fastest.
 void make_key_tables_ifma(std::span<const PublicKey> keys, std::span<KeyTable* const> tables);
 
-// valid[i] becomes 1 if items[i] is valid, else 0. tables[i] is that of items[i].key; one table may stand at many
-// places. All spans have the same length. Any thread.
+// valid[i] becomes 1 if items[i] is valid, else 0. tables[i] is that of items[i].key; one table may occur many times.
+// All spans have the same length. Any thread.
 void verify_known_ifma(std::span<const SignedItem> items, std::span<const KeyTable* const> tables,
                        std::span<std::uint8_t> valid);
 

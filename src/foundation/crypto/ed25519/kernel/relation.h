@@ -48,7 +48,7 @@ Signed<Count> combine(Lanes a, const Signed<Count>& x, Lanes b, const Signed<Cou
   return sum;
 }
 
-// Makes the number positive, and tells where it was not.
+// Makes the number positive, and returns where it was not.
 template <std::size_t Count>
 Mask drop_sign(Signed<Count>& number) {
   const Mask negative = are_negative(number.back());
