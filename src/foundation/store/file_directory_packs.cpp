@@ -14,6 +14,8 @@
 // no directory, every later link goes into a directory made after the record, so its writer has seen the record (P3): no
 // file with other bytes can appear. If the check finds one, link() alone decides. A power cut may lose the commit mark,
 // but then the record is undecided and P4 finds the same bytes.
+//
+// After a failed write to a pack, the writer uses one file per object for the rest of that group of 4,096.
 
 #include <fcntl.h>
 #include <fmt/core.h>

@@ -37,7 +37,7 @@ void write_flat(const std::string& store, const std::string& key, std::string_vi
   fs::permissions(path, fs::perms::owner_read);
 }
 
-// The step of docs/operate/object-stores.md by which a flat store gets groups.
+// The step of docs/operate/upgrading.md by which a flat store gets groups.
 void convert(const std::string& store) { fs::remove_all(store + "/~tmp"); }
 
 std::string text_of(User& user, const std::string& key) {

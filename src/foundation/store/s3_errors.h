@@ -1,4 +1,11 @@
-// What an answer of an S3 store other than success says about a request. Pure; any thread.
+// Translates the error responses of S3 stores. Pure; any thread.
+//
+//   409 ConditionalRequestConflict        not written; retried
+//   429; 503 SlowDown for a read          throttled; retried
+//   403 QuotaExceeded, 507                the store is full
+//   403 for a bad or expired key          retried if reloading changes the credentials
+//   other 403, 301, 404 for the bucket    denied
+//   5xx for a PUT                         ambiguous (Ceph returns 500 for a lost race); resolved by reading the object
 #pragma once
 
 #include <string>
