@@ -1,6 +1,5 @@
 #include "net/certificates.h"
 
-#include <fcntl.h>
 #include <fmt/core.h>
 #include <openssl/bio.h>
 #include <openssl/evp.h>

@@ -2,8 +2,6 @@
 
 #include <arpa/inet.h>
 
-#include <algorithm>
-
 namespace zef::net {
 
 std::string crowd_of(const std::string& peer) {

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "base/backoff.h"
-#include "base/check.h"
 #include "net/call_table.h"
 #include "net/flow_tag.h"
 #include "net/rpc.h"

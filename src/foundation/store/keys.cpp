@@ -4,8 +4,6 @@
 
 #include <algorithm>
 
-#include "store/errors.h"
-
 namespace zef::store {
 namespace {
 
