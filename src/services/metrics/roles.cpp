@@ -172,8 +172,8 @@ void describe(Exposition& page, const costs::Rates& rates) {
              seconds(rates.until.time_since_epoch()));
 }
 
-void describe(Exposition& page, const store::StoreMetrics& store, const store::HedgeMetrics& hedges, bool error) {
-  page.gauge("zef_store_trouble", "1 if the object store is unreachable or rejects writes; otherwise 0", error);
+void describe(Exposition& page, const store::StoreMetrics& store, const store::HedgeMetrics& hedges, bool in_outage) {
+  page.gauge("zef_store_trouble", "1 if the object store is unreachable or rejects writes; otherwise 0", in_outage);
   const std::pair<const char*, const store::RequestMetrics*> all[] = {
       {"put", &store.put}, {"get", &store.get}, {"list", &store.list}, {"delete", &store.del}};
   for (const auto& [name, requests] : all) {

@@ -19,7 +19,6 @@ void describe(Exposition& page, const balancer::Balancer::Metrics& balancer);
 void describe(Exposition& page, const controller::ControllerStatus& controller);
 void describe(Exposition& page, const client::CommitteeStatus& network);
 void describe(Exposition& page, const costs::Rates& rates);
-// The flag is set during a store outage.
-void describe(Exposition& page, const store::StoreMetrics& store, const store::HedgeMetrics& hedges, bool error);
+void describe(Exposition& page, const store::StoreMetrics& store, const store::HedgeMetrics& hedges, bool in_outage);
 
 }  // namespace zef::metrics
