@@ -157,7 +157,7 @@ TEST(History, slots_from_2_32_on_are_remembered_and_saved) {
   const Bytes last = save(history, to, false, worker(2), {5 * border + 7, 2}).at(0);
   History other;
   ASSERT_TRUE(other.load(before_the_last).has_value());
-  EXPECT_EQ(other.received_count(to), 3U);
+  EXPECT_EQ(other.counts()[to].received, 3U);
   ASSERT_TRUE(other.load(last).has_value());
   EXPECT_EQ(positions(other, to), all);
 }
