@@ -6,7 +6,6 @@
 #include <span>
 
 #include "cli/commands.h"
-#include "cli/configuration.h"
 #include "cli/help/help.h"
 #include "cli/wallet/commands.h"
 #include "crypto/verify_path.h"
@@ -14,6 +13,7 @@
 #include "drills/bench.h"
 #include "drills/demo.h"
 #include "drills/drill.h"
+#include "terminal/configuration.h"
 #include "wallet/cheque_link.h"
 
 namespace zef::cli {

@@ -5,24 +5,27 @@
 #include "daemon/store_setup.h"
 #include "files/files.h"
 #include "net/transport.h"
+#include "terminal/configuration.h"
 
 namespace zef::setup {
 
-Result<ValidatorDirectory> ValidatorDirectory::open(const std::filesystem::path& path, const Reader& reader) {
+Result<ValidatorDirectory> ValidatorDirectory::open(const std::filesystem::path& path, CLI::App& program) {
+  const config::Schema schema = terminal::schema_of(program);
   ZEF_TRY_ASSIGN(auto& lock, files::FileLock::take(path / ".lock"));
   ValidatorDirectory directory(path, std::move(lock));
   if (is_present(directory.config_path())) {
-    ZEF_TRY_ASSIGN(directory.file_, reader.read(reader.schema, directory.config_path()));
+    ZEF_TRY_ASSIGN(directory.file_, terminal::read_configuration(schema, directory.config_path()));
   }
-  for (const config::Command& role : reader.roles) {
+  for (const auto& [app, role] : terminal::configurable_commands(program)) {
+    if (role.kind != config::Command::Kind::role) continue;
     const auto collect = [&](const config::Environment& environment, auto& values) -> Result<void> {
-      ZEF_TRY_ASSIGN(const auto& settings, reader.schema.settings_for(role, directory.file_, environment));
+      ZEF_TRY_ASSIGN(const auto& settings, schema.settings_for(role, directory.file_, environment));
       for (const config::Setting& setting : settings)
         if (!setting.values.empty()) values.emplace(setting.key, setting.values.front());
       return {};
     };
     ZEF_TRY(collect({}, directory.written_));
-    ZEF_TRY(collect(reader.environment, directory.settings_));
+    ZEF_TRY(collect(terminal::zef_environment(), directory.settings_));
   }
   for (const config::Entry& entry : directory.file_.entries)  // such as a `network` that no role uses yet
     if (entry.table.empty() && !entry.values.empty()) directory.written_.emplace(entry.key, entry.values.front());

@@ -6,7 +6,6 @@
 #include <string>
 
 #include "config/first_file.h"
-#include "config/schema.h"
 #include "files/file_lock.h"
 #include "terminal/command.h"
 
@@ -14,15 +13,8 @@ namespace zef::setup {
 
 class ValidatorDirectory {
  public:
-  // What interprets a configuration file. The keys are the flags of the program's commands.
-  struct Reader {
-    config::Schema schema;
-    std::vector<config::Command> roles;
-    config::Environment environment;
-    Result<config::File> (*read)(const config::Schema&, const std::filesystem::path&);
-  };
-  // Locks the directory, which exists, and reads its configuration file if it has one.
-  [[nodiscard]] static Result<ValidatorDirectory> open(const std::filesystem::path& path, const Reader& reader);
+  // Locks the directory, which exists, and reads its configuration file if it has one. The keys are the flags of `program`.
+  [[nodiscard]] static Result<ValidatorDirectory> open(const std::filesystem::path& path, CLI::App& program);
 
   [[nodiscard]] std::filesystem::path operator/(const std::string& name) const { return path_ / name; }
   [[nodiscard]] std::filesystem::path config_path() const { return path_ / "zef.toml"; }

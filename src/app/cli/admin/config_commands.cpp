@@ -5,7 +5,6 @@
 #include <map>
 
 #include "cli/commands.h"
-#include "cli/configuration.h"
 #include "cli/program.h"
 #include "client/genesis_file.h"
 #include "client/network_file.h"
@@ -13,6 +12,7 @@
 #include "ledger/store_id.h"
 #include "net/transport.h"
 #include "store/open_store.h"
+#include "terminal/configuration.h"
 
 namespace zef::cli {
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cctype>
 
-#include "cli/configuration.h"
 #include "cli/program.h"
 
 namespace zef::cli {
@@ -14,10 +13,7 @@ using namespace terminal;
 Result<ValidatorDirectory> open_validator_directory(const std::filesystem::path& path) {
   Program program;
   add_commands(program);
-  ValidatorDirectory::Reader reader{schema_of(program.app), {}, zef_environment(), read_configuration};
-  for (const ConfigurableCommand& one : configurable_commands(program.app))
-    if (one.command.kind == config::Command::Kind::role) reader.roles.push_back(one.command);
-  return ValidatorDirectory::open(path, reader);
+  return ValidatorDirectory::open(path, program.app);
 }
 
 std::string how_to_start(const ValidatorDirectory& directory) {

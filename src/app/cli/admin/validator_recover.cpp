@@ -1,8 +1,8 @@
 // `zef validator recover`: the flags and the output of setup/recovery.h.
 #include "cli/admin/validator_directory.h"
 #include "cli/commands.h"
-#include "cli/configuration.h"
 #include "setup/recovery.h"
+#include "terminal/configuration.h"
 
 namespace zef::cli {
 

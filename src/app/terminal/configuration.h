@@ -12,7 +12,7 @@
 #include "config/schema.h"
 #include "terminal/command.h"
 
-namespace zef::cli {
+namespace zef::terminal {
 
 struct ConfigurableCommand {
   CLI::App* app;
@@ -37,7 +37,7 @@ struct Configuration {
   [[nodiscard]] Error with_origins(Error failure) const;
 };
 // Adds --config to the configurable commands. Parsing the arguments fills in the result.
-[[nodiscard]] std::shared_ptr<const Configuration> add_configuration(terminal::Program& program);
+[[nodiscard]] std::shared_ptr<const Configuration> add_configuration(Program& program);
 
 // Refuses a path such as that of --out=~/file, which shells leave as it is, unless it exists under that name.
 [[nodiscard]] Result<void> check_paths(const CLI::App& command);
@@ -45,4 +45,4 @@ struct Configuration {
 // Rewords those messages of CLI11 that show its internals.
 [[nodiscard]] std::string plain_message(const std::string& message);
 
-}  // namespace zef::cli
+}  // namespace zef::terminal

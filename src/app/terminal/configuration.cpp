@@ -1,4 +1,4 @@
-#include "cli/configuration.h"
+#include "terminal/configuration.h"
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -9,9 +9,7 @@
 #include <set>
 #include <utility>
 
-namespace zef::cli {
-
-using namespace terminal;
+namespace zef::terminal {
 
 namespace {
 
@@ -225,4 +223,4 @@ std::string plain_message(const std::string& message) {
   return message;
 }
 
-}  // namespace zef::cli
+}  // namespace zef::terminal
