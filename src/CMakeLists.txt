@@ -125,7 +125,11 @@ zef_module(daemon OPTIMIZE none USES base files codec crypto protocol net http r
   gateway controller health metrics terminal)
 zef_version(zef_daemon)
 
-# Networks on this machine: their directories, genesis files and processes, and access to their workers.
+# Probes of a running validator, for `zef status`, `zef doctor` and the controller's pages.
+zef_module(inspection OPTIMIZE none USES base files codec net http store protocol ledger books signer worker controller
+  client costs logs health config terminal daemon)
+
+# Networks on this machine: their directories, genesis files and processes.
 zef_module(localnet OPTIMIZE none USES base files codec crypto protocol net store ledger worker controller client wallet
   terminal daemon)
 
@@ -140,7 +144,7 @@ zef_module(drills OPTIMIZE none HOT "/(bench_load|core_cost|large_state|made_tra
 
 # The commands of the program `zef`.
 zef_module(cli OPTIMIZE none USES base files codec crypto protocol net http rest store costs ledger logs books audit signer worker
-  balancer gateway controller client health metrics wallet shop reconfig config terminal wallet_app daemon localnet setup drills)
+  balancer gateway controller client health metrics wallet shop reconfig config terminal wallet_app daemon inspection localnet setup drills)
 zef_program(zef NAME zef MODULE cli)
 target_link_options(zef PRIVATE "LINKER:-Map=${PROJECT_BINARY_DIR}/zef.map")  # for tests/build/inline_copies.py
 if(NOT ZEF_SANITIZE)

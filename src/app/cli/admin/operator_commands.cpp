@@ -2,14 +2,14 @@
 
 #include <algorithm>
 
-#include "cli/admin/status_page.h"
-#include "cli/admin/status_reader.h"
+#include "cli/admin/fleet_flags.h"
 #include "cli/commands.h"
 #include "localnet/network_directory.h"
 #include "net/flow.h"
 
 namespace zef::cli {
 
+using namespace inspection;
 using namespace terminal;
 using namespace localnet;
 
@@ -40,15 +40,20 @@ struct OperatorFlags : FleetFlags {
   bool back = false;
 };
 
+Result<std::unique_ptr<FleetAccess>> reach_fleet(const FleetFlags& given) {
+  ZEF_TRY_ASSIGN(const auto& flags, with_local_paths(given));
+  return open_reachable(flags);
+}
+
 // Connects, and reads the shard map and the workers' reports once.
 Result<std::unique_ptr<FleetAccess>> open_fleet(const FleetFlags& flags) {
-  ZEF_TRY_ASSIGN(auto& access, open_reachable(flags));
+  ZEF_TRY_ASSIGN(auto& access, reach_fleet(flags));
   ZEF_TRY(run_flow(access->loop, access->fleet->look()));
   return std::move(access);
 }
 
 Result<ExitCode> list_workers(const OperatorFlags& flags) {
-  ZEF_TRY_ASSIGN(const auto& access, open_reachable(flags));
+  ZEF_TRY_ASSIGN(const auto& access, reach_fleet(flags));
   StatusReader reader(*access, nullptr, "");
   ZEF_TRY_ASSIGN(const auto& view, run_flow(access->loop, reader.read(StatusReader::Depth::quick)));
   print_status(view, flags.json, nullptr);
@@ -92,7 +97,7 @@ Result<void> start_workers(const OperatorFlags& flags) {
     ZEF_TRY_ASSIGN(const auto& directory, NetworkDirectory::view(flags.dir));
     workers_max = static_cast<int>(directory.settings.workers_max);
   }
-  ZEF_TRY_ASSIGN(const auto& access, open_reachable(flags));
+  ZEF_TRY_ASSIGN(const auto& access, reach_fleet(flags));
   if (!access->driver)
     return invalid_usage("cannot start workers without one of --dir, --workers-file and --stateful-set");
   ZEF_TRY_ASSIGN(const int now, run_flow(access->loop, access->driver->current()));
@@ -114,19 +119,22 @@ void add_workers(Program& program) {
   CLI::App& group = add_group(program.app, "workers", "List, drain and add the workers of a validator");
   auto [list_app, list] =
       add_command(program, group, "list", "List the running workers of a validator with their load", list_workers);
-  list.add_to(list_app);
+  add_fleet_flags(list_app, list);
   add_json_flag(list_app, list.json);
 
   auto [drain_app, drained] =
       add_command(program, group, "drain", "Move all shards off a worker so that it can be stopped", drain);
   drain_app.add_option("name", drained.worker, "Name (w0, w1, ...) or id of the worker")->required();
   drain_app.add_flag("--back", drained.back, "Cancel the drain, so that the worker accepts shards again");
-  drained.add_to(drain_app);
+  add_fleet_flags(drain_app, drained);
 
   auto [add_app, added] = add_command(program, group, "add", "Start additional workers for a validator", start_workers);
   add_ranged(add_app, "count", added.count, 1, 1024, "Number of workers to add");
-  added.add_to(add_app);
-  added.add_driver_to(add_app);
+  add_fleet_flags(add_app, added);
+  add_app.add_option("--workers-file", added.workers_file,
+                     "File that holds the desired number of workers. --dir supplies it for a local network");
+  add_app.add_option("--stateful-set", added.stateful_set,
+                     "Kubernetes StatefulSet of the workers, in the cluster of this pod");
 }
 
 // ---- shards
@@ -211,14 +219,14 @@ void add_shards(Program& program) {
   CLI::App& group = add_group(program.app, "shards", "List and move the shards of a validator");
   auto [list_app, list] =
       add_command(program, group, "list", "List every shard with its owner and its latest checkpoint", list_shards);
-  list.add_to(list_app);
+  add_fleet_flags(list_app, list);
   add_json_flag(list_app, list.json);
 
   auto [move_app, moved] = add_command(program, group, "move", "Move shards to another worker", move_shards);
   move_app.add_option("shards", moved.shards, "Shards to move, as numbers and ranges such as 3,16-31")->required();
   move_app.add_option("--to", moved.worker, "Name (w0, w1, ...) or id of the worker that receives the shards")
       ->required();
-  moved.add_to(move_app);
+  add_fleet_flags(move_app, moved);
 }
 
 }  // namespace

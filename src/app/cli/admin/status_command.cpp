@@ -1,12 +1,13 @@
 #include <unistd.h>
 
-#include "cli/admin/status_reader.h"
+#include "cli/admin/fleet_flags.h"
 #include "cli/commands.h"
 #include "files/files.h"
 #include "net/flow.h"
 
 namespace zef::cli {
 
+using namespace inspection;
 using namespace terminal;
 
 namespace {
@@ -36,8 +37,8 @@ const health::Finding* failure_while_polling(const health::Findings& findings, c
 
 Result<ExitCode> run_status(const StatusFlags& given) {
   StatusFlags flags = given;
-  ZEF_TRY(flags.complete());
-  ZEF_TRY_ASSIGN(auto& access, open_reachable(flags, localnet::FleetAccess::Tls::optional));
+  ZEF_TRY(complete_flags(flags));
+  ZEF_TRY_ASSIGN(auto& access, open_reachable(flags, FleetAccess::Tls::optional));
   ZEF_TRY_ASSIGN(const auto& network, NetworkAccess::open(access->loop, flags.genesis, flags.network));
   StatusReader reader(*access, network.get(), flags.url);
   if (!flags.json && !flags.once && flags.html.empty() && ::isatty(STDOUT_FILENO) != 0)
@@ -58,7 +59,7 @@ void add_status_command(Program& program) {
   auto [app, flags] =
       add_command(program, program.app, "status",
                   "Show the live status of a validator's workers and of the other validators", run_status);
-  flags.add_to(app);
+  add_inspection_flags(app, flags);
   app.add_option("--html", flags.html, "Also write the status to this file as an HTML page, and exit");
   app.add_flag(
       "--once", flags.once,

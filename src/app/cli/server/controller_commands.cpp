@@ -2,19 +2,20 @@
 #include <unistd.h>
 
 #include "cli/admin/fee_check.h"
-#include "cli/admin/status_reader.h"
 #include "cli/commands.h"
-#include "cli/server/placement_json.h"
 #include "controller/controller.h"
 #include "controller/fleet.h"
 #include "costs/cost_meter.h"
 #include "daemon/process.h"
 #include "daemon/startup.h"
+#include "inspection/placement_json.h"
+#include "inspection/status_reader.h"
 #include "metrics/roles.h"
 
 namespace zef::cli {
 
 using namespace daemon;
+using namespace inspection;
 using namespace terminal;
 
 namespace {

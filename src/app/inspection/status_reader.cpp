@@ -1,4 +1,4 @@
-#include "cli/admin/status_reader.h"
+#include "inspection/status_reader.h"
 
 #include <algorithm>
 #include <limits>
@@ -9,14 +9,12 @@
 #include "daemon/single_note.h"
 #include "health/redactor.h"
 #include "ledger/store_id.h"
-#include "localnet/network_directory.h"
 #include "net/flow.h"
 #include "store/errors.h"
 
-namespace zef::cli {
+namespace zef::inspection {
 
 using namespace terminal;
-using localnet::FleetAccess;
 
 namespace {
 
@@ -37,34 +35,7 @@ bool no_worker_responds(const health::Observation& seen) {
 
 }  // namespace
 
-void InspectionFlags::add_to(CLI::App& app) {
-  FleetFlags::add_to(app);
-  app.add_option("--genesis", genesis,
-                 "Genesis file of the network. With --network, all validators are probed. Default: the file in --dir");
-  app.add_option(
-      "--network", network,
-      "Path of network.json, which lists the validators' addresses. Needs --genesis. Default: the file in --dir");
-  app.add_option(
-      "--url", url,
-      "HTTP or HTTPS address of a 'zef validator' process, whose /readyz is read. Default: the metrics address "
-      "that the process recorded in its store");
-  add_json_flag(app, json);
-}
-
-Result<void> InspectionFlags::complete() {
-  if (!url.empty() && !url.starts_with("http://") && !url.starts_with("https://"))
-    return invalid_usage("--url: expected an address that starts with http:// or https://");
-  ZEF_TRY_ASSIGN(static_cast<FleetFlags&>(*this), completed());
-  if (store.empty())
-    return invalid_usage("specify a local network with --dir, or a validator with --store or --config");
-  if (dir.empty()) return {};
-  ZEF_TRY_ASSIGN(const auto& directory, localnet::NetworkDirectory::view(dir));
-  if (genesis.empty()) genesis = directory.genesis_path();
-  if (network.empty()) network = directory.network_path();
-  return {};
-}
-
-Result<std::unique_ptr<FleetAccess>> open_reachable(const localnet::FleetFlags& flags, FleetAccess::Tls tls) {
+Result<std::unique_ptr<FleetAccess>> open_reachable(const FleetFlags& flags, FleetAccess::Tls tls) {
   auto opened = FleetAccess::open(flags, tls);
   if (!opened) return explained(opened.error());
   FleetAccess& access = **opened;
@@ -248,4 +219,4 @@ Task<> ControllerView::watch_network() {
   }
 }
 
-}  // namespace zef::cli
+}  // namespace zef::inspection

@@ -7,26 +7,22 @@
 #include <optional>
 #include <string>
 
-#include "cli/admin/status_probes.h"
-#include "localnet/fleet_access.h"
+#include "inspection/fleet_access.h"
+#include "inspection/status_probes.h"
 
-namespace zef::cli {
+namespace zef::inspection {
 
 // The flags that `zef status` and `zef doctor` share.
-struct InspectionFlags : localnet::FleetFlags {
+struct InspectionFlags : FleetFlags {
   std::filesystem::path genesis;
   std::filesystem::path network;
   std::string url;
   bool json = false;
-
-  void add_to(CLI::App& app);
-  // Fills in what --dir supplies, and checks --url. Errors: invalid_input, not_found.
-  [[nodiscard]] Result<void> complete();
 };
 
 // Fails within seconds if the store is unreachable or belongs to no validator: later requests would retry for longer.
-[[nodiscard]] Result<std::unique_ptr<localnet::FleetAccess>> open_reachable(
-    const localnet::FleetFlags& flags, localnet::FleetAccess::Tls tls = localnet::FleetAccess::Tls::required);
+[[nodiscard]] Result<std::unique_ptr<FleetAccess>> open_reachable(const FleetFlags& flags,
+                                                                  FleetAccess::Tls tls = FleetAccess::Tls::required);
 
 class StatusReader {
  public:
@@ -36,7 +32,7 @@ class StatusReader {
     doctor,  // also wakes a resting process, and has the leading controller renew its lease
   };
   // `network` may be null. `url`: of a single process; empty: the one that it registered, if any.
-  StatusReader(localnet::FleetAccess& access, NetworkAccess* network, std::string url);
+  StatusReader(FleetAccess& access, NetworkAccess* network, std::string url);
 
   // Takes at least a second, over which rates are measured. Errors: those of the store, refused (another network's store),
   // invalid_input (there are workers, but no --tls).
@@ -50,7 +46,7 @@ class StatusReader {
   Task<Result<void>> find_woken_process(StatusView& view);
   Task<Result<void>> read_lost_votes(StatusView& view);
 
-  localnet::FleetAccess& access_;
+  FleetAccess& access_;
   store::ObjectStore& store_;
   NetworkAccess* network_;
   std::string url_;
@@ -83,4 +79,4 @@ class ControllerView {
   TaskScope scope_;  // last: its tasks use everything above
 };
 
-}  // namespace zef::cli
+}  // namespace zef::inspection

@@ -10,7 +10,7 @@
 #include "costs/process_registry.h"
 #include "health/diagnosis.h"
 
-namespace zef::cli {
+namespace zef::inspection {
 
 struct StatusView {
   std::string title;                                 // which validator
@@ -27,4 +27,4 @@ struct StatusView {
 // The view on stdout. `failure`, which may be null, is why the command fails: it also goes to stderr.
 void print_status(const StatusView& view, bool json, const health::Finding* failure);
 
-}  // namespace zef::cli
+}  // namespace zef::inspection

@@ -6,9 +6,9 @@
 
 #include <filesystem>
 
-#include "cli/doctor/checks.h"
+#include "inspection/doctor.h"
 
-namespace zef::cli {
+namespace zef::inspection {
 
 // Knows the secrets in the environment and in the flags.
 [[nodiscard]] health::Redactor make_redactor(const DoctorFlags& flags);
@@ -17,4 +17,4 @@ void attach_settings(DoctorReport& report, const DoctorFlags& flags, const std::
 // Status, metrics and recent service logs, as far as they can be read.
 void attach_state(DoctorReport& report, const Doctor& doctor);
 
-}  // namespace zef::cli
+}  // namespace zef::inspection

@@ -1,5 +1,4 @@
-// How a command gets to the workers of one validator: a local network's directory names everything, or the store and a
-// certificate do. Thread rule: the loop's thread.
+// Connections to the store and the workers of one validator. Thread rule: the loop's thread.
 #pragma once
 
 #include <memory>
@@ -11,20 +10,16 @@
 #include "store/server_store.h"
 #include "terminal/command.h"
 
-namespace zef::localnet {
+namespace zef::inspection {
 
 struct FleetFlags {
-  std::filesystem::path dir{};
+  std::filesystem::path dir{};  // of a local network; with `validator`, only for the title
   std::uint64_t validator = 0;
   std::string store;
   std::filesystem::path tls;
   std::string certificate = "controller";
   std::filesystem::path workers_file{};
   std::string stateful_set{};
-  void add_to(CLI::App& app);
-  void add_driver_to(CLI::App& app);  // for those who change how many workers there are
-  // With the paths of --dir in the place of what was left out. Errors: invalid_input, not_found.
-  [[nodiscard]] Result<FleetFlags> completed() const;
 };
 
 // In the order of need.
@@ -42,4 +37,4 @@ struct FleetAccess {
   std::unique_ptr<controller::Fleet> fleet;
 };
 
-}  // namespace zef::localnet
+}  // namespace zef::inspection

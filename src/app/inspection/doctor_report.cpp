@@ -1,4 +1,4 @@
-#include "cli/doctor/report.h"
+#include "inspection/doctor_report.h"
 
 #include <unistd.h>
 
@@ -7,7 +7,7 @@
 
 #include "files/files.h"
 
-namespace zef::cli {
+namespace zef::inspection {
 
 using namespace terminal;
 
@@ -109,4 +109,4 @@ ExitCode DoctorReport::conclude() {
   return *concluded_;
 }
 
-}  // namespace zef::cli
+}  // namespace zef::inspection

@@ -1,4 +1,4 @@
-#include "cli/doctor/checks.h"
+#include "inspection/doctor.h"
 
 #include <sys/timex.h>
 
@@ -19,7 +19,7 @@
 #include "store/errors.h"
 #include "worker/scrub.h"
 
-namespace zef::cli {
+namespace zef::inspection {
 
 using health::Cause;
 using health::Check;
@@ -133,9 +133,8 @@ bool Doctor::check_store_reads() {
   const auto failed = [this](const Error& error, Cause cause) {
     return report_.add(health::diagnose_store_error(error, cause));
   };
-  auto opened =
-      localnet::FleetAccess::open({.store = flags_.store, .tls = flags_.tls, .certificate = flags_.certificate},
-                                  localnet::FleetAccess::Tls::optional);
+  auto opened = FleetAccess::open({.store = flags_.store, .tls = flags_.tls, .certificate = flags_.certificate},
+                                  FleetAccess::Tls::optional);
   if (!opened) return failed(opened.error(), Cause::store_unreachable);
   access_ = std::move(*opened);
   store::ServerStore& server = *access_->store;
@@ -323,4 +322,4 @@ health::Finding Doctor::check_bucket(const std::string& url, bool has_head) {
   return health::passed(Check::publication, url + " accepts writes");
 }
 
-}  // namespace zef::cli
+}  // namespace zef::inspection

@@ -1,9 +1,11 @@
+#include "cli/admin/fleet_flags.h"
 #include "cli/commands.h"
-#include "cli/doctor/bundle.h"
+#include "inspection/doctor_bundle.h"
 #include "localnet/network_directory.h"
 
 namespace zef::cli {
 
+using namespace inspection;
 using namespace terminal;
 
 namespace {
@@ -15,7 +17,7 @@ Result<void> complete_for_doctor(DoctorFlags& flags) {
     return invalid_usage("--network needs --genesis");
   ZEF_TRY(flags.guard.pinned());
   if (!flags.bundle.empty()) ZEF_TRY(require_absent(flags.bundle));
-  ZEF_TRY(flags.complete());
+  ZEF_TRY(complete_flags(flags));
   if (flags.dir.empty() || !flags.key.key.empty() || !flags.signer.empty()) return {};
   ZEF_TRY_ASSIGN(const auto& directory, localnet::NetworkDirectory::view(flags.dir));
   flags.key.key = directory.key_path(flags.validator);
@@ -47,7 +49,7 @@ void add_doctor_command(Program& program) {
       add_command(program, program.app, "doctor",
                   "Check a validator's store, key, certificates, processes and peers, and say how to fix what fails",
                   [flags, &program] { return run_doctor(*flags, program.config_file); });
-  flags->add_to(app);
+  add_inspection_flags(app, *flags);
   flags->guard.add_pin_to(app);
   daemon::add_anchor_option(app, flags->anchor);
   flags->key.add_to(app);

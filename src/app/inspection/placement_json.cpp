@@ -1,8 +1,8 @@
-#include "cli/server/placement_json.h"
+#include "inspection/placement_json.h"
 
 #include <map>
 
-namespace zef::cli {
+namespace zef::inspection {
 namespace {
 
 // An idle controller reads the shard map once a minute, so it would miss an operator's moves for that long. Workers
@@ -50,4 +50,4 @@ codec::Json placement_json(const controller::Fleet& fleet, const controller::Con
           {"because", status.because}};
 }
 
-}  // namespace zef::cli
+}  // namespace zef::inspection

@@ -1,4 +1,4 @@
-#include "cli/admin/status_probes.h"
+#include "inspection/status_probes.h"
 
 #include <fmt/core.h>
 
@@ -17,7 +17,7 @@
 #include "protocol/epochs.h"
 #include "terminal/command.h"
 
-namespace zef::cli {
+namespace zef::inspection {
 
 using controller::FleetMember;
 
@@ -188,4 +188,4 @@ Task<health::SingleSeen> ask_single_process(Executor& executor, std::string url,
   co_return health::SingleSeen{.state = body == "rests\n" ? resting : serving};
 }
 
-}  // namespace zef::cli
+}  // namespace zef::inspection

@@ -11,11 +11,11 @@
 #include <string>
 #include <vector>
 
-#include "cli/admin/status_page.h"
 #include "http/client.h"
+#include "inspection/status_page.h"
 #include "net/loop.h"
 
-namespace zef::cli {
+namespace zef::inspection {
 
 // Connections to all validators of a network, as a client has them.
 class NetworkAccess {
@@ -76,4 +76,4 @@ inline constexpr Duration page_time_max = std::chrono::seconds(5);
 [[nodiscard]] Task<health::SingleSeen> ask_single_process(Executor& executor, std::string url, std::string store_mark,
                                                           Duration time_max);
 
-}  // namespace zef::cli
+}  // namespace zef::inspection

@@ -4,10 +4,10 @@
 #include "codec/json.h"
 #include "controller/fleet.h"
 
-namespace zef::cli {
+namespace zef::inspection {
 
 // workers: the ids of the shards' owners. owners: for each shard, an index into `workers`, or null if it has no owner.
 // moving: the shards that are being moved. wanted, because: the autoscaler's target number of workers, and its reason.
 [[nodiscard]] codec::Json placement_json(const controller::Fleet& fleet, const controller::ControllerStatus& status);
 
-}  // namespace zef::cli
+}  // namespace zef::inspection

@@ -1,11 +1,11 @@
-#include "cli/admin/status_page.h"
+#include "inspection/status_page.h"
 
 #include <fmt/core.h>
 
 #include "terminal/command.h"
 #include "terminal/html.h"
 
-namespace zef::cli {
+namespace zef::inspection {
 
 using namespace terminal;
 using controller::FleetMember;
@@ -223,4 +223,4 @@ void print_status(const StatusView& view, bool json, const health::Finding* fail
   if (failure != nullptr) print_err("zef: {}\n", visible(what));
 }
 
-}  // namespace zef::cli
+}  // namespace zef::inspection

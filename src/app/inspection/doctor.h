@@ -8,15 +8,15 @@
 #include <optional>
 #include <string>
 
-#include "cli/admin/status_reader.h"
-#include "cli/doctor/report.h"
 #include "daemon/anchor_setup.h"
 #include "daemon/store_guard.h"
 #include "daemon/validator_key.h"
+#include "inspection/doctor_report.h"
+#include "inspection/status_reader.h"
 #include "net/certificates.h"
 #include "net/flow.h"
 
-namespace zef::cli {
+namespace zef::inspection {
 
 struct DoctorFlags : InspectionFlags {
   daemon::StoreGuard guard;
@@ -38,7 +38,7 @@ class Doctor {
   void examine(std::optional<Result<daemon::KeyFlags::Secret>> secret);
 
   // For the bundle. Null unless the store is readable; nothing unless the status could be read.
-  [[nodiscard]] localnet::FleetAccess* access() const { return store_readable_ ? access_.get() : nullptr; }
+  [[nodiscard]] FleetAccess* access() const { return store_readable_ ? access_.get() : nullptr; }
   [[nodiscard]] const std::optional<StatusView>& view() const { return view_; }
 
  private:
@@ -59,7 +59,7 @@ class Doctor {
   DoctorReport& report_;
   net::Loop own_loop_;  // for the key, if the store cannot be opened
   std::optional<protocol::Genesis> genesis_;
-  std::unique_ptr<localnet::FleetAccess> access_;
+  std::unique_ptr<FleetAccess> access_;
   bool store_readable_ = false;
   std::optional<StatusView> view_;
 };
@@ -83,4 +83,4 @@ template <class T>
   return fail(ErrorKind::unavailable, fmt::format("no response within {} s", limit.count()));
 }
 
-}  // namespace zef::cli
+}  // namespace zef::inspection

@@ -1,4 +1,4 @@
-#include "cli/doctor/bundle.h"
+#include "inspection/doctor_bundle.h"
 
 #include <sys/utsname.h>
 #include <unistd.h>
@@ -11,7 +11,7 @@
 #include "daemon/version.h"
 #include "logs/reader.h"
 
-namespace zef::cli {
+namespace zef::inspection {
 namespace {
 
 constexpr std::size_t bundled_lines_max = 2000;
@@ -64,7 +64,7 @@ Task<codec::Json> metrics_json(Executor& executor, const std::vector<costs::Proc
   co_return codec::Json(all);
 }
 
-codec::Json logs_json(localnet::FleetAccess& access) {
+codec::Json logs_json(FleetAccess& access) {
   std::deque<codec::Json> lines;
   logs::Reader reader(access.loop, {{"", &access.store->store(), {}}},
                       {.since = log::to_text(access.loop.wall_now() - bundled_period), .level = log::Level::info},
@@ -113,7 +113,7 @@ void attach_settings(DoctorReport& report, const DoctorFlags& flags, const std::
 }
 
 void attach_state(DoctorReport& report, const Doctor& doctor) {
-  localnet::FleetAccess* access = doctor.access();
+  FleetAccess* access = doctor.access();
   if (access == nullptr) return;
   report.begin(health::Check::files, "collecting the bundle");
   if (const auto& view = doctor.view()) {
@@ -123,4 +123,4 @@ void attach_state(DoctorReport& report, const Doctor& doctor) {
   report.attach("logs", logs_json(*access));
 }
 
-}  // namespace zef::cli
+}  // namespace zef::inspection

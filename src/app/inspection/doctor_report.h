@@ -18,7 +18,7 @@
 #include "health/redactor.h"
 #include "terminal/command.h"
 
-namespace zef::cli {
+namespace zef::inspection {
 
 class DoctorReport {
  public:
@@ -61,4 +61,4 @@ class DoctorReport {
   std::thread watchdog_;
 };
 
-}  // namespace zef::cli
+}  // namespace zef::inspection

@@ -1,0 +1,58 @@
+#include "cli/admin/fleet_flags.h"
+
+#include "localnet/network_directory.h"
+
+namespace zef::cli {
+
+using namespace inspection;
+using namespace terminal;
+
+void add_fleet_flags(CLI::App& app, FleetFlags& flags) {
+  app.add_option("--dir", flags.dir, "Directory of a local network, in place of --store and --tls");
+  app.add_option("--validator", flags.validator, "Index of the validator in the local network, counted from 0");
+  app.add_option("--store", flags.store, "URL of the validator's object store")->check(not_empty());
+  app.add_option("--tls", flags.tls,
+                 "Directory with the validator's internal CA certificate (ca.pem) and a node certificate");
+  app.add_option("--certificate", flags.certificate, "Name of the node certificate in the --tls directory");
+}
+
+Result<FleetFlags> with_local_paths(FleetFlags flags) {
+  if (flags.dir.empty()) return flags;
+  ZEF_TRY_ASSIGN(const auto& directory, localnet::NetworkDirectory::view(flags.dir));
+  if (flags.validator >= directory.settings.validators)
+    return fail(ErrorKind::invalid_input, fmt::format("--validator {}: this network has validators 0 to {}",
+                                                      flags.validator, directory.settings.validators - 1));
+  flags.store = directory.store_url(flags.validator);
+  flags.tls = directory.tls_path(flags.validator);
+  flags.workers_file = directory.worker_count_path(flags.validator);
+  return flags;
+}
+
+void add_inspection_flags(CLI::App& app, InspectionFlags& flags) {
+  add_fleet_flags(app, flags);
+  app.add_option("--genesis", flags.genesis,
+                 "Genesis file of the network. With --network, all validators are probed. Default: the file in --dir");
+  app.add_option(
+      "--network", flags.network,
+      "Path of network.json, which lists the validators' addresses. Needs --genesis. Default: the file in --dir");
+  app.add_option(
+      "--url", flags.url,
+      "HTTP or HTTPS address of a 'zef validator' process, whose /readyz is read. Default: the metrics address "
+      "that the process recorded in its store");
+  add_json_flag(app, flags.json);
+}
+
+Result<void> complete_flags(InspectionFlags& flags) {
+  if (!flags.url.empty() && !flags.url.starts_with("http://") && !flags.url.starts_with("https://"))
+    return invalid_usage("--url: expected an address that starts with http:// or https://");
+  ZEF_TRY_ASSIGN(static_cast<FleetFlags&>(flags), with_local_paths(flags));
+  if (flags.store.empty())
+    return invalid_usage("specify a local network with --dir, or a validator with --store or --config");
+  if (flags.dir.empty()) return {};
+  ZEF_TRY_ASSIGN(const auto& directory, localnet::NetworkDirectory::view(flags.dir));
+  if (flags.genesis.empty()) flags.genesis = directory.genesis_path();
+  if (flags.network.empty()) flags.network = directory.network_path();
+  return {};
+}
+
+}  // namespace zef::cli
