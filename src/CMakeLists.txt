@@ -133,9 +133,9 @@ zef_module(inspection OPTIMIZE none USES base files codec net http store protoco
 zef_module(localnet OPTIMIZE none USES base files codec crypto protocol net store ledger worker controller client wallet
   terminal daemon)
 
-# A validator's directory: its key, configuration and store, and their replacement after the store is lost.
-zef_module(setup OPTIMIZE none USES base files codec crypto protocol net store ledger client wallet reconfig config terminal
-  daemon localnet)
+# An operator's tasks: creating a validator, joining, voting on epochs, catching up, and replacing a lost store.
+zef_module(setup OPTIMIZE none USES base files codec crypto protocol net store ledger signer worker client wallet audit reconfig
+  config terminal wallet_app daemon localnet TEST_USES cli)
 
 # The demo, benchmarks and drills, with the load and the untrusted clients that they need.
 zef_module(drills OPTIMIZE none HOT "/(bench_load|core_cost|large_state|made_transfers|scale_cost|scale_cluster)\\.cpp$"

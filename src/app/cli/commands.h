@@ -12,23 +12,24 @@ void add_controller_commands(terminal::Program& program);
 void add_signer_command(terminal::Program& program);
 void add_gateway_command(terminal::Program& program);
 void add_faucet_command(terminal::Program& program);
-void add_validator_commands(terminal::Program& program);
+
+// validator/: the single process and its subcommands.
+void add_validator_command(terminal::Program& program);
+void add_relay_command(terminal::Program& program);
+void add_validator_init(terminal::Program& program, CLI::App& group);
+void add_validator_join(terminal::Program& program, CLI::App& group);
+void add_validator_recover(terminal::Program& program, CLI::App& group);
 
 // admin/: setting up and operating networks and validators.
 void add_net_commands(terminal::Program& program);
 void add_genesis_commands(terminal::Program& program);
 void add_config_commands(terminal::Program& program);
-void add_validator_init(terminal::Program& program, CLI::App& group);
-void add_validator_join(terminal::Program& program, CLI::App& group);
-void add_validator_recover(terminal::Program& program, CLI::App& group);
 void add_keys_commands(terminal::Program& program);
 void add_store_commands(terminal::Program& program);
 void add_status_command(terminal::Program& program);
 void add_operator_commands(terminal::Program& program);  // workers, shards
 void add_logs_command(terminal::Program& program);
 void add_costs_commands(terminal::Program& program);  // costs, prices
-
-// doctor/: checking a validator and its set-up.
 void add_doctor_command(terminal::Program& program);
 
 // epoch/: reconfiguration.

@@ -133,10 +133,8 @@ std::shared_ptr<const Configuration> register_commands(Program& program) {
   app.option_defaults()->always_capture_default();  // every command inherits it
   app.require_subcommand(1);
   add_net_commands(program);
-  add_validator_commands(program);
-  add_validator_init(program, *app.get_subcommand("validator"));
-  add_validator_join(program, *app.get_subcommand("validator"));
-  add_validator_recover(program, *app.get_subcommand("validator"));
+  add_validator_command(program);
+  add_relay_command(program);
   add_genesis_commands(program);
   add_config_commands(program);
   add_keys_commands(program);

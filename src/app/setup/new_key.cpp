@@ -1,7 +1,10 @@
 #include "setup/new_key.h"
 
+#include <set>
+
 #include "crypto/sealed.h"
 #include "files/private_file.h"
+#include "ledger/pool.h"
 #include "net/flow.h"
 #include "net/system_rng.h"
 
@@ -49,6 +52,32 @@ Result<void> sign_descriptor(const KeyPlan& plan, reconfig::Descriptor& descript
   ZEF_TRY_ASSIGN(descriptor.signature,
                  net::run_flow(loop, await_signature(loop, *key, reconfig::signed_bytes_of(descriptor))));
   return {};
+}
+
+Result<std::vector<std::string>> issue_certificates(const std::filesystem::path& directory, std::size_t workers,
+                                                    const net::CertificateOptions& options) {
+  ZEF_TRY(net::make_internal_ca(directory));
+  std::vector<std::string> names{"controller", "signer"};
+  for (std::size_t worker = 0; worker < workers; ++worker) names.push_back(fmt::format("w{}", worker));
+  std::set<std::string> further;  // workers beyond `workers`, which would otherwise expire unnoticed
+  std::error_code error;
+  for (std::filesystem::directory_iterator it(directory, error), end; options.renew && it != end; it.increment(error)) {
+    const std::string name = it->path().stem();
+    if (it->path().extension() == ".pem" && name.starts_with('w') &&
+        terminal::whole_number<std::size_t>(name.substr(1)) >= workers)
+      further.insert(name);
+  }
+  names.insert(names.end(), further.begin(), further.end());
+  for (const std::string& name : names) ZEF_TRY(net::make_node_certificate(directory, name, options));
+  ZEF_TRY(net::make_node_certificate(directory, ledger::pool_certificate, options));
+  return names;
+}
+
+std::string unspendable_reward(const std::string& validator) {
+  return fmt::format(
+      "the fees of {} go to an account that its signing key owns; a key in an HSM or KMS cannot spend them: name a "
+      "reward key",
+      validator);
 }
 
 }  // namespace zef::setup

@@ -16,6 +16,7 @@ class ValidatorDirectory {
   // Locks the directory, which exists, and reads its configuration file if it has one. The keys are the flags of `program`.
   [[nodiscard]] static Result<ValidatorDirectory> open(const std::filesystem::path& path, CLI::App& program);
 
+  [[nodiscard]] const std::filesystem::path& path() const { return path_; }
   [[nodiscard]] std::filesystem::path operator/(const std::string& name) const { return path_ / name; }
   [[nodiscard]] std::filesystem::path config_path() const { return path_ / "zef.toml"; }
   [[nodiscard]] std::filesystem::path descriptor_path() const { return path_ / "descriptor.json"; }

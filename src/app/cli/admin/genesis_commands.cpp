@@ -1,7 +1,6 @@
 #include <fmt/core.h>
 
 #include "cli/admin/fee_check.h"
-#include "cli/admin/keys_commands.h"
 #include "cli/commands.h"
 #include "client/genesis_file.h"
 #include "client/network_file.h"
@@ -12,6 +11,7 @@
 #include "net/loop.h"
 #include "net/system_rng.h"
 #include "reconfig/descriptor.h"
+#include "setup/new_key.h"
 #include "wallet/wallet.h"
 
 namespace zef::cli {
@@ -54,7 +54,7 @@ struct Collected {
 Result<void> collect_validators(const CreateFlags& flags, Collected& all) {
   ZEF_TRY_ASSIGN(const auto& committee, reconfig::read_committee(flags.descriptors, flags.name));
   for (const reconfig::Descriptor& member : committee) {
-    if (reconfig::reward_is_unspendable(member)) print_err("warning: {}\n", unspendable_reward(member.name));
+    if (reconfig::reward_is_unspendable(member)) print_err("warning: {}\n", setup::unspendable_reward(member.name));
     const protocol::ValidatorIndex index(static_cast<std::uint16_t>(all.seats.size()));
     all.endpoints.push_back({.index = index, .name = member.name, .address = member.address});
     all.seats.push_back(
@@ -67,7 +67,7 @@ Result<void> collect_validators(const CreateFlags& flags, Collected& all) {
     ZEF_TRY_ASSIGN(const auto& key, public_key_from(parts[1]));
     ZEF_TRY_ASSIGN(const auto& reward, parts.size() == 3 ? public_key_from(parts[2]) : key);
     if (parts.size() == 2 && crypto::PublicKey::parse_hex(parts[1]))  // such a key may be anywhere
-      print_err("warning: {}\n", unspendable_reward(visible(parts[0])));
+      print_err("warning: {}\n", setup::unspendable_reward(visible(parts[0])));
     all.seats.push_back({.name = parts[0], .key = key, .weight = 1, .reward_owner = reward});
   }
   if (flags.generate > protocol::committee_size_max)

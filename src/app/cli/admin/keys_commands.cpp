@@ -1,14 +1,11 @@
-#include "cli/admin/keys_commands.h"
-
 #include <fmt/ranges.h>
-
-#include <set>
 
 #include "cli/commands.h"
 #include "crypto/sealed.h"
 #include "daemon/validator_key.h"
 #include "files/files.h"
 #include "ledger/pool.h"
+#include "setup/new_key.h"
 
 namespace zef::cli {
 
@@ -88,7 +85,7 @@ struct CertificateFlags {
 
 Result<void> make_certificates(const CertificateFlags& flags) {
   const net::CertificateOptions options{.renew = flags.renew, .valid = std::chrono::days(flags.days)};
-  ZEF_TRY_ASSIGN(const auto& names, issue_certificates(flags.directory, flags.workers, options));
+  ZEF_TRY_ASSIGN(const auto& names, setup::issue_certificates(flags.directory, flags.workers, options));
   if (flags.json)
     print_json({{"folder", flags.directory.string()}, {"names", names}, {"pool", ledger::pool_certificate}});
   else
@@ -138,32 +135,6 @@ void add_keys_commands(Program& program) {
                         "keeps its key. Running processes reload them within ten seconds");
   add_ranged(certificates, "--days", certified.days, 1, 3650, "Validity period of new certificates in days");
   add_json_flag(certificates, certified.json);
-}
-
-Result<std::vector<std::string>> issue_certificates(const std::filesystem::path& directory, std::size_t workers,
-                                                    const net::CertificateOptions& options) {
-  ZEF_TRY(net::make_internal_ca(directory));
-  std::vector<std::string> names{"controller", "signer"};
-  for (std::size_t worker = 0; worker < workers; ++worker) names.push_back(fmt::format("w{}", worker));
-  std::set<std::string> further;  // workers beyond `workers`, which would otherwise expire unnoticed
-  std::error_code error;
-  for (std::filesystem::directory_iterator it(directory, error), end; options.renew && it != end; it.increment(error)) {
-    const std::string name = it->path().stem();
-    if (it->path().extension() == ".pem" && name.starts_with('w') &&
-        whole_number<std::size_t>(name.substr(1)) >= workers)
-      further.insert(name);
-  }
-  names.insert(names.end(), further.begin(), further.end());
-  for (const std::string& name : names) ZEF_TRY(net::make_node_certificate(directory, name, options));
-  ZEF_TRY(net::make_node_certificate(directory, ledger::pool_certificate, options));
-  return names;
-}
-
-std::string unspendable_reward(const std::string& validator) {
-  return fmt::format(
-      "the fees of {} go to an account that its signing key owns; a key in an HSM or KMS cannot spend them: name a "
-      "reward key",
-      validator);
 }
 
 }  // namespace zef::cli

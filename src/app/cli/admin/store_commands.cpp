@@ -9,8 +9,8 @@
 #include "ledger/public_urls.h"
 #include "ledger/shard_map.h"
 #include "ledger/upgrade.h"
+#include "setup/join.h"
 #include "store/open_store.h"
-#include "wallet_app/session.h"
 
 namespace zef::cli {
 
@@ -70,20 +70,6 @@ struct InitFlags {
   const Program* program = nullptr;
 };
 
-// A newcomer's store refuses the keys of earlier epochs, but not one that the newest epoch has seated.
-Result<void> check_seated_keys_are_barred(const protocol::Network& newest) {
-  if (newest.epoch == protocol::first_epoch) return {};
-  const protocol::Committee& previous = newest.find(protocol::Epoch(newest.epoch.value() - 1))->committee;
-  for (const protocol::ValidatorInfo& validator : newest.committee.validators())
-    if (validator.weight > 0 && !previous.is_member(validator.public_key))
-      return fail(
-          ErrorKind::refused,
-          fmt::format("the configuration names another store, and a new one would accept the current key of {}, which "
-                      "may have voted: use 'zef validator recover' (docs/operate/runbooks/lost-store.md)",
-                      validator.name));
-  return {};
-}
-
 Result<void> run_init(const InitFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& genesis, client::read_genesis(flags.genesis));
   const std::size_t known = genesis.validators.size();
@@ -103,11 +89,8 @@ Result<void> run_init(const InitFlags& flags) {
     files.network = flags.network;
     ZEF_TRY_ASSIGN(auto& opened, wallet_app::WalletSession::open_newest(files));
     session = std::move(opened);
-    if (flags.newcomer && !session->knows_newest())
-      return fail(ErrorKind::unavailable,
-                  "too few validators responded to determine the current epoch: retry, or get an up-to-date "
-                  "network.json.epochs file from another operator");
-    if (flags.program->replaces_store) ZEF_TRY(check_seated_keys_are_barred(session->network.newest()));
+    if (flags.newcomer) ZEF_TRY(setup::check_epoch_is_current(*session));
+    if (flags.program->replaces_store) ZEF_TRY(setup::check_seated_keys_are_barred(session->network.newest()));
   }
   const ledger::StoreIdentity identity{protocol::network_id_of(genesis),
                                        protocol::ValidatorIndex(static_cast<std::uint16_t>(flags.validator))};

@@ -1,9 +1,9 @@
-#include "cli/validator/run.h"
-
+// `zef validator`, and `zef relay`, which gives such a validator a binary port elsewhere.
 #include <cstdlib>
 
 #include "base/log.h"
 #include "cli/admin/fee_check.h"
+#include "cli/commands.h"
 #include "cli/server/gateway_command.h"
 #include "cli/server/worker_command.h"
 #include "client/genesis_file.h"
@@ -214,7 +214,7 @@ Result<void> run_relay(const RelayFlags& flags) {
 
 }  // namespace
 
-CLI::App& add_validator_command(Program& program) {
+void add_validator_command(Program& program) {
   auto [app, flags] = add_server(program, "validator",
                                  "Run a whole validator in one process, which rests while it is idle", run_single);
   app.add_option("--genesis", flags.genesis, "Genesis file of the network. Required");
@@ -252,7 +252,7 @@ CLI::App& add_validator_command(Program& program) {
   app.get_option("--store")->required(false);
   app.add_option("--drill-clock", flags.drill_clock,
                  "File through which 'zef drill hosted' shifts this process's clocks");
-  return app;
+  for (const auto add : {add_validator_init, add_validator_join, add_validator_recover}) add(program, app);
 }
 
 void add_relay_command(Program& program) {

@@ -1,35 +1,23 @@
-// `zef validator join`: binds the store that `zef validator init` reserved to a seat in a network. An operator runs it;
-// no server does, so that an old copy of a reserved store is never initialised unnoticed.
+#include "setup/join.h"
+
 #include <fmt/core.h>
 
-#include "cli/admin/store_access.h"
-#include "cli/admin/validator_directory.h"
-#include "cli/commands.h"
 #include "client/epochs_file.h"
 #include "client/genesis_file.h"
 #include "client/network_file.h"
+#include "daemon/store_access.h"
 #include "daemon/store_setup.h"
 #include "files/files.h"
 #include "ledger/reserved_store.h"
 #include "reconfig/descriptor.h"
 #include "reconfig/proposal.h"
-#include "wallet_app/session.h"
 
-namespace zef::cli {
+namespace zef::setup {
 
 using namespace daemon;
-using namespace setup;
 using namespace terminal;
 
 namespace {
-
-struct JoinFlags {
-  std::filesystem::path directory;
-  std::filesystem::path genesis;
-  std::filesystem::path network;
-  std::filesystem::path proposal;
-  bool json = false;
-};
 
 struct JoinedSeat {
   protocol::ValidatorIndex index;
@@ -48,22 +36,19 @@ Result<JoinedSeat> founding_seat(const protocol::Genesis& genesis, const client:
                           own.name, validator.reward_account.text()));
 }
 
-Result<JoinedSeat> later_seat(const JoinFlags& flags, const wallet_app::WalletSession& session,
+Result<JoinedSeat> later_seat(const JoinRequest& request, const wallet_app::WalletSession& session,
                               const reconfig::Descriptor& own) {
-  if (!session.knows_newest())
-    return fail(ErrorKind::unavailable,
-                "too few validators responded to determine the current epoch: retry, or get an up-to-date "
-                "network.json.epochs file from another operator");
+  ZEF_TRY(check_epoch_is_current(session));
   const protocol::Network& newest = session.network.newest();
   if (const auto index = newest.committee.index_of(own.public_key))  // the proposal has been adopted meanwhile
     return JoinedSeat{*index, {newest.committee.validators()[index->value()], own.address}};
-  ZEF_TRY_ASSIGN(const auto& proposal, reconfig::read_proposal(flags.proposal, newest));
+  ZEF_TRY_ASSIGN(const auto& proposal, reconfig::read_proposal(request.proposal, newest));
   for (std::size_t i = 0; i < proposal.next.seats.size(); ++i)
     if (proposal.next.seats[i].validator.public_key == own.public_key)
       return JoinedSeat{protocol::ValidatorIndex(static_cast<std::uint16_t>(i)), proposal.next.seats[i]};
   return fail(ErrorKind::refused, fmt::format("{} has no seat for the key of {}: ask for a proposal made from its "
                                               "descriptor",
-                                              flags.proposal.string(), own.name));
+                                              request.proposal.string(), own.name));
 }
 
 // The reservation is the store's own permission to be initialised. The directory's record can contradict it.
@@ -95,12 +80,12 @@ Result<void> check_installed_genesis(const std::filesystem::path& path, const pr
 }
 
 // A binary genesis is installed in that form too, because every command would take seconds to parse a large one as JSON.
-Result<void> install_genesis(const JoinFlags& flags, const ValidatorDirectory& directory,
+Result<void> install_genesis(const JoinRequest& request, const ValidatorDirectory& directory,
                              const protocol::Genesis& genesis, bool newcomer) {
   if (!is_present(directory.genesis_path())) ZEF_TRY(client::write_genesis(directory.genesis_path(), genesis));
   config::NewKeys keys;
   if (newcomer && directory.written("newcomer").empty()) keys.emplace_back("newcomer", "true");
-  if (flags.genesis.extension() == ".bcs" && directory.spelling_of(directory.genesis_path()) == "genesis.json") {
+  if (request.genesis.extension() == ".bcs" && directory.spelling_of(directory.genesis_path()) == "genesis.json") {
     ZEF_TRY(client::write_genesis(directory / "genesis.bcs", genesis));
     keys.emplace_back("genesis", "\"genesis.bcs\"");
   }
@@ -109,37 +94,45 @@ Result<void> install_genesis(const JoinFlags& flags, const ValidatorDirectory& d
   return directory.write(text);
 }
 
-void print_joined(const JoinFlags& flags, const ValidatorDirectory& directory, const protocol::Genesis& genesis,
-                  const StoreSetup& setup, const protocol::Seat& seat) {
-  if (flags.json)
-    return print_json({{"network", setup.identity.network.hex()},
-                       {"name", seat.validator.name},
-                       {"validator", setup.identity.validator.value()},
-                       {"reward_account", seat.validator.reward_account.text()},
-                       {"newcomer", setup.newcomer}});
-  print_out("{} is validator {} of network {} ({})\nits fees go to account {}\n{}\n", seat.validator.name,
-            setup.identity.validator.value(), setup.identity.network.hex(), genesis.network_name,
-            seat.validator.reward_account.text(), how_to_start(directory));
+}  // namespace
+
+Result<void> check_epoch_is_current(const wallet_app::WalletSession& session) {
+  if (session.knows_newest()) return {};
+  return fail(ErrorKind::unavailable,
+              "too few validators responded to determine the current epoch: retry, or get an up-to-date "
+              "network.json.epochs file from another operator");
 }
 
-Result<void> join_network(const JoinFlags& flags) {
-  const auto not_set_up = [&] {
-    return fail(ErrorKind::not_found,
-                fmt::format("{} lacks a validator's descriptor or store-id: run 'zef validator init' first",
-                            flags.directory.string()));
-  };
-  if (!is_present(flags.directory / "zef.toml")) return not_set_up();
-  ZEF_TRY_ASSIGN(const auto& directory, open_validator_directory(flags.directory));
+Result<void> check_seated_keys_are_barred(const protocol::Network& newest) {
+  if (newest.epoch == protocol::first_epoch) return {};
+  const protocol::Committee& previous = newest.find(protocol::Epoch(newest.epoch.value() - 1))->committee;
+  for (const protocol::ValidatorInfo& validator : newest.committee.validators())
+    if (validator.weight > 0 && !previous.is_member(validator.public_key))
+      return fail(
+          ErrorKind::refused,
+          fmt::format("the configuration names another store, and a new one would accept the current key of {}, which "
+                      "may have voted: use 'zef validator recover' (docs/operate/runbooks/lost-store.md)",
+                      validator.name));
+  return {};
+}
+
+std::unexpected<Error> not_set_up(const std::filesystem::path& directory) {
+  return fail(
+      ErrorKind::not_found,
+      fmt::format("{} lacks a validator's descriptor or store-id: run 'zef validator init' first", directory.string()));
+}
+
+Result<JoinResult> join_network(const ValidatorDirectory& directory, const JoinRequest& request) {
   StoreSetup setup;
   setup.store.url = directory.setting("store");
   setup.guard.id = directory.setting("store-id");
   setup.workers = directory.initial_workers();
-  if (setup.guard.id.empty() || !is_present(directory.descriptor_path())) return not_set_up();
+  if (setup.guard.id.empty() || !is_present(directory.descriptor_path())) return not_set_up(directory.path());
   ZEF_TRY_ASSIGN(const auto& own, reconfig::read_descriptor(directory.descriptor_path()));
 
   wallet_app::WalletFlags given;
-  given.genesis = flags.genesis;
-  given.network = flags.network.empty() ? flags.genesis.parent_path() / "network.json" : flags.network;
+  given.genesis = request.genesis;
+  given.network = request.network.empty() ? request.genesis.parent_path() / "network.json" : request.network;
   ZEF_TRY_ASSIGN(const auto& genesis, client::read_genesis(given.genesis));
   const protocol::Network network(genesis);
   ZEF_TRY_ASSIGN(const auto& addresses, client::read_network_file(given.network, network));
@@ -149,16 +142,16 @@ Result<void> join_network(const JoinFlags& flags) {
     ZEF_TRY(check_installed_genesis(installed, network.id));
 
   const auto founder = network.committee.index_of(own.public_key);
-  if (!founder && flags.proposal.empty())
+  if (!founder && request.proposal.empty())
     return fail(ErrorKind::refused,
                 fmt::format("{} has no seat for the key of {}: ask for a genesis made from its descriptor, or pass "
                             "--proposal to join a running network",
-                            flags.genesis.string(), own.name));
+                            request.genesis.string(), own.name));
   ZEF_TRY(check_reservation(setup, directory, own));
   ZEF_TRY_ASSIGN(const auto& session, founder ? Result<std::unique_ptr<wallet_app::WalletSession>>()
                                               : wallet_app::WalletSession::open_newest(given));
   ZEF_TRY_ASSIGN(const auto& joined,
-                 founder ? founding_seat(genesis, addresses, *founder, own) : later_seat(flags, *session, own));
+                 founder ? founding_seat(genesis, addresses, *founder, own) : later_seat(request, *session, own));
   if (joined.seat.validator.name != own.name || joined.seat.address != own.address)
     print_err("warning: the network knows this validator as {} at {}, not as {} at {}\n", joined.seat.validator.name,
               visible(joined.seat.address), own.name, own.address);
@@ -169,31 +162,11 @@ Result<void> join_network(const JoinFlags& flags) {
   ZEF_TRY(initialise(setup));
 
   ZEF_TRY(files::write_file(directory.joined_path(), as_bytes(network.id.hex() + "\n")));
-  ZEF_TRY(install_genesis(flags, directory, genesis, setup.newcomer));
+  ZEF_TRY(install_genesis(request, directory, genesis, setup.newcomer));
   if (const auto installed = client::read_network_file(network_path, network); !installed || *installed != addresses)
     ZEF_TRY(client::write_network_file(network_path, addresses));
   if (session) ZEF_TRY(client::write_epochs_file(client::epochs_path(network_path), session->network));
-  print_joined(flags, directory, genesis, setup, joined.seat);
-  return {};
+  return JoinResult{setup.identity, genesis.network_name, joined.seat.validator, setup.newcomer};
 }
 
-}  // namespace
-
-void add_validator_join(Program& program, CLI::App& group) {
-  auto [app, flags] = add_command(program, group, "join",
-                                  "Bind the store of a new validator to its seat in a network, and install the "
-                                  "network's files. Run this once, and never from a start script",
-                                  join_network);
-  app.add_option("directory", flags.directory, "Directory that 'zef validator init' has set up")
-      ->required()
-      ->check(not_empty());
-  app.add_option("--genesis", flags.genesis, "Genesis file of the network")->required();
-  app.add_option("--network", flags.network,
-                 "Path of network.json, which lists the validators' addresses. Default: the file beside --genesis");
-  app.add_option("--proposal", flags.proposal,
-                 "Proposal of the epoch in which this validator joins a running network "
-                 "(docs/operate/reconfiguration.md)");
-  add_json_flag(app, flags.json);
-}
-
-}  // namespace zef::cli
+}  // namespace zef::setup

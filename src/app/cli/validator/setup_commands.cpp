@@ -1,0 +1,214 @@
+// `zef validator init`, `join` and `recover`: the flags and the output of the setup module.
+#include <algorithm>
+#include <cctype>
+
+#include "cli/commands.h"
+#include "cli/program.h"
+#include "files/files.h"
+#include "setup/init.h"
+#include "setup/join.h"
+#include "setup/recovery.h"
+#include "terminal/configuration.h"
+
+namespace zef::cli {
+
+using namespace setup;
+using namespace terminal;
+
+namespace {
+
+std::string shell_word(const std::string& text) {
+  const auto is_plain = [](unsigned char c) {
+    return std::isalnum(c) != 0 || std::string_view("/._-").contains(static_cast<char>(c));
+  };
+  if (std::ranges::all_of(text, is_plain)) return text;
+  std::string word = "'";
+  for (const char c : text) word += c == '\'' ? "'\\''" : std::string(1, c);
+  return word + "'";
+}
+
+Result<ValidatorDirectory> open_validator_directory(const std::filesystem::path& path) {
+  Program program;
+  add_commands(program);
+  return ValidatorDirectory::open(path, program.app);
+}
+
+std::string how_to_start(const ValidatorDirectory& directory) {
+  const std::string config = visible(shell_word(directory.config_path()));
+  if (directory.setting("signer").empty()) return "start it with: zef validator --config " + config;
+  return fmt::format("start it with: zef signer --config {0}, and then: zef validator --config {0}", config);
+}
+
+struct ValidatorInitFlags : InitRequest {
+  std::filesystem::path directory;
+  bool json = false;
+};
+
+void print_next_steps(const ValidatorInitFlags& flags, const ValidatorDirectory& directory, const InitResult& result) {
+  const reconfig::Descriptor& descriptor = result.descriptor;
+  if (result.was_configured && !flags.address.empty())
+    print_err("The ports in {} are unchanged: check that 'listen' matches the address.\n",
+              visible(directory.config_path().string()));
+  if (reconfig::reward_is_unspendable(descriptor))
+    print_err("warning: {}. Create one with 'zef keys create', and run this command again with --reward-key\n",
+              unspendable_reward(descriptor.name));
+  if (descriptor.address.contains("://"))
+    print_err("Set the port and the certificate for {} in {}, or put a proxy in front of the validator.\n",
+              descriptor.address, visible(directory.config_path().string()));
+  if (!result.generated_key.empty()) print_err("Back up {} and its passphrase.\n", visible(result.generated_key));
+  if (!is_present(directory.joined_path()))
+    print_err("Send {} to the other operators, then run: zef validator join {} --genesis FILE\n",
+              visible(directory.descriptor_path().string()), visible(shell_word(flags.directory)));
+  else if (!flags.signer.empty())
+    print_err(
+        "Start 'zef signer', then restart the validator or its workers. Votes on epochs now need an approver "
+        "(docs/operate/signer.md).\n");
+}
+
+Result<void> run_validator_init(const ValidatorInitFlags& flags) {
+  if (!flags.signer.empty()) ZEF_TRY(attributed_to("--signer", net::parse_address(flags.signer)));
+  if (!is_present(flags.directory)) ZEF_TRY(files::make_directory(flags.directory));
+  ZEF_TRY_ASSIGN(const auto& directory, open_validator_directory(flags.directory));
+  ZEF_TRY_ASSIGN(const auto& result, init_validator(directory, flags));
+  flags.json ? print_json(codec::to_json(result.descriptor)) : print_out(reconfig::text_of(result.descriptor));
+  print_next_steps(flags, directory, result);
+  return {};
+}
+
+struct JoinFlags : JoinRequest {
+  std::filesystem::path directory;
+  bool json = false;
+};
+
+Result<void> run_join(const JoinFlags& flags) {
+  if (!is_present(flags.directory / "zef.toml")) return not_set_up(flags.directory);
+  ZEF_TRY_ASSIGN(const auto& directory, open_validator_directory(flags.directory));
+  ZEF_TRY_ASSIGN(const auto& joined, join_network(directory, flags));
+  if (flags.json)
+    print_json({{"network", joined.identity.network.hex()},
+                {"name", joined.validator.name},
+                {"validator", joined.identity.validator.value()},
+                {"reward_account", joined.validator.reward_account.text()},
+                {"newcomer", joined.newcomer}});
+  else
+    print_out("{} is validator {} of network {} ({})\nits fees go to account {}\n{}\n", joined.validator.name,
+              joined.identity.validator.value(), joined.identity.network.hex(), joined.network_name,
+              joined.validator.reward_account.text(), how_to_start(directory));
+  return {};
+}
+
+struct RecoverFlags : RecoveryRequest {
+  std::filesystem::path directory;
+};
+
+void warn_of_overrides(const ValidatorDirectory& directory) {
+  config::Environment environment = zef_environment();
+  for (const char* name : {"ZEF_STORE", "ZEF_STORE_ID", "ZEF_ANCHOR", "ZEF_KEY", "ZEF_PASSPHRASE_FILE"})
+    if (!environment[name].empty())
+      print_err("warning: {} overrides {}: unset it before you start the validator\n", name,
+                visible(directory.config_path().string()));
+}
+
+Result<void> recover_validator(const RecoverFlags& flags) {
+  if (!is_present(flags.directory / "zef.toml"))
+    return fail(ErrorKind::not_found,
+                fmt::format("there is no {}: name the directory of the validator whose store is lost "
+                            "(docs/operate/runbooks/lost-store.md)",
+                            (flags.directory / "zef.toml").string()));
+  ZEF_TRY_ASSIGN(const auto& directory, open_validator_directory(flags.directory));
+  auto recovered = recover(directory, flags,
+                           {.progress = [](const std::string& line) { print_out("{}\n", visible(line)); },
+                            .warning = [](const std::string& line) { print_err("warning: {}\n", visible(line)); }});
+  if (!recovered) return fail(recovered.error().kind, visible(recovered.error().message));
+  warn_of_overrides(directory);
+  print_out("the validator is recovered: back up its new key and passphrase\nunless it is running, {}\n",
+            how_to_start(directory));
+  return {};
+}
+
+}  // namespace
+
+void add_validator_init(Program& program, CLI::App& group) {
+  auto [app, flags] = add_command(program, group, "init",
+                                  "Create a validator's key, certificates, store and configuration, and print its "
+                                  "public descriptor. Running it again keeps what exists",
+                                  run_validator_init);
+  app.add_option("directory", flags.directory, "Directory for the validator's files, including zef.toml")
+      ->required()
+      ->check(not_empty());
+  app.add_option("--name", flags.name, "Name of the validator in the committee, such as the organisation's name");
+  app.add_option("--address", flags.address,
+                 "Public address at which clients reach the validator, as HOST:PORT, tls://HOST:PORT or https://HOST");
+  app.add_option("--store", flags.store,
+                 "URL of an empty object store (docs/operate/object-stores.md). Default: the subdirectory 'store'")
+      ->check(not_empty());
+  app.add_option("--anchor", flags.anchor,
+                 "URL of an empty bucket or directory that is never backed up, with which the validator detects a "
+                 "rolled-back store (docs/operate/rollback-protection.md). Default: no external anchor")
+      ->check(not_empty());
+  flags.key.add_to(app)->description(
+      "Existing signing key: an encrypted key file, or the URI of a key in an HSM or a cloud KMS "
+      "(docs/operate/signer.md). Default: generate a key file");
+  app.get_option("--passphrase-file")
+      ->description(
+          "File of mode 0600 with the key's passphrase or the HSM's PIN. Default: generate one for a new key");
+  app.add_flag("--key-is-unused", flags.key_is_unused,
+               "Confirm that the existing key has never voted, so that it may get an empty store");
+  app.add_option("--reward-key", flags.reward_key,
+                 "Owner of the account that receives the validator's fees, as 64 hexadecimal digits or a key file. "
+                 "Default: the signing key")
+      ->check(not_empty());
+  app.add_option("--signer", flags.signer,
+                 "Configure a 'zef signer' at this HOST:PORT, so that workers do not open the key themselves");
+  app.add_option("--network-name", flags.network_name,
+                 "Name of the only network for which the descriptor is valid. Default: any network");
+  add_ranged(app, "--workers", flags.workers, 1, 1024, "Number of worker certificates (w0, w1, ...) to create");
+  add_json_flag(app, flags.json);
+}
+
+void add_validator_join(Program& program, CLI::App& group) {
+  auto [app, flags] = add_command(program, group, "join",
+                                  "Bind the store of a new validator to its seat in a network, and install the "
+                                  "network's files. Run this once, and never from a start script",
+                                  run_join);
+  app.add_option("directory", flags.directory, "Directory that 'zef validator init' has set up")
+      ->required()
+      ->check(not_empty());
+  app.add_option("--genesis", flags.genesis, "Genesis file of the network")->required();
+  app.add_option("--network", flags.network,
+                 "Path of network.json, which lists the validators' addresses. Default: the file beside --genesis");
+  app.add_option("--proposal", flags.proposal,
+                 "Proposal of the epoch in which this validator joins a running network "
+                 "(docs/operate/reconfiguration.md)");
+  add_json_flag(app, flags.json);
+}
+
+void add_validator_recover(Program& program, CLI::App& group) {
+  auto [app, flags] = add_command(program, group, "recover",
+                                  "Give a validator whose store is lost or rolled back a new key and store, with the "
+                                  "other operators' approval. Running it again resumes the recovery",
+                                  recover_validator);
+  app.add_option("directory", flags.directory, "Existing directory of the validator, with its zef.toml")
+      ->required()
+      ->check(not_empty());
+  app.add_option("--store", flags.store, "URL of an empty object store, apart from the old one")
+      ->required()
+      ->check(not_empty());
+  app.add_option(
+         "--anchor", flags.anchor,
+         "URL of an empty bucket or directory for the new store's external anchor. Required if the old store has one")
+      ->check(not_empty());
+  app.add_option("--address", flags.address,
+                 "New public address of the validator, as HOST:PORT, tls://HOST:PORT or https://HOST. Default: keep "
+                 "the address")
+      ->check(not_empty());
+  app.add_option("--key", flags.key,
+                 "New signing key: an encrypted key file, or the URI of a key in an HSM or a cloud KMS. Default: "
+                 "generate a key file")
+      ->check(not_empty());
+  app.add_option("--passphrase-file", flags.passphrase_file,
+                 "File of mode 0600 with the new key's passphrase or the HSM's PIN. Default: generate a passphrase")
+      ->check(not_empty());
+}
+
+}  // namespace zef::cli

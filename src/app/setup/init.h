@@ -1,0 +1,37 @@
+// Creates everything that a validator needs before the genesis exists (`zef validator init`).
+//
+// A key must never get a second store, or it could vote twice. So only a key that this run generates, or that the
+// operator declares unused, may reserve one, and a configuration that pins a store is never given another. The request
+// and the store are checked before the key is generated.
+//
+// Thread rule: the main thread; blocking.
+#pragma once
+
+#include "setup/new_key.h"
+#include "setup/validator_directory.h"
+
+namespace zef::setup {
+
+struct InitRequest {
+  std::string name;
+  std::string address;
+  std::string network_name;
+  std::string store;
+  std::string anchor;
+  daemon::KeyFlags key;
+  bool key_is_unused = false;
+  std::string reward_key;
+  std::string signer;
+  std::size_t workers = 16;
+};
+
+struct InitResult {
+  reconfig::Descriptor descriptor;
+  std::string generated_key;  // its file; empty if the key existed
+  bool was_configured = false;
+};
+
+// Idempotent. Errors: refused (the key or the store may be in use), invalid_input, those of the store.
+[[nodiscard]] Result<InitResult> init_validator(const ValidatorDirectory& directory, const InitRequest& request);
+
+}  // namespace zef::setup

@@ -1,0 +1,109 @@
+// The guards that keep a key from voting twice.
+#include "setup/init.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "base/testing/temp_directory.h"
+#include "cli/program.h"
+#include "client/genesis_file.h"
+#include "client/network_file.h"
+#include "protocol/testing/fixture.h"
+#include "setup/join.h"
+
+namespace zef::setup {
+namespace {
+
+namespace fs = std::filesystem;
+using ::testing::HasSubstr;
+
+template <class T>
+std::string refusal_of(const Result<T>& result) {
+  return !result && result.error().kind == ErrorKind::refused ? result.error().message : "no refusal";
+}
+
+struct NewValidator : ::testing::Test {
+  void SetUp() override {
+    cli::add_commands(program);
+    descriptor = init().value().descriptor;
+    genesis.validators[0].public_key = descriptor.public_key;
+    genesis.accounts[0].owner = descriptor.reward_key;
+  }
+  ValidatorDirectory open(const std::string& name = "alpha") {
+    fs::create_directory(root / name);
+    return ValidatorDirectory::open(root / name, program.app).value();
+  }
+  Result<InitResult> init(const std::string& name = "alpha") { return init_validator(open(name), request); }
+  Result<JoinResult> join() {
+    client::NetworkFile addresses{protocol::network_id_of(genesis), {}};
+    for (std::uint16_t i = 0; i < 4; ++i)
+      addresses.validators.push_back(
+          {protocol::ValidatorIndex(i), genesis.validators[i].name, fmt::format("127.0.0.1:700{}", i)});
+    fs::remove(root / "genesis.json");
+    ZEF_TRY(client::write_genesis(root / "genesis.json", genesis));
+    ZEF_TRY(client::write_network_file(root / "network.json", addresses));
+    return join_network(open(), {.genesis = root / "genesis.json"});
+  }
+
+  zef::testing::TempDirectory root;
+  const std::string store = root / "alpha/store";
+  terminal::Program program;
+  InitRequest request{.name = "alpha", .address = "127.0.0.1:7000", .workers = 1};
+  reconfig::Descriptor descriptor;
+  protocol::Genesis genesis = protocol::testing::TestNetwork().genesis();
+};
+
+TEST_F(NewValidator, repeating_init_and_join_keeps_the_key_and_the_store) {
+  const std::string id = open().setting("store-id");
+  for (int i = 0; i < 2; ++i) {
+    EXPECT_EQ(init().value().generated_key, "");
+    EXPECT_EQ(join().value().validator.public_key, descriptor.public_key);
+    EXPECT_EQ(open().setting("store-id"), id);
+  }
+}
+
+TEST_F(NewValidator, an_existing_key_gets_an_empty_store_only_if_it_is_declared_unused) {
+  request.key = {.key = root / "alpha/validator.key", .passphrase = {.file = root / "alpha/passphrase"}};
+  EXPECT_THAT(refusal_of(init("beta")), HasSubstr("would vote twice"));
+  EXPECT_FALSE(fs::exists(root / "beta/zef.toml"));
+  request.key_is_unused = true;
+  EXPECT_TRUE(init("beta"));
+}
+
+TEST_F(NewValidator, a_claimed_store_gets_no_second_key) {
+  request.store = "file://" + store;
+  EXPECT_THAT(refusal_of(init("beta")), HasSubstr("belongs to a validator already"));
+  EXPECT_FALSE(fs::exists(root / "beta/validator.key"));
+  fs::remove(root / "alpha/validator.key");
+  EXPECT_THAT(refusal_of(init()), HasSubstr("restore the key"));
+}
+
+TEST_F(NewValidator, a_lost_store_is_never_replaced) {
+  ASSERT_TRUE(join());
+  fs::remove_all(store);
+  request.key_is_unused = true;
+  EXPECT_NE(refusal_of(join()), "no refusal");
+  EXPECT_NE(refusal_of(init()), "no refusal");
+  fs::remove(root / "alpha/zef.toml");
+  EXPECT_THAT(refusal_of(init()), HasSubstr("needs a new key"));
+}
+
+TEST_F(NewValidator, a_backup_from_before_the_join_cannot_join_again) {
+  fs::copy(store, root / "backup", fs::copy_options::recursive);
+  ASSERT_TRUE(join());
+  fs::remove_all(store);
+  fs::rename(root / "backup", store);
+  EXPECT_THAT(refusal_of(join()), HasSubstr("lacks its votes"));
+}
+
+TEST_F(NewValidator, joins_one_network_and_only_with_its_own_reward_key) {
+  std::swap(genesis.accounts[0], genesis.accounts[7]);
+  EXPECT_THAT(refusal_of(join()), HasSubstr("does not own"));
+  std::swap(genesis.accounts[0], genesis.accounts[7]);
+  ASSERT_TRUE(join());
+  genesis.network_name = "other";
+  EXPECT_THAT(refusal_of(join()), HasSubstr("another network"));
+}
+
+}  // namespace
+}  // namespace zef::setup

@@ -1,0 +1,35 @@
+// Binds a reserved store (init.h) to a seat in a network. Only an operator does this, never a server, so that an old
+// copy of a reserved store is never initialised unnoticed.
+//
+// Thread rule: the main thread; blocking.
+#pragma once
+
+#include "ledger/shard_map.h"
+#include "setup/validator_directory.h"
+#include "wallet_app/session.h"
+
+namespace zef::setup {
+
+struct JoinRequest {
+  std::filesystem::path genesis;
+  std::filesystem::path network;   // empty: beside the genesis
+  std::filesystem::path proposal;  // empty: the validator is in the genesis
+};
+
+struct JoinResult {
+  ledger::StoreIdentity identity;
+  std::string network_name;
+  protocol::ValidatorInfo validator;
+  bool newcomer = false;
+};
+
+// Idempotent. Errors: refused (no seat, another network, a lost or restored store), not_found, unavailable.
+[[nodiscard]] Result<JoinResult> join_network(const ValidatorDirectory& directory, const JoinRequest& request);
+[[nodiscard]] std::unexpected<Error> not_set_up(const std::filesystem::path& directory);
+
+// A newcomer that missed an epoch would trust a retired committee. Errors: unavailable.
+[[nodiscard]] Result<void> check_epoch_is_current(const wallet_app::WalletSession& session);
+// A newcomer's store refuses the keys of earlier epochs, but not one that the newest epoch has seated. Errors: refused.
+[[nodiscard]] Result<void> check_seated_keys_are_barred(const protocol::Network& newest);
+
+}  // namespace zef::setup
