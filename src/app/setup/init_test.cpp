@@ -9,6 +9,7 @@
 #include "client/genesis_file.h"
 #include "client/network_file.h"
 #include "protocol/testing/fixture.h"
+#include "setup/epoch_votes.h"
 #include "setup/join.h"
 
 namespace zef::setup {
@@ -94,6 +95,23 @@ TEST_F(NewValidator, a_backup_from_before_the_join_cannot_join_again) {
   fs::remove_all(store);
   fs::rename(root / "backup", store);
   EXPECT_THAT(refusal_of(join()), HasSubstr("lacks its votes"));
+}
+
+TEST_F(NewValidator, approves_one_epoch_per_round_and_adopts_none_without_a_quorum) {
+  ASSERT_TRUE(join());
+  const Ballots ballots =
+      Ballots::open({.genesis = root / "genesis.json",
+                     .network = root / "network.json",
+                     .store = "file://" + store,
+                     .key = {.key = root / "alpha/validator.key", .passphrase = {.file = root / "alpha/passphrase"}}})
+          .value();
+  reconfig::EpochProposal first{.network = ballots.network.id, .next = ballots.now()}, rival = first;
+  rival.next.seats[1].address = "127.0.0.1:7100";
+  ASSERT_TRUE(ballots.approve(first));
+  EXPECT_EQ(first.approved.size(), 1U);
+  EXPECT_NE(refusal_of(ballots.approve(rival)), "no refusal");
+  EXPECT_TRUE(rival.approved.empty());
+  EXPECT_THAT(refusal_of(ballots.adopt(first)), HasSubstr("a quorum must approve"));
 }
 
 TEST_F(NewValidator, joins_one_network_and_only_with_its_own_reward_key) {

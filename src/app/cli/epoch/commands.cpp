@@ -6,7 +6,6 @@
 
 #include "cli/commands.h"
 #include "cli/epoch/flags.h"
-#include "cli/epoch/votes.h"
 #include "client/epochs_file.h"
 #include "client/network_file.h"
 #include "client/sweeper.h"
@@ -17,9 +16,11 @@
 #include "reconfig/readiness.h"
 #include "reconfig/review.h"
 #include "reconfig/swept.h"
+#include "setup/epoch_votes.h"
 
 namespace zef::cli {
 
+using namespace setup;
 using namespace terminal;
 
 namespace {
@@ -298,7 +299,23 @@ void add_draft(Program& program, CLI::App& group) {
 void add_vote_options(CLI::App& app, VoteFlags& flags) {
   app.add_option("file", flags.file, "Proposal file, to which the vote is added")->required();
   app.add_option("--with", flags.others, "Other copies of the proposal whose votes are merged into the file");
-  flags.voter.add_to(app);
+  VoterFlags& voter = flags.voter;
+  app.add_option("--dir", voter.dir, "Directory of a local network. All of its validators vote");
+  app.add_option("--genesis", voter.genesis, "Genesis file of the network");
+  app.add_option(
+      "--network", voter.network,
+      "Path of network.json, which lists the validators' addresses. If given, a decided epoch is announced to them");
+  app.add_option("--store", voter.store, "URL of the object store of the validator that votes");
+  voter.guard.add_pin_to(app);
+  daemon::add_anchor_option(app, voter.anchor);
+  voter.key.add_to(app);
+  app.add_option("--signer", voter.signer.address,
+                 "Address of the 'zef signer' that signs the vote, as HOST:PORT. An alternative to --key");
+  app.add_option("--approver-key", voter.signer.approver_key,
+                 "With --signer: encrypted key file of the operator, which 'zef signer --approver' must list");
+  app.add_option("--tls", voter.signer.tls,
+                 "With --signer: directory with the validator's ca.pem, NAME.pem and NAME.key");
+  app.add_option("--tls-name", voter.signer.tls_name, "With --signer: NAME of the certificate in the --tls directory");
 }
 
 }  // namespace

@@ -1,12 +1,12 @@
-#include "cli/epoch/votes.h"
+#include "setup/epoch_votes.h"
 
 #include <fmt/core.h>
 
-#include "cli/admin/store_access.h"
 #include "client/epochs_file.h"
 #include "client/genesis_file.h"
 #include "client/network_file.h"
 #include "daemon/process.h"
+#include "daemon/store_access.h"
 #include "ledger/epochs.h"
 #include "ledger/voting.h"
 #include "localnet/network_directory.h"
@@ -14,7 +14,7 @@
 #include "signer/remote_signer.h"
 #include "worker/lost_votes_record.h"
 
-namespace zef::cli {
+namespace zef::setup {
 
 namespace {
 
@@ -55,7 +55,7 @@ Result<void> vote(const protocol::Network& network, const Voter& voter, const Ca
                   reconfig::EpochProposal::Votes& votes) {
   const protocol::Network& newest = network.newest();
   ZEF_TRY_ASSIGN(auto& secret, read_voter_secret(voter));
-  StoreAccess access;
+  daemon::StoreAccess access;
   VotingKey voting;
   ZEF_TRY(voting.open(access.loop, newest.id, voter, std::move(secret)));
   const auto& key = voting.key;
@@ -83,7 +83,7 @@ Result<void> vote(const protocol::Network& network, const Voter& voter, const Ca
 
 // What a validator's store knows of epochs.
 Result<void> learn_from(const Voter& voter, const protocol::Network& network) {
-  StoreAccess access;
+  daemon::StoreAccess access;
   ZEF_TRY(access.open(voter.store));
   if (const std::string missing = access.server->missing_directory(); !missing.empty() && voter.guard.id.empty())
     return fail(ErrorKind::refused, missing);
@@ -120,24 +120,6 @@ Result<std::vector<Voter>> voters_of(const VoterFlags& flags) {
 }
 
 }  // namespace
-
-void VoterFlags::add_to(CLI::App& app) {
-  app.add_option("--dir", dir, "Directory of a local network. All of its validators vote");
-  app.add_option("--genesis", genesis, "Genesis file of the network");
-  app.add_option(
-      "--network", network,
-      "Path of network.json, which lists the validators' addresses. If given, a decided epoch is announced to them");
-  app.add_option("--store", store, "URL of the object store of the validator that votes");
-  guard.add_pin_to(app);
-  daemon::add_anchor_option(app, anchor);
-  key.add_to(app);
-  app.add_option("--signer", signer.address,
-                 "Address of the 'zef signer' that signs the vote, as HOST:PORT. An alternative to --key");
-  app.add_option("--approver-key", signer.approver_key,
-                 "With --signer: encrypted key file of the operator, which 'zef signer --approver' must list");
-  app.add_option("--tls", signer.tls, "With --signer: directory with the validator's ca.pem, NAME.pem and NAME.key");
-  app.add_option("--tls-name", signer.tls_name, "With --signer: NAME of the certificate in the --tls directory");
-}
 
 Result<Ballots> Ballots::open(const VoterFlags& given) {
   VoterFlags flags = given;
@@ -185,4 +167,4 @@ Result<void> Ballots::adopt(reconfig::EpochProposal& proposal) const {
   return {};
 }
 
-}  // namespace zef::cli
+}  // namespace zef::setup

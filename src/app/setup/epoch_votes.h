@@ -6,7 +6,7 @@
 #include "daemon/validator_key.h"
 #include "reconfig/proposal.h"
 
-namespace zef::cli {
+namespace zef::setup {
 
 // A signer that signs the vote, with the permission of an operator's key.
 struct VoteSigner {
@@ -26,7 +26,6 @@ struct VoterFlags {
   daemon::KeyFlags key;
   VoteSigner signer;
   std::string anchor;
-  void add_to(CLI::App& app);
 };
 
 struct Voter {
@@ -52,4 +51,4 @@ struct Ballots {
   std::vector<Voter> voters;
 };
 
-}  // namespace zef::cli
+}  // namespace zef::setup
