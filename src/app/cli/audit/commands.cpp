@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <memory>
 
+#include "audit/export.h"
 #include "audit/mirror.h"
-#include "cli/audit/export.h"
 #include "cli/audit/metrics.h"
 #include "cli/audit/session.h"
 #include "cli/commands.h"
@@ -189,7 +189,8 @@ Result<ExitCode> run_mirror(const PublicationFlags& flags) {
 
 Result<ExitCode> run_export(const PublicationFlags& flags) {
   ZEF_TRY_ASSIGN(auto& plan, plan_of(flags.urls, {}, flags.genesis));
-  ZEF_TRY_ASSIGN(const auto& file, AuditExport::create(flags.to));
+  ZEF_TRY(require_absent(flags.to));
+  ZEF_TRY_ASSIGN(const auto& file, audit::AuditExport::create(flags.to));
   AuditSession session(std::move(plan));
   ZEF_TRY(session.open({}));
   ZEF_TRY_ASSIGN(const auto& report, session.advance());

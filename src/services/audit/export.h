@@ -17,16 +17,16 @@ namespace zef::wallet {
 class Database;
 }
 
-namespace zef::cli {
+namespace zef::audit {
 
 class AuditExport {
  public:
-  // refused: the file is there already.
+  // Replaces an existing file.
   [[nodiscard]] static Result<std::unique_ptr<AuditExport>> create(const std::filesystem::path& file);
   ~AuditExport();  // removes the file unless finish() succeeded
 
-  [[nodiscard]] audit::LedgerVisitor writer();
-  [[nodiscard]] Result<void> finish(const audit::Report& report);
+  [[nodiscard]] LedgerVisitor writer();
+  [[nodiscard]] Result<void> finish(const Report& report);
 
  private:
   AuditExport(std::unique_ptr<wallet::Database> database, std::filesystem::path file);
@@ -35,4 +35,4 @@ class AuditExport {
   std::filesystem::path unfinished_;
 };
 
-}  // namespace zef::cli
+}  // namespace zef::audit

@@ -1,11 +1,10 @@
-#include "cli/audit/export.h"
+#include "audit/export.h"
 
 #include "codec/json.h"
 #include "files/files.h"
-#include "terminal/command.h"
 #include "wallet/database.h"
 
-namespace zef::cli {
+namespace zef::audit {
 namespace {
 
 using namespace protocol;
@@ -33,7 +32,6 @@ AuditExport::~AuditExport() {
 }
 
 Result<std::unique_ptr<AuditExport>> AuditExport::create(const std::filesystem::path& file) {
-  ZEF_TRY(terminal::require_absent(file));
   ZEF_TRY(files::write_file(file, {}));
   ZEF_TRY_ASSIGN(auto& database, wallet::Database::open(file));
   // A crash leaves a file that is made again.
@@ -41,7 +39,7 @@ Result<std::unique_ptr<AuditExport>> AuditExport::create(const std::filesystem::
   return std::unique_ptr<AuditExport>(new AuditExport(std::move(database), file));
 }
 
-audit::LedgerVisitor AuditExport::writer() {
+LedgerVisitor AuditExport::writer() {
   const auto account = [this](const books::AccountRow& row) {
     return database_->run("INSERT INTO account VALUES (?, ?, ?, ?, CAST(? AS NUMERIC), ?, CAST(? AS NUMERIC))",
                           row.account.text(), row.owner ? row.owner->hex() : "", row.next.value(), row.received,
@@ -59,12 +57,12 @@ audit::LedgerVisitor AuditExport::writer() {
   return {account, request, credit};
 }
 
-Result<void> AuditExport::finish(const audit::Report& report) {
+Result<void> AuditExport::finish(const Report& report) {
   ZEF_TRY(database_->run("INSERT INTO audit VALUES (?, ?)", report.sources.front().statistics.head,
-                         audit::name_of(report.verdict())));
+                         name_of(report.verdict())));
   ZEF_TRY(database_->run("COMMIT;"));
   unfinished_.clear();
   return {};
 }
 
-}  // namespace zef::cli
+}  // namespace zef::audit
