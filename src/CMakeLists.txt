@@ -122,7 +122,7 @@ zef_module(wallet_app OPTIMIZE none USES base files codec crypto protocol net cl
 
 # Start-up of server processes: event loop, signals, store, keys, TLS, metrics, log shipping.
 zef_module(daemon OPTIMIZE none USES base files codec crypto protocol net http rest store costs ledger books logs signer worker balancer
-  gateway controller health metrics terminal)
+  gateway controller client health metrics terminal)
 zef_version(zef_daemon)
 
 # Probes of a running validator, for `zef status`, `zef doctor` and the controller's pages.

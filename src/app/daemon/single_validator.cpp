@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "daemon/scrub_request.h"
 #include "daemon/single_note.h"
+#include "daemon/worker_tuning.h"
 #include "ledger/external_key.h"
 
 namespace zef::daemon {
@@ -183,7 +184,7 @@ Task<> SingleValidator::after_stop() {
 }
 
 ServerWork SingleValidator::work() const {
-  ServerWork sum = active_worker_ != nullptr ? options_.work_of(*active_worker_) : earlier_work_;
+  ServerWork sum = active_worker_ != nullptr ? work_of(*active_worker_) : earlier_work_;
   if (active_worker_ != nullptr) {
     sum.operations += earlier_work_.operations;
     sum.fees += earlier_work_.fees;

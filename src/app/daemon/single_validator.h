@@ -37,8 +37,7 @@ class SingleValidator {
     worker::OnDemand::Options on_demand;  // but for the worker's name and addresses
     balancer::Options balancer;           // an empty host: no plain binary port
     gateway::Options gateway;             // but for the balancers
-    std::function<ServerWork(const worker::Worker&)> work_of;
-    costs::CostMeter::Options costs;  // but for `measures`
+    costs::CostMeter::Options costs;      // but for `measures`
   };
   struct Addresses {
     std::optional<net::Address> binary, binary_tls;

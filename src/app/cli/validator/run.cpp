@@ -5,7 +5,6 @@
 #include "cli/admin/fee_check.h"
 #include "cli/commands.h"
 #include "cli/server/gateway_command.h"
-#include "cli/server/worker_command.h"
 #include "client/genesis_file.h"
 #include "client/transport.h"
 #include "crypto/verify_check.h"
@@ -15,6 +14,7 @@
 #include "daemon/startup.h"
 #include "daemon/version.h"
 #include "daemon/worker_key.h"
+#include "daemon/worker_tuning.h"
 #include "gateway/relay.h"
 #include "gateway/upstream.h"
 #include "metrics/roles.h"
@@ -89,7 +89,7 @@ Result<HttpFlags> http_flags_of(const SingleFlags& flags) {
 
 Result<SingleValidator::Options> single_options(const SingleFlags& flags, Process& process,
                                                 const HttpFlags::Listener& http, gateway::PageOptions page) {
-  SingleValidator::Options options{.work_of = work_of};
+  SingleValidator::Options options;
   options.on_demand.worker = flags.tuning.options_for(process, flags.store, flags.key.is_in_memory());
   options.on_demand.worker.raise_format = flags.raise_format;
   options.on_demand.idle_time = std::chrono::seconds(flags.rest_after_s);

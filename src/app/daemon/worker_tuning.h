@@ -1,4 +1,4 @@
-// What `zef worker` shares with `zef validator`, which runs a worker too.
+// The settings of a worker, in `zef worker` and in `zef validator`.
 #pragma once
 
 #include <optional>
@@ -6,7 +6,7 @@
 #include "daemon/process.h"
 #include "worker/worker.h"
 
-namespace zef::cli {
+namespace zef::daemon {
 
 // The flags that tune a worker.
 struct WorkerTuning {
@@ -27,10 +27,9 @@ struct WorkerTuning {
   void add_to(CLI::App& app);
   // All options but the addresses. The process has opened its store, and outlives the worker. `key_is_local`: the key is
   // in this process's memory.
-  [[nodiscard]] worker::WorkerOptions options_for(daemon::Process& process, const daemon::StoreFlags& store,
-                                                  bool key_is_local) const;
+  [[nodiscard]] worker::WorkerOptions options_for(Process& process, const StoreFlags& store, bool key_is_local) const;
 };
 
-[[nodiscard]] daemon::ServerWork work_of(const worker::Worker& worker);
+[[nodiscard]] ServerWork work_of(const worker::Worker& worker);
 
-}  // namespace zef::cli
+}  // namespace zef::daemon

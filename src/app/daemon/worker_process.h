@@ -1,0 +1,25 @@
+// A worker as a process of its own. Thread rule: the main thread.
+#pragma once
+
+#include "daemon/startup.h"
+#include "daemon/worker_key.h"
+#include "daemon/worker_tuning.h"
+
+namespace zef::daemon {
+
+struct WorkerFlags : ProcessFlags {
+  std::string listen = "127.0.0.1:0";
+  std::filesystem::path genesis;
+  WorkerKeyFlags key;
+  WorkerTuning tuning;
+  std::string internal_listen = "127.0.0.1:0";
+  std::string advertise;
+  std::string internal_advertise;
+  std::uint64_t successor_wait_s = 0;
+  std::filesystem::path tls;
+};
+
+// Serves until SIGTERM, and then drains.
+[[nodiscard]] Result<terminal::ExitCode> run_worker(const WorkerFlags& flags, const Startup& startup);
+
+}  // namespace zef::daemon

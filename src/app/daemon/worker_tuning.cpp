@@ -1,0 +1,127 @@
+#include "daemon/worker_tuning.h"
+
+#include "daemon/process_usage.h"
+#include "signer/watched_key.h"
+#include "store/open_store.h"
+
+namespace zef::daemon {
+
+using namespace terminal;
+
+namespace {
+
+using std::chrono::milliseconds;
+
+constexpr std::uint64_t log_slots_over_a_network = 320;
+
+// What this process has used so far, for the controller and for operators.
+worker::WorkerOptions::Usage usage_of(const store::ServerStore& store) {
+  const auto us = [](Duration time) {
+    return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(time).count());
+  };
+  const store::StoreMetrics& asked = store.metrics();
+  const store::HedgeMetrics hedges = store.hedges();
+  return {.cpu = processor_time(),
+          .memory_bytes = memory_bytes(),
+          .store = {.puts = asked.put.requests,
+                    .gets = asked.get.requests,
+                    .lists = asked.list.requests,
+                    .deletes = asked.del.requests,
+                    .bytes_written = asked.bytes_written,
+                    .bytes_read = asked.bytes_read,
+                    .put_us = us(asked.put.latency.total()),
+                    .get_us = us(asked.get.latency.total()),
+                    .failed = asked.put.failures + asked.get.failures + asked.list.failures + asked.del.failures,
+                    .hedged = hedges.second_reads,
+                    .hedged_first = hedges.second_was_first}};
+}
+
+}  // namespace
+
+void WorkerTuning::add_to(CLI::App& app) {
+  add_anchor_option(app, anchor);
+  app.add_flag("--anchor-wait", options.watermark.wait,
+               "Hold every response until the anchor has recorded its WAL slot. This adds one write to each, and "
+               "protects the last seconds before a crash too. Needs store format 5");
+  app.add_flag("--newcomer", options.newcomer,
+               "Accept a key that joins the committee in the next epoch. Until then the worker executes certificates "
+               "but does not vote (docs/operate/reconfiguration.md)");
+  add_ranged(app, "--flush-delay-ms", flush_delay_ms, 0, 10'000,
+             "Time in milliseconds for which a worker batches write-ahead log (WAL) records while a write is in "
+             "flight. 0: no delay");
+  app.add_option("--flushes-per-second", options.log.flushes_per_second_max,
+                 "Maximum number of WAL writes per second, to limit costs on stores that bill per request. 0: no limit")
+      ->check(CLI::NonNegativeNumber);
+  add_ranged(app, "--log-slots-in-flight", options.log.in_flight_max, std::size_t{1}, ledger::slots_in_flight_max,
+             "Maximum number of concurrent WAL writes");
+  add_ranged(app, "--fee-period-ms", fee_period_ms, 10, 86'400'000,
+             "Interval in milliseconds between payouts of collected fees to the reward accounts");
+  add_ranged(app, "--checkpoint-every-ms", checkpoint_every_ms, 0, 86'400'000,
+             "Interval in milliseconds between checkpoints of each shard. Workers also checkpoint at shutdown. "
+             "Checkpoints shorten restarts. 0: no checkpoints");
+  add_ranged(app, "--checkpoint-log-mib", checkpoint_log_mib, 1, 1'000'000,
+             "Checkpoint early after this many MiB have been written to the WAL");
+  add_ranged(app, "--checkpoint-log-slots", checkpoint_log_slots, 0, 1'000'000,
+             "Checkpoint early after this many WAL slots. Lower values shorten failover. 0: no limit. Default: 320, or "
+             "0 for file:// stores");
+  add_ranged(app, "--garbage-grace-s", garbage_grace_s, 0, 31'536'000,
+             "Seconds for which unreferenced objects stay in the store before they are deleted. 0: never delete them");
+  add_ranged(
+      app, "--publish-every-ms", publish_every_ms, 1'000, 86'400'000,
+      "Interval in milliseconds between publications for auditors, if publishing is enabled (see 'zef store publish')");
+  add_ranged(app, "--cool-after-s", cool_after_s, 0, 86'400,
+             "Seconds without a change after which an account may move from memory into the store's tables. Needs "
+             "store format 5. 0: never");
+  add_ranged(app, "--account-memory-mib", account_memory_mib, 1, 1'000'000,
+             "Memory in MiB for active accounts. At half of it they cool early, and at the limit orders of cold "
+             "accounts must retry");
+  add_ranged(app, "--table-cache-mib", table_cache_mib, 0, 1'000'000,
+             "Memory in MiB for caching cold accounts. All accounts fit into about 200 bytes each");
+  add_ranged(app, "--cold-reads", options.tables.reads_max, std::size_t{1}, std::size_t{256},
+             "Maximum number of concurrent store reads for queries about cold accounts. Credits have as many again");
+  add_ranged(app, "--table-copies", table_copies, 1, int{shard::Table::copies_max},
+             "Number of copies of each new table, for repairs. Default: 1, or 2 for file:// stores");
+}
+
+worker::WorkerOptions WorkerTuning::options_for(Process& process, const StoreFlags& store, bool key_is_local) const {
+  worker::WorkerOptions out = options;
+  out.log.flush_delay = milliseconds(flush_delay_ms);
+  if (!key_is_local) out.signing_period = signer::signing_period;
+  out.fee_period = milliseconds(fee_period_ms);
+  out.checkpoints.every = milliseconds(checkpoint_every_ms);
+  out.checkpoints.log_bytes = checkpoint_log_mib << 20;
+  // A slot on a disk is read in 0.1 ms, so that many of them cost nothing to whoever takes over.
+  out.checkpoints.log_slots =
+      checkpoint_log_slots.value_or(store::has_latency(store.url) ? log_slots_over_a_network : 0);
+  out.garbage_grace = std::chrono::seconds(garbage_grace_s);
+  out.publication.every = milliseconds(publish_every_ms);
+  out.tables.cool_after = std::chrono::seconds(cool_after_s);
+  out.tables.memory_bytes = account_memory_mib << 20;
+  out.tables.cache_bytes = table_cache_mib << 20;
+  out.tables.compaction.copies =
+      static_cast<std::uint8_t>(table_copies.value_or(store::is_remote_store(store.url) ? 1 : 2));
+  out.clocks = stage_clocks();
+  out.usage = [&opened = *process.store] { return usage_of(opened); };
+  out.store_error = [&opened = *process.store] { return opened.outage(); };
+  out.known_store_error = [&opened = *process.store] { return opened.known_outage(); };
+  out.publication.open =
+      [&process, threads = store.threads](const std::string& url) -> Result<std::shared_ptr<store::ObjectStore>> {
+    ZEF_TRY_ASSIGN(auto& opened, store::ServerStore::open(process.loop, process.rng, url, threads));
+    const std::shared_ptr<store::ServerStore> shared = std::move(opened);
+    return std::shared_ptr<store::ObjectStore>(shared, &shared->store());
+  };
+  return out;
+}
+
+ServerWork work_of(const worker::Worker& worker) {
+  const worker::Worker::Done done = worker.done();
+  const worker::Metrics metrics = worker.metrics();
+  return {.operations = done.operations,
+          .fees = static_cast<std::uint64_t>(done.fees),
+          .stored_bytes = metrics.garbage.book_bytes + metrics.table_bytes,
+          .kms_signatures = worker.kms_signatures(),
+          .cold_hits = metrics.cold_reads.hits,
+          .cold_misses = metrics.cold_reads.misses};
+}
+
+}  // namespace zef::daemon
