@@ -16,6 +16,7 @@ void add_faucet_command(terminal::Program& program);
 // validator/: the single process and its subcommands.
 void add_validator_command(terminal::Program& program);
 void add_relay_command(terminal::Program& program);
+CLI::App& add_catch_up_command(terminal::Program& program, CLI::App& group, std::string name);
 void add_validator_init(terminal::Program& program, CLI::App& group);
 void add_validator_join(terminal::Program& program, CLI::App& group);
 void add_validator_recover(terminal::Program& program, CLI::App& group);
@@ -34,12 +35,11 @@ void add_doctor_command(terminal::Program& program);
 
 // epoch/: reconfiguration.
 void add_epoch_commands(terminal::Program& program);
-void add_newcomer_commands(terminal::Program& program, CLI::App& group);  // follow, ready
-void add_sweep_commands(terminal::Program& program, CLI::App& group);     // sweep, status
+void add_ready_command(terminal::Program& program, CLI::App& group);
+void add_sweep_commands(terminal::Program& program, CLI::App& group);  // sweep, status
 
 // audit/: reading what validators publish.
 void add_audit_commands(terminal::Program& program);
-void add_books_commands(terminal::Program& program);
 
 // Shell completion and the manual page, both derived from the registered commands.
 void add_shell_commands(terminal::Program& program);

@@ -152,7 +152,7 @@ std::shared_ptr<const Configuration> register_commands(Program& program) {
   add_logs_command(program);
   add_costs_commands(program);
   add_audit_commands(program);
-  add_books_commands(program);
+  add_catch_up_command(program, *add_group(app, "books", "Use the books that validators publish").group(""), "follow");
   add_drill_commands(program);
   add_wallet_commands(program);
   add_demo_command(program);

@@ -120,6 +120,8 @@ std::vector<ConfigurableCommand> configurable_commands(CLI::App& program) {
       for (CLI::App* command : kind == CommandKind::action ? app->get_subcommands(all) : std::vector{app})
         commands.push_back(configurable_of(*command, name, kind));
     }
+  CLI::App& catch_up = *program.get_subcommand("validator")->get_subcommand("catch-up");
+  commands.push_back(configurable_of(catch_up, "books", CommandKind::action));
   return commands;
 }
 

@@ -110,7 +110,7 @@ Result<PriceSheet> find_price_sheet(const std::string& name_or_file) {
   if (!std::filesystem::exists(name_or_file, ignored))
     return fail(
         ErrorKind::invalid_input,
-        fmt::format("unknown price sheet \"{}\": use one of {}, or the path of your own file (see 'zef prices')",
+        fmt::format("unknown price sheet \"{}\": use one of {}, or the path of your own file (see 'zef costs prices')",
                     name_or_file, known));
   ZEF_TRY_ASSIGN(const auto& bytes, files::read_file(name_or_file, file_size_max));
   return parse_price_sheet(name_or_file, as_text(bytes));

@@ -259,7 +259,8 @@ Result<void> show_prices(const std::string& name) {
     titles += fmt::format("{}: {}\n", sheet.name, sheet.title);
   }
   print_out(
-      "{}\n{}\nRun 'zef prices NAME' to print a sheet with the source and date of each price, as a template for your "
+      "{}\n{}\nRun 'zef costs prices NAME' to print a sheet with the source and date of each price, as a template for "
+      "your "
       "own.\n",
       table.text(), titles);
   return {};
@@ -274,9 +275,10 @@ void add_costs_commands(Program& program) {
   app.add_option("--validator", flags.validator, "With --dir: index of the validator, counting from 0");
   app.add_option("--store", flags.store, "URL of the validator's object store, as an alternative to --dir")
       ->check(not_empty());
-  app.add_option("--provider", flags.prices.provider,
-                 "Price sheet for the cost calculation: a name from 'zef prices', or a file. Default: the sheet that "
-                 "matches the store's URL")
+  app.add_option(
+         "--provider", flags.prices.provider,
+         "Price sheet for the cost calculation: a name from 'zef costs prices', or a file. Default: the sheet that "
+         "matches the store's URL")
       ->check(not_empty());
   app.add_option("--unit-price", flags.prices.unit_dollars,
                  "Value of one unit of the network's currency in dollars, for comparing fees with costs")
@@ -289,10 +291,14 @@ void add_costs_commands(Program& program) {
   app.add_flag("--history", flags.history, "List the costs by hour, and by day for usage older than three days");
   add_json_flag(app, flags.json);
 
-  auto [prices, name] = add_command(program, program.app, "prices",
-                                    "List the built-in price sheets, or print or validate one", show_prices);
-  prices.add_option("name", name,
-                    "Name of a built-in price sheet to print, or a file to validate. Default: list all sheets");
+  for (CLI::App* parent : {&app, &program.app}) {
+    auto [prices, name] =
+        add_command(program, *parent, "prices",
+                    "List the built-in price sheets, or print or validate one. Alias: 'zef prices'", show_prices);
+    prices.add_option("name", name,
+                      "Name of a built-in price sheet to print, or a file to validate. Default: list all sheets");
+    if (parent != &app) prices.group("");
+  }
 }
 
 }  // namespace zef::cli

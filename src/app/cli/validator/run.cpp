@@ -253,6 +253,7 @@ void add_validator_command(Program& program) {
   app.add_option("--drill-clock", flags.drill_clock,
                  "File through which 'zef drill hosted' shifts this process's clocks");
   for (const auto add : {add_validator_init, add_validator_join, add_validator_recover}) add(program, app);
+  add_catch_up_command(program, app, "catch-up");
 }
 
 void add_relay_command(Program& program) {

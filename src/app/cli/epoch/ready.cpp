@@ -1,5 +1,4 @@
-// `zef epoch follow` and `zef epoch ready`: catching up the newcomers of a proposal, and checking that they can vote.
-
+// `zef epoch ready`: checks that the validators of a proposal can vote.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -17,46 +16,6 @@ namespace zef::cli {
 using namespace terminal;
 
 namespace {
-
-codec::Json catch_up_json(const std::string& name, const client::CatchUpReport& report) {
-  codec::Json left = codec::Json::array();
-  for (const auto& one : report.left) left.push_back({{"account", one.account.text()}, {"why", one.why}});
-  return {{"name", name}, {"compared", report.compared}, {"brought", report.brought}, {"left", std::move(left)}};
-}
-
-void print_catch_up(const std::string& name, const client::CatchUpReport& report) {
-  print_out("{}: {} accounts compared with the committee, {} brought up to date\n", visible(name),
-            grouped(report.compared), grouped(report.brought));
-  for (const auto& one : report.left) print_out("  account {} differs: {}\n", one.account.text(), visible(one.why));
-}
-
-Result<ExitCode> follow_epochs(const EpochFlags& flags) {
-  ZEF_TRY_ASSIGN(const auto& session, wallet_app::WalletSession::open_newest(flags.network.files()));
-  ZEF_TRY_ASSIGN(const auto& proposal, reconfig::read_proposal(flags.file, session->network.newest()));
-  const protocol::NewEpoch& next = proposal.next;
-  const protocol::Network& newest = session->network.newest();
-  codec::Json newcomers = codec::Json::array();
-  bool level = true;
-  for (std::size_t position = 0; position < next.seats.size(); ++position) {
-    const protocol::Seat& seat = next.seats[position];
-    if (seat.validator.weight == 0 || newest.committee.is_member(seat.validator.public_key)) continue;
-    ZEF_TRY(net::parse_public_address(seat.address));
-    const protocol::ValidatorIndex index(static_cast<std::uint16_t>(position));
-    const auto report =
-        session->run("catching up " + visible(seat.validator.name),
-                     reconfig::catch_up(*session->quorum, *session->transport, next, index, flags.rate));
-    if (!report) return wallet_app::report_unsigned(report.error(), flags.json);
-    level = level && report->left.empty();
-    newcomers.push_back(catch_up_json(seat.validator.name, *report));
-    if (!flags.json) print_catch_up(seat.validator.name, *report);
-  }
-  if (flags.json)
-    print_json({{"epoch", next.number.value()}, {"level", level}, {"newcomers", std::move(newcomers)}});
-  else
-    print_out("{}next: {}\n", newcomers.empty() ? "the proposal adds no new validators\n" : "",
-              level ? "run 'zef epoch ready' to check that all validators are ready" : "run 'zef epoch follow' again");
-  return level ? ExitCode::ok : ExitCode::failed;
-}
 
 using Support = client::GroupSupport;
 
@@ -122,9 +81,10 @@ Result<ExitCode> ready(const EpochFlags& flags) {
   const bool some_lag = std::ranges::any_of(seats, [&](const reconfig::SeatReadiness& one) {
     return !newest.committee.is_member(one.seat.validator.public_key) && most - one.executed > most / 10;
   });
-  const std::string then = some_lag ? "run 'zef epoch follow' so that payments do not wait for the new validators to "
-                                      "catch up, then adopt the proposal"
-                                    : "adopt the proposal with 'zef epoch adopt'";
+  const std::string then = some_lag
+                               ? "run 'zef validator catch-up' so that payments do not wait for the new validators to "
+                                 "catch up, then adopt the proposal"
+                               : "adopt the proposal with 'zef epoch adopt'";
   if (flags.json)
     print_json({{"epoch", proposal.next.number.value()}, {"ready", awaited.empty()}, {"validators", validators}});
   else
@@ -135,15 +95,7 @@ Result<ExitCode> ready(const EpochFlags& flags) {
 
 }  // namespace
 
-void add_newcomer_commands(Program& program, CLI::App& group) {
-  auto [follow_app, followed] =
-      add_command(program, group, "follow", "Catch up the new validators of a proposal before they join the committee",
-                  follow_epochs);
-  follow_app.add_option("file", followed.file, "Proposal file that has not been adopted yet")->required();
-  add_rate_option(follow_app, followed.rate);
-  followed.network.add_to(follow_app);
-  add_json_flag(follow_app, followed.json);
-
+void add_ready_command(Program& program, CLI::App& group) {
   auto [ready_app, asked] = add_command(
       program, group, "ready", "Check that every validator in a proposal is reachable and correctly set up", ready);
   ready_app.add_option("file", asked.file, "Proposal file that has not been adopted yet")->required();

@@ -1,9 +1,9 @@
+#include "setup/catch_up.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "audit/follower.h"
-#include "cli/commands.h"
 #include "client/epochs_file.h"
 #include "client/genesis_file.h"
 #include "client/network_file.h"
@@ -11,9 +11,10 @@
 #include "client/transport.h"
 #include "net/system_rng.h"
 #include "store/public_store.h"
+#include "terminal/command.h"
 #include "terminal/stop_signals.h"
 
-namespace zef::cli {
+namespace zef::setup {
 
 using namespace terminal;
 
@@ -21,18 +22,7 @@ namespace {
 
 constexpr Duration upload_time_max = std::chrono::seconds(30);
 
-struct FollowFlags {
-  std::vector<std::string> from;
-  std::string to;
-  std::filesystem::path dir;
-  std::filesystem::path genesis;
-  std::filesystem::path network;
-  bool watch = false;
-  std::uint64_t every = 60;
-  bool json = false;
-};
-
-// The validator that is meant: its name, its place in the committee, or the address of one that is to come in later.
+// `wanted`: the name or index of a validator, or the address of a newcomer.
 Result<client::Endpoint> endpoint_of(const client::NetworkFile& file, const std::string& wanted) {
   const auto found = std::ranges::find_if(file.validators, [&](const client::Endpoint& it) {
     return it.name == wanted || std::to_string(it.index.value()) == wanted;
@@ -45,7 +35,7 @@ Result<client::Endpoint> endpoint_of(const client::NetworkFile& file, const std:
       visible(wanted), file.validators.size());
 }
 
-// It hears of the epochs that a certificate depends on as soon as it asks, and likewise from today's committee.
+// Also supplies the epochs and testimonies that the validator requests.
 Task<Result<protocol::Answer>> submit(client::ValidatorConnection& validator, const protocol::Network& network,
                                       client::QuorumDriver& committee, protocol::Proof proof) {
   auto answer = co_await validator.ask(protocol::SubmitProof{proof}, upload_time_max);
@@ -68,20 +58,12 @@ Task<Result<protocol::Answer>> submit(client::ValidatorConnection& validator, co
 }
 
 // The sources in a local network: what the other validators publish.
-void add_local_sources(FollowFlags& flags, const client::Endpoint& to) {
+void add_local_sources(FollowRequest& request, const client::Endpoint& to) {
   std::error_code error;
-  for (std::size_t i = 0; std::filesystem::is_directory(flags.dir / fmt::format("validator-{}", i), error); ++i)
-    if (const auto its = flags.dir / fmt::format("validator-{}", i) / "public";
+  for (std::size_t i = 0; std::filesystem::is_directory(request.dir / fmt::format("validator-{}", i), error); ++i)
+    if (const auto its = request.dir / fmt::format("validator-{}", i) / "public";
         i != to.index.value() && std::filesystem::is_directory(its, error))
-      flags.from.push_back(its.string());
-}
-
-void print_metrics(const audit::Follower::Metrics& metrics, bool json) {
-  if (json) return print_json(codec::to_json(metrics));
-  print_out(
-      "{} books read, {} certificates submitted, {} accounts updated{}\n", grouped(metrics.books),
-      grouped(metrics.proofs), grouped(metrics.accounts),
-      metrics.waiting == 0 ? "" : fmt::format(", {} waiting for history that is not yet published", metrics.waiting));
+      request.from.push_back(its.string());
 }
 
 struct Source {
@@ -129,23 +111,24 @@ audit::Follower::Metrics sum_of(const std::vector<Source>& sources) {
   return sum;
 }
 
-Result<void> run_follow(const FollowFlags& given) {
-  FollowFlags flags = given;
-  if (!flags.dir.empty()) {
-    if (flags.genesis.empty()) flags.genesis = flags.dir / "genesis.json";
-    if (std::error_code error; !std::filesystem::exists(flags.genesis, error))
-      flags.genesis = flags.dir / "genesis.bcs";
-    if (flags.network.empty()) flags.network = flags.dir / "network.json";
+}  // namespace
+
+Result<void> follow_books(FollowRequest request, const OnFollowPass& on_pass) {
+  if (!request.dir.empty()) {
+    if (request.genesis.empty()) request.genesis = request.dir / "genesis.json";
+    if (std::error_code error; !std::filesystem::exists(request.genesis, error))
+      request.genesis = request.dir / "genesis.bcs";
+    if (request.network.empty()) request.network = request.dir / "network.json";
   }
-  if (flags.genesis.empty() || flags.network.empty())
+  if (request.genesis.empty() || request.network.empty())
     return invalid_usage("specify --dir, or both --genesis and --network");
-  ZEF_TRY_ASSIGN(const auto& genesis, client::read_genesis(flags.genesis));
+  ZEF_TRY_ASSIGN(const auto& genesis, client::read_genesis(request.genesis));
   const protocol::Network network(genesis);
-  ZEF_TRY_ASSIGN(const auto& file, client::read_network_file(flags.network, network));
-  ZEF_TRY(client::read_epochs_file(client::epochs_path(flags.network), network));
-  ZEF_TRY_ASSIGN(const auto& to, endpoint_of(file, flags.to));
-  if (!flags.dir.empty() && flags.from.empty()) add_local_sources(flags, to);
-  if (flags.from.empty())
+  ZEF_TRY_ASSIGN(const auto& file, client::read_network_file(request.network, network));
+  ZEF_TRY(client::read_epochs_file(client::epochs_path(request.network), network));
+  ZEF_TRY_ASSIGN(const auto& to, endpoint_of(file, request.to));
+  if (!request.dir.empty() && request.from.empty()) add_local_sources(request, to);
+  if (request.from.empty())
     return invalid_usage(
         "no source to read: pass another validator's public directory or bucket with --from, or start a local network "
         "with 'zef net up --public'");
@@ -161,39 +144,16 @@ Result<void> run_follow(const FollowFlags& given) {
   const audit::Follower::Parts parts{
       loop, network, [&](protocol::Proof proof) { return submit(validator, network, committee, std::move(proof)); }};
   std::vector<Source> sources;
-  for (const std::string& url : flags.from) sources.push_back({url, audit::Follower(parts), nullptr});
+  for (const std::string& url : request.from) sources.push_back({url, audit::Follower(parts), nullptr});
   for (;;) {
     const std::optional<Error> error = follow_all(loop, rng, sources);
-    const bool fails = error && !flags.watch;
-    if (!fails || !flags.json) print_metrics(sum_of(sources), flags.json);
+    const bool fails = error && !request.watch;
+    on_pass(sum_of(sources), fails);
     if (fails) return std::unexpected(*error);
-    if (!flags.watch) return {};
-    (void)net::run_flow(loop, stop.asked().wait_for(std::chrono::seconds(flags.every)));
+    if (!request.watch) return {};
+    (void)net::run_flow(loop, stop.asked().wait_for(std::chrono::seconds(request.every)));
     if (stop.asked().is_set()) return {};
   }
 }
 
-}  // namespace
-
-void add_books_commands(Program& program) {
-  CLI::App& group = add_group(program.app, "books", "Use the history files (books) that validators publish");
-  auto [app, flags] =
-      add_command(program, group, "follow",
-                  "Catch up a new or lagging validator from the books that other validators publish", run_follow);
-  app.add_option("--to", flags.to,
-                 "Validator to catch up: its name, its index, or HOST:PORT if it has not joined the committee yet")
-      ->required()
-      ->check(not_empty());
-  app.add_option("--from", flags.from, "Public directory or bucket URL of another validator to read from")
-      ->check(not_empty());
-  app.add_option("--dir", flags.dir, "Directory of a local network, which supplies --genesis, --network and --from")
-      ->check(not_empty());
-  app.add_option("--genesis", flags.genesis, "Genesis file of the network")->check(not_empty());
-  app.add_option("--network", flags.network, "Path of network.json, which lists the validators' addresses")
-      ->check(not_empty());
-  app.add_flag("--watch", flags.watch, "Keep following new publications until interrupted");
-  add_ranged(app, "--every", flags.every, 1, 86400, "With --watch: seconds between checks for new publications");
-  add_json_flag(app, flags.json);
-}
-
-}  // namespace zef::cli
+}  // namespace zef::setup

@@ -1,0 +1,105 @@
+// `zef validator catch-up`, and its released names `zef books follow` and `zef epoch follow`.
+#include "cli/commands.h"
+#include "cli/epoch/flags.h"
+#include "reconfig/newcomer.h"
+#include "reconfig/proposal.h"
+#include "setup/catch_up.h"
+
+namespace zef::cli {
+
+using namespace terminal;
+
+namespace {
+
+struct CatchUpFlags : setup::FollowRequest {
+  std::filesystem::path file;  // the proposal
+  double rate = 0;
+  bool json = false;
+};
+
+void print_metrics(const audit::Follower::Metrics& metrics, bool json) {
+  if (json) return print_json(codec::to_json(metrics));
+  print_out(
+      "{} books read, {} certificates submitted, {} accounts updated{}\n", grouped(metrics.books),
+      grouped(metrics.proofs), grouped(metrics.accounts),
+      metrics.waiting == 0 ? "" : fmt::format(", {} waiting for history that is not yet published", metrics.waiting));
+}
+
+codec::Json catch_up_json(const std::string& name, const client::CatchUpReport& report) {
+  codec::Json left = codec::Json::array();
+  for (const auto& one : report.left) left.push_back({{"account", one.account.text()}, {"why", one.why}});
+  return {{"name", name}, {"compared", report.compared}, {"brought", report.brought}, {"left", std::move(left)}};
+}
+
+void print_catch_up(const std::string& name, const client::CatchUpReport& report) {
+  print_out("{}: {} accounts compared with the committee, {} brought up to date\n", visible(name),
+            grouped(report.compared), grouped(report.brought));
+  for (const auto& one : report.left) print_out("  account {} differs: {}\n", one.account.text(), visible(one.why));
+}
+
+Result<ExitCode> catch_up_newcomers(const EpochFlags& flags) {
+  ZEF_TRY_ASSIGN(const auto& session, wallet_app::WalletSession::open_newest(flags.network.files()));
+  ZEF_TRY_ASSIGN(const auto& proposal, reconfig::read_proposal(flags.file, session->network.newest()));
+  const protocol::NewEpoch& next = proposal.next;
+  const protocol::Network& newest = session->network.newest();
+  codec::Json newcomers = codec::Json::array();
+  bool level = true;
+  for (std::size_t position = 0; position < next.seats.size(); ++position) {
+    const protocol::Seat& seat = next.seats[position];
+    if (seat.validator.weight == 0 || newest.committee.is_member(seat.validator.public_key)) continue;
+    ZEF_TRY(net::parse_public_address(seat.address));
+    const protocol::ValidatorIndex index(static_cast<std::uint16_t>(position));
+    const auto report =
+        session->run("catching up " + visible(seat.validator.name),
+                     reconfig::catch_up(*session->quorum, *session->transport, next, index, flags.rate));
+    if (!report) return wallet_app::report_unsigned(report.error(), flags.json);
+    level = level && report->left.empty();
+    newcomers.push_back(catch_up_json(seat.validator.name, *report));
+    if (!flags.json) print_catch_up(seat.validator.name, *report);
+  }
+  if (flags.json)
+    print_json({{"epoch", next.number.value()}, {"level", level}, {"newcomers", std::move(newcomers)}});
+  else
+    print_out("{}next: {}\n", newcomers.empty() ? "the proposal adds no new validators\n" : "",
+              level ? "run 'zef epoch ready' to check that all validators are ready" : "run this command again");
+  return level ? ExitCode::ok : ExitCode::failed;
+}
+
+Result<ExitCode> run_catch_up(const CatchUpFlags& flags) {
+  if (flags.file.empty() == flags.to.empty()) return invalid_usage("specify either a proposal file or --to");
+  if (flags.to.empty())
+    return catch_up_newcomers({{flags.dir, flags.genesis, flags.network}, flags.file, flags.rate, flags.json});
+  return as_exit(setup::follow_books(flags, [&](const audit::Follower::Metrics& total, bool failed) {
+    if (!failed || !flags.json) print_metrics(total, flags.json);
+  }));
+}
+
+}  // namespace
+
+CLI::App& add_catch_up_command(Program& program, CLI::App& group, std::string name) {
+  auto [app, flags] = add_command(
+      program, group, std::move(name),
+      "Catch up a new or lagging validator. With --to, from the books that others publish; with a proposal, all of its "
+      "new validators from the committee. Aliases: 'zef books follow', 'zef epoch follow'",
+      run_catch_up);
+  app.add_option("file", flags.file, "Proposal file that has not been adopted yet");
+  add_rate_option(app, flags.rate);
+  app.add_option("--to", flags.to,
+                 "Validator to catch up: its name, its index, or HOST:PORT if it has not joined the committee yet")
+      ->check(not_empty());
+  app.add_option("--from", flags.from, "Public directory or bucket URL of another validator to read from")
+      ->check(not_empty());
+  app.add_option("--dir", flags.dir, "Directory of a local network, which supplies --genesis, --network and --from")
+      ->check(not_empty());
+  app.add_option("--genesis", flags.genesis, "Genesis file of the network")->check(not_empty());
+  app.add_option("--network", flags.network, "Path of network.json, which lists the validators' addresses")
+      ->check(not_empty());
+  app.add_flag("--watch", flags.watch, "Keep following new publications until interrupted");
+  add_ranged(app, "--every", flags.every, 1, 86400, "With --watch: seconds between checks for new publications");
+  add_json_flag(app, flags.json);
+  app.get_option("--rate")->needs("file");
+  for (const char* flag : {"--from", "--watch"}) app.get_option(flag)->needs("--to");
+  return app;
+}
+
+}  // namespace zef::cli
