@@ -173,7 +173,7 @@ class Chart(unittest.TestCase):
             if reference := references.get(value[2:-1]):
                 given[name] = data[reference["key"]]
         role = manifest["name"]
-        known = re.findall(r"^  --([a-z-]+)", done(role, "--help").out, re.M)
+        known = re.findall(r"^  --([a-z-]+)", done("help", role).out, re.M)
         if "newcomer" in known:
             self.assertEqual(data[references["ZEF_NEWCOMER"]["key"]], "false")
         wanted = {name: value for name, value in file.items() if name in known and not isinstance(value, dict)}

@@ -96,15 +96,16 @@ void add_help_commands(Program& program) {
       if (inner == nullptr) return fail(ErrorKind::invalid_input, unknown_command(*app, word));
       app = inner;
     }
-    print_out(help_of(*app));
+    print_out(help_of(*app, HelpDetail::all_flags));
     return ExitCode::ok;
   };
-  add_command(program, program.app, "help", "Show the help for a command", help)
+  add_command(program, program.app, "help", "Show the help for a command, with all of its flags", help)
       .add_option("command", *path, "Command to describe, such as 'wallet transfer'. Default: list all commands");
-  add_command(program, program.app, "version", "Print the version of this program", []() -> Result<ExitCode> {
-    print_out("{}\n", version_text());
-    return ExitCode::ok;
-  });
+  add_command(program, program.app, "version", "Print the version of this program, as --version does",
+              []() -> Result<ExitCode> {
+                print_out("{}\n", version_text());
+                return ExitCode::ok;
+              });
 }
 
 }  // namespace

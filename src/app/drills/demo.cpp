@@ -148,7 +148,8 @@ Result<ExitCode> demo(const DemoFlags& flags) {
 void add_demo_command(Program& program) {
   auto [app, flags] = add_command(
       program, program.app, "demo",
-      "Run and check a demo on a temporary network: payments, a swap, a double spend, crashes and scaling", demo);
+      "Run and check a demo on a temporary network. It shows payments, a swap, a double spend, crashes and scaling",
+      demo);
   app.add_option("--dir", flags.dir,
                  "New or empty directory for the network, kept afterwards. Default: a temporary directory");
   add_number(app, "--payments", flags.payments, 3, 10'000'000, "Number of payments in the step that kills a worker");

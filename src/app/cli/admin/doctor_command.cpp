@@ -47,7 +47,7 @@ void add_doctor_command(Program& program) {
   const auto flags = std::make_shared<DoctorFlags>();
   CLI::App& app =
       add_command(program, program.app, "doctor",
-                  "Check a validator's store, key, certificates, processes and peers, and say how to fix what fails",
+                  "Check a validator's store, key, certificates, processes and peers. Each failure comes with its fix",
                   [flags, &program] { return run_doctor(*flags, program.config_file); });
   add_inspection_flags(app, *flags);
   flags->guard.add_pin_to(app);

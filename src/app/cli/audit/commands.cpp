@@ -203,9 +203,8 @@ Result<ExitCode> run_export(const PublicationFlags& flags) {
 }  // namespace
 
 void add_audit_commands(Program& program) {
-  auto [app, flags] = add_command(
-      program, program.app, "audit",
-      "Verify the history and account states that validators publish, trusting only the genesis", run_audit);
+  auto [app, flags] = add_command(program, program.app, "audit",
+                                  "Verify what validators publish, trusting only the genesis", run_audit);
   app.add_option("url", flags.urls,
                  "Public location of each validator, containing certified/ and states/: a directory, or an https://, "
                  "s3://, azure:// or gcs:// URL");

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <cctype>
 #include <utility>
 
@@ -18,16 +17,9 @@ using terminal::split_value;
 
 constexpr std::size_t help_width = 100;
 
-constexpr std::array<std::pair<std::string_view, const char*>, 6> audiences{{
-    {"Getting started", "demo net wallet"},
-    {"Running servers", "validator worker balancer controller signer gateway relay faucet"},
-    {"Setting up a network or a validator", "genesis config keys store"},
-    {"Operating a validator", "status doctor logs workers shards epoch books costs prices"},
-    {"Auditing and testing", "audit drill bench"},
-    {"About this program", "help version manual completion"},
-}};
-
 std::string as_sentence(std::string text) { return text.ends_with('.') ? text : text + "."; }
+
+std::string first_sentence(const std::string& text) { return as_sentence(text.substr(0, text.find(". "))); }
 
 bool takes_several(const CLI::Option& option) { return option.get_items_expected_max() > 1; }
 
@@ -110,7 +102,8 @@ const CLI::App* subcommand_named(const CLI::App& app, const std::string& name) {
 std::vector<CommandSection> sections_of(const CLI::App& app) {
   auto rest = app.get_subcommands([](const CLI::App* inner) { return !inner->get_group().empty(); });
   std::vector<CommandSection> sections;
-  for (const auto& [title, names] : std::span(audiences).first(app.get_parent() == nullptr ? audiences.size() : 0)) {
+  for (const auto& [parent, title, names] : command_headings()) {
+    if (parent != command_path(app)) continue;
     sections.push_back({title, {}});
     for (const std::string& name : split_value(names, ' '))
       if (const CLI::App* command = subcommand_named(app, name); std::erase(rest, command) > 0)
@@ -151,7 +144,7 @@ std::string command_summary(const CLI::App& app) {
   return app.get_aliases().empty() ? text : fmt::format("{} Alias: {}.", text, fmt::join(app.get_aliases(), ", "));
 }
 
-std::string help_of(const CLI::App& app) {
+std::string help_of(const CLI::App& app, HelpDetail detail) {
   const std::string path = command_path(app);
   std::string help =
       wrapped("", command_summary(app), 0, help_width) + "\n" + wrapped("Usage: ", synopsis_of(app), 9, help_width);
@@ -161,14 +154,23 @@ std::string help_of(const CLI::App& app) {
   for (const CommandSection& section : sections) {
     help += fmt::format("\n{}:\n", section.title);
     for (const CLI::App* command : section.commands)
-      help += help_row(command->get_name(), command_summary(*command), 16);
+      help += help_row(command->get_name(), first_sentence(command->get_description()), 16);
   }
   std::string_view heading;
+  std::vector<std::string> further;
   for (const FlagHelp& flag : flag_help_of(app)) {
+    if (flag.name() == "--version") continue;  // it is listed as a command
+    if (detail == HelpDetail::main_flags && !flag.positional && !is_main_flag(path, flag.name())) {
+      further.push_back(flag.name());
+      continue;
+    }
     const std::string_view its = flag.positional ? "Arguments" : "Flags";
     if (std::exchange(heading, its) != its) help += fmt::format("\n{}:\n", its);
     help += help_row(flag.label, flag.text, 30);
   }
+  if (!further.empty())
+    help += fmt::format("\nTuning and other flags, which 'zef help {}' describes:\n{}", path.substr(path.find(' ') + 1),
+                        wrapped("  ", fmt::format("{}", fmt::join(further, " ")), 2, help_width));
   if (!sections.empty()) help += fmt::format("\nRun '{} COMMAND --help' for a command's flags and an example.\n", path);
   if (app.get_parent() == nullptr) help += "\n" + wrapped("", exit_status_summary(), 0, help_width);
   return help;

@@ -23,17 +23,28 @@ struct ExitStatus {
 // A command line that shows typical use; empty for a mere group. `path` is like "zef wallet show".
 [[nodiscard]] std::string example_of(std::string_view path);
 
+// Whether --help describes this flag, rather than only naming it.
+[[nodiscard]] bool is_main_flag(std::string_view path, const std::string& flag);
+
+struct CommandHeading {
+  const char* parent;
+  const char* title;
+  const char* commands;  // separated by spaces
+};
+[[nodiscard]] std::span<const CommandHeading> command_headings();
+
 struct CommandSection {
   std::string_view title;
   std::vector<const CLI::App*> commands;
 };
-// The visible subcommands of `app`. Those of the program itself are grouped by audience.
+// The visible subcommands of `app`, under their headings.
 [[nodiscard]] std::vector<CommandSection> sections_of(const CLI::App& app);
 
 struct FlagHelp {
   std::string label;  // "--hours N", or "FILE" for a positional argument
   std::string text;   // full sentences, with the accepted values and the default
   bool positional = false;
+  [[nodiscard]] std::string name() const { return label.substr(0, label.find(' ')); }
   friend bool operator==(const FlagHelp&, const FlagHelp&) = default;
 };
 // Positional arguments first. Leaves out --help and hidden flags.
@@ -42,7 +53,8 @@ struct FlagHelp {
 [[nodiscard]] std::string command_path(const CLI::App& app);     // "zef wallet show"
 [[nodiscard]] std::string synopsis_of(const CLI::App& app);      // "zef wallet show [ACCOUNTS...] [flags]"
 [[nodiscard]] std::string command_summary(const CLI::App& app);  // full sentences, with the aliases
-[[nodiscard]] std::string help_of(const CLI::App& app);
+enum class HelpDetail { main_flags, all_flags };                 // for --help, which fits a screen, and for `zef help`
+[[nodiscard]] std::string help_of(const CLI::App& app, HelpDetail detail = HelpDetail::main_flags);
 // The subcommand with this name or alias, or nullptr.
 [[nodiscard]] const CLI::App* subcommand_named(const CLI::App& app, const std::string& name);
 

@@ -70,10 +70,22 @@ TEST_F(Help, every_command_has_an_example_that_parses) {
   }
 }
 
-TEST_F(Help, every_top_level_command_has_an_audience) {
-  for (const CommandSection& section : sections_of(program.app)) {
-    ASSERT_FALSE(section.commands.empty()) << section.title;
-    EXPECT_NE(section.title, "Commands") << section.commands.front()->get_name();
+TEST_F(Help, long_lists_of_commands_have_headings) {
+  for (const CLI::App* parent : {&program.app, program.app.get_subcommand("wallet")})
+    for (const CommandSection& section : sections_of(*parent)) {
+      ASSERT_FALSE(section.commands.empty()) << section.title;
+      EXPECT_NE(section.title, "Commands") << section.commands.front()->get_name();
+    }
+}
+
+TEST_F(Help, fits_a_screen_and_loses_no_flag) {
+  for (const CLI::App* command : commands) {
+    const std::string brief = help_of(*command), full = help_of(*command, HelpDetail::all_flags);
+    EXPECT_LE(std::ranges::count(brief, '\n'), 50) << brief;
+    for (const FlagHelp& flag : flag_help_of(*command)) {
+      EXPECT_TRUE(brief.contains(flag.text.ends_with(" Required.") ? flag.label : flag.name())) << flag.label;
+      EXPECT_TRUE(full.contains(flag.label)) << flag.label;
+    }
   }
 }
 

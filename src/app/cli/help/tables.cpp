@@ -1,4 +1,4 @@
-// The parts of the help that no single command declares: exit statuses and examples.
+// The parts of the help that no single command declares: exit statuses, examples, headings and main flags.
 #include <fmt/format.h>
 
 #include <utility>
@@ -147,7 +147,42 @@ constexpr std::pair<std::string_view, std::string_view> example_table[] = {
     {"zef completion fish", "> ~/.config/fish/completions/zef.fish"},
 };
 
+constexpr CommandHeading heading_table[] = {
+    {"zef", "Getting started", "demo net wallet"},
+    {"zef", "Running servers", "validator worker balancer controller signer gateway relay faucet"},
+    {"zef", "Setting up a network or a validator", "genesis config keys store"},
+    {"zef", "Operating a validator", "status doctor logs workers shards epoch costs"},
+    {"zef", "Auditing and testing", "audit drill bench"},
+    {"zef", "About this program", "help version manual completion"},
+    {"zef wallet", "Everyday use", "create faucet show transfer history sync name"},
+    {"zef wallet", "Other payments", "cheque swap settle watch receipt verify serve"},
+    {"zef wallet", "Accounts", "open adopt rotate give skip close"},
+    {"zef wallet", "Shared accounts (multisig)", "share group approve"},
+    {"zef wallet", "Keys and backups", "key phrase passphrase rekey backup restore import export mark"},
+};
+
+// For the commands with too many flags for one screen.
+constexpr std::pair<std::string_view, std::string_view> main_flag_table[] = {
+    {"zef net up", "dir validators workers accounts balance store public signer gateway faucet live traffic json"},
+    {"zef validator", "config genesis key passphrase-file store store-id listen http-listen metrics"},
+    {"zef worker", "config name genesis key passphrase-file signer tls store store-id listen internal-listen metrics"},
+    {"zef balancer", "config listen tls-listen certificate certificate-key store store-id metrics"},
+    {"zef controller",
+     "config tls workers-min workers-max workers-file stateful-set pool genesis network store metrics"},
+    {"zef signer", "config genesis key passphrase-file tls listen pool approver store store-id metrics"},
+    {"zef genesis create", "out name validator validators keys-dir account accounts wallet provider unit-price load"},
+    {"zef doctor", "config dir validator store tls genesis network url key passphrase-file signer bundle json"},
+};
+
 }  // namespace
+
+std::span<const CommandHeading> command_headings() { return heading_table; }
+
+bool is_main_flag(std::string_view path, const std::string& flag) {
+  for (const auto& [command, flags] : main_flag_table)
+    if (command == path) return fmt::format(" {} ", flags).contains(fmt::format(" {} ", flag.substr(2)));
+  return true;
+}
 
 std::span<const ExitStatus> exit_statuses() { return exit_status_table; }
 

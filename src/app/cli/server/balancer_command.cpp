@@ -119,8 +119,7 @@ Result<ExitCode> run_balancer(const BalancerFlags& flags, const Startup& startup
 
 void add_balancer_command(Program& program) {
   auto [app, flags] = add_server(
-      program, "balancer",
-      "Run a balancer, which accepts a validator's client connections and routes queries to its workers", run_balancer);
+      program, "balancer", "Run a balancer, which routes clients' queries to a validator's workers", run_balancer);
   app.add_option("--listen", flags.listen,
                  "Address for client connections without TLS, as HOST:PORT. Port 0: any free port");
   app.add_option("--tls-listen", flags.tls_listen,
@@ -131,7 +130,7 @@ void add_balancer_command(Program& program) {
   app.add_option("--certificate-key", flags.certificate.key,
                  "PEM file, with mode 0600, that holds the private key for --certificate");
   add_ranged(app, "--max-connections", flags.connections_max, 1, 1'000'000,
-             "Maximum number of client connections. Further connections are refused");
+             "Maximum number of client connections. Above the limit, the address with the most connections loses one");
   add_ranged(app, "--max-calls-per-connection", flags.calls_per_connection_max, 1, 1'000'000,
              "Maximum number of queries in flight per connection. At the limit the balancer stops reading from the "
              "connection");

@@ -8,8 +8,8 @@ using namespace terminal;
 
 void add_worker_command(Program& program) {
   auto [app, flags] =
-      add_server(program, "worker",
-                 "Run a worker, which votes and executes payments for a share of a validator's accounts", run_worker);
+      add_server(program, "worker", "Run a worker, which votes and executes payments for some of a validator's shards",
+                 run_worker);
   app.add_option(
          "--name", flags.tuning.options.name,
          "Name of the worker (w0, w1, ...), which determines its shards and its certificate in the --tls directory. "

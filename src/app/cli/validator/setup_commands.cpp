@@ -130,7 +130,7 @@ Result<void> recover_validator(const RecoverFlags& flags) {
 
 void add_validator_init(Program& program, CLI::App& group) {
   auto [app, flags] = add_command(program, group, "init",
-                                  "Create a validator's key, certificates, store and configuration, and print its "
+                                  "Create a validator's key, certificates, store and configuration. Prints its "
                                   "public descriptor. Running it again keeps what exists",
                                   run_validator_init);
   app.add_option("directory", flags.directory, "Directory for the validator's files, including zef.toml")
@@ -168,7 +168,7 @@ void add_validator_init(Program& program, CLI::App& group) {
 
 void add_validator_join(Program& program, CLI::App& group) {
   auto [app, flags] = add_command(program, group, "join",
-                                  "Bind the store of a new validator to its seat in a network, and install the "
+                                  "Bind the store of a new validator to its seat in a network. Installs the "
                                   "network's files. Run this once, and never from a start script",
                                   run_join);
   app.add_option("directory", flags.directory, "Directory that 'zef validator init' has set up")
@@ -185,7 +185,7 @@ void add_validator_join(Program& program, CLI::App& group) {
 
 void add_validator_recover(Program& program, CLI::App& group) {
   auto [app, flags] = add_command(program, group, "recover",
-                                  "Give a validator whose store is lost or rolled back a new key and store, with the "
+                                  "Give a validator whose store is lost or rolled back a new key and store. Needs the "
                                   "other operators' approval. Running it again resumes the recovery",
                                   recover_validator);
   app.add_option("directory", flags.directory, "Existing directory of the validator, with its zef.toml")
