@@ -85,7 +85,7 @@ std::string command_entry(const CLI::App& command, const std::vector<FlagSet>& s
     if (std::ranges::count(sets[i].commands, &command) == 0) continue;
     std::vector<std::string> names;
     for (const FlagHelp& flag : sets[i].flags) {
-      names.push_back(flag.label.substr(0, flag.label.find(' ')));
+      names.push_back(flag.name());
       std::erase(own, flag);
     }
     links.push_back(fmt::format("[`{}`][set-{}]", fmt::join(names, "`, `"), i + 1));
@@ -125,10 +125,14 @@ std::string commands_page() {
   page += "\n" + entries + "## Shared flags\n\n";
   std::string targets;
   for (std::size_t i = 0; i < sets.size(); ++i) {
-    page += fmt::format("### Set {}\n\n", i + 1);
+    // Named after its first flag and first command.
+    std::string title =
+        fmt::format("{} of {}", sets[i].flags.front().name(), cli::command_path(*sets[i].commands.front()));
+    page += fmt::format("### {}\n\n", title);
+    std::ranges::replace(title, ' ', '-');
     for (const FlagHelp& flag : sets[i].flags) page += flag_item(flag);
     page += "\n";
-    targets += fmt::format("[set-{0}]: #set-{0}\n", i + 1);
+    targets += fmt::format("[set-{}]: #{}\n", i + 1, title);
   }
   return page + targets;
 }
