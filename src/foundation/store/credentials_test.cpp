@@ -246,10 +246,12 @@ TEST_F(Credentials, a_pod_shows_its_token_which_is_read_each_time) {
 }
 
 TEST_F(Credentials, a_container_does_not_ask_strangers_without_tls) {
-  variables_["AWS_CONTAINER_CREDENTIALS_FULL_URI"] = "http://keys.invalid/";
-  make();
-  EXPECT_EQ(get().error().kind, StoreErrorKind::denied);
-  EXPECT_TRUE(got().contains("use https")) << got();
+  for (const char* url : {"http://keys.invalid/", "http://localhost:80@keys.invalid/"}) {
+    variables_["AWS_CONTAINER_CREDENTIALS_FULL_URI"] = url;
+    make();
+    EXPECT_EQ(get().error().kind, StoreErrorKind::denied);
+    EXPECT_TRUE(got().contains("use https")) << got();
+  }
 }
 
 // ---- a web identity
