@@ -76,7 +76,7 @@ class Bookkeeper {
                                                                 std::uint32_t& next_number);
 
   // Sets the books that are already published. Others are then compacted only if a list grows too long, because `zef
-  // books follow` can skip a compacted book only if it has read the inputs.
+  // validator catch-up` can skip a compacted book only if it has read the inputs.
   void set_public(std::optional<std::set<protocol::Hash>> books) { public_ = std::move(books); }
 
   // Loads the shard's book list, unless it is already known.

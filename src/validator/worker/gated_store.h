@@ -7,13 +7,13 @@
 #include <utility>
 
 #include "base/mutant.h"
-#include "store/object_store.h"
+#include "store/forwarding_store.h"
 
 namespace zef::worker {
 
-class GatedStore final : public store::ObjectStore {
+class GatedStore final : public store::ForwardingStore {
  public:
-  GatedStore(Executor& executor, store::ObjectStore& inner) : inner_(inner), decided_(executor) {}
+  GatedStore(Executor& executor, store::ObjectStore& inner) : ForwardingStore(inner), decided_(executor) {}
 
   void open() { decided_.set(); }
   void bar(std::string why) {
@@ -22,25 +22,17 @@ class GatedStore final : public store::ObjectStore {
   }
 
   Task<store::StoreResult<store::PutIfAbsent>> put_if_absent(std::string key, store::Content bytes) override {
-    return when_open(inner_.put_if_absent(std::move(key), std::move(bytes)));
+    return when_open(inner_->put_if_absent(std::move(key), std::move(bytes)));
   }
   Task<store::StoreResult<store::PutIfAbsent>> append(std::string key, store::Content bytes) override {
-    return when_open(inner_.append(std::move(key), std::move(bytes)));
+    return when_open(inner_->append(std::move(key), std::move(bytes)));
   }
   Task<store::StoreResult<store::PutIfMatch>> put_if_match(std::string key, store::Content bytes,
                                                            store::Tag tag) override {
-    return when_open(inner_.put_if_match(std::move(key), std::move(bytes), std::move(tag)));
+    return when_open(inner_->put_if_match(std::move(key), std::move(bytes), std::move(tag)));
   }
   Task<store::StoreResult<std::monostate>> del(std::string key) override {
-    return when_open(inner_.del(std::move(key)));
-  }
-  Task<store::StoreResult<std::optional<store::Object>>> get(std::string key,
-                                                             std::optional<store::Range> range) override {
-    return inner_.get(std::move(key), range);
-  }
-  Task<store::StoreResult<std::vector<std::string>>> list(std::string prefix, std::string start_after,
-                                                          std::size_t limit) override {
-    return inner_.list(std::move(prefix), std::move(start_after), limit);
+    return when_open(inner_->del(std::move(key)));
   }
 
  private:
@@ -52,7 +44,6 @@ class GatedStore final : public store::ObjectStore {
     co_return co_await std::move(write);
   }
 
-  store::ObjectStore& inner_;
   Event decided_;
   std::optional<store::StoreError> barred_;
 };
