@@ -28,8 +28,8 @@ constexpr std::pair<Rule, std::string_view> names[] = {
 
 Slot& slot_of(State& state, int index) { return state.slots[static_cast<std::size_t>(index)]; }
 const Slot& slot_of(const State& state, int index) { return state.slots[static_cast<std::size_t>(index)]; }
-NewOwner& new_owner_of(State& state, int who) { return state.rescuers[static_cast<std::size_t>(who - 1)]; }
-const NewOwner& new_owner_of(const State& state, int who) { return state.rescuers[static_cast<std::size_t>(who - 1)]; }
+Sealer& sealer_of(State& state, int who) { return state.sealers[static_cast<std::size_t>(who - 1)]; }
+const Sealer& sealer_of(const State& state, int who) { return state.sealers[static_cast<std::size_t>(who - 1)]; }
 
 bool is_seal(Holds holds) { return holds == Holds::seal_1 || holds == Holds::seal_2; }
 Holds seal_of(int who) { return who == 1 ? Holds::seal_1 : Holds::seal_2; }
@@ -162,45 +162,45 @@ void Model::victim_tidies(const State& state, const Found& found) const {
   }
 }
 
-// ---- rescuers
+// ---- sealers
 
-void Model::new_owner_seals(const State& state, int who, const Found& found) const {
-  const NewOwner& new_owner = new_owner_of(state, who);
+void Model::seal_steps(const State& state, int who, const Found& found) const {
+  const Sealer& sealer = sealer_of(state, who);
   State after = state;
-  NewOwner& changed = new_owner_of(after, who);
-  if (new_owner.phase == Phase::idle && state.head != Head::sealed) {
+  Sealer& changed = sealer_of(after, who);
+  if (sealer.phase == Phase::idle && state.head != Head::sealed) {
     if (rule_ != Rule::probe_before_head) after.head = Head::sealing;
-    changed = {Phase::probing, state.trim, new_owner.served};
+    changed = {Phase::probing, state.trim, sealer.served};
     found(after, {Step::start, who, state.trim});
   }
-  if (new_owner.phase == Phase::idle) return;
+  if (sealer.phase == Phase::idle) return;
   // The SEALs that it has sent, from the trim on that it read, arrive whenever they like. A head that is not Active
   // keeps its trim.
   const int first = rule_ == Rule::probe_before_head ? 0 : state.trim;
-  for (int index = first; index <= new_owner.at; ++index) {
+  for (int index = first; index <= sealer.at; ++index) {
     if (slot_of(state, index).holds != Holds::empty) continue;
     after = state;
     slot_of(after, index).holds = seal_of(who);
     found(after, {Step::put_seal, who, index});
   }
-  const Slot& here = slot_of(state, new_owner.at);
+  const Slot& here = slot_of(state, sealer.at);
   after = state;
-  if (new_owner.phase == Phase::probing && here.holds != Holds::empty) {
+  if (sealer.phase == Phase::probing && here.holds != Holds::empty) {
     const bool passes = rule_ == Rule::passes_seal && here.holds != seal_of(who);
     if (is_seal(here.holds) && !passes) {
       changed.phase = Phase::found;
-      found(after, {Step::look, who, new_owner.at});
-    } else if (new_owner.at <= bounds_.slots) {
+      found(after, {Step::look, who, sealer.at});
+    } else if (sealer.at <= bounds_.slots) {
       ++changed.at;
-      found(after, {Step::look, who, new_owner.at});
+      found(after, {Step::look, who, sealer.at});
     }
   }
   const bool may_seal = state.head == Head::sealing || (rule_ == Rule::probe_before_head && state.head == Head::active);
-  if (new_owner.phase == Phase::found && may_seal) {
+  if (sealer.phase == Phase::found && may_seal) {
     after = state;
     after.head = Head::sealed;
-    after.sealed_at = new_owner.at;
-    found(after, {Step::seal_head, who, new_owner.at});
+    after.sealed_at = sealer.at;
+    found(after, {Step::seal_head, who, sealer.at});
   }
 }
 
@@ -229,12 +229,12 @@ void Model::owner_changes(const State& state, int who, const Found& found) const
 }
 
 void Model::owner_serves(const State& state, int who, const Found& found) const {
-  const NewOwner& new_owner = new_owner_of(state, who);
-  const bool believes = rule_ == Rule::cas_judged_by_object && new_owner.phase == Phase::found &&
+  const Sealer& sealer = sealer_of(state, who);
+  const bool believes = rule_ == Rule::cas_judged_by_object && sealer.phase == Phase::found &&
                         state.head == Head::sealed && state.owner != victim && state.owner != who;
-  if (new_owner.served == 0 && (state.owner == who || believes)) {
+  if (sealer.served == 0 && (state.owner == who || believes)) {
     State after = state;
-    new_owner_of(after, who).served = state.epoch;
+    sealer_of(after, who).served = state.epoch;
     if (state.owner == who) {
       after.adopted = true;
       for (Slot& slot : after.slots) slot.read = slot.has_segment() ? slot.holds : Holds::empty;
@@ -252,7 +252,7 @@ void Model::for_each_step(const State& state, const Found& found) const {
   victim_sends(state, found);
   victim_tidies(state, found);
   for (int who = 1; who <= others; ++who) {
-    new_owner_seals(state, who, found);
+    seal_steps(state, who, found);
     owner_changes(state, who, found);
     owner_serves(state, who, found);
   }
@@ -309,8 +309,8 @@ std::optional<std::string> Model::problem(const State& state, std::optional<Step
     if (state.adopted && slot.read != promised)
       return "slot " + std::to_string(index) + " is acknowledged, but the new owner has read something else";
   }
-  const int first = state.rescuers[0].served;
-  const int second = state.rescuers[1].served;
+  const int first = state.sealers[0].served;
+  const int second = state.sealers[1].served;
   if (first != 0 && first == second) return "two owners serve at epoch " + std::to_string(first);
   if (state.cancelled && (first == 1 || second == 1)) return "two owners serve at epoch 1";
   return std::nullopt;

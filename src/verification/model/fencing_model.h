@@ -65,7 +65,7 @@ struct Slot {
 enum class Head : std::uint8_t { active, sealing, sealed };
 enum class Phase : std::uint8_t { idle, probing, found };
 
-struct NewOwner {
+struct Sealer {
   Phase phase = Phase::idle;
   int at = 0;      // the slot that is probed, or that was found
   int served = 0;  // the epoch at which it serves the shard; 0: not
@@ -88,7 +88,7 @@ struct State {
   bool cancelled = false;                        // the victim has taken its shard back, at epoch 1
   bool adopted = false;                          // the owner has replayed
   bool restarted = false;
-  std::array<NewOwner, others> rescuers;
+  std::array<Sealer, others> sealers;
 };
 using Packed = std::array<std::uint64_t, 2>;
 [[nodiscard]] Packed packed(const State& state);
@@ -135,7 +135,7 @@ class Model {
   using Found = std::function<void(const State&, Step)>;
   void victim_sends(const State& state, const Found& found) const;
   void victim_tidies(const State& state, const Found& found) const;
-  void new_owner_seals(const State& state, int who, const Found& found) const;
+  void seal_steps(const State& state, int who, const Found& found) const;
   void owner_changes(const State& state, int who, const Found& found) const;
   void owner_serves(const State& state, int who, const Found& found) const;
   [[nodiscard]] bool acknowledged(const State& state, int slot) const;

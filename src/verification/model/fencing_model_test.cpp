@@ -25,13 +25,13 @@ TEST(FencingModel, a_packed_state_is_the_same_state) {
   state.epoch = 2;
   state.lineage_to = {3, 4};
   state.restarted = true;
-  state.rescuers[1] = {Phase::found, slots_max + 1, 2};
+  state.sealers[1] = {Phase::found, slots_max + 1, 2};
   const State back = unpacked(packed(state));
   EXPECT_EQ(packed(back), packed(state));
   EXPECT_EQ(back.slots[1].sent, Sent::handoff);
   EXPECT_EQ(back.slots[slots_max + 1].holds, Holds::seal_1);
   EXPECT_EQ(back.sealed_at, slots_max + 1);
-  EXPECT_EQ(back.rescuers[1].served, 2);
+  EXPECT_EQ(back.sealers[1].served, 2);
   EXPECT_NE(packed(State{}), packed(state));
 }
 

@@ -54,10 +54,10 @@ void each_field(State& state, Field field) {
   field(2, state.owner);
   field(2, state.epoch);
   for (auto* flag : {&state.dropped, &state.cancelled, &state.adopted, &state.restarted}) field(1, *flag);
-  for (auto& new_owner : state.rescuers) {
-    field(2, new_owner.phase);
-    field(3, new_owner.at);
-    field(2, new_owner.served);
+  for (auto& sealer : state.sealers) {
+    field(2, sealer.phase);
+    field(3, sealer.at);
+    field(2, sealer.served);
   }
 }
 
