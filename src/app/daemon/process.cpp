@@ -15,15 +15,13 @@ void ProcessFlags::add_to(CLI::App& app) {
 }
 
 Result<void> Process::join_validator(const std::filesystem::path& tls, const std::string& name) {
-  ZEF_TRY_ASSIGN(auto& transport, open_internal(loop, tls, name));
-  internal = std::move(transport);
+  ZEF_TRY_SET(internal, open_internal(loop, tls, name));
   certificates.push_back({tls / (name + ".pem"), tls / (name + ".key")});
   return {};
 }
 
 Result<void> Process::open_store(const StoreFlags& flags, const std::string& anchor) {
-  ZEF_TRY_ASSIGN(auto& opened, store::ServerStore::open(loop, rng, flags.url, flags.threads));
-  store = std::move(opened);
+  ZEF_TRY_SET(store, store::ServerStore::open(loop, rng, flags.url, flags.threads));
   store->log_outages();
   return attach_anchor(loop, rng, *store, anchor);
 }

@@ -60,10 +60,10 @@ Result<HttpFlags::Listener> HttpFlags::open(Executor& executor) const {
   listener.listener.socket = socket;
   if (!certificate.key.empty()) {
     if (!socket.empty()) return invalid_usage("--socket does not support TLS: remove --certificate, or use --listen");
-    ZEF_TRY_ASSIGN(listener.listener.tls, net::TlsKeys::open(executor, certificate));
+    ZEF_TRY_SET(listener.listener.tls, net::TlsKeys::open(executor, certificate));
   }
   if (!socket.empty()) return listener;
-  ZEF_TRY_ASSIGN(listener.address, listen_address("--listen", listen));
+  ZEF_TRY_SET(listener.address, listen_address("--listen", listen));
   return listener;
 }
 

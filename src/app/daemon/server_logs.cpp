@@ -23,9 +23,7 @@ Result<std::unique_ptr<ServerLogs>> ServerLogs::open(const LogFlags& flags, log:
   if (flags.keep != "store") return logs;
   logs->keep_ = std::chrono::days(flags.days);
   net::SystemRng rng;
-  ZEF_TRY_ASSIGN(auto& opened,
-                 logs::Spool::open(who, fmt::format("{:016x}", rng.next_u64()), {.directory = flags.spool}));
-  logs->spool_ = std::move(opened);
+  ZEF_TRY_SET(logs->spool_, logs::Spool::open(who, fmt::format("{:016x}", rng.next_u64()), {.directory = flags.spool}));
   log::set_collector([spool = logs->spool_.get()](log::Level level, WallTime time, std::string_view json) {
     spool->add(level, time, json, std::chrono::steady_clock::now());
   });

@@ -14,8 +14,7 @@ struct StoreAccess {
   std::unique_ptr<store::ServerStore> server;
 
   [[nodiscard]] Result<void> open(const std::string& url, std::size_t threads = store::FileOptions().threads) {
-    ZEF_TRY_ASSIGN(auto& opened, store::ServerStore::open(loop, rng, url, threads));
-    server = std::move(opened);
+    ZEF_TRY_SET(server, store::ServerStore::open(loop, rng, url, threads));
     return {};
   }
   // Like open(), but fails within seconds if the store is unreachable.

@@ -26,8 +26,7 @@ struct NewStore {
 
   // The pin is checked before anything is written.
   Task<Result<void>> open_and_check(const StoreFlags& flags, const StoreGuard& guard) {
-    ZEF_CO_TRY_ASSIGN(auto& opened, store::ServerStore::open(loop, rng, flags.url, flags.threads));
-    server = std::move(opened);
+    ZEF_CO_TRY_SET(server, store::ServerStore::open(loop, rng, flags.url, flags.threads));
     ZEF_CO_TRY(co_await server->reach());
     ZEF_CO_TRY(co_await guard.check_pin(*server));
     ZEF_CO_TRY_ASSIGN(const auto& exposure, co_await exposure_of_new(*server, rng, flags.url));
@@ -101,8 +100,7 @@ Result<ledger::StoreId> initialise(StoreSetup setup, const UnattendedSetup& unat
   std::optional<controller::KubernetesApi> cluster;
   if (!unattended.config_map.empty()) {
     ZEF_TRY_ASSIGN(auto& options, terminal::attributed_to("--config-map", controller::in_cluster_options("")));
-    ZEF_TRY_ASSIGN(auto& api, controller::KubernetesApi::make(loop, std::move(options)));
-    cluster = std::move(api);
+    ZEF_TRY_SET(cluster, controller::KubernetesApi::make(loop, std::move(options)));
     ZEF_TRY_ASSIGN(const auto& recorded,
                    net::run_flow(loop, cluster->read_config_map(unattended.config_map, recorded_id_key)));
     if (recorded && setup.guard.id.empty()) setup.guard.id = *recorded;

@@ -50,11 +50,10 @@ Result<WorkerAddresses> addresses_of(const WorkerFlags& flags) {
   ZEF_TRY(check_listeners(
       {{"--listen", flags.listen}, {"--internal-listen", flags.internal_listen}, {"--metrics", flags.metrics.listen}}));
   WorkerAddresses out;
-  ZEF_TRY_ASSIGN(out.client, listen_address("--listen", flags.listen));
-  ZEF_TRY_ASSIGN(out.internal, listen_address("--internal-listen", flags.internal_listen));
-  ZEF_TRY_ASSIGN(out.client_advertised, advertised_of("--advertise", flags.advertise, out.client));
-  ZEF_TRY_ASSIGN(out.internal_advertised,
-                 advertised_of("--internal-advertise", flags.internal_advertise, out.internal));
+  ZEF_TRY_SET(out.client, listen_address("--listen", flags.listen));
+  ZEF_TRY_SET(out.internal, listen_address("--internal-listen", flags.internal_listen));
+  ZEF_TRY_SET(out.client_advertised, advertised_of("--advertise", flags.advertise, out.client));
+  ZEF_TRY_SET(out.internal_advertised, advertised_of("--internal-advertise", flags.internal_advertise, out.internal));
   return out;
 }
 

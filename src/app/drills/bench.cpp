@@ -81,8 +81,7 @@ Task<Result<BenchResult>> measure(Testbed& stage, const BenchFlags& flags) {
   };
   BenchResult result;
   if (flags.wallet) {
-    ZEF_CO_TRY_ASSIGN(auto& opened, stage.open_wallet());
-    wallet = std::move(opened);
+    ZEF_CO_TRY_SET(wallet, stage.open_wallet());
     wallet->on_certified([&](const client::Completed& it) {
       if (result.used.size() == 1) result.until_final.add(stage.loop.now() - started.at(it.request.account));
     });
@@ -211,9 +210,7 @@ Result<ExitCode> bench(const BenchFlags& flags) {
   Testbed stage;
   stage.clients = make_distant(stage.loop, std::move(stage.clients), std::chrono::milliseconds(flags.round_trip_ms));
   std::string store = flags.store;
-  if (store == "stand-in") {
-    ZEF_TRY_ASSIGN(store, stage.start_stand_in_store());
-  }
+  if (store == "stand-in") ZEF_TRY_SET(store, stage.start_stand_in_store());
   ZEF_TRY(stage.open("bench", {.validators = flags.validators,
                                .workers = flags.workers,
                                .accounts = flags.accounts,

@@ -43,8 +43,7 @@ class AccountsBench : public Testbed {
                            .flush_delay_ms = 25,
                            .wallet = false,
                            .restart_delay = 1h}));
-    ZEF_TRY_ASSIGN(auto& made, http::Client::make(loop));
-    http_ = std::move(made);
+    ZEF_TRY_SET(http_, http::Client::make(loop));
     ZEF_TRY_ASSIGN(auto& voters, cosigner_keys());
     state_.emplace(network->network(), network->genesis(), std::move(voters), flags_.accounts);
     return run(fill_store());
@@ -87,9 +86,8 @@ class AccountsBench : public Testbed {
     const std::string path = url.substr(path_at, url.find('?') - path_at);
     store::FileOptions unsynced;
     unsynced.fsync = false;
-    ZEF_CO_TRY_ASSIGN(auto& made, store::make_file_store(
-                                      loop, flags_.local ? path : (scratch->path() / "tables").string(), unsynced));
-    disk_ = std::move(made);
+    ZEF_CO_TRY_SET(disk_,
+                   store::make_file_store(loop, flags_.local ? path : (scratch->path() / "tables").string(), unsynced));
     stand_in.read_also_from(*disk_);
     std::unique_ptr<store::ObjectStore> bucket, tables;
     if (!flags_.local) {
@@ -169,8 +167,7 @@ class AccountsBench : public Testbed {
     connect({"127.0.0.1", ports.front()});
     flags.insert(flags.end(),
                  {"--store", network->directory().store_url(0), "--listen", net::to_string(client_->address())});
-    ZEF_CO_TRY_ASSIGN(auto& made, SingleProcess::start(loop, *http_, network->directory(), std::move(flags)));
-    single_ = std::move(made);
+    ZEF_CO_TRY_SET(single_, SingleProcess::start(loop, *http_, network->directory(), std::move(flags)));
     ZEF_CO_TRY(co_await single_->wait_for_state("resting"));
     co_await sleep_for(loop, 1s);  // for the probe of the store
     const MonotonicTime began = loop.now();
@@ -191,7 +188,7 @@ class AccountsBench : public Testbed {
   Task<Result<void>> measure_wakes() {
     std::vector<double> times, reads, memory;
     for (int i = 0; i < 5; ++i) {
-      ZEF_CO_TRY_ASSIGN(times.emplace_back(), co_await restart());
+      ZEF_CO_TRY_SET(times.emplace_back(), co_await restart());
       ZEF_CO_TRY_ASSIGN(auto& metrics, co_await single_->metrics());
       reads.push_back(metrics.at(bytes_read) / 1e6);
       ZEF_CO_TRY(co_await pay(draw(false, lane_width)));
@@ -259,7 +256,7 @@ class AccountsBench : public Testbed {
     ZEF_CO_TRY(co_await pay_while(cold, [&] { return loop.now() - began < std::chrono::seconds(flags_.seconds); }));
     std::map<std::string, double> after;
     do {
-      ZEF_CO_TRY_ASSIGN(after, co_await single_->metrics());
+      ZEF_CO_TRY_SET(after, co_await single_->metrics());
     } while (after.at("zef_worker_effects_waiting") > 0);
     const auto paid = static_cast<double>(paid_);
     const auto per_payment = [&](const char* operation) {

@@ -19,7 +19,7 @@ Result<ExitCode> bench_core(const Flags& flags) {
   std::vector<ResultRow> rows, stages;
   for (CoreBenchOptions options = flags.options; const std::size_t batch : flags.vote_batches) {
     options.vote_batch = batch;
-    ZEF_TRY_ASSIGN(rows.emplace_back(), run_core_bench(options));
+    ZEF_TRY_SET(rows.emplace_back(), run_core_bench(options));
   }
   const codec::Json runs = rows_json(rows);
   for (const codec::Json& run : runs) {

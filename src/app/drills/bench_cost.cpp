@@ -88,13 +88,12 @@ Task<Result<CostReport>> measure_cost(DrillStage& stage, const CostFlags& flags)
   ZEF_CO_TRY(co_await stage.start());
   stage.load->pace().start();
   CostReport report;
-  for (const double rate : flags.rates) {
-    ZEF_CO_TRY_ASSIGN(report.costs.emplace_back(), co_await measure_at(stage, flags, rate));
-  }
+  for (const double rate : flags.rates)
+    ZEF_CO_TRY_SET(report.costs.emplace_back(), co_await measure_at(stage, flags, rate));
   co_await stage.finish();
   ZEF_CO_TRY_ASSIGN(const auto& known, co_await costs::read_registry(stage.store()));
   for (const costs::UsagePeriod& period : known.history) report.all += period.used;
-  ZEF_CO_TRY_ASSIGN(report.book_bytes, co_await ledger::measure_books(stage.store()));
+  ZEF_CO_TRY_SET(report.book_bytes, co_await ledger::measure_books(stage.store()));
   co_return report;
 }
 

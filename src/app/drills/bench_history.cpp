@@ -130,9 +130,7 @@ Task<Result<std::vector<Step>>> measure_history(HistoryStage& stage) {
   Progress progress(stage.loop, "operations executed");
   for (std::uint64_t i = 1; i <= stage.flags.steps; ++i) {
     ZEF_CO_TRY_ASSIGN(auto& step, co_await run_step(stage, stage.flags.operations * i / stage.flags.steps, progress));
-    if (i == 1 || i == stage.flags.steps) {
-      ZEF_CO_TRY_ASSIGN(step.start_ms, co_await restart(stage));
-    }
+    if (i == 1 || i == stage.flags.steps) ZEF_CO_TRY_SET(step.start_ms, co_await restart(stage));
     steps.push_back(step);
   }
   co_await stage.network->stop();

@@ -55,12 +55,12 @@ Result<ScaleReport> measure_scale(const ScaleContext& context, const ScaleFlags&
     for (const auto& group : groups)
       for (const ScalePoint& point : group) runs[point];
   ScaleReport report;
-  ZEF_TRY_ASSIGN(report.put_us, measure_put_cost(context));
+  ZEF_TRY_SET(report.put_us, measure_put_cost(context));
   Progress progress(context.loop, "measurements made");
   std::uint64_t done = 0;
   for (std::size_t repeat = 0; repeat < flags.repeats; ++repeat) {
     for (auto& [point, results] : runs) {
-      ZEF_TRY_ASSIGN(results.emplace_back(), measure_scale_point(context, point));
+      ZEF_TRY_SET(results.emplace_back(), measure_scale_point(context, point));
       progress.update(++done, runs.size() * flags.repeats);
     }
   }

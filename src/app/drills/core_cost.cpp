@@ -231,10 +231,7 @@ Result<ResultRow> run_core_bench(const CoreBenchOptions& options) {
   ledger::WorkerId id;
   net::SystemRng().fill(id.bytes);
   std::unique_ptr<CoreSigner> signer;
-  if (options.signer) {
-    ZEF_TRY_ASSIGN(auto& started, CoreSigner::start(loop, outside.genesis, outside.validators.front(), id));
-    signer = std::move(started);
-  }
+  if (options.signer) ZEF_TRY_SET(signer, CoreSigner::start(loop, outside.genesis, outside.validators.front(), id));
   Inside inside(outside, loop, id, signer ? signer->signer() : outside.validators.front());
   const SignatureCost signatures;
   std::vector<double> costs;

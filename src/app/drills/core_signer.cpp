@@ -41,8 +41,7 @@ Result<std::unique_ptr<CoreSigner>> CoreSigner::start(net::Loop& loop, const pro
   out->process_.emplace(std::move(process));
   ZEF_TRY_ASSIGN(const auto& address, out->wait_until_ready());
   ZEF_TRY_ASSIGN(const auto& files, net::make_node_certificate(dir / "tls", worker_name));
-  ZEF_TRY_ASSIGN(auto& transport, net::make_tls_transport(loop, files));
-  out->transport_ = std::move(transport);
+  ZEF_TRY_SET(out->transport_, net::make_tls_transport(loop, files));
   out->remote_ = std::make_unique<signer::RemoteSigner>(loop, *out->transport_, address, [worker] { return worker; });
   ZEF_TRY(net::run_flow(loop, out->remote_->open()));
   return out;
@@ -50,8 +49,7 @@ Result<std::unique_ptr<CoreSigner>> CoreSigner::start(net::Loop& loop, const pro
 
 Result<void> CoreSigner::make_directory(net::Loop& loop, const protocol::Genesis& genesis,
                                         const crypto::SigningKey& key, ledger::WorkerId worker) {
-  ZEF_TRY_ASSIGN(auto& directory, ScratchDirectory::make("signer"));
-  directory_ = std::move(directory);
+  ZEF_TRY_SET(directory_, ScratchDirectory::make("signer"));
   const std::filesystem::path& dir = directory_->path();
   ZEF_TRY(client::write_genesis(dir / "genesis.json", genesis));
   ZEF_TRY(files::write_private_file(dir / "passphrase", as_bytes(signer_passphrase)));

@@ -49,10 +49,8 @@ Result<void> DrillStage::prepare(std::uint64_t workers_min, std::vector<std::str
 
 Task<Result<void>> DrillStage::start() {
   ZEF_CO_TRY(co_await network->start_validator(0));
-  ZEF_CO_TRY_ASSIGN(auto& internal, daemon::open_internal(loop, network->directory().tls_path(0), "controller"));
-  internal_ = std::move(internal);
-  ZEF_CO_TRY_ASSIGN(auto& store, store::ServerStore::open(loop, rng, network->directory().store_url(0)));
-  store_ = std::move(store);
+  ZEF_CO_TRY_SET(internal_, daemon::open_internal(loop, network->directory().tls_path(0), "controller"));
+  ZEF_CO_TRY_SET(store_, store::ServerStore::open(loop, rng, network->directory().store_url(0)));
   fleet_ = std::make_unique<controller::Fleet>(loop, rng, store_->store(), *internal_,
                                                controller::FleetOptions{.report_every = 500ms, .find_every = 500ms});
   fleet_->start();

@@ -44,8 +44,7 @@ Result<void> ScaleCluster::add_worker(const std::string& name, const std::filesy
   net::follow_clock(core.loop, clock_);
   core.clients = net::make_tcp_transport(core.loop);
   ZEF_TRY_ASSIGN(const auto& files, net::make_node_certificate(tls_directory, name));
-  ZEF_TRY_ASSIGN(auto& internal, net::make_tls_transport(core.loop, files));
-  core.internal = std::move(internal);
+  ZEF_TRY_SET(core.internal, net::make_tls_transport(core.loop, files));
   core.store =
       std::make_unique<store::FaultyStore>(store::make_memory_store(core.loop, bucket_), core.loop, rng_,
                                            store::FaultPlan{.delay_min = store_latency, .delay_max = store_latency});

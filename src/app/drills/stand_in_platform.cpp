@@ -23,8 +23,7 @@ Task<> keep_response(Task<http::Outcome> request, std::optional<http::Outcome>& 
 
 Result<void> StandInPlatform::listen(std::vector<std::string> flags) {
   flags_ = std::move(flags);
-  ZEF_TRY_ASSIGN(auto& http, http::Client::make(loop_, {.connections_max = 512}));
-  http_ = std::move(http);
+  ZEF_TRY_SET(http_, http::Client::make(loop_, {.connections_max = 512}));
   const auto refuse = [](unsigned status, std::string_view why) {
     return net::Page{.status = status, .body = std::string(why)};
   };
@@ -33,9 +32,8 @@ Result<void> StandInPlatform::listen(std::vector<std::string> flags) {
     request.target.erase(0, platform_path.size());
     requests_.spawn(forward(std::move(request), std::move(answer)));
   };
-  ZEF_TRY_ASSIGN(auto& server, net::HttpServer::serve(loop_, {"127.0.0.1", 0}, {on_request, refuse},
-                                                      {.connections_max = 512, .body_bytes_max = 4U << 20}));
-  server_ = std::move(server);
+  ZEF_TRY_SET(server_, net::HttpServer::serve(loop_, {"127.0.0.1", 0}, {on_request, refuse},
+                                              {.connections_max = 512, .body_bytes_max = 4U << 20}));
   return {};
 }
 

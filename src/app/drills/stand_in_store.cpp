@@ -27,11 +27,9 @@ Result<void> StandInStore::listen() {
     if (!decoded) return answer->send(s3_refusal(400, "InvalidURI"));
     scope_.spawn(serve(std::move(*decoded), std::move(answer)));
   };
-  ZEF_TRY_ASSIGN(
-      auto& server,
-      net::HttpServer::serve(loop_, {"127.0.0.1", 0}, {on_request, s3_refusal},
-                             {.connections_max = 1024, .body_bytes_max = 64U << 20, .bodies_bytes_max = 1U << 30}));
-  server_ = std::move(server);
+  ZEF_TRY_SET(server_, net::HttpServer::serve(
+                           loop_, {"127.0.0.1", 0}, {on_request, s3_refusal},
+                           {.connections_max = 1024, .body_bytes_max = 64U << 20, .bodies_bytes_max = 1U << 30}));
   return {};
 }
 

@@ -8,15 +8,11 @@ namespace zef::drills {
 Result<void> Testbed::open(std::string_view purpose, localnet::LocalNetworkOptions options,
                            const std::filesystem::path& dir) {
   if (options.store == "") options.store.reset();  // a network that exists keeps its store
-  if (dir.empty() || options.store) {
-    ZEF_TRY_ASSIGN(auto& made, localnet::ScratchDirectory::make(purpose));
-    scratch = std::move(made);
-  }
+  if (dir.empty() || options.store) ZEF_TRY_SET(scratch, localnet::ScratchDirectory::make(purpose));
   if (options.store) options.store = scratch->store_url(*options.store);
   terminal::Progress progress(loop, "keys generated");
   const auto show = [&](std::string_view, std::uint64_t done, std::uint64_t all) { progress.update(done, all); };
-  ZEF_TRY_ASSIGN(auto& opened, localnet::LocalNetwork::open(loop, dir.empty() ? scratch->path() : dir, options, show));
-  network = std::move(opened);
+  ZEF_TRY_SET(network, localnet::LocalNetwork::open(loop, dir.empty() ? scratch->path() : dir, options, show));
   network->on_news([](const std::string& line) { terminal::print_err(line + "\n"); });
   quorum = std::make_unique<client::QuorumDriver>(loop, rng, *clients, network->network(), network->addresses());
   return {};

@@ -14,14 +14,11 @@ Result<std::unique_ptr<FleetAccess>> FleetAccess::open(const FleetFlags& flags, 
   auto access = std::make_unique<FleetAccess>();
   access->title =
       flags.dir.empty() ? flags.store : fmt::format("validator-{} of {}", flags.validator, flags.dir.string());
-  ZEF_TRY_ASSIGN(auto& store, store::ServerStore::open(access->loop, access->rng, flags.store));
-  access->store = std::move(store);
-  ZEF_TRY_ASSIGN(auto& driver, daemon::open_driver(access->loop, flags.workers_file, flags.stateful_set));
-  access->driver = std::move(driver);
+  ZEF_TRY_SET(access->store, store::ServerStore::open(access->loop, access->rng, flags.store));
+  ZEF_TRY_SET(access->driver, daemon::open_driver(access->loop, flags.workers_file, flags.stateful_set));
   if (flags.tls.empty()) return access;
-  ZEF_TRY_ASSIGN(auto& internal,
-                 attributed_to("--tls", daemon::open_internal(access->loop, flags.tls, flags.certificate)));
-  access->internal = std::move(internal);
+  ZEF_TRY_SET(access->internal,
+              attributed_to("--tls", daemon::open_internal(access->loop, flags.tls, flags.certificate)));
   access->fleet =
       std::make_unique<controller::Fleet>(access->loop, access->rng, access->store->store(), *access->internal);
   return access;

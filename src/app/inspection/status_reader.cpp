@@ -71,7 +71,7 @@ Task<Result<void>> StatusReader::read_processes(StatusView& view) {
   ZEF_CO_TRY_ASSIGN(const auto& note, co_await daemon::read_single_note(store_));
   if (note && (newest == nullptr || note->started > newest->began)) metrics = note->metrics;
   if (url_.empty() && !metrics) co_return Result<void>{};
-  ZEF_CO_TRY_ASSIGN(store_mark_, co_await daemon::store_mark(store_));
+  ZEF_CO_TRY_SET(store_mark_, co_await daemon::store_mark(store_));
   if (!url_.empty())
     view.seen.single = co_await ask_single_process(access_.loop, url_, store_mark_, client::cold_start_time_max);
   else if (!metrics->empty())

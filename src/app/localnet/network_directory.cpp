@@ -252,7 +252,7 @@ Result<void> NetworkDirectory::load_settings() {
 
 Result<void> NetworkDirectory::load(const LocalNetworkOptions& options) {
   ZEF_TRY(load_settings());
-  ZEF_TRY_ASSIGN(genesis, client::read_known_genesis(genesis_path()));
+  ZEF_TRY_SET(genesis, client::read_known_genesis(genesis_path()));
   const protocol::Network network(genesis);
   if (network.id != settings.network)
     return fail(
@@ -263,13 +263,13 @@ Result<void> NetworkDirectory::load(const LocalNetworkOptions& options) {
   if (network.committee.size() != settings.validators)
     return fail(ErrorKind::corrupt,
                 (dir / "net.json").string() + " and the genesis file disagree on the number of validators");
-  ZEF_TRY_ASSIGN(endpoints, client::read_network_file(network_path(), network));
+  ZEF_TRY_SET(endpoints, client::read_network_file(network_path(), network));
   return check_same(options, settings, dir);
 }
 
 Result<void> NetworkDirectory::make(const LocalNetworkOptions& options, const LocalNetworkProgress& progress,
                                     WallTime now) {
-  ZEF_TRY_ASSIGN(settings, settings_of(options));
+  ZEF_TRY_SET(settings, settings_of(options));
   ZEF_TRY(files::write_file(dir / "making", {}));
   ZEF_TRY(remove_half(dir));
 
@@ -278,9 +278,8 @@ Result<void> NetworkDirectory::make(const LocalNetworkOptions& options, const Lo
   ZEF_TRY_ASSIGN(const auto& passphrase, crypto::passphrase_from_file(passphrase_path()));
 
   std::vector<protocol::PublicKey> validator_keys;
-  for (std::size_t i = 0; i < settings.validators; ++i) {
-    ZEF_TRY_ASSIGN(validator_keys.emplace_back(), make_validator(i, passphrase));
-  }
+  for (std::size_t i = 0; i < settings.validators; ++i)
+    ZEF_TRY_SET(validator_keys.emplace_back(), make_validator(i, passphrase));
   const auto phrase = crypto::RecoveryPhrase::generate();
   ZEF_TRY_ASSIGN(auto& keys, make_account_keys(settings.accounts + settings.validators, phrase, progress));
 
@@ -293,7 +292,7 @@ Result<void> NetworkDirectory::make(const LocalNetworkOptions& options, const Lo
                      .key = validator_keys[i],
                      .weight = 1,
                      .reward_owner = keys[settings.accounts + i].public_key()});
-  ZEF_TRY_ASSIGN(genesis, make_genesis(rng, "local", seats, default_fees(), std::move(accounts)));
+  ZEF_TRY_SET(genesis, make_genesis(rng, "local", seats, default_fees(), std::move(accounts)));
   settings.network = protocol::network_id_of(genesis);
   ZEF_TRY(client::write_genesis(genesis_path(), genesis));
   ZEF_TRY(make_endpoints());
@@ -347,8 +346,7 @@ Result<std::vector<crypto::SigningKey>> NetworkDirectory::make_account_keys(std:
     Bytes fresh(seed_bytes);
     net::SystemRng().fill(fresh);
     ZEF_TRY(files::write_private_file(dir / "accounts.seed", fresh));
-    ZEF_TRY_ASSIGN(auto& read, read_seed());
-    seed = std::move(read);
+    ZEF_TRY_SET(seed, read_seed());
   }
   constexpr std::uint64_t progress_every = 1000;
   const wallet::PhraseKeys of_phrase(phrase);

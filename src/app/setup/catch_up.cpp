@@ -73,10 +73,7 @@ struct Source {
 };
 
 Result<void> follow_source(net::Loop& loop, Rng& rng, Source& source) {
-  if (!source.store) {
-    ZEF_TRY_ASSIGN(auto& opened, store::open_public_store(loop, rng, source.url, "certified"));
-    source.store = std::move(opened);
-  }
+  if (!source.store) ZEF_TRY_SET(source.store, store::open_public_store(loop, rng, source.url, "certified"));
   return net::run_flow(loop, source.follower.follow(*source.store));
 }
 

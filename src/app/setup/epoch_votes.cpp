@@ -27,15 +27,13 @@ struct VotingKey {
   Result<void> open(net::Loop& loop, const protocol::NetworkId& network, const Voter& voter,
                     daemon::KeyFlags::Secret secret) {
     if (voter.signer.address.empty()) {
-      ZEF_TRY_ASSIGN(auto& opened, voter.key.open(loop, std::move(secret)));
-      key = std::move(opened);
+      ZEF_TRY_SET(key, voter.key.open(loop, std::move(secret)));
       return {};
     }
     ZEF_TRY_ASSIGN(const auto& address, terminal::attributed_to("--signer", net::parse_address(voter.signer.address)));
     ZEF_TRY_ASSIGN(auto& own, terminal::attributed_to("--approver-key", voter.key.open_file(secret)));
     approver.emplace(std::move(own));
-    ZEF_TRY_ASSIGN(auto& internal, daemon::open_internal(loop, voter.signer.tls, voter.signer.tls_name));
-    transport = std::move(internal);
+    ZEF_TRY_SET(transport, daemon::open_internal(loop, voter.signer.tls, voter.signer.tls_name));
     auto remote = std::make_unique<signer::RemoteSigner>(loop, *transport, address, nullptr);
     ZEF_TRY(net::run_flow(loop, remote->open()));
     ZEF_TRY(net::run_flow(loop, remote->act_for(network, *approver)));  // before the ballot binds the validator
@@ -141,7 +139,7 @@ Result<Ballots> Ballots::open(const VoterFlags& given) {
     for (std::size_t i = 0; i < ballots.addresses.size(); ++i) ballots.addresses[i] = file.validators[i].address;
     ZEF_TRY(client::read_epochs_file(client::epochs_path(flags.network), ballots.network));
   }
-  ZEF_TRY_ASSIGN(ballots.voters, voters_of(flags));
+  ZEF_TRY_SET(ballots.voters, voters_of(flags));
   for (const Voter& voter : ballots.voters) ZEF_TRY(learn_from(voter, ballots.network));
   return ballots;
 }

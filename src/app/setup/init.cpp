@@ -42,9 +42,9 @@ Result<InitPlan> plan_init(const InitRequest& request, const ValidatorDirectory&
   };
   std::error_code ignored;
   const std::string local_store = std::filesystem::absolute(directory / "store", ignored).lexically_normal();
-  ZEF_TRY_ASSIGN(plan.store.url, choose("store", request.store, false, "file://" + local_store));
-  ZEF_TRY_ASSIGN(plan.key.key, choose("key", request.key.key, request.key.is_file(), directory / "validator.key"));
-  ZEF_TRY_ASSIGN(plan.anchor, choose("anchor", request.anchor, false, ""));
+  ZEF_TRY_SET(plan.store.url, choose("store", request.store, false, "file://" + local_store));
+  ZEF_TRY_SET(plan.key.key, choose("key", request.key.key, request.key.is_file(), directory / "validator.key"));
+  ZEF_TRY_SET(plan.anchor, choose("anchor", request.anchor, false, ""));
   ZEF_TRY(choose("signer", request.signer, false, ""));
   plan.guard.id = directory.setting("store-id");
   plan.tls = directory.setting("tls", directory / "tls");
@@ -59,8 +59,8 @@ Result<InitPlan> plan_init(const InitRequest& request, const ValidatorDirectory&
                 fmt::format("--key {}: there is no such file; omit --key to generate a key", request.key.key));
   if (plan.key.passphrase.descriptor >= 0) return plan;
   const std::filesystem::path usual = directory / "passphrase";
-  ZEF_TRY_ASSIGN(plan.key.passphrase.file, choose("passphrase-file", request.key.passphrase.file, true,
-                                                  plan.generates_key || is_present(usual) ? usual.string() : ""));
+  ZEF_TRY_SET(plan.key.passphrase.file, choose("passphrase-file", request.key.passphrase.file, true,
+                                               plan.generates_key || is_present(usual) ? usual.string() : ""));
   plan.generates_passphrase =
       plan.generates_key && request.key.passphrase.file.empty() && !is_present(plan.key.passphrase.file);
   return plan;
@@ -82,9 +82,8 @@ Result<reconfig::Descriptor> draft_descriptor(const InitRequest& request, const 
   if (descriptor.name.empty() || descriptor.address.empty())
     return invalid_usage("a new validator needs --name, and --address with the HOST:PORT at which clients reach it");
   ZEF_TRY(reconfig::check_labels(descriptor));
-  if (!request.reward_key.empty()) {
-    ZEF_TRY_ASSIGN(descriptor.reward_key, attributed_to("--reward-key", public_key_from(request.reward_key)));
-  }
+  if (!request.reward_key.empty())
+    ZEF_TRY_SET(descriptor.reward_key, attributed_to("--reward-key", public_key_from(request.reward_key)));
   return descriptor;
 }
 

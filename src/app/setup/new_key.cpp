@@ -49,8 +49,8 @@ Result<void> sign_descriptor(const KeyPlan& plan, reconfig::Descriptor& descript
   descriptor.public_key = key->public_key();
   descriptor.remote_key = !plan.key.is_file();
   if (descriptor.reward_key == protocol::PublicKey()) descriptor.reward_key = descriptor.public_key;
-  ZEF_TRY_ASSIGN(descriptor.signature,
-                 net::run_flow(loop, await_signature(loop, *key, reconfig::signed_bytes_of(descriptor))));
+  ZEF_TRY_SET(descriptor.signature,
+              net::run_flow(loop, await_signature(loop, *key, reconfig::signed_bytes_of(descriptor))));
   return {};
 }
 

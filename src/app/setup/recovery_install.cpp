@@ -47,8 +47,8 @@ Result<void> install_store(const ValidatorDirectory& directory, Peers& peers, Re
   ZEF_TRY(peers.learn_epochs());
   ZEF_TRY(check_never_seated(peers.network, record.new_key.public_key));  // the record may be from a backup
   if (!record.store_id) {
-    ZEF_TRY_ASSIGN(record.store_id,
-                   access.run(ledger::reserve_store(access.store(), access.rng, record.new_key.public_key)));
+    ZEF_TRY_SET(record.store_id,
+                access.run(ledger::reserve_store(access.store(), access.rng, record.new_key.public_key)));
     ZEF_TRY(record.save(directory));
   }
   ZEF_TRY(daemon::initialise({.store = {.url = record.store},

@@ -139,14 +139,14 @@ Result<RecoveryRecord> begin_recovery(const ValidatorDirectory& directory, Peers
   record.number = earlier.empty() ? 1 : earlier.back().number + 1;
   record.store = request.store;
   record.anchor = request.anchor;
-  ZEF_TRY_ASSIGN(record.old_key, seated_key(configured, peers, earlier));
+  ZEF_TRY_SET(record.old_key, seated_key(configured, peers, earlier));
   record.seat = *peers.network.newest().committee.index_of(record.old_key.public_key);
   record.old_address = peers.unchanged().seats.at(record.seat.value()).address;
   record.address = request.address.empty() ? record.old_address : request.address;
   if (!earlier.empty() && earlier.back().new_key.public_key == configured.public_key && !earlier.back().complete)
     record.old_address = earlier.back().address;  // the one for which the configuration listens
   ZEF_TRY(check_address(peers, record));
-  ZEF_TRY_ASSIGN(record.new_key, create_key(directory, peers, record, request));
+  ZEF_TRY_SET(record.new_key, create_key(directory, peers, record, request));
   for (const RecoveryRecord& other : earlier)
     if (other.new_key.public_key == record.new_key.public_key)
       return fail(ErrorKind::refused,

@@ -13,9 +13,8 @@ Result<ValidatorDirectory> ValidatorDirectory::open(const std::filesystem::path&
   const config::Schema schema = terminal::schema_of(program);
   ZEF_TRY_ASSIGN(auto& lock, files::FileLock::take(path / ".lock"));
   ValidatorDirectory directory(path, std::move(lock));
-  if (is_present(directory.config_path())) {
-    ZEF_TRY_ASSIGN(directory.file_, terminal::read_configuration(schema, directory.config_path()));
-  }
+  if (is_present(directory.config_path()))
+    ZEF_TRY_SET(directory.file_, terminal::read_configuration(schema, directory.config_path()));
   for (const auto& [app, role] : terminal::configurable_commands(program)) {
     if (role.kind != config::Command::Kind::role) continue;
     const auto collect = [&](const config::Environment& environment, auto& values) -> Result<void> {

@@ -93,7 +93,7 @@ Result<void> configure(Program& program, const ConfigurableCommand& chosen, std:
   ZEF_TRY_ASSIGN(auto& file, path.empty() ? config::File() : read_configuration(schema, path));
   program.config_file = path;
   program.replaces_store = omit_old_store(chosen, given, file);
-  ZEF_TRY_ASSIGN(result.settings, schema.settings_for(chosen.command, file, environment, given));
+  ZEF_TRY_SET(result.settings, schema.settings_for(chosen.command, file, environment, given));
   for (const config::Setting& setting : result.settings) {
     ZEF_TRY(apply_setting(*chosen.app, setting));
     given.insert(setting.key);

@@ -59,9 +59,7 @@ Result<void> AccountNames::replace(std::string& text) {
   if (!std::exchange(opened_, true)) open();
   if (!network_) return std::unexpected(session_.error());
   std::optional<protocol::Uid> named;
-  if (session_) {
-    ZEF_TRY_ASSIGN(named, (*session_)->wallet->find_account(text));
-  }
+  if (session_) ZEF_TRY_SET(named, (*session_)->wallet->find_account(text));
   ZEF_TRY_ASSIGN(const auto& found, resolve_account(*network_, text, named));
   if (found) text = found->text();
   return {};

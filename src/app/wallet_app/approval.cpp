@@ -50,8 +50,8 @@ class Approving {
 
   // Returns a client::Failure only if nothing was signed.
   Exit run() {
-    ZEF_TRY_ASSIGN(review_, flags_.offline ? shared_.review_offline(order_)
-                                           : session_.run("verifying the order", shared_.review(order_)));
+    ZEF_TRY_SET(review_, flags_.offline ? shared_.review_offline(order_)
+                                        : session_.run("verifying the order", shared_.review(order_)));
     if (review_.executed) return print_executed(*review_.executed);
     if (review_.locked) return print_locked();
     const std::string text = review_text(session_.network.id, order_, review_, known_names(*session_.wallet));
@@ -65,7 +65,7 @@ class Approving {
     ZEF_TRY_ASSIGN(const auto& question, check_approval(flags_, order_, review_));
     if (!question.empty()) ZEF_TRY(confirm(question, "approve the order"));
     if (!flags_.yes && !flags_.offline) {  // the prompt may have waited for hours
-      ZEF_TRY_ASSIGN(review_, session_.run("verifying the order", shared_.review(order_)));
+      ZEF_TRY_SET(review_, session_.run("verifying the order", shared_.review(order_)));
       if (review_.executed) return print_executed(*review_.executed);
       ZEF_TRY(check_loss(order_.request, review_, flags_.burn));
     }

@@ -34,9 +34,9 @@ Exit propose_instance(WalletSession& session, const InstanceFlags& flags, const 
       return write_orders(session, flags, flags.order, payer,
                           session.run("querying the participants", shared.plan_instance(payer, accounts, terms)));
     const auto* payments = std::get_if<protocol::AtomicPayments>(&terms);
-    ZEF_TRY_ASSIGN(instance, session.run(fmt::format("proposing a {}", name_of_kind(flags.swap)),
-                                         payments ? session.wallet->propose_settlement(payer, accounts, payments->legs)
-                                                  : session.wallet->propose_swap(payer, accounts)));
+    ZEF_TRY_SET(instance, session.run(fmt::format("proposing a {}", name_of_kind(flags.swap)),
+                                      payments ? session.wallet->propose_settlement(payer, accounts, payments->legs)
+                                               : session.wallet->propose_swap(payer, accounts)));
   }
   flags.print({{"ok", true},
                {"instance", instance.text()},
@@ -150,7 +150,7 @@ Attempt<std::optional<ExitCode>> lock(WalletSession& session, const InstanceFlag
   for (const Uid& account : unsigned_yet) {
     ZEF_TRY_ASSIGN(const auto& view, session.wallet->account(account));
     if (view.group && about.swap) return wallet::no_swaps(account);
-    ZEF_TRY_ASSIGN(by_order, needs_order(session, account, flags.order));
+    ZEF_TRY_SET(by_order, needs_order(session, account, flags.order));
   }
   if (!unsigned_yet.empty()) {
     if (!flags.json) print_out(report_text(about));

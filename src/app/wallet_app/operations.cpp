@@ -94,9 +94,7 @@ Exit rotate_member(Signing& signing, const wallet::AccountView& view) {
   const auto before = wallet::SharedAccounts(*signing.session->wallet).unfinished(signing.uid);
   if (before && *before && (*before)->rotated) return give_to_group(signing, *(*before)->rotated);
   std::vector<protocol::PublicKey> keys(view.group->keys.begin(), view.group->keys.end());
-  for (const std::uint8_t member : view.members) {
-    ZEF_TRY_ASSIGN(keys[member], signing.session->wallet->make_key());
-  }
+  for (const std::uint8_t member : view.members) ZEF_TRY_SET(keys[member], signing.session->wallet->make_key());
   warn_of_unsaved_keys(*signing.session->wallet);
   ZEF_TRY_ASSIGN(const auto& group, group_from(std::move(keys), view.group->threshold));
   return give_to_group(signing, group);
@@ -133,13 +131,9 @@ Task<Outcome<Completed>> completion_of(Task<Outcome<wallet::Opened>> opening) {
 Exit open_account(const OperationFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& funding, parse_amount(flags.funding));
   std::optional<protocol::PublicKey> owner;
-  if (!flags.owner.empty()) {
-    ZEF_TRY_ASSIGN(owner, public_key_from(flags.owner));
-  }
+  if (!flags.owner.empty()) ZEF_TRY_SET(owner, public_key_from(flags.owner));
   std::optional<protocol::Group> group;
-  if (flags.group.given()) {
-    ZEF_TRY_ASSIGN(group, flags.group.parse());
-  }
+  if (flags.group.given()) ZEF_TRY_SET(group, flags.group.parse());
   const Repeats repeats = [&](const wallet::Unfinished& before) {
     const auto* opening = std::get_if<protocol::OpenAccount>(&before.request.operation);
     if (opening == nullptr || opening->funding != funding) return false;
@@ -208,9 +202,7 @@ Exit give_account(const OperationFlags& flags) {
 // Nothing is destroyed without --burn, however little.
 Exit close_account(const OperationFlags& flags) {
   std::optional<Uid> recipient;
-  if (!flags.recipient.empty()) {
-    ZEF_TRY_ASSIGN(recipient, parse_account(flags.recipient));
-  }
+  if (!flags.recipient.empty()) ZEF_TRY_SET(recipient, parse_account(flags.recipient));
   ZEF_TRY_ASSIGN(auto& signing, prepare(flags, repeats_exactly(protocol::CloseAccount{})));
   if (signing.resumed) return signing.finish(*signing.resumed);
   WalletSession& session = *signing.session;
@@ -255,9 +247,7 @@ Exit share_account(const ShareFlags& flags) {
   const bool changes =
       flags.group.members.empty() && (flags.group.threshold || flags.add.size() + flags.remove.size() > 0);
   std::optional<protocol::Group> group;
-  if (!changes) {
-    ZEF_TRY_ASSIGN(group, flags.group.parse());
-  }
+  if (!changes) ZEF_TRY_SET(group, flags.group.parse());
   std::optional<protocol::Group> repeated;
   const Repeats repeats = [&](const wallet::Unfinished& before) {
     repeated = group;
@@ -269,7 +259,7 @@ Exit share_account(const ShareFlags& flags) {
   if (signing.resumed) return give_to_group(signing, repeated.value());
   if (changes) {
     ZEF_TRY_ASSIGN(const auto& view, signing.session->wallet->account(signing.uid));
-    ZEF_TRY_ASSIGN(group, changed_group(flags, view.uid, view.group));
+    ZEF_TRY_SET(group, changed_group(flags, view.uid, view.group));
   }
   return give_to_group(signing, *group);
 }

@@ -49,9 +49,7 @@ Result<protocol::Group> GroupOptions::parse() const {
 
 Result<std::vector<protocol::PublicKey>> parse_keys(std::string_view flag, const std::vector<std::string>& texts) {
   std::vector<protocol::PublicKey> keys;
-  for (const std::string& text : texts) {
-    ZEF_TRY_ASSIGN(keys.emplace_back(), attributed_to(flag, public_key_from(text)));
-  }
+  for (const std::string& text : texts) ZEF_TRY_SET(keys.emplace_back(), attributed_to(flag, public_key_from(text)));
   return keys;
 }
 

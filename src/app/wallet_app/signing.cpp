@@ -54,9 +54,7 @@ std::string completed_text(const Completed& completed, bool is_early) {
 
 Result<Signing> Signing::open(const OperationFlags& flags) {
   std::optional<protocol::Amount> max_fee;
-  if (!flags.max_fee.empty()) {
-    ZEF_TRY_ASSIGN(max_fee, attributed_to("--max-fee", parse_amount(flags.max_fee)));
-  }
+  if (!flags.max_fee.empty()) ZEF_TRY_SET(max_fee, attributed_to("--max-fee", parse_amount(flags.max_fee)));
   ZEF_TRY_ASSIGN(auto& session,
                  WalletSession::open(flags, Reach::online, flags.dry_run ? Keys::locked : Keys::unlocked));
   if (max_fee) session->wallet->limit_fees(*max_fee);
@@ -154,7 +152,7 @@ Result<Signing> prepare(const OperationFlags& flags, const Repeats& repeats,
   if (!flags.dry_run) signing.resumed = resume_repeated(*signing.session, uid, repeats);
   if (flags.dry_run || signing.resumed || (wanted && wanted == view.group && flags.order.out.empty()))
     return std::move(signing);
-  ZEF_TRY_ASSIGN(signing.by_order, needs_order(*signing.session, uid, flags.order));
+  ZEF_TRY_SET(signing.by_order, needs_order(*signing.session, uid, flags.order));
   return std::move(signing);
 }
 

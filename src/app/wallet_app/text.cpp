@@ -27,10 +27,8 @@ std::string address_text(const Address& address) {
 
 Result<Payment> parse_payment(const std::string& to, const std::string& amount, const std::string& memo) {
   Payment payment;
-  if (to != "burn") {
-    ZEF_TRY_ASSIGN(payment.recipient.emplace<protocol::Account>().uid, parse_account(to));
-  }
-  ZEF_TRY_ASSIGN(payment.amount, parse_amount(amount));
+  if (to != "burn") ZEF_TRY_SET(payment.recipient.emplace<protocol::Account>().uid, parse_account(to));
+  ZEF_TRY_SET(payment.amount, parse_amount(amount));
   if (payment.amount == Amount(0))
     return invalid_usage("a payment of 0 is not allowed; amounts are whole numbers of the smallest unit");
   for (const char c : memo) payment.memo.push_back(static_cast<std::uint8_t>(c));
@@ -95,9 +93,7 @@ Result<Uid> parse_account(const std::string& text) {
 
 Result<std::vector<Uid>> parse_account_list(const std::vector<std::string>& texts) {
   std::vector<Uid> uids;
-  for (const std::string& text : texts) {
-    ZEF_TRY_ASSIGN(uids.emplace_back(), parse_account(text));
-  }
+  for (const std::string& text : texts) ZEF_TRY_SET(uids.emplace_back(), parse_account(text));
   return uids;
 }
 
@@ -123,7 +119,7 @@ Result<std::vector<client::Payment>> parse_payments(const std::vector<std::strin
     if (colon == std::string::npos)
       return invalid_usage("'{}' is not a valid payment; use TO AMOUNT, or TO:AMOUNT for each of several payments",
                            word);
-    ZEF_TRY_ASSIGN(payments.emplace_back(), parse_payment(word.substr(0, colon), word.substr(colon + 1), memo));
+    ZEF_TRY_SET(payments.emplace_back(), parse_payment(word.substr(0, colon), word.substr(colon + 1), memo));
   }
   if (payments.empty() || payments.size() > payments_max)
     return invalid_usage("a transfer carries 1 to {} payments, not {}", payments_max, payments.size());

@@ -115,9 +115,8 @@ Result<wallet::KeyPayment> parse_key_payment(const std::vector<std::string>& wor
     return invalid_usage("a payment to a key is written 'key:KEY AMOUNT', and cannot be combined with other payments");
   ZEF_TRY_ASSIGN(const auto& key, public_key_from(text.substr(key_prefix.size(), colon - key_prefix.size())));
   wallet::KeyPayment payment{.from = {}, .key = key, .amount = std::nullopt};
-  if (const std::string amount = text.substr(colon + 1); amount != "everything") {
-    ZEF_TRY_ASSIGN(payment.amount, parse_amount(amount));
-  }
+  if (const std::string amount = text.substr(colon + 1); amount != "everything")
+    ZEF_TRY_SET(payment.amount, parse_amount(amount));
   return payment;
 }
 

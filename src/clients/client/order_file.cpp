@@ -59,7 +59,7 @@ Result<std::vector<MemberApproval>> approvals_member(const codec::Json& object) 
 
 Result<void> read_signers(const codec::Json& object, DraftOrder& order, const NetworkId& network) {
   if (!object.contains("owner")) {
-    ZEF_TRY_ASSIGN(order.group, group_member(object, "group"));
+    ZEF_TRY_SET(order.group, group_member(object, "group"));
     ZEF_TRY_ASSIGN(const auto& approvals, approvals_member(object));
     if (const auto valid = check_approvals(network, order.group, order.request, approvals); !valid)
       return bad_order(valid.error());
@@ -69,15 +69,14 @@ Result<void> read_signers(const codec::Json& object, DraftOrder& order, const Ne
   if (object.contains("group") || object.contains("start")) return bad_order("'owner' excludes 'group' and 'start'");
   ZEF_TRY_ASSIGN(const auto& owner, hex_member<PublicKey>(object, "owner"));
   order.group = sole_owner(owner);
-  ZEF_TRY_ASSIGN(order.approvals, approvals_member(object));
+  ZEF_TRY_SET(order.approvals, approvals_member(object));
   if (!order.approvals.empty() && !signed_order(order, network)) return bad_order("the owner's signature is invalid");
   return {};
 }
 
 Result<void> read_attachments(const codec::Json& object, DraftOrder& order) {
   if (std::holds_alternative<LockInto>(order.request.operation)) {
-    ZEF_TRY_ASSIGN(auto& start, hex_member<Proof>(object, "start"));
-    order.start = std::move(start);
+    ZEF_TRY_SET(order.start, hex_member<Proof>(object, "start"));
   } else if (object.contains("start")) {
     return bad_order("'start' belongs to a lock only");
   }

@@ -83,7 +83,7 @@ class Cheques::Ending {
       if (summary ? summary->next <= number : summary.error().kind == FailureKind::not_found) co_return missing;
       co_return failed(FailureKind::unavailable, proof.error().message);
     }
-    ZEF_CO_TRY_ASSIGN(opening_, cheques_.request_in(*proof, number));
+    ZEF_CO_TRY_SET(opening_, cheques_.request_in(*proof, number));
     opening_proof_ = std::move(*proof);
     if (!std::holds_alternative<OpenAccount>(opening_.operation)) co_return missing;
     co_return Outcome<void>{};
@@ -94,7 +94,7 @@ class Cheques::Ending {
 
   // Intent::finish has no key: it completes the order that the file has.
   Task<Outcome<ChequeEnd>> run(Intent intent, const crypto::SigningKey* key, std::string label = {}) {
-    ZEF_CO_TRY_ASSIGN(summary_, co_await await_open());
+    ZEF_CO_TRY_SET(summary_, co_await await_open());
     const bool was_open = summary_.next == first_request;
     ZEF_CO_TRY_ASSIGN(auto& end, co_await decide(first_request, intent, key, std::move(label)));
     if (intent == Intent::claim || (was_open && end.is_new)) co_return std::move(end);
@@ -134,7 +134,7 @@ class Cheques::Ending {
     if (!proof) co_return failed(FailureKind::unavailable, proof.error().message);
     ZEF_CO_TRY_ASSIGN(const auto& winner, cheques_.request_in(*proof, number));
     if (!has_won) ZEF_CO_TRY(co_await quorum().execute(std::move(*proof)));  // the winner may have stopped halfway
-    ZEF_CO_TRY_ASSIGN(summary_, co_await quorum().query_account(cheque_));
+    ZEF_CO_TRY_SET(summary_, co_await quorum().query_account(cheque_));
     co_return conclude(winner, label);
   }
 
@@ -172,9 +172,7 @@ class Cheques::Ending {
     }
     if (saved) ZEF_CO_TRY(or_storage(file_.remove_order(cheque_)));
     std::optional<Operation> operation;
-    if (intent == Intent::cancel) {
-      ZEF_CO_TRY_ASSIGN(operation, co_await refund(summary_.proven_balance));
-    }
+    if (intent == Intent::cancel) ZEF_CO_TRY_SET(operation, co_await refund(summary_.proven_balance));
     if (!operation) {  // a key that lost attempts do not use up, so they leave no gap among the phrase's keys
       ZEF_CO_TRY_ASSIGN(const auto& owner, or_storage(cheques_.wallet_.receiving_key()));
       operation = ChangeOwner{owner};

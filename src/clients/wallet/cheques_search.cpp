@@ -17,8 +17,8 @@ class Cheques::Search {
   explicit Search(Cheques& cheques) : cheques_(cheques), impl_(cheques.impl_), file_(*impl_.file) {}
 
   Task<Outcome<std::vector<Cheque>>> run() {
-    ZEF_CO_TRY_ASSIGN(drafts_, or_storage(file_.drafts()));
-    ZEF_CO_TRY_ASSIGN(searched_, or_storage(file_.searches()));
+    ZEF_CO_TRY_SET(drafts_, or_storage(file_.drafts()));
+    ZEF_CO_TRY_SET(searched_, or_storage(file_.searches()));
     ZEF_CO_TRY_ASSIGN(const auto& accounts, or_storage(impl_.file->accounts()));
     for (const StoredAccount& one : accounts)
       if (one.announced) visit(one.chain.account);
@@ -58,9 +58,8 @@ class Cheques::Search {
     const auto summary = co_await impl_.quorum->query_account(account);
     if (!summary && summary.error().kind == FailureKind::not_found) co_return Outcome<void>{};
     if (!summary) co_return std::unexpected(summary.error());
-    for (SequenceNumber next = start; next < summary->next;) {
-      ZEF_CO_TRY_ASSIGN(next, co_await read_from(account, next, summary->next));
-    }
+    for (SequenceNumber next = start; next < summary->next;)
+      ZEF_CO_TRY_SET(next, co_await read_from(account, next, summary->next));
     const SequenceNumber reached = summary->closed ? finished : summary->next;
     co_return reached > start ? or_storage(file_.put_search(account, reached)) : Outcome<void>{};
   }
@@ -106,7 +105,7 @@ class Cheques::Search {
   Task<Outcome<void>> update(Cheque* cheque) {
     const ChequeState before = cheque->state;
     if (before == ChequeState::claimed) co_return Outcome<void>{};  // its link controls nothing
-    ZEF_CO_TRY_ASSIGN(*cheque, co_await cheques_.fetch_state(*cheque));
+    ZEF_CO_TRY_SET(*cheque, co_await cheques_.fetch_state(*cheque));
     co_return cheque->state == before ? Outcome<void>{} : or_storage(file_.set_state(cheque->uid, cheque->state));
   }
 

@@ -163,9 +163,7 @@ Task<Outcome<KeyPaid>> KeyPayments::pay_anew(KeyPayment payment) {
   ZEF_CO_TRY_ASSIGN(auto& cost, co_await quote(payment));
   const Network& network = impl_.quorum->network();
   std::optional<Uid> account;
-  if (needs_transfer(payment)) {
-    ZEF_CO_TRY_ASSIGN(account, co_await find_empty_account(payment));
-  }
+  if (needs_transfer(payment)) ZEF_CO_TRY_SET(account, co_await find_empty_account(payment));
   if (account) {
     cost.fee -= opening_fee(network, *account);
     if (!payment.amount) cost.amount = std::min<Balance>(cost.balance - cost.fee, Amount::max);

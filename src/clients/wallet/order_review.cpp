@@ -152,7 +152,7 @@ Task<Outcome<OrderReview>> SharedAccounts::review(DraftOrder order) {
   OrderReview review;
   ZEF_CO_TRY_ASSIGN(const auto& found, co_await quorum.query_account(request.account));
   if (found.next > request.sequence_number) {
-    ZEF_CO_TRY_ASSIGN(review.executed, co_await find_executed(quorum, request));
+    ZEF_CO_TRY_SET(review.executed, co_await find_executed(quorum, request));
     co_return review;
   }
   const ChainState chain{request.account, order.owner(), found.next, found.head, found.proven_balance, found.closed};
@@ -256,9 +256,9 @@ Task<Outcome<void>> SharedAccounts::review_new_owner(const DraftOrder& order, Or
   if (owner == nullptr) co_return Outcome<void>{};
   ZEF_CO_TRY_ASSIGN(const auto& known, or_storage(impl_.file->group(*owner)));
   const bool is_group = order.new_group || known || (order.is_shared() && *owner == order.owner());
-  ZEF_CO_TRY_ASSIGN(review.new_group,
-                    co_await find_description(*impl_.quorum, request.account, request.sequence_number, *owner,
-                                              is_group ? std::numeric_limits<std::size_t>::max() : recent_pages));
+  ZEF_CO_TRY_SET(review.new_group,
+                 co_await find_description(*impl_.quorum, request.account, request.sequence_number, *owner,
+                                           is_group ? std::numeric_limits<std::size_t>::max() : recent_pages));
   if (review.new_group) co_return Outcome<void>{};
   if (is_group)
     co_return failed(FailureKind::invalid,

@@ -38,14 +38,13 @@ Outcome<std::optional<Unfinished>> SharedAccounts::unfinished(const Uid& account
   if (stored) found.group = stored->order->approved ? std::optional(stored->order->approved->group) : std::nullopt;
   const bool debited = view.chain.next > request.sequence_number;
   found.empties = view.chain.balance <= (debited ? 0 : cost_of(impl_.network, request));
-  if (const PublicKey* owner = new_owner_of(request.operation)) {
-    ZEF_TRY_ASSIGN(found.for_own_key, or_storage(wallet_.has_key(*owner)));
-  }
+  if (const PublicKey* owner = new_owner_of(request.operation))
+    ZEF_TRY_SET(found.for_own_key, or_storage(wallet_.has_key(*owner)));
   const auto* change = std::get_if<ChangeOwner>(&request.operation);
   const auto described = described_by(request.operation);
   if (found.group && (change != nullptr || described)) {
     const PublicKey owner = described ? group_key(*described) : change->new_owner;
-    ZEF_TRY_ASSIGN(found.rotated, or_storage(rotation_of(*impl_.file, *found.group, owner)));
+    ZEF_TRY_SET(found.rotated, or_storage(rotation_of(*impl_.file, *found.group, owner)));
   }
   return found;
 }

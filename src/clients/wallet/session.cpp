@@ -17,8 +17,7 @@ Result<std::unique_ptr<Session>> Session::open(const SessionFiles& files, const 
 }
 
 Result<void> Session::begin(const SessionFiles& files, const WalletUse& use) {
-  ZEF_TRY_ASSIGN(auto& opened, Wallet::open(files.wallet, loop, network, use));
-  wallet = std::move(opened);
+  ZEF_TRY_SET(wallet, Wallet::open(files.wallet, loop, network, use));
   if (files.network.empty()) return {};
   ZEF_TRY(connect(files.network));
   wallet->connect(*quorum);

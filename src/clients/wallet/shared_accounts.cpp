@@ -165,9 +165,9 @@ Task<Outcome<std::vector<DraftOrder>>> SharedAccounts::propose(Uid account, std:
     if (!orders.empty()) {
       chain = chain_after(network, chain, orders.back().request);
       ChainState after = chain;
-      ZEF_CO_TRY_ASSIGN(request, advance(network, after, step));
+      ZEF_CO_TRY_SET(request, advance(network, after, step));
     }
-    ZEF_CO_TRY_ASSIGN(request, as_approved_before(*impl_.file, request, options.reference.empty()));
+    ZEF_CO_TRY_SET(request, as_approved_before(*impl_.file, request, options.reference.empty()));
     if (const auto allowed = impl_.file->check_order(request); !allowed)
       co_return std::unexpected(as_failure(allowed.error()));
     ZEF_CO_TRY_ASSIGN(const auto& approved, or_storage(impl_.file->approved(account, request.sequence_number)));
@@ -188,7 +188,7 @@ Task<Outcome<std::optional<Completed>>> SharedAccounts::approve(DraftOrder& orde
     if (group && group->keys.size() > 1) ZEF_CO_TRY(or_storage(impl_.recognise_group(*group)));
   ZEF_CO_TRY_ASSIGN(const auto& stored, or_storage(impl_.file->account(account)));
   ZEF_CO_TRY(co_await (stored ? refresh(account) : wallet_.adopt(account)));
-  ZEF_CO_TRY_ASSIGN(order.start, co_await start_for(order.request.operation));  // the file's is not verified
+  ZEF_CO_TRY_SET(order.start, co_await start_for(order.request.operation));  // the file's is not verified
   ZEF_CO_TRY_ASSIGN(const auto& driver, impl_.signer_of(account));
   ZEF_CO_TRY_ASSIGN(auto& executed, co_await driver->examine(order.request, order.start));
   if (executed) co_return std::move(executed);
@@ -199,9 +199,7 @@ Task<Outcome<std::optional<Completed>>> SharedAccounts::approve(DraftOrder& orde
 Task<Outcome<std::optional<Completed>>> SharedAccounts::submit(DraftOrder order) {
   const Uid account = order.request.account;
   ZEF_CO_TRY_ASSIGN(const auto& keys, keys_for(order));
-  if (keys.empty()) {
-    ZEF_CO_TRY_ASSIGN(order.start, co_await start_for(order.request.operation));
-  }
+  if (keys.empty()) ZEF_CO_TRY_SET(order.start, co_await start_for(order.request.operation));
   ZEF_CO_TRY_ASSIGN(auto& complete, signed_order(order, impl_.network.id));
   // Without a key, the wallet records nothing: the order file is enough to resume.
   std::optional<AccountDriver> keyless;

@@ -117,7 +117,7 @@ Task<Outcome<std::optional<Spending::Earlier>>> Spending::earlier(std::string re
   if (!found) {
     auto search =
         options_.dry_run ? wallet_.peek_reference(account_, reference) : wallet_.recall_reference(account_, reference);
-    ZEF_CO_TRY_ASSIGN(found, co_await std::move(search));
+    ZEF_CO_TRY_SET(found, co_await std::move(search));
   }
   if (!found) co_return std::nullopt;
   const Request& request = found->request;

@@ -89,10 +89,8 @@ Outcome<AccountDriver*> Wallet::Impl::driver_of(const Uid& uid) {
   if (unfinished) {
     StoredRequest& pending = *unfinished;
     std::optional<crypto::SigningKey> next_key;
-    if (const auto* change = std::get_if<ChangeOwner>(&pending.request.operation)) {
-      ZEF_TRY_ASSIGN(auto& found, or_storage(find_key(change->new_owner)));
-      next_key = std::move(found);
-    }
+    if (const auto* change = std::get_if<ChangeOwner>(&pending.request.operation))
+      ZEF_TRY_SET(next_key, or_storage(find_key(change->new_owner)));
     pending.order->request = pending.request;  // of a lock that is decided: the request in its place
     driver->restore(std::move(*pending.order), std::move(pending.proof), std::move(next_key));
     if (const auto* lock = std::get_if<LockInto>(&pending.request.operation)) {
@@ -137,8 +135,7 @@ Result<std::unique_ptr<Wallet>> Wallet::open(const std::filesystem::path& path, 
 
 Result<void> Wallet::unlock(const crypto::SecretBytes& passphrase) {
   ZEF_TRY_ASSIGN(const auto& sealed, impl_->file->data_key());
-  ZEF_TRY_ASSIGN(auto& vault, KeyVault::open(sealed, passphrase));
-  impl_->vault = std::move(vault);
+  ZEF_TRY_SET(impl_->vault, KeyVault::open(sealed, passphrase));
   impl_->forget_phrase();
   std::erase_if(impl_->drivers, [](const auto& one) { return !one.second->busy(); });  // made again, with their keys
   return {};

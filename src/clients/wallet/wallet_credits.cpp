@@ -61,10 +61,9 @@ Task<Outcome<ExecutionSummary>> Wallet::receive(Proof proof) {
 Task<Outcome<void>> Wallet::Impl::sync_credits(Uid uid, SyncReport& report) {
   QuorumDriver& members = quorum->in(quorum->network().epoch);
   std::vector<std::uint64_t> positions;
-  for (std::size_t i = 0; i < members.size(); ++i) {
-    ZEF_CO_TRY_ASSIGN(positions.emplace_back(),
-                      or_storage(file->cursor(uid, cursor_of(members.network(), members.validator(i)))));
-  }
+  for (std::size_t i = 0; i < members.size(); ++i)
+    ZEF_CO_TRY_SET(positions.emplace_back(),
+                   or_storage(file->cursor(uid, cursor_of(members.network(), members.validator(i)))));
   Result<void> stored;
   const CreditReader::Known known = [&](const CreditId& id) {
     const auto here = file->has_credit(uid, {id.first, id.second, Amount(0)});

@@ -64,9 +64,9 @@ Task<Outcome<InstanceView>> Wallet::Impl::decide(StoredInstance stored, DesiredD
       keys.push_back(std::move(*key));
       delegates.push_back({lock.account, &keys.back()});
     }
-    ZEF_CO_TRY_ASSIGN(view, co_await (delegates.empty() ? await_decision(stored, desired, time)
-                                                        : instances->drive(stored.instance, std::move(delegates),
-                                                                           certificates, desired, time)));
+    ZEF_CO_TRY_SET(view, co_await (delegates.empty() ? await_decision(stored, desired, time)
+                                                     : instances->drive(stored.instance, std::move(delegates),
+                                                                        certificates, desired, time)));
   }
   for (const Certificate& certificate : certificates)
     if (const auto index = index_of_lock(view.terms, std::get<Lock>(certificate.value.kind).request))

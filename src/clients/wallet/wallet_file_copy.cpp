@@ -95,7 +95,7 @@ Result<void> WalletFile::copy_to(const std::filesystem::path& path) {
   auto copied = write_snapshot(*database_, path, [&](Database& copy) -> Result<void> {
     ZEF_TRY(put_mark(copy, {.marked = true, .location = {}}));
     ZEF_TRY(write_setting(copy, setting::shop_file, std::nullopt));
-    ZEF_TRY_ASSIGN(saved, copy.all("SELECT public_key FROM unsaved_keys", read_bytes));
+    ZEF_TRY_SET(saved, copy.all("SELECT public_key FROM unsaved_keys", read_bytes));
     return copy.run("DELETE FROM unsaved_keys");
   });
   if (!copied) {

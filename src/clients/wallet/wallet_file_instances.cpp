@@ -100,9 +100,7 @@ Result<std::vector<StoredInstance>> WalletFile::instances() {
   auto instances =
       database_->all(fmt::format("SELECT {} FROM instances ORDER BY at_ms DESC, rowid DESC", columns), read_instance);
   if (!instances) return instances;
-  for (StoredInstance& one : *instances) {
-    ZEF_TRY_ASSIGN(one.locks, locks_of(one.instance));
-  }
+  for (StoredInstance& one : *instances) ZEF_TRY_SET(one.locks, locks_of(one.instance));
   return instances;
 }
 
@@ -110,7 +108,7 @@ Result<std::optional<StoredInstance>> WalletFile::instance(const Uid& uid) {
   auto stored =
       database_->first(fmt::format("SELECT {} FROM instances WHERE instance = ?", columns), read_instance, uid.text());
   if (!stored || !*stored) return stored;
-  ZEF_TRY_ASSIGN((*stored)->locks, locks_of(uid));
+  ZEF_TRY_SET((*stored)->locks, locks_of(uid));
   return stored;
 }
 

@@ -322,9 +322,7 @@ Task<Outcome<Accepted>> Wallet::Impl::accept(Uid instance, Uid account) {
   std::optional<PublicKey> delegate;  // signed before a crash: there is no way back
   for (const StoredLock& lock : stored ? stored->locks : std::vector<StoredLock>{})
     if (lock.account == account) delegate = lock.delegate;
-  if (!delegate) {
-    ZEF_CO_TRY_ASSIGN(delegate, co_await delegate_for(instance, account));
-  }
+  if (!delegate) ZEF_CO_TRY_SET(delegate, co_await delegate_for(instance, account));
   const auto named = std::ranges::find(terms.accounts, account, &Participant::account);
   ZEF_CO_TRY_ASSIGN(const auto& signer, signer_of(account));
   ZEF_CO_TRY_ASSIGN(auto& lock,

@@ -39,7 +39,7 @@ Task<Outcome<SequenceNumber>> Wallet::Impl::sync_state(Uid account_uid, SyncRepo
   for (int others = 0; others < others_max; ++others) {
     if (!summary && summary.error().kind == FailureKind::other_pending) {
       ZEF_CO_TRY(co_await follow_owner(account_uid));  // the order may be that of a newer group
-      ZEF_CO_TRY_ASSIGN(driver, driver_of(account_uid));
+      ZEF_CO_TRY_SET(driver, driver_of(account_uid));
     } else if (!claimed && summary && (driver->is_member() || completes_abandoned) && has_votes(*summary)) {
       claimed = true;  // too few votes to stop a refresh
     } else {

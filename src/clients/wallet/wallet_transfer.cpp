@@ -118,7 +118,7 @@ class ReferencedTransfer {
     if (before && !before->done) {
       ZEF_CO_TRY_ASSIGN(const auto& driver, impl_.signer_of(from_));
       const auto finished = co_await driver->finish_pending();
-      ZEF_CO_TRY_ASSIGN(before, or_storage(wallet_.find_reference(reference_)));  // nothing if another request has won
+      ZEF_CO_TRY_SET(before, or_storage(wallet_.find_reference(reference_)));  // nothing if another request has won
       if (!finished && before) co_return std::unexpected(finished.error());
     }
     if (!before) co_return std::nullopt;
@@ -133,7 +133,7 @@ class ReferencedTransfer {
 
   Task<Outcome<void>> check_history() {
     ZEF_CO_TRY_ASSIGN(const auto& view, or_storage(wallet_.account(from_)));
-    ZEF_CO_TRY_ASSIGN(checked_, or_storage(impl_.file->first_missing(from_, view.chain.next)));
+    ZEF_CO_TRY_SET(checked_, or_storage(impl_.file->first_missing(from_, view.chain.next)));
     co_return co_await check_();
   }
 

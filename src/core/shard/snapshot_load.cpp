@@ -93,9 +93,7 @@ struct Shard::Loader {
     if (!snapshot.whole &&
         !(part.tables.empty() && part.watermarks.values.empty() && part.idle_outboxes.values.empty()))
       return corrupt_snapshot("the changes contain parts of a full snapshot");
-    if (!part.tables.empty()) {
-      ZEF_TRY_ASSIGN(tables, decode_tables(part.tables));
-    }
+    if (!part.tables.empty()) ZEF_TRY_SET(tables, decode_tables(part.tables));
     if (!tables && (part.cold.accounts != 0 || part.cold.balances != 0))
       return corrupt_snapshot("cold accounts have no table");
     if (!std::ranges::equal(snapshot.accounts, part.listed,

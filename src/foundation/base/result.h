@@ -38,13 +38,16 @@ using Result = std::expected<T, E>;
 //
 //   ZEF_TRY(write_file(path, bytes));
 //   ZEF_TRY_ASSIGN(const auto& bytes, read_file(path));   // refers to the value, which lives to the end of the block
+//   ZEF_TRY_SET(key_, open_key(path));                    // moves the value into an existing variable
 //
-// Coroutines use ZEF_CO_TRY and ZEF_CO_TRY_ASSIGN. The _ASSIGN forms expand to several statements.
+// Coroutines use the ZEF_CO_ forms. The _ASSIGN forms expand to several statements.
 #define ZEF_TRY(...) ZEF_DETAIL_TRY(return, ZEF_DETAIL_UNIQUE(__COUNTER__), __VA_ARGS__)
 #define ZEF_CO_TRY(...) ZEF_DETAIL_TRY(co_return, ZEF_DETAIL_UNIQUE(__COUNTER__), __VA_ARGS__)
 #define ZEF_TRY_ASSIGN(target, ...) ZEF_DETAIL_TRY_ASSIGN(return, ZEF_DETAIL_UNIQUE(__COUNTER__), target, __VA_ARGS__)
 #define ZEF_CO_TRY_ASSIGN(target, ...) \
   ZEF_DETAIL_TRY_ASSIGN(co_return, ZEF_DETAIL_UNIQUE(__COUNTER__), target, __VA_ARGS__)
+#define ZEF_TRY_SET(target, ...) ZEF_DETAIL_TRY_SET(return, ZEF_DETAIL_UNIQUE(__COUNTER__), target, __VA_ARGS__)
+#define ZEF_CO_TRY_SET(target, ...) ZEF_DETAIL_TRY_SET(co_return, ZEF_DETAIL_UNIQUE(__COUNTER__), target, __VA_ARGS__)
 
 // NOLINTBEGIN(bugprone-macro-parentheses): the parameters are keywords, names and declarations
 #define ZEF_DETAIL_JOIN(prefix, number) prefix##number
@@ -57,4 +60,10 @@ using Result = std::expected<T, E>;
   auto result = (__VA_ARGS__);                                   \
   if (!result) leave std::unexpected(std::move(result).error()); \
   target = *result
+#define ZEF_DETAIL_TRY_SET(leave, result, target, ...)             \
+  do {                                                             \
+    auto result = (__VA_ARGS__);                                   \
+    if (!result) leave std::unexpected(std::move(result).error()); \
+    target = std::move(*result);                                   \
+  } while (false)
 // NOLINTEND(bugprone-macro-parentheses)

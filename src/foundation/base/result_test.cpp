@@ -37,6 +37,17 @@ Result<int> second_of_awaited(int first, int second, int& calls) {
   return result;
 }
 
+TEST(TrySet, moves_a_value_and_keeps_the_target_after_an_error) {
+  std::unique_ptr<int> target;
+  const auto set = [&](Result<std::unique_ptr<int>> source) -> Result<void> {
+    ZEF_TRY_SET(target, std::move(source));
+    return {};
+  };
+  ASSERT_TRUE(set(std::make_unique<int>(7)));
+  EXPECT_EQ(set(fail(ErrorKind::io, "lost")).error().message, "lost");
+  EXPECT_EQ(*target, 7);
+}
+
 TEST(Try, evaluates_each_expression_once_and_returns_the_first_error) {
   for (const auto run : {second_of, second_of_awaited}) {
     int calls = 0;

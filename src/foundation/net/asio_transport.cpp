@@ -42,8 +42,7 @@ class ListenerCore : public std::enable_shared_from_this<ListenerCore> {
         on_accept_(std::make_shared<OnAccept>(std::move(on_accept))) {}
 
   Result<Address> open(const Address& address) {
-    ZEF_TRY_ASSIGN(auto& opened, open_acceptor(loop_, address));
-    acceptor_ = std::move(opened);
+    ZEF_TRY_SET(acceptor_, open_acceptor(loop_, address));
     accept();
     return address_of(acceptor_);
   }

@@ -171,10 +171,8 @@ class TwinTransport final : public Transport {
                                            std::function<void(std::unique_ptr<Connection>)> on_accept) override {
     if (address.host == MemoryNetwork::inside_host) return inside_.listen(address, limits, std::move(on_accept));
     auto twins = std::make_unique<TwinListener>();
-    ZEF_TRY_ASSIGN(auto& outside, outer_.listen(address, limits, on_accept));
-    twins->outside = std::move(outside);
-    ZEF_TRY_ASSIGN(auto& inside, inside_.listen(twins->outside->address(), limits, std::move(on_accept)));
-    twins->inside = std::move(inside);
+    ZEF_TRY_SET(twins->outside, outer_.listen(address, limits, on_accept));
+    ZEF_TRY_SET(twins->inside, inside_.listen(twins->outside->address(), limits, std::move(on_accept)));
     return twins;
   }
   void connect(const Address& address, const Limits& limits,

@@ -28,8 +28,7 @@ Result<std::shared_ptr<TlsKeys>> TlsKeys::open(Executor& executor, std::vector<s
                                                Load load) {
   std::shared_ptr<TlsKeys> keys(new TlsKeys(executor, std::move(files), std::move(load)));
   keys->loaded_ = keys->stamps();  // before they are read: what is written meanwhile is read again
-  ZEF_TRY_ASSIGN(auto& context, keys->load_());
-  keys->context_ = std::move(context);
+  ZEF_TRY_SET(keys->context_, keys->load_());
   keys->look_again_ = executor.now() + look_every;
   return keys;
 }

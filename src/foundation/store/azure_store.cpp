@@ -218,10 +218,7 @@ Result<std::unique_ptr<ObjectStore>> make_azure_store(Executor& executor, AzureO
   ZEF_TRY_ASSIGN(auto& client,
                  http::Client::make(executor, store_client_options(options.ca_file, options.total_timeout)));
   std::unique_ptr<http::Client> login;
-  if (options.keys == AzureKeys{}) {
-    ZEF_TRY_ASSIGN(auto& made, http::Client::make(executor, {.body_max = 1U << 20}));
-    login = std::move(made);
-  }
+  if (options.keys == AzureKeys{}) ZEF_TRY_SET(login, http::Client::make(executor, {.body_max = 1U << 20}));
   return std::make_unique<AzureStore>(std::move(options), executor, std::move(client), std::move(login));
 }
 

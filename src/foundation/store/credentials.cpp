@@ -67,11 +67,10 @@ Result<std::unique_ptr<CredentialSource>> CredentialSource::make(Executor& execu
   if (options.roles || options.google_identity) {
     std::string authorities = options.environment("AWS_CA_BUNDLE");
     if (!std::ifstream(authorities).good()) authorities.clear();  // most need none of these services
-    ZEF_TRY_ASSIGN(auto& made, http::Client::make(executor, {.ca_file = std::move(authorities),
-                                                             .connect_timeout = 1s,
-                                                             .total_timeout = 3s,
-                                                             .body_max = 65536}));
-    client = std::move(made);
+    ZEF_TRY_SET(client, http::Client::make(executor, {.ca_file = std::move(authorities),
+                                                      .connect_timeout = 1s,
+                                                      .total_timeout = 3s,
+                                                      .body_max = 65536}));
   }
   return std::unique_ptr<CredentialSource>(new CredentialSource(executor, std::move(options), std::move(client)));
 }

@@ -87,10 +87,7 @@ StoreResult<bool> FileDirectory::try_delete(const std::string& key, int tries, s
   {
     ZEF_TRY_ASSIGN(auto& stage, acquire_stage(key, tries));
     // The pack first: an object can move from a pack into a file, but not back.
-    if (location) {
-      ZEF_TRY_ASSIGN(auto& opened, open_pack(location->path, O_RDWR));
-      pack = std::move(opened);
-    }
+    if (location) ZEF_TRY_SET(pack, open_pack(location->path, O_RDWR));
     ZEF_TRY_ASSIGN(const bool held, pack ? pack->holds(location->index) : false);
     ZEF_TRY_ASSIGN(const auto& file, location_of_file(key));
     has_file = file.has_value();

@@ -125,8 +125,7 @@ StoreResult<FileDirectory::SharedDirectory> FileDirectory::open_shared(const std
   for (std::size_t slash = 0; !dir.empty() && slash != std::string::npos;) {
     slash = dir.find('/', slash + 1);
     parent = std::move(opened->fd);
-    ZEF_TRY_ASSIGN(auto& directory, make_directory(parent, dir.substr(0, slash)));
-    opened->fd = std::move(directory);
+    ZEF_TRY_SET(opened->fd, make_directory(parent, dir.substr(0, slash)));
   }
   if (is_group(dir)) {
     const auto look = [&](std::string_view name, EntryType type) {

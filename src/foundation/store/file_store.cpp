@@ -31,8 +31,7 @@ class LateDirectory {
   [[nodiscard]] Result<FileDirectory*> open() {
     const std::lock_guard lock(mutex_);
     if (!directory_) {
-      ZEF_TRY_ASSIGN(auto& opened, FileDirectory::open(path_, options_));
-      directory_ = std::move(opened);
+      ZEF_TRY_SET(directory_, FileDirectory::open(path_, options_));
       may_pack_ = directory_->layout() == DirectoryLayout::packed;
     }
     return directory_.get();

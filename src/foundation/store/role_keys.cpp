@@ -86,9 +86,8 @@ Task<TemporaryKeys> keys_of_container(http::Client& client, const CredentialOpti
                          "AWS_CONTAINER_CREDENTIALS_FULL_URI: http is allowed only for this machine and the "
                          "container's agent; use https");
   std::string token = options.environment("AWS_CONTAINER_AUTHORIZATION_TOKEN");
-  if (const std::string file = options.environment("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"); !file.empty()) {
-    ZEF_CO_TRY_ASSIGN(token, read_token(file, "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"));
-  }
+  if (const std::string file = options.environment("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"); !file.empty())
+    ZEF_CO_TRY_SET(token, read_token(file, "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"));
   http::Request request{.url = url, .headers = {}};
   if (!token.empty()) request.headers.push_back({"Authorization", token});
   ZEF_CO_TRY_ASSIGN(const auto& text, co_await ask(client, std::move(request), "the container's credential service"));

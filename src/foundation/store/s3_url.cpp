@@ -35,11 +35,11 @@ S3Options common_options(const StoreUrl& url, const Environment& environment) {
 Result<void> set_switches(const StoreUrl& url, S3Options& out) {
   // Amazon's certificates do not cover buckets with dots in the host's name.
   const bool host_fits = url.value("endpoint").empty() && !url.bucket.contains('.');
-  ZEF_TRY_ASSIGN(out.virtual_host, choice(url, "addressing", "virtual", "path", host_fits));
+  ZEF_TRY_SET(out.virtual_host, choice(url, "addressing", "virtual", "path", host_fits));
   ZEF_TRY_ASSIGN(const bool quotes, choice(url, "etag_quotes", "on", "off", true));
   if (!url.value("etag_quotes").empty()) out.quote_etags = quotes;
-  ZEF_TRY_ASSIGN(out.checksum, choice(url, "checksum", "on", "off", true));
-  ZEF_TRY_ASSIGN(out.requester_pays, choice(url, "requester_pays", "1", "0", false));
+  ZEF_TRY_SET(out.checksum, choice(url, "checksum", "on", "off", true));
+  ZEF_TRY_SET(out.requester_pays, choice(url, "requester_pays", "1", "0", false));
   return {};
 }
 
@@ -88,7 +88,7 @@ Result<S3Options> parse_gcs_url(std::string_view url, const Environment& environ
   ZEF_TRY(set_endpoint(parsed, "https://storage.googleapis.com", out));
   out.credentials.variable_prefix = "GCS_";
   out.credentials.roles = false;
-  ZEF_TRY_ASSIGN(out.credentials.google_identity, choice(parsed, "auth", "identity", "hmac", false));
+  ZEF_TRY_SET(out.credentials.google_identity, choice(parsed, "auth", "identity", "hmac", false));
   if (out.credentials.google_identity && !parsed.value("profile").empty())
     return fail(ErrorKind::invalid_input, "store URL: a profile holds HMAC keys; remove it or auth=identity");
   return out;

@@ -27,8 +27,7 @@ Task<Result<void>> BlockReader<Listed>::fetch(std::uint64_t from, std::uint64_t 
 
 template <class Listed>
 Result<void> BlockReader<Listed>::decode_index(const books::Catalog& catalog) {
-  ZEF_TRY_ASSIGN(auto& index, Index::decode(std::exchange(part_, {}), listed_.hash));
-  index_ = std::move(index);
+  ZEF_TRY_SET(index_, Index::decode(std::exchange(part_, {}), listed_.hash));
   const std::size_t count = index_.block_count();
   const store::Range last = count == 0 ? store::Range{listed_.index_bytes, 0} : index_.range_of(count - 1);
   if (last.from + last.length != listed_.bytes) return ledger::corrupt("length does not match the header");

@@ -62,7 +62,7 @@ Task<Result<std::optional<RequestFinder::Found>>> RequestFinder::find(PublicRead
   const ShardId shard = shard_of(account);
   if (const std::size_t group = ledger::group_of(shard); catalog_hash_ != head.catalogs[group]) {
     if (head.catalogs[group]) co_await certified.prefetch({{books::catalog_key(*head.catalogs[group])}});
-    ZEF_CO_TRY_ASSIGN(catalog_, co_await read_catalog(certified, head, group));
+    ZEF_CO_TRY_SET(catalog_, co_await read_catalog(certified, head, group));
     catalog_hash_ = head.catalogs[group];
     nearby_.clear();
   }

@@ -85,15 +85,15 @@ Result<void> Source::identify() {
 
 Task<Result<void>> Source::find_newest() {
   if (!certified_) {
-    ZEF_CO_TRY_ASSIGN(stores_[0], location_.open("certified"));
-    ZEF_CO_TRY_ASSIGN(stores_[1], location_.open("states"));
+    ZEF_CO_TRY_SET(stores_[0], location_.open("certified"));
+    ZEF_CO_TRY_SET(stores_[1], location_.open("states"));
     certified_.emplace(work_.executor, *stores_[0], "certified");
     states_.emplace(work_.executor, *stores_[1], "states");
   }
   certified_->limit_delay(work_.delay_max);
   states_->limit_delay(work_.delay_max);
-  ZEF_CO_TRY_ASSIGN(newest_, co_await find_newest_head(*certified_, work_.network,
-                                                       state_ != nullptr ? state_->chain.newest.number : 0));
+  ZEF_CO_TRY_SET(newest_, co_await find_newest_head(*certified_, work_.network,
+                                                    state_ != nullptr ? state_->chain.newest.number : 0));
   co_return newest_.key ? identify() : Result<void>();
 }
 
@@ -166,9 +166,7 @@ Task<Result<void>> Source::replay_from(std::uint64_t head) {
 Task<Result<void>> Source::replay_new() {
   const HeadRecord& last = state_->replay.last;
   std::uint64_t from = std::max(last.number + (last.whole ? 1 : 0), state_->chain.base + 1);
-  if (last.number == 0) {
-    ZEF_CO_TRY_ASSIGN(from, co_await start_within(clean_age_max));
-  }
+  if (last.number == 0) ZEF_CO_TRY_SET(from, co_await start_within(clean_age_max));
   ZEF_CO_TRY(co_await replay_from(from));
   if (!has_faults()) compare_with_legacy_state(work_, *state_);
   co_return Result<void>();

@@ -179,11 +179,10 @@ Gateway::~Gateway() = default;
 rest::Router& Gateway::router() { return state_->router; }
 
 Result<net::Address> Gateway::start() {
-  ZEF_TRY_ASSIGN(auto& server, net::HttpServer::serve(state_->loop, state_->options.address, state_->router.handler(),
-                                                      {.connections_max = state_->options.connections_max,
-                                                       .body_bytes_max = body_bytes_max,
-                                                       .door = state_->options.listener}));
-  state_->server = std::move(server);
+  ZEF_TRY_SET(state_->server, net::HttpServer::serve(state_->loop, state_->options.address, state_->router.handler(),
+                                                     {.connections_max = state_->options.connections_max,
+                                                      .body_bytes_max = body_bytes_max,
+                                                      .door = state_->options.listener}));
   return state_->server->address();
 }
 

@@ -122,7 +122,7 @@ class Drafting {
       auto from_file = described(flag, name, source);
       if (!from_file && !source.ends_with(".json"))
         return fail(key.error().kind, fmt::format("{}: {}", flag, key.error().message));
-      ZEF_TRY_ASSIGN(newcomer, std::move(from_file));
+      ZEF_TRY_SET(newcomer, std::move(from_file));
     }
     if (at != std::string::npos) newcomer.address = value.substr(at + 1);
     return newcomer;

@@ -91,7 +91,7 @@ Task<Outcome<Holding>> CustodyCheck::judge(Uid account, Outcome<AccountSummary> 
     if (as_before) {
       verdict.holding.custody = known->second.holding.custody;
     } else if (state->closed || state->owner != view.chain.owner || is_lost(verdict.holding.custody)) {
-      ZEF_CO_TRY_ASSIGN(verdict.holding.custody, co_await examine_new_owner(*state));
+      ZEF_CO_TRY_SET(verdict.holding.custody, co_await examine_new_owner(*state));
     }
     verdict.owner = state->owner;
     verdict.holding.next = state->next;

@@ -37,8 +37,7 @@ std::unexpected<Problem> no_receiver() {
 }  // namespace
 
 Result<void> EventApi::start_webhooks(Rng& rng, Webhooks::Options options) {
-  ZEF_TRY_ASSIGN(auto& made, http::Client::make(executor_));
-  http_ = std::move(made);
+  ZEF_TRY_SET(http_, http::Client::make(executor_));
   webhooks_ = std::make_unique<Webhooks>(executor_, rng, file_, *http_, std::move(options));
   return webhooks_->start();
 }

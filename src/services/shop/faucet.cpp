@@ -240,11 +240,10 @@ struct Faucet final : Service {
     ZEF_CO_TRY(co_await recall());
     co_await read_balance();
     scope.spawn(watch_balance());
-    ZEF_CO_TRY_ASSIGN(auto& made,
-                      net::HttpServer::serve(
-                          session.loop, options.address, routes.handler(),
-                          {.connections_max = 1024, .body_bytes_max = grant_body_bytes_max, .door = options.listener}));
-    server = std::move(made);
+    ZEF_CO_TRY_SET(server,
+                   net::HttpServer::serve(
+                       session.loop, options.address, routes.handler(),
+                       {.connections_max = 1024, .body_bytes_max = grant_body_bytes_max, .door = options.listener}));
     co_return server->address();
   }
 };

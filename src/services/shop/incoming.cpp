@@ -27,7 +27,7 @@ constexpr int reads_per_owner_check = 2;  // validators sign each response to su
 
 Task<Result<void>> Incoming::start() {
   ZEF_CO_TRY(accounts_.load());
-  ZEF_CO_TRY_ASSIGN(saved_state_, file_.arrivals_state());
+  ZEF_CO_TRY_SET(saved_state_, file_.arrivals_state());
   ZEF_CO_TRY(follow_served_accounts());
   if (saved_state_.empty()) {
     ZEF_CO_TRY(co_await find_starting_point());

@@ -162,7 +162,7 @@ Task<std::expected<Payer::Lookup, Problem>> Payer::look_up(const std::string& ke
   ZEF_CO_TRY_ASSIGN(auto& uses, uses_in_wallet(key));
   const KeyUse* use = use_to_repeat(uses, rights_, token, matches);
   if (use == nullptr || !matches(use->payment.request)) {  // the wallet may be a restored backup
-    ZEF_CO_TRY_ASSIGN(uses, co_await uses_on_ledger(key, token, std::move(accounts)));
+    ZEF_CO_TRY_SET(uses, co_await uses_on_ledger(key, token, std::move(accounts)));
     use = use_to_repeat(uses, rights_, token, matches);
   }
   const auto shared = std::ranges::find_if(uses, &KeyUse::is_shared);  // the first is the one that the wallet records

@@ -120,9 +120,9 @@ std::expected<PaymentOrder, Problem> order_in(const net::HttpRequest& request, c
   ZEF_TRY_ASSIGN(auto& key, key_in(request));
   ZEF_TRY_ASSIGN(const auto& json, object_of(request, {"from", "to", "amount", "memo", "new_account", "wait"}));
   PaymentOrder order{.key = std::move(key)};
-  ZEF_TRY_ASSIGN(order.from, account_in(json, "from", network));
-  ZEF_TRY_ASSIGN(order.payment.recipient.emplace<protocol::Account>().uid, account_in(json, "to", network));
-  ZEF_TRY_ASSIGN(order.payment.amount, amount_in(json));
+  ZEF_TRY_SET(order.from, account_in(json, "from", network));
+  ZEF_TRY_SET(order.payment.recipient.emplace<protocol::Account>().uid, account_in(json, "to", network));
+  ZEF_TRY_SET(order.payment.amount, amount_in(json));
   order.new_account = json.contains("new_account") && json.at("new_account") == true;
   if (const auto wait = json.find("wait"); wait != json.end()) {
     order.early = *wait == "certificate";
@@ -142,12 +142,8 @@ std::expected<RefundOrder, Problem> refund_in(const rest::Request& request, cons
   ZEF_TRY_ASSIGN(auto& key, key_in(request));
   ZEF_TRY_ASSIGN(const auto& json, is_return ? object_of(request, {"to"}) : object_of(request, {"amount", "to"}));
   RefundOrder order{.key = std::move(key), .subject = request.argument, .is_return = is_return};
-  if (json.contains("amount")) {
-    ZEF_TRY_ASSIGN(order.amount, amount_in(json));
-  }
-  if (json.contains("to")) {
-    ZEF_TRY_ASSIGN(order.to, account_in(json, "to", network));
-  }
+  if (json.contains("amount")) ZEF_TRY_SET(order.amount, amount_in(json));
+  if (json.contains("to")) ZEF_TRY_SET(order.to, account_in(json, "to", network));
   return order;
 }
 
@@ -156,20 +152,20 @@ std::expected<NewInvoice, Problem> invoice_in(const net::HttpRequest& request, c
   ZEF_TRY_ASSIGN(const auto& json, object_of(request, {"reference", "account", "amount", "description", "expires_in",
                                                        "expires_at", "count_earlier", "return_url"}));
   Invoice invoice;
-  ZEF_TRY_ASSIGN(invoice.reference, text_in(json, "reference"));
+  ZEF_TRY_SET(invoice.reference, text_in(json, "reference"));
   if (invoice.reference.empty() || invoice.reference.size() > memo_bytes_max)
     return bad_request(
         fmt::format("'reference' is the memo that payments of the invoice carry: 1 to {} bytes", memo_bytes_max));
-  ZEF_TRY_ASSIGN(invoice.account, account_in(json, "account", network));
-  ZEF_TRY_ASSIGN(invoice.amount, amount_in(json));
-  ZEF_TRY_ASSIGN(invoice.expires_at, expiry_in(json, now));
+  ZEF_TRY_SET(invoice.account, account_in(json, "account", network));
+  ZEF_TRY_SET(invoice.amount, amount_in(json));
+  ZEF_TRY_SET(invoice.expires_at, expiry_in(json, now));
   if (json.contains("description")) {
-    ZEF_TRY_ASSIGN(invoice.description, text_in(json, "description"));
+    ZEF_TRY_SET(invoice.description, text_in(json, "description"));
     if (invoice.description.size() > description_bytes_max)
       return bad_request(fmt::format("'description' has more than {} bytes: shorten it", description_bytes_max));
   }
   if (json.contains("return_url")) {
-    ZEF_TRY_ASSIGN(invoice.return_url, text_in(json, "return_url"));
+    ZEF_TRY_SET(invoice.return_url, text_in(json, "return_url"));
     const std::string& url = invoice.return_url;
     if ((!url.starts_with("https://") && !url.starts_with("http://")) || url.size() > return_url_bytes_max)
       return bad_request(fmt::format("'return_url' must be an HTTP URL of at most {} bytes", return_url_bytes_max));
@@ -182,10 +178,8 @@ std::expected<NewInvoice, Problem> invoice_in(const net::HttpRequest& request, c
 std::expected<Assignment, Problem> assignment_in(const net::HttpRequest& request) {
   ZEF_TRY_ASSIGN(const auto& json, object_of(request, {"payment", "unrelated_refund"}));
   Assignment assignment;
-  ZEF_TRY_ASSIGN(assignment.payment, text_in(json, "payment"));
-  if (json.contains("unrelated_refund")) {
-    ZEF_TRY_ASSIGN(assignment.unrelated_refund, text_in(json, "unrelated_refund"));
-  }
+  ZEF_TRY_SET(assignment.payment, text_in(json, "payment"));
+  if (json.contains("unrelated_refund")) ZEF_TRY_SET(assignment.unrelated_refund, text_in(json, "unrelated_refund"));
   if (assignment.unrelated_refund.size() > memo_bytes_max)
     return bad_request("'unrelated_refund' is too long for a memo");
   return assignment;
@@ -194,8 +188,8 @@ std::expected<Assignment, Problem> assignment_in(const net::HttpRequest& request
 std::expected<Replay, Problem> replay_in(const net::HttpRequest& request) {
   ZEF_TRY_ASSIGN(const auto& json, object_of(request, {"id", "after"}));
   Replay replay;
-  ZEF_TRY_ASSIGN(replay.id, whole_number_in(json, "id", 1, Paging::start));
-  ZEF_TRY_ASSIGN(replay.after, whole_number_in(json, "after", 0, Paging::start));
+  ZEF_TRY_SET(replay.id, whole_number_in(json, "id", 1, Paging::start));
+  ZEF_TRY_SET(replay.after, whole_number_in(json, "after", 0, Paging::start));
   if (replay.id && replay.after) return bad_request("give 'id' (one event) or 'after' (all later events), not both");
   return replay;
 }
@@ -203,8 +197,8 @@ std::expected<Replay, Problem> replay_in(const net::HttpRequest& request) {
 std::expected<Paging, Problem> paging_in(const rest::Request& request) {
   constexpr std::uint64_t limit_max = 1000;
   Paging page;
-  ZEF_TRY_ASSIGN(page.below, rest::number_in(request, "cursor", page.below, Paging::start));
-  ZEF_TRY_ASSIGN(page.limit, rest::number_in(request, "limit", page.limit, limit_max));
+  ZEF_TRY_SET(page.below, rest::number_in(request, "cursor", page.below, Paging::start));
+  ZEF_TRY_SET(page.limit, rest::number_in(request, "limit", page.limit, limit_max));
   if (page.limit == 0) return bad_request(fmt::format("limit is 0: give a number from 1 to {}", limit_max));
   return page;
 }
@@ -221,13 +215,13 @@ std::expected<GrantRequest, Problem> grant_request_in(const net::HttpRequest& re
                                                       const protocol::NetworkId& network) {
   ZEF_TRY_ASSIGN(const auto& json, object_of(request, {"challenge", "solution", "account", "public_key"}));
   GrantRequest ask;
-  ZEF_TRY_ASSIGN(ask.puzzle, text_in(json, "challenge"));
-  ZEF_TRY_ASSIGN(ask.solution, text_in(json, "solution"));
+  ZEF_TRY_SET(ask.puzzle, text_in(json, "challenge"));
+  ZEF_TRY_SET(ask.solution, text_in(json, "solution"));
   if (json.contains("account") == json.contains("public_key"))
     return bad_request("name the recipient: an 'account', or the 'public_key' of a new account");
-  ZEF_TRY_ASSIGN(ask.written, text_in(json, json.contains("account") ? "account" : "public_key"));
+  ZEF_TRY_SET(ask.written, text_in(json, json.contains("account") ? "account" : "public_key"));
   if (json.contains("account")) {
-    ZEF_TRY_ASSIGN(ask.account, account_in(json, "account", network));
+    ZEF_TRY_SET(ask.account, account_in(json, "account", network));
     return ask;
   }
   ask.key = protocol::PublicKey::parse_hex(ask.written);

@@ -33,7 +33,7 @@ std::string loss_message(const std::map<Uid, Custody>& accounts) {
 }
 
 Result<void> ServedAccounts::load() {
-  ZEF_TRY_ASSIGN(saved_, file_.setting(served_setting));
+  ZEF_TRY_SET(saved_, file_.setting(served_setting));
   ZEF_TRY_ASSIGN(const auto& lost, session_.wallet->lost_accounts());
   for (const wallet::AccountView& view : lost)
     if (saved_.contains(fmt::format(" {} ", view.uid.text())) && !ignored_.contains(view.uid))

@@ -57,12 +57,11 @@ class Shop final : public Service {
     ZEF_CO_TRY(co_await incoming_.start());
     if (options_.webhooks) ZEF_CO_TRY(events_.start_webhooks(session_.rng, *options_.webhooks));
     ZEF_CO_TRY(payer_.start());
-    ZEF_CO_TRY_ASSIGN(auto& made, net::HttpServer::serve(session_.loop, options_.address, routes_.handler(),
-                                                         {.connections_max = 1024,
-                                                          .body_bytes_max = body_bytes_max,
-                                                          .unsent_bytes_max = 16U << 20,
-                                                          .door = options_.listener}));
-    server_ = std::move(made);
+    ZEF_CO_TRY_SET(server_, net::HttpServer::serve(session_.loop, options_.address, routes_.handler(),
+                                                   {.connections_max = 1024,
+                                                    .body_bytes_max = body_bytes_max,
+                                                    .unsent_bytes_max = 16U << 20,
+                                                    .door = options_.listener}));
     co_return server_->address();
   }
 

@@ -48,7 +48,7 @@ Result<void> ShopFile::add_transfer(const client::Arrival& arrival, WallTime now
                            .sender = arrival.credit.sender.text(),
                            .sequence_number = std::to_string(arrival.credit.sequence_number.value())};
   const std::string subject = subject_of(arrival);
-  ZEF_TRY_ASSIGN(incoming.refunds_from, refund_watermark(incoming.account));
+  ZEF_TRY_SET(incoming.refunds_from, refund_watermark(incoming.account));
   Json entries = Json::array();
   for (const protocol::Payment& payment : arrival.payments) {
     incoming.id = fmt::format("{}:{}", subject, entries.size());
@@ -132,8 +132,8 @@ Result<Invoice> ShopFile::invoice_of(const Statement& row) {
                 .status = *status,
                 .paid_late = row.integer(8) != 0,
                 .number = number_at(row, 9)};
-  ZEF_TRY_ASSIGN(found.amount, amount_at(row, 2));
-  ZEF_TRY_ASSIGN(found.paid, sum_at(row, 7));
+  ZEF_TRY_SET(found.amount, amount_at(row, 2));
+  ZEF_TRY_SET(found.paid, sum_at(row, 7));
   ZEF_TRY_ASSIGN(const auto& refunds, refunds_of(found));
   found.refunded = total_of(refunds);
   return found;
@@ -165,7 +165,7 @@ Result<Invoice> ShopFile::add_invoice(const Invoice& wanted, bool count_earlier,
         " return_url) VALUES(?,?,?,?,'0','open',?,?,?,?) ON CONFLICT DO NOTHING",
         wanted.reference, fold_memo(wanted.reference), wanted.account.text(), std::to_string(wanted.amount.value()),
         wanted.description, unix_seconds(now), wanted.expires_at, wanted.return_url));
-    ZEF_TRY_ASSIGN(stored, invoice(wanted.reference));
+    ZEF_TRY_SET(stored, invoice(wanted.reference));
     if (stored.account != wanted.account || stored.amount != wanted.amount)
       return fail(ErrorKind::refused, "another invoice has this reference: give each invoice its own");
     if (!count_earlier) return {};

@@ -145,8 +145,8 @@ Result<void> ShopFile::check_not_refunded(const IncomingPayment& payment, const 
 Result<void> ShopFile::mark_returned(const std::string& account, const std::string& memo) {
   std::vector<std::string> ids{memo.substr(return_memo_prefix.size())};
   if (!ids.front().contains(':')) {  // the hash of a long id
-    ZEF_TRY_ASSIGN(ids, database_->all("SELECT id FROM payments WHERE length(id) > ?", first_text,
-                                       memo_bytes_max - return_memo_prefix.size()));
+    ZEF_TRY_SET(ids, database_->all("SELECT id FROM payments WHERE length(id) > ?", first_text,
+                                    memo_bytes_max - return_memo_prefix.size()));
   }
   for (const std::string& id : ids)
     if (return_memo(id) == memo)

@@ -459,7 +459,7 @@ Result<net::Address> Balancer::start() {
   ZEF_TRY_ASSIGN(const auto& address, state_->server.listen(state_->options.address));
   if (std::optional<net::Address>& tls = state_->options.tls_address) {
     tls->tls = true;
-    ZEF_TRY_ASSIGN(tls, state_->server.listen(*tls));
+    ZEF_TRY_SET(tls, state_->server.listen(*tls));
   }
   if (!state_->options.local) state_->directory.start();
   state_->scope.spawn(state_->watch_workers());

@@ -8,8 +8,7 @@ using namespace protocol;
 
 Result<BlockParser> BlockParser::open(const Index& index, std::size_t block, ByteView packed) {
   BlockParser parser;
-  ZEF_TRY_ASSIGN(auto& bytes, index.unpack_block(block, packed));
-  parser.bytes_ = std::move(bytes);
+  ZEF_TRY_SET(parser.bytes_, index.unpack_block(block, packed));
   parser.first_ = index.first_of(block);
   if (block + 1 < index.block_count()) parser.next_block_ = index.first_of(block + 1);
   codec::Reader reader(parser.bytes_);

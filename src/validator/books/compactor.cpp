@@ -32,8 +32,7 @@ Compactor::Compactor(std::vector<BookReader> books, std::vector<shard::ShardSet>
 
 Result<void> Compactor::advance(Source& source) {
   for (;;) {
-    ZEF_TRY_ASSIGN(auto& next, source.book.next_part());
-    source.next = std::move(next);
+    ZEF_TRY_SET(source.next, source.book.next_part());
     if (!source.next) return {};
     source.shard = shard_of(source.next->account);
     if (!source.wanted || source.wanted->contains(source.shard)) return {};

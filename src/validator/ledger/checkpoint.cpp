@@ -184,7 +184,7 @@ Result<Checkpoint::Part> Checkpoint::part(protocol::ShardId shard) const {
   }
   if (position->pieces.empty()) return part;
   ZEF_TRY_ASSIGN(const auto& list, unpack_joined(position->pieces, at));
-  ZEF_TRY_ASSIGN(part.pieces, decode_object<std::vector<Section>>(key_, list));
+  ZEF_TRY_SET(part.pieces, decode_object<std::vector<Section>>(key_, list));
   return part;
 }
 

@@ -151,7 +151,7 @@ Task<Result<void>> enrol(AnchorPair pair, Rng& rng, Confirmed confirmed) {
   if (!marked && (internal.intact || !external.intact)) {  // the validator has run on its internal anchor
     ZEF_CO_TRY(co_await check_stopped(pair.executor, pair.store));
     ZEF_CO_TRY(co_await upgrade_store(pair.executor, pair.store, rng));
-    ZEF_CO_TRY_ASSIGN(internal, co_await read_owners(pair.store));
+    ZEF_CO_TRY_SET(internal, co_await read_owners(pair.store));
     ZEF_CO_TRY(co_await check_nothing_stale(pair.executor, pair.store));
     ZEF_CO_TRY(co_await fill_anchor(pair, rng, external.value));
   } else if (!external.intact) {  // it replaces another external anchor

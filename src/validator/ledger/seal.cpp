@@ -111,7 +111,7 @@ Task<Result<Slot>> find_seal(Sealer sealer, WorkerId victim, Slot from) {
     const auto* seal = std::get_if<Seal>(&decoded);
     const bool passes = mutant("pass_foreign_seal") && seal && seal->sealer != sealer.id;
     if (seal && !passes) co_return slot;
-    ZEF_CO_TRY_ASSIGN(slot, co_await skip_confirmed(sealer, victim, slot + 1, false));
+    ZEF_CO_TRY_SET(slot, co_await skip_confirmed(sealer, victim, slot + 1, false));
   }
 }
 
@@ -138,8 +138,8 @@ Task<Result<LogState>> read_log_state(Sealer sealer, WorkerId victim) {
 Task<Result<bool>> mark_head(Sealer sealer, LogState& log, decltype(WorkerHead::state) state) {
   log.head.state = state;
   log.head.nonce = random_id<decltype(log.head.nonce)>(sealer.rng);
-  ZEF_CO_TRY_ASSIGN(log.tag, co_await write_version(sealer.store, head_key(log.head.worker),
-                                                    store::content(encode_head(log.head)), log.tag));
+  ZEF_CO_TRY_SET(log.tag, co_await write_version(sealer.store, head_key(log.head.worker),
+                                                 store::content(encode_head(log.head)), log.tag));
   co_return log.tag.has_value();
 }
 

@@ -134,10 +134,8 @@ Claim claim_of(const Takeover& takeover, const ShardEntry& entry) {
 Task<Result<ShardGroup>> take_group(Takeover& takeover, Versioned<ShardGroup> got) {
   RetryBudget retries(takeover.executor);
   for (bool surveyed = true;; surveyed = false) {
-    if (!surveyed) {
-      ZEF_CO_TRY_ASSIGN(auto& again, co_await read_group_patiently(takeover.executor, takeover.store, got.value.group));
-      got = std::move(again);
-    }
+    if (!surveyed)
+      ZEF_CO_TRY_SET(got, co_await read_group_patiently(takeover.executor, takeover.store, got.value.group));
     ShardGroup next = got.value;
     std::optional<WorkerId> newcomer;
     bool changed = false;
@@ -198,10 +196,7 @@ Task<Result<std::vector<OwnedShard>>> begin_worker(Executor& executor, store::Ob
   Takeover takeover{{&executor, store, rng, self.id}, self, plan.all_shards, {}, {}, {}, plan.blocked};
   // The head comes first, because every owner in the map must be sealable.
   ZEF_CO_TRY(co_await put_head(takeover, plan.anchored));
-  if (!plan.survey) {
-    ZEF_CO_TRY_ASSIGN(auto& survey, co_await survey_map(executor, store));
-    plan.survey = std::move(survey);
-  }
+  if (!plan.survey) ZEF_CO_TRY_SET(plan.survey, co_await survey_map(executor, store));
   if (plan.all_shards || plan.blocked == nullptr)
     for (const auto& [shard, why] : plan.survey->unreadable) ZEF_CO_TRY(block(plan.blocked, shard, why));
   ZEF_CO_TRY(co_await seal_predecessors(takeover, plan));

@@ -55,10 +55,9 @@ Task<Result<void>> WatermarkWriter::update() {
     const Slot slots = parts_.log.slots_confirmed();
     const RecordNumber records = parts_.log.confirmed();
     std::optional<store::Tag> written;
-    if (slots > slots_) {
-      ZEF_CO_TRY_ASSIGN(written,
-                        co_await write_version(parts_.store, key, encode_checksummed(Watermark{slots, false}), tag_));
-    }
+    if (slots > slots_)
+      ZEF_CO_TRY_SET(written,
+                     co_await write_version(parts_.store, key, encode_checksummed(Watermark{slots, false}), tag_));
     if (written) {
       tag_ = std::move(written);
       slots_ = slots;

@@ -10,7 +10,7 @@ constexpr Duration first_kms_delay = std::chrono::milliseconds(50);
 }  // namespace
 
 Task<Result<void>> CloudSigner::open() {
-  ZEF_CO_TRY_ASSIGN(key_, co_await retry(3 * timeout_, first_kms_delay, [&] { return service_->public_key(); }));
+  ZEF_CO_TRY_SET(key_, co_await retry(3 * timeout_, first_kms_delay, [&] { return service_->public_key(); }));
   ZEF_CO_TRY(co_await sign_within(to_bytes(trial_message), 3 * timeout_));
   co_return Result<void>{};
 }

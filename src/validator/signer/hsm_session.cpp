@@ -54,7 +54,7 @@ Result<crypto::PublicKey> HsmSession::try_open() {
     return std::unexpected(hsm_error(code, "open a session"));
   open_ = true;
   ZEF_TRY(log_in(token));
-  ZEF_TRY_ASSIGN(key_, find(CKO_PRIVATE_KEY));
+  ZEF_TRY_SET(key_, find(CKO_PRIVATE_KEY));
   ZEF_TRY_ASSIGN(const auto& public_key, find(CKO_PUBLIC_KEY));
   return read_point(public_key);
 }

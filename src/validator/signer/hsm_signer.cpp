@@ -49,7 +49,7 @@ Result<std::unique_ptr<HsmSigner>> HsmSigner::open(Executor& executor, const std
   if (const CK_RV code = p11_kit_module_initialize(state->module.get()); code != CKR_OK)
     return std::unexpected(hsm_error(code, "initialise"));
   state->session.emplace(state->module.get(), state->url.get(), state->pin, std::move(on_refused));
-  ZEF_TRY_ASSIGN(state->key, state->session->open());
+  ZEF_TRY_SET(state->key, state->session->open());
   const ByteView probe = as_bytes(trial_message);
   ZEF_TRY_ASSIGN(const auto& tried, state->session->sign(probe));
   if (!crypto::verify(state->key, probe, tried))

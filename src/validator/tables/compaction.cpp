@@ -59,7 +59,7 @@ class TableWriter {
       return part_.size() < options_.part_bytes;
     };
     for (bool ended = false; !ended;) {
-      ZEF_CO_TRY_ASSIGN(ended, co_await scan.run(visit));
+      ZEF_CO_TRY_SET(ended, co_await scan.run(visit));
       if (ended && rows_) end_block();
       if (!part_.empty()) ZEF_CO_TRY(co_await put_part());
     }

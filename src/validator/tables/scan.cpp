@@ -45,7 +45,7 @@ Task<Result<void>> Scan::read(Cursor& cursor) {
     cursor.blocks.push_back(std::move(block));
   } else {
     const std::size_t end = cursor.table->run_end(cursor.next, range_.read_bytes);
-    ZEF_CO_TRY_ASSIGN(cursor.blocks, co_await reader_.blocks(shard_, *cursor.table, cursor.next, end));
+    ZEF_CO_TRY_SET(cursor.blocks, co_await reader_.blocks(shard_, *cursor.table, cursor.next, end));
     std::ranges::reverse(cursor.blocks);
   }
   co_await sleep_for(reader_.executor(), Duration::zero());  // cached blocks would never let other work run

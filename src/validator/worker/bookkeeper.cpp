@@ -52,7 +52,7 @@ Bookkeeper::Bookkeeper(Parts parts, Options options)
 
 Task<Result<void>> Bookkeeper::declare_format(ValidatorIndex validator) {
   validator_ = validator;
-  ZEF_CO_TRY_ASSIGN(format_, co_await ledger::declare_format(parts_.store, parts_.self));
+  ZEF_CO_TRY_SET(format_, co_await ledger::declare_format(parts_.store, parts_.self));
   co_return Result<void>{};
 }
 
@@ -182,7 +182,7 @@ Task<Result<books::BookReader>> Bookkeeper::open_book(std::size_t group, BookNam
   std::shared_ptr<const books::Index> index;
   books::Index::Blocks blocks;
   if (!whole) {
-    ZEF_CO_TRY_ASSIGN(index, co_await library_.index(group, name));
+    ZEF_CO_TRY_SET(index, co_await library_.index(group, name));
     blocks = index->blocks_of(run.shards.front(), run.shards.back());
   }
   const auto range = whole ? std::nullopt : std::optional(index->range_of(blocks));
@@ -222,7 +222,7 @@ Task<Result<void>> Bookkeeper::compact(std::size_t group, Run run, BookLists& li
     ++metrics_.merged;
     if (!whole) ++metrics_.parts;
     const std::uint32_t tier = run.books.front().tier + 1;
-    ZEF_CO_TRY_ASSIGN(merged, co_await put(group, std::move(compactor).finish(), tier, next_number++));
+    ZEF_CO_TRY_SET(merged, co_await put(group, std::move(compactor).finish(), tier, next_number++));
   }
   for (const ShardId shard : run.shards) {
     BookList& list = lists.at(shard);

@@ -107,7 +107,7 @@ Task<Result<void>> OnDemand::check_store() {
                    "the store does not meet a validator's requirements: " + probed->error().message);
   ZEF_CO_TRY(lost);
   ZEF_CO_TRY(anchored);
-  ZEF_CO_TRY_ASSIGN(options_.worker.store_id, id);
+  ZEF_CO_TRY_SET(options_.worker.store_id, id);
   co_return Result<void>{};
 }
 

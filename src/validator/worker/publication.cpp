@@ -91,7 +91,7 @@ Task<Result<bool>> Publication::open_stores() {
   if (publisher_ && urls == urls_) co_return true;
   publisher_.reset();
   ZEF_CO_TRY_ASSIGN(auto& certified, options_.open(urls.certified));
-  ZEF_CO_TRY_ASSIGN(states_, options_.open(urls.states));
+  ZEF_CO_TRY_SET(states_, options_.open(urls.states));
   certified_ = std::move(certified);
   urls_ = std::move(urls);
   tables_ = {};
@@ -120,7 +120,7 @@ Task<Result<void>> Publication::publish(Occasion occasion) {
 
 Task<Result<void>> Publication::publish_round(Round& round) {
   parts_.shards.for_each([&](ShardId id, const OwnedShard& owned) { round.epochs[id] = owned.epoch; });
-  ZEF_CO_TRY_ASSIGN(round.seen, co_await publisher_->newest());
+  ZEF_CO_TRY_SET(round.seen, co_await publisher_->newest());
   // Z2. If the head is still Active now, every successor will see this public head or a later one, and its book sets
   // will win over ours (books::put_book_set), however long this worker pauses from here on.
   if (!mutant("zombie_publishes")) ZEF_CO_TRY(co_await ledger::check_active(parts_.store, parts_.self));
@@ -146,13 +146,13 @@ Task<Result<void>> Publication::publish_round(Round& round) {
 Task<Result<void>> Publication::read_catalogs(Round& round) {
   std::set<std::size_t> groups;
   for (const auto& [shard, epoch] : round.epochs) groups.insert(ledger::group_of(shard));
-  ZEF_CO_TRY_ASSIGN(round.catalogs, co_await publisher_->catalogs_of(std::move(groups)));
+  ZEF_CO_TRY_SET(round.catalogs, co_await publisher_->catalogs_of(std::move(groups)));
   if (!lost_tables_) {
     std::set<Hash> listed;
     for (const auto& [shard, epoch] : round.epochs)
       if (const auto table = common_table(round.catalogs.at(ledger::group_of(shard)), {shard}))
         listed.insert(table->hash);
-    ZEF_CO_TRY_ASSIGN(lost_tables_, co_await publisher_->missing_tables(std::move(listed)));
+    ZEF_CO_TRY_SET(lost_tables_, co_await publisher_->missing_tables(std::move(listed)));
   }
   for (auto& [group, catalog] : round.catalogs)
     for (books::BookSet& book_set : catalog.book_sets)

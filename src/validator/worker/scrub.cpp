@@ -85,9 +85,8 @@ Task<Result<ScrubReport>> scrub_shards(Executor& executor, store::ObjectStore& s
   const auto replay = [&](protocol::ShardId id, const ledger::ReadPosition& /*place*/, ByteView body) -> Result<void> {
     static const std::size_t cooled = shard::Record(shard::Cooled{}).index();
     if (body.empty() || body[0] != cooled) return {};
-    ZEF_TRY_ASSIGN(auto& tables, shard::decode_tables(
-                                     codec::decode<shard::Cooled>(body.subspan(1)).value_or(shard::Cooled{}).tables));
-    report.tables[id] = std::move(tables);
+    ZEF_TRY_SET(report.tables[id],
+                shard::decode_tables(codec::decode<shard::Cooled>(body.subspan(1)).value_or(shard::Cooled{}).tables));
     return {};
   };
   // One group at a time, which bounds the memory.
@@ -130,7 +129,7 @@ Task<Result<void>> scrub_store(Executor& executor, store::ObjectStore& store, Rn
     const auto head = co_await read_head(store, owner.worker);
     ZEF_CO_TRY(note_finding(found, head));
     if (!head) continue;
-    ZEF_CO_TRY_ASSIGN(ends[owner.worker], co_await measure_log({&executor, store, rng, {}}, head->value));
+    ZEF_CO_TRY_SET(ends[owner.worker], co_await measure_log({&executor, store, rng, {}}, head->value));
   }
   std::vector<ledger::OwnedShard> shards;
   for (const ShardGroup& group : survey.groups) {

@@ -113,9 +113,7 @@ Task<Result<void>> Scrubber::pass(Groups groups, bool full) {
   }
   std::vector<ledger::OwnedShard> own;
   for (std::size_t group = 0; group < ledger::group_count; ++group) {
-    for (bool current = !groups.test(group); !current;) {
-      ZEF_CO_TRY_ASSIGN(current, co_await repair_group(group, own));
-    }
+    for (bool current = !groups.test(group); !current;) ZEF_CO_TRY_SET(current, co_await repair_group(group, own));
   }
   // This anchors the shards after an upgrade, and rebuilds a lost internal anchor.
   ZEF_CO_TRY_ASSIGN(auto& owners, co_await parts_.anchoring.read());

@@ -111,8 +111,8 @@ Task<Result<void>> Worker::start() {
   ZEF_CO_TRY_ASSIGN(const ValidatorIndex index, seat);
   ZEF_CO_TRY(co_await epochs_.look());
 
-  ZEF_CO_TRY_ASSIGN(client_address_, clients_.listen(options_.client_address));
-  ZEF_CO_TRY_ASSIGN(internal_address_, internals_.listen(options_.internal_address));
+  ZEF_CO_TRY_SET(client_address_, clients_.listen(options_.client_address));
+  ZEF_CO_TRY_SET(internal_address_, internals_.listen(options_.internal_address));
 
   self_.name = options_.name;
   self_.client_address = advertised(client_address_, options_.client_advertised);

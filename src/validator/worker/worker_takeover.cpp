@@ -64,10 +64,7 @@ Task<Result<std::vector<ledger::OwnedShard>>> Worker::take_over(protocol::Valida
   ledger::TakeoverPlan plan{.all_shards = options_.single,
                             .check_taken = [this](const auto& taken) { return check_taken(taken); },
                             .blocked = &shards_.blocked()};
-  if (options_.single) {
-    ZEF_CO_TRY_ASSIGN(auto& survey, co_await survey_remembered_store());
-    plan.survey = std::move(survey);
-  }
+  if (options_.single) ZEF_CO_TRY_SET(plan.survey, co_await survey_remembered_store());
   if (options_.predecessor_wait > Duration::zero())
     plan.may_seal = [this, index](ledger::WorkerHead running) {
       return check_succession(

@@ -216,10 +216,10 @@ Result<void> show_costs(const CostsFlags& flags) {
   const std::string& url = stores.front().url;
   Report report;
   report.title = flags.dir.empty() ? url : fmt::format("{} of {}", stores.front().name, flags.dir.string());
-  ZEF_TRY_ASSIGN(report.prices, flags.prices.open(url));
+  ZEF_TRY_SET(report.prices, flags.prices.open(url));
   StoreAccess access;
   ZEF_TRY(access.reach(url));
-  ZEF_TRY_ASSIGN(report.known, access.run(read_registry(access.store())));
+  ZEF_TRY_SET(report.known, access.run(read_registry(access.store())));
   report.now = access.loop.wall_now();
   report.mode = mode_of(report.known);
   report.prices.bill.scales_to_zero = report.mode == Mode::single;

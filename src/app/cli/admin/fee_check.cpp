@@ -97,7 +97,7 @@ Result<FeeCheckPlan> fee_plan_of(const FeeCheckFlags& flags) {
                     .loads = std::move(loads)};
   if (flags.measured.empty()) return plan;
   ZEF_TRY_ASSIGN(const auto& text, files::read_file(flags.measured, measured_bytes_max));
-  ZEF_TRY_ASSIGN(plan.model, attributed_to("--measured " + flags.measured.string(), LoadModel::parse(as_text(text))));
+  ZEF_TRY_SET(plan.model, attributed_to("--measured " + flags.measured.string(), LoadModel::parse(as_text(text))));
   return plan;
 }
 

@@ -45,7 +45,7 @@ void add_inspection_flags(CLI::App& app, InspectionFlags& flags) {
 Result<void> complete_flags(InspectionFlags& flags) {
   if (!flags.url.empty() && !flags.url.starts_with("http://") && !flags.url.starts_with("https://"))
     return invalid_usage("--url: expected an address that starts with http:// or https://");
-  ZEF_TRY_ASSIGN(static_cast<FleetFlags&>(flags), with_local_paths(flags));
+  ZEF_TRY_SET(static_cast<FleetFlags&>(flags), with_local_paths(flags));
   if (flags.store.empty())
     return invalid_usage("specify a local network with --dir, or a validator with --store or --config");
   if (flags.dir.empty()) return {};

@@ -177,7 +177,7 @@ Result<void> create_genesis(const CreateFlags& flags) {
   protocol::FeeSchedule fees = flags.fees;
   const bool choose = flags.has_load && !flags.has_fees;
   if (choose) {
-    ZEF_TRY_ASSIGN(fees, choose_fees(flags.fee_check));
+    ZEF_TRY_SET(fees, choose_fees(flags.fee_check));
     const std::uint64_t planned = fees.min_credit.value();
     if (!flags.has_min_credit && planned > 1)
       print_err("the smallest payment will be {} units; --min-credit changes that\n", grouped(planned));

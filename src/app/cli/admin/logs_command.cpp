@@ -60,8 +60,8 @@ Result<logs::Wanted> wanted_of(logs::Wanted wanted, const std::string& level, Wa
     return invalid_usage("{} {}: expected a UTC time such as 2026-12-24T03:05, or an age such as 10m, 2h or 3d", flag,
                          text);
   };
-  ZEF_TRY_ASSIGN(wanted.since, moment("--since", wanted.since));
-  ZEF_TRY_ASSIGN(wanted.until, moment("--until", wanted.until));
+  ZEF_TRY_SET(wanted.since, moment("--since", wanted.since));
+  ZEF_TRY_SET(wanted.until, moment("--until", wanted.until));
   if (!wanted.account.empty()) {
     const auto written = protocol::split_address(wanted.account);
     if (!written)

@@ -89,8 +89,7 @@ Result<void> check_live_balance(std::uint64_t balance) {
 
 Result<void> add_live_services(Running& running, bool faucet) {
   ZEF_TRY(check_live_balance(running.network->settings().balance));
-  ZEF_TRY_ASSIGN(auto& accounts, LiveAccounts::open(running.loop, running.network->directory()));
-  running.accounts = std::move(accounts);
+  ZEF_TRY_SET(running.accounts, LiveAccounts::open(running.loop, running.network->directory()));
   if (faucet) running.faucet.emplace(running.loop, *running.network, print_news);
   if (running.traffic_per_second > 0) running.traffic.emplace(*running.accounts, print_news);
   return {};

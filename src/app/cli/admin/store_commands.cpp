@@ -87,8 +87,7 @@ Result<void> run_init(const InitFlags& flags) {
     wallet_app::WalletFlags files;
     files.genesis = flags.genesis;
     files.network = flags.network;
-    ZEF_TRY_ASSIGN(auto& opened, wallet_app::WalletSession::open_newest(files));
-    session = std::move(opened);
+    ZEF_TRY_SET(session, wallet_app::WalletSession::open_newest(files));
     if (flags.newcomer) ZEF_TRY(setup::check_epoch_is_current(*session));
     if (flags.program->replaces_store) ZEF_TRY(setup::check_seated_keys_are_barred(session->network.newest()));
   }

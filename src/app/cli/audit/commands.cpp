@@ -58,7 +58,7 @@ Result<ExitCode> watch_sources(const AuditFlags& flags, AuditSession& session) {
   do {
     auto next = session.advance();
     if (!next && next.error().kind == ErrorKind::cancelled) break;
-    ZEF_TRY_ASSIGN(report, std::move(next));
+    ZEF_TRY_SET(report, std::move(next));
     // Retries do not cure the wrong genesis or state file.
     if (const auto error = report.total_failure(); error && error->kind == ErrorKind::refused && shown.empty())
       return std::unexpected(*error);
@@ -93,7 +93,7 @@ Result<void> await_newest(const AuditFlags& flags, AuditSession& session, AuditR
     if (!session.pause(std::chrono::seconds(flags.every))) return {};
     auto next = session.advance();
     if (!next && next.error().kind == ErrorKind::cancelled) return {};
-    ZEF_TRY_ASSIGN(report, std::move(next));
+    ZEF_TRY_SET(report, std::move(next));
   }
 }
 

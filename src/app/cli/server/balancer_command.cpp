@@ -93,8 +93,8 @@ Result<ExitCode> run_balancer(const BalancerFlags& flags, const Startup& startup
   ZEF_TRY(check_listeners(
       {{"--listen", flags.listen}, {"--tls-listen", flags.tls_listen}, {"--metrics", flags.metrics.listen}}));
   balancer::Options options;
-  ZEF_TRY_ASSIGN(options.address, listen_address("--listen", flags.listen));
-  ZEF_TRY_ASSIGN(options.tls_address, listen_with_tls(flags));
+  ZEF_TRY_SET(options.address, listen_address("--listen", flags.listen));
+  ZEF_TRY_SET(options.tls_address, listen_with_tls(flags));
   Process process;
   process.certificates.push_back(flags.certificate);
   const Result<std::unique_ptr<net::Transport>> transport =

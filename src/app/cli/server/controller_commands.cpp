@@ -163,8 +163,7 @@ Result<ExitCode> run_controller(const ControllerFlags& flags, const Startup& sta
   if (driver == nullptr) driver = std::make_unique<controller::FixedDriver>(flags.workers_min);
   process.driver = std::move(driver);
   ZEF_TRY(process.join_validator(flags.tls, flags.name));
-  ZEF_TRY_ASSIGN(auto& network, NetworkAccess::open(process.loop, flags.genesis, flags.network));
-  process.network = std::move(network);
+  ZEF_TRY_SET(process.network, NetworkAccess::open(process.loop, flags.genesis, flags.network));
   ZEF_TRY(check_anchor_url(flags.anchor, flags.store.url));
   if (startup.dry_run) return ExitCode::ok;
   ZEF_TRY(process.open_store(flags.store, flags.anchor));

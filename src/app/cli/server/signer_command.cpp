@@ -111,15 +111,14 @@ Result<ExitCode> run_signer(const SignerFlags& flags, const Startup& startup) {
       ::_exit(static_cast<int>(ExitCode::io));
     });
   } else {
-    ZEF_TRY_ASSIGN(auto& opened, flags.key.open(process.loop, std::move(secret)));
-    process.key = std::move(opened);
+    ZEF_TRY_SET(process.key, flags.key.open(process.loop, std::move(secret)));
   }
   const crypto::Signer& key = process.vault ? static_cast<const crypto::Signer&>(*process.vault) : *process.key;
 
   ZEF_TRY(process.join_validator(flags.tls, flags.name));
   ZEF_TRY(process.open_store(flags.store));
   ZEF_TRY(process.open_metrics(flags.metrics, "signer", flags.name, /*needs_store=*/false));
-  ZEF_TRY_ASSIGN(options.store_id, run_flow(process.loop, admit_store(process, flags, network, key.public_key())));
+  ZEF_TRY_SET(options.store_id, run_flow(process.loop, admit_store(process, flags, network, key.public_key())));
   flags.key.warn_of_unspendable_fees(genesis, key.public_key());
   if (options.opaque_roots && options.approvers.empty())
     log::warning("cli",

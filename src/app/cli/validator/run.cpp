@@ -97,12 +97,9 @@ Result<SingleValidator::Options> single_options(const SingleFlags& flags, Proces
   options.on_demand.worker.check_anchor = [&flags, &process] {
     return admit_anchored(process.loop, *process.store, "", flags.guard.wait_for_store);
   };
-  if (flags.listen != "off") {
-    ZEF_TRY_ASSIGN(options.balancer.address, listen_address("--listen", flags.listen));
-  }
-  if (!flags.tls_listen.empty()) {
-    ZEF_TRY_ASSIGN(options.balancer.tls_address, listen_address("--tls-listen", flags.tls_listen));
-  }
+  if (flags.listen != "off") ZEF_TRY_SET(options.balancer.address, listen_address("--listen", flags.listen));
+  if (!flags.tls_listen.empty())
+    ZEF_TRY_SET(options.balancer.tls_address, listen_address("--tls-listen", flags.tls_listen));
   options.balancer.server.connections_max = flags.connections_max + gateway::Upstream::connections;
   options.balancer.hold_time_max = std::chrono::milliseconds(flags.hold_ms);
   options.gateway = {.address = http.address,

@@ -35,7 +35,7 @@ Exit get_test_money(const WalletFaucetFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& session, WalletSession::open(flags, Reach::online, opens ? Keys::unlocked : Keys::locked));
   shop::GrantTarget target;
   if (opens) {
-    ZEF_TRY_ASSIGN(target, session->wallet->receiving_key());
+    ZEF_TRY_SET(target, session->wallet->receiving_key());
     warn_of_unsaved_keys(*session->wallet);
   } else {
     ZEF_TRY_ASSIGN(const auto& uid, parse_account(flags.account));

@@ -51,10 +51,8 @@ Exit verify(const ReceiptFlags& given) {
   ZEF_TRY_ASSIGN(const auto& genesis, client::read_genesis(flags.genesis));
   ZEF_TRY_ASSIGN(const auto& content, files::read_file(given.file, receipt_bytes_max));
   std::unique_ptr<WalletSession> session;  // it learns of epochs first: a receipt may bring false ones
-  if (std::error_code ignored; !given.network.empty() || std::filesystem::exists(flags.network, ignored)) {
-    ZEF_TRY_ASSIGN(auto& opened, WalletSession::open_newest(flags));
-    session = std::move(opened);
-  }
+  if (std::error_code ignored; !given.network.empty() || std::filesystem::exists(flags.network, ignored))
+    ZEF_TRY_SET(session, WalletSession::open_newest(flags));
   const protocol::Network alone(genesis);
   const auto receipt = client::open_receipt(session ? session->network : alone, as_text(content));
   if (!receipt && receipt.error().kind != ErrorKind::corrupt) return std::unexpected(receipt.error());

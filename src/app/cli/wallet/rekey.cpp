@@ -123,11 +123,9 @@ Exit change_wallet_passphrase(const RekeyFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& old, files.read_passphrase());
   ZEF_TRY(session->unlock(old));
   std::optional<crypto::Passphrase> fresh;
-  if (!flags.remove) {
-    ZEF_TRY_ASSIGN(auto& read, attributed_to("new passphrase", flags.new_passphrase.read("New wallet passphrase: ",
-                                                                                         crypto::Confirm::yes)));
-    fresh = std::move(read);
-  }
+  if (!flags.remove)
+    ZEF_TRY_SET(fresh, attributed_to("new passphrase",
+                                     flags.new_passphrase.read("New wallet passphrase: ", crypto::Confirm::yes)));
   ZEF_TRY(session->wallet->change_passphrase(fresh ? &*fresh : nullptr));
   if (fresh && !files.passphrase.file.empty())
     print_err("{} was not changed; pass the new passphrase with --passphrase-file\n", files.passphrase.file.string());

@@ -113,7 +113,7 @@ Exit restore_offline(const RestoreFlags& flags, const WalletFlags& files) {
 
 Exit restore(const RestoreFlags& flags) {
   wallet::RecoveryOptions options{.gap = flags.gap, .everywhere = flags.everywhere, .all = flags.all};
-  ZEF_TRY_ASSIGN(options.accounts, parse_account_list(flags.accounts));
+  ZEF_TRY_SET(options.accounts, parse_account_list(flags.accounts));
   ZEF_TRY_ASSIGN(const auto& complete, flags.complete(flags.empty ? Reach::offline : Reach::online));
   if (std::error_code ignored; std::filesystem::exists(std::filesystem::symlink_status(complete.wallet, ignored)))
     return fail(ErrorKind::refused,

@@ -23,9 +23,7 @@ struct SyncFlags : AccountFlags {
 
 Exit adopt_account(const SyncFlags& flags) {
   std::optional<protocol::Group> group;
-  if (flags.group.given()) {
-    ZEF_TRY_ASSIGN(group, flags.group.parse());
-  }
+  if (flags.group.given()) ZEF_TRY_SET(group, flags.group.parse());
   ZEF_TRY_ASSIGN(auto& session, WalletSession::open(flags, Reach::online, Keys::unlocked));
   ZEF_TRY_ASSIGN(const auto& uid, parse_account(flags.account));
   wallet::SharedAccounts shared(*session->wallet);

@@ -32,7 +32,7 @@ Result<std::vector<AccountView>> chosen(wallet::Wallet& wallet, const std::vecto
   std::vector<AccountView> views;
   for (const std::string& text : texts) {
     ZEF_TRY_ASSIGN(const auto& uid, parse_account(text));
-    ZEF_TRY_ASSIGN(views.emplace_back(), wallet.account(uid));
+    ZEF_TRY_SET(views.emplace_back(), wallet.account(uid));
   }
   return views;
 }

@@ -64,8 +64,7 @@ Result<void> StateFile::open() {
   // Private, as it holds the key of the digests. SQLite reports a failure.
   if (!path_.empty())
     const files::Descriptor created(::open(path_.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-  ZEF_TRY_ASSIGN(auto& opened, wallet::Database::open(path_));
-  database_ = std::move(opened);
+  ZEF_TRY_SET(database_, wallet::Database::open(path_));
   ZEF_TRY(database_->run(fmt::format(
       "PRAGMA page_size = 16384; PRAGMA cache_size = -{}; PRAGMA secure_delete = OFF; PRAGMA {}; BEGIN EXCLUSIVE",
       cache_kib, path_.empty() ? "journal_mode = OFF" : "locking_mode = EXCLUSIVE")));
