@@ -49,8 +49,6 @@ class SingleValidator {
   };
 
   SingleValidator(Parts parts, Options options);
-  SingleValidator(const SingleValidator&) = delete;
-  SingleValidator& operator=(const SingleValidator&) = delete;
   ~SingleValidator();
 
   // Queries that arrive from now on wait for start(). Errors: io (a busy port).

@@ -30,8 +30,6 @@ class Payer {
     session_.wallet->on_certified(std::bind_front(&Payer::respond_early, this));
   }
   ~Payer() { session_.wallet->on_certified(nullptr); }
-  Payer(const Payer&) = delete;
-  Payer& operator=(const Payer&) = delete;
 
   // Finishes signed operations in the background from now on.
   [[nodiscard]] Result<void> start();

@@ -89,8 +89,6 @@ class Controller {
  public:
   Controller(Executor& executor, Rng& rng, store::ObjectStore& store, Workers& workers, Driver& driver,
              ControllerOptions options);
-  Controller(const Controller&) = delete;
-  Controller& operator=(const Controller&) = delete;
   ~Controller();
 
   void start();

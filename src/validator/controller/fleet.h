@@ -48,8 +48,6 @@ struct FleetMember {
 class Fleet final : public Workers {
  public:
   Fleet(Executor& executor, Rng& rng, store::ObjectStore& store, net::Transport& internal, FleetOptions options = {});
-  Fleet(const Fleet&) = delete;
-  Fleet& operator=(const Fleet&) = delete;
   ~Fleet() override;
 
   // Starts discovery and polling, which run until destruction.

@@ -48,8 +48,6 @@ class Wal {
   // A new WAL: slot 0 is free because the worker id is new. The store must outlive the WAL.
   Wal(Executor& executor, store::ObjectStore& store, const WorkerId& worker, const Options& options);
   ~Wal();
-  Wal(const Wal&) = delete;
-  Wal& operator=(const Wal&) = delete;
 
   // Called on the executor whenever confirmed() has grown.
   void on_confirmed(std::move_only_function<void(RecordNumber confirmed)> callback) {

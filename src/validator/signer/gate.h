@@ -51,8 +51,6 @@ class Gate {
     const crypto::Signer& key;
   };
   Gate(const Parts& parts, Options options);
-  Gate(const Gate&) = delete;
-  Gate& operator=(const Gate&) = delete;
 
   [[nodiscard]] Result<net::Address> start();
 

@@ -39,8 +39,6 @@ class HealthWatch final : public ledger::ExternalKey {
     std::function<std::string()> publication_failure;
   };
   explicit HealthWatch(Parts parts) : parts_(std::move(parts)) {}
-  HealthWatch(const HealthWatch&) = delete;
-  HealthWatch& operator=(const HealthWatch&) = delete;
 
   [[nodiscard]] const crypto::PublicKey& public_key() const override { return parts_.key.public_key(); }
   void request(ByteView message, Signed then) const override;
