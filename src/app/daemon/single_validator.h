@@ -8,7 +8,6 @@
 // Thread rule: the loop's thread. What it is given outlives it.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>

@@ -7,7 +7,6 @@
 #include "drills/large_state.h"
 #include "drills/raw_flood.h"
 #include "drills/single_process.h"
-#include "drills/stand_in_store.h"
 #include "drills/testbed.h"
 #include "ledger/objects.h"
 #include "localnet/ports.h"

@@ -1,7 +1,5 @@
 #include "setup/recovery_install.h"
 
-#include <algorithm>
-
 #include "daemon/store_access.h"
 #include "daemon/store_setup.h"
 #include "files/files.h"

@@ -29,7 +29,6 @@
 #include "base/executor.h"
 #include "base/result.h"
 #include "codec/json.h"
-#include "crypto/keys.h"
 #include "crypto/passphrase.h"
 
 // Marks the flags whose values are paths, which a configuration file gives relative to its own directory.

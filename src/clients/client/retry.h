@@ -2,7 +2,6 @@
 // is the transport's concern (transport.h). Thread rule: the executor's thread.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <string_view>
 

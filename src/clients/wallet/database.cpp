@@ -5,7 +5,6 @@
 
 #include <array>
 #include <limits>
-#include <unordered_map>
 
 #include "base/check.h"
 #include "base/log.h"

@@ -4,8 +4,6 @@
 // costs one verification unless its sender has a new, valid approval.
 #pragma once
 
-#include <vector>
-
 #include "protocol/root_checks.h"
 
 namespace zef::protocol {

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "base/mutant.h"
 #include "base/result.h"
 #include "protocol/effects.h"

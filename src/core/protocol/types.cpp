@@ -2,10 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <array>
 #include <charconv>
-#include <vector>
 
 #include "base/keyed_hash.h"
 #include "crypto/sha256.h"

@@ -6,8 +6,6 @@
 // Thread rule: the loop's thread.
 #pragma once
 
-#include <utility>
-
 #include "base/text.h"
 #include "net/asio.h"
 #include "net/http_server.h"

@@ -22,7 +22,6 @@
 
 #include <sys/stat.h>
 
-#include <array>
 #include <chrono>
 #include <cstdint>
 #include <map>

@@ -4,7 +4,6 @@
 
 #include "base/log_digest.h"
 #include "gateway/events.h"
-#include "gateway/operator_view.h"
 #include "gateway/routes.h"
 #include "gateway/upstream.h"
 #include "protocol/address.h"

@@ -7,7 +7,6 @@
 #include <string_view>
 #include <vector>
 
-#include "base/bytes.h"
 #include "net/http_server.h"
 
 namespace zef::gateway {

@@ -3,7 +3,6 @@
 
 #include <string>
 
-#include "codec/bcs.h"
 #include "protocol/types.h"
 
 namespace zef::ledger {

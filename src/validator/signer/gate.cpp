@@ -12,7 +12,6 @@
 #include "ledger/external_key.h"
 #include "ledger/objects.h"
 #include "ledger/pool.h"
-#include "protocol/ballot.h"
 
 namespace zef::signer {
 namespace {

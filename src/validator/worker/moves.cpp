@@ -7,7 +7,6 @@
 #include "base/mutant.h"
 #include "ledger/objects.h"
 #include "ledger/seal.h"
-#include "worker/delivery.h"
 #include "worker/tick.h"
 
 namespace zef::worker {

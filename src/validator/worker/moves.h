@@ -20,7 +20,6 @@
 #include "ledger/follow.h"
 #include "ledger/ownership.h"
 #include "ledger/peer_messages.h"
-#include "net/rpc.h"
 #include "protocol/genesis.h"
 #include "worker/anchoring.h"
 #include "worker/checkpointer.h"

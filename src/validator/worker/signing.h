@@ -20,7 +20,6 @@
 #include "base/executor.h"
 #include "crypto/root_cache.h"
 #include "crypto/signer.h"
-#include "ledger/wal.h"
 #include "protocol/messages.h"
 #include "protocol/tick_hashes.h"
 #include "worker/release.h"

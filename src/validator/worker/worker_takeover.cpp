@@ -1,6 +1,5 @@
 // A starting worker's takeover of its shards, and the checks of the store against what its process remembers (A8).
 #include "base/log.h"
-#include "ledger/objects.h"
 #include "ledger/seal.h"
 #include "ledger/upgrade.h"
 #include "worker/succession.h"

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <string>
-#include <vector>
 
 #include "audit/auditor.h"
 #include "codec/json.h"
