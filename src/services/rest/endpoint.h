@@ -2,6 +2,7 @@
 // Values only.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,7 +20,7 @@ struct Parameter {
 };
 
 // Returns a JSON Schema, and adds the structs that it refers to.
-using SchemaOf = codec::Json (*)(codec::Schemas&);
+using SchemaOf = std::function<codec::Json(codec::Schemas&)>;
 template <class T>
 [[nodiscard]] codec::Json schema_of(codec::Schemas& schemas) {
   return schemas.of<T>();

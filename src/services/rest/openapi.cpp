@@ -33,7 +33,7 @@ void name_schemas(Json& json, Json& named) {
   named[title] = std::exchange(json, {{"$ref", "#/components/schemas/" + title}});
 }
 
-Json content_of(const Endpoint& endpoint, SchemaOf schema, codec::Schemas& schemas) {
+Json content_of(const Endpoint& endpoint, const SchemaOf& schema, codec::Schemas& schemas) {
   Json content = Json::object();
   if (schema != nullptr) content["application/json"]["schema"] = schema(schemas);
   if (endpoint.bcs)

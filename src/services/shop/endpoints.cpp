@@ -46,7 +46,7 @@ Schema object_schema(std::string_view title, std::initializer_list<std::pair<std
   return schema;
 }
 
-Schema order_schema(codec::Schemas& /*schemas*/) {
+Schema order_schema() {
   return object_schema("NewPayment",
                        {{"from", account_schema()},
                         {"to", account_schema()},
@@ -57,7 +57,7 @@ Schema order_schema(codec::Schemas& /*schemas*/) {
                                             "certificate: respond once the payment is final, with a receipt")}});
 }
 
-Schema payment_schema(codec::Schemas& /*schemas*/) {
+Schema payment_schema() {
   return object_schema("Payment", {{"key", of_type("string")},
                                    {"status", one_of_texts({"done", "pending", "final"})},
                                    {"receipt?", of_type("string")},
@@ -68,7 +68,7 @@ Schema payment_schema(codec::Schemas& /*schemas*/) {
                                    {"fee", decimal_schema()}});
 }
 
-Schema receipt_schema(codec::Schemas& /*schemas*/) {
+Schema receipt_schema() {
   return object_schema("Receipt", {{"format", of_type("string")},
                                    {"network", of_type("string")},
                                    {"sequence_number", of_type("integer")},
@@ -76,22 +76,14 @@ Schema receipt_schema(codec::Schemas& /*schemas*/) {
                                    {"epochs?", of_type("string")}});
 }
 
-Schema counted_schema(codec::Schemas& /*schemas*/) {
-  return object_schema("CountedTransfer", {{"from", uid_schema()}, {"sequence_number", decimal_schema()}});
-}
-
-Schema new_refund_schema(codec::Schemas& /*schemas*/) {
+Schema new_refund_schema() {
   return object_schema(
       "NewRefund",
       {{"amount?", described(amount_schema(), "Default: all that is not refunded yet")},
        {"to?", described(account_schema(), "A UID or a checked address. Default: the account that paid")}});
 }
 
-Schema new_return_schema(codec::Schemas& /*schemas*/) {
-  return object_schema("NewReturn", {{"to?", described(account_schema(), "Default: the account that paid")}});
-}
-
-Schema accounts_schema(codec::Schemas& /*schemas*/) {
+Schema accounts_schema() {
   const Schema account = object_schema(
       "Account",
       {{"account", uid_schema()},
@@ -102,7 +94,7 @@ Schema accounts_schema(codec::Schemas& /*schemas*/) {
   return object_schema("AccountList", {{"accounts", list_schema(account)}});
 }
 
-Schema new_invoice_schema(codec::Schemas& /*schemas*/) {
+Schema new_invoice_schema() {
   return object_schema(
       "NewInvoice",
       {{"reference", described(of_type("string"), "The memo that pays the invoice, 1 to 64 bytes")},
@@ -126,7 +118,7 @@ Schema incoming_schema() {
                                            {"similar_invoice?", nullable(of_type("string"))}});
 }
 
-Schema invoice_schema(codec::Schemas& /*schemas*/) {
+Schema invoice_schema() {
   const Schema refund = object_schema(
       "Refund", {{"sequence_number", decimal_schema()}, {"to", uid_schema()}, {"amount", decimal_schema()}});
   return object_schema(
@@ -150,22 +142,14 @@ Schema invoice_schema(codec::Schemas& /*schemas*/) {
        {"refunds?", described(list_schema(refund), "The newest 100; absent in lists")}});
 }
 
-Schema invoices_schema(codec::Schemas& schemas) {
-  return object_schema("InvoiceList", {{"invoices", list_schema(invoice_schema(schemas))}, {"next", next_schema()}});
-}
-
-Schema assignment_schema(codec::Schemas& /*schemas*/) {
+Schema assignment_schema() {
   return object_schema("Assignment",
                        {{"payment", described(of_type("string"), "The id of an unmatched payment")},
                         {"unrelated_refund?",
                          described(of_type("string"), "A memo that starts with 'Refund: ' but refunded no invoice")}});
 }
 
-Schema unmatched_schema(codec::Schemas& /*schemas*/) {
-  return object_schema("UnmatchedList", {{"payments", list_schema(incoming_schema())}, {"next", next_schema()}});
-}
-
-Schema event_schema(codec::Schemas& /*schemas*/) {
+Schema event_schema() {
   const Schema invoice = object_schema("EventInvoice", {{"reference", of_type("string")},
                                                         {"amount", decimal_schema()},
                                                         {"paid", decimal_schema()},
@@ -195,11 +179,7 @@ Schema event_schema(codec::Schemas& /*schemas*/) {
                 {"data", data}});
 }
 
-Schema events_schema(codec::Schemas& schemas) {
-  return object_schema("EventList", {{"events", list_schema(event_schema(schemas))}, {"next", of_type("integer")}});
-}
-
-Schema deliveries_schema(codec::Schemas& /*schemas*/) {
+Schema deliveries_schema() {
   const Schema delivery = object_schema("Delivery", {{"id", of_type("integer")},
                                                      {"key", of_type("string")},
                                                      {"status", delivery_status_schema()},
@@ -211,28 +191,19 @@ Schema deliveries_schema(codec::Schemas& /*schemas*/) {
                                         {"receiver", one_of_texts({"active", "paused", "disabled"})}});
 }
 
-Schema replay_schema(codec::Schemas& /*schemas*/) {
+Schema replay_schema() {
   return object_schema("Replay", {{"id?", described(of_type("integer"), "Only this event")},
                                   {"after?", described(of_type("integer"), "All events after this id")}});
 }
 
-Schema replayed_schema(codec::Schemas& /*schemas*/) {
-  return object_schema("Replayed", {{"replayed", of_type("integer")}});
-}
-
-Schema challenge_schema(codec::Schemas& /*schemas*/) {
-  return object_schema("Challenge",
-                       {{"challenge", of_type("string")}, {"bits", of_type("integer")}, {"gives", decimal_schema()}});
-}
-
-Schema grant_request_schema(codec::Schemas& /*schemas*/) {
+Schema grant_request_schema() {
   return object_schema("GrantRequest", {{"challenge", of_type("string")},
                                         {"solution", of_type("string")},
                                         {"account?", account_schema()},
                                         {"public_key?", text_like("^[0-9a-f]{64}$")}});
 }
 
-Schema grant_schema(codec::Schemas& /*schemas*/) {
+Schema grant_schema() {
   return object_schema("Grant", {{"account", uid_schema()},
                                  {"address", address_schema()},
                                  {"amount", decimal_schema()},
@@ -240,33 +211,34 @@ Schema grant_schema(codec::Schemas& /*schemas*/) {
                                  {"repeated", of_type("boolean")}});
 }
 
-rest::Parameter key_parameter() {
-  return {"Idempotency-Key", "Identifies the payment; a repeated request with this key does not pay again",
-          of_type("string"), "header", true};
+rest::SchemaOf fixed_schema(const Schema& schema) {
+  return schema.is_null() ? rest::SchemaOf() : [schema](codec::Schemas& /*schemas*/) { return schema; };
 }
 
-rest::Endpoint invoice_endpoint(std::string_view method, std::string_view path, std::string_view id,
-                                std::string_view summary, rest::SchemaOf body = nullptr) {
-  return {.method = method,
-          .path = path,
-          .summary = summary,
-          .parameters = {{"reference", "The invoice's reference", of_type("string"), "path"}},
-          .body = body,
-          .response = invoice_schema,
-          .id = id};
+// A null schema means that the body is absent, or is not JSON.
+rest::Endpoint get_endpoint(std::string_view path, std::string_view id, std::string_view summary,
+                            const Schema& response, std::vector<rest::Parameter> parameters = {}) {
+  rest::Endpoint endpoint{
+      .method = "GET", .path = path, .summary = summary, .response = fixed_schema(response), .id = id};
+  endpoint.parameters = std::move(parameters);
+  return endpoint;
+}
+
+rest::Endpoint post_endpoint(std::string_view path, std::string_view id, std::string_view summary, const Schema& body,
+                             const Schema& response, std::vector<rest::Parameter> parameters = {}) {
+  rest::Endpoint endpoint = get_endpoint(path, id, summary, response, std::move(parameters));
+  endpoint.method = "POST";
+  endpoint.body = fixed_schema(body);
+  return endpoint;
 }
 
 rest::Endpoint list_endpoint(std::string_view path, std::string_view id, std::string_view summary,
-                             rest::SchemaOf response, Schema status = {}) {
-  rest::Endpoint endpoint{
-      .method = "GET",
-      .path = path,
-      .summary = summary,
-      .parameters = {{"cursor", "The `next` of the previous page", of_type("integer")},
-                     {"limit", "Items per page, from 1 to 1,000. Default: 100", of_type("integer")}},
-      .response = response,
-      .strict = true,
-      .id = id};
+                             const Schema& response, Schema status = {}) {
+  rest::Endpoint endpoint =
+      get_endpoint(path, id, summary, response,
+                   {{"cursor", "The `next` of the previous page", of_type("integer")},
+                    {"limit", "Items per page, from 1 to 1,000. Default: 100", of_type("integer")}});
+  endpoint.strict = true;
   if (!status.is_null()) endpoint.parameters.push_back({"status", "Only items with this status", std::move(status)});
   return endpoint;
 }
@@ -274,82 +246,64 @@ rest::Endpoint list_endpoint(std::string_view path, std::string_view id, std::st
 }  // namespace
 
 ShopEndpoints shop_endpoints() {
+  const rest::Parameter key{"Idempotency-Key",
+                            "Identifies the payment; a repeated request with this key does not pay again",
+                            of_type("string"), "header", true};
+  const rest::Parameter reference{"reference", "The invoice's reference", of_type("string"), "path"};
   ShopEndpoints all{
-      .pay = {.method = "POST",
-              .path = "/v1/payments",
-              .summary = "Pays, and responds once a quorum has executed the payment",
-              .parameters = {key_parameter()},
-              .body = order_schema,
-              .response = payment_schema,
-              .id = "createPayment"},
-      .payment = {.method = "GET",
-                  .path = "/v1/payments/{key}",
-                  .summary = "The payment or refund that was made with a key",
-                  .parameters = {{"key", "The payment's Idempotency-Key", of_type("string"), "path"}},
-                  .response = payment_schema,
-                  .id = "getPayment"},
-      .refund = invoice_endpoint("POST", "/v1/invoices/{reference}/refunds", "refundInvoice",
-                                 "Pays back all or part of what the invoice has received", new_refund_schema),
-      .accounts = {.method = "GET",
-                   .path = "/v1/accounts",
-                   .summary = "The shop's accounts, with their status and balance",
-                   .response = accounts_schema,
-                   .id = "listAccounts"},
-      .receipt = {.method = "POST",
-                  .path = "/v1/receipts",
-                  .summary = "Verifies a customer's receipt, has it executed, and counts its payments to the shop",
-                  .body = receipt_schema,
-                  .response = counted_schema,
-                  .id = "submitReceipt"},
-      .add_invoice = {.method = "POST",
-                      .path = "/v1/invoices",
-                      .summary = "Creates an invoice, which payments with its reference as memo settle",
-                      .body = new_invoice_schema,
-                      .response = invoice_schema,
-                      .id = "createInvoice"},
-      .invoices = list_endpoint("/v1/invoices", "listInvoices", "Invoices, newest first", invoices_schema,
-                                invoice_status_schema()),
-      .invoice = invoice_endpoint("GET", "/v1/invoices/{reference}", "getInvoice",
-                                  "An invoice, with its payments and refunds"),
-      .qr_code = invoice_endpoint("GET", "/v1/invoices/{reference}/qr.svg", "getInvoiceQrCode",
-                                  "The payment link of an open invoice, as a QR code"),
-      .cancel = invoice_endpoint("POST", "/v1/invoices/{reference}/cancel", "cancelInvoice",
-                                 "Cancels an invoice that is not settled"),
-      .accept = invoice_endpoint("POST", "/v1/invoices/{reference}/accept", "acceptInvoice",
-                                 "Settles an invoice that was paid late or in part"),
-      .assign = invoice_endpoint("POST", "/v1/invoices/{reference}/assign", "assignPayment",
-                                 "Counts an unmatched payment towards the invoice", assignment_schema),
-      .unmatched = list_endpoint("/v1/unmatched-payments", "listUnmatchedPayments",
-                                 "Incoming payments that belong to no invoice, newest first", unmatched_schema),
-      .return_payment = {.method = "POST",
-                         .path = "/v1/unmatched-payments/{id}/return",
-                         .summary = "Pays an unmatched payment back, after which no invoice can count it",
-                         .parameters = {{"id", "The payment's id", of_type("string"), "path"}, key_parameter()},
-                         .body = new_return_schema,
-                         .response = payment_schema,
-                         .optional_body = true,
-                         .id = "returnPayment"},
-      .events = {.method = "GET",
-                 .path = "/v1/events",
-                 .summary = "Events, oldest first: one page, or a stream with Accept: text/event-stream",
-                 .parameters = rest::cursor_parameters(),
-                 .response = events_schema,
-                 .event = event_schema,
-                 .id = "listEvents"},
+      .pay = post_endpoint("/v1/payments", "createPayment", "Pays, and responds once a quorum has executed the payment",
+                           order_schema(), payment_schema(), {key}),
+      .payment = get_endpoint("/v1/payments/{key}", "getPayment", "The payment or refund that was made with a key",
+                              payment_schema(), {{"key", "The payment's Idempotency-Key", of_type("string"), "path"}}),
+      .refund = post_endpoint("/v1/invoices/{reference}/refunds", "refundInvoice",
+                              "Pays back all or part of what the invoice has received", new_refund_schema(),
+                              payment_schema(), {reference, key}),
+      .accounts = get_endpoint("/v1/accounts", "listAccounts", "The shop's accounts, with their status and balance",
+                               accounts_schema()),
+      .receipt = post_endpoint(
+          "/v1/receipts", "submitReceipt",
+          "Verifies a customer's receipt, has it executed, and counts its payments to the shop", receipt_schema(),
+          object_schema("CountedTransfer", {{"from", uid_schema()}, {"sequence_number", decimal_schema()}})),
+      .add_invoice = post_endpoint("/v1/invoices", "createInvoice",
+                                   "Creates an invoice, which payments with its reference as memo settle",
+                                   new_invoice_schema(), invoice_schema()),
+      .invoices = list_endpoint(
+          "/v1/invoices", "listInvoices", "Invoices, newest first",
+          object_schema("InvoiceList", {{"invoices", list_schema(invoice_schema())}, {"next", next_schema()}}),
+          invoice_status_schema()),
+      .invoice = get_endpoint("/v1/invoices/{reference}", "getInvoice", "An invoice, with its payments and refunds",
+                              invoice_schema(), {reference}),
+      .qr_code = get_endpoint("/v1/invoices/{reference}/qr.svg", "getInvoiceQrCode",
+                              "The payment link of an open invoice, as a QR code", nullptr, {reference}),
+      .cancel = post_endpoint("/v1/invoices/{reference}/cancel", "cancelInvoice",
+                              "Cancels an invoice that is not settled", nullptr, invoice_schema(), {reference}),
+      .accept =
+          post_endpoint("/v1/invoices/{reference}/accept", "acceptInvoice",
+                        "Settles an invoice that was paid late or in part", nullptr, invoice_schema(), {reference}),
+      .assign = post_endpoint("/v1/invoices/{reference}/assign", "assignPayment",
+                              "Counts an unmatched payment towards the invoice", assignment_schema(), invoice_schema(),
+                              {reference}),
+      .unmatched = list_endpoint(
+          "/v1/unmatched-payments", "listUnmatchedPayments",
+          "Incoming payments that belong to no invoice, newest first",
+          object_schema("UnmatchedList", {{"payments", list_schema(incoming_schema())}, {"next", next_schema()}})),
+      .return_payment = post_endpoint(
+          "/v1/unmatched-payments/{id}/return", "returnPayment",
+          "Pays an unmatched payment back, after which no invoice can count it",
+          object_schema("NewReturn", {{"to?", described(account_schema(), "Default: the account that paid")}}),
+          payment_schema(), {{"id", "The payment's id", of_type("string"), "path"}, key}),
+      .events = get_endpoint(
+          "/v1/events", "listEvents", "Events, oldest first: one page, or a stream with Accept: text/event-stream",
+          object_schema("EventList", {{"events", list_schema(event_schema())}, {"next", of_type("integer")}}),
+          rest::cursor_parameters()),
       .deliveries = list_endpoint("/v1/webhooks", "listWebhooks",
                                   "Webhook deliveries, newest first; by default, those that are not delivered",
-                                  deliveries_schema, delivery_status_schema()),
-      .replay = {.method = "POST",
-                 .path = "/v1/webhooks/replay",
-                 .summary = "Enables the receiver and sends events again; by default, the retrying and failed ones",
-                 .body = replay_schema,
-                 .response = replayed_schema,
-                 .optional_body = true,
-                 .id = "replayWebhooks"}};
-  all.refund.parameters.push_back(key_parameter());
-  all.refund.response = payment_schema;
-  all.refund.optional_body = true;
-  all.qr_code.response = nullptr;
+                                  deliveries_schema(), delivery_status_schema()),
+      .replay = post_endpoint("/v1/webhooks/replay", "replayWebhooks",
+                              "Enables the receiver and sends events again; by default, the retrying and failed ones",
+                              replay_schema(), object_schema("Replayed", {{"replayed", of_type("integer")}}))};
+  for (rest::Endpoint* endpoint : {&all.refund, &all.return_payment, &all.replay}) endpoint->optional_body = true;
+  all.events.event = fixed_schema(event_schema());
   all.qr_code.media = "image/svg+xml";
   return all;
 }
@@ -361,17 +315,13 @@ rest::Service shop_service(std::string version) {
 }
 
 FaucetEndpoints faucet_endpoints() {
-  return {.challenge = {.method = "GET",
-                        .path = "/v1/challenge",
-                        .summary = "A proof-of-work challenge, valid for ten minutes",
-                        .response = challenge_schema,
-                        .id = "getChallenge"},
-          .grant = {.method = "POST",
-                    .path = "/v1/grants",
-                    .summary = "Pays an account, or opens one for a public key, once in 24 hours",
-                    .body = grant_request_schema,
-                    .response = grant_schema,
-                    .id = "createGrant"}};
+  return {.challenge = get_endpoint("/v1/challenge", "getChallenge", "A proof-of-work challenge, valid for ten minutes",
+                                    object_schema("Challenge", {{"challenge", of_type("string")},
+                                                                {"bits", of_type("integer")},
+                                                                {"gives", decimal_schema()}})),
+          .grant = post_endpoint("/v1/grants", "createGrant",
+                                 "Pays an account, or opens one for a public key, once in 24 hours",
+                                 grant_request_schema(), grant_schema())};
 }
 
 rest::Service faucet_service(std::string version) {
