@@ -10,7 +10,7 @@ namespace zef::rest {
 
 std::expected<Request, Problem> decode_target(net::HttpRequest request) {
   Request decoded{std::move(request)};
-  std::string_view query = decoded.target;
+  const std::string_view query = decoded.target;
   const std::size_t end = std::min(query.find('?'), query.size());
   auto path = percent_decoded(query.substr(0, end));
   if (!path) return bad_request("a '%' in the path is not followed by two hexadecimal digits");
@@ -18,10 +18,7 @@ std::expected<Request, Problem> decode_target(net::HttpRequest request) {
   // A proxy that strips a prefix may leave two slashes.
   if (decoded.path.starts_with("//"))
     decoded.path.erase(0, std::min(decoded.path.find_first_not_of('/'), decoded.path.size()) - 1);
-  query.remove_prefix(std::min(end + 1, query.size()));
-  while (!query.empty()) {
-    const std::string_view one = query.substr(0, query.find('&'));
-    query.remove_prefix(std::min(query.size(), one.size() + 1));
+  for (const std::string_view one : split(query.substr(std::min(end + 1, query.size())), '&')) {
     if (one.empty()) continue;
     constexpr std::size_t parameters_max = 100;
     if (decoded.parameters.size() == parameters_max)

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "crypto/sha256.h"
 #include "protocol/address.h"
+#include "store/signing.h"
 
 namespace zef::shop {
 
@@ -19,15 +20,7 @@ namespace {
 
 constexpr std::array<std::string_view, 4> invoice_status_names{"open", "settled", "expired", "cancelled"};
 
-std::string link_value(std::string_view text) {
-  std::string out;
-  for (const char c : text) {
-    const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                       std::string_view("-._~/").contains(c);
-    out += plain ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));
-  }
-  return out;
-}
+std::string link_value(std::string_view text) { return store::percent_encoded(text, /*keep_slash=*/true); }
 
 Json time_or_null(std::int64_t seconds) { return seconds == 0 ? Json(nullptr) : Json(seconds); }
 

@@ -6,6 +6,7 @@
 #include <initializer_list>
 
 #include "base/result.h"
+#include "base/text.h"
 #include "codec/json_parser.h"
 #include "net/crowds.h"
 #include "protocol/address.h"
@@ -39,8 +40,7 @@ std::expected<Json, Problem> object_of(const net::HttpRequest& request, std::ini
   if (!json) return bad_request("the body: " + json.error());
   if (!json->is_object()) return bad_request("the body is not a JSON object");
   for (const auto& [name, unused] : json->items())
-    if (std::ranges::find(names, name) == names.end())
-      return bad_request(fmt::format("there is no field '{}' here", name));
+    if (!is_one_of(name, names)) return bad_request(fmt::format("there is no field '{}' here", name));
   return std::move(*json);
 }
 
