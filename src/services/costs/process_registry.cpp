@@ -7,6 +7,7 @@
 #include "base/backoff.h"
 #include "base/concurrent.h"
 #include "base/log.h"
+#include "ledger/objects.h"
 #include "ledger/pool.h"
 #include "store/errors.h"
 
@@ -94,25 +95,13 @@ Task<void> ProcessRecord::flush() {
     }
     RegistryPage next = *page_;
     next.note(me_, reported_);
-    ProcessId nonce;
-    rng_.fill(nonce.bytes);
-    auto bytes = store::content(next.encode(nonce));
-    std::optional<store::Tag> written;
-    bool failed = false;
-    if (tag_) {
-      auto put = co_await store_.put_if_match(key_, std::move(bytes), *tag_);
-      failed = !put;
-      if (put && std::holds_alternative<store::Updated>(*put)) written = std::get<store::Updated>(std::move(*put)).tag;
-    } else {
-      auto put = co_await store_.put_if_absent(key_, std::move(bytes));
-      failed = !put;
-      if (put && std::holds_alternative<store::Created>(*put)) written = std::get<store::Created>(std::move(*put)).tag;
-    }
+    auto bytes = store::content(next.encode(ledger::random_id<ProcessId>(rng_)));
+    auto written = co_await ledger::write_version(store_, key_, std::move(bytes), tag_);
     page_.reset();
-    if (failed) co_return;
-    if (written) {
+    if (!written) co_return;
+    if (*written) {
       page_ = std::move(next);
-      tag_ = std::move(written);
+      tag_ = std::move(*written);
       reported_ = me_.used;
       co_return;
     }
