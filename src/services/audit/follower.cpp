@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "audit/heads.h"
-#include "base/parallel.h"
+#include "ledger/parallel.h"
 
 namespace zef::audit {
 namespace {
@@ -103,30 +103,22 @@ Task<Result<void>> Follower::catch_up_all(std::map<Uid, Executed> accounts) {
     }
     all.emplace_back(uid, std::move(executed));
   }
-  Result<void> outcome;
-  co_await in_parallel(parts_.executor, all.size(), accounts_at_a_time,
-                       [&](std::size_t i) { return catch_up_one(all[i].first, std::move(all[i].second), outcome); });
-  co_return outcome;
+  const auto flow = [&](std::size_t i) { return catch_up_or_keep(all[i].first, std::move(all[i].second)); };
+  co_return co_await ledger::run_until_error(parts_.executor, all.size(), accounts_at_a_time, flow);
 }
 
-Task<void> Follower::catch_up_one(Uid account, Executed executed, Result<void>& outcome) {
-  if (!outcome) co_return;
-  const auto step = co_await catch_up(account, executed);
-  if (!step)
-    outcome = std::unexpected(step.error());
-  else if (*step == Step::waits)
-    keep(std::move(account), std::move(executed));
-}
-
-void Follower::keep(Uid account, Executed executed) {
+Task<Result<void>> Follower::catch_up_or_keep(Uid account, Executed executed) {
+  ZEF_CO_TRY_ASSIGN(const Step step, co_await catch_up(account, executed));
+  if (step == Step::done) co_return Result<void>{};
   std::size_t bytes = 0;
   for (const books::Certified& certified : executed) bytes += memory_of(certified);
   if (waiting_bytes_ + bytes > waiting_bytes_max_) {
     ++left_out_;
-    return;
+  } else {
+    waiting_bytes_ += bytes;
+    waiting_.emplace(std::move(account), Waiting{std::move(executed), bytes});
   }
-  waiting_bytes_ += bytes;
-  waiting_.emplace(std::move(account), Waiting{std::move(executed), bytes});
+  co_return Result<void>{};
 }
 
 // Submits the newest proof first. The response shows the validator's sequence number, and so the next proof to send.

@@ -53,8 +53,7 @@ class Follower {
   Task<Result<void>> read_book(PublicReader& reader, const books::Catalog& catalog, books::PublicBook book);
   Task<Result<void>> catch_up_all(std::map<protocol::Uid, Executed> accounts);
   Task<Result<void>> catch_up_waiting();
-  void keep(protocol::Uid account, Executed executed);
-  Task<void> catch_up_one(protocol::Uid account, Executed executed, Result<void>& outcome);
+  Task<Result<void>> catch_up_or_keep(protocol::Uid account, Executed executed);
   Task<Result<Step>> catch_up(const protocol::Uid& account, const Executed& executed);
 
   Parts parts_;
