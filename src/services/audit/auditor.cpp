@@ -15,13 +15,76 @@ using namespace protocol;
 struct Auditor::State {
   State(Environment environment, const Options& options) : work(environment, options.state_file, options.progress) {}
 
-  Source* source_at(std::string_view url);
-  Source* source_of(const SourceState& state);
-  Task<> locate_all();
-  Knowledge knowledge_of(const Claim& claim, const SourceState& source);
-  Task<bool> keep(const Claim& claim);
-  Task<Result<void>> review();
-  Report report();
+  Source* source_at(std::string_view url) {
+    const auto found = std::ranges::find(sources, without_final_slashes(url),
+                                         [](const Source& it) { return without_final_slashes(it.url()); });
+    return found == sources.end() ? nullptr : &*found;
+  }
+
+  Source* source_of(const SourceState& state) {
+    const auto found = std::ranges::find(sources, &state, &Source::state);
+    return found == sources.end() ? nullptr : &*found;
+  }
+
+  Task<> locate_all() {
+    const Epoch known = work.network.newest().epoch;
+    co_await in_parallel(work.executor, sources.size(), sources.size(),
+                         [this](std::size_t i) { return sources[i].locate(); });
+    // One source may publish the epoch that adopts another's key.
+    for (Source& source : sources)
+      if (source.has_unknown_key() && work.network.newest().epoch != known) co_await source.locate();
+  }
+
+  Knowledge knowledge_of(const Claim& claim, const SourceState& source) {
+    if (claim.kind == Claim::Kind::sent) return {};
+    if (claim.kind == Claim::Kind::fees)
+      return {.fees = source.replay.fees.share_of(work.network, claim.account),
+              .ledger_fees = work.header.ledger.fees.share_of(work.network, claim.account),
+              .supply = work.supply};
+    if (!sender || sender->key.account != claim.sender) sender = work.accounts.load(account_key_of(claim.sender));
+    if (claim.number >= sender->facts.size) return {.impossible = work.accounts.has_ended(*sender)};
+    const View* view = sender->view_of(claim.source);
+    const bool published = view != nullptr && claim.number < view->requests;
+    return {.cause = work.accounts.fact(*sender, claim.number), .published = published, .paired = published};
+  }
+
+  Task<bool> keep(const Claim& claim) {
+    const auto state =
+        std::ranges::find(work.sources, claim.source, [](const SourceState& it) { return it.replay.id; });
+    if (state == work.sources.end()) co_return false;  // its replay has started again
+    Source* source = source_of(*state);
+    if (source == nullptr) co_return true;
+    if (work.only) co_return source->judge(claim, co_await single.knowledge_of(claim, *source));
+    co_return source->judge(claim, knowledge_of(claim, *state));
+  }
+
+  Task<Result<void>> review() {
+    if (!work.only) ZEF_CO_TRY(co_await work.ledger.settle(work.pace));
+    sender.reset();
+    for (Source& source : sources)
+      if (source.state() != nullptr) source.begin_review();
+    ZEF_CO_TRY(co_await work.claims.review(work.pace, [this](const Claim& claim) { return keep(claim); }));
+    auto waiting = work.ledger.waiting();
+    for (Source& source : sources)
+      if (source.state() != nullptr) source.end_review(waiting[source.state()->replay.id]);
+    is_reviewed = true;
+    co_return work.file.status();
+  }
+
+  Report report() {
+    Report report{.ledger_requests = work.header.ledger.requests};
+    for (const std::string& url : urls) report.sources.emplace_back(source_at(url)->report()).url = url;
+    const Committee& committee = work.network.newest().committee;
+    unsigned __int128 weight = 0;
+    for (const ValidatorInfo& member : committee.validators()) {
+      const auto is_clean = [&](const SourceReport& it) {
+        return it.key == member.public_key && it.verdict() == Verdict::clean;
+      };
+      if (std::ranges::any_of(report.sources, is_clean)) weight += member.weight;
+    }
+    report.quorum = weight >= committee.quorum();
+    return report;
+  }
 
   Workspace work;
   std::vector<std::string> urls;  // as given; some may name one source
@@ -30,76 +93,6 @@ struct Auditor::State {
   std::optional<AccountRecord> sender;  // of the last claim
   bool is_reviewed = false;
 };
-
-Source* Auditor::State::source_at(std::string_view url) {
-  const auto found = std::ranges::find(sources, without_final_slashes(url),
-                                       [](const Source& it) { return without_final_slashes(it.url()); });
-  return found == sources.end() ? nullptr : &*found;
-}
-
-Source* Auditor::State::source_of(const SourceState& state) {
-  const auto found = std::ranges::find(sources, &state, &Source::state);
-  return found == sources.end() ? nullptr : &*found;
-}
-
-Task<> Auditor::State::locate_all() {
-  const Epoch known = work.network.newest().epoch;
-  co_await in_parallel(work.executor, sources.size(), sources.size(),
-                       [this](std::size_t i) { return sources[i].locate(); });
-  // One source may publish the epoch that adopts another's key.
-  for (Source& source : sources)
-    if (source.has_unknown_key() && work.network.newest().epoch != known) co_await source.locate();
-}
-
-Knowledge Auditor::State::knowledge_of(const Claim& claim, const SourceState& source) {
-  if (claim.kind == Claim::Kind::sent) return {};
-  if (claim.kind == Claim::Kind::fees)
-    return {.fees = source.replay.fees.share_of(work.network, claim.account),
-            .ledger_fees = work.header.ledger.fees.share_of(work.network, claim.account),
-            .supply = work.supply};
-  if (!sender || sender->key.account != claim.sender) sender = work.accounts.load(account_key_of(claim.sender));
-  if (claim.number >= sender->facts.size) return {.impossible = work.accounts.has_ended(*sender)};
-  const View* view = sender->view_of(claim.source);
-  const bool published = view != nullptr && claim.number < view->requests;
-  return {.cause = work.accounts.fact(*sender, claim.number), .published = published, .paired = published};
-}
-
-Task<bool> Auditor::State::keep(const Claim& claim) {
-  const auto state = std::ranges::find(work.sources, claim.source, [](const SourceState& it) { return it.replay.id; });
-  if (state == work.sources.end()) co_return false;  // its replay has started again
-  Source* source = source_of(*state);
-  if (source == nullptr) co_return true;
-  if (work.only) co_return source->judge(claim, co_await single.knowledge_of(claim, *source));
-  co_return source->judge(claim, knowledge_of(claim, *state));
-}
-
-Task<Result<void>> Auditor::State::review() {
-  if (!work.only) ZEF_CO_TRY(co_await work.ledger.settle(work.pace));
-  sender.reset();
-  for (Source& source : sources)
-    if (source.state() != nullptr) source.begin_review();
-  ZEF_CO_TRY(co_await work.claims.review(work.pace, [this](const Claim& claim) { return keep(claim); }));
-  auto waiting = work.ledger.waiting();
-  for (Source& source : sources)
-    if (source.state() != nullptr) source.end_review(waiting[source.state()->replay.id]);
-  is_reviewed = true;
-  co_return work.file.status();
-}
-
-Report Auditor::State::report() {
-  Report report{.ledger_requests = work.header.ledger.requests};
-  for (const std::string& url : urls) report.sources.emplace_back(source_at(url)->report()).url = url;
-  const Committee& committee = work.network.newest().committee;
-  unsigned __int128 weight = 0;
-  for (const ValidatorInfo& member : committee.validators()) {
-    const auto is_clean = [&](const SourceReport& it) {
-      return it.key == member.public_key && it.verdict() == Verdict::clean;
-    };
-    if (std::ranges::any_of(report.sources, is_clean)) weight += member.weight;
-  }
-  report.quorum = weight >= committee.quorum();
-  return report;
-}
 
 Auditor::Auditor(std::unique_ptr<State> state) : state_(std::move(state)) {}
 Auditor::Auditor(Auditor&&) noexcept = default;
