@@ -66,110 +66,98 @@ constexpr int referenced_attempts_max = 32;
 
 // One call of transfer_once(), during its account's turn. A driver is never kept across a wait outside of it, because
 // synchronising may replace it.
-class ReferencedTransfer {
- public:
-  ReferencedTransfer(Wallet& wallet, Wallet::Impl& impl, Uid from, Transfer transfer, std::string reference,
-                     bool everything, Wallet::HistoryCheck check)
-      : wallet_(wallet),
-        impl_(impl),
-        from_(std::move(from)),
-        wanted_(std::move(transfer)),
-        reference_(std::move(reference)),
-        everything_(everything),
-        check_(std::move(check)) {}
-
+struct ReferencedTransfer {
   Task<Outcome<Completed>> run() {
     for (int attempt = 0; attempt < referenced_attempts_max; ++attempt) {
       ZEF_CO_TRY(co_await claim_pending());
       ZEF_CO_TRY_ASSIGN(auto& earlier, co_await finish_earlier());
       if (earlier) co_return std::move(*earlier);
-      if (check_) ZEF_CO_TRY(co_await check_history());
+      if (history_check) ZEF_CO_TRY(co_await check_history());
       auto done = co_await sign();
       if (done || done.error().kind == FailureKind::unavailable) co_return done;
-      ZEF_CO_TRY_ASSIGN(const auto& saved, or_storage(wallet_.find_reference(reference_)));
+      ZEF_CO_TRY_ASSIGN(const auto& saved, or_storage(wallet.find_reference(reference)));
       if (saved) co_return done;
       // The payment itself, made by another copy, may be why the account lacks funds or is closed.
-      ZEF_CO_TRY_ASSIGN(const auto& recalled, co_await wallet_.recall_reference(from_, reference_));
-      if (!recalled && !behind_) co_return done;
+      ZEF_CO_TRY_ASSIGN(const auto& recalled, co_await wallet.recall_reference(from, reference));
+      if (!recalled && !behind) co_return done;
     }
     co_return failed(
         FailureKind::unavailable,
-        fmt::format("another copy of this wallet keeps using account {}; retry with the same reference", from_.text()));
+        fmt::format("another copy of this wallet keeps using account {}; retry with the same reference", from.text()));
   }
 
- private:
   // The same payment may have been signed without a reference: it then becomes this one. An equal payment with another
   // reference is completed first.
   Task<Outcome<void>> claim_pending() {
-    ZEF_CO_TRY_ASSIGN(const auto& known, or_storage(wallet_.find_reference(reference_)));
-    ZEF_CO_TRY_ASSIGN(const auto& pending, or_storage(impl_.file->unfinished(from_)));
-    if (known || !pending || !is_signed_for(pending->request.operation, wanted_)) co_return Outcome<void>{};
-    ZEF_CO_TRY_ASSIGN(const bool referenced, or_storage(impl_.file->has_reference(pending->request)));
-    ZEF_CO_TRY_ASSIGN(const bool reported, or_storage(impl_.file->is_reported(pending->request)));
-    if (!referenced && !reported) co_return or_storage(impl_.file->put_reference(reference_, pending->request));
-    co_return co_await finish_pending_of(impl_, from_);
+    ZEF_CO_TRY_ASSIGN(const auto& known, or_storage(wallet.find_reference(reference)));
+    ZEF_CO_TRY_ASSIGN(const auto& pending, or_storage(impl.file->unfinished(from)));
+    if (known || !pending || !is_signed_for(pending->request.operation, wanted)) co_return Outcome<void>{};
+    ZEF_CO_TRY_ASSIGN(const bool referenced, or_storage(impl.file->has_reference(pending->request)));
+    ZEF_CO_TRY_ASSIGN(const bool reported, or_storage(impl.file->is_reported(pending->request)));
+    if (!referenced && !reported) co_return or_storage(impl.file->put_reference(reference, pending->request));
+    co_return co_await finish_pending_of(impl, from);
   }
 
   // The payment that the file has under the reference, completed if necessary.
   Task<Outcome<std::optional<Completed>>> finish_earlier() {
-    ZEF_CO_TRY_ASSIGN(auto& before, or_storage(wallet_.find_reference(reference_)));
-    if (before && (before->request.account != from_ || !is_signed_for(before->request.operation, wanted_)))
-      co_return failed(FailureKind::invalid, reference_conflict(reference_, before->request));
+    ZEF_CO_TRY_ASSIGN(auto& before, or_storage(wallet.find_reference(reference)));
+    if (before && (before->request.account != from || !is_signed_for(before->request.operation, wanted)))
+      co_return failed(FailureKind::invalid, reference_conflict(reference, before->request));
     if (before && !before->done) {
-      ZEF_CO_TRY_ASSIGN(const auto& driver, impl_.signer_of(from_));
+      ZEF_CO_TRY_ASSIGN(const auto& driver, impl.signer_of(from));
       const auto finished = co_await driver->finish_pending();
-      ZEF_CO_TRY_SET(before, or_storage(wallet_.find_reference(reference_)));  // nothing if another request has won
+      ZEF_CO_TRY_SET(before, or_storage(wallet.find_reference(reference)));  // nothing if another request has won
       if (!finished && before) co_return std::unexpected(finished.error());
     }
     if (!before) co_return std::nullopt;
-    auto proof = impl_.file->find_proof(from_, before->request.sequence_number);
+    auto proof = impl.file->find_proof(from, before->request.sequence_number);
     if (!proof)
       co_return std::unexpected(
           storage({ErrorKind::corrupt, "the wallet is missing a certificate; run 'zef wallet sync'"}));
     if (before->batch) before->request = *before->batch;
-    const Amount fee = fee_of(impl_.network, before->request);
+    const Amount fee = fee_of(impl.network, before->request);
     co_return Completed{std::move(before->request), std::move(*proof), fee, {}};
   }
 
   Task<Outcome<void>> check_history() {
-    ZEF_CO_TRY_ASSIGN(const auto& view, or_storage(wallet_.account(from_)));
-    ZEF_CO_TRY_SET(checked_, or_storage(impl_.file->first_missing(from_, view.chain.next)));
-    co_return co_await check_();
+    ZEF_CO_TRY_ASSIGN(const auto& view, or_storage(wallet.account(from)));
+    ZEF_CO_TRY_SET(checked, or_storage(impl.file->first_missing(from, view.chain.next)));
+    co_return co_await history_check();
   }
 
   Task<Outcome<Completed>> sign() {
-    behind_ = false;
-    Transfer transfer = std::get<Transfer>(wanted_);
+    behind = false;
+    Transfer transfer = std::get<Transfer>(wanted);
     const bool has_space = transfer.payments.size() <= tagged_payments_max;
     WalletFile::OrderCheck check;
     if (has_space) {
-      transfer.payments.push_back(reference_tag(impl_.network.id, from_, reference_));
-      if (everything_) transfer.payments.back() = tag_of_everything(transfer.payments.back());
+      transfer.payments.push_back(reference_tag(impl.network.id, from, reference));
+      if (everything) transfer.payments.back() = tag_of_everything(transfer.payments.back());
       if (transfer.payments.back().memo == transfer.payments.front().memo)  // no search would find this tag
         co_return failed(FailureKind::invalid, "the memo equals the tag of the reference; change either");
       check = [this, tag = transfer.payments.back()](const Request& request) -> Result<void> {
-        ZEF_TRY_ASSIGN(const bool allowed, may_sign(*impl_.file, request, tag));
-        behind_ = !allowed || (checked_ && checked_ != request.sequence_number);
-        if (behind_) return fail(ErrorKind::refused, "the account's history must be searched for this payment first");
+        ZEF_TRY_ASSIGN(const bool allowed, may_sign(*impl.file, request, tag));
+        behind = !allowed || (checked && checked != request.sequence_number);
+        if (behind) return fail(ErrorKind::refused, "the account's history must be searched for this payment first");
         return {};
       };
     }
-    ZEF_CO_TRY_ASSIGN(const auto& driver, impl_.signer_of(from_));
-    driver->tag_transfers(!has_space && impl_.file->is_copy());  // which the driver refuses
-    impl_.file->refer(from_, WalletFile::Reference{{reference_}, wanted_, std::move(check)});
-    const AtExit referring([&] { impl_.file->refer(from_, std::nullopt); });
+    ZEF_CO_TRY_ASSIGN(const auto& driver, impl.signer_of(from));
+    driver->tag_transfers(!has_space && impl.file->is_copy());  // which the driver refuses
+    impl.file->refer(from, WalletFile::Reference{{reference}, wanted, std::move(check)});
+    const AtExit referring([&] { impl.file->refer(from, std::nullopt); });
     co_return co_await driver->run(std::move(transfer));
   }
 
-  Wallet& wallet_;
-  Wallet::Impl& impl_;
-  Uid from_;
-  Operation wanted_;
-  std::string reference_;
-  bool everything_;
-  Wallet::HistoryCheck check_;
-  std::optional<SequenceNumber> checked_;  // the end of the history on which check_ has passed
-  bool behind_ = false;                    // may_sign() refused the last attempt
+  Wallet& wallet;
+  Wallet::Impl& impl;
+  Uid from;
+  Operation wanted;
+  std::string reference;
+  bool everything;
+  Wallet::HistoryCheck history_check;
+  std::optional<SequenceNumber> checked{};  // the end of the history on which history_check has passed
+  bool behind = false;                      // may_sign() refused the last attempt
 };
 
 Task<Outcome<Completed>> run_referenced(Wallet& wallet, Wallet::Impl& impl, Uid from, std::vector<Payment> payments,
@@ -181,8 +169,8 @@ Task<Outcome<Completed>> run_referenced(Wallet& wallet, Wallet::Impl& impl, Uid 
   const AtExit under_way([&] { impl.references_under_way.erase(reference); });
   const PrioritySemaphore::Pass turn = co_await impl.turn_to_pay(from);
   ZEF_CO_TRY(impl.signer_of(from));
-  ReferencedTransfer payment(wallet, impl, std::move(from), std::move(transfer), reference, everything,
-                             std::move(check));
+  ReferencedTransfer payment{wallet,    impl,       std::move(from), std::move(transfer),
+                             reference, everything, std::move(check)};
   co_return co_await payment.run();
 }
 
