@@ -75,9 +75,8 @@ Task<Outcome<std::optional<Completed>>> Payouts::pay_batch(std::span<const Payou
     count = std::get<Transfer>(request.operation).payments.size() / 2;
     bool behind = false;
     auto done = co_await sign(payouts.first(count), std::move(request.operation), behind);
-    if (done) co_return std::move(*done);
+    if (done || done.error().kind == FailureKind::unavailable) co_return done;
     const FailureKind why = done.error().kind;
-    if (why == FailureKind::unavailable) co_return std::unexpected(std::move(done.error()));
     // Another copy may have made some of the payouts, and then have emptied or closed the account.
     ZEF_CO_TRY(co_await wallet_.catch_up(from_));
     ZEF_CO_TRY_ASSIGN(const std::size_t still_unused, or_storage(count_unused(payouts)));

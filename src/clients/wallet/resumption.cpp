@@ -58,8 +58,7 @@ Task<Outcome<std::optional<Completed>>> SharedAccounts::resume(Request request) 
   const bool lost = !done && done.error().kind == FailureKind::out_of_date && !driver->pending();
   impl_.forget_idle(account);  // the new owner may be a key of this wallet
   if (lost) co_return std::nullopt;
-  if (!done) co_return std::unexpected(std::move(done.error()));
-  co_return std::move(*done);
+  co_return done;
 }
 
 // Another member may have been interrupted while it submitted the order.
@@ -71,9 +70,8 @@ Task<Outcome<std::optional<Completed>>> SharedAccounts::resume_approved(Request 
   if (driver->chain().next <= request.sequence_number) co_return std::nullopt;
   impl_.forget_idle(request.account);
   auto done = co_await find_executed(*impl_.quorum, std::move(request));
-  if (done) co_return std::move(*done);
-  if (done.error().kind == FailureKind::out_of_date) co_return std::nullopt;
-  co_return std::unexpected(std::move(done.error()));
+  if (!done && done.error().kind == FailureKind::out_of_date) co_return std::nullopt;
+  co_return done;
 }
 
 }  // namespace zef::wallet

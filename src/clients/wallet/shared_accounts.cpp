@@ -120,8 +120,7 @@ Outcome<Membership> SharedAccounts::membership(const Uid& account, const PublicK
 Task<Outcome<std::optional<Proof>>> SharedAccounts::start_for(Operation operation) {
   const auto* lock = std::get_if<LockInto>(&operation);
   if (lock == nullptr) co_return std::nullopt;
-  ZEF_CO_TRY_ASSIGN(auto& start, co_await impl_.instances->start_proof(lock->instance));
-  co_return std::move(start);
+  co_return co_await impl_.instances->start_proof(lock->instance);
 }
 
 Task<Outcome<Request>> SharedAccounts::draft(Uid account, Operation operation, std::optional<Proof> start,

@@ -6,8 +6,7 @@ namespace zef::wallet {
 Result<std::optional<crypto::RecoveryPhrase>> Wallet::Impl::phrase() {
   ZEF_TRY_ASSIGN(const auto& sealed, file->phrase());
   if (!sealed) return std::nullopt;
-  ZEF_TRY_ASSIGN(auto& phrase, vault->unseal_phrase(*sealed));
-  return std::move(phrase);
+  return vault->unseal_phrase(*sealed);
 }
 
 Result<const PhraseKeys*> Wallet::Impl::keys_of_phrase() {
