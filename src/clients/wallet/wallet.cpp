@@ -153,10 +153,7 @@ void Wallet::connect(QuorumDriver& quorum) {
 Result<std::vector<AccountView>> Wallet::accounts() {
   ZEF_TRY_ASSIGN(const auto& stored, impl_->file->accounts());
   std::vector<AccountView> views;
-  for (const StoredAccount& one : stored) {
-    ZEF_TRY_ASSIGN(auto& view, view_of(*impl_->file, one));
-    views.push_back(std::move(view));
-  }
+  for (const StoredAccount& one : stored) ZEF_TRY_SET(views.emplace_back(), view_of(*impl_->file, one));
   return views;
 }
 

@@ -376,12 +376,10 @@ Result<std::vector<StoredEvent>> WalletFile::events(const Uid& uid, std::size_t 
     ZEF_TRY(next_received);
     if (!*next_executed && !*next_received) break;
     const bool is_executed = *next_executed && (!*next_received || executed.integer(1) >= received.integer(4));
-    if (index >= skip) {
-      ZEF_TRY_ASSIGN(auto& event,
-                     is_executed ? executed_event(uid, SequenceNumber(static_cast<std::uint64_t>(executed.integer(0))))
-                                 : received_event(uid, received));
-      events.push_back(std::move(event));
-    }
+    if (index >= skip)
+      ZEF_TRY_SET(events.emplace_back(),
+                  is_executed ? executed_event(uid, SequenceNumber(static_cast<std::uint64_t>(executed.integer(0))))
+                              : received_event(uid, received));
     if (is_executed)
       next_executed = executed.step();
     else
