@@ -104,9 +104,8 @@ Result<std::unique_ptr<ShopFile>> ShopFile::open(const std::filesystem::path& pa
 
 Result<void> ShopFile::add_optional_parts() {
   ZEF_TRY(database_->run(added_tables));
-  ZEF_TRY_ASSIGN(
-      const auto& added,
-      database_->first("SELECT 1 FROM pragma_table_info('invoices') WHERE name = 'return_url'", first_number));
+  ZEF_TRY_ASSIGN(const bool added,
+                 has_row(*database_, "SELECT 1 FROM pragma_table_info('invoices') WHERE name = 'return_url'"));
   return added ? unmatch_returned() : database_->run(added_columns);
 }
 

@@ -30,15 +30,19 @@ Json event_entry(const IncomingPayment& payment) {
   return {{"id", payment.id}, {"amount", std::to_string(payment.amount.value())}, {"memo", payment.memo}};
 }
 
+Json transfer_data(const IncomingPayment& payment, protocol::Amount total, Json entries) {
+  return {{"account", payment.account},
+          {"from", payment.sender},
+          {"sequence_number", payment.sequence_number},
+          {"amount", std::to_string(total.value())},
+          {"payments", std::move(entries)}};
+}
+
 // The data of an event about one payment, in the form of payment.received, so that one handler ships for all types.
 Json event_data(const IncomingPayment& payment, const Invoice& invoice, bool settled_now) {
   Json entry = event_entry(payment);
   entry["invoice"] = summary_of(invoice, settled_now);
-  return {{"account", payment.account},
-          {"from", payment.sender},
-          {"sequence_number", payment.sequence_number},
-          {"amount", std::to_string(payment.amount.value())},
-          {"payments", Json::array({std::move(entry)})}};
+  return transfer_data(payment, payment.amount, Json::array({std::move(entry)}));
 }
 
 }  // namespace
@@ -71,13 +75,7 @@ Result<void> ShopFile::add_transfer(const client::Arrival& arrival, WallTime now
     entries.back()["invoice"] = summary_of(*found, settled_now);
     ZEF_TRY(save(*found));
   }
-  return add_event(payment_received, subject,
-                   {{"account", incoming.account},
-                    {"from", incoming.sender},
-                    {"sequence_number", incoming.sequence_number},
-                    {"amount", std::to_string(arrival.credit.amount.value())},
-                    {"payments", std::move(entries)}},
-                   now);
+  return add_event(payment_received, subject, transfer_data(incoming, arrival.credit.amount, std::move(entries)), now);
 }
 
 Result<bool> ShopFile::receive(Invoice& invoice, protocol::Amount payment, WallTime now) {
