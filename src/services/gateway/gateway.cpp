@@ -50,9 +50,7 @@ struct Gateway::State {
                {.period = options.events_period, .streams_max = options.events_max}),
         operator_view(l, options.operator_view) {
     for (const Route& route : routes())
-      add_endpoint(route.endpoint, [this, &route](const rest::Request& request, rest::Reply reply) {
-        on_query(route, request, std::move(reply));
-      });
+      add_endpoint(route.endpoint, std::bind_front(&State::on_query, this, std::cref(route)));
     add_endpoint(events_endpoint(), std::bind_front(&State::on_events, this));
     router.add({.method = "GET",
                 .path = "/v1/operator",

@@ -112,18 +112,13 @@ void Router::dispatch(net::HttpRequest request, std::unique_ptr<net::HttpAnswer>
 }
 
 net::HttpServer::Handler Router::handler() {
-  return {.on_request =
-              [this](net::HttpRequest request, std::unique_ptr<net::HttpAnswer> answer) {
-                dispatch(std::move(request), std::move(answer));
-              },
-          .refuse =
-              [this](unsigned status, std::string_view why) {
-                ++counts_.problems;
-                const bool busy = status == 503;
-                const auto refusal =
-                    problem(status, busy ? "Overloaded" : "BadRequest", std::string(why), busy ? 1 : 0);
-                return for_origins(page_of(refusal.error()), service_.any_origin);
-              }};
+  const auto refuse = [this](unsigned status, std::string_view why) {
+    ++counts_.problems;
+    const bool busy = status == 503;
+    const auto refusal = problem(status, busy ? "Overloaded" : "BadRequest", std::string(why), busy ? 1 : 0);
+    return for_origins(page_of(refusal.error()), service_.any_origin);
+  };
+  return {.on_request = std::bind_front(&Router::dispatch, this), .refuse = refuse};
 }
 
 }  // namespace zef::rest
