@@ -66,7 +66,7 @@ std::optional<double> PriceSheet::dollars(std::string_view price) const {
   return found == prices.end() ? std::nullopt : std::optional(found->second.dollars);
 }
 
-Result<PriceSheet> parse_price_sheet(std::string name, std::string_view text) {
+Result<PriceSheet> parse_price_sheet(const std::string& name, std::string_view text) {
   const auto fault = [&name](const std::string& what) {
     return fail(ErrorKind::invalid_input, fmt::format("price sheet {}: {}", name, what));
   };
@@ -78,7 +78,7 @@ Result<PriceSheet> parse_price_sheet(std::string name, std::string_view text) {
     check_keys(*json, "sheet", {"format", "title", "prices"});
     if (text_at(*json, "sheet", "format") != format)
       return fault(fmt::format("its format is not \"{}\", the only format that this program reads", format));
-    PriceSheet sheet{.name = std::move(name), .title = text_at(*json, "sheet", "title"), .prices = {}};
+    PriceSheet sheet{.name = name, .title = text_at(*json, "sheet", "title"), .prices = {}};
     const auto prices = json->find("prices");
     if (prices == json->end() || !prices->is_object()) throw Fault{"prices: expected an object"};
     for (const auto& [key, value] : prices->items()) {

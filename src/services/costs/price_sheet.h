@@ -49,7 +49,7 @@ struct PriceSheet {
 };
 
 // invalid_input, naming the field.
-[[nodiscard]] Result<PriceSheet> parse_price_sheet(std::string name, std::string_view text);
+[[nodiscard]] Result<PriceSheet> parse_price_sheet(const std::string& name, std::string_view text);
 // Those that are part of the program.
 [[nodiscard]] std::vector<PriceSheet> known_price_sheets();
 // One of these, or a file. invalid_input lists them.

@@ -51,6 +51,7 @@ TEST(PriceSheet, refuses_what_makes_no_sense_and_says_where) {
   reported(refusal("my contract", ""), "prices.core_hour.source");
   reported(refusal("prices-1", "prices-2"), "its format is not");
   reported(refusal("\"title\"", "\"name\""), "unknown field \"name\"");
+  reported(refusal("0.02", "-1"), "mine.json");
   reported(refusal("}}}", "}}"), "not valid JSON");
   reported(parse_price_sheet("x", "\xff\xfe{").error().message, "UTF-16");
   reported(find_price_sheet("no-such").error().message, "s3-standard");
