@@ -91,7 +91,7 @@ Ruling rule_on(const Claim& claim, const Knowledge& known) {
 
 bool is_corroborated(const Claim& claim, const Knowledge& known) {
   if (claim.kind == Claim::Kind::fees) return claim.amount <= known.ledger_fees;
-  return claim.kind == Claim::Kind::sent || known.cause.has_value();
+  return claim.kind == Claim::Kind::sent ? !claim.overtaken : known.cause.has_value();
 }
 
 }  // namespace zef::audit

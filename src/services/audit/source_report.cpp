@@ -32,9 +32,9 @@ std::string name_of_key(const Network& network, ValidatorIndex seat, const Publi
 
 }  // namespace
 
-bool Source::is_stalled() const {
+bool Source::is_stalled(const Statistics& newest) const {
   // A validator that lost its store under load can never answer its last claims.
-  if (is_retired() && corroborated_ && waiting_.overdrawn == 0) return false;
+  if (is_retired() && corroborated_ && newest.overdrawn + newest.unpublished + newest.without_row == 0) return false;
   return proven_->next_read_at && *proven_->next_read_at + await_seconds_max <= unix_seconds(work_.executor);
 }
 
@@ -42,7 +42,7 @@ std::vector<std::string> Source::gaps(const Statistics& newest) const {
   if (has_unknown_key())
     return {"no key of a known epoch has signed these heads; if this is a newcomer, audit it after its adoption"};
   const bool is_young = proven_ && proven_->age <= clean_age_max;
-  const bool stalled = is_young && is_stalled();
+  const bool stalled = is_young && is_stalled(newest);
   std::vector<std::string> all =
       gaps_of(is_young && !stalled ? Statistics{.evidence = newest.evidence, .oversized = newest.oversized} : newest);
   if (!is_young) all.push_back(fmt::format("no head of the last {} rounds is proven", clean_age_max));

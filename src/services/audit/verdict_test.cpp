@@ -146,7 +146,21 @@ TEST_F(VerdictTest, a_retired_key_stays_clean_only_if_other_sources_corroborate_
   EXPECT_EQ(verdict_an_hour_later(), Verdict::incomplete);
 }
 
-TEST(ClaimRules, a_credit_without_a_certified_cause_is_not_corroborated) {
+TEST_F(VerdictTest, a_retired_key_may_not_drop_an_account) {
+  bucket_.publish();
+  bucket_.rows.pop_back();
+  bucket_.publish();
+  Bucket::put(*bucket_.certified, ledger::epoch_key(Epoch(1)), codec::encode(net_.next_epoch({0})));
+  LocalAudit watch(net_, {bucket_});
+  for (const Verdict verdict : {Verdict::clean, Verdict::incomplete}) {
+    ASSERT_TRUE(watch.advance());
+    EXPECT_EQ(watch.report.verdict(), verdict);
+    watch.executor.advance(std::chrono::hours(1));
+  }
+}
+
+TEST(ClaimRules, an_invented_or_hidden_credit_is_not_corroborated) {
+  EXPECT_FALSE(is_corroborated({.kind = Claim::Kind::sent, .overtaken = true}, {}));
   EXPECT_FALSE(is_corroborated({.kind = Claim::Kind::received}, {}));
   EXPECT_TRUE(is_corroborated({.kind = Claim::Kind::received}, {.cause = Fact()}));
 }
