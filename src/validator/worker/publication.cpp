@@ -16,7 +16,7 @@ using namespace protocol;
 namespace {
 
 constexpr Duration first_round_delay = std::chrono::milliseconds(500);  // the first responses go first
-constexpr Duration cold_round_time = std::chrono::seconds(1);  // in a flush, no cold table is begun later in its round
+constexpr Duration cold_round_time = std::chrono::seconds(1);           // a follow-up round begins no cold table later
 constexpr int rounds_in_a_row_max = 20;
 constexpr std::size_t groups_flushed_at_a_time = 4;
 // A backlog gets a head after this much, so that short activations make progress.
@@ -239,7 +239,8 @@ Task<Result<void>> Publication::add_tables(Round& round, std::size_t group, cons
       if (current) continue;
       if (!may_build_cold_table(round)) {
         round.tables_deferred = true;
-        round.tables_missing |= !listed;
+        round.tables_missing |= std::ranges::any_of(
+            part.book_set.shards, [&](ShardId shard) { return !common_table(round.catalogs.at(group), {shard}); });
         round.tables_made.erase(group);
         continue;
       }
