@@ -38,7 +38,8 @@ std::string_view name_of(Method method) {
 }
 
 std::string_view Response::header(std::string_view name) const {
-  const auto found = std::ranges::find(headers, lower(name), [](const Header& header) { return lower(header.name); });
+  const auto found = std::ranges::find_if(
+      headers, [&](const Header& it) { return it.name.size() == name.size() && lower(it.name) == lower(name); });
   return found == headers.end() ? std::string_view() : std::string_view(found->value);
 }
 
