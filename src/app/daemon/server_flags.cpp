@@ -10,11 +10,10 @@ namespace zef::daemon {
 using namespace terminal;
 
 void StoreFlags::add_to(CLI::App& app) {
-  app.add_option("--store", url,
-                 "URL of the validator's object store: file:///absolute/path, s3://, azure:// or gcs:// "
-                 "(docs/operate/object-stores.md)")
-      ->required()
-      ->check(not_empty());
+  add_nonempty(app, "--store", url,
+               "URL of the validator's object store: file:///absolute/path, s3://, azure:// or gcs:// "
+               "(docs/operate/object-stores.md)")
+      ->required();
   add_ranged(app, "--store-threads", threads, 1, 64, "Number of threads for disk I/O on a file:// store");
 }
 

@@ -37,10 +37,9 @@ Result<std::unique_ptr<signer::CloudKey>> cloud_key(Executor& executor, const st
 
 CLI::Option* KeyFlags::add_to(CLI::App& app) {
   CLI::Option* option =
-      app.add_option("--key", key,
-                     "Signing key of the validator: an encrypted key file, or the pkcs11:, awskms:// "
-                     "or gcpkms:// URI or the ARN of a key in an HSM or a cloud KMS (docs/operate/signer.md)")
-          ->check(not_empty());
+      add_nonempty(app, "--key", key,
+                   "Signing key of the validator: an encrypted key file, or the pkcs11:, awskms:// "
+                   "or gcpkms:// URI or the ARN of a key in an HSM or a cloud KMS (docs/operate/signer.md)");
   passphrase.add_to(app);
   return option;
 }

@@ -232,20 +232,20 @@ void add_bench_command(Program& program) {
   auto [app, flags] = add_command(program, program.app, "bench",
                                   "Measure throughput, latency and CPU time on a temporary local network", bench);
   app.require_subcommand(0, 1);
-  add_number(app, "--validators", flags.validators, 1, 32, "Number of validators");
-  add_number(app, "--workers", flags.workers, 1, 64, "Number of workers per validator");
-  add_number(app, "--accounts", flags.accounts, 2, 1'000'000, "Number of accounts that send and receive transfers");
-  add_number(app, "--concurrency", flags.concurrency, 1, 100'000,
+  add_ranged(app, "--validators", flags.validators, 1, 32, "Number of validators");
+  add_ranged(app, "--workers", flags.workers, 1, 64, "Number of workers per validator");
+  add_ranged(app, "--accounts", flags.accounts, 2, 1'000'000, "Number of accounts that send and receive transfers");
+  add_ranged(app, "--concurrency", flags.concurrency, 1, 100'000,
              "Number of transfers in flight, each from a different account");
-  add_number(app, "--seconds", flags.seconds, 1, 86'400, "Duration of the measurement, in seconds");
-  add_number(app, "--warm-up", flags.warm_up, 0, 3600,
+  add_ranged(app, "--seconds", flags.seconds, 1, 86'400, "Duration of the measurement, in seconds");
+  add_ranged(app, "--warm-up", flags.warm_up, 0, 3600,
              "Duration of the load before the measurement starts, in seconds. 0: no warm-up");
   app.add_option(
          "--store", flags.store,
          "Object store URL. slow:///path is a directory with 20 to 40 ms of added latency, and stand-in is S3 in "
          "memory with 40 ms PUTs and 20 ms GETs. Default: a temporary directory")
       ->check(not_empty());
-  add_number(app, "--round-trip-ms", flags.round_trip_ms, 0, 2000,
+  add_ranged(app, "--round-trip-ms", flags.round_trip_ms, 0, 2000,
              "Added round trip between clients and validators, in milliseconds. 0: none");
   app.add_flag("--wallet", flags.wallet,
                "Pay as a wallet does: read both accounts, claim the operation number, and save each step to disk");

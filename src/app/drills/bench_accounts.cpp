@@ -300,9 +300,9 @@ void add_bench_accounts_command(Program& program, CLI::App& bench) {
   auto [app, flags] =
       add_command(program, bench, "accounts",
                   "Measure one validator with millions of accounts, of which 10,000 are active", bench_accounts);
-  add_number(app, "--accounts", flags.accounts, AccountsBench::active, 500'000'000U,
+  add_ranged(app, "--accounts", flags.accounts, AccountsBench::active, 500'000'000U,
              "Number of accounts. Each takes about 200 bytes in the temporary directory");
-  add_number(app, "--seconds", flags.seconds, 1, 86'400, "Duration of each throughput measurement, in seconds");
+  add_ranged(app, "--seconds", flags.seconds, 1, 86'400, "Duration of each throughput measurement, in seconds");
   app.add_option("--parts", flags.parts,
                  "What to measure: failover, wake, checkpoint, latency, throughput. Default: all")
       ->check(CLI::IsMember(flags.parts));

@@ -39,13 +39,13 @@ void add_bench_core_command(Program& program, CLI::App& bench) {
   auto [app, flags] =
       add_command(program, bench, "core",
                   "Measure the CPU time of one transfer in one worker, in process and on one core", bench_core);
-  add_number(app, "--accounts", flags.options.accounts, 16, 1'000'000,
+  add_ranged(app, "--accounts", flags.options.accounts, 16, 1'000'000,
              "Number of accounts; each makes one transfer per round");
-  add_number(app, "--rounds", flags.options.rounds, 2, 1000, "Number of rounds; the first is a warm-up");
-  add_number(app, "--turn", flags.options.tick_size, 2, 65536, "Number of messages per worker tick");
-  add_number(app, "--vote-batches", flags.vote_batches, 1, 65536,
+  add_ranged(app, "--rounds", flags.options.rounds, 2, 1000, "Number of rounds; the first is a warm-up");
+  add_ranged(app, "--turn", flags.options.tick_size, 2, 65536, "Number of messages per worker tick");
+  add_ranged(app, "--vote-batches", flags.vote_batches, 1, 65536,
              "Number of votes that another validator signs together; one run per value");
-  add_number(app, "--idle-accounts", flags.options.idle_accounts, 1000, 100'000'000,
+  add_ranged(app, "--idle-accounts", flags.options.idle_accounts, 1000, 100'000'000,
              "Number of idle accounts created to measure memory per account");
   app.add_flag("--signer", flags.options.signer, "Keep the worker's key in a signer process, and include its CPU time");
   add_json_flag(app, flags.json);

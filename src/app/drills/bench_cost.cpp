@@ -141,15 +141,15 @@ void add_bench_cost_command(Program& program, CLI::App& bench) {
   flags.accounts = 1024;
   flags.flush_delay_ms = 25;
   add_store_option(app, flags.store);
-  add_number(app, "--workers", flags.workers, 1, 64, "Number of workers of the validator");
-  add_number(app, "--accounts", flags.accounts, 2, 100'000, "Number of paying accounts, each acting as one client");
-  add_number(app, "--rates", flags.rates, 0.0, 1e6,
+  add_ranged(app, "--workers", flags.workers, 1, 64, "Number of workers of the validator");
+  add_ranged(app, "--accounts", flags.accounts, 2, 100'000, "Number of paying accounts, each acting as one client");
+  add_ranged(app, "--rates", flags.rates, 0.0, 1e6,
              "Comma-separated loads to measure in turn, in operations per second. 0: as fast as possible")
       ->delimiter(',');
-  add_number(app, "--seconds", flags.seconds, 1, 86'400, "Duration of each measurement, in seconds");
-  add_number(app, "--warm-up", flags.warm_up, 0, 3600,
+  add_ranged(app, "--seconds", flags.seconds, 1, 86'400, "Duration of each measurement, in seconds");
+  add_ranged(app, "--warm-up", flags.warm_up, 0, 3600,
              "Duration of the load before each measurement starts, in seconds. 0: no warm-up");
-  add_number(app, "--flush-delay-ms", *flags.flush_delay_ms, 0, 10'000,
+  add_ranged(app, "--flush-delay-ms", *flags.flush_delay_ms, 0, 10'000,
              "Time for which a worker batches WAL records, in milliseconds. 0: write at once");
   app.add_option("--flushes-per-second", flags.flushes_per_second,
                  "Maximum WAL writes per second and worker. 0: no limit")

@@ -183,13 +183,13 @@ Result<ExitCode> bench_history(const HistoryFlags& flags) {
 void add_bench_history_command(Program& program, CLI::App& bench) {
   auto [app, flags] = add_command(program, bench, "past",
                                   "Measure a worker's memory and restart time as its history grows", bench_history);
-  add_number(app, "--operations", flags.operations, 1, 1'000'000'000, "Minimum number of transfers to execute");
-  add_number(app, "--accounts", flags.accounts, 16, 1'000'000, "Number of accounts, which pay in turn");
-  add_number(app, "--steps", flags.steps, 1, 1000, "Number of memory measurements, spread evenly over the run");
-  add_number(app, "--chain", flags.chain, 1, 256,
+  add_ranged(app, "--operations", flags.operations, 1, 1'000'000'000, "Minimum number of transfers to execute");
+  add_ranged(app, "--accounts", flags.accounts, 16, 1'000'000, "Number of accounts, which pay in turn");
+  add_ranged(app, "--steps", flags.steps, 1, 1000, "Number of memory measurements, spread evenly over the run");
+  add_ranged(app, "--chain", flags.chain, 1, 256,
              "Transfers per account under one certificate. Above 1, voting is skipped, as when a validator catches up, "
              "which is about ten times faster");
-  add_number(app, "--checkpoint-every-ms", flags.checkpoint_every_ms, 100, 3'600'000,
+  add_ranged(app, "--checkpoint-every-ms", flags.checkpoint_every_ms, 100, 3'600'000,
              "Interval between checkpoints of each shard, in milliseconds");
   add_store_option(app, flags.store);
   add_json_flag(app, flags.json);

@@ -131,18 +131,18 @@ void add_bench_scale_command(Program& program, CLI::App& bench) {
   auto [app, flags] =
       add_command(program, bench, "scale",
                   "Measure the cost of a transfer by number of workers, load and committee size", bench_scale);
-  add_number(app, "--workers", flags.workers, 1, 16,
+  add_ranged(app, "--workers", flags.workers, 1, 16,
              "Comma-separated numbers of workers. Committees are compared at the first number")
       ->delimiter(',');
-  add_number(app, "--in-flight", flags.in_flight, 1, 2000,
+  add_ranged(app, "--in-flight", flags.in_flight, 1, 2000,
              "Comma-separated loads, in transfers in flight per worker. Committees are compared at the highest load")
       ->delimiter(',');
-  add_number(app, "--validators", flags.validators, 1, 100,
+  add_ranged(app, "--validators", flags.validators, 1, 100,
              "Comma-separated committee sizes. Numbers of workers are compared at the first size")
       ->delimiter(',');
-  add_number(app, "--rounds", flags.rounds, 1, 1000,
+  add_ranged(app, "--rounds", flags.rounds, 1, 1000,
              "Length of each measurement, as a multiple of all transfers in flight, or of 256 if that is more");
-  add_number(app, "--repeats", flags.repeats, 1, 99, "Number of measurements of each row; the median is printed");
+  add_ranged(app, "--repeats", flags.repeats, 1, 99, "Number of measurements of each row; the median is printed");
   add_json_flag(app, flags.json);
 }
 

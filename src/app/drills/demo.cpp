@@ -152,10 +152,10 @@ void add_demo_command(Program& program) {
       demo);
   app.add_option("--dir", flags.dir,
                  "New or empty directory for the network, kept afterwards. Default: a temporary directory");
-  add_number(app, "--payments", flags.payments, 3, 10'000'000, "Number of payments in the step that kills a worker");
+  add_ranged(app, "--payments", flags.payments, 3, 10'000'000, "Number of payments in the step that kills a worker");
   // The network must keep a quorum while one validator is down.
-  add_number(app, "--validators", flags.validators, 4, 32, "Number of validators");
-  add_number(app, "--workers", flags.workers, 1, 64, "Number of workers per validator");
+  add_ranged(app, "--validators", flags.validators, 4, 32, "Number of validators");
+  add_ranged(app, "--workers", flags.workers, 1, 64, "Number of workers per validator");
   app.add_flag("--keep", flags.keep, "Keep the network running until Ctrl-C, and keep its directory afterwards");
   add_json_flag(app, flags.json);
 }

@@ -268,12 +268,12 @@ std::pair<DrillFlags&, CLI::App&> add_drill(Program& program, CLI::App& group, c
   CLI::App& app = add_command(program, group, name, what, [=] { return drill(name, *flags, scenario); });
   add_store_option(app, flags->store);
   app.add_option("--dir", flags->dir, "Directory in which to keep the network. Default: a temporary directory");
-  add_number(app, "--workers", flags->workers, 2, 64, "Number of workers of the validator");
-  add_number(app, "--accounts", flags->accounts, 2, 10'000, "Number of paying accounts, each acting as one client");
-  add_number(app, "--rate", flags->rate, 0.1, 1e6, "Load, in operations per second");
-  add_number(app, "--stall-ms", flags->stall_ms, 200, 60'000,
+  add_ranged(app, "--workers", flags->workers, 2, 64, "Number of workers of the validator");
+  add_ranged(app, "--accounts", flags->accounts, 2, 10'000, "Number of paying accounts, each acting as one client");
+  add_ranged(app, "--rate", flags->rate, 0.1, 1e6, "Load, in operations per second");
+  add_ranged(app, "--stall-ms", flags->stall_ms, 200, 60'000,
              "Time after which a silent worker is considered failed, in milliseconds. The scale drill ignores it");
-  add_number(app, "--restart-after-ms", flags->restart_after_ms, 100, 600'000,
+  add_ranged(app, "--restart-after-ms", flags->restart_after_ms, 100, 600'000,
              "Delay before a process that exited is restarted, in milliseconds");
   add_json_flag(app, flags->json);
   return {*flags, app};
@@ -286,7 +286,7 @@ void add_drill_commands(Program& program) {
                               "Inject failures into a local network under load, and report what clients observe");
   auto [crashed, crash_app] = add_drill(
       program, group, "crash", "Kill workers with SIGKILL, one after another, and measure the failover", crash);
-  add_number(crash_app, "--times", crashed.times, 1, 10'000, "Number of workers to kill");
+  add_ranged(crash_app, "--times", crashed.times, 1, 10'000, "Number of workers to kill");
   add_drill(program, group, "move", "Move every shard to another worker once", move);
   add_drill(program, group, "scale", "Raise the load eightfold and lower it again, and measure the autoscaling", scale,
             {.workers = 4, .rate = 50});
@@ -296,11 +296,11 @@ void add_drill_commands(Program& program) {
       .add_option("--store-pid", stopped.store_pids,
                   "Process ID of the store's server, which is paused with SIGSTOP. Repeatable")
       ->required();
-  add_number(outage_app, "--seconds", stopped.outage_s, 1, 25, "Duration of the outage, in seconds");
+  add_ranged(outage_app, "--seconds", stopped.outage_s, 1, 25, "Duration of the outage, in seconds");
   auto [flooded, flood_app] =
       add_drill(program, group, "flood", "Flood the balancer, the gateway and the metrics ports from untrusted clients",
                 flood, {.checkpoint_every_ms = 5000, .gateway = true});
-  add_number(flood_app, "--bearable-ms", flooded.bearable_ms, 1, 60'000,
+  add_ranged(flood_app, "--bearable-ms", flooded.bearable_ms, 1, 60'000,
              "Maximum p99 latency of ordinary payments and HTTP requests, in milliseconds");
   add_drill(program, group, "zombie", "Pause a worker until it is taken over, resume it, and check that it is fenced",
             zombie, {.accounts = 128});

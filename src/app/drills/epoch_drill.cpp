@@ -220,11 +220,11 @@ void add_epoch_drill(Program& program, CLI::App& group) {
       program, group, "epoch",
       "Replace validators and raise fees under load, then try forged certificates from the retired keys", drill_epoch);
   add_store_option(app, flags.store);
-  add_number(app, "--workers", flags.workers, 1, 16, "Number of workers per validator");
-  add_number(app, "--accounts", flags.accounts, 8, 10'000,
+  add_ranged(app, "--workers", flags.workers, 1, 16, "Number of workers per validator");
+  add_ranged(app, "--accounts", flags.accounts, 8, 10'000,
              "Number of accounts; all receive payments, and three quarters send them");
-  add_number(app, "--rate", flags.rate, 1.0, 1e6, "Load, in operations per second");
-  add_number(app, "--bearable-ms", flags.bearable_ms, 1, 60'000, "Maximum latency of any payment, in milliseconds");
+  add_ranged(app, "--rate", flags.rate, 1.0, 1e6, "Load, in operations per second");
+  add_ranged(app, "--bearable-ms", flags.bearable_ms, 1, 60'000, "Maximum latency of any payment, in milliseconds");
   add_json_flag(app, flags.json);
 }
 

@@ -323,10 +323,11 @@ void add_hosted_drill(terminal::Program& program, CLI::App& group) {
   auto [app, flags] = terminal::add_command(
       program, group, "hosted", "Start, freeze, double and kill 'zef validator' as a platform that scales to zero does",
       run_hosted_drill);
-  add_number(app, "--rounds", flags.rounds, 1, 100, "Number of times that each kind of failure is injected");
-  add_number(app, "--wakes", flags.wakes, std::uint64_t{2}, HostedDrill::wakes_per_day,
-             "Number of wakes that are measured for the bill. The last one stands for the rest of the day's ten");
-  add_number(app, "--rate", flags.rate, 10.0, 1000.0, "Load during the failures, in operations per second");
+  terminal::add_ranged(app, "--rounds", flags.rounds, 1, 100, "Number of times that each kind of failure is injected");
+  terminal::add_ranged(
+      app, "--wakes", flags.wakes, std::uint64_t{2}, HostedDrill::wakes_per_day,
+      "Number of wakes that are measured for the bill. The last one stands for the rest of the day's ten");
+  terminal::add_ranged(app, "--rate", flags.rate, 10.0, 1000.0, "Load during the failures, in operations per second");
   terminal::add_json_flag(app, flags.json);
 }
 

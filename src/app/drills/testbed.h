@@ -50,11 +50,6 @@ struct Testbed {
   std::unique_ptr<client::QuorumDriver> quorum;                            // connects when it is first used
 };
 
-// An option that accepts `min` to `max`, and whose default is the present `value`.
-template <class T, class Bound>
-CLI::Option* add_number(CLI::App& app, const char* name, T& value, Bound min, Bound max, const char* help) {
-  return app.add_option(name, value, help)->check(CLI::Range(min, max))->capture_default_str();
-}
 void add_store_option(CLI::App& app, std::string& store);
 
 }  // namespace zef::drills

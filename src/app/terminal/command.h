@@ -101,14 +101,18 @@ CLI::App& add_group(CLI::App& parent, std::string name, std::string description)
 void add_json_flag(CLI::App& app, bool& json);
 // An option that accepts numbers from `min` to `max`.
 template <class T, class Bound>
-void add_ranged(CLI::App& app, std::string name, T& value, Bound min, Bound max, std::string help) {
-  app.add_option(std::move(name), value, std::move(help))->check(CLI::Range(min, max));
+CLI::Option* add_ranged(CLI::App& app, std::string name, T& value, Bound min, Bound max, std::string help) {
+  return app.add_option(std::move(name), value, std::move(help))->check(CLI::Range(min, max));
 }
 // An option that accepts one of `choices`.
 void add_choice(CLI::App& app, std::string name, std::string& value, std::vector<std::string> choices,
                 std::string help);
 // For options whose value may not be "", as of a variable that is not set.
 [[nodiscard]] CLI::Validator not_empty();
+template <class T>
+CLI::Option* add_nonempty(CLI::App& app, std::string name, T& value, std::string help) {
+  return app.add_option(std::move(name), value, std::move(help))->check(not_empty());
+}
 
 // The parts of a flag's value. An empty text has one empty part.
 [[nodiscard]] std::vector<std::string> split_value(const std::string& text, char separator);

@@ -273,13 +273,11 @@ void add_costs_commands(Program& program) {
       add_command(program, program.app, "costs", "Show a validator's running costs and fee income", show_costs);
   app.add_option("--dir", flags.dir, "Directory of a local network, as created by 'zef net up'");
   app.add_option("--validator", flags.validator, "With --dir: index of the validator, counting from 0");
-  app.add_option("--store", flags.store, "URL of the validator's object store, as an alternative to --dir")
-      ->check(not_empty());
-  app.add_option(
-         "--provider", flags.prices.provider,
-         "Price sheet for the cost calculation: a name from 'zef costs prices', or a file. Default: the sheet that "
-         "matches the store's URL")
-      ->check(not_empty());
+  add_nonempty(app, "--store", flags.store, "URL of the validator's object store, as an alternative to --dir");
+  add_nonempty(
+      app, "--provider", flags.prices.provider,
+      "Price sheet for the cost calculation: a name from 'zef costs prices', or a file. Default: the sheet that "
+      "matches the store's URL");
   app.add_option("--unit-price", flags.prices.unit_dollars,
                  "Value of one unit of the network's currency in dollars, for comparing fees with costs")
       ->check(CLI::PositiveNumber)

@@ -149,11 +149,10 @@ std::string cost_table_of(const std::vector<LoadCost>& costs, const FeeSchedule&
 }  // namespace
 
 void CostMeterFlags::add_to(CLI::App& app) {
-  app.add_option(
-         "--provider", provider,
-         "Price sheet for the cost calculation: a name from 'zef costs prices', or a file. Default: the sheet that "
-         "matches the store's URL")
-      ->check(not_empty());
+  add_nonempty(
+      app, "--provider", provider,
+      "Price sheet for the cost calculation: a name from 'zef costs prices', or a file. Default: the sheet that "
+      "matches the store's URL");
   app.add_option("--unit-price", unit_dollars,
                  "Value of one unit of the network's currency in dollars, for comparing fees with costs")
       ->check(CLI::PositiveNumber);
@@ -163,10 +162,9 @@ void CostMeterFlags::add_to(CLI::App& app) {
 }
 
 void FeeCheckFlags::add_prices_to(CLI::App& app) {
-  app.add_option("--provider", provider,
-                 "Check whether the fees cover a validator's costs under this price sheet: a name from 'zef costs "
-                 "prices', or a file")
-      ->check(not_empty());
+  add_nonempty(app, "--provider", provider,
+               "Check whether the fees cover a validator's costs under this price sheet: a name from 'zef costs "
+               "prices', or a file");
   app.add_option("--unit-price", unit_dollars,
                  "Value of one unit of the network's currency in dollars, for comparing fees with costs")
       ->check(CLI::PositiveNumber);

@@ -10,7 +10,7 @@ using namespace terminal;
 void add_fleet_flags(CLI::App& app, FleetFlags& flags) {
   app.add_option("--dir", flags.dir, "Directory of a local network, in place of --store and --tls");
   app.add_option("--validator", flags.validator, "Index of the validator in the local network, counted from 0");
-  app.add_option("--store", flags.store, "URL of the validator's object store")->check(not_empty());
+  add_nonempty(app, "--store", flags.store, "URL of the validator's object store");
   app.add_option("--tls", flags.tls,
                  "Directory with the validator's internal CA certificate (ca.pem) and a node certificate");
   app.add_option("--certificate", flags.certificate, "Name of the node certificate in the --tls directory");

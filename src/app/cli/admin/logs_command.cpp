@@ -141,8 +141,7 @@ void add_logs_command(Program& program) {
   app.add_option("--dir", flags.dir, "Directory of a local network, as created by 'zef net up'");
   app.add_option("--validator", flags.validator,
                  "With --dir: index of the validator, counting from 0. Default: all validators");
-  app.add_option("--store", flags.store, "URL of the validator's object store, as an alternative to --dir")
-      ->check(not_empty());
+  add_nonempty(app, "--store", flags.store, "URL of the validator's object store, as an alternative to --dir");
   app.add_option("--spool", flags.spool,
                  "With --store: also read the lines not yet shipped from this directory, the servers' --log-spool");
   app.add_option("--since", wanted.since, "Start of the period: an age (10m, 2h, 3d) or a UTC time (2026-12-24T03:05)");

@@ -236,10 +236,9 @@ void add_net_commands(Program& program) {
                  "Number of accounts in a new network, all with their keys in its wallet. Default: 100");
   app.add_option("--balance", options.balance,
                  "Initial balance, in units, of each account in a new network. Default: 1000000000");
-  app.add_option("--store", options.store,
-                 "Object store for a new network: a file:///absolute/path, s3://, azure:// or gcs:// URL. Each "
-                 "validator gets its own prefix. Default: inside --dir")
-      ->check(not_empty());
+  add_nonempty(app, "--store", options.store,
+               "Object store for a new network: a file:///absolute/path, s3://, azure:// or gcs:// URL. Each "
+               "validator gets its own prefix. Default: inside --dir");
   add_ranged(app, "--fee-period-ms", options.fee_period_ms, 10, 86'400'000,
              "Interval in milliseconds between payouts of collected fees to the reward accounts. Default: the last "
              "value used, initially 10000");

@@ -208,14 +208,11 @@ void add_audit_commands(Program& program) {
   app.add_option("url", flags.urls,
                  "Public location of each validator, containing certified/ and states/: a directory, or an https://, "
                  "s3://, azure:// or gcs:// URL");
-  app.add_option("--genesis", flags.genesis, "Genesis file of the network. Default: the file in --dir")
-      ->check(not_empty());
-  app.add_option("--dir", flags.dir, "Directory of a local network, to audit all of its validators")
-      ->check(not_empty());
-  app.add_option("--html", flags.html, "Also write the report to this file as an HTML page")->check(not_empty());
-  app.add_option("--resume", flags.resume,
-                 "Save the audit's progress in this file, and resume from the file if it exists")
-      ->check(not_empty());
+  add_nonempty(app, "--genesis", flags.genesis, "Genesis file of the network. Default: the file in --dir");
+  add_nonempty(app, "--dir", flags.dir, "Directory of a local network, to audit all of its validators");
+  add_nonempty(app, "--html", flags.html, "Also write the report to this file as an HTML page");
+  add_nonempty(app, "--resume", flags.resume,
+               "Save the audit's progress in this file, and resume from the file if it exists");
   app.add_flag("--watch", flags.watch, "Keep auditing new publications until a fault is found");
   add_ranged(app, "--every", flags.every, 1, 86400,
              "With --watch or --through: seconds between checks for new publications");

@@ -279,11 +279,10 @@ void add_draft(Program& program, CLI::App& group) {
   app.add_option("--reward", changes.reward,
                  "Set the genesis account that receives a validator's fees, as NAME=ACCOUNT");
   app.add_option("--rename", changes.rename, "Rename a validator, as NAME=NEW_NAME");
-  app.add_option(
-         "--fees-by", changes.fees_by,
-         "Change all fees by this percentage. The base fee makes up for rounding, so that a payment's fee changes by "
-         "this percentage to the nearest unit. A --fee flag overrides the result for its fee. 0: no change")
-      ->check(CLI::Range(-99.0, 10'000.0));
+  add_ranged(
+      app, "--fees-by", changes.fees_by, -99.0, 10'000.0,
+      "Change all fees by this percentage. The base fee makes up for rounding, so that a payment's fee changes by "
+      "this percentage to the nearest unit. A --fee flag overrides the result for its fee. 0: no change");
   app.add_option("--fee-base", changes.base, "Base fee in units that each validator earns per request");
   app.add_option("--fee-per-byte", changes.per_byte, "Fee in units that each validator earns per byte of a request");
   app.add_option("--fee-per-remote-effect", changes.per_remote_effect,

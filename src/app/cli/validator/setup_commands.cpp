@@ -133,19 +133,16 @@ void add_validator_init(Program& program, CLI::App& group) {
                                   "Create a validator's key, certificates, store and configuration. Prints its "
                                   "public descriptor. Running it again keeps what exists",
                                   run_validator_init);
-  app.add_option("directory", flags.directory, "Directory for the validator's files, including zef.toml")
-      ->required()
-      ->check(not_empty());
+  add_nonempty(app, "directory", flags.directory, "Directory for the validator's files, including zef.toml")
+      ->required();
   app.add_option("--name", flags.name, "Name of the validator in the committee, such as the organisation's name");
   app.add_option("--address", flags.address,
                  "Public address at which clients reach the validator, as HOST:PORT, tls://HOST:PORT or https://HOST");
-  app.add_option("--store", flags.store,
-                 "URL of an empty object store (docs/operate/object-stores.md). Default: the subdirectory 'store'")
-      ->check(not_empty());
-  app.add_option("--anchor", flags.anchor,
-                 "URL of an empty bucket or directory that is never backed up, with which the validator detects a "
-                 "rolled-back store (docs/operate/rollback-protection.md). Default: no external anchor")
-      ->check(not_empty());
+  add_nonempty(app, "--store", flags.store,
+               "URL of an empty object store (docs/operate/object-stores.md). Default: the subdirectory 'store'");
+  add_nonempty(app, "--anchor", flags.anchor,
+               "URL of an empty bucket or directory that is never backed up, with which the validator detects a "
+               "rolled-back store (docs/operate/rollback-protection.md). Default: no external anchor");
   flags.key.add_to(app)->description(
       "Existing signing key: an encrypted key file, or the URI of a key in an HSM or a cloud KMS "
       "(docs/operate/signer.md). Default: generate a key file");
@@ -154,10 +151,9 @@ void add_validator_init(Program& program, CLI::App& group) {
           "File of mode 0600 with the key's passphrase or the HSM's PIN. Default: generate one for a new key");
   app.add_flag("--key-is-unused", flags.key_is_unused,
                "Confirm that the existing key has never voted, so that it may get an empty store");
-  app.add_option("--reward-key", flags.reward_key,
-                 "Owner of the account that receives the validator's fees, as 64 hexadecimal digits or a key file. "
-                 "Default: the signing key")
-      ->check(not_empty());
+  add_nonempty(app, "--reward-key", flags.reward_key,
+               "Owner of the account that receives the validator's fees, as 64 hexadecimal digits or a key file. "
+               "Default: the signing key");
   app.add_option("--signer", flags.signer,
                  "Configure a 'zef signer' at this HOST:PORT, so that workers do not open the key themselves");
   app.add_option("--network-name", flags.network_name,
@@ -171,9 +167,7 @@ void add_validator_join(Program& program, CLI::App& group) {
                                   "Bind the store of a new validator to its seat in a network. Installs the "
                                   "network's files. Run this once, and never from a start script",
                                   run_join);
-  app.add_option("directory", flags.directory, "Directory that 'zef validator init' has set up")
-      ->required()
-      ->check(not_empty());
+  add_nonempty(app, "directory", flags.directory, "Directory that 'zef validator init' has set up")->required();
   app.add_option("--genesis", flags.genesis, "Genesis file of the network")->required();
   app.add_option("--network", flags.network,
                  "Path of network.json, which lists the validators' addresses. Default: the file beside --genesis");
@@ -188,27 +182,19 @@ void add_validator_recover(Program& program, CLI::App& group) {
                                   "Give a validator whose store is lost or rolled back a new key and store. Needs the "
                                   "other operators' approval. Running it again resumes the recovery",
                                   recover_validator);
-  app.add_option("directory", flags.directory, "Existing directory of the validator, with its zef.toml")
-      ->required()
-      ->check(not_empty());
-  app.add_option("--store", flags.store, "URL of an empty object store, apart from the old one")
-      ->required()
-      ->check(not_empty());
-  app.add_option(
-         "--anchor", flags.anchor,
-         "URL of an empty bucket or directory for the new store's external anchor. Required if the old store has one")
-      ->check(not_empty());
-  app.add_option("--address", flags.address,
-                 "New public address of the validator, as HOST:PORT, tls://HOST:PORT or https://HOST. Default: keep "
-                 "the address")
-      ->check(not_empty());
-  app.add_option("--key", flags.key,
-                 "New signing key: an encrypted key file, or the URI of a key in an HSM or a cloud KMS. Default: "
-                 "generate a key file")
-      ->check(not_empty());
-  app.add_option("--passphrase-file", flags.passphrase_file,
-                 "File of mode 0600 with the new key's passphrase or the HSM's PIN. Default: generate a passphrase")
-      ->check(not_empty());
+  add_nonempty(app, "directory", flags.directory, "Existing directory of the validator, with its zef.toml")->required();
+  add_nonempty(app, "--store", flags.store, "URL of an empty object store, apart from the old one")->required();
+  add_nonempty(
+      app, "--anchor", flags.anchor,
+      "URL of an empty bucket or directory for the new store's external anchor. Required if the old store has one");
+  add_nonempty(app, "--address", flags.address,
+               "New public address of the validator, as HOST:PORT, tls://HOST:PORT or https://HOST. Default: keep "
+               "the address");
+  add_nonempty(app, "--key", flags.key,
+               "New signing key: an encrypted key file, or the URI of a key in an HSM or a cloud KMS. Default: "
+               "generate a key file");
+  add_nonempty(app, "--passphrase-file", flags.passphrase_file,
+               "File of mode 0600 with the new key's passphrase or the HSM's PIN. Default: generate a passphrase");
 }
 
 }  // namespace zef::cli

@@ -284,10 +284,9 @@ void add_wallet_cheques(Program& program, CLI::App& wallet) {
   app->add_option("amount", fresh.amount, "Amount that the recipient gets, in the smallest unit")->required();
   app->add_option("--url", fresh.url, url_help);
   app->add_flag("--dry-run", fresh.dry_run, "Show the fees and check the balance without signing. Needs no passphrase");
-  app->add_option("--max-fee", fresh.max_fee,
-                  "Sign nothing if the fee for writing exceeds this amount, in the smallest unit. 0: only if it is "
-                  "free. Default: no limit")
-      ->check(not_empty());
+  add_nonempty(*app, "--max-fee", fresh.max_fee,
+               "Sign nothing if the fee for writing exceeds this amount, in the smallest unit. 0: only if it is "
+               "free. Default: no limit");
 
   auto [flags, add] = wallet_commands<ChequeFlags>(program, group);
   app = add("claim", "Claim a cheque, which becomes an account of this wallet", claim_cheque);

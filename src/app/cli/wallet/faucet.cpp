@@ -70,8 +70,7 @@ void add_wallet_faucet(Program& program, CLI::App& wallet) {
   auto* account =
       app->add_option("account", flags.account,
                       "Account of this wallet to pay (address, ID or name). Default: the faucet opens a new account");
-  app->add_option("--url", flags.url, "Base URL of the faucet. Default: the file faucet.url beside network.json")
-      ->check(not_empty());
+  add_nonempty(*app, "--url", flags.url, "Base URL of the faucet. Default: the file faucet.url beside network.json");
   app->add_option("--label", flags.label, "Name for the new account in this wallet")->excludes(account);
 }
 

@@ -161,17 +161,15 @@ void add_wallet_keys(Program& program, CLI::App& wallet) {
                 "'zef wallet rekey'");
 
   app = add("backup", "Back up the wallet file and its shop's database, even while they are in use", backup);
-  app->add_option("file", flags.backup,
-                  "Backup file to create. It must not exist. A shop's database is copied to this path plus .shop")
-      ->required()
-      ->check(not_empty());
+  add_nonempty(*app, "file", flags.backup,
+               "Backup file to create. It must not exist. A shop's database is copied to this path plus .shop")
+      ->required();
 
   app = add("mark", "Show or set whether the wallet is a copy, which tags its transfers", mark);
-  app->add_option("as", flags.mark,
-                  "New mark. With 'copy', transfers carry a tag and cost slightly more; with 'original' they carry "
-                  "none. At most one of the wallets "
-                  "that share a key may be the original. Default: show the current mark")
-      ->check(CLI::IsMember({"copy", "original"}));
+  add_choice(*app, "as", flags.mark, {"copy", "original"},
+             "New mark. With 'copy', transfers carry a tag and cost slightly more; with 'original' they carry "
+             "none. At most one of the wallets "
+             "that share a key may be the original. Default: show the current mark");
 }
 
 }  // namespace zef::cli

@@ -27,11 +27,9 @@ Result<void> print_group(const GroupFlags& flags) {
 }
 
 void add_signing_options(CLI::App& command, OperationFlags& flags) {
-  command
-      .add_option("--max-fee", flags.max_fee,
-                  "Sign nothing whose fee exceeds this amount, in the smallest unit, such as the fee that "
-                  "--dry-run showed. 0: only free operations. Default: no limit")
-      ->check(not_empty());
+  add_nonempty(command, "--max-fee", flags.max_fee,
+               "Sign nothing whose fee exceeds this amount, in the smallest unit, such as the fee that "
+               "--dry-run showed. 0: only free operations. Default: no limit");
   flags.order.add_to(command);
 }
 
@@ -48,26 +46,23 @@ void add_wallet_operations(Program& program, CLI::App& wallet) {
       "TO AMOUNT, 'TO everything', or up to 256 TO:AMOUNT pairs. TO is an address, an account ID, a name or 'burn'. "
       "'key:KEY AMOUNT' opens an account for a public key (hex, from 'zef wallet key'). Amounts are in the smallest "
       "unit");
-  app->add_option(
-         "--reference", flags.reference,
-         "Idempotency key, such as an invoice number. Repeating the command with the same reference does not "
-         "pay twice, even from a copy or a restored backup. The transfer then carries a tag, which raises the fee")
-      ->check(not_empty());
+  add_nonempty(
+      *app, "--reference", flags.reference,
+      "Idempotency key, such as an invoice number. Repeating the command with the same reference does not "
+      "pay twice, even from a copy or a restored backup. The transfer then carries a tag, which raises the fee");
   app->add_flag("--dry-run", flags.dry_run,
                 "Show the fee and check the balance without signing the transfer. Needs no passphrase");
   add_signing_options(*app, flags);
   app->add_option("--memo", flags.memo, "Public note attached to each payment, up to 64 bytes");
   app->add_flag("--new-account", flags.new_account, new_account_help);
   app->add_flag("--sole-signer", flags.sole_signer, sole_signer_help);
-  app->add_option("--wait", flags.wait,
-                  "When to print the result. certificate: as soon as the payment is final, one round trip before "
-                  "balances show it")
-      ->check(CLI::IsMember({"execution", "certificate"}));
-  app->add_option(
-         "--file", flags.file,
-         "CSV file with the columns recipient, amount, memo and reference. Each row is paid once, however often the "
-         "command is repeated. Upgrade all copies of the wallet first")
-      ->check(not_empty())
+  add_choice(*app, "--wait", flags.wait, {"execution", "certificate"},
+             "When to print the result. certificate: as soon as the payment is final, one round trip before "
+             "balances show it");
+  add_nonempty(
+      *app, "--file", flags.file,
+      "CSV file with the columns recipient, amount, memo and reference. Each row is paid once, however often the "
+      "command is repeated. Upgrade all copies of the wallet first")
       ->excludes(payments, "--reference", "--memo", "--out", "--wait");
 
   app = add("open", "Open a child account for a new key of this wallet, another key or a group", open_account);
