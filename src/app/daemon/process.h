@@ -24,7 +24,7 @@
 
 namespace zef::daemon {
 
-// The flags that worker, balancer and controller share.
+// The flags that worker, balancer, controller and signer share.
 struct ProcessFlags {
   StoreFlags store;
   StoreGuard guard;

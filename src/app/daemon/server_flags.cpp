@@ -46,10 +46,7 @@ Result<std::string> read_private_line(const std::filesystem::path& path) {
 void HttpFlags::add_to(CLI::App& app, const std::string& purpose) {
   app.add_option("--listen", listen, purpose + ", as HOST:PORT. Port 0: any free port");
   app.add_option("--socket", socket, "Path of a Unix socket to listen on instead of --listen");
-  app.add_option("--certificate", certificate.certificate,
-                 "PEM file with the certificate chain, which enables HTTPS. The file is reloaded when it changes");
-  app.add_option("--certificate-key", certificate.key,
-                 "PEM file, with mode 0600, that holds the private key for --certificate");
+  add_certificate_options(app, certificate, "HTTPS");
 }
 
 Result<HttpFlags::Listener> HttpFlags::open(Executor& executor) const {
@@ -80,6 +77,20 @@ bool HttpFlags::Listener::in_clear_for_all() const {
 
 Result<net::Address> listen_address(std::string_view flag, const std::string& text) {
   return attributed_to(flag, net::parse_listen_address(text));
+}
+
+void add_tls_option(CLI::App& app, std::filesystem::path& tls) {
+  app.add_option(
+         "--tls", tls,
+         "Directory with the validator's ca.pem and this process's NAME.pem and NAME.key (see 'zef keys certificates')")
+      ->required();
+}
+
+void add_certificate_options(CLI::App& app, net::PublicTlsFiles& files, const std::string& use) {
+  app.add_option("--certificate", files.certificate,
+                 "PEM file with the certificate chain for " + use + ". The file is reloaded when it changes");
+  app.add_option("--certificate-key", files.key,
+                 "PEM file, with mode 0600, that holds the private key for --certificate");
 }
 
 void add_level_option(CLI::App& app, std::string name, std::string& level, std::string help) {

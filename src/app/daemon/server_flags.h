@@ -53,6 +53,8 @@ struct HttpFlags {
 // Of a flag like --listen, which the error names.
 [[nodiscard]] Result<net::Address> listen_address(std::string_view flag, const std::string& text);
 
+void add_tls_option(CLI::App& app, std::filesystem::path& tls);
+void add_certificate_options(CLI::App& app, net::PublicTlsFiles& files, const std::string& use);
 // --log-level, or a flag with the same values.
 void add_level_option(CLI::App& app, std::string name, std::string& level, std::string help);
 [[nodiscard]] log::Level level_named(std::string_view name);

@@ -145,12 +145,14 @@ CLI::Validator not_empty() {
           ""};
 }
 
-void PassphraseOptions::add_to(CLI::App& app) {
-  CLI::Option* from_file = app.add_option(
-      "--passphrase-file", file, "File of mode 0600 that contains the passphrase. Default: prompt on the terminal");
-  app.add_option("--passphrase-fd", descriptor, "Number of an open file descriptor from which to read the passphrase")
-      ->check(CLI::NonNegativeNumber)
-      ->excludes(from_file);
+std::array<CLI::Option*, 2> PassphraseOptions::add_to(CLI::App& app, const std::string& name) {
+  std::string flag = "--" + name;
+  std::ranges::replace(flag, ' ', '-');
+  auto* from_file = app.add_option(flag + "-file", file,
+                                   "File of mode 0600 that contains the " + name + ". Default: prompt on the terminal");
+  auto* from_descriptor =
+      app.add_option(flag + "-fd", descriptor, "Number of an open file descriptor from which to read the " + name);
+  return {from_file, from_descriptor->check(CLI::NonNegativeNumber)->excludes(from_file)};
 }
 
 Result<crypto::Passphrase> PassphraseOptions::read(std::string_view prompt, crypto::Confirm confirm) const {
@@ -158,14 +160,6 @@ Result<crypto::Passphrase> PassphraseOptions::read(std::string_view prompt, cryp
   if (descriptor >= 0) return crypto::passphrase_from_descriptor(descriptor);
   ZEF_TRY_ASSIGN(auto& typed, crypto::passphrase_from_prompt(prompt, confirm));
   return crypto::Passphrase(std::move(typed));
-}
-
-std::array<CLI::Option*, 2> add_new_passphrase_flags(CLI::App& app, PassphraseOptions& options) {
-  auto* file = app.add_option("--new-passphrase-file", options.file,
-                              "File of mode 0600 that contains the new passphrase. Default: prompt on the terminal");
-  auto* descriptor = app.add_option("--new-passphrase-fd", options.descriptor,
-                                    "Number of an open file descriptor from which to read the new passphrase");
-  return {file, descriptor->check(CLI::NonNegativeNumber)->excludes(file)};
 }
 
 Result<crypto::PublicKey> public_key_from(const std::string& text) {

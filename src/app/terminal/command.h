@@ -142,15 +142,13 @@ struct PassphraseOptions {
   std::filesystem::path file;
   int descriptor = -1;
 
-  void add_to(CLI::App& app);
+  // Returns the two options. The name "new passphrase" gives --new-passphrase-file and --new-passphrase-fd.
+  std::array<CLI::Option*, 2> add_to(CLI::App& app, const std::string& name = "passphrase");
   // `prompt` like "Passphrase of the wallet: "; Confirm::yes asks twice for a new one (prompt only).
   // Open what exists with crypto::open_with().
   [[nodiscard]] Result<crypto::Passphrase> read(std::string_view prompt,
                                                 crypto::Confirm confirm = crypto::Confirm::no) const;
 };
-
-// --new-passphrase-file and --new-passphrase-fd. Returns the two options.
-std::array<CLI::Option*, 2> add_new_passphrase_flags(CLI::App& app, PassphraseOptions& options);
 
 // A public key from the command line: 64 hexadecimal digits, or the name of a sealed key file.
 [[nodiscard]] Result<crypto::PublicKey> public_key_from(const std::string& text);

@@ -274,16 +274,10 @@ void add_costs_commands(Program& program) {
   app.add_option("--dir", flags.dir, "Directory of a local network, as created by 'zef net up'");
   app.add_option("--validator", flags.validator, "With --dir: index of the validator, counting from 0");
   add_nonempty(app, "--store", flags.store, "URL of the validator's object store, as an alternative to --dir");
-  add_nonempty(
-      app, "--provider", flags.prices.provider,
-      "Price sheet for the cost calculation: a name from 'zef costs prices', or a file. Default: the sheet that "
-      "matches the store's URL");
-  app.add_option("--unit-price", flags.prices.unit_dollars,
-                 "Value of one unit of the network's currency in dollars, for comparing fees with costs")
-      ->check(CLI::PositiveNumber)
-      ->check([](const std::string& text) {
-        return std::string(std::isfinite(std::strtod(text.c_str(), nullptr)) ? "" : "expected a finite number");
-      });
+  flags.prices.add_prices_to(app);
+  app.get_option("--unit-price")->check([](const std::string& text) {
+    return std::string(std::isfinite(std::strtod(text.c_str(), nullptr)) ? "" : "expected a finite number");
+  });
   add_ranged(app, "--hours", flags.hours, 1, 10'000, "Length of the reporting period in hours, ending now");
   flags.prices.add_cores_to(app);
   app.add_flag("--history", flags.history, "List the costs by hour, and by day for usage older than three days");

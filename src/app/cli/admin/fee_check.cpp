@@ -148,7 +148,7 @@ std::string cost_table_of(const std::vector<LoadCost>& costs, const FeeSchedule&
 
 }  // namespace
 
-void CostMeterFlags::add_to(CLI::App& app) {
+void PriceFlags::add_prices_to(CLI::App& app) {
   add_nonempty(
       app, "--provider", provider,
       "Price sheet for the cost calculation: a name from 'zef costs prices', or a file. Default: the sheet that "
@@ -156,22 +156,25 @@ void CostMeterFlags::add_to(CLI::App& app) {
   app.add_option("--unit-price", unit_dollars,
                  "Value of one unit of the network's currency in dollars, for comparing fees with costs")
       ->check(CLI::PositiveNumber);
+}
+
+void CostMeterFlags::add_to(CLI::App& app) {
+  add_prices_to(app);
   add_cores_to(app);
   add_ranged(app, "--costs-ms", every_ms, 10, 86'400'000,
              "Interval in milliseconds between updates of the cost metrics from the usage records in the store");
 }
 
-void FeeCheckFlags::add_prices_to(CLI::App& app) {
-  add_nonempty(app, "--provider", provider,
-               "Check whether the fees cover a validator's costs under this price sheet: a name from 'zef costs "
-               "prices', or a file");
-  app.add_option("--unit-price", unit_dollars,
-                 "Value of one unit of the network's currency in dollars, for comparing fees with costs")
-      ->check(CLI::PositiveNumber);
+void FeeCheckFlags::add_warning_to(CLI::App& app) {
+  add_prices_to(app);
+  app.get_option("--provider")
+      ->description(
+          "Check whether the fees cover a validator's costs under this price sheet: a name from 'zef costs prices', or "
+          "a file");
 }
 
 void FeeCheckFlags::add_to(CLI::App& app) {
-  add_prices_to(app);
+  add_warning_to(app);
   app.add_option("--load", loads,
                  "Loads to evaluate, in operations per second: FIRST..LAST in steps of a factor of ten, or a "
                  "comma-separated list");

@@ -8,6 +8,19 @@
 
 namespace zef::cli {
 
+// `fees` is a FeeSchedule, or the changes to one.
+void add_fee_options(CLI::App& app, auto& fees, auto& min_credit) {
+  app.add_option("--fee-base", fees.base, "Base fee in units that each validator earns per request");
+  app.add_option("--fee-per-byte", fees.per_byte, "Fee in units that each validator earns per byte of a request");
+  app.add_option("--fee-per-remote-effect", fees.per_remote_effect,
+                 "Fee in units that each validator earns per recipient account of a request");
+  app.add_option("--fee-per-creation", fees.per_creation,
+                 "Fee in units that each validator earns per new account or instance (a swap or settlement)");
+  app.add_option("--fee-per-instance-account", fees.per_instance_account,
+                 "Fee in units that each validator earns per account that takes part in a new swap or settlement");
+  app.add_option("--min-credit", min_credit, "Smallest amount, in units, that a payment may transfer");
+}
+
 // The flags that turn resource usage into dollars.
 struct PriceFlags {
   std::string provider;  // empty: chosen by the store's URL
@@ -15,6 +28,7 @@ struct PriceFlags {
   double cores = costs::BillOptions{}.cores_min;
   bool own_machines = false;
 
+  void add_prices_to(CLI::App& app);  // --provider and --unit-price
   void add_cores_to(CLI::App& app) {
     terminal::add_ranged(
         app, "--cores", cores, 0.0, 1e6,
@@ -44,8 +58,8 @@ struct FeeCheckFlags : PriceFlags {
   std::string mode = "machines";
   costs::Deployment deployment;  // but for its mode
 
-  void add_to(CLI::App& app);         // all of it
-  void add_prices_to(CLI::App& app);  // for those who only warn
+  void add_to(CLI::App& app);
+  void add_warning_to(CLI::App& app);  // only what warn_of_fees() needs
 };
 
 // Prints what each load costs and earns, and the cheapest schedule that pays for all; `failed` if this one does not.

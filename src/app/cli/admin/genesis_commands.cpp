@@ -238,15 +238,7 @@ void add_create(Program& program, CLI::App& genesis) {
                  "Number of accounts to add with newly generated keys. Needs --wallet. 0: none");
   app.add_option("--balance", flags.balance, "Initial balance, in units, of each account that --accounts generates");
   app.add_option("--wallet", flags.wallet, "Wallet file to create for the keys that --accounts generates");
-  app.add_option("--fee-base", flags.fees.base, "Base fee in units that each validator earns per request");
-  app.add_option("--fee-per-byte", flags.fees.per_byte, "Fee in units that each validator earns per byte of a request");
-  app.add_option("--fee-per-remote-effect", flags.fees.per_remote_effect,
-                 "Fee in units that each validator earns per recipient account of a request");
-  app.add_option("--fee-per-creation", flags.fees.per_creation,
-                 "Fee in units that each validator earns per new account or instance (a swap or settlement)");
-  app.add_option("--fee-per-instance-account", flags.fees.per_instance_account,
-                 "Fee in units that each validator earns per account that takes part in a new swap or settlement");
-  app.add_option("--min-credit", flags.min_credit, "Smallest amount, in units, that a payment may transfer");
+  add_fee_options(app, flags.fees, flags.min_credit);
   flags.fee_check.add_to(app);
   const auto sets = [](bool& given) { return [&given](const std::string& /*value*/) { given = true; }; };
   for (CLI::Option* option : app.get_options())

@@ -117,7 +117,7 @@ void add_keys_commands(Program& program) {
       add_command(program, keys, "passphrase", "Change the passphrase of an encrypted key file", change_key_passphrase);
   change.add_option("file", changed.file, "Encrypted key file, which is replaced atomically")->required();
   changed.passphrase.add_to(change);
-  add_new_passphrase_flags(change, changed.new_passphrase);
+  changed.new_passphrase.add_to(change, "new passphrase");
   add_json_flag(change, changed.json);
 
   auto [certificates, certified] = add_command(program, keys, "certificates",

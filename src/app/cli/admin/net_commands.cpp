@@ -266,7 +266,7 @@ void add_net_commands(Program& program) {
   add_ranged(app, "--traffic", flags.traffic, 0, 200,
              "Mean rate of background payments per second, among accounts of their own. 0: no traffic. Default: 10 "
              "with --live, otherwise 0");
-  flags.fees.add_prices_to(app);
+  flags.fees.add_warning_to(app);
   add_json_flag(app, flags.json);
   add_wait(program, net);
 }

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <iostream>
 
+#include "cli/admin/fee_check.h"
 #include "cli/commands.h"
 #include "cli/epoch/flags.h"
 #include "client/epochs_file.h"
@@ -283,15 +284,7 @@ void add_draft(Program& program, CLI::App& group) {
       app, "--fees-by", changes.fees_by, -99.0, 10'000.0,
       "Change all fees by this percentage. The base fee makes up for rounding, so that a payment's fee changes by "
       "this percentage to the nearest unit. A --fee flag overrides the result for its fee. 0: no change");
-  app.add_option("--fee-base", changes.base, "Base fee in units that each validator earns per request");
-  app.add_option("--fee-per-byte", changes.per_byte, "Fee in units that each validator earns per byte of a request");
-  app.add_option("--fee-per-remote-effect", changes.per_remote_effect,
-                 "Fee in units that each validator earns per recipient account of a request");
-  app.add_option("--fee-per-creation", changes.per_creation,
-                 "Fee in units that each validator earns per new account or instance (a swap or settlement)");
-  app.add_option("--fee-per-instance-account", changes.per_instance_account,
-                 "Fee in units that each validator earns per account that takes part in a new swap or settlement");
-  app.add_option("--min-credit", changes.min_credit, "Smallest amount, in units, that a payment may transfer");
+  add_fee_options(app, changes, changes.min_credit);
   flags.network.add_to(app);
 }
 

@@ -125,10 +125,7 @@ void add_balancer_command(Program& program) {
   app.add_option("--tls-listen", flags.tls_listen,
                  "Address for client connections with TLS, as HOST:PORT. Clients use tls://HOST:PORT. Needs "
                  "--certificate and --certificate-key");
-  app.add_option("--certificate", flags.certificate.certificate,
-                 "PEM file with the certificate chain for --tls-listen. The file is reloaded when it changes");
-  app.add_option("--certificate-key", flags.certificate.key,
-                 "PEM file, with mode 0600, that holds the private key for --certificate");
+  add_certificate_options(app, flags.certificate, "--tls-listen");
   add_ranged(app, "--max-connections", flags.connections_max, 1, 1'000'000,
              "Maximum number of client connections. Above the limit, the address with the most connections loses one");
   add_ranged(app, "--max-calls-per-connection", flags.calls_per_connection_max, 1, 1'000'000,

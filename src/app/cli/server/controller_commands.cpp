@@ -183,10 +183,7 @@ void add_controller_commands(Program& program) {
       program, "controller",
       "Run a controller, which handles a validator's failover and autoscaling. Additional controllers are standbys",
       run_controller);
-  app.add_option(
-         "--tls", flags.tls,
-         "Directory with the validator's ca.pem and this process's NAME.pem and NAME.key (see 'zef keys certificates')")
-      ->required();
+  add_tls_option(app, flags.tls);
   app.add_option("--name", flags.name,
                  "Name of this process, which selects NAME.pem and NAME.key in the --tls directory");
   add_anchor_option(app, flags.anchor);

@@ -20,10 +20,7 @@ using namespace terminal;
 
 namespace {
 
-struct SignerFlags {
-  StoreFlags store;
-  StoreGuard guard;
-  LogFlags log;
+struct SignerFlags : ProcessFlags {
   KeyFlags key;
   std::string listen = "127.0.0.1:0";
   std::filesystem::path genesis;
@@ -31,7 +28,6 @@ struct SignerFlags {
   std::string name = "signer";
   std::uint64_t signatures_per_second_max = signer::Gate::Options().signatures_per_second_max;
   bool newcomer = false;
-  MetricsFlags metrics;
   bool pool = false;
   std::vector<std::string> approvers;
   bool refuse_opaque_roots = false;
@@ -137,10 +133,7 @@ void add_signer_command(Program& program) {
   flags.key.add_to(app)->required();
   app.add_flag("--newcomer", flags.newcomer,
                "Accept a key that joins the committee in a later epoch (docs/operate/reconfiguration.md)");
-  app.add_option(
-         "--tls", flags.tls,
-         "Directory with the validator's ca.pem and this process's NAME.pem and NAME.key (see 'zef keys certificates')")
-      ->required();
+  add_tls_option(app, flags.tls);
   app.add_option("--name", flags.name,
                  "Name of this process, which selects NAME.pem and NAME.key in the --tls directory");
   app.add_option("--listen", flags.listen,
@@ -158,10 +151,7 @@ void add_signer_command(Program& program) {
                "Refuse the signing requests of workers of earlier releases, in which a compromised worker could hide a "
                "vote on an epoch");
   flags.key.add_server_options_to(app);
-  flags.metrics.add_to(app);
-  flags.store.add_to(app);
-  flags.guard.add_to(app);
-  flags.log.add_to(app);
+  flags.add_to(app);
 }
 
 }  // namespace zef::cli

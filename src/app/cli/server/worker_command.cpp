@@ -17,10 +17,7 @@ void add_worker_command(Program& program) {
       ->required();
   app.add_option("--genesis", flags.genesis, "Genesis file of the network")->required();
   flags.key.add_to(app);
-  app.add_option(
-         "--tls", flags.tls,
-         "Directory with the validator's ca.pem and this process's NAME.pem and NAME.key (see 'zef keys certificates')")
-      ->required();
+  add_tls_option(app, flags.tls);
   app.add_option("--listen", flags.listen,
                  "Address for connections from balancers, as HOST:PORT. Port 0: any free port");
   app.add_option(

@@ -226,11 +226,7 @@ void add_validator_command(Program& program) {
   app.add_option("--tls-listen", flags.tls_listen,
                  "Address for the binary protocol with TLS, as HOST:PORT. Needs --certificate and --certificate-key");
   app.add_flag("--https", flags.https, "Serve HTTPS on --http-listen. Needs --certificate and --certificate-key");
-  app.add_option(
-      "--certificate", flags.certificate.certificate,
-      "PEM file with the certificate chain for --https and --tls-listen. The file is reloaded when it changes");
-  app.add_option("--certificate-key", flags.certificate.key,
-                 "PEM file, with mode 0600, that holds the private key for --certificate");
+  add_certificate_options(app, flags.certificate, "--https and --tls-listen");
   add_ranged(app, "--rest-after-s", flags.rest_after_s, 0, 31'536'000,
              "Seconds without a query after which the validator saves its state and stops using its store. Values "
              "below 120 are for tests. 0: never rest");

@@ -153,7 +153,7 @@ void add_wallet_rekey(Program& program, CLI::App& wallet) {
             change_wallet_passphrase);
   auto* remove =
       app->add_flag("--remove", flags.remove, "Remove the passphrase, so that only the file's mode protects the keys");
-  for (CLI::Option* option : add_new_passphrase_flags(*app, flags.new_passphrase)) option->excludes(remove);
+  for (CLI::Option* option : flags.new_passphrase.add_to(*app, "new passphrase")) option->excludes(remove);
 }
 
 }  // namespace zef::cli
