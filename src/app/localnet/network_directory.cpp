@@ -17,6 +17,7 @@
 #include "net/certificates.h"
 #include "net/system_rng.h"
 #include "store/open_store.h"
+#include "terminal/command.h"
 #include "wallet/phrase_keys.h"
 #include "wallet/wallet.h"
 
@@ -225,13 +226,15 @@ Result<NetworkDirectory> NetworkDirectory::open(const fs::path& dir, const Local
   return directory;
 }
 
-Result<NetworkDirectory> NetworkDirectory::view(const fs::path& dir) {
+Result<NetworkDirectory> NetworkDirectory::view(const fs::path& dir, std::optional<std::uint64_t> validator) {
   std::error_code error;
   NetworkDirectory directory(fs::absolute(dir, error).lexically_normal(), std::nullopt);
   if (!fs::exists(directory.dir / "net.json", error))
     return fail(ErrorKind::not_found,
                 fmt::format("there is no network in {}; create one with 'zef net up --dir'", directory.dir.string()));
   ZEF_TRY(directory.load_settings());
+  if (const std::uint64_t count = directory.settings.validators; validator && *validator >= count)
+    return terminal::invalid_usage("--validator {}: this network has validators 0 to {}", *validator, count - 1);
   return directory;
 }
 

@@ -105,8 +105,9 @@ class NetworkDirectory {
                                                      const LocalNetworkOptions& options,
                                                      const LocalNetworkProgress& progress, WallTime now);
 
-  // Of a network that may run: takes no lock, makes nothing, and knows the settings only.
-  [[nodiscard]] static Result<NetworkDirectory> view(const std::filesystem::path& dir);
+  // Reads only the settings and takes no lock, so the network may be running. Checks `validator`, if it is given.
+  [[nodiscard]] static Result<NetworkDirectory> view(const std::filesystem::path& dir,
+                                                     std::optional<std::uint64_t> validator = {});
 
   [[nodiscard]] std::filesystem::path genesis_path() const;
   [[nodiscard]] std::filesystem::path network_path() const { return dir / "network.json"; }

@@ -1,18 +1,14 @@
 // Catches up a validator from the books that others publish. Thread rule: the main thread; blocking.
 #pragma once
 
-#include <filesystem>
-
 #include "audit/follower.h"
+#include "setup/peers.h"
 
 namespace zef::setup {
 
-struct FollowRequest {
+struct FollowRequest : NetworkFlags {
   std::vector<std::string> from;
   std::string to;
-  std::filesystem::path dir;
-  std::filesystem::path genesis;
-  std::filesystem::path network;
   bool watch = false;
   std::uint64_t every = 60;  // seconds
 };

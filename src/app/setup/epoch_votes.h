@@ -5,6 +5,7 @@
 #include "daemon/store_guard.h"
 #include "daemon/validator_key.h"
 #include "reconfig/proposal.h"
+#include "setup/peers.h"
 
 namespace zef::setup {
 
@@ -17,10 +18,7 @@ struct VoteSigner {
 };
 
 // Whose vote it is: of one validator, or of all validators of a local network.
-struct VoterFlags {
-  std::filesystem::path dir;
-  std::filesystem::path genesis;
-  std::filesystem::path network;  // optional: where validators are now
+struct VoterFlags : NetworkFlags {  // `network` is optional
   std::string store;
   daemon::StoreGuard guard;
   daemon::KeyFlags key;

@@ -1,13 +1,30 @@
-// A validator's network as a client sees it, from the files that the validator's configuration names.
+// A validator's network as a client sees it, from the files that flags or the validator's configuration name.
 //
 // Thread rule: one thread; blocking.
 #pragma once
 
 #include "protocol/epochs.h"
 #include "setup/validator_directory.h"
-#include "wallet/session.h"
+#include "wallet_app/session.h"
 
 namespace zef::setup {
+
+// How to reach the validators.
+struct NetworkFlags {
+  std::filesystem::path dir;
+  std::filesystem::path genesis;
+  std::filesystem::path network;
+
+  void add_to(CLI::App& app) {
+    app.add_option("--dir", dir, "Directory of a local network, as created by 'zef net up'");
+    app.add_option("--genesis", genesis, "Genesis file of the network");
+    app.add_option("--network", network, "Path of network.json, which lists the validators' addresses");
+  }
+  [[nodiscard]] wallet_app::WalletFlags files() const {
+    return wallet_app::WalletFlags{.dir = dir, .genesis = genesis, .network = network}.with_directory();
+  }
+  [[nodiscard]] auto open_newest() const { return wallet_app::WalletSession::open_newest(files()); }
+};
 
 class Peers : public wallet::Session {
  public:

@@ -6,11 +6,12 @@
 #include <cstdlib>
 
 #include "cli/admin/fee_check.h"
-#include "cli/admin/store_access.h"
+#include "cli/admin/fleet_flags.h"
 #include "cli/commands.h"
 #include "costs/account.h"
 #include "costs/data_files.h"
 #include "costs/load_model.h"
+#include "daemon/store_access.h"
 
 namespace zef::cli {
 
@@ -217,7 +218,7 @@ Result<void> show_costs(const CostsFlags& flags) {
   Report report;
   report.title = flags.dir.empty() ? url : fmt::format("{} of {}", stores.front().name, flags.dir.string());
   ZEF_TRY_SET(report.prices, flags.prices.open(url));
-  StoreAccess access;
+  daemon::StoreAccess access;
   ZEF_TRY(access.reach(url));
   ZEF_TRY_SET(report.known, access.run(read_registry(access.store())));
   report.now = access.loop.wall_now();

@@ -18,10 +18,7 @@ void add_fleet_flags(CLI::App& app, FleetFlags& flags) {
 
 Result<FleetFlags> with_local_paths(FleetFlags flags) {
   if (flags.dir.empty()) return flags;
-  ZEF_TRY_ASSIGN(const auto& directory, localnet::NetworkDirectory::view(flags.dir));
-  if (flags.validator >= directory.settings.validators)
-    return fail(ErrorKind::invalid_input, fmt::format("--validator {}: this network has validators 0 to {}",
-                                                      flags.validator, directory.settings.validators - 1));
+  ZEF_TRY_ASSIGN(const auto& directory, localnet::NetworkDirectory::view(flags.dir, flags.validator));
   flags.store = directory.store_url(flags.validator);
   flags.tls = directory.tls_path(flags.validator);
   flags.workers_file = directory.worker_count_path(flags.validator);
@@ -53,6 +50,19 @@ Result<void> complete_flags(InspectionFlags& flags) {
   if (flags.genesis.empty()) flags.genesis = directory.genesis_path();
   if (flags.network.empty()) flags.network = directory.network_path();
   return {};
+}
+
+Result<std::vector<NamedStore>> named_stores(const std::filesystem::path& dir, std::optional<std::uint64_t> validator,
+                                             const std::string& url) {
+  if (dir.empty() == url.empty())
+    return invalid_usage("specify either a local network with --dir or a validator's store with --store");
+  if (dir.empty()) return std::vector<NamedStore>{{"", url, {}}};
+  ZEF_TRY_ASSIGN(const auto& directory, localnet::NetworkDirectory::view(dir, validator));
+  std::vector<NamedStore> stores;
+  for (std::uint64_t i = 0; i < directory.settings.validators; ++i)
+    if (validator.value_or(i) == i)
+      stores.push_back({fmt::format("validator-{}", i), directory.store_url(i), directory.log_spool_path(i)});
+  return stores;
 }
 
 }  // namespace zef::cli

@@ -13,4 +13,15 @@ void add_inspection_flags(CLI::App& app, inspection::InspectionFlags& flags);
 // Also checks --url.
 [[nodiscard]] Result<void> complete_flags(inspection::InspectionFlags& flags);
 
+struct NamedStore {
+  std::string name;  // "validator-0"; empty, like `spool`, outside a local network
+  std::string url;
+  std::filesystem::path spool;
+};
+
+// The stores that --dir and --validator (nothing: all), or --store, refer to.
+[[nodiscard]] Result<std::vector<NamedStore>> named_stores(const std::filesystem::path& dir,
+                                                           std::optional<std::uint64_t> validator,
+                                                           const std::string& url);
+
 }  // namespace zef::cli

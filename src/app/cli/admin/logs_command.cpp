@@ -1,7 +1,7 @@
 #include <poll.h>
 #include <unistd.h>
 
-#include "cli/admin/store_access.h"
+#include "cli/admin/fleet_flags.h"
 #include "cli/commands.h"
 #include "daemon/server_flags.h"
 #include "ledger/shard_map.h"

@@ -1,10 +1,10 @@
 #include <fmt/core.h>
 
-#include "cli/admin/store_access.h"
 #include "cli/commands.h"
 #include "client/genesis_file.h"
 #include "daemon/anchor_setup.h"
 #include "daemon/server_flags.h"
+#include "daemon/store_access.h"
 #include "daemon/store_setup.h"
 #include "ledger/public_urls.h"
 #include "ledger/shard_map.h"
@@ -84,10 +84,7 @@ Result<void> run_init(const InitFlags& flags) {
   ZEF_TRY(flags.published.check());
   std::unique_ptr<wallet_app::WalletSession> session;
   if (!flags.network.empty()) {
-    wallet_app::WalletFlags files;
-    files.genesis = flags.genesis;
-    files.network = flags.network;
-    ZEF_TRY_SET(session, wallet_app::WalletSession::open_newest(files));
+    ZEF_TRY_SET(session, wallet_app::WalletSession::open_newest({.genesis = flags.genesis, .network = flags.network}));
     if (flags.newcomer) ZEF_TRY(setup::check_epoch_is_current(*session));
     if (flags.program->replaces_store) ZEF_TRY(setup::check_seated_keys_are_barred(session->network.newest()));
   }

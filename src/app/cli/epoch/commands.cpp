@@ -29,7 +29,7 @@ namespace {
 // ---- draft
 
 struct DraftFlags {
-  EpochNetworkFlags network;
+  NetworkFlags network;
   std::filesystem::path out;
   bool leave_behind = false;
   reconfig::EpochChanges changes;
@@ -76,7 +76,7 @@ void settle_bounds(wallet_app::WalletSession& session) {
 
 Result<void> draft(const DraftFlags& flags) {
   ZEF_TRY(require_absent(flags.out));
-  ZEF_TRY_ASSIGN(const auto& session, wallet_app::WalletSession::open_newest(flags.network.files()));
+  ZEF_TRY_ASSIGN(const auto& session, flags.network.open_newest());
   const protocol::Network& newest = session->network.newest();
   ZEF_TRY(check_swept(*session, flags.leave_behind));
   ZEF_TRY_ASSIGN(const auto& file, client::read_network_file(flags.network.files().network, session->network));
@@ -126,21 +126,19 @@ Result<void> copy_epochs(const protocol::Network& from, const protocol::Network&
 }
 
 // If the proposal does not follow the newest epoch that `known` has, the validators are asked for the missing ones.
-Result<reconfig::EpochProposal> read_next_proposal(const std::filesystem::path& file, const EpochNetworkFlags& flags,
+Result<reconfig::EpochProposal> read_next_proposal(const std::filesystem::path& file, const NetworkFlags& flags,
                                                    const protocol::Network& known) {
   auto proposal = reconfig::read_proposal(file, known.newest());
   if (proposal || proposal.error().kind != ErrorKind::invalid_input || (flags.dir.empty() && flags.network.empty()))
     return proposal;
-  ZEF_TRY_ASSIGN(const auto& session, wallet_app::WalletSession::open_newest(flags.files()));
+  ZEF_TRY_ASSIGN(const auto& session, flags.open_newest());
   ZEF_TRY(copy_epochs(session->network, known));
   return reconfig::read_proposal(file, known.newest());
 }
 
-EpochNetworkFlags network_of(const VoterFlags& voter) { return {voter.dir, voter.genesis, voter.network}; }
-
 // The proposal, with the votes of all files.
 Result<reconfig::EpochProposal> gather(const VoteFlags& flags, const protocol::Network& known) {
-  auto proposal = read_next_proposal(flags.file, network_of(flags.voter), known);
+  auto proposal = read_next_proposal(flags.file, flags.voter, known);
   if (!proposal) return proposal;
   for (const auto& path : flags.others) {
     ZEF_TRY_ASSIGN(const auto& other, reconfig::read_proposal(path, known.newest()));
@@ -183,7 +181,7 @@ Result<void> approve(const VoteFlags& flags) {
 }
 
 // Sends the validators all epochs that the session knows, and a new decision if there is one.
-Result<void> announce_to_all(wallet_app::WalletSession& to, const EpochNetworkFlags& flags,
+Result<void> announce_to_all(wallet_app::WalletSession& to, const NetworkFlags& flags,
                              const std::optional<protocol::Adoption>& decision) {
   if (decision)
     if (const auto learnt = protocol::learn(to.network, *decision); !learnt)
@@ -238,9 +236,9 @@ Result<void> adopt_proposal(const VoteFlags& flags) {
   }
   print_out("epoch {} is decided\n", proposal.next.number.value());
   if (!flags.voter.dir.empty() || !flags.voter.network.empty()) {
-    ZEF_TRY_ASSIGN(const auto& session, wallet_app::WalletSession::open_network(network_of(flags.voter).files()));
+    ZEF_TRY_ASSIGN(const auto& session, wallet_app::WalletSession::open_network(flags.voter.files()));
     ZEF_TRY(copy_epochs(ballots.network, session->network));  // earlier epochs may be only in the voter's store
-    return announce_to_all(*session, network_of(flags.voter), decision);
+    return announce_to_all(*session, flags.voter, decision);
   }
   print_out("next: run 'zef epoch announce {}' to inform all validators\n", flags.file.string());
   return {};

@@ -49,7 +49,7 @@ void require_support(wallet_app::WalletSession& session, const std::vector<Suppo
 }
 
 Result<ExitCode> ready(const EpochFlags& flags) {
-  ZEF_TRY_ASSIGN(const auto& session, wallet_app::WalletSession::open_newest(flags.network.files()));
+  ZEF_TRY_ASSIGN(const auto& session, flags.network.open_newest());
   const protocol::Network& newest = session->network.newest();
   ZEF_TRY_ASSIGN(const auto& proposal, reconfig::read_proposal(flags.file, newest));
   auto seats = session->run("querying the validators",

@@ -50,12 +50,6 @@ bool is_done(const client::SweepReport& report) {
          !report.awaits_old_members;
 }
 
-codec::Json json_of_left(const std::vector<client::SweepReport::Left>& accounts) {
-  codec::Json list = codec::Json::array();
-  for (const auto& one : accounts) list.push_back({{"account", one.account.text()}, {"why", one.why}});
-  return list;
-}
-
 std::string sweep_line(const std::string& what, std::uint64_t done, std::uint64_t total, double seconds) {
   const auto clock = [](double time) {
     return fmt::format("{} min {} s", std::llround(time) / 60, std::llround(time) % 60);
@@ -82,7 +76,7 @@ client::SweepReport run_sweep(wallet_app::WalletSession& session, client::Sweepe
 }
 
 Result<ExitCode> sweep(const SweepFlags& flags) {
-  ZEF_TRY_ASSIGN(const auto& session, wallet_app::WalletSession::open_newest(flags.network.files()));
+  ZEF_TRY_ASSIGN(const auto& session, flags.network.open_newest());
   ZEF_TRY_ASSIGN(const auto& key, member_key(flags, session->network));
   client::Sweeper::Options options;
   options.accounts_per_second = flags.rate;
@@ -126,7 +120,7 @@ Result<ExitCode> sweep(const SweepFlags& flags) {
 }
 
 Result<ExitCode> epoch_status(const EpochFlags& flags) {
-  ZEF_TRY_ASSIGN(const auto& session, wallet_app::WalletSession::open_newest(flags.network.files()));
+  ZEF_TRY_ASSIGN(const auto& session, flags.network.open_newest());
   client::QuorumDriver& quorum = *session->quorum;
   client::Sweeper sweeper(quorum, {});
   auto behind = session->run("counting accounts in earlier epochs", sweeper.count());

@@ -25,20 +25,14 @@ void print_metrics(const audit::Follower::Metrics& metrics, bool json) {
       metrics.waiting == 0 ? "" : fmt::format(", {} waiting for history that is not yet published", metrics.waiting));
 }
 
-codec::Json catch_up_json(const std::string& name, const client::CatchUpReport& report) {
-  codec::Json left = codec::Json::array();
-  for (const auto& one : report.left) left.push_back({{"account", one.account.text()}, {"why", one.why}});
-  return {{"name", name}, {"compared", report.compared}, {"brought", report.brought}, {"left", std::move(left)}};
-}
-
 void print_catch_up(const std::string& name, const client::CatchUpReport& report) {
   print_out("{}: {} accounts compared with the committee, {} brought up to date\n", visible(name),
             grouped(report.compared), grouped(report.brought));
   for (const auto& one : report.left) print_out("  account {} differs: {}\n", one.account.text(), visible(one.why));
 }
 
-Result<ExitCode> catch_up_newcomers(const EpochFlags& flags) {
-  ZEF_TRY_ASSIGN(const auto& session, wallet_app::WalletSession::open_newest(flags.network.files()));
+Result<ExitCode> catch_up_newcomers(const CatchUpFlags& flags) {
+  ZEF_TRY_ASSIGN(const auto& session, flags.open_newest());
   ZEF_TRY_ASSIGN(const auto& proposal, reconfig::read_proposal(flags.file, session->network.newest()));
   const protocol::NewEpoch& next = proposal.next;
   const protocol::Network& newest = session->network.newest();
@@ -54,7 +48,10 @@ Result<ExitCode> catch_up_newcomers(const EpochFlags& flags) {
                      reconfig::catch_up(*session->quorum, *session->transport, next, index, flags.rate));
     if (!report) return wallet_app::report_unsigned(report.error(), flags.json);
     level = level && report->left.empty();
-    newcomers.push_back(catch_up_json(seat.validator.name, *report));
+    newcomers.push_back({{"name", seat.validator.name},
+                         {"compared", report->compared},
+                         {"brought", report->brought},
+                         {"left", json_of_left(report->left)}});
     if (!flags.json) print_catch_up(seat.validator.name, *report);
   }
   if (flags.json)
@@ -67,8 +64,7 @@ Result<ExitCode> catch_up_newcomers(const EpochFlags& flags) {
 
 Result<ExitCode> run_catch_up(const CatchUpFlags& flags) {
   if (flags.file.empty() == flags.to.empty()) return invalid_usage("specify either a proposal file or --to");
-  if (flags.to.empty())
-    return catch_up_newcomers({{flags.dir, flags.genesis, flags.network}, flags.file, flags.rate, flags.json});
+  if (flags.to.empty()) return catch_up_newcomers(flags);
   return as_exit(setup::follow_books(flags, [&](const audit::Follower::Metrics& total, bool failed) {
     if (!failed || !flags.json) print_metrics(total, flags.json);
   }));
