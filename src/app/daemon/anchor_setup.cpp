@@ -1,11 +1,10 @@
 #include "daemon/anchor_setup.h"
 
 #include "base/log.h"
+#include "daemon/store_access.h"
 #include "daemon/store_location.h"
 #include "ledger/objects.h"
 #include "ledger/rollback.h"
-#include "net/flow.h"
-#include "net/system_rng.h"
 #include "store/conformance_probe.h"
 #include "store/open_store.h"
 
@@ -67,19 +66,19 @@ Task<Result<void>> admit_anchored(Executor& executor, store::ServerStore& server
 
 Result<void> enrol_store(const std::string& store_url, const std::string& anchor_url, ledger::Confirmed confirmed) {
   if (anchor_url.empty()) return terminal::invalid_usage("the anchor's URL is empty");
-  net::Loop loop;
-  net::SystemRng rng;
-  ZEF_TRY_ASSIGN(const auto& server, store::ServerStore::open(loop, rng, store_url));
+  StoreAccess access;
+  ZEF_TRY(access.open(store_url));
+  auto& [loop, rng, server] = access;
   ZEF_TRY(attach_anchor(loop, rng, *server, anchor_url));
-  ZEF_TRY(net::run_flow(loop, server->reach()));
-  ZEF_TRY(net::run_flow(loop, ledger::check_initialised(server->store())));
-  auto usable = net::run_flow(loop, server->companion()->reach());
+  ZEF_TRY(access.run(server->reach()));
+  ZEF_TRY(access.run(ledger::check_initialised(server->store())));
+  auto usable = access.run(server->companion()->reach());
   if (!usable) usable.error().message.erase(0, usable.error().message.find(": ") + 2);  // its advice is about --store
-  if (usable) usable = net::run_flow(loop, store::probe(server->companion()->store(), loop, rng, ledger::probe_prefix));
+  if (usable) usable = access.run(store::probe(server->companion()->store(), loop, rng, ledger::probe_prefix));
   if (!usable)
     return fail(usable.error().kind,
                 "the anchor cannot be used; check its URL and credentials: " + usable.error().message);
-  return net::run_flow(loop, ledger::enrol(pair_of(loop, *server), rng, confirmed));
+  return access.run(ledger::enrol(pair_of(loop, *server), rng, confirmed));
 }
 
 }  // namespace zef::daemon

@@ -4,11 +4,10 @@
 
 #include "controller/kubernetes_api.h"
 #include "daemon/anchor_setup.h"
+#include "daemon/store_access.h"
 #include "ledger/epochs.h"
 #include "ledger/objects.h"
 #include "ledger/seat.h"
-#include "net/flow.h"
-#include "net/system_rng.h"
 #include "store/conformance_probe.h"
 #include "store/errors.h"
 #include "store/open_store.h"
@@ -19,14 +18,10 @@ namespace {
 
 constexpr const char* recorded_id_key = "store-id";
 
-struct NewStore {
-  net::Loop loop;
-  net::SystemRng rng;
-  std::unique_ptr<store::ServerStore> server;
-
+struct NewStore : StoreAccess {
   // The pin is checked before anything is written.
   Task<Result<void>> open_and_check(const StoreFlags& flags, const StoreGuard& guard) {
-    ZEF_CO_TRY_SET(server, store::ServerStore::open(loop, rng, flags.url, flags.threads));
+    ZEF_CO_TRY(open(flags.url, flags.threads));
     ZEF_CO_TRY(co_await server->reach());
     ZEF_CO_TRY(co_await guard.check_pin(*server));
     ZEF_CO_TRY_ASSIGN(const auto& exposure, co_await exposure_of_new(*server, rng, flags.url));
@@ -36,21 +31,20 @@ struct NewStore {
 
   Task<Result<ledger::StoreId>> set_up(const StoreSetup& setup) {
     ZEF_CO_TRY(co_await open_and_check(setup.store, setup.guard));
-    store::ObjectStore& store = server->store();
     std::vector<std::string> names;
     for (std::uint64_t i = 0; i < setup.workers; ++i) names.push_back(fmt::format("w{}", i));
-    if (setup.newcomer) ZEF_CO_TRY(co_await ledger::mark_newcomer_store(store, setup.epochs->newest().epoch));
+    if (setup.newcomer) ZEF_CO_TRY(co_await ledger::mark_newcomer_store(store(), setup.epochs->newest().epoch));
     ZEF_CO_TRY_ASSIGN(const auto& id,
-                      co_await ledger::set_up_store(loop, store, rng, setup.identity, std::move(names)));
-    if (setup.epochs != nullptr) ZEF_CO_TRY(co_await ledger::write_epochs(store, *setup.epochs));
+                      co_await ledger::set_up_store(loop, store(), rng, setup.identity, std::move(names)));
+    if (setup.epochs != nullptr) ZEF_CO_TRY(co_await ledger::write_epochs(store(), *setup.epochs));
     co_return id;
   }
 
   Result<void> enrol_if_unused(const StoreSetup& setup) {
-    ZEF_TRY_ASSIGN(const auto& workers, net::run_flow(loop, ledger::list_objects(server->store(), "workers/", "", 1)));
+    ZEF_TRY_ASSIGN(const auto& workers, run(ledger::list_objects(server->store(), "workers/", "", 1)));
     if (workers.empty()) return enrol_store(setup.store.url, setup.anchor);
     ZEF_TRY(attach_anchor(loop, rng, *server, setup.anchor));
-    return net::run_flow(loop, check_anchor(loop, *server));
+    return run(check_anchor(loop, *server));
   }
 };
 
@@ -69,13 +63,27 @@ Task<Result<store::Exposure>> exposure_of_new(store::ServerStore& server, Rng& r
 Result<void> check_new_store(const StoreFlags& flags) {
   NewStore checked;
   const StoreGuard unpinned;
-  return net::run_flow(checked.loop, checked.open_and_check(flags, unpinned));
+  return checked.run(checked.open_and_check(flags, unpinned));
+}
+
+Result<void> check_empty_store(const std::string& url) {
+  constexpr std::size_t listed_max = 1000;
+  if (url.starts_with("memory:")) return terminal::invalid_usage("a memory: store ends with its process");
+  StoreAccess access;
+  ZEF_TRY(access.reach(url));
+  ZEF_TRY_ASSIGN(const auto& keys, access.run(ledger::list_objects(access.store(), "", "", listed_max)));
+  for (const std::string& key : keys)
+    if (!key.starts_with("probe"))  // left by an interrupted check
+      return fail(ErrorKind::refused,
+                  fmt::format("this location is not empty (it holds '{}'): name a new bucket, prefix or directory",
+                              terminal::visible(key)));
+  return check_new_store({.url = url});
 }
 
 Result<ledger::StoreId> initialise(const StoreSetup& setup) {
   ZEF_CHECK(!setup.newcomer || setup.epochs != nullptr);
   NewStore made;
-  ZEF_TRY_ASSIGN(const auto& id, net::run_flow(made.loop, made.set_up(setup)));
+  ZEF_TRY_ASSIGN(const auto& id, made.run(made.set_up(setup)));
   if (!setup.anchor.empty()) ZEF_TRY(made.enrol_if_unused(setup));
   return id;
 }

@@ -19,6 +19,8 @@ namespace zef::daemon {
 // Whether a validator could use this store: it responds, passes the conformance probe and is private. Leaves no object.
 // Errors: refused (it does not qualify), and those of the store.
 [[nodiscard]] Result<void> check_new_store(const StoreFlags& flags);
+// The same for a store or an anchor that must also be empty.
+[[nodiscard]] Result<void> check_empty_store(const std::string& url);
 
 struct StoreSetup {
   StoreFlags store;

@@ -9,7 +9,6 @@
 #include "daemon/store_setup.h"
 #include "files/files.h"
 #include "ledger/reserved_store.h"
-#include "setup/new_stores.h"
 
 namespace zef::setup {
 
@@ -130,7 +129,7 @@ Result<void> check_anchor_for(const InitPlan& plan, const InitRequest& request, 
   StoreAccess access;
   ZEF_TRY(access.reach(plan.store.url));
   ZEF_TRY_ASSIGN(const bool initialised, access.run(ledger::is_initialised(access.store())));
-  if (!initialised) return check_empty_store("--anchor", plan.anchor);
+  if (!initialised) return attributed_to("--anchor", check_empty_store(plan.anchor));
   if (request.anchor.empty() || request.anchor == directory.setting("anchor")) return {};
   return fail(ErrorKind::refused,
               fmt::format("this store has joined a network already: enrol it with 'zef store anchor', and set 'anchor' "

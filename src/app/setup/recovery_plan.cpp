@@ -4,9 +4,9 @@
 
 #include "crypto/sealed.h"
 #include "daemon/store_location.h"
+#include "daemon/store_setup.h"
 #include "files/files.h"
 #include "setup/new_key.h"
-#include "setup/new_stores.h"
 
 namespace zef::setup {
 namespace {
@@ -131,8 +131,8 @@ Result<RecoveryRecord> begin_recovery(const ValidatorDirectory& directory, Peers
   ZEF_TRY_ASSIGN(const auto& configured, configured_key(directory));
   if (request.key.empty() && !configured.flags(directory).is_file())
     return invalid_usage("the old key is in an HSM or a KMS: create a new key there, and name it with --key");
-  ZEF_TRY(check_empty_store("--store", request.store));
-  if (!request.anchor.empty()) ZEF_TRY(check_empty_store("--anchor", request.anchor));
+  ZEF_TRY(terminal::attributed_to("--store", daemon::check_empty_store(request.store)));
+  if (!request.anchor.empty()) ZEF_TRY(terminal::attributed_to("--anchor", daemon::check_empty_store(request.anchor)));
   ZEF_TRY(peers.learn_epochs());
 
   RecoveryRecord record;
