@@ -4,11 +4,13 @@
 
 #include "ledger/store_id.h"
 #include "store/errors.h"
+#include "store/watched_store.h"
 #include "terminal/command.h"
 
 namespace zef::daemon {
 namespace {
 
+constexpr const char* scrub_request_key = "scrub-request";
 constexpr const char* single_note_key = "single-process";
 constexpr std::uint64_t single_note_ms_max = 9'000'000'000'000;  // WallTime ends soon after
 
@@ -38,6 +40,20 @@ Task<Result<std::optional<SingleNote>>> read_single_note(store::ObjectStore& sto
 Task<Result<std::string>> store_mark(store::ObjectStore& store) {
   ZEF_CO_TRY_ASSIGN(const auto& id, co_await ledger::read_store_id(store));
   co_return id ? id->hex() : std::string("none");
+}
+
+Task<Result<void>> request_scrub(store::ObjectStore& store) {
+  const auto put = co_await store.put_if_absent(scrub_request_key, store::content(to_bytes("1")));
+  if (!put) co_return std::unexpected(store::to_error(put.error()));
+  co_return Result<void>{};
+}
+
+Task<> serve_scrub_requests(Executor& executor, store::ObjectStore& store, std::function<void()> scrub) {
+  for (;;) {
+    co_await sleep_for(executor, store::WatchedStore::look_every);  // this read then replaces an idle store's test
+    const auto request = co_await store.get(scrub_request_key);
+    if (request && *request && co_await store.del(scrub_request_key)) scrub();
+  }
 }
 
 }  // namespace zef::daemon

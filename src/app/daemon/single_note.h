@@ -1,6 +1,8 @@
-// How `zef status` finds a `zef validator` that has not woken yet, and so is not in the registry of processes.
+// The objects through which commands reach a `zef validator`, which has no internal port.
 //
-// Object `single-process`: the text "<Unix time of the start in ms> <metrics address>". Only monitoring reads it.
+//   single-process   "<Unix time of the start in ms> <metrics address>". Only monitoring reads it, to find a process
+//                    that has not woken yet, and so is not in the registry of processes
+//   scrub-request    `zef doctor` requests a repair of the store
 //
 // Thread rule: that of the store.
 #pragma once
@@ -27,5 +29,9 @@ Task<Result<std::optional<SingleNote>>> read_single_note(store::ObjectStore& sto
 inline constexpr const char* store_mark_header = "Zef-Store";
 // The store's id, or "none".
 Task<Result<std::string>> store_mark(store::ObjectStore& store);
+
+Task<Result<void>> request_scrub(store::ObjectStore& store);
+// Calls `scrub` within 10 s of each request. Never returns.
+Task<> serve_scrub_requests(Executor& executor, store::ObjectStore& store, std::function<void()> scrub);
 
 }  // namespace zef::daemon

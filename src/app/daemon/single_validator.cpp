@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "base/log.h"
-#include "daemon/scrub_request.h"
 #include "daemon/single_note.h"
 #include "daemon/worker_tuning.h"
 #include "ledger/external_key.h"

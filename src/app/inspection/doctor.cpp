@@ -9,7 +9,7 @@
 #include "client/genesis_file.h"
 #include "client/network_file.h"
 #include "daemon/process.h"
-#include "daemon/scrub_request.h"
+#include "daemon/single_note.h"
 #include "ledger/external_key.h"
 #include "ledger/public_urls.h"
 #include "ledger/seat.h"

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "client/survey.h"
+#include "controller/controller.h"
 #include "controller/fleet.h"
 #include "costs/process_registry.h"
 #include "health/diagnosis.h"
@@ -26,5 +27,10 @@ struct StatusView {
 [[nodiscard]] std::string page_of(const StatusView& view, unsigned refresh_seconds);
 // The view on stdout. `failure`, which may be null, is why the command fails: it also goes to stderr.
 void print_status(const StatusView& view, bool json, const health::Finding* failure);
+
+// The "placement" object of a controller's /status.json, from which the web UI draws the shard map.
+// workers: the ids of the shards' owners. owners: for each shard, an index into `workers`, or null if it has no owner.
+// moving: the shards that are being moved. wanted, because: the autoscaler's target number of workers, and its reason.
+[[nodiscard]] codec::Json placement_json(const controller::Fleet& fleet, const controller::ControllerStatus& status);
 
 }  // namespace zef::inspection

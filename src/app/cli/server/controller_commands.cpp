@@ -8,7 +8,6 @@
 #include "costs/cost_meter.h"
 #include "daemon/process.h"
 #include "daemon/startup.h"
-#include "inspection/placement_json.h"
 #include "inspection/status_reader.h"
 #include "metrics/roles.h"
 
