@@ -89,7 +89,6 @@ class SingleValidator {
   [[nodiscard]] ServerWork work() const;
   void watch_store();
   void go_quiet();
-  Task<Result<void>> rest_for_good();
 
   Parts parts_;
   Options options_;

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "base/concurrent.h"
 #include "daemon/anchor_setup.h"
 #include "daemon/store_guard.h"
 #include "daemon/validator_key.h"
@@ -64,22 +65,13 @@ class Doctor {
   std::optional<StatusView> view_;
 };
 
-namespace doctor_detail {
-template <class T>
-Task<> note_end(Task<T> task, std::optional<T>& result, Event& ended) {
-  result.emplace(co_await std::move(task));
-  ended.set();
-}
-}  // namespace doctor_detail
-
 // The task's result; `unavailable` if it takes longer than `limit`, at which it is dropped.
 template <class T>
 [[nodiscard]] Result<T> run_within(net::Loop& loop, std::chrono::seconds limit, Task<Result<T>> task) {
   std::optional<Result<T>> result;
-  Event ended(loop);
   TaskScope scope;
-  scope.spawn(doctor_detail::note_end(std::move(task), result, ended));
-  if (net::run_flow(loop, ended.wait_for(limit))) return std::move(*result);
+  if (net::run_flow(loop, spawn_and_wait(loop, scope, net::detail::keep_result(std::move(task), result), limit)))
+    return std::move(*result);
   return fail(ErrorKind::unavailable, fmt::format("no response within {} s", limit.count()));
 }
 

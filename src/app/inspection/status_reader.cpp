@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "base/concurrent.h"
 #include "base/log.h"
 #include "base/parallel.h"
 #include "controller/lease_health.h"
@@ -22,8 +23,6 @@ constexpr Duration rate_time = std::chrono::seconds(1);  // between the two repo
 constexpr Duration quick_survey_time_max = std::chrono::seconds(2);
 constexpr Duration survey_time_max = std::chrono::seconds(5);
 constexpr Duration quick_test_lasts = std::chrono::seconds(5);
-
-Task<> keep_outcome(Task<Result<void>> task, Result<void>& outcome) { outcome = co_await std::move(task); }
 
 std::unexpected<Error> explained(const Error& error) {
   return fail(error.kind, health::diagnose_store_error(error, health::Cause::store_unreachable).message);
@@ -166,13 +165,11 @@ Task<Result<StatusView>> StatusReader::read(Depth depth) {
   view.store_format = std::to_underlying(format);
   if (network_ != nullptr) ZEF_CO_TRY(co_await network_->follow(store_));
   ZEF_CO_TRY(co_await read_processes(view));
-  Result<void> workers, lease;
-  co_await in_parallel(access_.loop, 3, 3, [&](std::size_t i) {
-    if (i == 0) return read_peers(depth, view);
-    return i == 1 ? keep_outcome(read_workers(depth, view), workers) : keep_outcome(read_lease(depth, view), lease);
-  });
-  ZEF_CO_TRY(workers);
-  ZEF_CO_TRY(lease);
+  Concurrent workers(access_.loop, read_workers(depth, view)), lease(access_.loop, read_lease(depth, view));
+  co_await read_peers(depth, view);
+  const Result<void> lease_read = co_await lease.result();
+  ZEF_CO_TRY(co_await workers.result());
+  ZEF_CO_TRY(lease_read);
   ZEF_CO_TRY(co_await find_woken_process(view));
   if (!view.seen.single && !workers_ && view.seen.started)
     co_return invalid_usage(

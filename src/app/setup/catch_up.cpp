@@ -147,9 +147,7 @@ Result<void> follow_books(FollowRequest request, const OnFollowPass& on_pass) {
     const bool fails = error && !request.watch;
     on_pass(sum_of(sources), fails);
     if (fails) return std::unexpected(*error);
-    if (!request.watch) return {};
-    (void)net::run_flow(loop, stop.asked().wait_for(std::chrono::seconds(request.every)));
-    if (stop.asked().is_set()) return {};
+    if (!request.watch || net::run_flow(loop, stop.asked().wait_for(std::chrono::seconds(request.every)))) return {};
   }
 }
 

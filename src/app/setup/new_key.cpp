@@ -22,15 +22,9 @@ Result<void> write_random_passphrase(const std::filesystem::path& path) {
   return files::write_private_file(path, text.view());
 }
 
-Task<Result<crypto::Signature>> await_signature(Executor& executor, const crypto::Signer& key, Bytes message) {
-  Event done(executor);
-  Result<crypto::Signature> signature;
-  key.request(message, [&](Result<crypto::Signature> result) {
-    signature = std::move(result);
-    done.set();
-  });
-  co_await done.wait();
-  co_return signature;
+Task<Result<crypto::Signature>> await_signature(const crypto::Signer& key, Bytes message) {
+  co_return co_await from_callback<Result<crypto::Signature>>(
+      [&](auto done) { key.request(message, std::move(done)); });
 }
 
 }  // namespace
@@ -49,8 +43,7 @@ Result<void> sign_descriptor(const KeyPlan& plan, reconfig::Descriptor& descript
   descriptor.public_key = key->public_key();
   descriptor.remote_key = !plan.key.is_file();
   if (descriptor.reward_key == protocol::PublicKey()) descriptor.reward_key = descriptor.public_key;
-  ZEF_TRY_SET(descriptor.signature,
-              net::run_flow(loop, await_signature(loop, *key, reconfig::signed_bytes_of(descriptor))));
+  ZEF_TRY_SET(descriptor.signature, net::run_flow(loop, await_signature(*key, reconfig::signed_bytes_of(descriptor))));
   return {};
 }
 

@@ -106,9 +106,7 @@ Task<Result<void>> start_network(Running& running) {
   // Payments retry for a long time once the validators are gone, so Ctrl-C abandons them.
   std::optional<Result<void>> started;
   TaskScope scope;
-  scope.spawn([](Running& all, std::optional<Result<void>>& outcome) -> Task<> {
-    outcome = co_await start_live_services(all);
-  }(running, started));
+  scope.spawn(net::detail::keep_result(start_live_services(running), started));
   while (!started && !running.stop.asked().is_set()) co_await sleep_for(running.loop, std::chrono::milliseconds(10));
   if (!started) started = fail(ErrorKind::cancelled, "stopped during start-up");
   if (!*started) co_await running.network->stop();
