@@ -1,8 +1,10 @@
-// The metrics port of the shop and the faucet. Thread rule: the loop's thread.
+// Runs the shop or the faucet with its metrics port. Thread rule: the loop's thread.
 #pragma once
 
+#include "daemon/server_flags.h"
 #include "daemon/service_metrics.h"
 #include "shop/service.h"
+#include "terminal/stop_signals.h"
 
 namespace zef::cli {
 
@@ -10,14 +12,24 @@ inline void describe_health(metrics::Exposition& page, const shop::Health& healt
   for (const shop::Gauge& gauge : health.gauges) page.gauge(gauge.name, gauge.help, gauge.value);
 }
 
-// The service outlives the result.
-[[nodiscard]] inline Result<daemon::ServiceMetrics> open_service_metrics(net::Loop& loop,
-                                                                         const daemon::ServiceMetricsFlags& flags,
-                                                                         std::string role, shop::Service& service) {
-  return daemon::ServiceMetrics::open(
-      loop, flags, std::move(role), service.router(),
-      [&service](metrics::Exposition& page) { describe_health(page, service.health()); },
-      [&service] { return service.health().obstacle; });
+// `on_listening` receives the address for clients.
+[[nodiscard]] Result<void> serve_until_stopped(net::Loop& loop, terminal::ServerSignals& stop, shop::Service& service,
+                                               const std::string& role, const daemon::HttpFlags::Listener& listener,
+                                               const daemon::ServiceMetricsFlags& flags, const auto& on_listening) {
+  const auto describe = [&](metrics::Exposition& page) {
+    daemon::describe_service(page, role, service.router().counts());
+    describe_health(page, service.health());
+  };
+  const auto obstacle = [&] { return service.health().obstacle; };
+  ZEF_TRY_ASSIGN(const auto& pages, daemon::ServiceMetrics::open(loop, flags, role, describe, obstacle));
+  ZEF_TRY_ASSIGN(const auto& real, net::run_flow(loop, service.start()));
+  stop.serving();
+  const std::string address = listener.address_text(real);
+  on_listening(address);
+  terminal::print_json(
+      {{"ready", true}, {"client", address}, {"url", listener.url(real)}, {"metrics", pages.address()}});
+  while (!stop.asked().is_set()) loop.turn();
+  return {};
 }
 
 }  // namespace zef::cli

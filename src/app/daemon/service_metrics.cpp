@@ -23,16 +23,6 @@ void describe_requests(metrics::Exposition& page, const std::string& role, const
 }
 
 Result<ServiceMetrics> ServiceMetrics::open(net::Loop& loop, const ServiceMetricsFlags& flags, std::string role,
-                                            const rest::Router& router, std::function<void(metrics::Exposition&)> more,
-                                            std::function<std::string()> obstacle) {
-  const auto describe = [role, &router, more = std::move(more)](metrics::Exposition& page) {
-    describe_service(page, role, router.counts());
-    if (more) more(page);
-  };
-  return open(loop, flags, std::move(role), describe, std::move(obstacle));
-}
-
-Result<ServiceMetrics> ServiceMetrics::open(net::Loop& loop, const ServiceMetricsFlags& flags, std::string role,
                                             std::function<void(metrics::Exposition&)> describe,
                                             std::function<std::string()> obstacle) {
   const auto pages = [role = std::move(role), describe = std::move(describe),
@@ -47,9 +37,8 @@ Result<ServiceMetrics> ServiceMetrics::open(net::Loop& loop, const ServiceMetric
     describe(page);
     return metrics_response(page);
   };
-  ZEF_TRY_ASSIGN(auto& server, listen_for_metrics(loop, flags.listen, pages));
   ServiceMetrics result;
-  result.server_ = std::move(server);
+  ZEF_TRY_SET(result.server_, listen_for_metrics(loop, flags.listen, pages));
   return result;
 }
 

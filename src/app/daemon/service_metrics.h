@@ -26,14 +26,8 @@ void describe_requests(metrics::Exposition& page, const std::string& role, const
 
 class ServiceMetrics {
  public:
-  // `role`: "gateway". The router outlives the result. `more` adds the service's own metrics. With `obstacle`,
-  // there is a /readyz, which fails with that text unless it is empty.
+  // `role`: "gateway". With `obstacle`, there is a /readyz, which fails with that text unless it is empty.
   // Errors: invalid_input, io (a busy port).
-  [[nodiscard]] static Result<ServiceMetrics> open(net::Loop& loop, const ServiceMetricsFlags& flags, std::string role,
-                                                   const rest::Router& router,
-                                                   std::function<void(metrics::Exposition&)> more = {},
-                                                   std::function<std::string()> obstacle = {});
-  // For a process that serves no requests.
   [[nodiscard]] static Result<ServiceMetrics> open(net::Loop& loop, const ServiceMetricsFlags& flags, std::string role,
                                                    std::function<void(metrics::Exposition&)> describe,
                                                    std::function<std::string()> obstacle = {});

@@ -52,16 +52,9 @@ Result<void> run_faucet(const FaucetFlags& given) {
   options.gives = protocol::Amount(given.gives);
   options.a_day = protocol::Amount(given.a_day);
   const auto faucet = shop::make_faucet(*session, std::move(options));
-  ZEF_TRY_ASSIGN(const auto& pages, open_service_metrics(session->loop, given.metrics, "faucet", *faucet));
-  ZEF_TRY_ASSIGN(const auto& real, net::run_flow(session->loop, faucet->start()));
-  stop.serving();
-  print_json({{"ready", true},
-              {"client", listener.address_text(real)},
-              {"url", listener.url(real)},
-              {"metrics", pages.address()}});
-  log::info("cli", "the faucet is listening on {}", listener.address_text(real));
-  while (!stop.asked().is_set()) session->loop.turn();
-  return {};
+  return serve_until_stopped(
+      session->loop, stop, *faucet, "faucet", listener, given.metrics,
+      [](const std::string& address) { log::info("cli", "the faucet is listening on {}", address); });
 }
 
 }  // namespace

@@ -111,10 +111,11 @@ Result<void> run_gateway(const GatewayFlags& flags, const Startup& startup) {
                          reply.send(stop.asked().is_set() ? net::Page{.status = 503, .body = "is draining\n"}
                                                           : net::Page{.body = "serves\n"});
                        });
-  ZEF_TRY_ASSIGN(const auto& pages, ServiceMetrics::open(loop, flags.metrics, "gateway", gateway.router(),
-                                                         [&gateway](metrics::Exposition& into) {
-                                                           describe_gateway(into, gateway.metrics());
-                                                         }));
+  const auto describe = [&gateway](metrics::Exposition& into) {
+    describe_service(into, "gateway", gateway.router().counts());
+    describe_gateway(into, gateway.metrics());
+  };
+  ZEF_TRY_ASSIGN(const auto& pages, ServiceMetrics::open(loop, flags.metrics, "gateway", describe));
   ZEF_TRY_ASSIGN(const auto& real, gateway.start());
   stop.serving();
   log::info("cli", "the gateway is listening on {}", listener.address_text(real));

@@ -102,16 +102,10 @@ Exit run_shop(const ServeFlags& given) {
                                      .checkout = given.checkout,
                                      .ignored = std::move(ignored),
                                      .batch = given.batch});
-  ZEF_TRY_ASSIGN(const auto& pages, open_service_metrics(session->loop, given.metrics, "shop", *shop));
-  ZEF_TRY_ASSIGN(const auto& real, net::run_flow(session->loop, shop->start()));
-  stop.serving();
-  if (listener.in_clear_for_all())
-    log::warning("cli", "tokens are received in clear text; use --certificate, or listen on 127.0.0.1");
-  print_json({{"ready", true},
-              {"client", listener.address_text(real)},
-              {"url", listener.url(real)},
-              {"metrics", pages.address()}});
-  while (!stop.asked().is_set()) session->loop.turn();
+  ZEF_TRY(serve_until_stopped(session->loop, stop, *shop, "shop", listener, given.metrics, [&](const std::string&) {
+    if (listener.in_clear_for_all())
+      log::warning("cli", "tokens are received in clear text; use --certificate, or listen on 127.0.0.1");
+  }));
   return ExitCode::ok;
 }
 
