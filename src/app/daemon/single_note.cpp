@@ -32,7 +32,7 @@ Task<Result<std::optional<SingleNote>>> read_single_note(store::ObjectStore& sto
   if (!found) co_return std::unexpected(store::to_error(found.error()));
   const std::string text(*found ? as_text((*found)->bytes) : "");
   const std::size_t space = text.find(' ');
-  const auto ms = terminal::whole_number<std::uint64_t>(text.substr(0, space));
+  const auto ms = parse_integer<std::uint64_t>(text.substr(0, space));
   if (space == std::string::npos || !ms || *ms > single_note_ms_max) co_return std::optional<SingleNote>();
   co_return std::optional(SingleNote{WallTime(std::chrono::milliseconds(*ms)), text.substr(space + 1)});
 }

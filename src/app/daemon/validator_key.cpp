@@ -6,7 +6,9 @@
 #include "base/log.h"
 #include "crypto/sealed.h"
 #include "files/files.h"
+#include "files/private_file.h"
 #include "net/flow.h"
+#include "net/system_rng.h"
 #include "signer/cloud_signer.h"
 #include "signer/hsm_signer.h"
 #include "signer/pin_guard.h"
@@ -136,6 +138,17 @@ std::string KeyFlags::unspendable_fees(const protocol::Genesis& genesis, const c
 
 void KeyFlags::warn_of_unspendable_fees(const protocol::Genesis& genesis, const crypto::PublicKey& public_key) const {
   if (const std::string text = unspendable_fees(genesis, public_key); !text.empty()) log::warning("cli", "{}", text);
+}
+
+Result<void> write_random_secret(const std::filesystem::path& path) {
+  constexpr std::string_view digits = "0123456789abcdef";
+  constexpr std::size_t length = 64;
+  crypto::SecretBytes text(length + 1);
+  net::SystemRng().fill({text.data(), length});
+  for (std::size_t i = 0; i < length; ++i)
+    text.data()[i] = static_cast<std::uint8_t>(digits[text.data()[i] % digits.size()]);
+  text.data()[length] = '\n';
+  return files::write_private_file(path, text.view());
 }
 
 }  // namespace zef::daemon

@@ -45,4 +45,7 @@ struct KeyFlags {
   void warn_of_unspendable_fees(const protocol::Genesis& genesis, const crypto::PublicKey& public_key) const;
 };
 
+// Creates a private file with a passphrase or token of 64 random hexadecimal digits.
+[[nodiscard]] Result<void> write_random_secret(const std::filesystem::path& path);
+
 }  // namespace zef::daemon

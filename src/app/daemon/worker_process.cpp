@@ -206,7 +206,7 @@ std::string any_worker_certificate(const std::filesystem::path& tls) {
   std::error_code ignored;
   std::set<std::string> names;
   for (const auto& file : std::filesystem::directory_iterator(tls, ignored))
-    if (const std::string name = file.path().stem(); name.starts_with('w') && whole_number<unsigned>(name.substr(1)))
+    if (const std::string name = file.path().stem(); name.starts_with('w') && parse_integer<unsigned>(name.substr(1)))
       names.insert(name);
   return names.empty() ? std::string(ledger::pool_certificate) : *names.begin();
 }

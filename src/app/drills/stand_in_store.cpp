@@ -93,8 +93,8 @@ Task<net::Page> StandInStore::get(const std::string& key, const rest::Request& r
   std::optional<store::Range> range;
   if (const std::string header = request.header("range"); header.starts_with("bytes=")) {
     const auto ends = terminal::split_value(header.substr(header.find('=') + 1), '-');
-    const auto first = terminal::whole_number<std::uint64_t>(ends.front());
-    const auto last = terminal::whole_number<std::uint64_t>(ends.back());
+    const auto first = parse_integer<std::uint64_t>(ends.front());
+    const auto last = parse_integer<std::uint64_t>(ends.back());
     if (first && last && *first <= *last) range = {*first, *last - *first + 1};
   }
   auto found = objects_->get(key, range);
@@ -110,7 +110,7 @@ Task<net::Page> StandInStore::get(const std::string& key, const rest::Request& r
 net::Page StandInStore::list(const std::string& bucket, rest::Request request) const {
   auto& asked = request.parameters;
   const std::string after = asked[asked.contains("continuation-token") ? "continuation-token" : "start-after"];
-  const std::size_t limit = std::clamp(terminal::whole_number<unsigned>(asked["max-keys"]).value_or(1000), 1U, 1000U);
+  const std::size_t limit = std::clamp(parse_integer<unsigned>(asked["max-keys"]).value_or(1000), 1U, 1000U);
   const auto keys = objects_->list(bucket + asked["prefix"], after.empty() ? "" : bucket + after, limit + 1);
   if (!keys) return s3_refusal(400, "InvalidArgument");
   std::string body = "<ListBucketResult>";

@@ -1,7 +1,6 @@
 #include "inspection/doctor_bundle.h"
 
 #include <sys/utsname.h>
-#include <unistd.h>
 
 #include <deque>
 
@@ -10,6 +9,7 @@
 #include "config/file.h"
 #include "daemon/version.h"
 #include "logs/reader.h"
+#include "terminal/configuration.h"
 
 namespace zef::inspection {
 namespace {
@@ -18,16 +18,6 @@ constexpr std::size_t bundled_lines_max = 2000;
 constexpr std::size_t bundled_processes_max = 32;
 constexpr Duration bundled_period = std::chrono::hours(1);
 constexpr std::chrono::seconds bundled_logs_time_max{10};
-
-std::vector<std::pair<std::string_view, std::string_view>> environment_variables() {
-  std::vector<std::pair<std::string_view, std::string_view>> all;
-  for (char** entry = environ; *entry != nullptr; ++entry) {
-    const std::string_view text(*entry);
-    if (const std::size_t equals = text.find('='); equals != std::string_view::npos)
-      all.emplace_back(text.substr(0, equals), text.substr(equals + 1));
-  }
-  return all;
-}
 
 std::vector<std::pair<std::string_view, std::string>> settings_of(const DoctorFlags& flags) {
   return {{"store", flags.store},     {"store-id", flags.guard.id}, {"genesis", flags.genesis},
@@ -82,11 +72,11 @@ codec::Json logs_json(FleetAccess& access) {
 
 health::Redactor make_redactor(const DoctorFlags& flags) {
   health::Redactor redactor;
-  for (const auto& [name, value] : environment_variables()) redactor.learn(name, value);
+  for (const auto& [name, value] : terminal::environment_variables("")) redactor.learn(name, value);
   for (const auto& [name, value] : settings_of(flags)) redactor.learn(name, value);
   // What names no file may be the passphrase itself. A relative name from a configuration gains a directory.
   const std::filesystem::path& passphrase = flags.key.passphrase.file;
-  if (std::error_code ignored; !std::filesystem::exists(passphrase, ignored)) {
+  if (!terminal::path_exists(passphrase)) {
     redactor.learn("passphrase", passphrase.string());
     if (passphrase.filename() != "passphrase") redactor.learn("passphrase", passphrase.filename().string());
   }
@@ -106,7 +96,7 @@ void attach_settings(DoctorReport& report, const DoctorFlags& flags, const std::
   report.attach("settings", std::move(settings));
   if (!config_file.empty()) report.attach("configuration", configuration_json(config_file));
   codec::Json names = codec::Json::array();
-  for (const auto& [name, value] : environment_variables())
+  for (const auto& [name, value] : terminal::environment_variables(""))
     for (const std::string_view prefix : {"ZEF_", "AWS_", "AZURE_", "GOOGLE_", "GCS_", "SSL_"})
       if (name.starts_with(prefix)) names.push_back(name);
   report.attach("environment_names", std::move(names));

@@ -10,6 +10,7 @@
 #include "crypto/private_file.h"
 #include "files/files.h"
 #include "files/private_file.h"
+#include "terminal/command.h"
 #include "wallet/wallet.h"
 
 namespace zef::localnet {
@@ -23,7 +24,7 @@ constexpr Duration wallet_lock_wait_max = std::chrono::seconds(20);
 constexpr std::uint64_t refill_below_one_in = 4;
 
 Result<std::vector<protocol::Uid>> read_account_list(const std::filesystem::path& path) {
-  if (std::error_code ignored; !std::filesystem::exists(path, ignored)) return std::vector<protocol::Uid>();
+  if (!terminal::path_exists(path)) return std::vector<protocol::Uid>();
   ZEF_TRY_ASSIGN(const auto& text, files::read_file(path, account_list_bytes_max));
   auto accounts = codec::from_json<std::vector<protocol::Uid>>(as_text(text));
   if (accounts) return std::move(*accounts);
@@ -36,7 +37,7 @@ Result<std::vector<protocol::Uid>> read_account_list(const std::filesystem::path
 Result<std::unique_ptr<LiveAccounts>> LiveAccounts::open(net::Loop& loop, const NetworkDirectory& directory) {
   ZEF_TRY(files::make_directory(directory.live_path()));
   const std::filesystem::path seed_path = directory.live_path() / "seed";
-  if (std::error_code ignored; !std::filesystem::exists(seed_path, ignored)) {
+  if (!terminal::path_exists(seed_path)) {
     Bytes fresh(live_seed_bytes);
     net::SystemRng().fill(fresh);
     ZEF_TRY(files::write_private_file(seed_path, fresh));

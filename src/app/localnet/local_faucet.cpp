@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "crypto/passphrase.h"
+#include "terminal/command.h"
 #include "wallet/wallet.h"
 
 namespace zef::localnet {
@@ -15,7 +16,7 @@ constexpr Duration faucet_start_time_max = std::chrono::seconds(120);
 
 Result<void> create_faucet_wallet(const std::filesystem::path& path, const NetworkDirectory& directory,
                                   wallet::NewAccount account, WallTime now) {
-  if (std::error_code ignored; std::filesystem::exists(path, ignored)) return {};
+  if (terminal::path_exists(path)) return {};
   ZEF_TRY_ASSIGN(const auto& passphrase, crypto::passphrase_from_file(directory.passphrase_path()));
   std::vector<wallet::NewAccount> accounts;
   accounts.push_back(std::move(account));

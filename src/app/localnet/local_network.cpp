@@ -16,6 +16,7 @@
 #include "net/system_rng.h"
 #include "store/open_store.h"
 #include "store/retrying_store.h"
+#include "terminal/command.h"
 
 namespace zef::localnet {
 namespace {
@@ -43,8 +44,7 @@ Task<Result<ledger::StoreId>> set_up_store(Executor& executor, const NetworkDire
 // Clamps the number of workers to this run's limits, because an earlier run may have had others.
 Result<void> prepare_count(const std::filesystem::path& file, const LocalNetworkSettings& settings) {
   int count = 0;
-  if (std::error_code ignored; std::filesystem::exists(file, ignored))
-    ZEF_TRY_SET(count, controller::read_worker_count(file));
+  if (terminal::path_exists(file)) ZEF_TRY_SET(count, controller::read_worker_count(file));
   return controller::write_worker_count(
       file, std::clamp(count, static_cast<int>(settings.workers), static_cast<int>(settings.workers_max)));
 }

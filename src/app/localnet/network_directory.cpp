@@ -10,6 +10,7 @@
 #include "crypto/private_file.h"
 #include "crypto/sealed.h"
 #include "crypto/sha256.h"
+#include "daemon/validator_key.h"
 #include "files/files.h"
 #include "files/private_file.h"
 #include "localnet/new_genesis.h"
@@ -171,12 +172,6 @@ Result<void> remove_half(const fs::path& dir) {
   return {};
 }
 
-Result<void> write_random_secret(const fs::path& path) {
-  FixedBytes<struct SecretTag, 32> secret;
-  net::SystemRng().fill(secret.bytes);
-  return files::write_private_file(path, as_bytes(secret.hex() + "\n"));
-}
-
 }  // namespace
 
 protocol::FeeSchedule default_fees() {
@@ -277,7 +272,7 @@ Result<void> NetworkDirectory::make(const LocalNetworkOptions& options, const Lo
   ZEF_TRY(remove_half(dir));
 
   net::SystemRng rng;
-  ZEF_TRY(write_random_secret(passphrase_path()));
+  ZEF_TRY(daemon::write_random_secret(passphrase_path()));
   ZEF_TRY_ASSIGN(const auto& passphrase, crypto::passphrase_from_file(passphrase_path()));
 
   std::vector<protocol::PublicKey> validator_keys;
@@ -322,8 +317,7 @@ Result<void> NetworkDirectory::make_certificates(std::size_t validator) {
   std::vector<std::string> names{"controller", "signer"};
   for (std::size_t worker = 0; worker < settings.workers_max; ++worker) names.push_back(worker_name(worker));
   for (const std::string& name : names) {
-    std::error_code ignored;
-    if (fs::exists(tls_path(validator) / (name + ".pem"), ignored)) continue;
+    if (terminal::path_exists(tls_path(validator) / (name + ".pem"))) continue;
     ZEF_TRY(net::make_node_certificate(tls_path(validator), name));
   }
   return {};
@@ -418,9 +412,8 @@ Result<void> NetworkDirectory::record_faucet(const std::string& url) const {
 }
 
 Result<void> NetworkDirectory::make_operator_token() const {
-  std::error_code ignored;
-  if (fs::exists(operator_token_path(), ignored)) return {};
-  return write_random_secret(operator_token_path());
+  if (terminal::path_exists(operator_token_path())) return {};
+  return daemon::write_random_secret(operator_token_path());
 }
 
 }  // namespace zef::localnet

@@ -8,6 +8,7 @@
 #include "files/files.h"
 #include "localnet/ports.h"
 #include "net/system_rng.h"
+#include "terminal/command.h"
 
 namespace zef::localnet {
 namespace {
@@ -17,8 +18,7 @@ using Ports = std::vector<std::uint16_t>;
 
 // Those in the file; nothing if there is none.
 Result<Ports> kept_ports(const std::filesystem::path& path, std::size_t count) {
-  std::error_code ignored;
-  if (!std::filesystem::exists(path, ignored)) return Ports();
+  if (!terminal::path_exists(path)) return Ports();
   constexpr std::uint64_t bytes_max = 4096;
   ZEF_TRY_ASSIGN(const auto& text, files::read_file(path, bytes_max));
   const codec::Json json = codec::parse_json(as_text(text)).value_or(codec::Json());

@@ -1,12 +1,13 @@
 #include "localnet/store_pin.h"
 
 #include "files/files.h"
+#include "terminal/command.h"
 
 namespace zef::localnet {
 
 Result<std::optional<ledger::StoreId>> read_store_pin(const NetworkDirectory& directory, std::size_t validator) {
   const std::filesystem::path path = directory.store_id_path(validator);
-  if (std::error_code ignored; !std::filesystem::exists(path, ignored)) return std::nullopt;
+  if (!terminal::path_exists(path)) return std::nullopt;
   constexpr std::uint64_t bytes_max = 256;
   ZEF_TRY_ASSIGN(const auto& text, files::read_file(path, bytes_max));
   if (const auto id = ledger::StoreId::parse_hex(as_text(text).substr(0, as_text(text).find('\n')))) return *id;
@@ -21,7 +22,7 @@ Task<Result<ledger::StoreId>> pin_store(Executor& executor, const NetworkDirecto
     co_return *pin;
   }
   // An earlier release left no pin, but it wrote the number of workers before it started any.
-  if (std::error_code ignored; std::filesystem::exists(directory.worker_count_path(validator), ignored))
+  if (terminal::path_exists(directory.worker_count_path(validator)))
     ZEF_CO_TRY(co_await ledger::assign_store_id(store, rng));
   std::vector<std::string> names;
   for (std::size_t i = 0; i < directory.settings.workers; ++i) names.push_back(directory.worker_name(i));

@@ -3,24 +3,11 @@
 #include <set>
 
 #include "crypto/sealed.h"
-#include "files/private_file.h"
 #include "ledger/pool.h"
 #include "net/flow.h"
-#include "net/system_rng.h"
 
 namespace zef::setup {
 namespace {
-
-Result<void> write_random_passphrase(const std::filesystem::path& path) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  constexpr std::size_t length = 64;
-  crypto::SecretBytes text(length + 1);
-  net::SystemRng().fill({text.data(), length});
-  for (std::size_t i = 0; i < length; ++i)
-    text.data()[i] = static_cast<std::uint8_t>(digits[text.data()[i] % digits.size()]);
-  text.data()[length] = '\n';
-  return files::write_private_file(path, text.view());
-}
 
 Task<Result<crypto::Signature>> await_signature(const crypto::Signer& key, Bytes message) {
   co_return co_await from_callback<Result<crypto::Signature>>(
@@ -30,7 +17,7 @@ Task<Result<crypto::Signature>> await_signature(const crypto::Signer& key, Bytes
 }  // namespace
 
 Result<void> sign_descriptor(const KeyPlan& plan, reconfig::Descriptor& descriptor) {
-  if (plan.generates_passphrase) ZEF_TRY(write_random_passphrase(plan.key.passphrase.file));
+  if (plan.generates_passphrase) ZEF_TRY(daemon::write_random_secret(plan.key.passphrase.file));
   ZEF_TRY_ASSIGN(auto& secret, plan.key.read_secret());
   if (plan.generates_key) ZEF_TRY(crypto::write_sealed_file(plan.key.key, crypto::SigningKey::generate(), *secret));
   net::Loop loop;
@@ -57,7 +44,7 @@ Result<std::vector<std::string>> issue_certificates(const std::filesystem::path&
   for (std::filesystem::directory_iterator it(directory, error), end; options.renew && it != end; it.increment(error)) {
     const std::string name = it->path().stem();
     if (it->path().extension() == ".pem" && name.starts_with('w') &&
-        terminal::whole_number<std::size_t>(name.substr(1)) >= workers)
+        parse_integer<std::size_t>(name.substr(1)) >= workers)
       further.insert(name);
   }
   names.insert(names.end(), further.begin(), further.end());

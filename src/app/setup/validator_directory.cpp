@@ -24,7 +24,7 @@ Result<ValidatorDirectory> ValidatorDirectory::open(const std::filesystem::path&
       return {};
     };
     ZEF_TRY(collect({}, directory.written_));
-    ZEF_TRY(collect(terminal::zef_environment(), directory.settings_));
+    ZEF_TRY(collect(terminal::environment_variables("ZEF_"), directory.settings_));
   }
   for (const config::Entry& entry : directory.file_.entries)  // such as a `network` that no role uses yet
     if (entry.table.empty() && !entry.values.empty()) directory.written_.emplace(entry.key, entry.values.front());
@@ -40,7 +40,7 @@ std::string ValidatorDirectory::written(const std::string& key) const {
 }
 
 std::uint64_t ValidatorDirectory::initial_workers() const {
-  const auto configured = terminal::whole_number<std::uint64_t>(setting("workers-min"));
+  const auto configured = parse_integer<std::uint64_t>(setting("workers-min"));
   return std::clamp<std::uint64_t>(configured.value_or(daemon::StoreSetup().workers), 1, protocol::shard_count);
 }
 

@@ -4,12 +4,12 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cctype>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
 #include <utility>
 
+#include "base/text.h"
 #include "codec/text.h"
 #include "crypto/sealed.h"
 #include "crypto/verify.h"
@@ -76,8 +76,7 @@ std::optional<crypto::PublicKey> pasted_key(std::string_view text) {
 
 // Passphrases and tokens are often 64 hexadecimal digits too, and half of those are valid keys.
 bool is_named_as_secret(const std::filesystem::path& file) {
-  std::string name = file.filename().string();
-  for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  const std::string name = lower(file.filename().string());
   constexpr std::array words{"pass", "token", "secret", "seed", "private"};
   return !name.ends_with(".pub") && std::ranges::any_of(words, [&](const char* word) { return name.contains(word); });
 }
@@ -133,8 +132,19 @@ std::vector<std::string> split_value(const std::string& text, char separator) {
   return CLI::detail::split(text + separator, separator);
 }
 
+std::optional<double> parse_real(std::string_view text) {
+  double value = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+  return error == std::errc{} && end == text.data() + text.size() ? std::optional(value) : std::nullopt;
+}
+
+bool path_exists(const std::filesystem::path& path) {
+  std::error_code ignored;
+  return std::filesystem::exists(path, ignored);
+}
+
 Result<void> require_absent(const std::filesystem::path& path) {
-  if (std::error_code ignored; !std::filesystem::exists(path, ignored)) return {};
+  if (!path_exists(path)) return {};
   return fail(ErrorKind::refused, path.string() + " already exists: choose a new file name");
 }
 

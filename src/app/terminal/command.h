@@ -16,7 +16,6 @@
 
 #include <CLI/CLI.hpp>
 #include <array>
-#include <charconv>
 #include <filesystem>
 #include <functional>
 #include <map>
@@ -28,6 +27,7 @@
 
 #include "base/executor.h"
 #include "base/result.h"
+#include "base/text.h"
 #include "codec/json.h"
 #include "crypto/passphrase.h"
 
@@ -117,12 +117,7 @@ CLI::Option* add_nonempty(CLI::App& app, std::string name, T& value, std::string
 // The parts of a flag's value. An empty text has one empty part.
 [[nodiscard]] std::vector<std::string> split_value(const std::string& text, char separator);
 // Nothing unless the whole text is a number.
-template <class T>
-[[nodiscard]] std::optional<T> whole_number(std::string_view text) {
-  T value{};
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  return error == std::errc{} && end == text.data() + text.size() ? std::optional(value) : std::nullopt;
-}
+[[nodiscard]] std::optional<double> parse_real(std::string_view text);
 // An error in the flags or input of a command.
 template <class... Args>
 [[nodiscard]] std::unexpected<Error> invalid_usage(fmt::format_string<const Args&...> format, const Args&... args) {
@@ -134,6 +129,8 @@ template <class T>
   if (!result) result.error().message.insert(0, std::string(subject) + ": ");
   return result;
 }
+// Follows symbolic links. False on any error.
+[[nodiscard]] bool path_exists(const std::filesystem::path& path);
 // refused if the path exists.
 [[nodiscard]] Result<void> require_absent(const std::filesystem::path& path);
 

@@ -87,7 +87,7 @@ Result<void> configure(Program& program, const ConfigurableCommand& chosen, std:
     return is_named ? invalid_usage("--dir names a local network, which has its own settings: remove --dir or --config")
                     : Result<void>();
   if (path.empty()) return invalid_usage("--config: the value is empty; check for an unset shell variable");
-  config::Environment environment = zef_environment();
+  config::Environment environment = environment_variables("ZEF_");
   if (!is_named) path = environment["ZEF_CONFIG"];
   const config::Schema schema = schema_of(program.app);
   ZEF_TRY_ASSIGN(auto& file, path.empty() ? config::File() : read_configuration(schema, path));
@@ -131,10 +131,10 @@ config::Schema schema_of(CLI::App& program) {
   return config::Schema(std::move(commands));
 }
 
-config::Environment zef_environment() {
+config::Environment environment_variables(std::string_view prefix) {
   config::Environment environment;
   for (char** entry = environ; entry != nullptr && *entry != nullptr; ++entry)
-    if (const std::string_view text = *entry; text.starts_with("ZEF_") && text.contains('='))
+    if (const std::string_view text = *entry; text.starts_with(prefix) && text.contains('='))
       environment.emplace(text.substr(0, text.find('=')), text.substr(text.find('=') + 1));
   return environment;
 }
@@ -159,9 +159,9 @@ Result<void> apply_setting(CLI::App& command, const config::Setting& setting) {
     if (value.empty()) return invalid(" is empty: give it a value, or remove it");
     // CLI11 would wrap a negative number around, and read 010 as 8.
     const bool is_padded = value.size() > 1 && value.starts_with('0');
-    if (type.starts_with("UINT") && (!whole_number<std::uint64_t>(value) || is_padded))
+    if (type.starts_with("UINT") && (!parse_integer<std::uint64_t>(value) || is_padded))
       return invalid(" must be a whole number that is not negative, without a unit or leading zeros");
-    if (type.starts_with("FLOAT") && !std::isfinite(whole_number<double>(value).value_or(NAN)))
+    if (type.starts_with("FLOAT") && !std::isfinite(parse_real(value).value_or(NAN)))
       return invalid(" must be a number, such as 0.5");
   }
   try {
@@ -210,7 +210,7 @@ Result<void> check_paths(const CLI::App& command) {
   for (const CLI::Option* option : command.get_options())
     for (const std::string& value : option->results()) {
       const config::Flag flag{.key = option->get_single_name(), .type = flag_type_of(*option)};
-      if (std::error_code ignored; value.starts_with('~') && !std::filesystem::exists(value, ignored))
+      if (value.starts_with('~') && !path_exists(value))
         ZEF_TRY(attributed_to(option->get_name(), config::check_no_tilde(flag, visible(value))));
     }
   return {};

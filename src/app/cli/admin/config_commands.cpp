@@ -152,7 +152,7 @@ Result<ExitCode> check_configuration(const ConfigCheckFlags& flags) {
   Program program;  // whose flags receive the values
   add_commands(program);
   const config::Schema schema = schema_of(program.app);
-  config::Environment environment = zef_environment();
+  config::Environment environment = environment_variables("ZEF_");
   std::filesystem::path path = flags.file.empty() ? flags.config : flags.file;
   if (path.empty()) path = environment["ZEF_CONFIG"];
   ZEF_TRY_ASSIGN(auto& file, path.empty() ? config::File() : config::read_file(path));

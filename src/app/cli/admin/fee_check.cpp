@@ -21,7 +21,7 @@ namespace {
 constexpr std::uint64_t measured_bytes_max = 1U << 20;
 
 std::optional<double> parse_load(std::string_view text) {
-  const auto load = whole_number<double>(text);
+  const auto load = parse_real(text);
   return load && *load >= load_min && *load <= load_max ? load : std::nullopt;
 }
 

@@ -85,7 +85,7 @@ Result<void> collect_validators(const CreateFlags& flags, Collected& all) {
 Result<void> collect_accounts(const CreateFlags& flags, Collected& all) {
   for (const std::string& text : flags.accounts) {
     const auto at = text.rfind(':');
-    const auto balance = at == std::string::npos ? std::nullopt : whole_number<std::uint64_t>(text.substr(at + 1));
+    const auto balance = at == std::string::npos ? std::nullopt : parse_integer<std::uint64_t>(text.substr(at + 1));
     if (!balance) return invalid_usage("--account '{}': expected KEY:BALANCE", text);
     ZEF_TRY_ASSIGN(const auto& key, public_key_from(text.substr(0, at)));
     all.accounts.push_back({.owner = key, .balance = protocol::Amount(*balance)});

@@ -31,8 +31,7 @@ Result<void> print_key(const FileFlags& flags, const crypto::PublicKey& key) {
 }
 
 Result<void> create_key(const FileFlags& flags) {
-  std::error_code ignored;
-  if (std::filesystem::exists(flags.file, ignored))  // before the passphrase is asked for
+  if (path_exists(flags.file))  // before the passphrase is asked for
     return fail(
         ErrorKind::refused,
         flags.file.string() + " already exists: choose a new file name, because a key file is never overwritten");

@@ -36,9 +36,8 @@ struct UpFlags {
 Result<void> parse_workers(const std::string& text, LocalNetworkOptions& options) {
   if (text.empty()) return {};
   const std::size_t dots = text.find("..");
-  const auto number = whole_number<std::uint64_t>;
-  options.workers = number(std::string_view(text).substr(0, dots));
-  options.workers_max = dots == std::string::npos ? options.workers : number(std::string_view(text).substr(dots + 2));
+  options.workers = options.workers_max = parse_integer<std::uint64_t>(text.substr(0, dots));
+  if (dots != std::string::npos) options.workers_max = parse_integer<std::uint64_t>(text.substr(dots + 2));
   if (options.workers && options.workers_max) return {};
   return invalid_usage("--workers {}: expected a number, or a range such as 2..6", text);
 }
@@ -178,9 +177,7 @@ Task<bool> wait_for_validator(net::Loop& loop, net::RpcClient& validator, Monoto
 }
 
 Task<Result<ExitCode>> wait_for_network(net::Loop& loop, std::filesystem::path dir, MonotonicTime give_up) {
-  std::error_code ignored;
-  while (!std::filesystem::exists(dir / "net.json", ignored) && loop.now() < give_up)
-    co_await sleep_for(loop, ask_again_after);
+  while (!path_exists(dir / "net.json") && loop.now() < give_up) co_await sleep_for(loop, ask_again_after);
   const auto text = files::read_file(dir / "network.json", client::network_file_bytes_max);
   if (!text) co_return fail(text.error().kind, text.error().message + "; create the network with 'zef net up'");
   const auto file = codec::from_json<client::NetworkFile>(as_text(*text));

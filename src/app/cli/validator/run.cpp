@@ -80,7 +80,7 @@ Result<HttpFlags> http_flags_of(const SingleFlags& flags) {
   }
   const char* const port = std::getenv("PORT");  // NOLINT(concurrency-mt-unsafe): nobody writes the environment
   if (port == nullptr || *port == '\0') return http;
-  if (!whole_number<std::uint16_t>(port))
+  if (!parse_integer<std::uint16_t>(port))
     return invalid_usage("the environment variable PORT is '{}': set it to a port number, or pass --http-listen",
                          visible(port));
   http.listen = fmt::format("0.0.0.0:{}", port);

@@ -102,7 +102,7 @@ struct RecoverFlags : RecoveryRequest {
 };
 
 void warn_of_overrides(const ValidatorDirectory& directory) {
-  config::Environment environment = zef_environment();
+  config::Environment environment = environment_variables("ZEF_");
   for (const char* name : {"ZEF_STORE", "ZEF_STORE_ID", "ZEF_ANCHOR", "ZEF_KEY", "ZEF_PASSPHRASE_FILE"})
     if (!environment[name].empty())
       print_err("warning: {} overrides {}: unset it before you start the validator\n", name,

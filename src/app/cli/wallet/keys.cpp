@@ -108,8 +108,7 @@ Exit backup(const WalletKeyFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& session, WalletSession::open(flags, Reach::offline, Keys::locked));
   ZEF_TRY(session->wallet->backup(flags.backup));
   const std::string path = flags.backup.string();
-  std::error_code ignored;
-  const bool shop = std::filesystem::exists(path + ".shop", ignored);
+  const bool shop = path_exists(path + ".shop");
   std::string text = fmt::format("backed up the wallet to {}; {}\n", path,
                                  wallet::Wallet::has_passphrase(flags.with_directory().wallet)
                                      ? "the backup has the same passphrase"

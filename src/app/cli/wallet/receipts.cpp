@@ -37,7 +37,7 @@ Exit make_receipt(const ReceiptFlags& flags) {
     print_out(text);
     return ExitCode::ok;
   }
-  if (std::error_code ignored; std::filesystem::exists(flags.file, ignored))
+  if (path_exists(flags.file))
     return fail(ErrorKind::refused, flags.file.string() + " already exists; choose a new file name");
   ZEF_TRY(files::write_file(flags.file, as_bytes(text)));
   return flags.print(session->with_addresses({{"ok", true}, {"file", flags.file.string()}, {"account", uid.text()}}),
@@ -51,8 +51,7 @@ Exit verify(const ReceiptFlags& given) {
   ZEF_TRY_ASSIGN(const auto& genesis, client::read_genesis(flags.genesis));
   ZEF_TRY_ASSIGN(const auto& content, files::read_file(given.file, receipt_bytes_max));
   std::unique_ptr<WalletSession> session;  // it learns of epochs first: a receipt may bring false ones
-  if (std::error_code ignored; !given.network.empty() || std::filesystem::exists(flags.network, ignored))
-    ZEF_TRY_SET(session, WalletSession::open_newest(flags));
+  if (!given.network.empty() || path_exists(flags.network)) ZEF_TRY_SET(session, WalletSession::open_newest(flags));
   const protocol::Network alone(genesis);
   const auto receipt = client::open_receipt(session ? session->network : alone, as_text(content));
   if (!receipt && receipt.error().kind != ErrorKind::corrupt) return std::unexpected(receipt.error());

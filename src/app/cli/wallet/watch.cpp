@@ -53,7 +53,7 @@ Exit watch(const WatchFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& session, WalletSession::open_network(flags));
   StopSignals stop(session->loop);
   client::Arrivals arrivals(*session->quorum, std::move(accounts));
-  if (std::error_code ignored; !flags.cursor.empty() && std::filesystem::exists(flags.cursor, ignored)) {
+  if (!flags.cursor.empty() && path_exists(flags.cursor)) {
     ZEF_TRY_ASSIGN(const auto& content, files::read_file(flags.cursor, cursor_bytes_max));
     ZEF_TRY(attributed_to("--cursor " + flags.cursor.string(), arrivals.resume(as_text(content))));
   }
