@@ -41,7 +41,7 @@ void add_sweep_commands(terminal::Program& program, CLI::App& group);  // sweep,
 // audit/: reading what validators publish.
 void add_audit_commands(terminal::Program& program);
 
-// Shell completion and the manual page, both derived from the registered commands.
+// The commands that describe the program: completion, manual, help and version.
 void add_shell_commands(terminal::Program& program);
 
 }  // namespace zef::cli

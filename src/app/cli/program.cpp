@@ -9,16 +9,13 @@
 #include "cli/help/help.h"
 #include "cli/wallet/commands.h"
 #include "crypto/verify_path.h"
-#include "daemon/version.h"
 #include "drills/bench.h"
 #include "drills/demo.h"
 #include "drills/drill.h"
-#include "terminal/configuration.h"
 #include "wallet/cheque_link.h"
 
 namespace zef::cli {
 
-using namespace daemon;
 using namespace terminal;
 using namespace drills;
 
@@ -81,33 +78,6 @@ int usage_error(const CLI::App& app, const std::string& what, bool json) {
   return print_error({ErrorKind::invalid_input, fmt::format("{} ({})", what, hint)}, json);
 }
 
-// "zef 1.2.3 (commit 0123456789ab of 2026-01-31)"
-std::string version_text() {
-  if (version.commit.empty()) return fmt::format("zef {}", version.number);
-  return fmt::format("zef {} (commit {} of {})", version.number, version.commit, version.date);
-}
-
-void add_help_commands(Program& program) {
-  const auto path = std::make_shared<std::vector<std::string>>();
-  const Action help = [&program, path]() -> Result<ExitCode> {
-    const CLI::App* app = &program.app;
-    for (const std::string& word : *path) {
-      const CLI::App* inner = subcommand_named(*app, word);
-      if (inner == nullptr) return fail(ErrorKind::invalid_input, unknown_command(*app, word));
-      app = inner;
-    }
-    print_out(help_of(*app, HelpDetail::all_flags));
-    return ExitCode::ok;
-  };
-  add_command(program, program.app, "help", "Show the help for a command, with all of its flags", help)
-      .add_option("command", *path, "Command to describe, such as 'wallet transfer'. Default: list all commands");
-  add_command(program, program.app, "version", "Print the version of this program, as --version does",
-              []() -> Result<ExitCode> {
-                print_out("{}\n", version_text());
-                return ExitCode::ok;
-              });
-}
-
 }  // namespace
 
 std::string_view json_name_of(ErrorKind kind) {
@@ -126,8 +96,37 @@ std::string_view json_name_of(ErrorKind kind) {
 
 namespace {
 
-// Registers every command. Parsing the arguments fills in the result.
-std::shared_ptr<const Configuration> register_commands(Program& program) {
+// What the arguments say; the status.
+int run_command(int argc, const char* const* argv) {
+  const Arguments words = Arguments(argv, static_cast<std::size_t>(argc)).subspan(argc > 0 ? 1 : 0);
+  const bool json = std::ranges::count(words, std::string_view("--json")) > 0;  // even if they cannot be parsed
+  Program program;
+  const auto configuration = add_commands(program);
+  try {
+    program.app.parse(argc, argv);
+  } catch (const CLI::CallForHelp&) {
+    print_out(help_of(innermost(program.app)));
+    return 0;
+  } catch (const CLI::CallForVersion& asked) {
+    print_out("{}\n", asked.what());
+    return 0;
+  } catch (const CLI::ParseError& error) {
+    if (configuration->error) return print_error(*configuration->error, json);
+    const auto [what, app] = diagnose(program.app, words, error);
+    return usage_error(*app, what, json);
+  }
+  if (configuration->error) return print_error(*configuration->error, json);
+  if (!program.chosen) return usage_error(innermost(program.app), "a command is required", json);
+  if (const auto paths = check_paths(innermost(program.app)); !paths) return print_error(paths.error(), json);
+  // Before the command, so that none begins something that it cannot verify.
+  const auto& path = crypto::chosen_verify_path();
+  const auto code = path ? program.chosen() : std::unexpected(path.error());
+  return code ? static_cast<int>(*code) : print_error(configuration->with_origins(code.error()), json);
+}
+
+}  // namespace
+
+std::shared_ptr<const Configuration> add_commands(Program& program) {
   CLI::App& app = program.app;
   app.name("zef");
   app.description("The reference validator and wallet for Zefchain, a Byzantine fault-tolerant payment network");
@@ -159,42 +158,8 @@ std::shared_ptr<const Configuration> register_commands(Program& program) {
   add_demo_command(program);
   add_bench_command(program);
   add_shell_commands(program);
-  add_help_commands(program);
-  app.set_version_flag("--version", version_text, "Print the version and exit");
   return add_configuration(program);  // last, as it covers the flags of all other commands
 }
-
-// What the arguments say; the status.
-int run_command(int argc, const char* const* argv) {
-  const Arguments words = Arguments(argv, static_cast<std::size_t>(argc)).subspan(argc > 0 ? 1 : 0);
-  const bool json = std::ranges::count(words, std::string_view("--json")) > 0;  // even if they cannot be parsed
-  Program program;
-  const auto configuration = register_commands(program);
-  try {
-    program.app.parse(argc, argv);
-  } catch (const CLI::CallForHelp&) {
-    print_out(help_of(innermost(program.app)));
-    return 0;
-  } catch (const CLI::CallForVersion& asked) {
-    print_out("{}\n", asked.what());
-    return 0;
-  } catch (const CLI::ParseError& error) {
-    if (configuration->error) return print_error(*configuration->error, json);
-    const auto [what, app] = diagnose(program.app, words, error);
-    return usage_error(*app, what, json);
-  }
-  if (configuration->error) return print_error(*configuration->error, json);
-  if (!program.chosen) return usage_error(innermost(program.app), "a command is required", json);
-  if (const auto paths = check_paths(innermost(program.app)); !paths) return print_error(paths.error(), json);
-  // Before the command, so that none begins something that it cannot verify.
-  const auto& path = crypto::chosen_verify_path();
-  const auto code = path ? program.chosen() : std::unexpected(path.error());
-  return code ? static_cast<int>(*code) : print_error(configuration->with_origins(code.error()), json);
-}
-
-}  // namespace
-
-void add_commands(Program& program) { register_commands(program); }
 
 int run_program(int argc, const char* const* argv) {
   const int status = run_command(argc, argv);

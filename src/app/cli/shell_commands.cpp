@@ -89,6 +89,12 @@ void describe(const CLI::App& app, std::string& page) {
     for (const CLI::App* next : section.commands) describe(*next, page);
 }
 
+// "zef 1.2.3 (commit 0123456789ab of 2026-01-31)"
+std::string version_text() {
+  if (version.commit.empty()) return fmt::format("zef {}", version.number);
+  return fmt::format("zef {} (commit {} of {})", version.number, version.commit, version.date);
+}
+
 std::string manual(const CLI::App& program) {
   std::string page = fmt::format(
       ".TH ZEF 1 \"{}\" \"zef {}\" \"User commands\"\n"
@@ -105,27 +111,41 @@ std::string manual(const CLI::App& program) {
 }  // namespace
 
 void add_shell_commands(Program& program) {
+  const auto printing = [](auto make_text) -> Action {
+    return [make_text] {
+      print_out(make_text());
+      return ExitCode::ok;
+    };
+  };
   CLI::App& completion =
       add_group(program.app, "completion", "Print a script that completes commands and flags in a shell");
   for (const auto& [shell, script] : completions)
     add_command(program, completion, std::string(shell), fmt::format("Print the completion script for {}", shell),
-                [text = script]() -> Result<ExitCode> {
-                  print_out(text);
-                  return ExitCode::ok;
-                });
+                printing([text = script] { return text; }));
   const auto words = std::make_shared<std::vector<std::string>>();
   CLI::App& after = add_command(program, completion, "words", "List the commands and flags that can follow these words",
-                                [&program, words]() -> Result<ExitCode> {
-                                  print_out(words_after(program.app, *words));
-                                  return ExitCode::ok;
-                                });
+                                printing([&program, words] { return words_after(program.app, *words); }));
   after.add_option("words", *words, "The words so far, after '--'");
   after.group("");
   add_command(program, program.app, "manual", "Print the manual page in the format of man(1)",
-              [&program]() -> Result<ExitCode> {
-                print_out(manual(program.app));
-                return ExitCode::ok;
-              });
+              printing([&program] { return manual(program.app); }));
+
+  const auto path = std::make_shared<std::vector<std::string>>();
+  const Action help = [&program, path]() -> Result<ExitCode> {
+    const CLI::App* app = &program.app;
+    for (const std::string& word : *path) {
+      const CLI::App* inner = subcommand_named(*app, word);
+      if (inner == nullptr) return fail(ErrorKind::invalid_input, unknown_command(*app, word));
+      app = inner;
+    }
+    print_out(help_of(*app, HelpDetail::all_flags));
+    return ExitCode::ok;
+  };
+  add_command(program, program.app, "help", "Show the help for a command, with all of its flags", help)
+      .add_option("command", *path, "Command to describe, such as 'wallet transfer'. Default: list all commands");
+  add_command(program, program.app, "version", "Print the version of this program, as --version does",
+              printing([] { return version_text() + "\n"; }));
+  program.app.set_version_flag("--version", version_text, "Print the version and exit");
 }
 
 }  // namespace zef::cli
