@@ -18,11 +18,13 @@
 namespace zef::daemon {
 namespace {
 
-std::uint64_t thread_processor_ns() {
-  timespec now{};
-  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
-  return static_cast<std::uint64_t>(now.tv_sec) * 1'000'000'000 + static_cast<std::uint64_t>(now.tv_nsec);
+Duration read_clock(clockid_t clock) {
+  timespec time{};
+  ::clock_gettime(clock, &time);
+  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
 }
+
+std::uint64_t thread_processor_ns() { return static_cast<std::uint64_t>(read_clock(CLOCK_THREAD_CPUTIME_ID).count()); }
 
 std::uint64_t ticks() {
 #if defined(__x86_64__)
@@ -74,11 +76,7 @@ worker::Stage stage_of(net::Activity activity) {
 
 }  // namespace
 
-Duration processor_time() {
-  timespec time{};
-  ::clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &time);
-  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
-}
+Duration processor_time() { return read_clock(CLOCK_PROCESS_CPUTIME_ID); }
 
 Duration kernel_time() {
   rusage used{};
@@ -109,11 +107,7 @@ ProcessLimits process_limits() {
   std::istringstream fields(text.substr(std::min(text.rfind(')'), text.size() - 1) + 1));
   std::string field;
   for (int i = 3; i <= 22; ++i) fields >> field;
-  timespec now{}, up{};
-  ::clock_gettime(CLOCK_REALTIME, &now);
-  ::clock_gettime(CLOCK_BOOTTIME, &up);
-  const double booted =
-      static_cast<double>(now.tv_sec - up.tv_sec) + static_cast<double>(now.tv_nsec - up.tv_nsec) / 1e9;
+  const double booted = std::chrono::duration<double>(read_clock(CLOCK_REALTIME) - read_clock(CLOCK_BOOTTIME)).count();
   limits.started = booted + std::strtod(field.c_str(), nullptr) / static_cast<double>(::sysconf(_SC_CLK_TCK));
   return limits;
 }

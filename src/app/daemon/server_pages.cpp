@@ -44,8 +44,7 @@ net::Page metrics_response(const metrics::Exposition& metrics) {
 }
 
 Result<void> ServerPages::open(const MetricsFlags& flags) {
-  ZEF_TRY_ASSIGN(auto& server, listen_for_metrics(parts_.loop, flags.listen, [this](auto path) { return page(path); }));
-  server_ = std::move(server);
+  ZEF_TRY_SET(server_, listen_for_metrics(parts_.loop, flags.listen, [this](auto path) { return page(path); }));
   check_every_ = std::chrono::seconds(flags.health_every_s);
   return {};
 }

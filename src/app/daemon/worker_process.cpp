@@ -42,19 +42,15 @@ Result<net::Address> advertised_of(std::string_view flag, const std::string& tex
   return net::Address{std::move(host), 0};
 }
 
-struct WorkerAddresses {
-  net::Address client, internal, client_advertised, internal_advertised;
-};
-
-Result<WorkerAddresses> addresses_of(const WorkerFlags& flags) {
+Result<void> set_addresses(const WorkerFlags& flags, worker::WorkerOptions& out) {
   ZEF_TRY(check_listeners(
       {{"--listen", flags.listen}, {"--internal-listen", flags.internal_listen}, {"--metrics", flags.metrics.listen}}));
-  WorkerAddresses out;
-  ZEF_TRY_SET(out.client, listen_address("--listen", flags.listen));
-  ZEF_TRY_SET(out.internal, listen_address("--internal-listen", flags.internal_listen));
-  ZEF_TRY_SET(out.client_advertised, advertised_of("--advertise", flags.advertise, out.client));
-  ZEF_TRY_SET(out.internal_advertised, advertised_of("--internal-advertise", flags.internal_advertise, out.internal));
-  return out;
+  ZEF_TRY_SET(out.client_address, listen_address("--listen", flags.listen));
+  ZEF_TRY_SET(out.internal_address, listen_address("--internal-listen", flags.internal_listen));
+  ZEF_TRY_SET(out.client_advertised, advertised_of("--advertise", flags.advertise, out.client_address));
+  ZEF_TRY_SET(out.internal_advertised,
+              advertised_of("--internal-advertise", flags.internal_advertise, out.internal_address));
+  return {};
 }
 
 // Only a warning, because an upgrade must not stop a running validator.
@@ -157,12 +153,12 @@ Task<Result<ExitCode>> serve_worker(Process& process, worker::Worker& worker, co
   co_return ExitCode::ok;
 }
 
-Result<ExitCode> run_named_worker(const WorkerFlags& flags, const Startup& startup, const std::string& certificate) {
+Result<ExitCode> run_named_worker(WorkerFlags flags, const Startup& startup, const std::string& certificate) {
   ZEF_TRY_ASSIGN(const auto& logs, startup.open_logs(flags.log, {"worker", flags.tuning.options.name}));
   ZEF_TRY(crypto::check_verification());
   return_idle_memory();
   log::info("cli", "worker {} verifies signatures with {}", flags.tuning.options.name, name_of(zef_verify_path()));
-  ZEF_TRY_ASSIGN(const auto& addresses, addresses_of(flags));
+  ZEF_TRY(set_addresses(flags, flags.tuning.options));
   ZEF_TRY_ASSIGN(const auto& genesis, with_join_caution(client::read_known_genesis(flags.genesis)));
   ZEF_TRY(check_anchor_url(flags.tuning.anchor, flags.store.url));
   ZEF_TRY_ASSIGN(auto& secret, flags.key.prepare(startup, genesis, flags.tuning.options.newcomer));
@@ -179,10 +175,6 @@ Result<ExitCode> run_named_worker(const WorkerFlags& flags, const Startup& start
                                                 flags.guard.wait_for_store)));
 
   worker::WorkerOptions options = flags.tuning.options_for(process, flags.store, flags.key.is_in_memory());
-  options.client_address = addresses.client;
-  options.internal_address = addresses.internal;
-  options.client_advertised = addresses.client_advertised;
-  options.internal_advertised = addresses.internal_advertised;
   options.predecessor_wait = predecessor_wait;
   options.moves.successor_wait = std::chrono::seconds(flags.successor_wait_s);
   const worker::Worker* self = nullptr;

@@ -42,16 +42,16 @@ constexpr crypto::SealParameters seal_parameters = crypto::seal_parameters_min;
 
 Result<void> check_range(const char* what, std::uint64_t value, std::uint64_t min, std::uint64_t max) {
   if (value >= min && value <= max) return {};
-  return fail(ErrorKind::invalid_input, fmt::format("{} {}: choose {} to {}", value, what, min, max));
+  return terminal::invalid_usage("{} {}: choose {} to {}", value, what, min, max);
 }
 
 Result<void> check_processes(std::uint64_t validators, std::uint64_t workers) {
   const std::uint64_t processes = validators * (workers + 2);
   if (processes <= processes_max) return {};
-  return fail(ErrorKind::invalid_input,
-              fmt::format("{} validators with {} workers, a balancer and a controller each need {} processes; at most "
-                          "{} run on one machine: choose fewer validators or workers",
-                          validators, workers, processes, processes_max));
+  return terminal::invalid_usage(
+      "{} validators with {} workers, a balancer and a controller each need {} processes; at most "
+      "{} run on one machine: choose fewer validators or workers",
+      validators, workers, processes, processes_max);
 }
 
 Result<void> check_workers(const LocalNetworkSettings& settings) {
@@ -61,9 +61,8 @@ Result<void> check_workers(const LocalNetworkSettings& settings) {
 
 Result<void> check_balance(std::uint64_t accounts, std::uint64_t balance) {
   if (balance <= std::numeric_limits<std::uint64_t>::max() / accounts) return {};
-  return fail(ErrorKind::invalid_input,
-              fmt::format("{} accounts with a balance of {} each: the total must be below 2^64; choose a lower balance",
-                          accounts, balance));
+  return terminal::invalid_usage(
+      "{} accounts with a balance of {} each: the total must be below 2^64; choose a lower balance", accounts, balance);
 }
 
 Result<void> check_store(const std::string& store) {
@@ -103,10 +102,9 @@ Result<LocalNetworkSettings> settings_of(const LocalNetworkOptions& options) {
 // What a network was made with stays; how its processes run may be chosen each time.
 Result<void> check_same(const LocalNetworkOptions& options, const LocalNetworkSettings& settings, const fs::path& dir) {
   const auto differs = [&](std::string_view what, const auto& has, const auto& asked) {
-    return fail(
-        ErrorKind::invalid_input,
-        fmt::format("the network in {} has {} {}, but {} was requested; omit that flag, or use another directory",
-                    dir.string(), what, has, asked));
+    return terminal::invalid_usage(
+        "the network in {} has {} {}, but {} was requested; omit that flag, or use another directory", dir.string(),
+        what, has, asked);
   };
   if (options.validators.value_or(settings.validators) != settings.validators)
     return differs("validators:", settings.validators, *options.validators);
@@ -288,7 +286,6 @@ Result<void> NetworkDirectory::make(const LocalNetworkOptions& options, const Lo
   for (std::size_t i = 0; i < settings.validators; ++i)
     seats.push_back({.name = fmt::format("validator-{}", i),
                      .key = validator_keys[i],
-                     .weight = 1,
                      .reward_owner = keys[settings.accounts + i].public_key()});
   ZEF_TRY_SET(genesis, make_genesis(rng, "local", seats, default_fees(), std::move(accounts)));
   settings.network = protocol::network_id_of(genesis);

@@ -16,7 +16,7 @@ Result<Genesis> make_genesis(Rng& rng, std::string network_name, const std::vect
   for (const Seat& seat : seats) {
     genesis.validators.push_back({.name = seat.name,
                                   .public_key = seat.key,
-                                  .weight = seat.weight,
+                                  .weight = 1,
                                   .reward_account = protocol::Uid::genesis(genesis.accounts.size())});
     genesis.accounts.push_back({.owner = seat.reward_owner, .balance = protocol::Amount(0)});
   }

@@ -14,7 +14,6 @@ namespace zef::localnet {
 struct Seat {
   std::string name;
   protocol::PublicKey key;
-  std::uint64_t weight = 1;
   protocol::PublicKey reward_owner;
 };
 // Accounts 0..N-1 are `accounts`, N..N+V-1 the reward accounts of the seats. Errors: invalid_input (check_genesis).

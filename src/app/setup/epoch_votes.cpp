@@ -31,8 +31,7 @@ struct VotingKey {
       return {};
     }
     ZEF_TRY_ASSIGN(const auto& address, terminal::attributed_to("--signer", net::parse_address(voter.signer.address)));
-    ZEF_TRY_ASSIGN(auto& own, terminal::attributed_to("--approver-key", voter.key.open_file(secret)));
-    approver.emplace(std::move(own));
+    ZEF_TRY_SET(approver, terminal::attributed_to("--approver-key", voter.key.open_file(secret)));
     ZEF_TRY_SET(transport, daemon::open_internal(loop, voter.signer.tls, voter.signer.tls_name));
     auto remote = std::make_unique<signer::RemoteSigner>(loop, *transport, address, nullptr);
     ZEF_TRY(net::run_flow(loop, remote->open()));
@@ -106,12 +105,10 @@ Result<std::vector<Voter>> voters_of(const VoterFlags& flags) {
   std::vector<Voter> voters;
   ZEF_TRY_ASSIGN(const auto& directory, localnet::NetworkDirectory::view(flags.dir));
   for (std::size_t i = 0; i < directory.settings.validators; ++i) {
-    daemon::KeyFlags key{.key = directory.key_path(i).string(), .passphrase = {}};
-    key.passphrase.file = directory.passphrase_path();
     ZEF_TRY_ASSIGN(const auto& pin, localnet::read_store_pin(directory, i));
     voters.push_back({.store = directory.store_url(i),
                       .guard = {.id = pin ? pin->hex() : ""},
-                      .key = std::move(key),
+                      .key = {.key = directory.key_path(i), .passphrase = {directory.passphrase_path()}},
                       .may_have_left = true});
   }
   return voters;

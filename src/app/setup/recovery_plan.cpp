@@ -172,9 +172,7 @@ Result<std::vector<RecoveryRecord>> plan_recovery(const ValidatorDirectory& dire
   ZEF_TRY_ASSIGN(auto& records, read_recoveries(directory));
   ZEF_TRY_ASSIGN(const bool known,
                  records.empty() ? Result<bool>(false) : continues(directory, records.back(), request));
-  if (known) return std::move(records);
-  ZEF_TRY_ASSIGN(auto& record, begin_recovery(directory, peers, request, records));
-  records.push_back(std::move(record));
+  if (!known) ZEF_TRY_SET(records.emplace_back(), begin_recovery(directory, peers, request, records));
   return std::move(records);
 }
 

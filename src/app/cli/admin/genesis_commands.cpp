@@ -57,8 +57,7 @@ Result<void> collect_validators(const CreateFlags& flags, Collected& all) {
     if (reconfig::reward_is_unspendable(member)) print_err("warning: {}\n", setup::unspendable_reward(member.name));
     const protocol::ValidatorIndex index(static_cast<std::uint16_t>(all.seats.size()));
     all.endpoints.push_back({.index = index, .name = member.name, .address = member.address});
-    all.seats.push_back(
-        {.name = member.name, .key = member.public_key, .weight = 1, .reward_owner = member.reward_key});
+    all.seats.push_back({.name = member.name, .key = member.public_key, .reward_owner = member.reward_key});
   }
   for (const std::string& text : flags.validators) {
     const auto parts = split_value(text, ':');
@@ -68,7 +67,7 @@ Result<void> collect_validators(const CreateFlags& flags, Collected& all) {
     ZEF_TRY_ASSIGN(const auto& reward, parts.size() == 3 ? public_key_from(parts[2]) : key);
     if (parts.size() == 2 && crypto::PublicKey::parse_hex(parts[1]))  // such a key may be anywhere
       print_err("warning: {}\n", setup::unspendable_reward(visible(parts[0])));
-    all.seats.push_back({.name = parts[0], .key = key, .weight = 1, .reward_owner = reward});
+    all.seats.push_back({.name = parts[0], .key = key, .reward_owner = reward});
   }
   if (flags.generate > protocol::committee_size_max)
     return invalid_usage("--validators {}: a committee has at most {} validators", flags.generate,
@@ -76,7 +75,7 @@ Result<void> collect_validators(const CreateFlags& flags, Collected& all) {
   for (std::uint64_t i = 0; i < flags.generate; ++i) {
     auto key = crypto::SigningKey::generate();
     const std::string name = fmt::format("validator-{}", i);
-    all.seats.push_back({.name = name, .key = key.public_key(), .weight = 1, .reward_owner = key.public_key()});
+    all.seats.push_back({.name = name, .key = key.public_key(), .reward_owner = key.public_key()});
     all.key_files.emplace_back(flags.keys_dir / (name + ".key"), std::move(key));
   }
   return {};

@@ -114,7 +114,6 @@ Task<Result<void>> start_network(Running& running) {
 
 Task<Result<ExitCode>> run_network(Running& running, bool json) {
   LocalNetwork& network = *running.network;
-  Progress progress(running.loop, "starting processes");
   const MonotonicTime began = running.loop.now();
   const auto started = co_await start_network(running);
   if (!started && running.stop.asked().is_set()) co_return ExitCode::ok;
@@ -152,8 +151,7 @@ Result<ExitCode> up(const UpFlags& flags) {
   };
   auto network = LocalNetwork::open(running.loop, flags.dir, options, show);
   progress.reset();
-  if (!network) return std::unexpected(network.error());
-  running.network = std::move(*network);
+  ZEF_TRY_SET(running.network, std::move(network));
   if (running.network->is_new()) ZEF_TRY(warn_of_fees(running.network->genesis().fees, flags.fees));
   running.network->on_news(print_news);
   if (live) ZEF_TRY(add_live_services(running, options.own_faucet));

@@ -94,8 +94,8 @@ codec::Json json_of(const costs::Rates& rates) {
     items.push_back({{"price", one.price}, {"dollars_an_hour", one.dollars}});
   }
   codec::Json json{{"items", std::move(items)}, {"dollars_an_hour", sum}, {"fees_an_hour", rates.fees}};
-  json["dollars_per_million"] = rates.per_million ? codec::Json(*rates.per_million) : codec::Json(nullptr);
-  json["income_an_hour"] = rates.income ? codec::Json(*rates.income) : codec::Json(nullptr);
+  json["dollars_per_million"] = json_or_null(rates.per_million);
+  json["income_an_hour"] = json_or_null(rates.income);
   json["cold_reads_an_hour"] = rates.cold_reads;
   json["cache_hit_rate"] = json_or_null(rates.cache_hit_rate);
   json["margin_an_hour"] = rates.income ? codec::Json(*rates.income - sum) : codec::Json(nullptr);
@@ -153,14 +153,11 @@ Task<Result<ExitCode>> serve_controller(ControllerProcess& process, controller::
 Result<ExitCode> run_controller(const ControllerFlags& flags, const Startup& startup) {
   ZEF_TRY_ASSIGN(const auto& logs, startup.open_logs(flags.log, {"controller", flags.name}));
   ZEF_TRY_ASSIGN(auto& options, options_of(flags));
-  ZEF_TRY_ASSIGN(auto& prices, flags.prices.open(flags.store.url));
   ControllerProcess process;
-  process.prices = std::move(prices);
+  ZEF_TRY_SET(process.prices, flags.prices.open(flags.store.url));
   // A dry run may be outside the cluster.
-  ZEF_TRY_ASSIGN(auto& driver,
-                 open_driver(process.loop, flags.workers_file, startup.dry_run ? "" : flags.stateful_set));
-  if (driver == nullptr) driver = std::make_unique<controller::FixedDriver>(flags.workers_min);
-  process.driver = std::move(driver);
+  ZEF_TRY_SET(process.driver, open_driver(process.loop, flags.workers_file, startup.dry_run ? "" : flags.stateful_set));
+  if (!process.driver) process.driver = std::make_unique<controller::FixedDriver>(flags.workers_min);
   ZEF_TRY(process.join_validator(flags.tls, flags.name));
   ZEF_TRY_SET(process.network, NetworkAccess::open(process.loop, flags.genesis, flags.network));
   ZEF_TRY(check_anchor_url(flags.anchor, flags.store.url));

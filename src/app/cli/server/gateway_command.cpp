@@ -48,11 +48,8 @@ Result<std::vector<net::Address>> balancers_of(const GatewayFlags& flags) {
   if (names.empty())
     return invalid_usage("specify the validator to serve with --balancer HOST:PORT, or a local network with --dir");
   std::vector<net::Address> addresses;
-  for (const std::string& name : names) {
-    auto address = net::parse_public_address(name);
-    if (!address) return fail(ErrorKind::invalid_input, "--balancer: " + address.error().message);
-    addresses.push_back(std::move(*address));
-  }
+  for (const std::string& name : names)
+    ZEF_TRY_SET(addresses.emplace_back(), attributed_to("--balancer", net::parse_public_address(name)));
   return addresses;
 }
 

@@ -78,10 +78,8 @@ Result<ExitCode> run_signer(const SignerFlags& flags, const Startup& startup) {
                                 .signatures_per_second_max = flags.signatures_per_second_max,
                                 .pool = flags.pool,
                                 .opaque_roots = !flags.refuse_opaque_roots};
-  for (const std::string& text : flags.approvers) {
-    ZEF_TRY_ASSIGN(const auto& approver, attributed_to("--approver", public_key_from(text)));
-    options.approvers.push_back(approver);
-  }
+  for (const std::string& text : flags.approvers)
+    ZEF_TRY_SET(options.approvers.emplace_back(), attributed_to("--approver", public_key_from(text)));
   if (startup.dry_run) {
     ZEF_TRY(flags.key.check_files(genesis, flags.newcomer));
     return as_exit(Process().join_validator(flags.tls, flags.name));
@@ -93,8 +91,7 @@ Result<ExitCode> run_signer(const SignerFlags& flags, const Startup& startup) {
       ZEF_TRY_ASSIGN(const auto& secret, flags.key.read_secret());
       return flags.key.open_file(secret);
     });
-    if (!started) return std::unexpected(started.error());
-    vault = std::move(*started);
+    ZEF_TRY_SET(vault, std::move(started));
   }
   ZEF_TRY(signer::keep_to_itself());
   ZEF_TRY_ASSIGN(auto& secret, vault ? Result<KeyFlags::Secret>() : flags.key.read_secret());

@@ -59,8 +59,7 @@ Result<crypto::SigningKey> open_key_file(const ImportFlags& flags, const std::fi
       return fail(passphrase.error().kind, file.string() +
                                                ": the wallet passphrase does not decrypt this file; pass its "
                                                "passphrase with --keys-passphrase-file or --keys-passphrase-fd");
-    if (!passphrase) return std::unexpected(passphrase.error());
-    of_keys = std::move(*passphrase);
+    ZEF_TRY_SET(of_keys, std::move(passphrase));
   }
   return crypto::open_with(*of_keys, read);
 }
