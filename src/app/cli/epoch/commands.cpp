@@ -2,7 +2,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <iostream>
 
 #include "cli/admin/fee_check.h"
 #include "cli/commands.h"
@@ -151,10 +150,7 @@ Result<void> agree(const VoteFlags& flags) {
   if (flags.yes) return {};
   if (::isatty(STDIN_FILENO) == 0)
     return invalid_usage("cannot ask for confirmation because stdin is not a terminal: add --yes to approve");
-  print_err("Approve this proposal? [y/N] ");
-  std::string answer;
-  std::getline(std::cin, answer);
-  if (answer == "y" || answer == "Y" || answer == "yes") return {};
+  if (wallet_app::confirm("Approve this proposal?", "approve")) return {};
   return fail(ErrorKind::refused, "not approved; nothing was signed");
 }
 
