@@ -89,5 +89,34 @@ TEST(Command, progress_is_silent_for_what_is_quick_and_speaks_after_a_second) {
   EXPECT_EQ(::testing::internal::GetCapturedStderr(), "making keys: 3,000 of 10,000\n");
 }
 
+TEST(Options, nonempty_refuses_an_empty_value) {
+  CLI::App app;
+  std::string url;
+  add_nonempty(app, "--url", url, "");
+  EXPECT_THROW(app.parse(std::vector<std::string>{"", "--url"}), CLI::ParseError);  // in reverse order
+  app.parse("--url x");
+  EXPECT_EQ(url, "x");
+}
+
+TEST(Options, passphrase_flags_follow_their_name) {
+  CLI::App app;
+  PassphraseOptions options;
+  options.add_to(app, "new passphrase");
+  app.parse("--new-passphrase-fd 3");
+  EXPECT_EQ(options.descriptor, 3);
+  EXPECT_THROW(app.parse("--new-passphrase-fd 3 --new-passphrase-file x"), CLI::ExcludesError);
+}
+
+TEST(Options, real_number_must_fill_the_text) {
+  EXPECT_EQ(parse_real("0.5"), 0.5);
+  EXPECT_FALSE(parse_real("0.5s"));
+  EXPECT_FALSE(parse_real(""));
+}
+
+TEST(Options, invalid_path_does_not_exist) {
+  EXPECT_TRUE(path_exists("."));
+  EXPECT_FALSE(path_exists(std::string(5000, 'x')));
+}
+
 }  // namespace
 }  // namespace zef::terminal
