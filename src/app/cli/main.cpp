@@ -7,7 +7,7 @@
 #include "crypto/keys.h"
 #include "net/system_rng.h"
 
-// Of jemalloc, where the program is linked with it: large pages, as a worker looks into many places of a large state.
+// Has jemalloc, if it is linked, use huge pages, because a worker accesses a large state at random.
 extern "C" const char* malloc_conf = "thp:always,metadata_thp:auto";  // NOLINT(readability-identifier-naming)
 
 int main(int argc, char** argv) {
@@ -17,6 +17,6 @@ int main(int argc, char** argv) {
   }
   zef::net::SystemRng rng;
   zef::set_hash_key({rng.next_u64(), rng.next_u64()});
-  std::signal(SIGPIPE, SIG_IGN);  // a peer or a reader that goes away is an error of one write, not our end
+  std::signal(SIGPIPE, SIG_IGN);  // a closed socket or pipe fails one write, not the process
   return zef::cli::run_program(argc, argv);
 }

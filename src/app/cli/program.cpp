@@ -63,7 +63,7 @@ std::pair<std::string, const CLI::App*> diagnose(const CLI::App& program, Argume
   return {app->get_require_subcommand_min() > 0 ? "a command is required" : plain_message(error.what()), app};
 }
 
-// For people the last line on the screen, for programs an object on stdout too.
+// Prints the error on stderr, and with `json` on stdout too. Returns the exit status.
 int print_error(const Error& error, bool json) {
   const std::string message = one_line(wallet::without_link_keys(error.message));  // errors quote arguments
   if (json) print_json({{"ok", false}, {"error", json_name_of(error.kind)}, {"message", message}});
@@ -96,7 +96,7 @@ std::string_view json_name_of(ErrorKind kind) {
 
 namespace {
 
-// What the arguments say; the status.
+// Runs the command that the arguments name, and returns its exit status.
 int run_command(int argc, const char* const* argv) {
   const Arguments words = Arguments(argv, static_cast<std::size_t>(argc)).subspan(argc > 0 ? 1 : 0);
   const bool json = std::ranges::count(words, std::string_view("--json")) > 0;  // even if they cannot be parsed

@@ -15,7 +15,7 @@ using namespace terminal;
 
 namespace {
 
-// Each asks the program itself what can follow the words so far; a shell completes file names where it says nothing.
+// Each script queries the program for the next words. If there are none, the shell completes file names.
 constexpr std::array<std::pair<std::string_view, std::string_view>, 3> completions{{
     {"bash", R"sh(_zef() {
   local words
@@ -36,7 +36,7 @@ if [[ "$funcstack[1]" == _zef ]]; then _zef "$@"; else compdef _zef zef; fi
 )sh"},
 }};
 
-// What can stand after `words`: commands and flags, one a line. Nothing where a value or a file belongs.
+// The commands and flags that can follow `words`, one per line. Nothing where a value or a file belongs.
 std::string words_after(const CLI::App& program, const std::vector<std::string>& words) {
   const CLI::App* app = &program;
   bool value_follows = false;

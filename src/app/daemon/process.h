@@ -57,7 +57,7 @@ struct ServerWork {
   std::uint64_t operations = 0;      // requests of accounts executed
   std::uint64_t fees = 0;            // earned with them
   std::uint64_t bytes_sent = 0;      // to clients
-  std::uint64_t stored_bytes = 0;    // books and tables at this moment, which this process answers for
+  std::uint64_t stored_bytes = 0;    // books and tables at this moment, which are billed to this process
   std::uint64_t kms_signatures = 0;  // ledger::billed_signatures()
   std::uint64_t cold_hits = 0, cold_misses = 0;
 };

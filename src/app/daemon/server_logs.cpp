@@ -51,7 +51,7 @@ Task<> LogShipping::finish() {
 
 Task<Result<ExitCode>> LogShipping::around(Task<Result<ExitCode>> serve) {
   auto outcome = co_await std::move(serve);
-  // The program tells it on stderr, but nowhere else.
+  // The program prints the error only on stderr.
   if (!outcome) log::error("cli", "exiting because of an error", {{"why", outcome.error().message}});
   log::set_collector({});  // peers still cause lines, which would stay in the spool after the last shipment
   co_await finish();

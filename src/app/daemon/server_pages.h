@@ -1,11 +1,11 @@
-// What every server process of a validator has beside its work: an address at which monitoring finds it.
+// The monitoring endpoints of a validator's server processes.
 //
-//   /metrics   figures in Prometheus' text format (docs/operate/monitoring.md)
+//   /metrics   metrics in Prometheus' text format (docs/operate/monitoring.md)
 //   /healthz   200 as long as its event loop turns
 //   /readyz    200 if it serves or rests, else 503 and one line for each cause
-//   /          of a controller: how the validator is doing, for people; /status.json: for programs
+//   /          of a controller: the validator's status as HTML; /status.json: as JSON
 //
-// It is there from the beginning, so that a worker that reads a long log can be seen to live.
+// The port opens before the process serves, so that a worker passes /healthz while it replays a long WAL.
 //
 // A worker's health is what its last store write and its last signature showed. A request for /readyz or /metrics starts
 // a test of both when one is due, and later requests see the result. A process that is not monitored pays for no test.
@@ -61,14 +61,13 @@ class ServerPages {
     std::string role;                               // "worker", "balancer", "controller"
     std::string name;                               // "w0"; of the others, what the operator calls them
     std::vector<net::PublicTlsFiles> certificates;  // entries without a file are ignored
-    bool needs_store = false;                       // while the store is away it is not ready
+    bool needs_store = false;                       // /readyz fails while the store is unavailable
   };
   explicit ServerPages(Parts parts) : parts_(std::move(parts)) {}
 
   // Errors: invalid_input, io (a busy port).
   [[nodiscard]] Result<void> open(const MetricsFlags& flags);
-  // From now on it serves; `describe` adds its figures to a page. `look`: what people see at /, as HTML;
-  // `tell`: the same for programs.
+  // Marks the process as serving. `describe` adds its metrics, `look` renders /, and `report` /status.json.
   void serving(std::function<void(metrics::Exposition&)> describe, std::function<std::string()> look = {},
                std::function<codec::Json()> report = {});
   void draining() { state_ = "is draining"; }
@@ -80,7 +79,7 @@ class ServerPages {
   };
   // From now on /readyz and the metrics report the source's faults. An empty source ends this and drops a test in flight.
   void watch(HealthSource source);
-  // /readyz also fails while `trouble` returns a text.
+  // /readyz also fails while `error` returns a text.
   void ready_unless(std::function<std::string()> error) { error_ = std::move(error); }
   // Added to every response of /readyz.
   void identify(std::string header, std::string value) { identity_ = {{std::move(header), std::move(value)}}; }

@@ -168,10 +168,10 @@ void SingleValidator::on_gone() {
 
 // ---- the other users of the store
 
-// When the life cycle has destroyed the worker and settled its own state.
+// Runs once OnDemand has destroyed the worker and settled its own state.
 Task<> SingleValidator::after_stop() {
   co_await sleep_for(parts_.process.loop, Duration::zero());
-  constexpr Duration seal_poll_period = std::chrono::milliseconds(20);  // it seals the log last, and tells nobody
+  constexpr Duration seal_poll_period = std::chrono::milliseconds(20);  // sealing the WAL has no callback
   while (on_demand_.state() == ActivationState::falling_asleep)
     co_await sleep_for(parts_.process.loop, seal_poll_period);
   go_quiet();

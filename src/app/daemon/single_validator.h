@@ -2,8 +2,8 @@
 // as long as the process; the worker exists only while clients need it (worker/on_demand.h). They are connected in
 // memory, so the worker has no port.
 //
-// Everything else that uses the store is tied to the worker's life: the usage registry, log shipping and the watch on
-// the store's health. The balancer is told where the worker is, and never reads the map.
+// Everything else that uses the store runs only beside the worker: the usage registry, log shipping and the watch on
+// the store's health. The balancer is given the worker's address, and never reads the map.
 //
 // Thread rule: the loop's thread. What it is given outlives it.
 #pragma once

@@ -8,7 +8,7 @@
 
 namespace zef::daemon {
 
-// One spelling for each place.
+// One spelling for each location.
 [[nodiscard]] std::string canonical_url(const std::string& url);
 [[nodiscard]] bool is_same_store(const std::string& one, const std::string& other);
 // Whether either location contains the other. An empty URL overlaps nothing.

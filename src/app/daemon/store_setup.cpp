@@ -56,7 +56,7 @@ Task<Result<store::Exposure>> exposure_of_new(store::ServerStore& server, Rng& r
   const auto made = co_await server.store().put_if_absent(key, store::content(to_bytes("who may read this?")));
   if (!made) co_return std::unexpected(store::to_error(made.error()));
   const store::Exposure exposure = co_await server.exposure(key);
-  (void)co_await server.store().del(key);  // left behind, it harms nobody
+  (void)co_await server.store().del(key);  // harmless if it stays
   co_return exposure;
 }
 

@@ -13,7 +13,7 @@
 
 namespace zef::daemon {
 
-// Whether everybody may read the store at this URL, in which nothing need be yet: an object is made for the question.
+// Whether the store at this URL is publicly readable. It may be empty, so a temporary object is written.
 [[nodiscard]] Task<Result<store::Exposure>> exposure_of_new(store::ServerStore& server, Rng& rng, std::string url);
 
 // Whether a validator could use this store: it responds, passes the conformance probe and is private. Leaves no object.

@@ -1,4 +1,4 @@
-// The validator's key, as the commands of servers open it: from a sealed file, or where it stays (docs/operate/signer.md).
+// Opens the validator's key: an encrypted file, or a key in an HSM or a KMS (docs/operate/signer.md).
 #pragma once
 
 #include <memory>

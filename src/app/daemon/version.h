@@ -1,4 +1,4 @@
-// Which version of the program this is; cmake/version.cmake writes what is said here.
+// The program's version. cmake/version.cmake generates the definition.
 #pragma once
 
 #include <string_view>

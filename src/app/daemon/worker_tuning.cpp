@@ -90,7 +90,7 @@ worker::WorkerOptions WorkerTuning::options_for(Process& process, const StoreFla
   out.fee_period = milliseconds(fee_period_ms);
   out.checkpoints.every = milliseconds(checkpoint_every_ms);
   out.checkpoints.log_bytes = checkpoint_log_mib << 20;
-  // A slot on a disk is read in 0.1 ms, so that many of them cost nothing to whoever takes over.
+  // A slot on a disk is read in 0.1 ms, so even a long WAL barely delays a failover.
   out.checkpoints.log_slots =
       checkpoint_log_slots.value_or(store::has_latency(store.url) ? log_slots_over_a_network : 0);
   out.garbage_grace = std::chrono::seconds(garbage_grace_s);

@@ -78,7 +78,7 @@ void Doctor::examine(std::optional<Result<daemon::KeyFlags::Secret>> secret) {
   check_signature(std::move(secret));
 }
 
-// What cannot be read is forgotten, so that the other checks go on without it.
+// An unreadable file is dropped from the flags, so that the other checks continue without it.
 void Doctor::check_files() {
   report_.begin(Check::files, "reading the genesis and network files");
   const std::filesystem::path network = std::exchange(flags_.network, {});

@@ -89,7 +89,7 @@ Task<> StatusReader::read_peers(Depth depth, StatusView& view) {
       !url_.empty() && view.seen.single && view.seen.single->state == health::SingleSeen::State::silent;
   economy.awaits_starts = depth != Depth::quick && !url_is_silent;  // which has had its time
   economy.own = network_->own_seat();
-  // If its address is closed, a query tells why.
+  // If its address is closed, a query reveals the cause.
   if (depth != Depth::doctor && view.seen.single && view.seen.single->state == health::SingleSeen::State::resting) {
     const bool open = co_await network_->reaches_own_address(time_max, store_mark_);
     if (open) economy.resting = network_->own_seat();

@@ -66,7 +66,7 @@ bool is_present(const std::filesystem::path& path) {
   return std::filesystem::exists(std::filesystem::symlink_status(path, ignored));
 }
 
-// Behind a tls:// or https:// address there is usually a proxy, whose port says nothing about ours.
+// Behind a tls:// or https:// address there is usually a proxy, whose port is unrelated to the validator's.
 config::Listeners listeners_for(const std::string& address, const std::string& signer) {
   net::Address own{.host = "0.0.0.0", .port = 7000};
   if (const auto plain = net::parse_address(address); plain && !address.contains("://")) own = *plain;

@@ -53,7 +53,7 @@ enum class ExitCode : int {
   ok = 0,
   failed = 1,       // a check or an operation did not succeed
   usage = 2,        // wrong flags, or input that makes no sense
-  unavailable = 3,  // somebody does not answer now: try again
+  unavailable = 3,  // a peer or the store does not respond: retry
   refused = 4,      // wrong network, foreign store, wrong passphrase, a file that others may read
   corrupt = 5,      // stored bytes are damaged
   fenced = 6,       // another process has taken over
@@ -61,7 +61,7 @@ enum class ExitCode : int {
   incomplete = 8,   // an audit found nothing wrong, but could not prove everything
 };
 [[nodiscard]] ExitCode exit_code_of(ErrorKind kind);
-// For whoever runs the program as a child. Nothing for `ok` and for what is no exit code of ours.
+// The error behind a child's exit status. Nothing for `ok` and for what is no exit code of ours.
 [[nodiscard]] std::optional<ErrorKind> kind_of_exit(int status);
 
 using Action = std::function<Result<ExitCode>()>;
@@ -147,12 +147,12 @@ struct PassphraseOptions {
                                                 crypto::Confirm confirm = crypto::Confirm::no) const;
 };
 
-// A public key from the command line: 64 hexadecimal digits, or the name of a sealed key file.
+// A public key from the command line: 64 hexadecimal digits, or the name of an encrypted key file.
 [[nodiscard]] Result<crypto::PublicKey> public_key_from(const std::string& text);
 
 // One JSON object in one line on stdout, flushed.
 void print_json(const codec::Json& json);
-// Text to stdout or stderr as it is, flushed. Nothing happens if nobody reads any more.
+// Text to stdout or stderr as it is, flushed. A closed pipe is ignored.
 void print_out(std::string_view text);
 void print_err(std::string_view text);
 template <class First, class... Rest>
@@ -167,12 +167,11 @@ template <class T>
 [[nodiscard]] codec::Json json_or_null(const std::optional<T>& value) {
   return value ? codec::Json(*value) : codec::Json();
 }
-// io if something could not be written to stdout since the last call, as on a full disk. A reader that went away has
-// seen what it wanted.
+// io if something could not be written to stdout since the last call, as on a full disk. A closed pipe is no error.
 [[nodiscard]] Result<void> check_output();
 
-// Text that others may have written, for the eye: control characters, those that turn the direction of a line, and what
-// is no UTF-8 stand as \xNN, so that it can neither steer a terminal nor look like another text.
+// Makes untrusted text printable. Control characters, direction marks and invalid UTF-8 become \xNN, so that the text
+// can neither control a terminal nor imitate another text.
 [[nodiscard]] std::string visible(std::string_view text);
 
 // Columns for people: the first is aligned left, those marked as numbers right.
@@ -197,8 +196,8 @@ class Table {
 [[nodiscard]] std::string grouped(std::uint64_t number);
 [[nodiscard]] std::string grouped(__int128 number);
 
-// Tells on stderr how far something is that takes longer than a second: a line that is rewritten on a terminal, a new
-// line every 10 s elsewhere. Says nothing about what is quicker.
+// Reports on stderr the progress of work that takes longer than a second. On a terminal it rewrites one line;
+// elsewhere it prints a line every 10 s.
 class Progress {
  public:
   // Formats the line. Such a line is erased from a terminal at the end.

@@ -1,4 +1,4 @@
-// Pages for people, whole in one file: no script, nothing from elsewhere.
+// Self-contained HTML pages, without scripts or external resources.
 #pragma once
 
 #include <string>
@@ -8,7 +8,7 @@
 
 namespace zef::terminal {
 
-// Text as text, whoever wrote it.
+// Escapes untrusted text.
 [[nodiscard]] std::string escaped(std::string_view text);
 
 [[nodiscard]] std::string html_table(const Table& table);

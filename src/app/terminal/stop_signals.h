@@ -1,4 +1,4 @@
-// How people and supervisors end a command that goes on for longer: the first signal asks it to, the second one ends
+// Signal handling for long-running commands: the first signal requests a stop, and the second one ends
 // the process at once. Its children are killed with it.
 //
 // Thread rule: the loop's thread.
@@ -45,7 +45,7 @@ class ServerSignals : public StopSignals {
   bool serving_ = false;
 };
 
-// Turns the loop until the flow has ended or somebody asked to stop; nothing in that case.
+// Runs the loop until the task has ended. Returns nothing if a signal requests a stop first.
 template <class T>
 [[nodiscard]] std::optional<T> run_unless_stopped(net::Loop& loop, StopSignals& stop, Task<T> task) {
   std::optional<T> result;

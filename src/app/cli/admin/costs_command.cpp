@@ -42,7 +42,7 @@ std::string length(Duration time) {
   return minutes < 90 ? fmt::format("{:.1f} minutes", minutes) : fmt::format("{:.1f} hours", minutes / 60);
 }
 
-// "1.23", and small sums with two digits that say something.
+// "1.23", and small sums with two significant digits.
 std::string dollars(double sum) {
   if (sum == 0 || std::abs(sum) >= 0.1) return fmt::format("{:.2f}", sum);
   return fmt::format("{:.2g}", sum);

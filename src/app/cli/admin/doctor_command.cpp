@@ -22,7 +22,7 @@ Result<void> complete_for_doctor(DoctorFlags& flags) {
   ZEF_TRY_ASSIGN(const auto& directory, localnet::NetworkDirectory::view(flags.dir));
   flags.key.key = directory.key_path(flags.validator);
   flags.key.passphrase.file = directory.passphrase_path();
-  flags.newcomer = true;  // a local network starts its newcomers without being told
+  flags.newcomer = true;  // a local network passes --newcomer by itself
   return {};
 }
 

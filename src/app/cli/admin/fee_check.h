@@ -75,8 +75,7 @@ struct FeeSummary {
 };
 [[nodiscard]] Result<FeeSummary> summarise_fees(const protocol::FeeSchedule& fees, const FeeCheckFlags& flags);
 
-// Warns on stderr if the schedule does not pay; says nothing if nobody told what a unit is worth, unless there are no
-// fees at all.
+// Warns on stderr if payments are free, or if the fees do not cover the costs at the given unit price.
 [[nodiscard]] Result<void> warn_of_fees(const protocol::FeeSchedule& fees, const FeeCheckFlags& flags);
 
 }  // namespace zef::cli

@@ -41,7 +41,7 @@ Result<void> create_key(const FileFlags& flags) {
   return print_key(flags, key.public_key());
 }
 
-// Of a key that stays in an HSM or a cloud's service: whoever has it is asked, and signs something for a try.
+// For a key in an HSM or a KMS. Opening it makes a test signature.
 Result<void> show_distant_key(const FileFlags& flags, const KeyFlags& key) {
   ZEF_TRY_ASSIGN(auto& secret, key.read_secret());
   net::Loop loop;

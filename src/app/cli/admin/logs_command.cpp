@@ -18,7 +18,7 @@ namespace {
 
 constexpr Duration inspect_directory = std::chrono::milliseconds(500);
 constexpr Duration look_over_network = std::chrono::seconds(5);  // a LIST each time
-// Lines may come to the store long after they were written: while it was away, or when their process had died.
+// Lines can reach the store long after they were written, because of an outage or a crash.
 constexpr Duration late_max = std::chrono::hours(1);
 
 struct LogsFlags {
@@ -89,7 +89,7 @@ Task<Result<void>> verify_logs_address(Sources& sources, std::string address) {
   co_return Result<void>();
 }
 
-// JSON lines stay as they were written; only of several validators each says which one it is of.
+// JSON lines are printed unchanged, except that each names its validator if there are several.
 void show_log_line(bool json, const std::string& source, const std::string& raw, const codec::Json& line) {
   if (!json) return print_out(visible(logs::to_text(line, source)) + "\n");
   if (source.empty()) return print_out(raw + "\n");
@@ -106,7 +106,7 @@ bool nobody_reads() {
 
 Task<Result<void>> follow_logs(Sources& sources, logs::Reader& reader, std::string since) {
   const Duration period = sources.remote ? look_over_network : inspect_directory;
-  std::string error;  // told already
+  std::string error;  // reported already
   for (;;) {
     const auto read = co_await reader.read(std::exchange(since, {}));
     const std::string now = read ? "" : read.error().message;

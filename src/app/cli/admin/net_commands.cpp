@@ -55,7 +55,7 @@ struct Running {
   StopSignals stop{loop, [this] {
                      print_err("\nstopping; press Ctrl-C again to exit immediately\n");
                      if (faucet) faucet->stop();
-                     if (network) scope.spawn(network->stop());  // also ends a start that is under way
+                     if (network) scope.spawn(network->stop());  // also ends a start in progress
                    }};
   TaskScope scope;
 };
@@ -163,7 +163,7 @@ Result<ExitCode> up(const UpFlags& flags) {
 constexpr Duration ask_time_max = std::chrono::seconds(2);
 constexpr Duration ask_again_after = std::chrono::milliseconds(100);
 
-// The totals are the sum over all workers of a validator: who tells them serves every account.
+// The totals are the sum over all workers of a validator, so a response shows that every account is served.
 Task<bool> wait_for_validator(net::Loop& loop, net::RpcClient& validator, MonotonicTime give_up) {
   while (true) {
     const auto answer = co_await validator.call(codec::encode(protocol::Query(protocol::QueryTotals{})), ask_time_max);

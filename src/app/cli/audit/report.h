@@ -29,7 +29,7 @@ struct AuditReport : audit::Report {
 
 [[nodiscard]] codec::Json to_json(const AuditReport& report);
 [[nodiscard]] std::string to_text(const AuditReport& report);
-// One page that needs nothing else. What others wrote stands in it as text only.
+// A self-contained page. Untrusted text is escaped.
 [[nodiscard]] std::string to_html(const AuditReport& report);
 
 // Of one account.

@@ -29,7 +29,7 @@ struct BalancerFlags : ProcessFlags {
   std::size_t held_mib_max = 256;
 };
 
-// For its service log only: whenever the store says it.
+// Reads the network's id, which only the service log needs, once the store responds.
 Task<> learn_network(net::Loop& loop, store::ServerStore& store, balancer::Balancer& balancer, LogShipping& shipping) {
   for (;;) {
     if (const auto identity = co_await ledger::read_identity(store.store())) {
@@ -41,7 +41,7 @@ Task<> learn_network(net::Loop& loop, store::ServerStore& store, balancer::Balan
   }
 }
 
-// A balancer has no key, so it may start while its store does not answer.
+// A balancer has no key, so it may start while its store is unavailable.
 Task<Result<void>> check_store(net::Loop& loop, store::ServerStore& store, const StoreGuard& guard) {
   ZEF_CO_TRY(guard.pinned());
   auto checked = co_await guard.admit(loop, store.without_retries());

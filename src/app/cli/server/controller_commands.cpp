@@ -23,7 +23,7 @@ using std::chrono::milliseconds;
 
 // Moves of one worker that are planned at a time; those between the same two workers go together.
 constexpr std::size_t moves_per_worker = 64;
-// What a shard does in one second says little of what it will do in the next.
+// A shard's load in one second is a poor forecast for the next.
 constexpr Duration smoothing = std::chrono::seconds(10);
 constexpr unsigned refresh_seconds = 5;
 

@@ -53,7 +53,7 @@ Result<std::vector<net::Address>> balancers_of(const GatewayFlags& flags) {
   return addresses;
 }
 
-// It stands in a header of the page, and in requests.
+// The URL appears in a header of the web UI, and in requests.
 Result<void> check_url(std::string_view flag, std::string_view url) {
   if (net::is_http(url) && net::parse_public_address(url)) return {};
   return invalid_usage("{}: '{}' is not a URL such as http://node.example.com:8080", flag, url);

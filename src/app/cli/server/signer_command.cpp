@@ -68,7 +68,7 @@ Task<Result<ExitCode>> serve_signer(SignerProcess& process, signer::Gate& gate, 
 
 Result<ExitCode> run_signer(const SignerFlags& flags, const Startup& startup) {
   LogFlags log = flags.log;
-  log.keep = "stderr";  // it may only read the store: its log is what it says on stderr
+  log.keep = "stderr";  // a signer may only read the store
   ZEF_TRY(startup.open_logs(log, {"signer", flags.name}));
   ZEF_TRY(check_listeners({{"--listen", flags.listen}, {"--metrics", flags.metrics.listen}}));
   ZEF_TRY_ASSIGN(const auto& address, listen_address("--listen", flags.listen));

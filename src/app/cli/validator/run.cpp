@@ -78,7 +78,7 @@ Result<HttpFlags> http_flags_of(const SingleFlags& flags) {
     http.listen = flags.http_listen;
     return http;
   }
-  const char* const port = std::getenv("PORT");  // NOLINT(concurrency-mt-unsafe): nobody writes the environment
+  const char* const port = std::getenv("PORT");  // NOLINT(concurrency-mt-unsafe): no thread writes the environment
   if (port == nullptr || *port == '\0') return http;
   if (!parse_integer<std::uint16_t>(port))
     return invalid_usage("the environment variable PORT is '{}': set it to a port number, or pass --http-listen",
