@@ -465,12 +465,4 @@ export class Client extends Reader {
     else return answer;
     return submitProof(this, validator, proof);
   }
-
-  /**
-   * The vote in an answer, if it is one of this validator for this order.
-   * @param {number} validator @param {any} order @param {any} answer
-   */
-  voteIn(validator, order, answer) {
-    return new Voting(this, order).signatureIn(validator, answer);
-  }
 }

@@ -60,7 +60,7 @@ export class Voting {
     const { account, sequence_number } = this.order.request;
     if (answer?.Refused?.why.PreviousRequestPending?.pending.sequence_number >= sequence_number)
       this.client.rivals.add(account);
-    const signature = await this.signatureIn(validator, answer);
+    const signature = await this.client.network.signatureOf(answer?.Voted?.vote, this.value, validator);
     this.signatures[validator] ??= signature;
     return answer;
   }
@@ -79,14 +79,6 @@ export class Voting {
       if (helps === helpsMax || !(await this.#help(validator, answer, helps === 0).catch(() => false))) return answer;
       await sleep(25 * 2 ** helps); // effects take a moment
     }
-  }
-
-  /**
-   * The signature in an answer, if it is this validator's vote for the value; else null.
-   * @param {number} validator @param {any} answer
-   */
-  async signatureIn(validator, answer) {
-    return this.client.network.signatureOf(answer?.Voted?.vote, this.value, validator);
   }
 
   /**
