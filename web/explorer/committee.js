@@ -1,7 +1,7 @@
 // @ts-check
 // The network page's cards about the current epoch: validators, committee and prices.
 
-import { feeOf } from "../../sdk/rules.js";
+import { feeOf, paymentTo, sampleRequest, zeros } from "../../sdk/rules.js";
 import { avatar, badge, cardWith, claimed, hex, verified } from "../components.js";
 import { facts, link, make, table } from "../dom.js";
 import { milliseconds, number, percent } from "../format.js";
@@ -82,17 +82,14 @@ export function committeeCard(network, members, confirmed) {
 
 /** Fees depend on a request's size, so these are the fees of typical requests. @param {any} network @param {boolean} confirmed */
 export function pricesCard(network, confirmed) {
-  const zeros = "00".repeat(32);
-  const fee = (/** @type {any} */ operation) => {
-    const request = { epoch: network.epoch, account: "0", sequence_number: 0n, previous: zeros, operation };
-    return `${number(feeOf(network, request))} units`;
-  };
+  const fee = (/** @type {any} */ operation) =>
+    `${number(feeOf(network, sampleRequest(network.epoch, "0", operation)))} units`;
   const accounts = ["0", "1"].map((account) => ({ account, sequence_number: 0n }));
   return cardWith(
     "Prices",
     epochBadge(confirmed),
     facts([
-      ["Payment", fee({ Transfer: { payments: [{ recipient: { Account: { uid: "1" } }, amount: 1n, memo: "" }] } })],
+      ["Payment", fee({ Transfer: { payments: [paymentTo("1", 1n)] } })],
       ["New account", fee({ OpenAccount: { new_id: "0/0", new_owner: zeros, funding: 0n } })],
       ["Swap proposal", fee({ StartInstance: { new_id: "0/0", functionality: { AtomicSwap: {} }, accounts } })],
     ]),

@@ -2,7 +2,7 @@
 // Merging: a payment leaves one account, but each claimed cheque is an account of its own. A merge transfers whole balances
 // into one of them. It can stop at any point, because the money never leaves the wallet.
 
-import { costOf, sum } from "../../sdk/rules.js";
+import { costOf, paymentTo, sampleRequest, sum } from "../../sdk/rules.js";
 import { withTag } from "../../sdk/tags.js";
 import { ask, grouped, note, sentence, showAgain, quietButton, text } from "../dom.js";
 import { counted } from "../format.js";
@@ -14,14 +14,8 @@ import { counted } from "../format.js";
 
 /** The fee of a payment, with its tag. @param {Wallet} wallet @param {string} from @param {string} to @param {string} memo hexadecimal */
 export function paymentFee({ client: { network } }, from, to, memo = "") {
-  const operation = withTag({ Transfer: { payments: [{ recipient: { Account: { uid: to } }, amount: 0n, memo }] } });
-  return costOf(network, {
-    epoch: network.epoch,
-    account: from,
-    sequence_number: 0n,
-    previous: "00".repeat(32),
-    operation,
-  });
+  const operation = withTag({ Transfer: { payments: [paymentTo(to, 0n, memo)] } });
+  return costOf(network, sampleRequest(network.epoch, from, operation));
 }
 
 /**

@@ -10,7 +10,7 @@ import { FeeTooHigh, NotPossible, Unavailable } from "./errors.js";
 import { sleep } from "./gateways.js";
 import { Key } from "./keys.js";
 import { handled } from "./overlap.js";
-import { creatorOf, feeOf } from "./rules.js";
+import { creatorOf, feeOf, paymentTo, sampleRequest, zeros } from "./rules.js";
 import { depthMax } from "./validity.js";
 
 /**
@@ -26,7 +26,6 @@ import { depthMax } from "./validity.js";
 
 const openingChecksMax = 50;
 const openingPauseMs = 200;
-const zeros = "00".repeat(32);
 
 export class Cheques {
   /** @param {import("./client.js").Client} client */
@@ -130,9 +129,7 @@ export class Cheques {
     const { cheque, writer, amount, fee, leftover } = read.report;
     if (leftover === 0n) checkUnused(read.report);
     const operation = async () => {
-      const back = (/** @type {bigint} */ sum) => ({
-        Transfer: { payments: [{ recipient: { Account: { uid: writer } }, amount: sum, memo: "" }] },
-      });
+      const back = (/** @type {bigint} */ sum) => ({ Transfer: { payments: [paymentTo(writer, sum)] } });
       const rest = (leftover || amount + fee) - this.#feeOf(cheque, back(0n));
       const isPayable = rest > 0n && rest >= BigInt(client.network.newest.fees.min_credit);
       return refund && isPayable && (await client.account(writer))?.owner ? back(rest) : giveAway(read.key, owner);
@@ -224,7 +221,7 @@ export class Cheques {
 
   /** @param {string} account @param {any} operation @param {bigint} epoch */
   #feeOf(account, operation, epoch = this.client.network.epoch) {
-    return feeOf(this.client.network, { epoch, account, sequence_number: 0n, previous: zeros, operation });
+    return feeOf(this.client.network, sampleRequest(epoch, account, operation));
   }
 }
 

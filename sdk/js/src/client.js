@@ -25,7 +25,7 @@ import { Quotes } from "./quotes.js";
 import { Reader } from "./reader.js";
 import { writeReceipt } from "./receipts.js";
 import { Rivals } from "./rivals.js";
-import { costOf, costOfLock, feeOf, feeOfLock } from "./rules.js";
+import { costOf, costOfLock, feeOf, feeOfLock, paymentTo } from "./rules.js";
 import { readForSigning } from "./signing_read.js";
 import { withTag } from "./tags.js";
 import { RequestOrder } from "./types.js";
@@ -100,7 +100,7 @@ export class Client extends Reader {
     if (typeof wait === "string" && wait !== "certificate" && wait !== "execution")
       throw new TypeError(`option 'wait' must be "certificate" or "execution", not "${wait}"`);
     const uid = await readAddress(this.network, to);
-    const payments = [{ recipient: { Account: { uid } }, amount: BigInt(amount), memo: memoOf({ memo, memoText }) }];
+    const payments = [paymentTo(uid, BigInt(amount), memoOf({ memo, memoText }))];
     const isEarly = wait === "certificate";
     const check = () => this.checkRecipient(uid, newAccount);
     const terms = [uid, payments[0].amount, payments[0].memo, !!newAccount].join();

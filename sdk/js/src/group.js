@@ -4,6 +4,7 @@
 import { encode } from "./bcs.js";
 import { fromHex, toHex, trimKey } from "./bytes.js";
 import { sha256, signedMessage } from "./network.js";
+import { sampleRequest, zeros } from "./rules.js";
 import { Approval, Asking, Group as GroupType } from "./types.js";
 import { isUsableKey } from "./verify.js";
 
@@ -143,8 +144,7 @@ export async function askPending(network, group, key, asking) {
  * @param {Group} group @param {string} account
  */
 export function groupProbe(group, account) {
-  const zeros = "00".repeat(32);
-  const request = { epoch: 0n, account, sequence_number: 0n, previous: zeros, operation: { Skip: {} } };
+  const request = sampleRequest(0n, account, { Skip: {} });
   const approvals = [{ member: 0, signature: "00".repeat(64) }];
   return { request, owner: zeros, signature: noSignature(), proof: null, approved: { group, approvals } };
 }

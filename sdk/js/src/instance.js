@@ -5,7 +5,7 @@
 import { hexOf } from "./bcs.js";
 import { isTransient, NotPossible } from "./errors.js";
 import { sleep } from "./gateways.js";
-import { confirmedRequests, creatorOf, placeOfLock } from "./rules.js";
+import { confirmedRequests, creatorOf, placeOfLock, zeros } from "./rules.js";
 import { Request } from "./types.js";
 
 /** @typedef {"Confirmed" | "Aborted"} Decision */
@@ -189,7 +189,7 @@ export class Instance {
     const { accounts } = this.terms;
     if (!("Confirmed" in proposal.decision) || requests.length !== accounts.length) return false;
     const locks = accounts.map((/** @type {any} */ it, /** @type {number} */ place) => {
-      const delegate = requests.at(place - 1).operation.ChangeOwner?.new_owner ?? "00".repeat(32);
+      const delegate = requests.at(place - 1).operation.ChangeOwner?.new_owner ?? zeros;
       return { ...requests[place], ...it, operation: { LockInto: { instance: this.uid, delegate } } };
     });
     for (const [place, wanted] of confirmedRequests(this.terms, locks).entries()) {

@@ -5,7 +5,7 @@
 import { readAddress } from "./address.js";
 import { toHex, trimKey, utf8 } from "./bytes.js";
 import { NotPossible } from "./errors.js";
-import { feeOf } from "./rules.js";
+import { feeOf, paymentTo } from "./rules.js";
 import { withTag } from "./tags.js";
 
 /** @typedef {import("./client.js").Done} Done */
@@ -27,7 +27,7 @@ export async function openAccount(client, { from, owner, funding = 0, ...signing
     OpenAccount: { new_id: `${parent}/${number}`, new_owner: trimKey(owner), funding: isSplit ? 0n : amount },
   });
   const sequel = (/** @type {any} */ { OpenAccount }) =>
-    withTag({ Transfer: { payments: [{ recipient: { Account: { uid: OpenAccount.new_id } }, amount, memo: "" }] } });
+    withTag({ Transfer: { payments: [paymentTo(OpenAccount.new_id, amount)] } });
   const plan = isSplit ? { sequel, secondLeaf: unfundedLeaf } : {};
   const opened = await client.run({ account: from, operation, ...signing }, plan);
   const account = opened.request.operation.OpenAccount.new_id;

@@ -5,6 +5,16 @@
 import { encode } from "./bcs.js";
 import { Request } from "./types.js";
 
+/** A placeholder for a hash or a key. */
+export const zeros = "00".repeat(32);
+
+/** A request for fees and probes. @param {bigint} epoch @param {string} account @param {any} operation */
+export const sampleRequest = (epoch, account, operation) =>
+  ({ epoch, account, sequence_number: 0n, previous: zeros, operation });
+
+/** @param {string} uid @param {bigint} amount @param {string} [memo] hexadecimal */
+export const paymentTo = (uid, amount, memo = "") => ({ recipient: { Account: { uid } }, amount, memo });
+
 /** The request that creates an account or instance; null: a genesis account. @param {string} uid */
 export function creatorOf(uid) {
   const end = uid.lastIndexOf("/");
@@ -71,11 +81,7 @@ export const receivedPlace = (terms, place) => (place + terms.accounts.length - 
 function confirmed(terms, lock, next) {
   const legs = terms.functionality.AtomicPayments?.legs.filter((/** @type {any} */ it) => it.from === lock.account);
   if (!legs) return { ...lock, operation: { ChangeOwner: { new_owner: next } } };
-  const payments = legs.map((/** @type {any} */ it) => ({
-    recipient: { Account: { uid: it.recipient } },
-    amount: it.amount,
-    memo: "",
-  }));
+  const payments = legs.map((/** @type {any} */ it) => paymentTo(it.recipient, it.amount));
   return { ...lock, operation: payments.length > 0 ? { Transfer: { payments } } : { Skip: {} } };
 }
 
@@ -91,7 +97,7 @@ export const abortedRequest = (lock) => ({ ...lock, operation: { Skip: {} } });
  * @param {import("./network.js").Network} network @param {any} terms @param {any} lock
  */
 export function costOfLock(network, terms, lock) {
-  const costs = [confirmed(terms, lock, "00".repeat(32)), abortedRequest(lock)].map((it) => costOf(network, it));
+  const costs = [confirmed(terms, lock, zeros), abortedRequest(lock)].map((it) => costOf(network, it));
   return costs[0] > costs[1] ? costs[0] : costs[1];
 }
 

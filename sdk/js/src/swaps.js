@@ -10,7 +10,7 @@ import { Instance } from "./instance.js";
 import { checkOptions, signingOptions } from "./options.js";
 import { handled, mapConcurrently } from "./overlap.js";
 import { lead } from "./rounds.js";
-import { creatorOf, feeOfLock, receivedPlace, sum } from "./rules.js";
+import { creatorOf, feeOfLock, receivedPlace, sampleRequest, sum } from "./rules.js";
 import { RequestOrder } from "./types.js";
 
 /**
@@ -136,7 +136,6 @@ export class Swaps {
     const legs = terms.functionality.AtomicPayments?.legs;
     const total = (/** @type {string} */ side) => sum((legs ?? []).filter((it) => it[side] === account).map((it) => it.amount));
     const pays = total("from");
-    const sample = { epoch: this.client.network.epoch, account, sequence_number: number, previous: "00".repeat(32), operation: {} };
     return {
       account,
       address: await addressOf(this.client.network, account),
@@ -151,7 +150,7 @@ export class Swaps {
       receives: legs ? null : terms.accounts[receivedPlace(terms, place)].account,
       pays,
       gets: total("recipient"),
-      fee: feeOfLock(this.client.network, terms, sample),
+      fee: feeOfLock(this.client.network, terms, sampleRequest(this.client.network.epoch, account, {})),
     };
   }
 
