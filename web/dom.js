@@ -1,8 +1,7 @@
 // @ts-check
 // What all views are made of. Texts of others stay text: nothing here takes HTML.
 
-import { fromHex } from "../sdk/bytes.js";
-import { withoutTag } from "../sdk/index.js";
+import { textOfMemo, withoutTag } from "../sdk/index.js";
 
 /**
  * What comes of an action: what to show for it, or the address of the view that it leads to; "": the same one anew.
@@ -189,13 +188,8 @@ export function amountOf(text) {
 
 /** A memo: as text if it is one. @param {string} hex */
 export function memoText(hex) {
-  try {
-    const text = new TextDecoder("utf-8", { fatal: true }).decode(fromHex(hex));
-    if (!/[\p{C}]/u.test(text)) return text;
-  } catch {
-    // no text
-  }
-  return `0x${hex}`;
+  const text = textOfMemo(hex)?.replace(/^\ufeff/, "");
+  return text === undefined || /\p{C}/u.test(text) ? `0x${hex}` : text;
 }
 /** Apart from what stands around it, whatever it says and in whatever direction. @param {string} hex */
 export const quoted = (hex) => make("bdi", { class: "memo" }, `“${memoText(hex).replace(/[“”\\]/g, "\\$&")}”`);

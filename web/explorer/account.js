@@ -25,14 +25,8 @@ export async function readAccount(client, account) {
     (/** @type {any} */ it, /** @type {number} */ i) => it?.next === state.next && seats[i]?.weight,
   );
   const agree = current.filter((it) => it.balance === state.balance).length;
-  // The highest count that an honest validator confirms.
-  const credited = all
-    .map((/** @type {any} */ it) => it?.received ?? 0n)
-    .filter(
-      (/** @type {bigint} */ count) =>
-        client.weigh(all, (/** @type {any} */ it) => it?.received >= count) > client.network.faulty,
-    )
-    .reduce((/** @type {bigint} */ most, /** @type {bigint} */ count) => (count > most ? count : most), 0n);
+  const counts = all.map((/** @type {any} */ it) => it?.received ?? null);
+  const credited = client.highest(counts, client.network.faulty + 1n) ?? 0n; // an honest validator confirms it
   return { state, credited, agree, differ: current.length - agree, size: seats.filter((it) => it.weight).length };
 }
 

@@ -1,8 +1,8 @@
 // @ts-check
 // Reads the certified history of the wallet's accounts as entries (entries.js), and caches it for the life of the tab.
 
-import { fromHex } from "../../sdk/bytes.js";
-import { credits, decode, operations, types, Unavailable, withoutTag } from "../../sdk/index.js";
+import { orderOf } from "../../sdk/copies.js";
+import { credits, operations, Unavailable, withoutTag } from "../../sdk/index.js";
 import { creatorOf } from "../../sdk/rules.js";
 import { feeWithTags } from "../../sdk/tags.js";
 import { inBatches } from "./batches.js";
@@ -17,7 +17,7 @@ import { merged, paymentsTo, withSeen } from "./entries.js";
 const searchedMax = 1024;
 
 /** The request in a saved order. @param {string} order @returns {any} */
-export const requestOf = (order) => decode(types.RequestOrder, fromHex(order)).request;
+export const requestOf = (order) => orderOf(order).request;
 
 /** The proof of an account's saved order, if that is final. @param {import("./wallet.js").State} state @param {string} account */
 export const proofOf = ({ orders, certified }, account) =>

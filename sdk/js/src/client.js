@@ -3,11 +3,10 @@
 // saved order is idempotent.
 
 import { readAddress } from "./address.js";
-import { decode } from "./bcs.js";
-import { fromHex, trimKey } from "./bytes.js";
+import { trimKey } from "./bytes.js";
 import { bring, bringCredits, submitProof } from "./catch_up.js";
 import { tryClaim } from "./claim.js";
-import { claim, completeAbandoned, finishOther, signOrder, textOf, whyStuck } from "./copies.js";
+import { claim, completeAbandoned, finishOther, orderOf, signOrder, textOf, whyStuck } from "./copies.js";
 import { FeeTooHigh, LostRace, NotPossible, Refused, Unavailable } from "./errors.js";
 import { isFirstSigner } from "./first_signer.js";
 import { awaitFunds } from "./funds.js";
@@ -28,7 +27,6 @@ import { Rivals } from "./rivals.js";
 import { costOf, costOfLock, feeOf, feeOfLock, paymentTo } from "./rules.js";
 import { readForSigning } from "./signing_read.js";
 import { withTag } from "./tags.js";
-import { RequestOrder } from "./types.js";
 import { whyNever, whyNoLock, whyNotShared } from "./validity.js";
 import { Voting } from "./votes.js";
 
@@ -233,7 +231,7 @@ export class Client extends Reader {
     await save(order);
     this.rivals.expect(account, state.next, await this.network.hashOf(request));
     const how = { isEarly, isExclusive: plan.isExclusive, soleSigner: soleSigner && !tag && !this.tag };
-    return { ...checked, ...(await this.#complete(decode(RequestOrder, fromHex(order)), key, how)) };
+    return { ...checked, ...(await this.#complete(orderOf(order), key, how)) };
   }
 
   /** A request for an epoch that is over may never get votes, and is never signed again for another one. */
@@ -331,7 +329,7 @@ export class Client extends Reader {
    * @returns {Promise<{ request: any, proof: any, lock: any }>}
    */
   async finish(text, key) {
-    const order = decode(RequestOrder, fromHex(text));
+    const order = orderOf(text);
     this.#quotes.drop(order.request.account);
     await this.meet(order.request.epoch > this.network.epoch);
     const finished = await this.#complete(order, key);

@@ -3,8 +3,9 @@
 // for one number, each with the votes of half the validators, would block their account for ever. So what others began is
 // finished first, and a request goes to all only after it has claimed its number.
 
-import { hexOf } from "./bcs.js";
+import { decode, hexOf } from "./bcs.js";
 import { isNextOrder } from "./bound.js";
+import { fromHex } from "./bytes.js";
 import { teach } from "./catch_up.js";
 import { tryClaim } from "./claim.js";
 import { NotPossible, Refused, Unavailable } from "./errors.js";
@@ -30,6 +31,8 @@ export async function signOrder(client, key, request, proof = null, secondLeaf =
 
 /** An order as callers save it. @param {any} order */
 export const textOf = (order) => hexOf(RequestOrder, order);
+/** @param {string} text a saved order */
+export const orderOf = (text) => decode(RequestOrder, fromHex(text));
 
 /** Refusals that time, or the end of a rival request, may lift. */
 const passingRefusals = ["PreviousRequestPending", "InsufficientFunds", "InactiveAccount", "WrongEpoch"];

@@ -279,6 +279,15 @@ export class Gateways {
   }
 
   /**
+   * The highest value that validators of this weight reach or exceed; null if too few report one.
+   * @template {bigint | number} T @param {(T | null)[]} values by validator @param {bigint} weight @returns {T | null}
+   */
+  highest(values, weight) {
+    const isReached = (/** @type {T} */ least) => this.weigh(values, (it) => it !== null && it >= least) >= weight;
+    return values.reduce((most, it) => (it !== null && (most === null || it > most) && isReached(it) ? it : most), null);
+  }
+
+  /**
    * Until a quorum has said yes (true). Throws when more than f of the weight refuses for one reason, or there is no quorum.
    * @param {(validator: number) => Promise<any>} question true, a refusal, or null: worth nothing
    * @param {number} [attempt] from 1: later ones wait longer for a slow validator that has to outvote a faulty one

@@ -77,8 +77,8 @@ export class Instance {
   }
   /** The highest round that so much weight has reached. @param {bigint} weight */
   reachedBy(weight) {
-    const rounds = this.positions.map((it) => it?.round ?? 0);
-    return Math.max(0, ...rounds.filter((round) => this.told((it) => it.round >= round) >= weight));
+    const rounds = this.positions.map((it) => it?.round ?? null);
+    return this.members.highest(rounds, weight) ?? 0;
   }
 
   /**

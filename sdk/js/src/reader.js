@@ -211,8 +211,7 @@ export class Reader extends Gateways {
    */
   #most(answers, from, weight) {
     const balances = answers.map((it) => (it === "unknown" ? 0n : it === null || it.next < from ? null : it.balance));
-    const enough = (/** @type {bigint} */ least) => this.weigh(balances, (it) => it !== null && it >= least) >= weight;
-    return balances.filter((it) => it !== null && enough(it)).reduce((a, b) => (a === null || b > a ? b : a), null);
+    return this.highest(balances, weight);
   }
 
   /**

@@ -3,15 +3,13 @@
 // Somebody proposes; each owner looks at it and locks an account; then anybody who has locked leads it to its one decision.
 
 import { addressOf, readAddress } from "./address.js";
-import { decode } from "./bcs.js";
-import { fromHex } from "./bytes.js";
+import { orderOf } from "./copies.js";
 import { NotPossible, Unavailable } from "./errors.js";
 import { Instance } from "./instance.js";
 import { checkOptions, signingOptions } from "./options.js";
 import { handled, mapConcurrently } from "./overlap.js";
 import { lead } from "./rounds.js";
 import { creatorOf, feeOfLock, receivedPlace, sampleRequest, sum } from "./rules.js";
-import { RequestOrder } from "./types.js";
 
 /**
  * An account that takes part at its operation `number`. `ready`: nothing can happen to it any more before it locks, so its
@@ -212,7 +210,7 @@ export class Swaps {
       throw new RangeError(`wish must be "confirm" or "abort", not "${wish}"`);
     const instance = await this.#look(uid);
     const delegates = [];
-    const named = locks.map((it) => it.account ?? decode(RequestOrder, fromHex(it.order ?? "")).request.account);
+    const named = locks.map((it) => it.account ?? orderOf(it.order ?? "").request.account);
     const given = await Promise.all(named.map((it) => readAddress(this.client.network, it)));
     for (const [i, { order, delegate }] of locks.entries()) {
       const account = given[i];
