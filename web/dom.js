@@ -56,28 +56,30 @@ export const facts = (lines) =>
 /** More that few people need. @param {string} summary @param {...(Node | string)} parts */
 export const more = (summary, ...parts) => make("details", {}, make("summary", {}, summary), ...parts);
 
+/** @param {string} label @param {Node} control @param {Node | string} [hint] */
+export const labelled = (label, control, hint = "") =>
+  make("label", {}, make("span", {}, label), control, ...(hint ? [make("small", {}, hint)] : []));
+
 /**
  * @param {string} label @param {Record<string, string>} attributes of the input; `name` is what its form calls it
  * @param {Node | string} [hint]
  */
-export function field(label, attributes, hint = "") {
-  const input = make("input", { autocomplete: "off", ...attributes });
-  return make("label", {}, make("span", {}, label), input, ...(hint ? [make("small", {}, hint)] : []));
-}
-/** @param {string} label @param {string} name @param {[string, string][]} options value and text @param {string} [chosen] */
-export function choice(label, name, options, chosen) {
-  const all = options.map(([value, text]) =>
-    make("option", { value, ...(value === chosen ? { selected: "" } : {}) }, text),
+export const field = (label, attributes, hint) =>
+  labelled(label, make("input", { autocomplete: "off", ...attributes }), hint);
+
+/**
+ * @template T @param {string} label @param {string} name @param {T[]} values
+ * @param {(value: T, i: number) => string} textOf
+ */
+export function choice(label, name, values, textOf, chosen = "") {
+  const all = values.map((it, i) =>
+    make("option", { value: `${it}`, ...(`${it}` === chosen ? { selected: "" } : {}) }, textOf(it, i)),
   );
-  return make("label", {}, make("span", {}, label), make("select", { name }, ...all));
+  return labelled(label, make("select", { name }, ...all));
 }
-/** @param {string} label @param {string} name @param {string[]} accounts */
-export const accountChoice = (label, name, accounts) =>
-  choice(
-    label,
-    name,
-    accounts.map((it) => [it, `account ${it}`]),
-  );
+/** @param {string} label @param {string} name @param {string[]} accounts @param {string} [chosen] */
+export const accountChoice = (label, name, accounts, chosen) =>
+  choice(label, name, accounts, (it) => `account ${it}`, chosen);
 
 /** Equal for equal data, so that a view is redrawn only when its data have changed. @param {unknown} data */
 export const fingerprint = (data) =>

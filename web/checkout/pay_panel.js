@@ -5,12 +5,12 @@
 import { sleep } from "../../sdk/gateways.js";
 import { sum } from "../../sdk/rules.js";
 import { buttonLink, card } from "../components.js";
-import { amountOf, ask, field, fingerprint, form, grouped, link, make, text } from "../dom.js";
+import { amountOf, ask, fingerprint, form, grouped, link, make, text } from "../dom.js";
 import { createUnseenWallet } from "../wallet/begin_view.js";
 import { confirmation } from "../wallet/confirm.js";
 import { faucetButton } from "../wallet/faucet.js";
 import { mergeOffer, paymentFee } from "../wallet/merge.js";
-import { hint, live, payerChoice, stack } from "../wallet/parts.js";
+import { amountField, hint, live, payerChoice, stack } from "../wallet/parts.js";
 import { earlierNotice, memoBytes, reviewPayment } from "../wallet/payment_review.js";
 import { unlockForm } from "../wallet/unlock_view.js";
 
@@ -96,8 +96,9 @@ async function payParts(wallet, { amount, link: { from } }, able, stay, confirm)
   const { account } = able.find((it) => it.account === from.split("-")[0]) ?? able[0];
   const payer = payerChoice(wallet, able, stay, account).element;
   if (amount === null) {
-    const input = field("Amount", { name: "amount", inputmode: "numeric", required: "" });
-    return [form([payer, input], "Review", async (values) => [await confirm(values.from, amountOf(values.amount))])];
+    return [
+      form([payer, amountField()], "Review", async (values) => [await confirm(values.from, amountOf(values.amount))]),
+    ];
   }
   // The choice becomes part of the link, so that no review outlives it.
   payer.addEventListener("change", ({ target }) => {

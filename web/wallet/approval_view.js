@@ -3,7 +3,21 @@
 
 import { AlreadyApproved, NotPossible, readOrder } from "../../sdk/index.js";
 import { card, copyButton } from "../components.js";
-import { ask, describe, field, form, link, make, more, note, quietButton, sentence, showAgain, text } from "../dom.js";
+import {
+  ask,
+  describe,
+  field,
+  form,
+  labelled,
+  link,
+  make,
+  more,
+  note,
+  quietButton,
+  sentence,
+  showAgain,
+  text,
+} from "../dom.js";
 import { counted } from "../format.js";
 import { orderSummary } from "./order_summary.js";
 import { hint, live, narrow, stack, strong, taskHead } from "./parts.js";
@@ -69,9 +83,7 @@ function openCard(open) {
     return open(new Uint8Array(bytes ?? []));
   });
   const area = make("textarea", { name: "order", rows: "4", spellcheck: "false", required: "" });
-  const pasted = form([make("label", {}, make("span", {}, "Order text"), area)], "Review the text", (it) =>
-    open(it.order),
-  );
+  const pasted = form([labelled("Order text", area)], "Review the text", (it) => open(it.order));
   return card("Approve an order", hint("Reviewing signs nothing."), fromFile, more("Paste an order instead", pasted));
 }
 

@@ -8,7 +8,18 @@ import { amountOf, cleanText, facts, field, form, grouped, link, make, more, not
 import { icon } from "../icons.js";
 import { confirmation, Outdated } from "./confirm.js";
 import { readSecret } from "./keyring.js";
-import { hint, live, narrow, payerChoice, phraseField, secretInput, stack, strong, taskHead } from "./parts.js";
+import {
+  amountField,
+  hint,
+  live,
+  narrow,
+  payerChoice,
+  phraseField,
+  secretInput,
+  stack,
+  strong,
+  taskHead,
+} from "./parts.js";
 import { shareable } from "./qr.js";
 import { isUnused } from "./written_cheques.js";
 
@@ -67,7 +78,7 @@ async function writeCard(wallet, stay) {
   const accounts = await wallet.owned();
   if (accounts.length === 0)
     return card(heading, empty("wallet", "This wallet has no account yet", buttonLink("wallet", "Add one")));
-  const amount = field("Amount", { name: "amount", placeholder: "0", inputmode: "numeric", required: "" });
+  const amount = amountField({ placeholder: "0" });
   const checked = form([payerChoice(wallet, accounts, stay).element, amount], "Review", async (values) => [
     await confirmation(wallet, () => reviewWriting(wallet, chequebook, values.from, amountOf(values.amount))),
   ]);

@@ -7,7 +7,7 @@ import { avatar, buttonLink, card, empty, listRow } from "../components.js";
 import { cleanText, field, form, make, showAgain } from "../dom.js";
 import { icon } from "../icons.js";
 import { nameLengthMax, withContact, withoutContact } from "./contacts.js";
-import { hint, tabbedHead } from "./parts.js";
+import { addressField, hint, tabbedHead } from "./parts.js";
 
 /** @typedef {import("./wallet.js").Wallet} Wallet */
 
@@ -16,12 +16,7 @@ export async function showContacts({ wallet, client }, params) {
   const contacts = await wallet.contacts();
   const fields = [
     field("Name", { name: "name", maxlength: String(nameLengthMax), required: "" }),
-    field("Address", {
-      name: "account",
-      value: params.get("contacts") ?? "",
-      placeholder: "3/0/17-k7qm",
-      required: "",
-    }),
+    addressField("Address", { name: "account", value: params.get("contacts") ?? "" }),
   ];
   const add = form(fields, "Save contact", async (values) => {
     const contact = { name: cleanText(values.name), account: await accountOf(client.network, values.account) };

@@ -11,7 +11,7 @@ import { drawEntries, drawOrders } from "./activity_view.js";
 import { confirmation } from "./confirm.js";
 import { faucetButton } from "./faucet.js";
 import { mergeOffer } from "./merge.js";
-import { hint, live, stack, tabbedHead } from "./parts.js";
+import { addressField, hint, live, stack, tabbedHead } from "./parts.js";
 import { forgetSection } from "./settings_view.js";
 import { drawSharedAccounts } from "./shared_view.js";
 
@@ -175,15 +175,11 @@ function openAnother(wallet, accounts) {
 
 /** @param {Wallet} wallet */
 function addById(wallet) {
-  const added = form(
-    [field("Address or ID", { name: "account", placeholder: "3/0/17-k7qm", required: "" })],
-    "Add",
-    async ({ account }) => {
-      const uid = await accountOf(wallet.client.network, account);
-      await (wallet.keyring.has((await wallet.client.account(uid))?.owner) ? wallet.add(uid) : wallet.groups.add(uid));
-      return "";
-    },
-  );
+  const added = form([addressField("Address or ID", { name: "account" })], "Add", async ({ account }) => {
+    const uid = await accountOf(wallet.client.network, account);
+    await (wallet.keyring.has((await wallet.client.account(uid))?.owner) ? wallet.add(uid) : wallet.groups.add(uid));
+    return "";
+  });
   return more(
     "Find an existing account",
     hint("For a shared account, or one of this public key that does not appear by itself."),

@@ -3,7 +3,7 @@
 
 import { within } from "../../sdk/gateways.js";
 import { buttonLink, pageHead } from "../components.js";
-import { choice, describe, field, grouped, make, note, quietButton, sentence } from "../dom.js";
+import { choice, describe, field, grouped, labelled, make, note, quietButton, sentence } from "../dom.js";
 import { icon } from "../icons.js";
 import { nameOf } from "./contacts.js";
 import { requestOf } from "./history.js";
@@ -116,12 +116,8 @@ export function live(stay, ms, update) {
  */
 export function payerChoice(wallet, accounts, stay, chosen) {
   const label = (/** @type {Account} */ it) => `account ${it.account}: ${grouped(it.balance)}`;
-  const element = choice(
-    "From",
-    "from",
-    accounts.map((it) => [it.account, label(it)]),
-    chosen,
-  );
+  const ids = accounts.map((it) => it.account);
+  const element = choice("From", "from", ids, (_, i) => label(accounts[i]), chosen);
   const update = async () => {
     const current = await wallet.owned().catch(() => []);
     for (const option of element.querySelectorAll("option")) {
@@ -134,16 +130,22 @@ export function payerChoice(wallet, accounts, stay, chosen) {
   return { element, update };
 }
 
+/** @param {Record<string, string>} [attributes] */
+export const amountField = (attributes) =>
+  field("Amount", { name: "amount", inputmode: "numeric", required: "", ...attributes });
+
+/** @param {string} label @param {Record<string, string>} attributes @param {Part} [help] */
+export const addressField = (label, attributes, help) =>
+  field(label, { placeholder: "3/0/17-k7qm", required: "", ...attributes }, help);
+
 // ---- secrets
 
 /** Browsers save form contents to disk and send them to spelling services, unless told not to. */
 export const secretInput = { autocomplete: "off", autocapitalize: "none", spellcheck: "false", required: "" };
 
 /** @param {string} help */
-export function phraseField(help) {
-  const words = make("textarea", { name: "secret", rows: "3", ...secretInput });
-  return make("label", {}, make("span", {}, "Your recovery phrase"), words, make("small", {}, help));
-}
+export const phraseField = (help) =>
+  labelled("Your recovery phrase", make("textarea", { name: "secret", rows: "3", ...secretInput }), help);
 
 /** @param {string} label */
 export const passwordField = (label) =>

@@ -4,6 +4,7 @@
 import qrcode from "../qrcode.js";
 import { copyButton } from "../components.js";
 import { make } from "../dom.js";
+import { svg } from "../icons.js";
 
 /** The modules of the code, row by row; true is dark. @param {string} text @returns {boolean[][]} */
 function qrOf(text) {
@@ -28,11 +29,6 @@ export const shareable = (url, label, isSecret = false) => [
 /** @param {string} text @param {string} label the accessible name */
 export function qrPicture(text, label) {
   const code = qrOf(text);
-  const svg = (/** @type {string} */ name, /** @type {Record<string, string>} */ attributes) => {
-    const element = document.createElementNS("http://www.w3.org/2000/svg", name);
-    for (const [key, value] of Object.entries(attributes)) element.setAttribute(key, value);
-    return element;
-  };
   const size = String(code.length + 8);
   const dark = code.flatMap((row, y) => row.flatMap((it, x) => (it ? `M${x + 4} ${y + 4}h1v1h-1z` : []))).join("");
   const picture = svg("svg", {

@@ -5,7 +5,19 @@ import { addressOf } from "../../sdk/index.js";
 import { accountOf, addressText } from "../addresses.js";
 import { checkoutReminder } from "../checkout/view.js";
 import { card, copyButton, redraw } from "../components.js";
-import { amountOf, choice, cleanText, field, grouped, link, make, note, quoted, sentence, siteUrl } from "../dom.js";
+import {
+  accountChoice,
+  amountOf,
+  cleanText,
+  field,
+  grouped,
+  link,
+  make,
+  note,
+  quoted,
+  sentence,
+  siteUrl,
+} from "../dom.js";
 import { watchAccount } from "../watch.js";
 import { idOf, totalOf } from "./entries.js";
 import { creditEntries } from "./history.js";
@@ -85,12 +97,7 @@ function firstAccountCard(publicKey) {
  * @param {string} account @param {string} address @param {string[]} own @param {HTMLElement} code
  */
 function requestForm(account, address, own, code) {
-  const into = choice(
-    "Into",
-    "into",
-    own.map((it) => [it, `account ${it}`]),
-    account,
-  );
+  const into = accountChoice("Into", "into", own, account);
   into.addEventListener("change", () => (location.hash = `receive=${into.querySelector("select").value}`));
   const element = make(
     "form",

@@ -21,7 +21,7 @@ import { contactNamed } from "./contacts.js";
 import { keyAmountMax, reviewKeyPayment } from "./key_payment.js";
 import { checkMemo, keyIn, readLink } from "./links.js";
 import { mergeOffer, paymentFee } from "./merge.js";
-import { narrow, payerChoice, stack, taskHead } from "./parts.js";
+import { addressField, amountField, narrow, payerChoice, stack, taskHead } from "./parts.js";
 import { amountMax, memoBytes, reviewPayment } from "./payment_review.js";
 
 /**
@@ -65,26 +65,12 @@ async function sendForm(wallet, link, payer) {
     ".",
   );
   const fields = {
-    to: field(
+    to: addressField(
       "To account",
-      {
-        name: "to",
-        value: link.to,
-        placeholder,
-        list: "contact-names",
-        autocapitalize: "none",
-        spellcheck: "false",
-        required: "",
-      },
+      { name: "to", value: link.to, placeholder, list: "contact-names", autocapitalize: "none", spellcheck: "false" },
       noAccount,
     ),
-    amount: field("Amount", {
-      name: "amount",
-      value: link.amount,
-      placeholder: "0",
-      inputmode: "numeric",
-      required: "",
-    }),
+    amount: amountField({ value: link.amount, placeholder: "0" }),
     memo: field("Memo", { name: "memo", value: link.memo }, "Optional and public. Up to 64 bytes."),
   };
   /** @type {HTMLInputElement[]} */

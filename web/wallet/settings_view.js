@@ -3,6 +3,7 @@
 
 import { badge, buttonLink, card, cardWith } from "../components.js";
 import { ask, choice, form, make, more, note, text } from "../dom.js";
+import { counted } from "../format.js";
 import { lockMinutesChoices } from "./idle.js";
 import { readSecret } from "./keyring.js";
 import {
@@ -36,29 +37,34 @@ export async function showSettings({ wallet }) {
   ];
 }
 
-/** @param {Wallet} wallet */
-function noPasswordCard(wallet) {
-  const fields = [
-    phraseField(
-      wallet.keyring.unsavedPhrase ? "Save it first." : "This browser does not have it. It is stored encrypted.",
-    ),
-    ...newPasswordFields("New password", true),
-  ];
-  const set = form(fields, "Set password", async (values) => {
+/** Sets a password, with the phrase as proof. @param {Wallet} wallet @param {Node[]} fields @param {string} label */
+export const protectForm = (wallet, fields, label) =>
+  form(fields, label, async (values) => {
     const [password, secret] = [newPasswordOf(values), await readSecret(values.secret)];
     await wallet.changeKeys((keyring) => keyring.protect(secret, password));
     return "";
   });
+
+/** @param {Wallet} wallet */
+function noPasswordCard(wallet) {
+  const help = wallet.keyring.unsavedPhrase
+    ? "Save it first."
+    : "This browser does not have it. It is stored encrypted.";
+  const set = protectForm(wallet, [phraseField(help), ...newPasswordFields("New password", true)], "Set password");
   const why = hint("Without a password, anyone who can use this browser can spend your funds.");
   return cardWith("Password lock", badge("warn", "Off", "unlock"), why, set);
 }
 
 /** @param {Wallet} wallet */
 async function passwordCard(wallet) {
-  const options = lockMinutesChoices.map(
-    (it) => /** @type {[string, string]} */ ([String(it), it === 1 ? "1 minute" : `${it} minutes`]),
+  const textOf = (/** @type {number} */ count) => counted(count, "minute");
+  const minutes = choice(
+    "Lock when unused for",
+    "minutes",
+    lockMinutesChoices,
+    textOf,
+    String(await lockMinutesOf(wallet)),
   );
-  const minutes = choice("Lock when unused for", "minutes", options, String(await lockMinutesOf(wallet)));
   minutes.addEventListener("change", () =>
     wallet.store.set({ lockMinutes: Number(minutes.querySelector("select").value) }),
   );

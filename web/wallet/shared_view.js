@@ -10,7 +10,7 @@ import { inBatches } from "./batches.js";
 import { contactNamed, nameLengthMax } from "./contacts.js";
 import { checkMemo } from "./links.js";
 import { keyList } from "./order_summary.js";
-import { hint, live, stack, strong, taskHead } from "./parts.js";
+import { addressField, amountField, hint, live, stack, strong, taskHead } from "./parts.js";
 
 /**
  * @typedef {import("./wallet.js").Wallet} Wallet
@@ -119,8 +119,8 @@ async function membersCard(wallet, { group: { keys } }) {
 /** @param {Wallet} wallet @param {Shared} shared */
 function proposalCard(wallet, { account, group }) {
   const fields = [
-    field("To account", { name: "to", placeholder: "3/0/17-k7qm", required: "" }),
-    field("Amount", { name: "amount", inputmode: "numeric", required: "" }),
+    addressField("To account", { name: "to" }),
+    amountField(),
     field("Memo", { name: "memo" }, "Optional and public. Up to 64 bytes."),
   ];
   const proposing = form(fields, "Review", async (values) => {

@@ -4,9 +4,8 @@
 import { card } from "../components.js";
 import { form, make, more, note, text, title } from "../dom.js";
 import { icon } from "../icons.js";
-import { readSecret } from "./keyring.js";
-import { hint, narrow, newPasswordFields, newPasswordOf, passwordField, phraseField } from "./parts.js";
-import { forgetSection } from "./settings_view.js";
+import { hint, narrow, newPasswordFields, passwordField, phraseField } from "./parts.js";
+import { forgetSection, protectForm } from "./settings_view.js";
 
 /** @param {import("./wallet.js").Wallet} wallet */
 export function unlockForm(wallet) {
@@ -24,11 +23,7 @@ export async function showUnlock(wallet) {
     phraseField("It must be the phrase of this wallet."),
     ...newPasswordFields("New password (optional)", false),
   ];
-  const reset = form(fields, "Reset password", async (values) => {
-    const [newPassword, secret] = [newPasswordOf(values), await readSecret(values.secret)];
-    await wallet.changeKeys((keyring) => keyring.protect(secret, newPassword));
-    return "";
-  });
+  const reset = protectForm(wallet, fields, "Reset password");
   const moving = "A move is in progress. Enter the new phrase. Accounts that have not moved yet stay with the old one.";
   const waiting = (await wallet.proposals.open()).length > 0;
   return [
