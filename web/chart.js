@@ -2,6 +2,7 @@
 // Live time series, drawn by Chart.js. The build adds the library as chartjs.js; it is loaded when a chart is first shown.
 
 import { make } from "./dom.js";
+import { hint } from "./layout.js";
 
 /**
  * `colour`: a CSS token. `steps`: a count, drawn in steps against its own axis on the right.
@@ -31,7 +32,7 @@ export class LiveChart {
     const keys = series.map((it) => make("span", {}, swatch(it.colour), it.label));
     const legend = series.length > 1 ? [make("figcaption", { class: "legend" }, ...keys)] : [];
     this.element = make("figure", {}, make("div", { class: "chart" }, canvas), ...legend);
-    this.#load(canvas, signal).catch(() => canvas.replaceWith(make("p", { class: "soft" }, "The chart did not load.")));
+    this.#load(canvas, signal).catch(() => canvas.replaceWith(hint("The chart did not load.")));
   }
 
   /** @param {(number | null)[]} values */

@@ -3,6 +3,7 @@
 
 import { fingerprint, make } from "./dom.js";
 import { icon } from "./icons.js";
+import { cluster, small, strong } from "./layout.js";
 
 /**
  * @typedef {Node | string} Part
@@ -15,7 +16,7 @@ const copiedMs = 2000;
 /** The title of a view. @param {string} title @param {Part} [subtitle] @param {...Part} actions */
 export function pageHead(title, subtitle = "", ...actions) {
   const titles = make("div", {}, make("h2", {}, title), ...(subtitle ? [make("p", {}, subtitle)] : []));
-  return make("div", { class: "page-head" }, titles, make("div", { class: "cluster" }, ...actions));
+  return make("div", { class: "page-head" }, titles, cluster(...actions));
 }
 
 /** @param {string} heading "" for none @param {...Part} parts @returns {HTMLElement} */
@@ -29,7 +30,7 @@ export const cardWith = (heading, aside, ...parts) =>
 /** One metric, for a `.stats` grid. @param {string} label @param {Part} value @param {Part} [detail] @param {Part} [aside] */
 export function stat(label, value, detail = "", aside = "") {
   const head = make("div", { class: "card-head" }, make("span", {}, label), aside);
-  return make("div", { class: "stat" }, head, make("strong", {}, value), make("small", {}, detail));
+  return make("div", { class: "stat" }, head, strong(value), small(detail));
 }
 
 /** @param {Tone} tone @param {string} text @param {IconName} [iconName] @returns {HTMLElement} */
@@ -43,7 +44,7 @@ export const claimed = (text = "Reported") => badge("", text, "info");
 
 /** The placeholder of a list or a view with no content. @param {IconName} iconName @param {string} heading @param {...Part} parts */
 export const empty = (iconName, heading, ...parts) =>
-  make("div", { class: "empty" }, icon(iconName), make("strong", {}, heading), make("div", {}, ...parts));
+  make("div", { class: "empty" }, icon(iconName), strong(heading), make("div", {}, ...parts));
 
 /** A link that looks like a button. @param {string} route without "#" @param {string} label @param {IconName} [iconName] */
 export function buttonLink(route, label, iconName, quiet = false) {
@@ -83,7 +84,7 @@ export function avatar(seed, iconName) {
 
 /** An item of a `ul.list`. @param {Part} lead @param {Part} title @param {Part} [detail] @param {Part} [trailing] */
 export function listRow(lead, title, detail = "", trailing = "") {
-  const text = make("div", { class: "list-text" }, make("span", {}, title), make("small", {}, detail));
+  const text = make("div", { class: "list-text" }, make("span", {}, title), small(detail));
   return make("li", {}, lead, text, make("div", { class: "list-end" }, trailing));
 }
 

@@ -6,11 +6,12 @@ import { sleep } from "../../sdk/gateways.js";
 import { sum } from "../../sdk/rules.js";
 import { buttonLink, card } from "../components.js";
 import { amountOf, ask, fingerprint, form, grouped, link, make, text } from "../dom.js";
+import { cluster, hint, stack } from "../layout.js";
 import { createUnseenWallet } from "../wallet/begin_view.js";
 import { confirmation } from "../wallet/confirm.js";
 import { faucetButton } from "../wallet/faucet.js";
 import { mergeOffer, paymentFee } from "../wallet/merge.js";
-import { amountField, hint, live, payerChoice, stack } from "../wallet/parts.js";
+import { amountField, live, payerChoice } from "../wallet/parts.js";
 import { earlierNotice, memoBytes, reviewPayment } from "../wallet/payment_review.js";
 import { unlockForm } from "../wallet/unlock_view.js";
 
@@ -130,6 +131,6 @@ async function fundingParts(wallet, faucet, invoice, accounts) {
         : "Your wallet is empty. Add money to pay.",
     ),
     faucet && faucetButton(faucet, wallet),
-    make("div", { class: "cluster" }, ...sources),
+    cluster(...sources),
   ];
 }

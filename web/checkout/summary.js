@@ -5,9 +5,10 @@ import { addressLink } from "../addresses.js";
 import { avatar, badge, verified } from "../components.js";
 import { facts, grouped, make, quoted } from "../dom.js";
 import { icon } from "../icons.js";
+import { cluster, hint, largeAmount } from "../layout.js";
 import { nameOf } from "../wallet/contacts.js";
 import { timeLeft } from "../wallet/links.js";
-import { hint, timeText } from "../wallet/parts.js";
+import { timeText } from "../wallet/parts.js";
 import { memoBytes } from "../wallet/payment_review.js";
 
 /**
@@ -29,9 +30,9 @@ export function summary(app, { link, to, address, amount, memo }, stay) {
     "div",
     { class: "claims" },
     make("h2", {}, avatar(to, "receipt"), make("bdi", {}, label || "Payment request")),
-    make("p", { class: "balance" }, amount === null ? "Any amount" : grouped(amount)),
+    largeAmount(amount === null ? "Any amount" : grouped(amount)),
     description && make("bdi", {}, description),
-    make("div", { class: "cluster" }, ...clock, badge("warn", "From the link, not verified", "alert")),
+    cluster(...clock, badge("warn", "From the link, not verified", "alert")),
   );
   const state = make("span", {}, badge("", "Verifying…"));
   void recipientState(app, to, onUnpayable).then(

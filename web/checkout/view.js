@@ -12,8 +12,9 @@ import { accountOf } from "../addresses.js";
 import { buttonLink, card, copyButton, redraw } from "../components.js";
 import { amountOf, grouped, link as linkTo, make, note } from "../dom.js";
 import { icon } from "../icons.js";
+import { actionRow, cluster, halves, hint, stack, strong } from "../layout.js";
 import { checkMemo, isExpired, payCommand, readLink } from "../wallet/links.js";
-import { backupNotice, hint, stack, strong } from "../wallet/parts.js";
+import { backupNotice } from "../wallet/parts.js";
 import { qrPicture } from "../wallet/qr.js";
 import { watchPayments } from "./arrivals.js";
 import { payPanel } from "./pay_panel.js";
@@ -80,7 +81,7 @@ export async function showCheckout(app, params, stay) {
       ...arrivalNotice(invoice, [...recent, ...earlier]),
     ]);
   });
-  const body = make("div", { class: "halves" }, head.element, stack(result, notices, panel.element, others));
+  const body = halves(head.element, stack(result, notices, panel.element, others));
   return [make("div", { class: "wallet checkout", "data-needs-keys": "" }, body)];
 }
 
@@ -89,7 +90,7 @@ function arrivalNotice({ link }, payments) {
   if (payments.length === 0) return [];
   const total = grouped(sum(payments.map((it) => it.amount)));
   const back = link.returnUrl ? make("a", { href: link.returnUrl.href }, "Ask the shop what is due") : "";
-  const actions = make("span", { class: "actions" }, linkTo(payments[0].id, "View payment"), back);
+  const actions = actionRow(linkTo(payments[0].id, "View payment"), back);
   return [note("warn", `The recipient has already received ${total} with this reference.`, actions)];
 }
 
@@ -123,12 +124,7 @@ function otherDevices(invoice) {
       command && " In a terminal:",
     ),
     command && make("code", { class: "key", id: "command" }, command),
-    make(
-      "div",
-      { class: "cluster" },
-      copyButton(location.href, "Copy link"),
-      command && copyButton(command, "Copy command"),
-    ),
+    cluster(copyButton(location.href, "Copy link"), command && copyButton(command, "Copy command")),
     invoice.memo && make("p", { class: "waiting" }, "Waiting for the payment"),
   );
 }

@@ -6,6 +6,7 @@ import { addressText } from "../addresses.js";
 import { avatar, card, cardWith, copyButton, empty, listRow, pageHead, redraw, verified } from "../components.js";
 import { describe, facts, fingerprint, grouped, link, make, note, quietButton, quoted, sentence } from "../dom.js";
 import { icon } from "../icons.js";
+import { cards, largeAmount, small, stack } from "../layout.js";
 import { watchAccount } from "../watch.js";
 
 const rowsFirst = 10;
@@ -36,8 +37,8 @@ export async function readAccount(client, account) {
 export async function showAccount(client, first, stay) {
   const { account } = first.state;
   const address = await addressOf(client.network, account);
-  const summary = make("div", { class: "stack" });
-  const lists = make("div", { class: "stack" }, make("p", { class: "busy" }, "Verifying the history…"));
+  const summary = stack();
+  const lists = stack(make("p", { class: "busy" }, "Verifying the history…"));
   const stale = note("warn", "No quorum confirmed the latest state. The data below may be stale.");
   stale.hidden = true;
   let [reading, rows, listed, loads] = [first, rowsFirst, "", 0];
@@ -78,18 +79,11 @@ function summaryOf({ state, credited, agree, differ, size }, settled) {
     agree > 1 || agree === size ? `Signed by ${agree} of ${size} validators` : "Backed by a quorum",
   );
   checked.id = "checked";
-  const amount = make(
-    "div",
-    {},
-    make("small", {}, "Balance, in units"),
-    make("p", { class: "balance" }, grouped(state.balance)),
-  );
+  const amount = make("div", {}, small("Balance, in units"), largeAmount(grouped(state.balance)));
   const owner = state.owner ? make("a", { href: `#${state.owner}` }, make("code", {}, state.owner)) : "Not open yet";
   const who = `${differ} ${differ === 1 ? "validator reports" : "validators report"} a different balance`;
   return [
-    make(
-      "div",
-      { class: "cards" },
+    cards(
       card("", make("div", { class: "named large" }, avatar(state.account, "user"), amount), checked),
       card(
         "",
@@ -126,12 +120,12 @@ async function history(client, { state: { account, next } }, rows, showMore) {
       sum,
     );
   });
-  const cards = [
+  const lists = cards(
     doneRows.length > 0 ? certified("Recent operations", doneRows) : card("", nothingListed(next)),
     receivedRows.length > 0 ? certified("Recent credits", receivedRows) : card("", empty("receive", "No credits yet")),
-  ];
+  );
   const hasMore = rows < rowsMax && (next > BigInt(rows) || received.length === rows);
-  return [make("div", { class: "cards" }, ...cards), ...(hasMore ? [quietButton("Show more", showMore)] : [])];
+  return [lists, ...(hasMore ? [quietButton("Show more", showMore)] : [])];
 }
 
 /** @param {bigint} next */

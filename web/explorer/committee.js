@@ -5,6 +5,7 @@ import { feeOf, paymentTo, sampleRequest, zeros } from "../../sdk/rules.js";
 import { avatar, badge, cardWith, claimed, hex, verified } from "../components.js";
 import { facts, link, make, table } from "../dom.js";
 import { milliseconds, number, percent } from "../format.js";
+import { small, strong } from "../layout.js";
 import { deviation } from "./metrics.js";
 
 /**
@@ -46,9 +47,7 @@ export function validatorsCard(members, summary, footer) {
     "Validators",
     badge("accent", "Probed by this browser", "activity"),
     table(["Name", "Status", ">Latency", ">Operations", ">Weight", ">Public key"], rows, "Validators"),
-    make(
-      "small",
-      {},
+    small(
       "A validator is online if it has just signed a challenge from this browser. ",
       "Each validator reports its own counts. They are not verified.",
     ),
@@ -60,7 +59,7 @@ export function validatorsCard(members, summary, footer) {
 export function genesisLinks({ genesis }) {
   const shown = Math.min(genesis.accounts.length, genesisLinksMax);
   const links = Array.from({ length: shown }, (_, i) => link(String(i), `Account ${i}`));
-  return make("div", { class: "cluster explore" }, make("strong", {}, "Explore"), ...links);
+  return make("div", { class: "cluster explore" }, strong("Explore"), ...links);
 }
 
 /** @param {boolean} confirmed whether a quorum knows no later epoch */
@@ -93,6 +92,6 @@ export function pricesCard(network, confirmed) {
       ["New account", fee({ OpenAccount: { new_id: "0/0", new_owner: zeros, funding: 0n } })],
       ["Swap proposal", fee({ StartInstance: { new_id: "0/0", functionality: { AtomicSwap: {} }, accounts } })],
     ]),
-    make("small", {}, "Fixed for the epoch, with no bidding. Memos and longer IDs cost a little more."),
+    small("Fixed for the epoch, with no bidding. Memos and longer IDs cost a little more."),
   );
 }

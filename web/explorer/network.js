@@ -7,6 +7,7 @@ import { badge, cardWith, claimed, redraw, stat, verified } from "../components.
 import { make, note } from "../dom.js";
 import { number, rate } from "../format.js";
 import { icon } from "../icons.js";
+import { cards, cluster, small, stack, strong } from "../layout.js";
 import { committeeCard, genesisLinks, pricesCard, validatorsCard } from "./committee.js";
 import { summarise } from "./metrics.js";
 import { Monitor } from "./monitor.js";
@@ -32,8 +33,8 @@ export async function showNetwork({ network, client }, _, stay) {
   const latency = chart("latency", "Milliseconds", "--series-1");
   const health = make("div", { role: "status" });
   const stats = make("div", { class: "stats" });
-  const validators = make("div", { class: "cards" });
-  const epoch = make("div", { class: "stack" });
+  const validators = cards();
+  const epoch = stack();
 
   /** Whether a quorum knows no later epoch; null until asked, as the genesis may list removed validators. @type {boolean | null} */
   let confirmed = null;
@@ -69,9 +70,7 @@ export async function showNetwork({ network, client }, _, stay) {
   return [
     hero(network, health),
     stats,
-    make(
-      "div",
-      { class: "cards" },
+    cards(
       cardWith("Operations per second", claimed(), throughput.element),
       cardWith("Quorum latency, in ms", measured(), latency.element),
     ),
@@ -98,12 +97,10 @@ function hero(network, health) {
     ["shield", "Verify", "This browser checks each signature itself."],
   ];
   const items = steps.map(([name, title, detail]) =>
-    make("li", {}, icon(name), make("strong", {}, title), make("span", {}, detail)),
+    make("li", {}, icon(name), strong(title), make("span", {}, detail)),
   );
-  const intro = make(
-    "div",
-    { class: "stack" },
-    make("div", { class: "cluster" }, make("h2", {}, `Network: ${network.genesis.network_name}`), health),
+  const intro = stack(
+    cluster(make("h2", {}, `Network: ${network.genesis.network_name}`), health),
     make("p", { class: "tagline" }, "Finality without consensus"),
     make("p", {}, "A payment is final after one round trip to the validators. There are no blocks."),
   );
@@ -113,7 +110,7 @@ function hero(network, health) {
 /** @param {Summary} summary @param {number} size of the committee */
 function statsOf({ throughput, latency, executed, accounts, online }, size) {
   const unit = (/** @type {string} */ value, /** @type {string} */ name) =>
-    make("span", {}, value, make("small", {}, `\u00a0${name}`));
+    make("span", {}, value, small(`\u00a0${name}`));
   const total = make("span", { id: "executed" }, number(executed));
   return [
     stat("Throughput", unit(rate(throughput), "/s"), "Operations executed", claimed()),
@@ -124,8 +121,7 @@ function statsOf({ throughput, latency, executed, accounts, online }, size) {
 }
 
 function legend() {
-  const entry = (/** @type {Node} */ mark, /** @type {string} */ meaning) =>
-    make("p", {}, mark, make("small", {}, meaning));
+  const entry = (/** @type {Node} */ mark, /** @type {string} */ meaning) => make("p", {}, mark, small(meaning));
   return make(
     "div",
     { class: "cards trust" },

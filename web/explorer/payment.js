@@ -7,6 +7,7 @@ import { feeWithTags } from "../../sdk/tags.js";
 import { avatar, badge, card, cardWith, copyButton, empty, hex, listRow, pageHead, verified } from "../components.js";
 import { describe, facts, grouped, link, make, text } from "../dom.js";
 import { icon } from "../icons.js";
+import { cards, cluster, largeAmount, small, strong } from "../layout.js";
 
 /** @param {import("../page.js").App} app @param {string} account @param {bigint} number */
 export async function showPayment({ client, network }, account, number) {
@@ -28,9 +29,7 @@ export async function showPayment({ client, network }, account, number) {
   ]);
   return [
     pageHead(title, "", copyButton(location.href, "Copy link")),
-    make(
-      "div",
-      { class: "cards" },
+    cards(
       card("", checked, ...flow(request), text(`Account ${account} `, ...describe(request)), details),
       certificateCard(network.at(epochOf(value)), votes),
     ),
@@ -42,10 +41,9 @@ function flow({ account, operation }) {
   const payments = withoutTag(operation.Transfer?.payments ?? []);
   const recipient = payments[0]?.recipient.Account?.uid;
   if (payments.length !== 1 || !recipient) return [];
-  const party = (/** @type {string} */ uid) =>
-    make("span", { class: "named" }, avatar(uid, "user"), make("strong", {}, uid));
-  const parties = make("div", { class: "cluster" }, party(account), icon("arrow"), party(recipient));
-  return [make("div", { class: "flow" }, make("p", { class: "balance" }, grouped(payments[0].amount)), parties)];
+  const party = (/** @type {string} */ uid) => make("span", { class: "named" }, avatar(uid, "user"), strong(uid));
+  const parties = cluster(party(account), icon("arrow"), party(recipient));
+  return [make("div", { class: "flow" }, largeAmount(grouped(payments[0].amount)), parties)];
 }
 
 /** @param {import("../../sdk/network.js").Committee} committee @param {[number, any][]} votes */
@@ -62,9 +60,7 @@ function certificateCard({ validators, quorum }, votes) {
     "Certificate",
     verified("Verified in this browser"),
     make("ul", { class: "list" }, ...rows),
-    make(
-      "small",
-      {},
+    small(
       `The signers have weight ${grouped(weight)}, and a quorum is ${grouped(quorum)}. Any two quorums share an honest `,
       "validator, which never signs two conflicting operations. No consensus round is needed.",
     ),

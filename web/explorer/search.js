@@ -6,6 +6,7 @@ import { accountOf } from "../addresses.js";
 import { isChequeLink, keepLink } from "../cheque_handover.js";
 import { card, empty, pageHead } from "../components.js";
 import { cleanText, facts, make, note, place, showAgain } from "../dom.js";
+import { narrow } from "../layout.js";
 import { readAccount, showAccount } from "./account.js";
 import { showNetwork } from "./network.js";
 import { showOwner } from "./owner.js";
@@ -84,7 +85,7 @@ function invalid(text) {
     ["Public key", "64 hexadecimal digits"],
   ]);
   const message = note("bad", "“", make("bdi", {}, shown), "” is not a valid ID.");
-  return [make("div", { class: "narrow" }, pageHead("Search"), message, card("What you can search for", examples))];
+  return [narrow(pageHead("Search"), message, card("What you can search for", examples))];
 }
 
 /** @param {string} text */

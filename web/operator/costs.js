@@ -4,13 +4,14 @@
 import { badge, cardWith, empty, redraw } from "../components.js";
 import { cleanText, facts, field, make } from "../dom.js";
 import { dollars, isNumber, number, percent } from "../format.js";
+import { small, stack, strong } from "../layout.js";
 import { economics } from "./status.js";
 
 export class CostCard {
   /** @type {import("./status.js").Costs | undefined} */
   #costs;
   #verdict = make("div", {});
-  #body = make("div", { class: "stack" });
+  #body = stack();
   #price = field(
     "Value of a million units, in dollars",
     { inputmode: "decimal", placeholder: "0.50" },
@@ -65,8 +66,7 @@ function details({ cost, fees, revenue, margin, costPerMillion, breakEvenPrice }
     const filled = make("span", {});
     filled.style.width = `${(100 * (value ?? 0)) / (Math.max(cost, revenue ?? 0) || 1)}%`;
     filled.style.background = `var(${colour})`;
-    const amount =
-      value === null ? make("span", { class: "soft" }, "Needs a unit price") : make("strong", {}, dollars(value));
+    const amount = value === null ? make("span", { class: "soft" }, "Needs a unit price") : strong(dollars(value));
     return make("div", {}, make("div", { class: "card-head" }, label, amount), make("div", { class: "meter" }, filled));
   };
   const idle = "Too little traffic";
@@ -80,6 +80,6 @@ function details({ cost, fees, revenue, margin, costPerMillion, breakEvenPrice }
       ["Break-even value of a million units", breakEvenPrice === null ? idle : dollars(breakEvenPrice)],
       ...cold,
     ]),
-    make("small", {}, "Averages over this hour and the last, priced with the controller’s price sheet."),
+    small("Averages over this hour and the last, priced with the controller’s price sheet."),
   ];
 }

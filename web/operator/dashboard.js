@@ -5,6 +5,7 @@ import { LiveChart, swatch } from "../chart.js";
 import { badge, card, redraw, stat } from "../components.js";
 import { make, note, sentence, table } from "../dom.js";
 import { mebibytes, milliseconds, number, percent, rate } from "../format.js";
+import { cards, hint, stack } from "../layout.js";
 import { CostCard } from "./costs.js";
 import { ShardMap } from "./shard_map.js";
 import { alarms, responds, serves, shardCount, total, workersOf } from "./status.js";
@@ -21,7 +22,7 @@ const history = { load: [], cpu: [] };
 const stateNames = { serves: "Serving", silent: "No response", drains: "Draining", retires: "Retiring" };
 
 export class Dashboard {
-  #alarms = make("div", { class: "stack" });
+  #alarms = stack();
   #stats = make("div", { class: "stats" });
   #workers = make("div", { class: "reflows" });
   #peers = make("div", { class: "reflows" });
@@ -36,16 +37,11 @@ export class Dashboard {
     const cores = { label: "CPU cores in use", colour: "--series-1" };
     this.load = new LiveChart("Queries per second and workers", [queries, workers], history.load, signal);
     this.cpu = new LiveChart("CPU cores in use and workers", [cores, workers], history.cpu, signal);
-    const tables = make("div", { class: "stack" }, card("Workers", this.#workers), card("Validators", this.#peers));
+    const tables = stack(card("Workers", this.#workers), card("Validators", this.#peers));
     this.parts = [
       this.#alarms,
       this.#stats,
-      make(
-        "div",
-        { class: "cards" },
-        card("Load and workers", this.load.element),
-        card("CPU and workers", this.cpu.element),
-      ),
+      cards(card("Load and workers", this.load.element), card("CPU and workers", this.cpu.element)),
       make("div", { class: "split even" }, this.#map.mapCard, this.#map.eventsCard),
       make("div", { class: "split" }, tables, this.#costs.element),
     ];
@@ -106,11 +102,7 @@ export class Dashboard {
 /** The committee, as this validator's controller sees it. @param {import("./status.js").Peer[]} peers */
 function peersTable(peers) {
   if (peers.length === 0)
-    return make(
-      "p",
-      { class: "soft" },
-      "The controller has not surveyed the committee. It needs --genesis and --network.",
-    );
+    return hint("The controller has not surveyed the committee. It needs --genesis and --network.");
   const stateOf = (/** @type {import("./status.js").Peer} */ { answers, trouble }) => {
     if (answers === null) return badge("", "Resting");
     return answers && !trouble ? badge("good", "Online") : make("span", { class: "bad" }, trouble ?? "No response");

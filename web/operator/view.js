@@ -3,7 +3,8 @@
 
 import { within } from "../../sdk/gateways.js";
 import { card, empty, pageHead } from "../components.js";
-import { cleanText, field, form, make, note, quietButton, siteUrl } from "../dom.js";
+import { cleanText, field, form, note, quietButton, siteUrl } from "../dom.js";
+import { narrow, stack } from "../layout.js";
 import { Dashboard } from "./dashboard.js";
 
 const pollMs = 1500;
@@ -32,7 +33,7 @@ async function headingOf(client) {
 
 /** @type {import("../page.js").View} */
 export async function showOperator({ client, network }, _, stay) {
-  const box = make("div", { class: "stack" });
+  const box = stack();
   const dashboard = new Dashboard(network, stay.signal);
   const signOut = quietButton("Sign out", () => signIn(""));
   const heading = await headingOf(client);
@@ -71,9 +72,7 @@ export async function showOperator({ client, network }, _, stay) {
       return [];
     });
     const title = pageHead(heading, "Load, workers, shards and costs of this gateway’s validator.");
-    box.replaceChildren(
-      make("div", { class: "narrow" }, title, card("", ...(why ? [note("bad", why)] : []), credentials)),
-    );
+    box.replaceChildren(narrow(title, card("", ...(why ? [note("bad", why)] : []), credentials)));
   }
 
   if (sessionStorage.getItem(tokenKey) === null) signIn("");

@@ -5,10 +5,11 @@ import { card, empty, listRow, redraw } from "../components.js";
 import { grouped, link, make, note, quietButton, quoted } from "../dom.js";
 import { icon } from "../icons.js";
 import { textOfMemo } from "../../sdk/index.js";
+import { actionRow, entryList, hint, small, stack } from "../layout.js";
 import { idOf, repeatOf, totalOf } from "./entries.js";
 import { proofOf, requestOf } from "./history.js";
 import { writeLink } from "./links.js";
-import { accountName, describeOrder, hint, live, shortTimeText, stack, tabbedHead, timeText } from "./parts.js";
+import { accountName, describeOrder, live, shortTimeText, tabbedHead, timeText } from "./parts.js";
 
 /**
  * @typedef {import("./wallet.js").Wallet} Wallet
@@ -70,7 +71,7 @@ export async function drawEntries(box, wallet, entries, hasSeveralAccounts) {
   };
   redraw(box, [entries, names, hasSeveralAccounts], () => [
     entries.length > 0
-      ? make("ul", { class: "list entries" }, ...rows.map((it) => entryRow(it, names, hasSeveralAccounts)))
+      ? entryList(...rows.map((it) => entryRow(it, names, hasSeveralAccounts)))
       : empty("activity", "No activity yet", "Payments that you send or receive appear here."),
   ]);
 }
@@ -92,7 +93,7 @@ function entryRow(entry, names, namesAccount) {
     total > 0n
       ? make("strong", { class: isCredit ? "good" : "" }, isCredit ? "+" : isMove ? "" : "−", grouped(total))
       : "";
-  const charged = isCredit ? "" : make("small", {}, `Fee ${grouped(fee)}`);
+  const charged = isCredit ? "" : small(`Fee ${grouped(fee)}`);
   const row = listRow(
     icon(iconName),
     make("a", { href: `#${idOf(entry)}` }, ...words),
@@ -163,6 +164,6 @@ function failure(wallet, { order, why }, own) {
     ? ["Failed and will not be retried: ", ...describeOrder(order), `. Reason: ${why}.`]
     : ["Made once, not twice: ", ...describeOrder(order), ". Another device sent the same payment at the same moment."];
   const action = why ? again : link(`${account}:${number}`, "View payment");
-  const notice = note(why ? "bad" : "warn", ...words, make("span", { class: "actions" }, action, dismiss));
+  const notice = note(why ? "bad" : "warn", ...words, actionRow(action, dismiss));
   return notice;
 }

@@ -19,8 +19,9 @@ import {
   text,
 } from "../dom.js";
 import { counted } from "../format.js";
+import { cluster, halves, hint, narrow, stack, strong } from "../layout.js";
 import { orderSummary } from "./order_summary.js";
-import { hint, live, narrow, stack, strong, taskHead } from "./parts.js";
+import { live, taskHead } from "./parts.js";
 import { drawSharedAccounts } from "./shared_view.js";
 
 /**
@@ -52,12 +53,8 @@ export async function showApproval({ wallet }, params, stay) {
   const listed = (await wallet.groups.known())[params.get("approve") ?? ""]?.orders?.[params.get("order") ?? ""];
   if (listed) return open(listed).then(() => [box]);
   const accounts = stack();
-  const cards = stack(
-    live(stay, updateMs, () => drawSharedAccounts(accounts, wallet)).status,
-    accounts,
-    openCard(open),
-  );
-  box.append(taskHead("Shared accounts"), make("div", { class: "halves" }, cards, memberCard(wallet)));
+  const left = stack(live(stay, updateMs, () => drawSharedAccounts(accounts, wallet)).status, accounts, openCard(open));
+  box.append(taskHead("Shared accounts"), halves(left, memberCard(wallet)));
   return [box];
 }
 
@@ -171,5 +168,5 @@ function fileButtons({ order, account, request }) {
     make("a", { href, download: `order-${account.replaceAll("/", ".")}-${request.sequence_number}.json` }).click();
     setTimeout(() => URL.revokeObjectURL(href), downloadMs);
   });
-  return [make("div", { class: "cluster" }, download, copyButton(order, "Copy as text"))];
+  return [cluster(download, copyButton(order, "Copy as text"))];
 }

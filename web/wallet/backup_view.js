@@ -2,8 +2,9 @@
 // The recovery phrase of a wallet that was created by claiming a cheque. The browser keeps it until it is written down.
 
 import { buttonLink, card, empty } from "../components.js";
+import { narrow } from "../layout.js";
 import { phraseCard } from "./begin_view.js";
-import { narrow, taskHead } from "./parts.js";
+import { taskHead } from "./parts.js";
 
 /** @type {import("./parts.js").WalletView} */
 export async function showBackup({ wallet }) {

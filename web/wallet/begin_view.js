@@ -5,8 +5,9 @@ import { newPhrase } from "../../sdk/index.js";
 import { card, pageHead } from "../components.js";
 import { cleanText, field, form, make, more, note, text } from "../dom.js";
 import { icon } from "../icons.js";
+import { cards, hint, narrow, stack, strong } from "../layout.js";
 import { readSecret } from "./keyring.js";
-import { hint, narrow, newPasswordFields, newPasswordOf, phraseField, secretInput, stack } from "./parts.js";
+import { newPasswordFields, newPasswordOf, phraseField, secretInput } from "./parts.js";
 import { startSession } from "./session.js";
 import { Wallet } from "./wallet.js";
 
@@ -33,9 +34,7 @@ export function showBeginning(app, why) {
   welcome.classList.add("banner");
   // A link must not lead to a request for the phrase.
   box.append(
-    why
-      ? narrow(welcome, more("Use an existing wallet", existing))
-      : make("div", { class: "cards" }, welcome, card("Existing wallet", existing)),
+    why ? narrow(welcome, more("Use an existing wallet", existing)) : cards(welcome, card("Existing wallet", existing)),
   );
   return [
     pageHead("Wallet", "Send, receive and swap, with keys that stay in this browser."),
@@ -64,7 +63,7 @@ function promises() {
     ["key", "Yours alone", "Twelve words restore all your accounts. Anyone who has them can spend your funds."],
   ];
   const items = all.map(([name, heading, words]) =>
-    make("li", {}, icon(name), make("div", {}, make("strong", {}, heading), text(words))),
+    make("li", {}, icon(name), make("div", {}, strong(heading), text(words))),
   );
   return make("ul", { class: "promises" }, ...items);
 }

@@ -6,20 +6,10 @@ import { isChequeLink, keepLink } from "../cheque_handover.js";
 import { badge, buttonLink, card, empty, listRow, redraw } from "../components.js";
 import { amountOf, cleanText, facts, field, form, grouped, link, make, more, note, siteUrl, text } from "../dom.js";
 import { icon } from "../icons.js";
+import { emblem, entryList, halves, hint, largeAmount, narrow, stack, strong } from "../layout.js";
 import { confirmation, Outdated } from "./confirm.js";
 import { readSecret } from "./keyring.js";
-import {
-  amountField,
-  hint,
-  live,
-  narrow,
-  payerChoice,
-  phraseField,
-  secretInput,
-  stack,
-  strong,
-  taskHead,
-} from "./parts.js";
+import { amountField, live, payerChoice, phraseField, secretInput, taskHead } from "./parts.js";
 import { shareable } from "./qr.js";
 import { isUnused } from "./written_cheques.js";
 
@@ -40,13 +30,12 @@ export async function showCheques({ wallet }, params, stay) {
     const all = await wallet.written.update();
     redraw(list, all, () => [
       all.length > 0
-        ? make("ul", { class: "list entries" }, ...all.map(chequeRow))
+        ? entryList(...all.map(chequeRow))
         : empty("receipt", "No cheques found", "Cheques that you write appear here."),
     ]);
   });
   const [writing] = await Promise.all([writeCard(wallet, stay), ready]);
-  const halves = make("div", { class: "halves" }, stack(writing, openCard(wallet)), card("Your cheques", list));
-  return [taskHead("Cheques"), status, halves];
+  return [taskHead("Cheques"), status, halves(stack(writing, openCard(wallet)), card("Your cheques", list))];
 }
 
 /** @param {Cheque["state"]} state */
@@ -148,7 +137,7 @@ async function showCheque(wallet, cheque, stay) {
       claimed: note("good", strong("✓ Claimed. "), "The payment is final."),
       cancelled: note("", strong("Cancelled. "), `It can no longer be claimed. ${kept}`),
     }[state];
-    const sum = make("div", { class: "emblem" }, stateBadge(state), make("p", { class: "balance" }, grouped(amount)));
+    const sum = emblem(stateBadge(state), largeAmount(grouped(amount)));
     const rest = `It still holds ${grouped(leftover)}, which the link can take. Cancel it to recover that.`;
     redraw(summary, [state, amount, leftover], () => [sum, outcome, ...(leftover > 0n ? [note("warn", rest)] : [])]);
     const warning = note("warn", "Anyone who has this link can take the money. Send it privately, to one person.");

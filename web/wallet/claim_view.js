@@ -8,8 +8,9 @@ import { keptLink } from "../cheque_handover.js";
 import { buttonLink, card, copyButton, empty, verified } from "../components.js";
 import { ask, facts, grouped, make, more, note, sentence, siteUrl, text, title } from "../dom.js";
 import { icon } from "../icons.js";
+import { emblem, hint, largeAmount, narrow, stack, strong } from "../layout.js";
 import { createUnseenWallet } from "./begin_view.js";
-import { backupNotice, hint, live, narrow, stack, strong } from "./parts.js";
+import { backupNotice, live } from "./parts.js";
 import { Failed, Pending } from "./wallet.js";
 import { isUnused } from "./written_cheques.js";
 
@@ -80,22 +81,15 @@ function failure(error) {
 }
 
 /** @param {string} caption @param {bigint} amount @param {Node | string} [mark] */
-const emblem = (caption, amount, mark = "") =>
-  make(
-    "div",
-    { class: "emblem" },
-    icon("receipt"),
-    hint(caption),
-    make("p", { class: "balance" }, grouped(amount)),
-    mark,
-  );
+const amountEmblem = (caption, amount, mark = "") =>
+  emblem(icon("receipt"), hint(caption), largeAmount(grouped(amount)), mark);
 
 /** @param {App} app @param {string} link @param {Cheque} report @param {boolean} isPending @param {() => Promise<Node[]>} claim */
 async function offer({ wallet, network }, link, { state, amount, writer }, isPending, claim) {
   const head = [
     state === "open"
-      ? emblem("This cheque pays", amount, verified("Verified with the validators"))
-      : emblem("It was written for", amount),
+      ? amountEmblem("This cheque pays", amount, verified("Verified with the validators"))
+      : amountEmblem("It was written for", amount),
     facts([
       ["From", await accountLink(network, writer)],
       ["Network", make("bdi", {}, network.genesis.network_name)],
@@ -143,7 +137,7 @@ async function outcome({ wallet, network }, { cheque, state, amount, owner }, is
   return [
     card(
       "",
-      isClaimedNow ? emblem("You received", balance) : emblem("It was written for", amount),
+      isClaimedNow ? amountEmblem("You received", balance) : amountEmblem("It was written for", amount),
       result,
       facts([["Your account", account]]),
     ),

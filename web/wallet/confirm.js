@@ -5,7 +5,7 @@
 import { sleep } from "../../sdk/gateways.js";
 import { FeeTooHigh } from "../../sdk/index.js";
 import { ask, note, sentence } from "../dom.js";
-import { stack } from "./parts.js";
+import { stack } from "../layout.js";
 import { Failed, Pending } from "./wallet.js";
 
 /**

@@ -6,8 +6,9 @@ import { accountOf, addressLink } from "../addresses.js";
 import { avatar, buttonLink, card, empty, listRow } from "../components.js";
 import { cleanText, field, form, make, showAgain } from "../dom.js";
 import { icon } from "../icons.js";
+import { actionRow, halves, hint } from "../layout.js";
 import { nameLengthMax, withContact, withoutContact } from "./contacts.js";
-import { addressField, hint, tabbedHead } from "./parts.js";
+import { addressField, tabbedHead } from "./parts.js";
 
 /** @typedef {import("./wallet.js").Wallet} Wallet */
 
@@ -31,7 +32,7 @@ export async function showContacts({ wallet, client }, params) {
       ? make("ul", { class: "list" }, ...(await Promise.all(contacts.map((it) => row(wallet, it)))))
       : empty("users", "No contacts yet", "Name the accounts that you pay often.");
   const aside = card("New contact", add, hint("Contacts stay in this browser. Your phrase does not restore them."));
-  return [...tabbedHead(wallet, "contacts"), make("div", { class: "halves" }, card("", list), aside)];
+  return [...tabbedHead(wallet, "contacts"), halves(card("", list), aside)];
 }
 
 /** @param {Wallet} wallet @param {import("./contacts.js").Contact} contact */
@@ -42,6 +43,6 @@ async function row(wallet, { name, account }) {
     await wallet.store.change("contacts", (all = []) => withoutContact(all, account));
     showAgain();
   });
-  const actions = make("span", { class: "actions" }, buttonLink(`pay=${address}`, "Send", undefined, true), remove);
+  const actions = actionRow(buttonLink(`pay=${address}`, "Send", undefined, true), remove);
   return listRow(avatar(account, "user"), make("bdi", {}, name), addressLink(address), actions);
 }

@@ -7,11 +7,12 @@ import { avatar, buttonLink, card, cardWith, copyButton, listRow, redraw } from 
 import { accountChoice, amountOf, field, form, grouped, link, make, more, note } from "../dom.js";
 import { quietButton, table, text } from "../dom.js";
 import { icon } from "../icons.js";
+import { actionRow, entryList, hint, largeAmount, small, stack } from "../layout.js";
 import { drawEntries, drawOrders } from "./activity_view.js";
 import { confirmation } from "./confirm.js";
 import { faucetButton } from "./faucet.js";
 import { mergeOffer } from "./merge.js";
-import { addressField, hint, live, stack, tabbedHead } from "./parts.js";
+import { addressField, live, tabbedHead } from "./parts.js";
 import { forgetSection } from "./settings_view.js";
 import { drawSharedAccounts } from "./shared_view.js";
 
@@ -26,7 +27,7 @@ const recentCount = 6;
 
 /** @type {import("./parts.js").WalletView} */
 export async function showHome({ wallet, faucet }, _, stay) {
-  const total = stack(make("p", { class: "balance" }, "—"), make("small", {}, "Not verified yet"));
+  const total = stack(largeAmount("—"), small("Not verified yet"));
   const [list, orders, another, merging, shared] = [stack(), stack(), stack(), stack(), stack()];
   const recent = stack(make("p", { class: "busy" }, "Loading…"));
   /** @type {Promise<import("./wallet.js").Account[]>} the latest reading, which the activity list follows */
@@ -96,7 +97,7 @@ function balance(own, accounts) {
   const where = only ? addressText(only.address) : `${own.length} accounts`;
   return [
     make("p", { class: "balance", id: "total" }, grouped(sum(own.map((it) => it.balance)))),
-    own.length > 0 ? make("small", {}, icon("shield"), " ", where, ", verified in this browser") : "",
+    own.length > 0 ? small(icon("shield"), " ", where, ", verified in this browser") : "",
   ];
 }
 
@@ -117,7 +118,7 @@ function accountList(wallet, accounts) {
       return [name, make("span", { class: "soft wraps" }, status), quietButton("Remove", () => wallet.remove(account))];
     }
     const actions = [link(`pay=&from=${account}`, "Send"), link(`receive=${account}`, "Receive")];
-    return [name, grouped(state.balance), make("span", { class: "actions" }, ...actions)];
+    return [name, grouped(state.balance), actionRow(...actions)];
   });
   return [table(["Account", ">Balance", ""], rows, "Accounts")];
 }
@@ -134,7 +135,7 @@ function otherTasks() {
     listRow(icon("receipt"), link("cheques", "Cheques"), "Pay a person who has no account, with a link."),
     listRow(icon("users"), link("approve", "Shared accounts"), "Hand out your member key, and approve orders."),
   ];
-  return card("", make("ul", { class: "list entries" }, ...rows));
+  return card("", entryList(...rows));
 }
 
 /** @param {Wallet} wallet */

@@ -5,8 +5,8 @@ import { addressOf, NotPossible, Refused } from "../../sdk/index.js";
 import { accountLink, addressLink } from "../addresses.js";
 import { copyButton } from "../components.js";
 import { facts, grouped, later, make, note, text } from "../dom.js";
+import { actionRow, hint, strong } from "../layout.js";
 import { keyIn } from "./links.js";
-import { hint, strong } from "./parts.js";
 
 /**
  * @typedef {import("./wallet.js").Wallet} Wallet
@@ -73,5 +73,5 @@ const paid = (amount, address) =>
     `${grouped(amount)} went to the new account `,
     addressLink(address),
     ". The payment is final.",
-    make("span", { class: "actions" }, copyButton(address, "Copy address")),
+    actionRow(copyButton(address, "Copy address")),
   );

@@ -4,10 +4,11 @@
 import { buttonLink, card, empty } from "../components.js";
 import { ask, facts, form, grouped, link, listOf, note, sentence, table, text } from "../dom.js";
 import { sum } from "../../sdk/rules.js";
+import { hint, narrow, stack } from "../layout.js";
 import { phraseCard } from "./begin_view.js";
 import { readSecret } from "./keyring.js";
 import { planMove, runMove } from "./move.js";
-import { hint, narrow, passwordField, stack, taskHead } from "./parts.js";
+import { passwordField, taskHead } from "./parts.js";
 
 /** @typedef {import("./wallet.js").Wallet} Wallet */
 

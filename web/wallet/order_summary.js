@@ -7,8 +7,8 @@ import { accountLink } from "../addresses.js";
 import { badge, cardWith, listRow, verified } from "../components.js";
 import { facts, grouped, link, make, note, quoted, sentence, text } from "../dom.js";
 import { icon } from "../icons.js";
+import { strong } from "../layout.js";
 import { nameOf } from "./contacts.js";
-import { strong } from "./parts.js";
 
 /**
  * @typedef {import("./approvals.js").Review} Review

@@ -5,6 +5,7 @@ import { within } from "../../sdk/gateways.js";
 import { buttonLink, pageHead } from "../components.js";
 import { choice, describe, field, grouped, labelled, make, note, quietButton, sentence } from "../dom.js";
 import { icon } from "../icons.js";
+import { actionRow, stack, strong } from "../layout.js";
 import { nameOf } from "./contacts.js";
 import { requestOf } from "./history.js";
 import { lock } from "./session.js";
@@ -22,15 +23,6 @@ import { checkNewPassword, passwordLengthMin } from "./vault.js";
 const firstUpdateWaitMs = 4000;
 const balancesMs = 5000;
 const tabs = { wallet: "Overview", activity: "Activity", contacts: "Contacts", settings: "Settings" };
-
-/** @param {...Part} parts @returns {HTMLElement} */
-export const stack = (...parts) => make("div", { class: "stack" }, ...parts);
-/** @param {...Part} parts @returns {HTMLElement} */
-export const narrow = (...parts) => make("div", { class: "narrow" }, ...parts);
-/** @param {...Part} parts */
-export const strong = (...parts) => make("strong", {}, ...parts);
-/** @param {...Part} parts */
-export const hint = (...parts) => make("p", { class: "soft" }, ...parts);
 
 /** The title and tabs of the wallet's main views. @param {Wallet} wallet @param {keyof tabs} current */
 export function tabbedHead(wallet, current) {
@@ -51,7 +43,7 @@ export function tabbedHead(wallet, current) {
 export function backupNotice(wallet) {
   if (!wallet.keyring.unsavedPhrase) return [];
   const risk = "If its data are cleared or the device is lost, only the recovery phrase restores your money.";
-  const action = make("span", { class: "actions" }, buttonLink("backup", "Save your recovery phrase", "key"));
+  const action = actionRow(buttonLink("backup", "Save your recovery phrase", "key"));
   return [note("warn", strong("This wallet exists only in this browser. "), risk, action)];
 }
 

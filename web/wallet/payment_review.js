@@ -5,11 +5,12 @@ import { toHex, utf8 } from "../../sdk/bytes.js";
 import { addressOf, NotPossible } from "../../sdk/index.js";
 import { addressText } from "../addresses.js";
 import { facts, grouped, link, make, note, quoted, text } from "../dom.js";
+import { actionRow, strong } from "../layout.js";
 import { Outdated } from "./confirm.js";
 import { nameOf } from "./contacts.js";
 import { proofOf } from "./history.js";
 import { isExpired } from "./links.js";
-import { describeOrder, strong, timeText } from "./parts.js";
+import { describeOrder, timeText } from "./parts.js";
 
 /**
  * `to` is an account, or "key:KEY" for key_payment.js. `amount` "max": all that the account can pay. `memo` is text. `link`: the link that the payment follows, if any.
@@ -131,7 +132,7 @@ export async function reviewPayment(wallet, draft, onPaid) {
         "good",
         strong("✓ Paid. "),
         `${grouped(amount)} went to account ${to}. The payment is final.`,
-        make("span", { class: "actions" }, ...next),
+        actionRow(...next),
       ),
     ];
   };

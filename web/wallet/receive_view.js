@@ -18,11 +18,12 @@ import {
   sentence,
   siteUrl,
 } from "../dom.js";
+import { emblem, halves, hint, stack, strong } from "../layout.js";
 import { watchAccount } from "../watch.js";
 import { idOf, totalOf } from "./entries.js";
 import { creditEntries } from "./history.js";
 import { checkMemo, writeLink } from "./links.js";
-import { accountName, hint, stack, strong, taskHead } from "./parts.js";
+import { accountName, taskHead } from "./parts.js";
 import { memoBytes } from "./payment_review.js";
 import { shareable } from "./qr.js";
 
@@ -63,12 +64,10 @@ export async function showReceive(app, params, stay) {
   const request = requestForm(account, address, own, code);
   const arrivals = make("div", { class: "stack", role: "status" });
   await watchArrivals(app, account, arrivals, request.wanted, stay);
-  const id = make(
-    "div",
-    { class: "emblem" },
+  const id = emblem(
     make("p", { class: "account-id" }, addressText(address), copyButton(address, "Copy address", true)),
   );
-  const body = make("div", { class: "halves" }, card("", arrivals, id, code), card("Request details", request.element));
+  const body = halves(card("", arrivals, id, code), card("Request details", request.element));
   return [
     make(
       "div",
@@ -105,7 +104,7 @@ function requestForm(account, address, own, code) {
     own.length > 1 && own.includes(account) ? into : "",
     field("Amount", { name: "amount", inputmode: "numeric" }, "Optional."),
     field("Memo", { name: "memo" }, "Optional and public. Helps you identify the payment."),
-    make("p", { class: "soft" }, "The link fills in the payment form. The payer still has to sign."),
+    hint("The link fills in the payment form. The payer still has to sign."),
   );
   /** @type {Wanted} */
   const wanted = { amount: null, memo: "" };

@@ -16,12 +16,13 @@ import {
   quietButton,
   sentence,
 } from "../dom.js";
+import { narrow, stack } from "../layout.js";
 import { confirmation } from "./confirm.js";
 import { contactNamed } from "./contacts.js";
 import { keyAmountMax, reviewKeyPayment } from "./key_payment.js";
 import { checkMemo, keyIn, readLink } from "./links.js";
 import { mergeOffer, paymentFee } from "./merge.js";
-import { addressField, amountField, narrow, payerChoice, stack, taskHead } from "./parts.js";
+import { addressField, amountField, payerChoice, taskHead } from "./parts.js";
 import { amountMax, memoBytes, reviewPayment } from "./payment_review.js";
 
 /**

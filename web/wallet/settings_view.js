@@ -2,21 +2,12 @@
 // The wallet's settings: password, auto-lock, the way to a new phrase, and deletion.
 
 import { badge, buttonLink, card, cardWith } from "../components.js";
-import { ask, choice, form, make, more, note, text } from "../dom.js";
+import { ask, choice, form, more, note, text } from "../dom.js";
 import { counted } from "../format.js";
+import { halves, hint, stack, strong } from "../layout.js";
 import { lockMinutesChoices } from "./idle.js";
 import { readSecret } from "./keyring.js";
-import {
-  backupNotice,
-  hint,
-  newPasswordFields,
-  newPasswordOf,
-  passwordField,
-  phraseField,
-  stack,
-  strong,
-  tabbedHead,
-} from "./parts.js";
+import { backupNotice, newPasswordFields, newPasswordOf, passwordField, phraseField, tabbedHead } from "./parts.js";
 import { lockMinutesOf } from "./session.js";
 
 /** @typedef {import("./wallet.js").Wallet} Wallet */
@@ -31,10 +22,7 @@ export async function showSettings({ wallet }) {
     buttonLink("move", wallet.keyring.isMoving ? "Continue the move" : "Move to a new phrase", "key", true),
   );
   const security = wallet.keyring.hasPassword ? await passwordCard(wallet) : noPasswordCard(wallet);
-  return [
-    ...tabbedHead(wallet, "settings"),
-    make("div", { class: "halves" }, security, stack(theft, forgetSection(wallet))),
-  ];
+  return [...tabbedHead(wallet, "settings"), halves(security, stack(theft, forgetSection(wallet)))];
 }
 
 /** Sets a password, with the phrase as proof. @param {Wallet} wallet @param {Node[]} fields @param {string} label */

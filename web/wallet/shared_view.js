@@ -6,11 +6,12 @@ import { accountOf, addressText } from "../addresses.js";
 import { avatar, badge, card, cardWith, empty, listRow, redraw } from "../components.js";
 import { amountOf, cleanText, describe, field, form, grouped, link, make, more, sentence } from "../dom.js";
 import { icon } from "../icons.js";
+import { entryList, halves, hint, largeAmount, small, stack, strong } from "../layout.js";
 import { inBatches } from "./batches.js";
 import { contactNamed, nameLengthMax } from "./contacts.js";
 import { checkMemo } from "./links.js";
 import { keyList } from "./order_summary.js";
-import { addressField, amountField, hint, live, stack, strong, taskHead } from "./parts.js";
+import { addressField, amountField, live, taskHead } from "./parts.js";
 
 /**
  * @typedef {import("./wallet.js").Wallet} Wallet
@@ -39,13 +40,7 @@ export async function drawSharedAccounts(box, wallet) {
   redraw(box, [accounts, names], () =>
     accounts.length === 0
       ? []
-      : [
-          cardWith(
-            "Shared with you",
-            badge("", "Not in your total"),
-            make("ul", { class: "list entries" }, ...accounts.map(row)),
-          ),
-        ],
+      : [cardWith("Shared with you", badge("", "Not in your total"), entryList(...accounts.map(row)))],
   );
 }
 
@@ -59,7 +54,7 @@ export async function showShared({ wallet }, params, stay) {
     return found;
   };
   const shared = await read();
-  const [balance, orders] = [make("p", { class: "balance" }, grouped(shared.balance)), stack()];
+  const [balance, orders] = [largeAmount(grouped(shared.balance)), stack()];
   /** @type {Map<string, Review>} the orders whose number is used */
   const ended = new Map();
   const { status, ready } = live(stay, updateMs, async () => {
@@ -74,11 +69,11 @@ export async function showShared({ wallet }, params, stay) {
   });
   await ready;
   const rule = `, ${shared.group.threshold} of ${shared.group.keys.length} members must approve`;
-  const banner = card("Balance", balance, make("small", {}, addressText(shared.address), rule));
+  const banner = card("Balance", balance, small(addressText(shared.address), rule));
   banner.classList.add("banner");
   const left = stack(banner, cardWith("Orders", link("approve", "Open an order file"), orders));
   const right = stack(proposalCard(wallet, shared), await membersCard(wallet, shared));
-  return [taskHead("Shared account"), status, make("div", { class: "halves" }, left, right)];
+  return [taskHead("Shared account"), status, halves(left, right)];
 }
 
 /** An order for a later number becomes invalid if the account takes another course. @param {Error} error */
@@ -99,7 +94,7 @@ function orderList(reviews) {
       state,
     );
   });
-  return make("ul", { class: "list entries" }, ...rows);
+  return entryList(...rows);
 }
 
 /** @param {Wallet} wallet @param {Shared} shared */

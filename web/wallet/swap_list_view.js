@@ -5,8 +5,8 @@ import { accountOf } from "../addresses.js";
 import { badge, card, empty, pageHead } from "../components.js";
 import { accountChoice, amountOf, cleanText, field, form, grouped, link, listOf } from "../dom.js";
 import { make, more, note, quietButton, table, text } from "../dom.js";
+import { halves, stack } from "../layout.js";
 import { confirmation } from "./confirm.js";
-import { stack } from "./parts.js";
 
 /** @typedef {import("./wallet.js").Wallet} Wallet */
 
@@ -32,12 +32,7 @@ export async function showSwaps({ wallet }) {
     "A swap exchanges accounts. A settlement combines several accounts’ payments. Both are all or nothing.";
   return [
     pageHead("Swaps and settlements", explanation),
-    make(
-      "div",
-      { class: "halves" },
-      stack(...proposing, card("Open an invitation", invitation)),
-      card("Your proposals", list),
-    ),
+    halves(stack(...proposing, card("Open an invitation", invitation)), card("Your proposals", list)),
   ];
 }
 

@@ -5,7 +5,8 @@ import { objection, Swaps } from "../../sdk/index.js";
 import { accountOf } from "../addresses.js";
 import { badge, card, pageHead, redraw } from "../components.js";
 import { ask, grouped, link, listOf, make, more, note, siteUrl, table, text } from "../dom.js";
-import { live, narrow, stack } from "./parts.js";
+import { narrow, stack } from "../layout.js";
+import { live } from "./parts.js";
 import { shareable } from "./qr.js";
 
 /**

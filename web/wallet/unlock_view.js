@@ -2,9 +2,10 @@
 // The lock screen, with the way back for a forgotten password.
 
 import { card } from "../components.js";
-import { form, make, more, note, text, title } from "../dom.js";
+import { form, more, note, text, title } from "../dom.js";
 import { icon } from "../icons.js";
-import { hint, narrow, newPasswordFields, passwordField, phraseField } from "./parts.js";
+import { emblem, hint, narrow } from "../layout.js";
+import { newPasswordFields, passwordField, phraseField } from "./parts.js";
 import { forgetSection, protectForm } from "./settings_view.js";
 
 /** @param {import("./wallet.js").Wallet} wallet */
@@ -30,13 +31,7 @@ export async function showUnlock(wallet) {
     narrow(
       card(
         "",
-        make(
-          "div",
-          { class: "emblem" },
-          icon("lock"),
-          title("Wallet locked"),
-          hint("Enter your password to continue."),
-        ),
+        emblem(icon("lock"), title("Wallet locked"), hint("Enter your password to continue.")),
         waiting ? note("warn", "A swap or settlement is open. This wallet can confirm it only while unlocked.") : "",
         unlockForm(wallet),
       ),
