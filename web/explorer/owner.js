@@ -1,8 +1,8 @@
 // @ts-check
 // The accounts of a public key. Validators' lists are only hints; the SDK verifies the owner of each account.
 
-import { addressOf, Refused } from "../../sdk/index.js";
-import { addressText } from "../addresses.js";
+import { addressOf } from "../../sdk/index.js";
+import { addressText, searchByKey } from "../addresses.js";
 import { avatar, card, cardWith, empty, listRow, pageHead, verified } from "../components.js";
 import { grouped, link, make, note } from "../dom.js";
 import { counted } from "../format.js";
@@ -11,11 +11,7 @@ const rowsMax = 50;
 
 /** @param {import("../page.js").App} app @param {string} key */
 export async function showOwner({ client, network }, key) {
-  /** @type {string[] | null} */
-  const uids = await client.accountsOf([key], { limit: rowsMax }).catch((/** @type {Error} */ error) => {
-    if (error instanceof Refused) return null;
-    throw error;
-  });
+  const uids = await searchByKey(client, [key], rowsMax);
   const validator = network.validators.find((/** @type {any} */ it) => it.weight && it.public_key === key);
   const head = [
     pageHead("Public key", make("code", {}, key)),

@@ -6,7 +6,7 @@ import { credits, operations, Unavailable, withoutTag } from "../../sdk/index.js
 import { creatorOf } from "../../sdk/rules.js";
 import { feeWithTags } from "../../sdk/tags.js";
 import { inBatches } from "./batches.js";
-import { merged, paymentsTo, withSeen } from "./entries.js";
+import { idOf, merged, paymentsTo, withSeen } from "./entries.js";
 
 /**
  * @typedef {import("./entries.js").Entry} Entry
@@ -144,15 +144,11 @@ export class History {
       return this.operations(account, next ?? 0n, searchedMax);
     });
     const final = paymentsTo(executed.flat(), to, memo);
-    const certified = paymentsTo(
-      pending.filter((it) => proofOf(state, it.account)),
-      to,
-      memo,
-    );
+    const certified = pending.filter((it) => proofOf(state, it.account)).map(idOf);
     const unconfirmed = paymentsTo(pending, to, memo).filter(({ id }) => !final.some((it) => it.id === id));
     return [
       ...final.map((it) => ({ ...it, isPending: false })),
-      ...unconfirmed.map((it) => ({ ...it, isPending: !certified.some(({ id }) => id === it.id) })),
+      ...unconfirmed.map((it) => ({ ...it, isPending: !certified.includes(it.id) })),
     ];
   }
 }

@@ -1,12 +1,13 @@
 // @ts-check
 // The review of a payment to "key:KEY", which opens an account for a public key.
 
-import { addressOf, NotPossible, Refused } from "../../sdk/index.js";
-import { accountLink, addressLink } from "../addresses.js";
+import { addressOf, NotPossible } from "../../sdk/index.js";
+import { accountLink, addressLink, searchByKey } from "../addresses.js";
 import { copyButton } from "../components.js";
 import { facts, grouped, later, make, note, text } from "../dom.js";
 import { actionRow, hint, strong } from "../layout.js";
 import { keyIn } from "./links.js";
+import { paidNote } from "./parts.js";
 
 /**
  * @typedef {import("./wallet.js").Wallet} Wallet
@@ -37,9 +38,7 @@ export async function reviewKeyPayment(wallet, draft, onPaid) {
   if (amount < 1n) throw new NotPossible("the minimum amount is 1");
   const operation = opening(wallet, draft, amount);
   const { fee, cost } = await wallet.check(from, operation);
-  const [existing] = await client
-    .accountsOf([key], { limit: 1 })
-    .catch((error) => (error instanceof Refused ? [] : Promise.reject(error)));
+  const [existing] = (await searchByKey(client, [key], 1)) ?? [];
   const parts = [
     text(`Account ${from} opens a new account with `, strong(grouped(amount)), " for this public key:"),
     make("code", {}, key),
@@ -67,10 +66,9 @@ export async function reviewKeyPayment(wallet, draft, onPaid) {
 
 /** @param {bigint} amount @param {string} address */
 const paid = (amount, address) =>
-  note(
-    "good",
-    strong("✓ Paid. "),
-    `${grouped(amount)} went to the new account `,
+  paidNote(
+    amount,
+    "the new account ",
     addressLink(address),
     ". The payment is final.",
     actionRow(copyButton(address, "Copy address")),

@@ -56,9 +56,10 @@ async function progress(wallet, box, notices) {
   const hasOrders = Object.keys((await wallet.state()).orders).length > 0;
   const warnings =
     lost.length > 0 ? [note("bad", `Another key owns account ${listOf(lost)}, which cannot be moved.`)] : [];
+  const warn = (/** @type {(Node | string)[]} */ ...parts) => warnings.push(note("warn", ...parts));
   if (worthless.length > 0) {
     const risk = "The old phrase could claim it if fees fall or someone pays into it.";
-    warnings.push(note("warn", `Cheque ${listOf(worthless)} stays open: it holds no more than its fee. ${risk}`));
+    warn(`Cheque ${listOf(worthless)} stays open: it holds no more than its fee. ${risk}`);
   }
   if (leftCount + swaps.length === 0 && !hasOrders) {
     await wallet.changeKeys((keyring) => keyring.endMove());
@@ -72,29 +73,14 @@ async function progress(wallet, box, notices) {
   }
   for (const { account, why } of steps)
     if (why) warnings.push(note("bad", `Account ${account} cannot move now. ${sentence(why)}`));
-  for (const instance of swaps)
-    warnings.push(
-      note(
-        "warn",
-        "The old phrase may control ",
-        link(`swap=${instance}`, `proposal ${instance}`),
-        ". Confirm or abort it.",
-      ),
-    );
-  for (const cheque of cheques)
-    warnings.push(
-      note("warn", "The old phrase can take ", link(`cheques=${cheque}`, `cheque ${cheque}`), ". Cancel it."),
-    );
-  for (const account of shared)
-    warnings.push(
-      note(
-        "warn",
-        `The old phrase can still approve for shared account ${account}. Have its key replaced with `,
-        link("approve", "your new member key"),
-        ".",
-      ),
-    );
-  if (hasOrders) warnings.push(note("warn", "An operation is still pending. The wallet retries automatically."));
+  for (const uid of swaps)
+    warn("The old phrase may control ", link(`swap=${uid}`, `proposal ${uid}`), ". Confirm or abort it.");
+  for (const uid of cheques) warn("The old phrase can take ", link(`cheques=${uid}`, `cheque ${uid}`), ". Cancel it.");
+  for (const account of shared) {
+    const key = link("approve", "your new member key");
+    warn(`The old phrase can still approve for shared account ${account}. Have its key replaced with `, key, ".");
+  }
+  if (hasOrders) warn("An operation is still pending. The wallet retries automatically.");
 
   const attempt = async () => {
     const failures = [...(await runMove(wallet, steps))].map(([account, { message }]) =>

@@ -54,6 +54,10 @@ export function taskHead(title, parent = "wallet") {
   return make("div", { class: "task-head" }, back, make("h2", {}, title));
 }
 
+/** @param {bigint} amount @param {string} to @param {...Part} rest */
+export const paidNote = (amount, to, ...rest) =>
+  note("good", strong("✓ Paid. "), `${grouped(amount)} went to ${to}`, ...rest);
+
 /** A local date and time. @param {number} ms */
 export const timeText = (ms) => new Date(ms).toLocaleString("en-GB", { dateStyle: "medium", timeStyle: "short" });
 

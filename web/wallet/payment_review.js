@@ -10,7 +10,7 @@ import { Outdated } from "./confirm.js";
 import { nameOf } from "./contacts.js";
 import { proofOf } from "./history.js";
 import { isExpired } from "./links.js";
-import { describeOrder, timeText } from "./parts.js";
+import { describeOrder, paidNote, timeText } from "./parts.js";
 
 /**
  * `to` is an account, or "key:KEY" for key_payment.js. `amount` "max": all that the account can pay. `memo` is text. `link`: the link that the payment follows, if any.
@@ -127,14 +127,7 @@ export async function reviewPayment(wallet, draft, onPaid) {
       link(`${from}:${request.sequence_number}`, "View payment"),
       name ? "" : link(`contacts=${address}`, "Save as contact"),
     ];
-    return [
-      note(
-        "good",
-        strong("✓ Paid. "),
-        `${grouped(amount)} went to account ${to}. The payment is final.`,
-        actionRow(...next),
-      ),
-    ];
+    return [paidNote(amount, `account ${to}. The payment is final.`, actionRow(...next))];
   };
   const usual = origin?.isInvoice ? `Pay ${grouped(amount)}` : "Sign and send";
   const label = earlier.length > 0 ? "Pay again" : wasExpired || !isOpen ? "Send anyway" : usual;

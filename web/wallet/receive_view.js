@@ -42,16 +42,7 @@ export async function showReceive(app, params, stay) {
   const { wallet, client } = app;
   const own = (await wallet?.owned())?.map((it) => it.account) ?? [];
   const named = params.get("receive") || own[0];
-  if (!named)
-    return [
-      make(
-        "div",
-        { class: "wallet narrow" },
-        ...checkoutReminder(),
-        taskHead("Receive"),
-        firstAccountCard(wallet?.publicKey),
-      ),
-    ];
+  if (!named) return page("narrow", taskHead("Receive"), firstAccountCard(wallet?.publicKey));
   const account = await accountOf(client.network, named);
   const address = await addressOf(client.network, account);
   const warnings = own.includes(account)
@@ -68,17 +59,11 @@ export async function showReceive(app, params, stay) {
     make("p", { class: "account-id" }, addressText(address), copyButton(address, "Copy address", true)),
   );
   const body = halves(card("", arrivals, id, code), card("Request details", request.element));
-  return [
-    make(
-      "div",
-      { class: "wallet stack" },
-      ...checkoutReminder(),
-      taskHead(`Receive into account ${account}`),
-      ...warnings,
-      body,
-    ),
-  ];
+  return page("stack", taskHead(`Receive into account ${account}`), ...warnings, body);
 }
+
+/** @param {"narrow" | "stack"} layout @param {...Node} parts */
+const page = (layout, ...parts) => [make("div", { class: `wallet ${layout}` }, ...checkoutReminder(), ...parts)];
 
 /** A wallet without an account is paid at its public key. @param {string | undefined} publicKey */
 function firstAccountCard(publicKey) {
