@@ -22,6 +22,8 @@ export const link = (/** @type {string} */ wanted, text = wanted) => make("a", {
 /** @param {string} kind "good", "bad" or "" @param {...(Node | string)} parts */
 export const note = (kind, ...parts) =>
   make("p", { class: `note ${kind}`, ...(kind === "bad" ? { role: "alert" } : {}) }, ...parts);
+/** @param {any} error */
+export const errorNote = (error) => note("bad", sentence(error.message));
 /** @param {...(Node | string)} parts */
 export const text = (...parts) => make("p", {}, ...parts);
 export const title = (/** @type {string} */ text) => make("h2", {}, text);
@@ -93,7 +95,7 @@ export function later(parts) {
   const box = make("div", {});
   parts.then(
     (nodes) => box.replaceChildren(...nodes),
-    ({ message }) => box.replaceChildren(note("bad", sentence(message))),
+    (error) => box.replaceChildren(errorNote(error)),
   );
   return box;
 }
@@ -105,7 +107,7 @@ export function later(parts) {
 async function run(below, button, action) {
   button.disabled = true;
   below.replaceChildren(make("p", { class: "busy" }, "Working…"));
-  const outcome = await action().catch((error) => [note("bad", sentence(error.message))]);
+  const outcome = await action().catch((error) => [errorNote(error)]);
   button.disabled = false;
   below.replaceChildren(...(typeof outcome === "string" ? [] : outcome));
   if (typeof outcome !== "string" || !below.isConnected) return; // or people have gone elsewhere meanwhile

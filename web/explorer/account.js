@@ -4,7 +4,7 @@
 import { addressOf, credits, operations } from "../../sdk/index.js";
 import { addressText } from "../addresses.js";
 import { avatar, card, cardWith, copyButton, empty, listRow, pageHead, redraw, verified } from "../components.js";
-import { describe, facts, fingerprint, grouped, link, make, note, quietButton, quoted, sentence } from "../dom.js";
+import { describe, errorNote, facts, fingerprint, grouped, link, make, note, quietButton, quoted } from "../dom.js";
 import { icon } from "../icons.js";
 import { cards, largeAmount, small, stack } from "../layout.js";
 import { watchAccount } from "../watch.js";
@@ -49,7 +49,7 @@ export async function showAccount(client, first, stay) {
     const load = ++loads;
     const parts = await history(client, reading, rows, () => ((rows *= 4), list())).then(
       (nodes) => ((listed = wanted), nodes),
-      ({ message }) => ((listed = ""), [note("bad", sentence(message))]),
+      (error) => ((listed = ""), [errorNote(error)]),
     );
     if (load === loads) redraw(lists, load, () => parts);
   };

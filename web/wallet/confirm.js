@@ -4,7 +4,7 @@
 
 import { sleep } from "../../sdk/gateways.js";
 import { FeeTooHigh } from "../../sdk/index.js";
-import { ask, note, sentence } from "../dom.js";
+import { ask, errorNote, note, sentence } from "../dom.js";
 import { stack } from "../layout.js";
 import { Failed, Pending } from "./wallet.js";
 
@@ -54,7 +54,7 @@ export async function confirmation(wallet, review, { scrolls = true } = {}) {
       show(await review(), [notice]);
       return [];
     } catch (error) {
-      return [notice, note("bad", sentence(/** @type {Error} */ (error).message))];
+      return [notice, errorNote(error)];
     }
   };
 

@@ -9,13 +9,13 @@ import {
   accountChoice,
   amountOf,
   cleanText,
+  errorNote,
   field,
   grouped,
   link,
   make,
   note,
   quoted,
-  sentence,
   siteUrl,
 } from "../dom.js";
 import { emblem, halves, hint, stack, strong } from "../layout.js";
@@ -101,7 +101,7 @@ function requestForm(account, address, own, code) {
         ...shareable(siteUrl(`#${writeLink({ to: address, ...wanted })}`), `Payment link for account ${account}`),
       );
     } catch (error) {
-      code.replaceChildren(note("bad", sentence(/** @type {Error} */ (error).message)));
+      code.replaceChildren(errorNote(error));
     }
   };
   element.addEventListener("input", update);

@@ -7,6 +7,7 @@ import { avatar, buttonLink, card, empty } from "../components.js";
 import {
   amountOf,
   cleanText,
+  errorNote,
   field,
   form,
   grouped,
@@ -88,7 +89,7 @@ async function sendForm(wallet, link, payer) {
     return key ? `key:${key}` : (contactNamed(contacts, cleanText(text))?.account ?? accountOf(network, text));
   };
   const problem = stack();
-  const report = (/** @type {Error} */ error) => problem.replaceChildren(note("bad", sentence(error.message)));
+  const report = (/** @type {Error} */ error) => problem.replaceChildren(errorNote(error));
   const linkRecipient = link.to && (await recipientOf(link.to).catch(report));
   to.addEventListener("input", () => problem.replaceChildren());
 
