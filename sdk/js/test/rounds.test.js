@@ -34,3 +34,11 @@ test("a validator that lags gets the Timeout certificate, although a faulty one 
   assert.equal(instance.decision, "Aborted");
   assert.deepEqual(rounds, [100, 100, 100, 100]);
 });
+
+test("the highest value that a weight reaches ignores outliers and silent validators", async () => {
+  const client = await Committee.make();
+  const { faulty, quorum } = client.network;
+  assert.equal(client.highest([3, 999, null, 5], faulty + 1n), 5);
+  assert.equal(client.highest([0n, 999n, null, 5n], quorum), 0n);
+  assert.equal(client.highest([3, null, null, 5], quorum), null);
+});
