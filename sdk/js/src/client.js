@@ -463,4 +463,12 @@ export class Client extends Reader {
     else return answer;
     return submitProof(this, validator, proof);
   }
+
+  /**
+   * The vote in an answer, if it is one of this validator for this order. Released; unused here.
+   * @param {number} validator @param {any} order @param {any} answer
+   */
+  async voteIn(validator, order, answer) {
+    return this.network.signatureOf(answer?.Voted?.vote, new Voting(this, order).value, validator);
+  }
 }
