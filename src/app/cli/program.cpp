@@ -152,7 +152,8 @@ std::shared_ptr<const Configuration> add_commands(Program& program) {
   add_logs_command(program);
   add_costs_commands(program);
   add_audit_commands(program);
-  add_catch_up_command(program, *add_group(app, "books", "Use the books that validators publish").group(""), "follow");
+  add_catch_up_command(program, *add_group(app, "books", "Use the books that validators publish").group(""), "follow")
+      .group("Commands");
   add_drill_commands(program);
   add_wallet_commands(program);
   add_demo_command(program);

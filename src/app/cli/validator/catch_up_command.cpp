@@ -83,14 +83,14 @@ CLI::App& add_catch_up_command(Program& program, CLI::App& group, std::string na
   add_nonempty(app, "--to", flags.to,
                "Validator to catch up: its name, its index, or HOST:PORT if it has not joined the committee yet");
   add_nonempty(app, "--from", flags.from, "Public directory or bucket URL of another validator to read from");
-  add_nonempty(app, "--dir", flags.dir, "Directory of a local network, which supplies --genesis, --network and --from");
-  add_nonempty(app, "--genesis", flags.genesis, "Genesis file of the network");
-  add_nonempty(app, "--network", flags.network, "Path of network.json, which lists the validators' addresses");
+  app.add_option("--dir", flags.dir, "Directory of a local network, which supplies --genesis, --network and --from");
+  app.add_option("--genesis", flags.genesis, "Genesis file of the network");
+  app.add_option("--network", flags.network, "Path of network.json, which lists the validators' addresses");
   app.add_flag("--watch", flags.watch, "Keep following new publications until interrupted");
   add_ranged(app, "--every", flags.every, 1, 86400, "With --watch: seconds between checks for new publications");
   add_json_flag(app, flags.json);
   app.get_option("--rate")->needs("file");
-  for (const char* flag : {"--from", "--watch"}) app.get_option(flag)->needs("--to");
+  for (const char* flag : {"--from", "--watch", "--every"}) app.get_option(flag)->needs("--to");
   return app;
 }
 
