@@ -7,7 +7,8 @@
 #include <algorithm>
 #include <cerrno>
 #include <iterator>
-#include <optional>
+#include <memory>
+#include <set>
 #include <utility>
 
 #include "store/file_errors.h"
@@ -17,42 +18,13 @@
 namespace zef::store {
 namespace {
 
-bool is_object_name(std::string_view name) {
-  return name != "." && name != ".." && std::ranges::all_of(name, is_key_character);
-}
-
-// The first names in byte order of all that are added, without keeping the others.
-class FirstNames {
- public:
-  explicit FirstNames(std::size_t limit) : limit_(limit) {}
-  void add(std::string_view name) {
-    names_.emplace_back(name);
-    if (names_.size() > names_at_once && names_.size() / 2 > limit_) cut();
-  }
-  std::vector<std::string> take() {
-    cut();
-    std::ranges::sort(names_);
-    return std::move(names_);
-  }
-
- private:
-  static constexpr std::size_t names_at_once = 2000;  // so that small pages do not cut all the time
-  void cut() {
-    if (names_.size() <= limit_) return;
-    std::ranges::nth_element(names_, names_.begin() + static_cast<std::ptrdiff_t>(limit_));
-    names_.resize(limit_);
-  }
-  std::size_t limit_;
-  std::vector<std::string> names_;
-};
-
 class Page {
  public:
   Page(const ListedStore& store, const std::string& prefix, const std::string& start_after, std::size_t limit)
-      : store_(store), root_(store.root), prefix_(prefix), start_after_(start_after), limit_(limit) {}
+      : store_(store), prefix_(prefix), start_after_(start_after), limit_(limit) {}
 
   // Adds the keys below a directory, which come after all that the page has.
-  std::optional<StoreError> add_directory(const std::string& directory);
+  StoreResult<void> add_directory(const std::string& directory);
   std::vector<std::string> take() { return std::move(keys_); }
 
  private:
@@ -65,23 +37,19 @@ class Page {
     return error_of_errno(error, "list", store_.path + "/" + directory);
   }
   [[nodiscard]] bool takes(std::string_view key) const { return key.starts_with(prefix_) && key > start_after_; }
-  // Whether keys that begin so may have the prefix.
-  [[nodiscard]] bool may_match(std::string_view beginning) const {
-    return beginning.starts_with(prefix_) || std::string_view(prefix_).starts_with(beginning);
-  }
   // Whether the page may have keys that begin so.
   [[nodiscard]] bool may_take(const std::string& beginning) const {
-    return may_match(beginning) && (beginning >= start_after_ || start_after_.starts_with(beginning));
+    return (beginning.starts_with(prefix_) || prefix_.starts_with(beginning)) &&
+           (beginning >= start_after_ || start_after_.starts_with(beginning));
   }
   StoreResult<std::vector<std::string>> keys_in_packs(const std::string& beginning,
                                                       const std::vector<std::string>& packs, std::size_t limit) const;
   StoreResult<Names> names_of(const std::string& directory, const std::string& beginning) const;
-  std::optional<StoreError> add_plain(const std::string& beginning, const std::vector<std::string>& names);
+  StoreResult<void> add_plain(const std::string& beginning, const std::vector<std::string>& names);
   StoreResult<std::vector<std::string>> keys_in_groups(const std::string& beginning,
                                                        const std::vector<std::string>& groups, std::size_t limit) const;
 
   const ListedStore& store_;
-  const files::Descriptor& root_;
   const std::string& prefix_;
   const std::string& start_after_;
   std::size_t limit_;
@@ -89,24 +57,25 @@ class Page {
 };
 
 StoreResult<Page::Names> Page::names_of(const std::string& directory, const std::string& beginning) const {
-  const files::Descriptor fd = open_directory(root_, directory);
+  const files::Descriptor fd = open_directory(store_.root, directory);
   if (!fd.valid() && (errno == ENOENT || errno == ENOTDIR)) return Names{};
   if (!fd.valid()) return std::unexpected(failed(errno, directory));
-  FirstNames files(limit_ - keys_.size());
+  std::set<std::string> files;  // only the first ones, which fit in the page
   std::vector<std::string> directories;
   Names names;
   std::string key = beginning;
   const int error = read_directory(fd, [&](std::string_view name, EntryType type) {
     if (type == EntryType::directory && is_group(name)) names.groups.emplace_back(name);
     if (type == EntryType::file && is_pack(name)) names.packs.emplace_back(name);
-    if (!is_object_name(name)) return true;
+    if (!std::ranges::all_of(name, is_key_character)) return true;
     if (type == EntryType::directory) {
       directories.push_back(std::string(name) + "/");
       return true;
     }
     key.resize(beginning.size());
     key += name;
-    if (takes(key)) files.add(name);
+    if (takes(key)) files.emplace(name);
+    if (files.size() > limit_ - keys_.size()) files.erase(std::prev(files.end()));
     return true;
   });
   if (error != 0) return std::unexpected(failed(error, directory));
@@ -116,11 +85,11 @@ StoreResult<Page::Names> Page::names_of(const std::string& directory, const std:
   std::ranges::sort(names.groups);
   names.groups.erase(std::unique(names.groups.begin(), names.groups.end()), names.groups.end());
   std::ranges::sort(names.packs);
-  std::ranges::merge(files.take(), directories, std::back_inserter(names.plain));
+  std::ranges::merge(files, directories, std::back_inserter(names.plain));
   return names;
 }
 
-std::optional<StoreError> Page::add_plain(const std::string& beginning, const std::vector<std::string>& names) {
+StoreResult<void> Page::add_plain(const std::string& beginning, const std::vector<std::string>& names) {
   for (const std::string& name : names) {
     if (keys_.size() >= limit_) break;
     std::string key = beginning + name;
@@ -130,9 +99,9 @@ std::optional<StoreError> Page::add_plain(const std::string& beginning, const st
     }
     if (!may_take(key)) continue;
     key.pop_back();
-    if (auto failure = add_directory(key)) return failure;
+    ZEF_TRY(add_directory(key));
   }
-  return std::nullopt;
+  return {};
 }
 
 StoreResult<std::vector<std::string>> Page::keys_in_groups(const std::string& beginning,
@@ -143,7 +112,7 @@ StoreResult<std::vector<std::string>> Page::keys_in_groups(const std::string& be
     if (keys.size() >= limit) break;
     if (!may_take(beginning + group.substr(1))) continue;
     const std::string path = beginning + group;
-    const files::Descriptor fd = open_directory(root_, path);
+    const files::Descriptor fd = open_directory(store_.root, path);
     if (!fd.valid() && errno == ENOENT) continue;  // it has no objects
     if (!fd.valid()) return std::unexpected(failed(errno, path));
     const std::size_t before = keys.size();
@@ -174,27 +143,24 @@ StoreResult<std::vector<std::string>> Page::keys_in_packs(const std::string& beg
   return keys;
 }
 
-std::optional<StoreError> Page::add_directory(const std::string& directory) {
+StoreResult<void> Page::add_directory(const std::string& directory) {
   const std::string beginning = directory.empty() ? "" : directory + "/";
   const std::size_t before = keys_.size();
-  const auto names = names_of(directory, beginning);
-  if (!names) return names.error();
-  if (auto failure = add_plain(beginning, names->plain)) return failure;
-  if (names->groups.empty() && names->packs.empty()) return std::nullopt;
+  ZEF_TRY_ASSIGN(const auto& names, names_of(directory, beginning));
+  ZEF_TRY(add_plain(beginning, names.plain));
+  if (names.groups.empty()) return {};  // each pack has a group
 
-  const auto packed = keys_in_packs(beginning, names->packs, limit_ - before);
-  if (!packed) return packed.error();
-  const auto grouped = keys_in_groups(beginning, names->groups, limit_ - before);
-  if (!grouped) return grouped.error();
+  ZEF_TRY_ASSIGN(const auto& packed, keys_in_packs(beginning, names.packs, limit_ - before));
+  ZEF_TRY_ASSIGN(const auto& grouped, keys_in_groups(beginning, names.groups, limit_ - before));
   std::vector<std::string> numbered;
-  std::ranges::set_union(*packed, *grouped, std::back_inserter(numbered));
+  std::ranges::set_union(packed, grouped, std::back_inserter(numbered));
   const auto first = keys_.begin() + static_cast<std::ptrdiff_t>(before);
   const std::vector<std::string> plain(std::move_iterator(first), std::move_iterator(keys_.end()));
   keys_.erase(first, keys_.end());
   // A union: one that was deleted where it lay flat, and created again in its group while we read, is in both.
   std::ranges::set_union(plain, numbered, std::back_inserter(keys_));
   if (keys_.size() > limit_) keys_.resize(limit_);
-  return std::nullopt;
+  return {};
 }
 
 }  // namespace
@@ -207,17 +173,13 @@ files::Descriptor open_directory(const files::Descriptor& base, const std::strin
 int read_directory(const files::Descriptor& directory, const std::function<bool(std::string_view, EntryType)>& found) {
   files::Descriptor own = open_directory(directory, "");  // with a position of its own
   if (!own.valid()) return errno;
-  DIR* dir = ::fdopendir(own.get());
+  const std::unique_ptr<DIR, int (*)(DIR*)> dir(::fdopendir(own.get()), ::closedir);
   if (dir == nullptr) return errno;
   (void)own.release();  // closedir() closes it
-  int error = 0;
   for (;;) {
     errno = 0;
-    const dirent* entry = ::readdir(dir);
-    if (entry == nullptr) {
-      error = errno;
-      break;
-    }
+    const dirent* entry = ::readdir(dir.get());
+    if (entry == nullptr) return errno;
     const std::string_view name(entry->d_name);
     if (name == "." || name == "..") continue;
     unsigned char type = entry->d_type;
@@ -225,23 +187,19 @@ int read_directory(const files::Descriptor& directory, const std::function<bool(
       struct stat info{};
       if (::fstatat(directory.get(), entry->d_name, &info, 0) != 0) {
         if (errno != EIO) continue;  // it went away, or is a broken link
-        error = errno;
-        break;
+        return errno;
       }
       type = S_ISDIR(info.st_mode) ? DT_DIR : (S_ISREG(info.st_mode) ? DT_REG : DT_UNKNOWN);
     }
-    if (type == DT_DIR && !found(name, EntryType::directory)) break;
-    if (type == DT_REG && !found(name, EntryType::file)) break;
+    if (type == DT_DIR && !found(name, EntryType::directory)) return 0;
+    if (type == DT_REG && !found(name, EntryType::file)) return 0;
   }
-  ::closedir(dir);
-  return error;
 }
 
 StoreResult<std::vector<std::string>> list_keys(const ListedStore& store, const std::string& prefix,
                                                 const std::string& start_after, std::size_t limit) {
   Page page(store, prefix, start_after, limit);
-  if (limit > 0)
-    if (auto failure = page.add_directory(directory_of(prefix))) return std::unexpected(std::move(*failure));
+  if (limit > 0) ZEF_TRY(page.add_directory(directory_of(prefix)));
   return page.take();
 }
 
