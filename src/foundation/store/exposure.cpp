@@ -38,14 +38,12 @@ struct Address {
 
 std::optional<Address> address_of(std::string_view url, std::string_view key) {
   if (provider_of(url) == nullptr) return std::nullopt;
-  if (url.starts_with("azure://")) {
-    const auto options = parse_azure_location(url);
+  const auto address = [key](const auto& options) -> std::optional<Address> {
     if (!options) return std::nullopt;
     return Address{location_of(*options, key).url(), options->ca_file};
-  }
-  const auto options = url.starts_with("s3://") ? parse_s3_url(url) : parse_gcs_url(url);
-  if (!options) return std::nullopt;
-  return Address{location_of(*options, key).url(), options->ca_file};
+  };
+  if (url.starts_with("azure://")) return address(parse_azure_location(url));
+  return address(url.starts_with("s3://") ? parse_s3_url(url) : parse_gcs_url(url));
 }
 
 }  // namespace
@@ -55,8 +53,7 @@ Task<Exposure> exposure_of(Executor& executor, std::string store_url, std::strin
   if (!address) co_return Exposure::unknown;
   const auto client = http::Client::make(executor, {.ca_file = address->ca_file});
   if (!client) co_return Exposure::unknown;
-  const auto answer =
-      co_await (*client)->send({.url = address->url, .headers = {}, .body = nullptr, .total_timeout = std::nullopt});
+  const auto answer = co_await (*client)->send({.url = address->url});
   if (!answer || answer->status == 429 || answer->status >= 500) co_return Exposure::unknown;
   co_return answer->status == 200 ? Exposure::open : Exposure::closed;
 }

@@ -40,9 +40,8 @@ bool is_numbered(std::string_view name) { return name.size() == digits_of_number
 
 std::expected<DirectoryLayout, int> choose_layout(const files::Descriptor& root) {
   for (const DirectoryLayout layout : {DirectoryLayout::flat, DirectoryLayout::grouped}) {
-    const auto is_file = claim_marker(root, temp_directory_of(layout));
-    if (!is_file) return std::unexpected(is_file.error());
-    if (!*is_file) return layout;
+    ZEF_TRY_ASSIGN(const bool is_file, claim_marker(root, temp_directory_of(layout)));
+    if (!is_file) return layout;
   }
   return DirectoryLayout::packed;
 }

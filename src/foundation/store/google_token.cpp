@@ -35,12 +35,11 @@ std::optional<Bytes> sign_rsa(const std::string& pem, std::string_view text) {
   const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> key(
       PEM_read_bio_PrivateKey(in.get(), nullptr, nullptr, nullptr), EVP_PKEY_free);
   const std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)> context(EVP_MD_CTX_new(), EVP_MD_CTX_free);
-  std::size_t size = 0;
   const auto* data = reinterpret_cast<const unsigned char*>(text.data());
   if (!key || EVP_PKEY_get_id(key.get()) != EVP_PKEY_RSA ||
-      EVP_DigestSignInit(context.get(), nullptr, EVP_sha256(), nullptr, key.get()) != 1 ||
-      EVP_DigestSign(context.get(), nullptr, &size, data, text.size()) != 1)
+      EVP_DigestSignInit(context.get(), nullptr, EVP_sha256(), nullptr, key.get()) != 1)
     return std::nullopt;
+  auto size = static_cast<std::size_t>(EVP_PKEY_get_size(key.get()));
   Bytes signature(size);
   if (EVP_DigestSign(context.get(), signature.data(), &size, data, text.size()) != 1) return std::nullopt;
   signature.resize(size);

@@ -31,10 +31,6 @@ std::string name_of_section(std::string_view line) {
   return name;
 }
 
-std::string in_home(const Environment& environment, std::string path) {
-  return path.starts_with("~/") ? environment("HOME") + path.substr(1) : path;
-}
-
 }  // namespace
 
 std::string read_text_file(const std::string& path) {
@@ -45,7 +41,8 @@ std::string read_text_file(const std::string& path) {
 ProfileFiles profile_files(const Environment& environment, const std::string& variable_prefix) {
   const auto path = [&](const char* variable, const char* usual) {
     std::string named = environment(variable_prefix + variable);
-    return in_home(environment, named.empty() ? usual : std::move(named));
+    if (named.empty()) named = usual;
+    return named.starts_with("~/") ? environment("HOME") + named.substr(1) : named;
   };
   return {.credentials = path("SHARED_CREDENTIALS_FILE", "~/.aws/credentials"),
           .config = path("CONFIG_FILE", "~/.aws/config")};

@@ -180,11 +180,8 @@ Result<std::unique_ptr<ObjectStore>> open_plain(Executor& executor, std::string_
 
 Result<std::unique_ptr<ObjectStore>> open_public_store(Executor& executor, Rng& rng, std::string_view url,
                                                        std::string_view part, Duration timeout) {
-  auto opened = open_plain(executor, url, part);
-  if (!opened) return opened;
-  RetryOptions options;
-  options.get.deadline = timeout;
-  return std::make_unique<RetryingStore>(std::move(*opened), executor, rng, options);
+  ZEF_TRY_ASSIGN(auto& opened, open_plain(executor, url, part));
+  return std::make_unique<RetryingStore>(std::move(opened), executor, rng, RetryOptions{.get = {.deadline = timeout}});
 }
 
 }  // namespace zef::store

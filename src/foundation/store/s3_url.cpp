@@ -45,11 +45,9 @@ Result<void> set_switches(const StoreUrl& url, S3Options& out) {
 
 Result<void> set_endpoint(const StoreUrl& url, std::string of_owner, S3Options& out) {
   out.endpoint = url.value("endpoint");
-  if (out.endpoint.empty()) {
-    out.endpoint = std::move(of_owner);
-    return {};
-  }
-  return check_endpoint(out.endpoint, false);
+  if (!out.endpoint.empty()) return check_endpoint(out.endpoint, false);
+  out.endpoint = std::move(of_owner);
+  return {};
 }
 
 // Amazon reserves these endings for directory buckets and their access points.

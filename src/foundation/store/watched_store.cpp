@@ -6,7 +6,6 @@
 #include <array>
 
 #include "base/concurrent.h"
-#include "store/errors.h"
 
 namespace zef::store {
 namespace {
@@ -45,11 +44,9 @@ Task<StoreResult<T>> WatchedStore::note(Side& side, std::size_t bytes, Task<Stor
   if (!side.since) side.since = executor_.now();
   side.allowance = std::max<Duration>(side.allowance, std::chrono::microseconds(bytes));  // 1 MB/s
   if (!std::exchange(watching_, true)) scope_.spawn(watch());
-  StoreResult<T> outcome = store_fail(StoreErrorKind::unavailable, "");
-  {
-    const Opened opened(side);
-    outcome = co_await std::move(call);
-  }
+  std::optional<Opened> opened(std::in_place, side);
+  StoreResult<T> outcome = co_await std::move(call);
+  opened.reset();
   if (outcome || store_is_well(outcome.error())) {
     succeeded(side);
   } else {
