@@ -39,7 +39,7 @@ class ListenerCore : public std::enable_shared_from_this<ListenerCore> {
         limits_(limits),
         tls_(std::move(tls)),
         acceptor_(loop.impl().io),
-        on_accept_(std::make_shared<OnAccept>(std::move(on_accept))) {}
+        on_accept_(std::move(on_accept)) {}
 
   Result<Address> open(const Address& address) {
     ZEF_TRY_SET(acceptor_, open_acceptor(loop_, address));
@@ -112,17 +112,14 @@ class ListenerCore : public std::enable_shared_from_this<ListenerCore> {
     accept();
   }
 
-  void deliver(const std::shared_ptr<ConnectionCore>& core) {
-    // A copy: the listener may be destroyed in there.
-    const std::shared_ptr<OnAccept> on_accept = on_accept_;
-    (*on_accept)(std::make_unique<AsioConnection>(core));
-  }
+  // The listener may be destroyed in there; every caller holds a reference to this core.
+  void deliver(const std::shared_ptr<ConnectionCore>& core) { on_accept_(std::make_unique<AsioConnection>(core)); }
 
   Loop& loop_;
   const Limits limits_;
   std::shared_ptr<TlsKeys> tls_;
   Tcp::acceptor acceptor_;
-  std::shared_ptr<OnAccept> on_accept_;
+  OnAccept on_accept_;
   std::map<ConnectionId, std::shared_ptr<ConnectionCore>> handshakes_;  // in the order in which they came
   std::map<ConnectionId, std::string> peers_;                           // of them: their names grow with the handshake
   Crowds crowds_;
@@ -192,14 +189,11 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
       return end(fail(ErrorKind::unavailable,
                       fmt::format("cannot resolve the host name {}: {}", address_.host, failed.message())));
     }
-    std::vector<Tcp::endpoint> endpoints;
-    for (const auto& entry : found) endpoints.push_back(entry.endpoint());
-    connect(std::move(endpoints));
+    connect(std::vector<Tcp::endpoint>(found.begin(), found.end()));
   }
 
-  void connect(std::vector<Tcp::endpoint> endpoints) {
-    endpoints_ = std::move(endpoints);
-    asio::async_connect(socket_, endpoints_, [self = shared_from_this()](ErrorCode failed, const Tcp::endpoint&) {
+  void connect(const std::vector<Tcp::endpoint>& endpoints) {
+    asio::async_connect(socket_, endpoints, [self = shared_from_this()](ErrorCode failed, const Tcp::endpoint&) {
       self->on_connected(failed);
     });
   }
@@ -218,11 +212,9 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
     core_->handshake(std::max(deadline_ - loop_.now(), Duration::zero()), [weak = weak_from_this()](Result<void> done) {
       if (const auto self = weak.lock()) self->on_handshake(std::move(done));
     });
-    keep_ = shared_from_this();
   }
 
   void on_handshake(Result<void> result) {
-    const auto self = std::exchange(keep_, nullptr);
     if (over()) return;
     if (result) return end(std::make_unique<AsioConnection>(std::exchange(core_, nullptr)));
     end(fail(result.error().kind, fmt::format("cannot connect to {}: {}", name_, result.error().message)));
@@ -246,7 +238,6 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
     ErrorCode ignored;
     socket_.close(ignored);
     if (const auto core = std::exchange(core_, nullptr)) core->abandon();
-    const auto self = std::exchange(keep_, nullptr);
   }
 
   Loop& loop_;
@@ -256,12 +247,10 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
   std::shared_ptr<TlsContext> tls_;
   Tcp::resolver resolver_;
   Tcp::socket socket_;
-  std::vector<Tcp::endpoint> endpoints_;
   std::shared_ptr<ConnectionCore> core_;  // while TLS shakes hands
-  std::shared_ptr<Attempt> keep_;         // this one, while only core_ knows it
   Done done_;
   MonotonicTime deadline_{};
-  TimerId timer_ = TimerId::none;
+  TimerId timer_ = TimerId::none;  // its callback keeps this attempt alive until stop()
 };
 
 class AsioTransport final : public Transport {
