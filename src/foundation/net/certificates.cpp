@@ -15,19 +15,16 @@
 #include <memory>
 #include <string>
 #include <system_error>
+#include <type_traits>
 
+#include "base/text.h"
 #include "files/files.h"
 
 namespace zef::net {
 namespace {
 
 template <auto Free>
-struct Freer {
-  template <class T>
-  void operator()(T* object) const {
-    Free(object);
-  }
-};
+using Freer = std::integral_constant<decltype(Free), Free>;  // callable, as it converts to the function
 using Key = std::unique_ptr<EVP_PKEY, Freer<EVP_PKEY_free>>;
 using Certificate = std::unique_ptr<X509, Freer<X509_free>>;
 using Bio = std::unique_ptr<BIO, Freer<BIO_free_all>>;
@@ -126,12 +123,7 @@ Result<Key> read_key(const std::filesystem::path& path) {
 
 bool good_name(std::string_view name) {
   if (name.empty() || name.size() > name_bytes_max || name.front() == '.' || name == "ca") return false;
-  for (const char c : name) {
-    const bool good =
-        (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' || c == '-';
-    if (!good) return false;
-  }
-  return true;
+  return lower(name).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-") == std::string::npos;
 }
 
 // Whether the directory has certificates besides the CA's, which a new CA would invalidate.

@@ -55,23 +55,6 @@ std::optional<http::response<http::string_body>> response_of(Page page, unsigned
   return std::nullopt;
 }
 
-struct Refusal {
-  unsigned status;
-  std::string_view why;
-};
-
-// Nothing: the peer is gone, or sent nothing in time.
-std::optional<Refusal> refusal_of(const ErrorCode& error) {
-  if (error == http::error::body_limit) return Refusal{413, "the body is too long"};
-  if (error == http::error::header_limit || error == http::error::buffer_overflow)
-    return Refusal{431,
-                   "the request header is too long, counting trailers and chunk extensions, or has over 100 fields"};
-  if (error == http::error::end_of_stream || error == http::error::partial_message) return std::nullopt;
-  if (error.category() == http::make_error_code(http::error::bad_method).category())
-    return Refusal{400, "not an HTTP request"};
-  return std::nullopt;
-}
-
 // Operations in progress keep it alive, and so does its wait for a turn.
 class Visitor final : public HttpConnection, public std::enable_shared_from_this<Visitor> {
  public:
@@ -200,7 +183,7 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
     // Doubling keeps the copying linear while a long line arrives in small pieces.
     const std::size_t wanted = request_bytes_ > short_request_bytes ? long_read_bytes : 2 * buffer_.size() + 512;
     if (buffer_.capacity() < wanted) buffer_.reserve(std::min(std::bit_ceil(wanted), buffer_.max_size()));
-    if (!hold(parser_->memory())) return refuse({503, "too many long requests are in progress: try again later"});
+    if (!hold(parser_->memory())) return refuse(503, "too many long requests are in progress: try again later");
     const std::size_t room = beast::read_size(buffer_, long_read_bytes);
     if (room == 0) return refuse(http::error::buffer_overflow);
     stream_.read(buffer_.prepare(room), [self = shared_from_this()](const ErrorCode& error, std::size_t size) {
@@ -212,7 +195,7 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
   void on_head() {
     version_ = parser_->http_version();
     wants_events_ = wants_event_stream(parser_->request());
-    if (!admitted_) return refuse({503, "too many connections are open: try again later"});
+    if (!admitted_) return refuse(503, "too many connections are open: try again later");
     if (parser_->is_done() || parser_->request().header("expect") != "100-continue") return parse();
     static constexpr std::string_view go_on = "HTTP/1.1 100 Continue\r\n\r\n";
     asio::async_write(stream_, asio::buffer(go_on.data(), go_on.size()),
@@ -241,7 +224,7 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
     read_more();
   }
   void wait_for_turn() {
-    if (!hold(parser_->memory())) return refuse({503, "too many long requests are in progress: try again later"});
+    if (!hold(parser_->memory())) return refuse(503, "too many long requests are in progress: try again later");
     shared_->clients.set_waiting(id_, false);
     stream_.plain().expires_never();  // the handler bounds the time that it takes
     turn_ = shared_->turns.add(id_, request_bytes_);
@@ -249,15 +232,20 @@ class Visitor final : public HttpConnection, public std::enable_shared_from_this
     serve_turns_soon(shared_);
   }
   void refuse(const ErrorCode& error) {
-    if (const auto refusal = refusal_of(error)) return refuse(*refusal);
-    close();
+    if (error == http::error::body_limit) return refuse(413, "the body is too long");
+    if (error == http::error::header_limit || error == http::error::buffer_overflow)
+      return refuse(431,
+                    "the request header is too long, counting trailers and chunk extensions, or has over 100 fields");
+    if (error == http::error::end_of_stream || error == http::error::partial_message) return close();
+    if (error.category() != http::make_error_code(http::error::bad_method).category()) return close();
+    refuse(400, "not an HTTP request");
   }
   // What follows on this connection cannot be understood any more.
-  void refuse(const Refusal& refusal) {
+  void refuse(unsigned status, std::string_view why) {
     if (closed_) return;
     buffer_.clear();
     buffer_.shrink_to_fit();
-    answer(shared_->handler.refuse(refusal.status, refusal.why));
+    answer(shared_->handler.refuse(status, why));
   }
   // Keeps the header fields that let a page of another origin read the response.
   static Page retry_later(const Page& refusal) {

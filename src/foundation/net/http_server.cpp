@@ -78,7 +78,7 @@ struct HttpServer::State : std::enable_shared_from_this<State> {
   void accept() {
     std::visit(
         [this](auto& from) {
-          from.async_accept([weak = weak_from_this()](const ErrorCode& error, auto socket) {
+          from.async_accept([&from, weak = weak_from_this()](const ErrorCode& error, auto socket) {
             const auto self = weak.lock();
             if (!self || !self->shared->listening || error == asio::error::operation_aborted) return;
             if (error) {  // no descriptor is left, for example
@@ -86,7 +86,7 @@ struct HttpServer::State : std::enable_shared_from_this<State> {
               return self->accept_later();
             }
             self->take(std::move(socket));
-            self->accept_backlog();
+            self->accept_backlog(from);
             self->accept();
           });
         },
@@ -94,15 +94,11 @@ struct HttpServer::State : std::enable_shared_from_this<State> {
   }
 
   // One connection for each turn of the loop would be too few while the turns are long.
-  void accept_backlog() {
-    std::visit(
-        [this](auto& from) {
-          ErrorCode error;
-          if (!from.non_blocking()) from.non_blocking(true, error);
-          for (std::size_t i = 0; i < accepts_at_once && !error; ++i)
-            if (auto socket = from.accept(error); !error) take(std::move(socket));
-        },
-        acceptor);
+  void accept_backlog(auto& from) {
+    ErrorCode error;
+    if (!from.non_blocking()) from.non_blocking(true, error);
+    for (std::size_t i = 0; i < accepts_at_once && !error; ++i)
+      if (auto socket = from.accept(error); !error) take(std::move(socket));
   }
 
   void accept_later() {
@@ -167,13 +163,10 @@ Result<std::unique_ptr<HttpServer>> HttpServer::listen(Loop& loop, const Address
 Result<std::unique_ptr<HttpServer>> HttpServer::serve(Loop& loop, const Address& address, Handler handler,
                                                       const Options& options) {
   std::optional<State::Acceptor> acceptor;
-  if (options.door.socket.empty()) {
-    ZEF_TRY_ASSIGN(auto& opened, open_acceptor(loop, address));
-    acceptor.emplace(std::move(opened));
-  } else {
-    ZEF_TRY_ASSIGN(auto& opened, open_local_acceptor(loop, options.door.socket));
-    acceptor.emplace(std::move(opened));
-  }
+  if (options.door.socket.empty())
+    ZEF_TRY_SET(acceptor, open_acceptor(loop, address));
+  else
+    ZEF_TRY_SET(acceptor, open_local_acceptor(loop, options.door.socket));
   auto state = std::make_shared<State>(loop, std::move(*acceptor), std::move(handler), options);
   state->accept();
   return std::unique_ptr<HttpServer>(new HttpServer(std::move(state)));

@@ -11,14 +11,11 @@ namespace zef::net {
 namespace {
 
 // The process cannot run without an epoll descriptor.
-template <class Make>
-auto make_or_die(Make make) {
-  try {
-    return make();
-  } catch (const std::exception& problem) {
-    log::error("net", "the event loop cannot start: {}", problem.what());
-    check_failed(__FILE__, __LINE__, "event loop");
-  }
+std::unique_ptr<Loop::Impl> make_loop_or_die() try {
+  return std::make_unique<Loop::Impl>();
+} catch (const std::exception& problem) {
+  log::error("net", "the event loop cannot start: {}", problem.what());
+  check_failed(__FILE__, __LINE__, "event loop");
 }
 
 // The loop whose turn this thread is in.
@@ -33,7 +30,7 @@ void follow_clock(Loop& loop, const Clock& clock) {
   loop.impl().followed = &clock;
 }
 
-Loop::Loop() : impl_(make_or_die([] { return std::make_unique<Impl>(); })) {}
+Loop::Loop() : impl_(make_loop_or_die()) {}
 
 Loop::~Loop() {
   // Callbacks may own things that cancel timers when destroyed: the loop must still be whole then.

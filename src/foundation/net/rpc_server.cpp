@@ -162,9 +162,7 @@ void RpcServer::Impl::send_refusal(Connection& connection, const Error& why) {
 }
 
 void RpcServer::Impl::on_frame(ConnectionId id, ByteView frame) {
-  const auto found = peers.find(id);
-  ZEF_CHECK(found != peers.end());
-  Peer& peer = found->second;
+  Peer& peer = peers.at(id);
   if (peer.finishing) return;
   const auto parsed = read_rpc_frame(frame);
   if (!parsed || parsed->request_id == refusal_request_id) {
