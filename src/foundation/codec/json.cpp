@@ -1,6 +1,6 @@
 #include "codec/json.h"
 
-#include <algorithm>
+#include <fmt/core.h>
 
 namespace zef::codec {
 
@@ -17,18 +17,7 @@ std::string detail::in_words(const JsonError& error) {
   return location + error.message.substr(location.empty() ? colon + 2 : colon);
 }
 
-std::string to_decimal(__int128 value) {
-  // The magnitude of the smallest value does not fit a signed type.
-  auto rest = value < 0 ? -static_cast<unsigned __int128>(value) : static_cast<unsigned __int128>(value);
-  std::string text;
-  do {
-    text.push_back(static_cast<char>('0' + static_cast<int>(rest % 10)));
-    rest /= 10;
-  } while (rest != 0);
-  if (value < 0) text.push_back('-');
-  std::reverse(text.begin(), text.end());
-  return text;
-}
+std::string to_decimal(__int128 value) { return fmt::format("{}", value); }
 
 std::optional<__int128> parse_decimal(std::string_view text) {
   const bool negative = text.starts_with('-');

@@ -8,6 +8,7 @@
 #include <iterator>
 #include <map>
 
+#include "base/text.h"
 #include "codec/text.h"
 
 namespace zef::codec {
@@ -131,8 +132,7 @@ std::expected<Json, std::string> parse_utf8_json(std::string_view text, Repeated
   }
   if (builder.too_deep())
     return std::unexpected("JSON that is nested more than " + std::to_string(json_depth_max) + " levels deep");
-  if (std::ranges::all_of(text, [](char c) { return c == ' ' || c == '\n' || c == '\r' || c == '\t'; }))
-    return std::unexpected("not valid JSON: the input is empty");
+  if (trimmed(text).empty()) return std::unexpected("not valid JSON: the input is empty");
   const std::string_view before = text.substr(0, std::max<std::size_t>(builder.error_at(), 1) - 1);
   const auto line = 1 + std::ranges::count(before, '\n');
   const auto column = before.size() - (before.rfind('\n') + 1) + 1;  // npos + 1 is 0

@@ -78,9 +78,8 @@ Result<void> check_verifier(std::string_view name, const Verifier& verifier, std
 }
 
 Result<void> check_verification() {
-  const auto& chosen = chosen_verify_path();
-  if (!chosen) return std::unexpected(chosen.error());
-  return check_verification(*chosen);
+  ZEF_TRY_ASSIGN(const VerifyPath chosen, chosen_verify_path());
+  return check_verification(chosen);
 }
 
 Result<void> check_verification(VerifyPath path) {

@@ -84,8 +84,7 @@ std::string last_line(const std::filesystem::path& path, std::uint64_t from) {
   if (!got) return {};
   std::string_view text = as_text(ByteView(tail).first(*got));
   while (text.ends_with('\n')) text.remove_suffix(1);
-  const auto at = text.rfind('\n');
-  return std::string(at == std::string_view::npos ? text : text.substr(at + 1));
+  return std::string(text.substr(text.rfind('\n') + 1));  // npos + 1 is 0
 }
 
 }  // namespace zef::files
