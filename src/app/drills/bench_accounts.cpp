@@ -9,6 +9,7 @@
 #include "drills/single_process.h"
 #include "drills/testbed.h"
 #include "ledger/objects.h"
+#include "ledger/parallel.h"
 #include "localnet/ports.h"
 #include "store/file_store.h"
 #include "store/prefixed_store.h"
@@ -67,7 +68,6 @@ class AccountsBench : public Testbed {
   }
 
  private:
-  using Done = Task<Result<std::monostate>>;
   using Pairs = std::vector<std::pair<std::uint32_t, std::uint32_t>>;
   static constexpr std::size_t lanes = 10, lane_width = 200;  // transfers in flight
   static constexpr const char* bytes_read = "zef_store_read_bytes_total";
@@ -108,10 +108,10 @@ class AccountsBench : public Testbed {
 
   void connect(net::Address address) { client_ = std::make_unique<net::RpcClient>(loop, *tcp, std::move(address)); }
 
-  Done ask(Bytes query) {
+  Task<Result<void>> ask(Bytes query) {
     for (const MonotonicTime give_up = loop.now() + 2min;;) {
       ZEF_CO_TRY_ASSIGN(const auto& bytes, co_await client_->call(query, 2min));
-      if (!bytes.empty() && bytes[0] != protocol::Answer(protocol::Refused{}).index()) co_return std::monostate{};
+      if (!bytes.empty() && bytes[0] != protocol::Answer(protocol::Refused{}).index()) co_return Result<void>{};
       const auto why =
           std::get<protocol::Refused>(codec::decode<protocol::Answer>(bytes).value_or(protocol::Refused{})).why;
       const auto* overloaded = std::get_if<protocol::Overloaded>(&why);
@@ -124,7 +124,7 @@ class AccountsBench : public Testbed {
     return codec::encode(protocol::Query(protocol::QueryAccount{LargeState::uid(account), {}}));
   }
 
-  Done transfer(Bytes order, Bytes proof) {
+  Task<Result<void>> transfer(Bytes order, Bytes proof) {
     ZEF_CO_TRY(co_await ask(std::move(order)));
     co_return co_await ask(std::move(proof));
   }
@@ -132,7 +132,7 @@ class AccountsBench : public Testbed {
   Task<Result<double>> pay(Pairs pairs) {
     MadeTransfers::Part part = state_->transfers(pairs);
     const MonotonicTime began = loop.now();
-    ZEF_CO_TRY(co_await ledger::gather<std::monostate>(loop, pairs.size(), pairs.size(), [&](std::size_t i) {
+    ZEF_CO_TRY(co_await ledger::run_until_error(loop, pairs.size(), pairs.size(), [&](std::size_t i) {
       return transfer(std::move(part.orders[i]), std::move(part.proofs[i]));
     }));
     for (const auto& pair : pairs) paying_.erase(pair.first);
@@ -148,14 +148,13 @@ class AccountsBench : public Testbed {
     }
     return pairs;
   }
-  Done pay_in_lane(bool cold, const std::function<bool()>& goes_on) {
+  Task<Result<void>> pay_in_lane(bool cold, const std::function<bool()>& goes_on) {
     while (goes_on()) ZEF_CO_TRY(co_await pay(draw(cold, lane_width)));
-    co_return std::monostate{};
+    co_return Result<void>{};
   }
   Task<Result<void>> pay_while(bool cold, std::function<bool()> goes_on) {
-    ZEF_CO_TRY(co_await ledger::gather<std::monostate>(loop, lanes, lanes,
-                                                       [&](std::size_t) { return pay_in_lane(cold, goes_on); }));
-    co_return Result<void>{};
+    co_return co_await ledger::run_until_error(loop, lanes, lanes,
+                                               [&](std::size_t) { return pay_in_lane(cold, goes_on); });
   }
 
   // Replaces the single process by a new one, and returns the milliseconds of its wake.
@@ -246,8 +245,8 @@ class AccountsBench : public Testbed {
   Task<Result<void>> measure_throughput(std::string name, bool cold, bool full_cache) {
     ZEF_CO_TRY(co_await restart({"--table-cache-mib", std::to_string(full_cache ? 64 + flags_.accounts / 4000 : 64)}));
     const auto sample = full_cache ? state_->sample() : std::vector<std::uint32_t>();
-    ZEF_CO_TRY(co_await ledger::gather<std::monostate>(loop, sample.size(), 512,
-                                                       [&](std::size_t i) { return ask(query_for(sample[i])); }));
+    ZEF_CO_TRY(co_await ledger::run_until_error(loop, sample.size(), 512,
+                                                [&](std::size_t i) { return ask(query_for(sample[i])); }));
     ZEF_CO_TRY_ASSIGN(auto& before, co_await single_->metrics());
     const std::uint64_t cpu_us = single_->child().processor_us();
     const MonotonicTime began = loop.now();

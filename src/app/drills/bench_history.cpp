@@ -1,10 +1,10 @@
 // Thread rule: the main thread: the clients live in this process, the worker in another one, whose memory is measured.
 #include "drills/bench.h"
 
-#include "base/parallel.h"
 #include "daemon/process_usage.h"
 #include "drills/made_transfers.h"
 #include "drills/testbed.h"
+#include "ledger/parallel.h"
 #include "net/rpc.h"
 #include "protocol/messages.h"
 
@@ -47,7 +47,6 @@ struct HistoryStage : Testbed {
   std::unique_ptr<MadeTransfers> transfers;
   std::unique_ptr<net::RpcClient> worker;
   std::uint64_t operations = 0;
-  std::optional<Error> failure;
 };
 
 ProcessView worker_of(const HistoryStage& stage) { return stage.network->validators().front().workers.front(); }
@@ -59,32 +58,27 @@ void connect(HistoryStage& stage) {
 }
 
 template <class Expected>
-Task<> ask(HistoryStage& stage, Bytes query) {
-  const auto answer = co_await stage.worker->call(std::move(query), call_time_max);
-  if (stage.failure) co_return;
-  if (!answer) {
-    stage.failure = answer.error();
-    co_return;
-  }
-  const auto decoded = codec::decode<protocol::Answer>(*answer);
-  if (decoded && std::holds_alternative<Expected>(*decoded)) co_return;
+Task<Result<void>> ask(HistoryStage& stage, Bytes query) {
+  ZEF_CO_TRY_ASSIGN(const auto& answer, co_await stage.worker->call(std::move(query), call_time_max));
+  const auto decoded = codec::decode<protocol::Answer>(answer);
+  if (decoded && std::holds_alternative<Expected>(*decoded)) co_return Result<void>{};
   const auto* refused = decoded ? std::get_if<protocol::Refused>(&*decoded) : nullptr;
-  stage.failure = Error{ErrorKind::refused, "the worker refused a transfer: " +
-                                                (refused ? protocol::describe(refused->why) : "unexpected response")};
+  co_return fail(ErrorKind::refused, "the worker refused a transfer: " +
+                                         (refused ? protocol::describe(refused->why) : "unexpected response"));
 }
 
 // Transfers of each account of this part: the votes first, then the certificates; of chains the certificates only.
-Task<> pay(HistoryStage& stage, std::size_t from) {
-  if (stage.failure) co_return;
+Task<Result<void>> pay(HistoryStage& stage, std::size_t from) {
   const std::size_t count = std::min<std::size_t>(part_accounts, stage.flags.accounts - from);
   MadeTransfers::Part part = stage.flags.chain == 1 ? stage.transfers->next(from, count)
                                                     : stage.transfers->next_chains(from, count, stage.flags.chain);
-  co_await in_parallel(stage.loop, part.orders.size(), count,
-                       [&](std::size_t i) { return ask<protocol::Voted>(stage, std::move(part.orders[i])); });
-  co_await in_parallel(stage.loop, count, count, [&](std::size_t i) {
+  const auto vote = [&](std::size_t i) { return ask<protocol::Voted>(stage, std::move(part.orders[i])); };
+  const auto execute = [&](std::size_t i) {
     return ask<protocol::SignedAccountState>(stage, std::move(part.proofs[i]));
-  });
+  };
+  ZEF_CO_TRY(co_await ledger::run_until_error(stage.loop, part.orders.size(), count, vote));
   stage.operations += part.transfers;
+  co_return co_await ledger::run_until_error(stage.loop, count, count, execute);
 }
 
 // The accounts pay in turn, until the worker has executed `until` operations in total.
@@ -94,9 +88,8 @@ Task<Result<Step>> run_step(HistoryStage& stage, std::uint64_t until, Progress& 
   Step step;
   while (stage.operations < until) {
     const std::size_t parts = (stage.flags.accounts + part_accounts - 1) / part_accounts;
-    co_await in_parallel(stage.loop, parts, parts_at_a_time,
-                         [&](std::size_t i) { return pay(stage, i * part_accounts); });
-    if (stage.failure) co_return std::unexpected(*stage.failure);
+    ZEF_CO_TRY(co_await ledger::run_until_error(stage.loop, parts, parts_at_a_time,
+                                                [&](std::size_t i) { return pay(stage, i * part_accounts); }));
     step.busy_bytes = std::max(step.busy_bytes, daemon::memory_bytes(worker_of(stage).pid));
     progress.update(stage.operations, stage.flags.operations);
   }

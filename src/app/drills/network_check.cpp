@@ -2,8 +2,8 @@
 
 #include <fmt/core.h>
 
-#include "base/parallel.h"
 #include "codec/json.h"
+#include "ledger/parallel.h"
 
 namespace zef::drills {
 namespace {
@@ -17,24 +17,16 @@ constexpr Duration query_timeout = 5s;
 constexpr Duration check_period = 50ms;
 constexpr std::size_t accounts_at_once = 8;
 
-Task<void> ask_totals(client::QuorumDriver& quorum, std::size_t validator, std::vector<std::optional<Totals>>& out) {
-  auto totals = co_await quorum.validator(validator).totals(query_timeout);
-  if (totals) out[validator] = *totals;
+Task<std::vector<client::Asked<Totals>>> all_totals(client::QuorumDriver& quorum) {
+  const auto ask = [&quorum](std::size_t i) { return quorum.validator(i).totals(query_timeout); };
+  return ledger::gather_results<client::Asked<Totals>>(quorum.executor(), quorum.size(), quorum.size(), ask);
 }
 
-Task<std::vector<std::optional<Totals>>> all_totals(client::QuorumDriver& quorum) {
-  std::vector<std::optional<Totals>> totals(quorum.size());
-  co_await in_parallel(quorum.executor(), quorum.size(), quorum.size(),
-                       [&](std::size_t validator) { return ask_totals(quorum, validator, totals); });
-  co_return totals;
-}
-
-Task<void> ask_state(client::QuorumDriver& quorum, std::size_t validator, Uid account,
-                     std::vector<std::optional<AccountState>>& out) {
+Task<std::optional<AccountState>> ask_state(client::QuorumDriver& quorum, std::size_t validator, Uid account) {
   client::Nonce nonce;
   quorum.rng().fill(nonce.bytes);
   auto state = co_await quorum.validator(validator).account(account, nonce, query_timeout);
-  if (state) out[validator] = std::move(*state);
+  co_return state ? std::optional(std::move(*state)) : std::nullopt;
 }
 
 std::string name_of(client::QuorumDriver& quorum, std::size_t validator) {
@@ -80,10 +72,8 @@ bool is_quiet(const Totals& totals) {
 }
 
 Task<std::vector<std::optional<AccountState>>> states_of(client::QuorumDriver& quorum, Uid account) {
-  std::vector<std::optional<AccountState>> states(quorum.size());
-  co_await in_parallel(quorum.executor(), quorum.size(), quorum.size(),
-                       [&](std::size_t validator) { return ask_state(quorum, validator, account, states); });
-  co_return states;
+  const auto ask = [&quorum, account = std::move(account)](std::size_t i) { return ask_state(quorum, i, account); };
+  return ledger::gather_results<std::optional<AccountState>>(quorum.executor(), quorum.size(), quorum.size(), ask);
 }
 
 Task<bool> wait_until_quiet(client::QuorumDriver& quorum, Duration limit) {
