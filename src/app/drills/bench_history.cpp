@@ -70,8 +70,7 @@ Task<Result<void>> ask(HistoryStage& stage, Bytes query) {
 // Transfers of each account of this part: the votes first, then the certificates; of chains the certificates only.
 Task<Result<void>> pay(HistoryStage& stage, std::size_t from) {
   const std::size_t count = std::min<std::size_t>(part_accounts, stage.flags.accounts - from);
-  MadeTransfers::Part part = stage.flags.chain == 1 ? stage.transfers->next(from, count)
-                                                    : stage.transfers->next_chains(from, count, stage.flags.chain);
+  MadeTransfers::Part part = stage.transfers->next(from, count, stage.flags.chain);
   const auto vote = [&](std::size_t i) { return ask<protocol::Voted>(stage, std::move(part.orders[i])); };
   const auto execute = [&](std::size_t i) {
     return ask<protocol::SignedAccountState>(stage, std::move(part.proofs[i]));

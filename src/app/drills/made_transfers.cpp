@@ -60,20 +60,7 @@ void MadeTransfers::certify(std::vector<Proof> proofs, Part& part) const {
   }
 }
 
-MadeTransfers::Part MadeTransfers::next(std::size_t from, std::size_t count) {
-  Part part;
-  std::vector<Proof> proofs(count);
-  for (std::size_t i = 0; i < count; ++i) {
-    Request request = next_request(from + i);
-    part.orders.push_back(codec::encode(Query(SubmitOrder{sign_order(network_, keys_.accounts[from + i], request)})));
-    proofs[i].account = request.account;
-    proofs[i].certificate.value = Value{Confirm{std::move(request)}};
-  }
-  certify(std::move(proofs), part);
-  return part;
-}
-
-MadeTransfers::Part MadeTransfers::next_chains(std::size_t from, std::size_t count, std::size_t length) {
+MadeTransfers::Part MadeTransfers::next(std::size_t from, std::size_t count, std::size_t length) {
   Part part;
   std::vector<Proof> proofs(count);
   for (std::size_t i = 0; i < count; ++i) {
@@ -81,6 +68,8 @@ MadeTransfers::Part MadeTransfers::next_chains(std::size_t from, std::size_t cou
     for (std::size_t left = std::min(length, room); left > 1; --left)
       proofs[i].earlier.push_back(next_request(from + i));
     Request last = next_request(from + i);
+    if (length == 1)
+      part.orders.push_back(codec::encode(Query(SubmitOrder{sign_order(network_, keys_.accounts[from + i], last)})));
     proofs[i].account = last.account;
     proofs[i].certificate.value = Value{Confirm{std::move(last)}};
   }

@@ -42,10 +42,9 @@ class MadeTransfers {
     std::vector<Bytes> proofs;
     std::uint64_t transfers = 0;
   };
-  // One more transfer of each of these accounts, to others.
-  [[nodiscard]] Part next(std::size_t from, std::size_t count);
-  // `length` transfers per account under one certificate, as in a catch-up. A chain ends early at a multiple of 256.
-  [[nodiscard]] Part next_chains(std::size_t from, std::size_t count, std::size_t length);
+  // `length` more transfers of each of these accounts, under one certificate per account. Above 1 there are no orders,
+  // as in a catch-up. A chain ends early at a multiple of 256.
+  [[nodiscard]] Part next(std::size_t from, std::size_t count, std::size_t length = 1);
   // Adds the votes for the last request of each proof, and the proofs to the part.
   void certify(std::vector<protocol::Proof> proofs, Part& part) const;
 
