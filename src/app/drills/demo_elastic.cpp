@@ -1,10 +1,13 @@
-#include "drills/demo_elastic.h"
-
+// The demo's last act, on a network of one validator of its own: workers are added as the load rises; when the load has
+// ended, `zef validator` takes over the same store, rests, and wakes for one payment.
+//
+// Thread rule: the loop's thread.
 #include <fmt/core.h>
 
 #include <set>
 
 #include "base/concurrent.h"
+#include "drills/demo_steps.h"
 #include "drills/drill_load.h"
 #include "drills/single_process.h"
 #include "ledger/shard_map.h"

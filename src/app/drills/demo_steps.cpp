@@ -6,7 +6,6 @@
 
 #include "base/parallel.h"
 #include "crypto/sealed.h"
-#include "drills/demo_elastic.h"
 #include "drills/network_check.h"
 #include "drills/results.h"
 #include "ledger/shard_map.h"

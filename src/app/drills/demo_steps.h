@@ -118,4 +118,7 @@ class Demo {
   std::uint64_t confirmed_down_ = 0;  // payments while a validator was down
 };
 
+// The last act (demo_elastic.cpp). An error names the step that failed.
+[[nodiscard]] Task<Result<void>> show_elasticity(net::Loop& loop, std::function<void(const std::string& text)> print);
+
 }  // namespace zef::drills

@@ -72,4 +72,13 @@ class DrillStage : public Testbed {
 // Untrusted clients attack the validator's ports in turn, while ordinary clients measure their latency (flood.cpp).
 [[nodiscard]] Task<> flood(DrillStage& stage);
 
+struct NamedQuery {
+  std::string name;
+  protocol::Query query;
+};
+
+// Stores large values in the last account, which the load must leave out (large_responses.cpp). Returns a query of
+// every kind, to be sent in this order.
+[[nodiscard]] Task<Result<std::vector<NamedQuery>>> prepare_large_responses(DrillStage& stage);
+
 }  // namespace zef::drills

@@ -6,7 +6,6 @@
 
 #include "daemon/process_usage.h"
 #include "drills/drill_stage.h"
-#include "drills/large_responses.h"
 #include "drills/raw_flood.h"
 #include "http/client.h"
 #include "net/frame_parser.h"
