@@ -305,23 +305,19 @@ Task<void> Demo::pay_one_of_many(std::size_t index, Progress& progress) {
   const Uid from = account(index);
   const Uid to = account(index + 1 + index % 37);
   auto outcome = co_await wallet_.transfer(from, one_payment(to, 1 + index % 100));
-  if (outcome) {
-    enter(outcome->request);
-    ++results_.payments;
-  } else {
+  std::optional<Request> paid = outcome ? std::optional(outcome->request) : std::nullopt;
+  if (!outcome) {
     const auto before = wallet_.account(from);
     const auto pending = before ? before->pending : std::nullopt;
-    bool finished = false;
-    for (int tries = 0; pending && !finished && tries < tries_max; ++tries) {
+    for (int tries = 0; pending && !paid && tries < tries_max; ++tries) {
       co_await wallet_.finish_pending();
       const auto after = wallet_.account(from);
-      finished = after && !after->pending && after->chain.next > pending->sequence_number;
+      if (after && !after->pending && after->chain.next > pending->sequence_number) paid = pending;
     }
-    if (holds(finished, "a payment was not confirmed: " + outcome.error().message)) {
-      enter(*pending);
-      ++results_.payments;
-    }
+    holds(paid.has_value(), "a payment was not confirmed: " + outcome.error().message);
   }
+  if (paid) enter(*paid);
+  results_.payments += paid.has_value();
   progress.update(results_.payments, payments_);
   if (results_.killed == 0 && results_.payments >= payments_ / 3) {
     ++results_.killed;

@@ -22,25 +22,20 @@ struct Asking {
   std::shared_ptr<const Value> value;
   std::shared_ptr<const Bytes> query;
   OrderAnswers answers;
+  unsigned __int128 weight = 0;  // of the votes
 };
 
 Task<void> ask_one(client::QuorumDriver& quorum, std::size_t validator, Asking& asking) {
   client::ValidatorConnection& connection = quorum.validator(validator);
   auto vote = co_await connection.vote(asking.query, asking.value, vote_time_max);
-  if (vote) {
-    if (connection.check_vote(*vote)) asking.answers.votes.push_back(std::move(*vote));
-    co_return;
+  if (vote && connection.check_vote(*vote)) {
+    asking.answers.votes.push_back(std::move(*vote));
+    asking.weight += connection.weight();
   }
-  const auto* refusal = std::get_if<Refusal>(&vote.error());
+  const auto* refusal = vote ? nullptr : std::get_if<Refusal>(&vote.error());
   if (refusal == nullptr) co_return;
   ++asking.answers.refused;
   if (std::holds_alternative<PreviousRequestPending>(*refusal)) ++asking.answers.refused_as_pending;
-}
-
-unsigned __int128 weight_of(client::QuorumDriver& quorum, const std::vector<Vote>& votes) {
-  unsigned __int128 weight = 0;
-  for (const Vote& vote : votes) weight += quorum.network().committee.find(vote.validator)->weight;
-  return weight;
 }
 
 // How many validators, from the first on, have the weight of a quorum.
@@ -70,7 +65,6 @@ Task<OrderAnswers> ask_all_validators(client::QuorumDriver& quorum, RequestOrder
 }
 
 Task<DoubleSpend> try_double_spend(client::QuorumDriver& quorum, RequestOrder first, RequestOrder second) {
-  const Value value{Confirm{first.request}};
   std::array<Asking, 2> asking{Asking(std::move(first)), Asking(std::move(second))};
   const std::size_t enough = quorum_count(quorum);
   for (const bool crossed : {false, true})
@@ -80,9 +74,9 @@ Task<DoubleSpend> try_double_spend(client::QuorumDriver& quorum, RequestOrder fi
   DoubleSpend result{std::move(asking[0].answers), std::move(asking[1].answers), std::nullopt, false};
   std::ranges::sort(result.first.votes, {}, &Vote::validator);
   const auto needed = quorum.network().committee.quorum();
-  result.second_certified = weight_of(quorum, result.second.votes) >= needed;
-  if (weight_of(quorum, result.first.votes) >= needed) {
-    result.certificate = Certificate{value, {}};
+  result.second_certified = asking[1].weight >= needed;
+  if (asking[0].weight >= needed) {
+    result.certificate = Certificate{*asking[0].value, {}};
     for (const Vote& vote : result.first.votes) result.certificate->votes.emplace_back(vote.validator, vote.signature);
   }
   co_return result;
