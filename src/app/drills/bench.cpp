@@ -240,11 +240,9 @@ void add_bench_command(Program& program) {
   add_ranged(app, "--seconds", flags.seconds, 1, 86'400, "Duration of the measurement, in seconds");
   add_ranged(app, "--warm-up", flags.warm_up, 0, 3600,
              "Duration of the load before the measurement starts, in seconds. 0: no warm-up");
-  app.add_option(
-         "--store", flags.store,
-         "Object store URL. slow:///path is a directory with 20 to 40 ms of added latency, and stand-in is S3 in "
-         "memory with 40 ms PUTs and 20 ms GETs. Default: a temporary directory")
-      ->check(not_empty());
+  add_nonempty(app, "--store", flags.store,
+               "Object store URL. slow:///path is a directory with 20 to 40 ms of added latency, and stand-in is S3 in "
+               "memory with 40 ms PUTs and 20 ms GETs. Default: a temporary directory");
   add_ranged(app, "--round-trip-ms", flags.round_trip_ms, 0, 2000,
              "Added round trip between clients and validators, in milliseconds. 0: none");
   app.add_flag("--wallet", flags.wallet,

@@ -224,10 +224,8 @@ class HostedDrill : public Testbed {
   // The first wake collects the garbage. With fewer than ten wakes, the last one stands for the remaining ones.
   Task<Result<void>> live_a_day() {
     std::vector<Wake> wakes;
-    while (wakes.size() < flags_.wakes) {
-      ZEF_CO_TRY_ASSIGN(const auto& wake, co_await wake_after(wakes.empty() ? 25h : 2h));
-      wakes.push_back(wake);
-    }
+    while (wakes.size() < flags_.wakes)
+      ZEF_CO_TRY_SET(wakes.emplace_back(), co_await wake_after(wakes.empty() ? 25h : 2h));
     wakes.resize(wakes_per_day, Wake(wakes.back()));
     costs::Usage day, with_publication;
     for (const Wake& wake : wakes) {

@@ -58,10 +58,9 @@ Result<std::vector<crypto::SigningKey>> Testbed::cosigner_keys() const {
 }
 
 void add_store_option(CLI::App& app, std::string& store) {
-  app.add_option("--store", store,
-                 "Object store URL. slow:///path is a directory with 20 to 40 ms of added latency. Default: a "
-                 "temporary directory")
-      ->check(terminal::not_empty());
+  terminal::add_nonempty(app, "--store", store,
+                         "Object store URL. slow:///path is a directory with 20 to 40 ms of added latency. Default: a "
+                         "temporary directory");
 }
 
 }  // namespace zef::drills

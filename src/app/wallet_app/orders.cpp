@@ -60,10 +60,9 @@ Result<protocol::Group> group_from(std::vector<protocol::PublicKey> keys, std::s
 }
 
 void OrderOptions::add_to(CLI::App& app) {
-  CLI::Option* file = app.add_option("--out", out,
-                                     "For a shared or watch-only account: write the operation to this order file, "
-                                     "which the keys' holders pass to 'zef wallet approve'")
-                          ->check(not_empty());
+  CLI::Option* file = add_nonempty(app, "--out", out,
+                                   "For a shared or watch-only account: write the operation to this order file, "
+                                   "which the keys' holders pass to 'zef wallet approve'");
   app.add_flag("--instead", instead, instead_help)->needs(file);
 }
 
@@ -73,15 +72,13 @@ std::filesystem::path second_order_path(const std::filesystem::path& first) {
 
 Resumed resume_repeated(WalletSession& session, const protocol::Uid& account, const Repeats& repeats) {
   wallet::SharedAccounts shared(*session.wallet);
-  const auto unfinished = shared.unfinished(account);
-  if (!unfinished) return std::unexpected(unfinished.error());
-  if (!*unfinished || !repeats(**unfinished)) return std::nullopt;
-  auto done = session.run("completing the unfinished operation", shared.resume((*unfinished)->request));
-  if (!done) return std::unexpected(std::move(done.error()));
-  if (!*done) return std::nullopt;
+  ZEF_TRY_ASSIGN(const auto& unfinished, shared.unfinished(account));
+  if (!unfinished || !repeats(*unfinished)) return std::nullopt;
+  ZEF_TRY_ASSIGN(auto& done, session.run("completing the unfinished operation", shared.resume(unfinished->request)));
+  if (!done) return std::nullopt;
   print_err("this command repeats the unfinished operation {} of account {}, so it does not sign a second one\n",
-            grouped((*done)->request.sequence_number.value()), account.text());
-  return std::move(**done);
+            grouped(done->request.sequence_number.value()), account.text());
+  return std::move(*done);
 }
 
 client::Failure naming_rival(client::Failure failure) {

@@ -38,12 +38,11 @@ WalletFlags WalletFlags::with_directory() const {
   const bool none_named = dir.empty() && genesis.empty() && network.empty();
   const fs::path directory = none_named && usual != nullptr ? usual : dir;
   if (!directory.empty()) {
-    std::error_code ignored;
     if (all.wallet.empty()) all.wallet = directory / "wallet.sqlite";
     if (all.genesis.empty())
-      all.genesis = directory / (fs::exists(directory / "genesis.bcs", ignored) ? "genesis.bcs" : "genesis.json");
+      all.genesis = directory / (path_exists(directory / "genesis.bcs") ? "genesis.bcs" : "genesis.json");
     if (all.network.empty()) all.network = directory / "network.json";
-    if (all.passphrase.file.empty() && all.passphrase.descriptor < 0 && fs::exists(directory / "passphrase", ignored))
+    if (all.passphrase.file.empty() && all.passphrase.descriptor < 0 && path_exists(directory / "passphrase"))
       all.passphrase.file = directory / "passphrase";
   }
   return all;
