@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "base/concurrent.h"
 #include "base/mutant.h"
 #include "base/parallel.h"
 #include "client/credit_alerts.h"
@@ -29,11 +30,6 @@ Amount amount_credited(const Network& network, const Proof& proof, SequenceNumbe
 
 Task<void> execute_credit(QuorumDriver& quorum, const CertifiedCredit& credit, std::set<CreditId>& unexecuted) {
   if (co_await quorum.execute(credit.proof)) unexecuted.erase(id_of(credit.credit));
-}
-
-Task<void> signal_after(Task<void> task, Event& done) {
-  co_await std::move(task);
-  done.set();
 }
 
 }  // namespace
@@ -170,10 +166,9 @@ Task<void> CreditReader::keep_executed(Reading& reading) {
   if (result.answered >= members_.network().committee.quorum()) {
     const std::vector<CreditId> ids(unexecuted.begin(), unexecuted.end());
     const ItemFlow flow = [&](std::size_t i) { return execute_credit(quorum_, result.found.at(ids[i]), unexecuted); };
-    Event done(quorum_.executor());
     TaskScope scope;
-    scope.spawn(signal_after(in_parallel(quorum_.executor(), ids.size(), certificates_at_once_max, flow), done));
-    co_await done.wait_for(credit_answer_time_max);
+    auto executions = in_parallel(quorum_.executor(), ids.size(), certificates_at_once_max, flow);
+    co_await spawn_and_wait(quorum_.executor(), scope, std::move(executions), credit_answer_time_max);
   }
   for (const CreditId& id : unexecuted) result.found.erase(id);
   for (ListPart& list : result.lists) {
