@@ -110,7 +110,7 @@ TEST_F(BookkeeperTest, the_whole_past_is_served_from_few_books_after_each_restar
   EXPECT_EQ(objects("archive/"), 0U);
   EXPECT_EQ(objects("history/"), 0U);
   EXPECT_LT(objects("workers/"), 150U) << "old slots are deleted";
-  EXPECT_GT(validator.find("w0")->garbage_metrics().books, 0U);
+  EXPECT_GT(validator.find("w0")->metrics().garbage.books, 0U);
   expect_whole_past();
 }
 

@@ -91,7 +91,7 @@ TEST_F(CheckpointerTest, a_restart_loads_the_checkpoint_and_replays_what_came_la
   ASSERT_TRUE(validator.settle());
   validator.executor().advance(seconds(61));
   for (const char* name : {"w0", "w1"}) {
-    const auto metrics = validator.find(name)->checkpoint_metrics();
+    const auto metrics = validator.find(name)->metrics().checkpoints;
     EXPECT_GT(metrics.objects, 0U);
     EXPECT_EQ(metrics.failures, 0U);
   }
@@ -169,7 +169,7 @@ TEST_F(CheckpointerTest, a_group_is_saved_once_in_its_period_however_many_others
     for (std::size_t i = 0; i < accounts; ++i)
       if (const ShardId shard = shard_of(net.uid(i)); map.entries[shard.value()].owner == validator.find(name)->id())
         groups.insert(ledger::group_of(shard));
-    EXPECT_NEAR(static_cast<double>(validator.find(name)->checkpoint_metrics().objects),
+    EXPECT_NEAR(static_cast<double>(validator.find(name)->metrics().checkpoints.objects),
                 2.0 * static_cast<double>(groups.size()), 1.5)
         << name;
   }
@@ -253,7 +253,7 @@ TEST_F(CheckpointerTest, old_slots_are_deleted_and_their_history_is_still_served
   for (std::size_t i = 0; i < accounts; ++i) pasts.push_back(past(i));
   const auto objects = validator.bucket()->list("workers/", "", 100'000).value().size();
   validator.executor().advance(seconds(60));
-  EXPECT_GT(validator.find("w0")->garbage_metrics().archives, 0U);
+  EXPECT_GT(validator.find("w0")->metrics().garbage.archives, 0U);
   EXPECT_LT(validator.bucket()->list("workers/", "", 100'000).value().size(), objects / 2);
   validator.start_all();  // with nothing in its cache
   EXPECT_EQ(states(), before);

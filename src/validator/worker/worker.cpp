@@ -375,10 +375,8 @@ Metrics Worker::metrics() const {
                   .connections = clients_.connections(),
                   .replayed_records = replayed_records(),
                   .replayed_at_start = replayed_at_start_,
-                  .checkpoints = checkpoint_metrics(),
                   .books = books_.metrics(),
                   .history_reads = books_.library().counts(),
-                  .garbage = garbage_metrics(),
                   .public_heads = publication_ ? publication_->heads() : 0,
                   .lost_votes = lost_votes_.confirmed()};
   metrics.cold_reads = cold_.metrics();
@@ -391,6 +389,8 @@ Metrics Worker::metrics() const {
   });
   if (moves_) metrics.leaving = moves_->leaving_count();
   if (tick_) metrics.ticks = tick_->metrics();
+  if (garbage_) metrics.garbage = garbage_->metrics();
+  if (checkpointer_) metrics.checkpoints = checkpointer_->metrics();
   if (checkpointer_) metrics.oldest_checkpoint = checkpointer_->oldest_save();
   if (log_) {
     metrics.log = log_->metrics();

@@ -182,12 +182,6 @@ class Worker {
   [[nodiscard]] const StageClock& stages() const { return stages_; }
   [[nodiscard]] StageClock& stages() { return stages_; }
   [[nodiscard]] std::uint64_t replayed_records() const { return moves_ ? moves_->replayed() : 0; }
-  [[nodiscard]] Checkpointer::Metrics checkpoint_metrics() const {
-    return checkpointer_ ? checkpointer_->metrics() : Checkpointer::Metrics{};
-  }
-  [[nodiscard]] ledger::GarbageCollector::Metrics garbage_metrics() const {
-    return garbage_ ? garbage_->metrics() : ledger::GarbageCollector::Metrics{};
-  }
   [[nodiscard]] std::uint64_t kms_signatures() const { return health_.billed(); }
   [[nodiscard]] std::uint64_t converted_shards() const { return converter_ ? converter_->converted() : 0; }
 

@@ -93,7 +93,7 @@ struct Platform::Instance {
     losses_before = on_demand.metrics().losses;
     world.journal.event("{}: a life ends", world.name);
     world.journal.count("single: lives ended");
-    world.journal.count("single: slots deleted", gone.garbage_metrics().slots);
+    world.journal.count("single: slots deleted", gone.metrics().garbage.slots);
   }
   void check_back_off() const {
     if (on_demand.metrics().losses == losses_before) return;

@@ -263,11 +263,11 @@ protocol::Totals Validator::totals() const {
 
 void Validator::count_up(std::map<std::string, std::uint64_t>& counters) const {
   for_each_process([&](const WorkerProcess& process) {
-    const auto checkpoints = process.worker.checkpoint_metrics();
+    const auto checkpoints = process.worker.metrics().checkpoints;
     counters["checkpoints: whole shards"] += checkpoints.whole_shards;
     counters["checkpoints: changed shards"] += checkpoints.changed_shards;
     counters["checkpoints: pieces of history"] += checkpoints.pieces;
-    counters["garbage: slots deleted"] += process.worker.garbage_metrics().slots;
+    counters["garbage: slots deleted"] += process.worker.metrics().garbage.slots;
     if (cools()) counters["tables: cache misses"] += process.worker.metrics().cold_reads.misses;
   });
   if (cools()) counters["tables: objects damaged"] += tables_damaged_;
