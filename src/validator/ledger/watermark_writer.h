@@ -20,7 +20,7 @@ class WatermarkWriter {
     Executor& executor;
     store::ObjectStore& store;
     WorkerId self;
-    const Wal& log;
+    Wal& log;
     std::function<void()> on_progress;  // releasable() may have grown
     std::function<void(Error)> on_fenced;
     std::function<void()> on_lost;  // the anchor has lost what it confirmed

@@ -17,11 +17,8 @@ bool is_upgrade_of(const ledger::ShardEntry& upgraded, const ledger::ShardEntry&
 
 }  // namespace
 
-Anchoring::Anchoring(Parts parts, ledger::WatermarkWriter::Options options, bool anchored)
-    : parts_(std::move(parts)),
-      watermark_({parts_.executor, parts_.store, parts_.self, parts_.log, parts_.on_progress, parts_.on_fenced,
-                  parts_.on_lost},
-                 options) {
+Anchoring::Anchoring(Parts parts, Rng& rng, ledger::WatermarkWriter::Options options, bool anchored)
+    : parts_(std::move(parts)), rng_(rng), watermark_(parts_, options) {
   if (anchored) start();
 }
 
@@ -37,12 +34,11 @@ Task<Result<ledger::Anchored<ledger::Owners>>> Anchoring::read() {
 Task<Result<ledger::BlockedShards>> Anchoring::claim(ledger::Anchored<ledger::Owners> owners,
                                                      std::span<const ledger::OwnedShard> shards) {
   if (!watermark_.started() && std::ranges::any_of(shards, [](const auto& one) { return one.entry.range_id() != 0; })) {
-    ZEF_CO_TRY(co_await ledger::patiently(
-        &parts_.executor, [this] { return ledger::upgrade_head(parts_.store, parts_.rng, parts_.self); }));
+    ZEF_CO_TRY(co_await ledger::patiently(&parts_.executor,
+                                          [this] { return ledger::upgrade_head(parts_.store, rng_, parts_.self); }));
     start();
   }
-  ZEF_CO_TRY_ASSIGN(auto& blocked,
-                    co_await ledger::anchor_owners(parts_.executor, parts_.store, parts_.rng, owners, shards));
+  ZEF_CO_TRY_ASSIGN(auto& blocked, co_await ledger::anchor_owners(parts_.executor, parts_.store, rng_, owners, shards));
   // An upgrade may have given these ranges ids, and anchored them, since the entries were read.
   std::vector<protocol::ShardId> suspects;
   for (const auto& [shard, entry] : shards)

@@ -11,18 +11,9 @@ namespace zef::worker {
 class Anchoring {
  public:
   // All must outlive it.
-  struct Parts {
-    Executor& executor;
-    store::ObjectStore& store;
-    Rng& rng;
-    ledger::WorkerId self;
-    ledger::Wal& log;
-    std::function<void()> on_progress;
-    std::function<void(Error)> on_fenced;
-    std::function<void()> on_lost;
-  };
+  using Parts = ledger::WatermarkWriter::Parts;
   // `anchored`: the worker's head has the version of format 5 already.
-  Anchoring(Parts parts, ledger::WatermarkWriter::Options options, bool anchored);
+  Anchoring(Parts parts, Rng& rng, ledger::WatermarkWriter::Options options, bool anchored);
 
   Task<Result<ledger::Anchored<ledger::Owners>>> read();
   // Returns the shards that must not be served. `owners` may be of any age.
@@ -35,6 +26,7 @@ class Anchoring {
   void start();
 
   Parts parts_;
+  Rng& rng_;
   ledger::WatermarkWriter watermark_;
 };
 

@@ -125,9 +125,9 @@ Task<Result<void>> Worker::start() {
     log::warning("worker", "{} was lost or stale, and is being written again", ledger::watermark_key(self_.id));
     if (scrubber_) scrubber_->scrub_soon();
   };
-  anchoring_ = std::make_unique<Anchoring>(Anchoring::Parts{world_.executor, world_.store, world_.rng, self_.id, *log_,
-                                                            [this] { release(); }, stopper(), on_lost},
-                                           options_.watermark, books_.format() >= ledger::StoreFormat::anchored);
+  anchoring_ = std::make_unique<Anchoring>(
+      Anchoring::Parts{world_.executor, world_.store, self_.id, *log_, [this] { release(); }, stopper(), on_lost},
+      world_.rng, options_.watermark, books_.format() >= ledger::StoreFormat::anchored);
   const auto check_group = [this](std::size_t group) {
     if (scrubber_ && anchoring_->watermark().started()) scrubber_->check_group_soon(group);
   };
