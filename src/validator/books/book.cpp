@@ -177,12 +177,11 @@ Result<Index> Index::decode(ByteView beginning, const Hash& hash) {
   const ByteView sections = beginning.subspan(sections_at);
   if (header.filter.unpacked > filter_bytes_max || header.filter.length > sections.size())
     return corrupt("truncated: shorter than the length in the header");
-  ZEF_TRY_ASSIGN(auto& filter, ledger::unpack(header.filter, sections.first(header.filter.length)));
-  if (filter.empty() || header.blocks.empty()) return corrupt("the book is empty");
   Index index;
+  ZEF_TRY_SET(index.filter_, ledger::unpack(header.filter, sections.first(header.filter.length)));
+  if (index.filter_.empty() || header.blocks.empty()) return corrupt("the book is empty");
   index.hash_ = hash;
   index.title_ = std::move(header.title);
-  index.filter_ = std::move(filter);
   // Adjacent blocks may start with the same key, because evidence can fill a block.
   ZEF_TRY(index.set_blocks(std::move(header.blocks), sections_at + header.filter.length, block_unpacked_max,
                            std::less_equal()));
@@ -249,11 +248,9 @@ Result<std::optional<AccountSegment>> BookReader::next_part() {
   if (segment_ == segments_.size()) {
     if (block_ == end_) return std::nullopt;
     const store::Range range = index_.range_of(block_);
-    ZEF_TRY_ASSIGN(auto& segments,
-                   index_.read_block(block_, ByteView(bytes_).subspan(range.from - from_, range.length)));
+    ZEF_TRY_SET(segments_, index_.read_block(block_, ByteView(bytes_).subspan(range.from - from_, range.length)));
     ++block_;
-    segments_ = std::move(segments);  // never empty
-    segment_ = 0;
+    segment_ = 0;  // a block is never empty
   }
   return std::move(segments_[segment_++]);
 }

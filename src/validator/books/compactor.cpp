@@ -78,12 +78,8 @@ Result<void> Compactor::write(const NetworkId& network, AccountSegment part) {
   const auto gap = [&] {
     return fail(ErrorKind::corrupt, "the history of account " + part.account.text() + " has a gap between two books");
   };
-  for (const Bytes& record : part.evidence) {
-    const Hash hash = crypto::sha256(record);
-    if (std::ranges::find(account_->evidence, hash) != account_->evidence.end()) continue;
-    account_->evidence.push_back(hash);
-    writer_.put_evidence(record);
-  }
+  for (const Bytes& record : part.evidence)
+    if (account_->evidence.insert(crypto::sha256(record)).second) writer_.put_evidence(record);
   for (Certified& certified : part.executed)
     if (!write_executed(network, std::move(certified))) return gap();
   if (part.received.empty()) return {};

@@ -4,6 +4,7 @@
 // Pure; any thread. It runs in steps, so that a worker can serve queries in between.
 #pragma once
 
+#include <set>
 #include <vector>
 
 #include "books/book.h"
@@ -36,7 +37,7 @@ class Compactor {
     std::vector<Certified> newest;  // one at most: the next certificate may vouch for it too
     std::optional<protocol::SequenceNumber> executed_end;
     std::optional<std::uint64_t> received_end;
-    std::vector<protocol::Hash> evidence;
+    std::set<protocol::Hash> evidence;
   };
   [[nodiscard]] Result<void> advance(Source& source);
   [[nodiscard]] Source* next_source();

@@ -92,8 +92,7 @@ Task<Result<BlockedShards>> anchor_owners(Executor& executor, store::ObjectStore
     const auto written = co_await write_owners(store, rng, std::move(owners));
     if (written && *written) co_return blocked;
     if (!written) ZEF_CO_TRY(co_await retries.retry(written.error()));
-    ZEF_CO_TRY_ASSIGN(auto& fresh, co_await patiently(&executor, [&] { return read_owners(store); }));
-    owners = std::move(fresh);
+    ZEF_CO_TRY_SET(owners, co_await patiently(&executor, [&] { return read_owners(store); }));
   }
 }
 

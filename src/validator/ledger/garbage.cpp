@@ -21,11 +21,11 @@
 #include "ledger/garbage.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include "base/log.h"
 #include "base/mutant.h"
+#include "base/text.h"
 #include "ledger/anchor.h"
 #include "ledger/checkpoint.h"
 #include "ledger/formats.h"
@@ -45,8 +45,7 @@ std::optional<CheckpointName> name_in(std::string_view key) {
   constexpr std::size_t number_at = WorkerId::size * 2 + 1;
   const auto worker = WorkerId::parse_hex(name.substr(0, number_at - 1));
   if (!worker || name.size() != number_at + 8) return std::nullopt;
-  std::uint32_t number = 0;
-  std::from_chars(name.data() + number_at, name.data() + name.size(), number, 16);
+  const auto number = parse_integer<std::uint32_t>(name.substr(number_at), 16).value_or(0);
   if (!checkpoint_key(0, *worker, number).ends_with(name)) return std::nullopt;  // only our own spelling
   return CheckpointName{*worker, number};
 }

@@ -11,7 +11,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <charconv>
 #include <limits>
 #include <optional>
 #include <ranges>
@@ -19,6 +18,7 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
+#include "base/text.h"
 #include "ledger/anchor.h"
 #include "ledger/checksummed.h"
 #include "ledger/objects.h"
@@ -67,8 +67,7 @@ Task<Result<Slot>> confirmed_beyond(Sealer sealer, WorkerId victim, Slot slot) {
                     co_await list_objects(sealer.store, prefix, slot_key(victim, slot), slots_in_flight_max));
   // The count only grows from slot to slot, so the last intact header decides.
   for (const std::string& key : std::views::reverse(keys)) {
-    Slot later = 0;
-    std::from_chars(key.data() + prefix.size(), key.data() + key.size(), later, 16);
+    const Slot later = parse_integer<Slot>(key.substr(prefix.size()), 16).value_or(0);
     if (key != slot_key(victim, later)) continue;
     ZEF_CO_TRY_ASSIGN(const auto& got,
                       co_await allowing_damage(get_object(sealer.store, key, store::Range{0, slot_header_size})));

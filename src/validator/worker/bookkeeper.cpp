@@ -189,8 +189,7 @@ Task<Result<books::BookReader>> Bookkeeper::open_book(std::size_t group, BookNam
   ZEF_CO_TRY_ASSIGN(auto& bytes, co_await ledger::get_book(parts_.store, key, range));
   auto reader = whole ? books::BookReader::open(std::move(bytes), name.hash)
                       : books::BookReader::open(*index, blocks, std::move(bytes));
-  if (!reader) co_return ledger::corrupt_object(key, reader.error().message);
-  co_return reader;
+  co_return ledger::in_object(key, std::move(reader));
 }
 
 Task<Result<void>> Bookkeeper::compact(std::size_t group, Run run, BookLists& lists, std::uint32_t& next_number) {

@@ -7,6 +7,7 @@
 #include "base/mutant.h"
 #include "base/parallel.h"
 #include "ledger/objects.h"
+#include "ledger/parallel.h"
 #include "store/errors.h"
 #include "worker/slices.h"
 
@@ -152,15 +153,8 @@ Task<> Checkpointer::save_some(std::vector<std::size_t> groups) {
 }
 
 Task<Result<void>> Checkpointer::save_all() {
-  Result<void> outcome;
-  co_await in_parallel(parts_.executor, ledger::group_count, saves_at_a_time,
-                       [this, &outcome](std::size_t group) { return save_unless_failed(group, outcome); });
-  co_return outcome;
-}
-
-Task<> Checkpointer::save_unless_failed(std::size_t group, Result<void>& outcome) {
-  if (!outcome) co_return;
-  if (auto saved = co_await save(group); !saved) outcome = std::move(saved);
+  return ledger::run_until_error(parts_.executor, ledger::group_count, saves_at_a_time,
+                                 [this](std::size_t group) { return save(group); });
 }
 
 void Checkpointer::count_stall(MonotonicTime began) {

@@ -119,7 +119,6 @@ class Checkpointer {
   struct Saving;
   Task<> run();
   Task<> save_and_count(std::size_t group);
-  Task<> save_unless_failed(std::size_t group, Result<void>& outcome);
   [[nodiscard]] bool owns_any_of(std::size_t group) const;
   [[nodiscard]] bool due() const;
   [[nodiscard]] bool is_changed(std::size_t group) const;
