@@ -342,10 +342,9 @@ Task<> Controller::scale() {
 AutoscalingInput Controller::measured(int set) const {
   const MonotonicTime now = executor_.now();
   AutoscalingInput input{.now = now, .set = set};
-  bool draining = false;
   for (const auto& [id, report] : reports_) {
     if (!failure_detector_.alive(id, now)) continue;
-    draining = draining || report.draining;
+    input.unsettled |= report.draining;
     ++input.fresh;
     input.cores += report.cores;
     for (const ShardLoad& shard : report.shards) input.load += shard.load;
@@ -354,7 +353,7 @@ AutoscalingInput Controller::measured(int set) const {
                              static_cast<double>(report.log_backlog.count()) / static_cast<double>(interval.count()));
   }
   // Moves that only spread load do not count: under a load that changes there is always one.
-  input.unsettled = draining || status_.orphans != 0 || !failovers_.empty();
+  input.unsettled |= status_.orphans != 0 || !failovers_.empty();
   return input;
 }
 

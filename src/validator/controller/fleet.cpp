@@ -46,8 +46,6 @@ Fleet::Fleet(Executor& executor, Rng& rng, store::ObjectStore& store, net::Trans
       map_(executor, store),
       loads_(protocol::shard_count) {}
 
-Fleet::~Fleet() = default;
-
 // ---- discovery
 
 void Fleet::start() {

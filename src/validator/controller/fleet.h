@@ -48,7 +48,6 @@ struct FleetMember {
 class Fleet final : public Workers {
  public:
   Fleet(Executor& executor, Rng& rng, store::ObjectStore& store, net::Transport& internal, FleetOptions options = {});
-  ~Fleet() override;
 
   // Starts discovery and polling, which run until destruction.
   void start();

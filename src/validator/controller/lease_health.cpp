@@ -12,9 +12,7 @@ constexpr const char* takeovers_key = "controller/takeovers";
 constexpr std::size_t takeovers_kept = 16;
 constexpr Duration lease_probe_every = std::chrono::milliseconds(250);
 
-std::uint64_t milliseconds_in(Duration time) {
-  return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
-}
+std::uint64_t milliseconds_in(Duration time) { return static_cast<std::uint64_t>(time / std::chrono::milliseconds(1)); }
 
 std::vector<std::uint64_t> takeovers_in(const std::optional<store::Object>& object) {
   if (!object) return {};

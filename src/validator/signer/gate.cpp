@@ -155,9 +155,7 @@ Gate::Metrics Gate::metrics() const {
 }
 
 Terms Gate::terms() {
-  const auto us = [](Duration time) {
-    return static_cast<std::uint32_t>(std::chrono::duration_cast<std::chrono::microseconds>(time).count());
-  };
+  const auto us = [](Duration time) { return static_cast<std::uint32_t>(time / std::chrono::microseconds(1)); };
   const ledger::SigningPace pace = ledger::pace_of(parts_.key);
   const std::uint64_t billed = ledger::billed_signatures(parts_.key);
   const Duration own = Duration(std::chrono::seconds(1)) / options_.signatures_per_second_max;

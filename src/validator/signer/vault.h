@@ -29,8 +29,6 @@ class Vault final : public crypto::Signer {
   using Open = std::function<Result<crypto::SigningKey>()>;
   [[nodiscard]] static Result<std::unique_ptr<Vault>> start(const protocol::NetworkId& network, const Open& open);
   ~Vault() override;  // ends the child
-  Vault(const Vault&) = delete;
-  Vault& operator=(const Vault&) = delete;
 
   // From now on it signs. The loop outlives it.
   void serve(net::Loop& loop, std::move_only_function<void()> on_gone);

@@ -38,7 +38,7 @@ Delivery::Delivery(Parts parts, Handlers handlers, Options options)
                     const auto batch = build(out);
                     return batch ? codec::encode(*batch) : Bytes{};
                   },
-              .on_result = [this](DeliveryResult result) { handlers_.on_result(std::move(result)); },
+              .on_result = handlers_.on_result,
               .on_failed = [this](ShardId source, ShardId destination) { retry_later(source, destination); }},
              options.peers) {}
 
@@ -115,11 +115,10 @@ std::optional<shard::EffectBatch> Delivery::build(const EffectsOut& out) const {
   if (!owned) return std::nullopt;
   shard::EffectBatch batch{.source = out.source, .destination = out.destination, .first = 0};
   const Proof* last = nullptr;
-  bool first = true;
   std::size_t bytes = 0;
   for (shard::OutgoingEffect& outgoing : owned->shard.outgoing(out.destination, 0, effects_per_batch_max)) {
     if (outgoing.index >= out.end) break;  // its record may not be durable yet
-    if (std::exchange(first, false)) batch.first = outgoing.index;
+    if (batch.effects.empty()) batch.first = outgoing.index;
     if (auto* certified = std::get_if<shard::CertifiedEffect>(&outgoing.effect)) {
       if (outgoing.proof.get() != last) {  // effects of one proof follow each other
         if (bytes > batch_bytes_max) break;

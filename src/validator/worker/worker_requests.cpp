@@ -18,9 +18,7 @@ constexpr std::uint32_t retry_after_ms = 50;
 constexpr Duration slow_from = std::chrono::seconds(1);  // slower responses are logged
 constexpr int effects_linger_ticks = 4;                  // under load, effects wait so many pacer delays for others
 
-std::uint64_t microseconds(Duration time) {
-  return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(time).count());
-}
+std::uint64_t microseconds(Duration time) { return static_cast<std::uint64_t>(time / std::chrono::microseconds(1)); }
 
 Duration freshness_of(const AskHealth& ask) {
   constexpr std::uint64_t limit_ms = Duration::max() / std::chrono::milliseconds(1);
