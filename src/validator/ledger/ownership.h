@@ -11,7 +11,6 @@
 #include <functional>
 #include <vector>
 
-#include "ledger/roster.h"
 #include "ledger/takeover.h"
 
 namespace zef::ledger {

@@ -3,6 +3,7 @@
 #include <array>
 
 #include "ledger/ownership.h"
+#include "ledger/roster.h"
 #include "sim/genesis.h"
 
 namespace zef::sim {
