@@ -24,7 +24,7 @@ struct TrialFlags {
   }
 };
 
-// Starts a network in a directory of its own and runs a Test(rig, flags) on it, which has run(), figures() and problems().
+// Starts a network in a directory of its own and runs a Test(rig, flags) on it, which has run(), metrics() and problems().
 // `options_in` says which network, told the directory.
 template <class Test, class Flags, class Options>
 int run_trial(std::string_view program, const Flags& flags, Options options_in) {

@@ -63,7 +63,7 @@ class KeyTables {
   std::unique_ptr<ed25519::TableMemory> pinned_tables_;
   std::unordered_map<PublicKey, const ed25519::KnownKey*> pinned_;
   std::unique_ptr<ed25519::TableMemory> tables_;
-  std::vector<Slot> slots_;              // set i is places_[4i .. 4i+3]
+  std::vector<Slot> slots_;              // set i is slots_[4i .. 4i+3]
   std::uint64_t uses_ = 0;               // signatures by keys that are not pinned
   std::vector<Seen> seen_;               // keys without a table, in sets of four
   std::vector<std::uint8_t> next_seen_;  // per set: the next to be evicted

@@ -3,7 +3,7 @@
 //
 // Thread rule: everything happens on the executor's thread. Ownership: the holder of the unique_ptr owns the
 // connection; destroying it closes it at once and no callback follows. Frames sent in one iteration of the loop leave
-// in one write. Sending never blocks: queued_bytes() reiterations how much has not left yet, and the owner decides what
+// in one write. Sending never blocks: queued_bytes() returns how much has not left yet, and the owner decides what
 // to do about it (stop reading with pause_reading(), refuse, or close). A connection whose peer does not read is closed
 // by the transport when more than Limits::queued_bytes_max wait.
 #pragma once

@@ -89,7 +89,7 @@ class FileDirectory {
   };
   struct Found {
     files::Descriptor file;
-    std::string location;  // one of places_of()
+    std::string location;  // one of locations_of()
     struct stat info;
   };
   struct OpenDirectory {
