@@ -9,9 +9,7 @@
 #include "cli/help/help.h"
 #include "cli/wallet/commands.h"
 #include "crypto/verify_path.h"
-#include "drills/bench.h"
-#include "drills/demo.h"
-#include "drills/drill.h"
+#include "drills/commands.h"
 #include "wallet/cheque_link.h"
 
 namespace zef::cli {

@@ -1,11 +1,10 @@
 // Thread rule: the main thread: the clients of the load live in this process, the validators in others.
-#include "drills/bench.h"
-
 #include <csignal>
 
 #include "base/concurrent.h"
 #include "daemon/process_usage.h"
 #include "drills/bench_load.h"
+#include "drills/commands.h"
 #include "drills/distant_transport.h"
 #include "drills/network_check.h"
 #include "drills/testbed.h"

@@ -3,7 +3,7 @@
 
 #include "costs/price_sheet.h"
 #include "daemon/process_usage.h"
-#include "drills/bench.h"
+#include "drills/commands.h"
 #include "drills/large_state.h"
 #include "drills/raw_flood.h"
 #include "drills/single_process.h"

@@ -1,4 +1,4 @@
-#include "drills/bench.h"
+#include "drills/commands.h"
 
 #include "drills/core_cost.h"
 #include "drills/testbed.h"

@@ -1,5 +1,5 @@
 // Thread rule: the main thread: the clients of the load live in this process, the validator in others.
-#include "drills/bench.h"
+#include "drills/commands.h"
 
 #include "drills/drill_stage.h"
 #include "ledger/checkpoint.h"

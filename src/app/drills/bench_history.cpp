@@ -1,5 +1,5 @@
 // Thread rule: the main thread: the clients live in this process, the worker in another one, whose memory is measured.
-#include "drills/bench.h"
+#include "drills/commands.h"
 
 #include "daemon/process_usage.h"
 #include "drills/made_transfers.h"

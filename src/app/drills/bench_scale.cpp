@@ -4,7 +4,7 @@
 
 #include "base/log.h"
 #include "crypto/verify_path.h"
-#include "drills/bench.h"
+#include "drills/commands.h"
 #include "drills/scale_cost.h"
 #include "drills/testbed.h"
 

@@ -1,6 +1,5 @@
 // Thread rule: the main thread. A temporary directory is removed at the end, unless a check failed or --keep is given.
-#include "drills/demo.h"
-
+#include "drills/commands.h"
 #include "drills/demo_steps.h"
 #include "drills/testbed.h"
 #include "localnet/network_text.h"

@@ -1,11 +1,10 @@
-#include "drills/drill.h"
-
 #include <unistd.h>
 
 #include <algorithm>
 #include <csignal>
 
 #include "controller/process_driver.h"
+#include "drills/commands.h"
 #include "drills/drill_stage.h"
 #include "net/rpc.h"
 

@@ -2,7 +2,7 @@
 // epochs themselves. At the end, their acknowledged payments are compared with each validator of the newest committee.
 //
 // Thread rule: the main thread: the wallets live in this process, the validators and the operators' commands in others.
-#include "drills/drill.h"
+#include "drills/commands.h"
 
 #include <algorithm>
 #include <deque>

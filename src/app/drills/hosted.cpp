@@ -2,7 +2,7 @@
 // whose idle time passes on a fast clock; and the checks of what is left in the store.
 //
 // Thread rule: the main thread.
-#include "drills/drill.h"
+#include "drills/commands.h"
 
 #include <algorithm>
 
