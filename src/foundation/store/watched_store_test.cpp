@@ -7,8 +7,8 @@
 
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
+#include "store/forwarding_store.h"
 #include "store/memory_store.h"
-#include "store/testing/forwarding_store.h"
 
 namespace zef::store {
 namespace {
@@ -16,7 +16,7 @@ namespace {
 using namespace std::chrono_literals;
 
 // A store whose writes, or all requests, fail or stay unanswered.
-class Ailing final : public testing::ForwardingStore {
+class Ailing final : public ForwardingStore {
  public:
   Ailing(ObjectStore& inner, Executor& executor) : ForwardingStore(inner), never_(executor) {}
   std::optional<StoreError> writes_fail, reads_fail;

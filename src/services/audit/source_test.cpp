@@ -1,7 +1,7 @@
 // Sources: their keys, their chains of heads, their mirrors, and hosts that fail.
 #include "audit/testing/verdict_fixture.h"
 #include "store/errors.h"
-#include "store/testing/forwarding_store.h"
+#include "store/forwarding_store.h"
 
 namespace zef::audit {
 namespace {
@@ -166,7 +166,7 @@ TEST_F(SourceTest, a_web_page_in_place_of_a_file_is_never_a_fault) {
 }
 
 // Denies access to missing objects, as a bucket does that forbids listing, and to those below a prefix.
-class DenyingStore final : public store::testing::ForwardingStore {
+class DenyingStore final : public store::ForwardingStore {
  public:
   DenyingStore(store::ObjectStore& inner, const std::string& prefix) : ForwardingStore(inner), prefix_(prefix) {}
   Task<store::StoreResult<std::optional<store::Object>>> get(std::string key,
@@ -198,7 +198,7 @@ TEST_F(SourceTest, a_denial_is_an_error_and_the_next_pass_continues) {
   }
 }
 
-class SlowStore final : public store::testing::ForwardingStore {
+class SlowStore final : public store::ForwardingStore {
  public:
   SlowStore(store::ObjectStore& inner, Executor& executor) : ForwardingStore(inner), executor_(executor) {}
   Task<store::StoreResult<std::optional<store::Object>>> get(std::string key,

@@ -6,7 +6,7 @@
 #include "books/testing/public_validator.h"
 #include "crypto/sha256.h"
 #include "ledger/testing/crashing_store.h"
-#include "store/testing/forwarding_store.h"
+#include "store/forwarding_store.h"
 
 namespace zef::books {
 namespace {
@@ -140,7 +140,7 @@ TEST_F(PublisherTest, an_older_shelf_never_replaces_a_newer_one) {
 }
 
 // What is written is damaged on the way, a few times.
-class DamagingStore final : public store::testing::ForwardingStore {
+class DamagingStore final : public store::ForwardingStore {
  public:
   DamagingStore(store::ObjectStore& inner, store::MemoryState& state) : ForwardingStore(inner), state_(state) {}
   Task<store::StoreResult<store::PutIfAbsent>> put_if_absent(std::string key, store::Content bytes) override {

@@ -4,22 +4,22 @@
 #pragma once
 
 #include "ledger/anchor.h"
-#include "store/store_ref.h"
+#include "store/forwarding_store.h"
 
 namespace zef::ledger {
 
 // A store whose keys under `anchor/` are kept in another store. An internal anchor is rebuilt when it is lost; here a
 // read of missing or damaged `owners` is denied.
-class ExternalAnchor final : public store::ObjectStore {
+class ExternalAnchor final : public store::ForwardingStore {
  public:
   ExternalAnchor(store::StoreRef store, store::StoreRef anchor)
-      : store_(std::move(store)), anchor_(std::move(anchor)) {}
+      : ForwardingStore(std::move(store)), anchor_(std::move(anchor)) {}
 
   Task<store::StoreResult<store::PutIfAbsent>> put_if_absent(std::string key, store::Content bytes) override {
     return holder_of(key).put_if_absent(key, std::move(bytes));
   }
   Task<store::StoreResult<store::PutIfAbsent>> append(std::string key, store::Content bytes) override {
-    return store_->append(std::move(key), std::move(bytes));
+    return inner_->append(std::move(key), std::move(bytes));
   }
   Task<store::StoreResult<store::PutIfMatch>> put_if_match(std::string key, store::Content bytes,
                                                            store::Tag tag) override {
@@ -32,14 +32,12 @@ class ExternalAnchor final : public store::ObjectStore {
                                                           std::size_t limit) override {
     return holder_of(prefix).list(prefix, std::move(start_after), limit);
   }
-  Task<store::StoreResult<std::monostate>> check_settings() override { return store_->check_settings(); }
 
  private:
   [[nodiscard]] ObjectStore& holder_of(std::string_view key) const {
-    return key.starts_with(anchor_prefix) ? *anchor_ : *store_;
+    return key.starts_with(anchor_prefix) ? *anchor_ : *inner_;
   }
 
-  store::StoreRef store_;
   store::StoreRef anchor_;
 };
 

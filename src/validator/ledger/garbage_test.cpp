@@ -13,9 +13,9 @@
 #include "ledger/testing/worker_activation.h"
 #include "ledger/testing/worker_id.h"
 #include "store/faulty_store.h"
+#include "store/forwarding_store.h"
 #include "store/memory_store.h"
 #include "store/metered_store.h"
-#include "store/testing/forwarding_store.h"
 
 namespace zef::ledger {
 namespace {
@@ -175,7 +175,7 @@ TEST(Garbage, of_a_sealed_log_the_seal_and_the_head_stay) {
   EXPECT_EQ(third->recovered, acknowledged(*second));
 }
 
-class CountingLists : public store::testing::ForwardingStore {
+class CountingLists : public store::ForwardingStore {
  public:
   using ForwardingStore::ForwardingStore;
   Task<store::StoreResult<std::vector<std::string>>> list(std::string prefix, std::string start_after,

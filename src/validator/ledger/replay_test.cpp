@@ -10,8 +10,8 @@
 #include "ledger/testing/worker_id.h"
 #include "shard/records.h"
 #include "store/faulty_store.h"
+#include "store/forwarding_store.h"
 #include "store/memory_store.h"
-#include "store/testing/forwarding_store.h"
 
 namespace zef::ledger {
 namespace {
@@ -241,7 +241,7 @@ TEST_F(ReplayTest, a_record_that_cannot_follow_stops_it_and_names_the_place) {
 
 // --- SegmentCache
 
-class CountingStore final : public store::testing::ForwardingStore {
+class CountingStore final : public store::ForwardingStore {
  public:
   using ForwardingStore::ForwardingStore;
   Task<store::StoreResult<std::optional<store::Object>>> get(std::string key,

@@ -13,9 +13,9 @@
 #include "ledger/testing/crashing_store.h"
 #include "ledger/testing/worker_activation.h"
 #include "store/faulty_store.h"
+#include "store/forwarding_store.h"
 #include "store/memory_store.h"
 #include "store/retrying_store.h"
-#include "store/testing/forwarding_store.h"
 
 namespace zef::ledger {
 namespace {
@@ -445,7 +445,7 @@ TEST(SealWorker, finds_a_foreign_seal_near_the_end_of_a_long_log) {
 }
 
 // A victim that lives after all: what it writes while its log is searched is no sign of a lost slot.
-class WritingOn final : public store::testing::ForwardingStore {
+class WritingOn final : public store::ForwardingStore {
  public:
   WritingOn(store::ObjectStore& inner, std::function<void()> at_second_list)
       : ForwardingStore(inner), at_second_list_(std::move(at_second_list)) {}

@@ -7,7 +7,7 @@
 #include "ledger/lasting_refusal.h"
 #include "ledger/seal.h"
 #include "store/errors.h"
-#include "store/testing/forwarding_store.h"
+#include "store/forwarding_store.h"
 #include "worker/testing/test_validator.h"
 
 namespace zef::worker {
@@ -40,7 +40,7 @@ class MoodyKey final : public crypto::Signer {
   const crypto::SigningKey& key_;
 };
 
-class WalRefusingStore final : public store::testing::ForwardingStore {
+class WalRefusingStore final : public store::ForwardingStore {
  public:
   using ForwardingStore::ForwardingStore;
   Task<store::StoreResult<store::PutIfAbsent>> put_if_absent(std::string key, store::Content bytes) override {

@@ -3,7 +3,7 @@
 
 #include "crypto/sha256.h"
 #include "ledger/upgrade.h"
-#include "store/testing/forwarding_store.h"
+#include "store/forwarding_store.h"
 #include "worker/testing/test_validator.h"
 
 namespace zef::worker {
@@ -19,7 +19,7 @@ struct BucketLink {
   std::size_t puts = 0, puts_in_flight = 0, puts_in_flight_max = 0;
 };
 
-class LinkedBucket final : public store::testing::ForwardingStore {
+class LinkedBucket final : public store::ForwardingStore {
  public:
   LinkedBucket(std::unique_ptr<store::ObjectStore> inner, Executor& executor, BucketLink& link)
       : ForwardingStore(*inner), owned_(std::move(inner)), executor_(executor), link_(link) {}

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "audit/testing/local_audit.h"
-#include "store/testing/forwarding_store.h"
+#include "store/forwarding_store.h"
 #include "worker/testing/test_validator.h"
 
 namespace zef::worker {
@@ -15,7 +15,7 @@ using std::chrono::hours;
 using std::chrono::seconds;
 
 // While `frozen` matches the key of a read, the result is held back: the reader pauses with what it has just read.
-class FreezingStore final : public store::testing::ForwardingStore {
+class FreezingStore final : public store::ForwardingStore {
  public:
   using Frozen = std::function<bool(const std::string& key)>;
   FreezingStore(std::unique_ptr<store::ObjectStore> inner, Executor& executor, const Frozen& frozen)
