@@ -1,4 +1,4 @@
-# Embeds files in a module's library, as <module>/data_files.h declares them.
+# Embeds files in a module's library, as zef::<module>::data_files (base/data_file.h).
 #
 #   zef_data_files(<module> NAME <pattern>...)       each file under its name
 #   zef_data_files(<module> NAME_WE <pattern>...)    under its name without the extension
@@ -13,7 +13,7 @@ if(CMAKE_SCRIPT_MODE_FILE)
     string(APPEND entries "    DataFile{\"${name}\", R\"data(${text})data\"sv},\n")
   endforeach()
   file(WRITE "${OUT}"
-"#include \"${MODULE}/data_files.h\"
+"#include \"base/data_file.h\"
 
 #include <array>
 
@@ -28,7 +28,7 @@ ${entries}};
 
 }  // namespace
 
-const std::span<const DataFile> data_files = files;
+extern const DataFiles data_files = files;
 
 }  // namespace zef::${MODULE}
 ")

@@ -7,7 +7,7 @@
 
 #include "base/check.h"
 #include "codec/json.h"
-#include "costs/data_files.h"
+#include "costs/price_sheet.h"
 
 namespace zef::costs {
 namespace {

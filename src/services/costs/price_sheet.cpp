@@ -8,7 +8,6 @@
 #include <filesystem>
 
 #include "codec/json.h"
-#include "costs/data_files.h"
 #include "files/files.h"
 
 namespace zef::costs {

@@ -14,9 +14,13 @@
 #include <string_view>
 #include <vector>
 
+#include "base/data_file.h"
 #include "base/result.h"
 
 namespace zef::costs {
+
+// The files of costs/data/, in the order of their names, which omit ".json".
+extern const DataFiles data_files;
 
 inline constexpr std::array<std::string_view, 13> price_names{
     "million_puts",        // and of each million of the next three

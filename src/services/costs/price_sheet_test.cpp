@@ -5,8 +5,6 @@
 #include <algorithm>
 #include <string>
 
-#include "costs/data_files.h"
-
 namespace zef::costs {
 namespace {
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "codec/json.h"
-#include "gateway/data_files.h"
 
 namespace zef::gateway {
 namespace {

@@ -7,9 +7,13 @@
 #include <string_view>
 #include <vector>
 
+#include "base/data_file.h"
 #include "net/http_server.h"
 
 namespace zef::gateway {
+
+// The web UI and the JavaScript library, with names such as "page/dom.js" and "sdk/index.js".
+extern const DataFiles data_files;
 
 struct PageOptions {
   std::string genesis;                // canonical bytes; empty: there is no page

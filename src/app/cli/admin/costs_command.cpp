@@ -9,8 +9,8 @@
 #include "cli/admin/fleet_flags.h"
 #include "cli/commands.h"
 #include "costs/account.h"
-#include "costs/data_files.h"
 #include "costs/load_model.h"
+#include "costs/price_sheet.h"
 #include "daemon/store_access.h"
 
 namespace zef::cli {
