@@ -14,10 +14,8 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/parallel.h"
-#include "ledger/addressee.h"
+#include "ledger/balancer_calls.h"
 #include "ledger/lasting_refusal.h"
-#include "ledger/totals_call.h"
-#include "ledger/transport_refusal.h"
 #include "net/fair_queue.h"
 #include "net/flow_tag.h"
 
@@ -114,7 +112,7 @@ struct Balancer::State {
     net::FairShares admitted;
     net::FairShares long_polls;
     std::optional<std::uint64_t> answers_before;  // when it was last looked at and had calls
-    bool addressing = false;                      // the call that names it (ledger/addressee.h) is in flight
+    bool addressing = false;                      // the call that names it (ledger/balancer_calls.h) is in flight
   };
   std::map<ledger::WorkerId, Worker> workers;
   std::map<std::uint64_t, Call> long_polls;  // without a response, by Metrics::queries at their arrival

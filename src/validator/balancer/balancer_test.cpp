@@ -5,7 +5,7 @@
 #include "balancer/admission.h"
 #include "balancer/page_queue.h"
 #include "balancer/query_size.h"
-#include "ledger/addressee.h"
+#include "ledger/balancer_calls.h"
 #include "ledger/lasting_refusal.h"
 #include "ledger/ownership.h"
 #include "worker/testing/test_validator.h"

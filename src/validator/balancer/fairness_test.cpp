@@ -6,7 +6,7 @@
 #include "balancer/balancer.h"
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
-#include "ledger/addressee.h"
+#include "ledger/balancer_calls.h"
 #include "net/testing/memory_transport.h"
 #include "store/memory_store.h"
 

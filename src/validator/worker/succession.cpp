@@ -2,7 +2,7 @@
 
 #include <fmt/core.h>
 
-#include "ledger/addressee.h"
+#include "ledger/balancer_calls.h"
 #include "net/rpc.h"
 #include "protocol/messages.h"
 

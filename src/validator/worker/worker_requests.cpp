@@ -1,10 +1,8 @@
 // The worker's request path: calls from balancers and other workers, the tick, and the release of its output.
 #include "base/log.h"
 #include "base/overload.h"
-#include "ledger/addressee.h"
+#include "ledger/balancer_calls.h"
 #include "ledger/lasting_refusal.h"
-#include "ledger/totals_call.h"
-#include "ledger/transport_refusal.h"
 #include "protocol/log_facts.h"
 #include "worker/lost_votes_record.h"
 #include "worker/worker.h"
