@@ -134,7 +134,7 @@ Task<Result<ExitCode>> serve_worker(Process& process, worker::Worker& worker, co
               {"replayed", worker.replayed_records()}});
   co_await process.stop.asked().wait();
   constexpr std::chrono::seconds stop_time_max(25);  // platforms allow 30 s
-  ServerSignals::exit_within(stop_time_max + std::chrono::seconds(flags.successor_wait_s));
+  ServerSignals::exit_within(stop_time_max + flags.tuning.options.moves.successor_wait);
   const WorkerProfile profile = window.so_far();
   log::info("cli", "worker {} is draining", flags.tuning.options.name);
   process.pages->draining();
@@ -176,7 +176,6 @@ Result<ExitCode> run_named_worker(WorkerFlags flags, const Startup& startup, con
 
   worker::WorkerOptions options = flags.tuning.options_for(process, flags.store, flags.key.is_in_memory());
   options.predecessor_wait = predecessor_wait;
-  options.moves.successor_wait = std::chrono::seconds(flags.successor_wait_s);
   const worker::Worker* self = nullptr;
   ZEF_TRY_ASSIGN(const auto& key, flags.key.open(process, std::move(secret), flags.guard.wait_for_store,
                                                  [&self] { return self->id(); }));

@@ -15,7 +15,6 @@ struct WorkerFlags : ProcessFlags {
   std::string internal_listen = "127.0.0.1:0";
   std::string advertise;
   std::string internal_advertise;
-  std::uint64_t successor_wait_s = 0;
   std::filesystem::path tls;
 };
 

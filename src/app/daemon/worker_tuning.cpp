@@ -10,8 +10,6 @@ using namespace terminal;
 
 namespace {
 
-using std::chrono::milliseconds;
-
 constexpr std::uint64_t log_slots_over_a_network = 320;
 
 // What this process has used so far, for the controller and for operators.
@@ -46,32 +44,33 @@ void WorkerTuning::add_to(CLI::App& app) {
   app.add_flag("--newcomer", options.newcomer,
                "Accept a key that joins the committee in the next epoch. Until then the worker executes certificates "
                "but does not vote (docs/operate/reconfiguration.md)");
-  add_ranged(app, "--flush-delay-ms", flush_delay_ms, 0, 10'000,
-             "Time in milliseconds for which a worker batches write-ahead log (WAL) records while a write is in "
-             "flight. 0: no delay");
+  add_duration(app, "--flush-delay-ms", options.log.flush_delay, 0, 10'000,
+               "Time in milliseconds for which a worker batches write-ahead log (WAL) records while a write is in "
+               "flight. 0: no delay");
   app.add_option("--flushes-per-second", options.log.flushes_per_second_max,
                  "Maximum number of WAL writes per second, to limit costs on stores that bill per request. 0: no limit")
       ->check(CLI::NonNegativeNumber);
   add_ranged(app, "--log-slots-in-flight", options.log.in_flight_max, std::size_t{1}, ledger::slots_in_flight_max,
              "Maximum number of concurrent WAL writes");
-  add_ranged(app, "--fee-period-ms", fee_period_ms, 10, 86'400'000,
-             "Interval in milliseconds between payouts of collected fees to the reward accounts");
-  add_ranged(app, "--checkpoint-every-ms", checkpoint_every_ms, 0, 86'400'000,
-             "Interval in milliseconds between checkpoints of each shard. Workers also checkpoint at shutdown. "
-             "Checkpoints shorten restarts. 0: no checkpoints");
+  add_duration(app, "--fee-period-ms", options.fee_period, 10, 86'400'000,
+               "Interval in milliseconds between payouts of collected fees to the reward accounts");
+  add_duration(app, "--checkpoint-every-ms", options.checkpoints.every, 0, 86'400'000,
+               "Interval in milliseconds between checkpoints of each shard. Workers also checkpoint at shutdown. "
+               "Checkpoints shorten restarts. 0: no checkpoints");
   add_ranged(app, "--checkpoint-log-mib", checkpoint_log_mib, 1, 1'000'000,
              "Checkpoint early after this many MiB have been written to the WAL");
   add_ranged(app, "--checkpoint-log-slots", checkpoint_log_slots, 0, 1'000'000,
              "Checkpoint early after this many WAL slots. Lower values shorten failover. 0: no limit. Default: 320, or "
              "0 for file:// stores");
-  add_ranged(app, "--garbage-grace-s", garbage_grace_s, 0, 31'536'000,
-             "Seconds for which unreferenced objects stay in the store before they are deleted. 0: never delete them");
-  add_ranged(
-      app, "--publish-every-ms", publish_every_ms, 1'000, 86'400'000,
+  add_duration(
+      app, "--garbage-grace-s", options.garbage_grace, 0, 31'536'000,
+      "Seconds for which unreferenced objects stay in the store before they are deleted. 0: never delete them");
+  add_duration(
+      app, "--publish-every-ms", options.publication.every, 1'000, 86'400'000,
       "Interval in milliseconds between publications for auditors, if publishing is enabled (see 'zef store publish')");
-  add_ranged(app, "--cool-after-s", cool_after_s, 0, 86'400,
-             "Seconds without a change after which an account may move from memory into the store's tables. Needs "
-             "store format 5. 0: never");
+  add_duration(app, "--cool-after-s", options.tables.cool_after, 0, 86'400,
+               "Seconds without a change after which an account may move from memory into the store's tables. Needs "
+               "store format 5. 0: never");
   add_ranged(app, "--account-memory-mib", account_memory_mib, 1, 1'000'000,
              "Memory in MiB for active accounts. At half of it they cool early, and at the limit orders of cold "
              "accounts must retry");
@@ -85,17 +84,11 @@ void WorkerTuning::add_to(CLI::App& app) {
 
 worker::WorkerOptions WorkerTuning::options_for(Process& process, const StoreFlags& store, bool key_is_local) const {
   worker::WorkerOptions out = options;
-  out.log.flush_delay = milliseconds(flush_delay_ms);
   if (!key_is_local) out.signing_period = signer::signing_period;
-  out.fee_period = milliseconds(fee_period_ms);
-  out.checkpoints.every = milliseconds(checkpoint_every_ms);
   out.checkpoints.log_bytes = checkpoint_log_mib << 20;
   // A slot on a disk is read in 0.1 ms, so even a long WAL barely delays a failover.
   out.checkpoints.log_slots =
       checkpoint_log_slots.value_or(store::has_latency(store.url) ? log_slots_over_a_network : 0);
-  out.garbage_grace = std::chrono::seconds(garbage_grace_s);
-  out.publication.every = milliseconds(publish_every_ms);
-  out.tables.cool_after = std::chrono::seconds(cool_after_s);
   out.tables.memory_bytes = account_memory_mib << 20;
   out.tables.cache_bytes = table_cache_mib << 20;
   out.tables.compaction.copies =

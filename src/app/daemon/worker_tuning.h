@@ -11,14 +11,8 @@ namespace zef::daemon {
 // The flags that tune a worker.
 struct WorkerTuning {
   worker::WorkerOptions options;  // those that flags set directly
-  std::uint64_t flush_delay_ms = 25;
-  std::uint64_t fee_period_ms = 10'000;
-  std::uint64_t checkpoint_every_ms = 30'000;
   std::uint64_t checkpoint_log_mib = 256;
   std::optional<std::uint64_t> checkpoint_log_slots;
-  std::uint64_t garbage_grace_s = 3600;
-  std::uint64_t publish_every_ms = 300'000;
-  std::uint64_t cool_after_s = 120;
   std::uint64_t account_memory_mib = 512;
   std::uint64_t table_cache_mib = 256;
   std::optional<std::uint64_t> table_copies;

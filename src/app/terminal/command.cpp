@@ -123,6 +123,14 @@ void add_json_flag(CLI::App& app, bool& json) {
   app.add_flag("--json", json, "Print the result, or the error, as one line of JSON on stdout");
 }
 
+void add_duration(CLI::App& app, const std::string& name, Duration& value, int min, int max, std::string help) {
+  const Duration unit = std::chrono::milliseconds(name.ends_with("-ms") ? 1 : 1000);
+  const auto set = [&value, unit](const std::uint64_t& count) { value = unit * static_cast<Duration::rep>(count); };
+  app.add_option_function<std::uint64_t>(name, set, std::move(help))
+      ->default_str(std::to_string(value / unit))
+      ->check(CLI::Range(min, max));
+}
+
 void add_choice(CLI::App& app, std::string name, std::string& value, std::vector<std::string> choices,
                 std::string help) {
   app.add_option(std::move(name), value, std::move(help))->check(CLI::IsMember(std::move(choices)));

@@ -104,6 +104,8 @@ template <class T, class Bound>
 CLI::Option* add_ranged(CLI::App& app, std::string name, T& value, Bound min, Bound max, std::string help) {
   return app.add_option(std::move(name), value, std::move(help))->check(CLI::Range(min, max));
 }
+// A time from `min` to `max`, in the unit that ends the name: "-ms" or "-s".
+void add_duration(CLI::App& app, const std::string& name, Duration& value, int min, int max, std::string help);
 // An option that accepts one of `choices`.
 void add_choice(CLI::App& app, std::string name, std::string& value, std::vector<std::string> choices,
                 std::string help);

@@ -7,6 +7,18 @@
 namespace zef::terminal {
 namespace {
 
+TEST(DurationOption, takes_its_unit_from_its_name) {
+  CLI::App app;
+  Duration fine{}, coarse = std::chrono::minutes(2);
+  add_duration(app, "--fine-ms", fine, 0, 10, "");
+  add_duration(app, "--coarse-s", coarse, 0, 600, "");
+  EXPECT_EQ(app.get_option("--coarse-s")->get_default_str(), "120");
+  app.parse("--fine-ms 7 --coarse-s 7");
+  EXPECT_EQ(fine, std::chrono::milliseconds(7));
+  EXPECT_EQ(coarse, std::chrono::seconds(7));
+  EXPECT_THROW(app.parse("--fine-ms 11"), CLI::ValidationError);
+}
+
 TEST(Command, exit_statuses_are_those_of_the_documentation) {
   EXPECT_EQ(exit_code_of(ErrorKind::invalid_input), ExitCode::usage);
   EXPECT_EQ(exit_code_of(ErrorKind::not_found), ExitCode::usage);

@@ -161,8 +161,8 @@ void PriceFlags::add_prices_to(CLI::App& app) {
 void CostMeterFlags::add_to(CLI::App& app) {
   add_prices_to(app);
   add_cores_to(app);
-  add_ranged(app, "--costs-ms", every_ms, 10, 86'400'000,
-             "Interval in milliseconds between updates of the cost metrics from the usage records in the store");
+  add_duration(app, "--costs-ms", every, 10, 86'400'000,
+               "Interval in milliseconds between updates of the cost metrics from the usage records in the store");
 }
 
 void FeeCheckFlags::add_warning_to(CLI::App& app) {

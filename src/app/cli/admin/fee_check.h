@@ -47,7 +47,7 @@ struct PriceFlags {
 
 // Of a server that exports cost metrics.
 struct CostMeterFlags : PriceFlags {
-  std::uint64_t every_ms = 600'000;
+  Duration every = costs::CostMeter::Options().every;
   void add_to(CLI::App& app);
 };
 

@@ -16,16 +16,12 @@ using namespace terminal;
 
 namespace {
 
-using std::chrono::milliseconds;
-
 struct BalancerFlags : ProcessFlags {
   std::string listen = "127.0.0.1:0";
   std::string tls_listen;
   net::PublicTlsFiles certificate;
-  std::size_t connections_max = 4096;
-  std::size_t calls_per_connection_max = balancer::Options().server.calls_per_connection_max;
-  std::uint64_t hold_ms = 15'000;
-  std::uint64_t drain_delay_ms = 0;
+  balancer::Options options;
+  Duration drain_delay{};
   std::size_t held_mib_max = 256;
 };
 
@@ -92,7 +88,7 @@ Result<ExitCode> run_balancer(const BalancerFlags& flags, const Startup& startup
   ZEF_TRY_ASSIGN(const auto& logs, startup.open_logs(flags.log, {"balancer", flags.listen}));
   ZEF_TRY(check_listeners(
       {{"--listen", flags.listen}, {"--tls-listen", flags.tls_listen}, {"--metrics", flags.metrics.listen}}));
-  balancer::Options options;
+  balancer::Options options = flags.options;
   ZEF_TRY_SET(options.address, listen_address("--listen", flags.listen));
   ZEF_TRY_SET(options.tls_address, listen_with_tls(flags));
   Process process;
@@ -103,16 +99,12 @@ Result<ExitCode> run_balancer(const BalancerFlags& flags, const Startup& startup
   if (!transport) return std::unexpected(transport.error());
   if (startup.dry_run) return ExitCode::ok;
   ZEF_TRY(process.open_store(flags.store));
-  options.server.connections_max = flags.connections_max;
-  options.server.calls_per_connection_max = flags.calls_per_connection_max;
-  options.hold_time_max = milliseconds(flags.hold_ms);
   options.held_bytes_max = flags.held_mib_max << 20;
   balancer::Balancer balancer(process.loop, process.rng, process.store->store(), **transport, std::move(options));
   ZEF_TRY(process.open_metrics(flags.metrics, "balancer", "balancer", /*needs_store=*/false));
   ZEF_TRY(run_flow(process.loop, check_store(process.loop, *process.store, flags.guard)));
   LogShipping shipping(*logs, process.loop, process.rng, process.store->store());
-  return run_flow(process.loop,
-                  shipping.around(serve_balancer(process, balancer, milliseconds(flags.drain_delay_ms), shipping)));
+  return run_flow(process.loop, shipping.around(serve_balancer(process, balancer, flags.drain_delay, shipping)));
 }
 
 }  // namespace
@@ -126,16 +118,16 @@ void add_balancer_command(Program& program) {
                  "Address for client connections with TLS, as HOST:PORT. Clients use tls://HOST:PORT. Needs "
                  "--certificate and --certificate-key");
   add_certificate_options(app, flags.certificate, "--tls-listen");
-  add_ranged(app, "--max-connections", flags.connections_max, 1, 1'000'000,
+  add_ranged(app, "--max-connections", flags.options.server.connections_max, 1, 1'000'000,
              "Maximum number of client connections. Above the limit, the address with the most connections loses one");
-  add_ranged(app, "--max-calls-per-connection", flags.calls_per_connection_max, 1, 1'000'000,
+  add_ranged(app, "--max-calls-per-connection", flags.options.server.calls_per_connection_max, 1, 1'000'000,
              "Maximum number of queries in flight per connection. At the limit the balancer stops reading from the "
              "connection");
-  add_ranged(app, "--hold-ms", flags.hold_ms, 0, 600'000,
-             "Time in milliseconds for which a query waits for an unavailable worker. 0: do not wait");
-  add_ranged(app, "--drain-delay-ms", flags.drain_delay_ms, 0, 600'000,
-             "Time in milliseconds for which the balancer still accepts connections after SIGTERM, while /readyz "
-             "fails. Set it to the time that your load balancer needs to notice. 0: stop accepting at once");
+  add_duration(app, "--hold-ms", flags.options.hold_time_max, 0, 600'000,
+               "Time in milliseconds for which a query waits for an unavailable worker. 0: do not wait");
+  add_duration(app, "--drain-delay-ms", flags.drain_delay, 0, 600'000,
+               "Time in milliseconds for which the balancer still accepts connections after SIGTERM, while /readyz "
+               "fails. Set it to the time that your load balancer needs to notice. 0: stop accepting at once");
   add_ranged(app, "--held-mib", flags.held_mib_max, 1, 1 << 20, "Maximum memory in MiB for queries in flight");
   flags.add_to(app);
 }

@@ -19,8 +19,6 @@ using namespace terminal;
 
 namespace {
 
-using std::chrono::milliseconds;
-
 // Moves of one worker that are planned at a time; those between the same two workers go together.
 constexpr std::size_t moves_per_worker = 64;
 // A shard's load in one second is a poor forecast for the next.
@@ -33,55 +31,34 @@ struct ControllerFlags : ProcessFlags {
   std::filesystem::path tls;
   std::filesystem::path workers_file;
   std::string stateful_set;
-  bool pool = false;
-  int workers_min = 1;
-  int workers_max = 8;
-  std::uint64_t stall_ms = 3000;
-  std::uint64_t tick_ms = 500;
-  std::uint64_t report_ms = 1000;
-  std::uint64_t lease_ms = 1000;
-  std::uint64_t autoscaling_ms = 5000;
-  double target = 0.60, up_above = 0.70, down_below = 0.50;
-  std::uint64_t up_after_ms = 15'000, cool_down_ms = 30'000, down_window_ms = 600'000, down_every_ms = 120'000;
+  controller::ControllerOptions options;
+  Duration report_every = std::chrono::seconds(1);
   std::filesystem::path genesis;
   std::filesystem::path network;
   CostMeterFlags prices;
 };
 
 Result<controller::ControllerOptions> options_of(const ControllerFlags& flags) {
-  if (flags.workers_max < flags.workers_min)
-    return invalid_usage("--workers-max {} is less than --workers-min {}", flags.workers_max, flags.workers_min);
-  if (!(flags.down_below < flags.target && flags.target < flags.up_above))
+  const controller::AutoscalingPolicy& policy = flags.options.autoscaling;
+  if (policy.max < policy.min)
+    return invalid_usage("--workers-max {} is less than --workers-min {}", policy.max, policy.min);
+  if (!(policy.down_below < policy.target && policy.target < policy.up_above))
     return invalid_usage(
         "--down-below must be less than --target, and --target less than --up-above, or the number of workers would "
         "oscillate");
-  if (flags.pool && (!flags.workers_file.empty() || !flags.stateful_set.empty()))
+  if (flags.options.pool && (!flags.workers_file.empty() || !flags.stateful_set.empty()))
     return invalid_usage(
         "--pool cannot be used with --workers-file or --stateful-set: the platform starts and stops a pool's workers");
-  if (flags.workers_file.empty() && flags.stateful_set.empty() && !flags.pool && flags.workers_min != flags.workers_max)
+  if (flags.workers_file.empty() && flags.stateful_set.empty() && !flags.options.pool && policy.min != policy.max)
     return invalid_usage(
         "specify --workers-file (local processes) or --stateful-set (Kubernetes) for autoscaling, --pool for workers "
         "that a platform scales, or set --workers-min equal to --workers-max for a fixed number of workers");
-  controller::ControllerOptions options;
-  options.pool = flags.pool;
-  options.autoscaling = {.min = flags.workers_min,
-                         .max = flags.workers_max,
-                         .target = flags.target,
-                         .up_above = flags.up_above,
-                         .up_after = milliseconds(flags.up_after_ms),
-                         .cool_down = milliseconds(flags.cool_down_ms),
-                         .down_below = flags.down_below,
-                         .down_window = milliseconds(flags.down_window_ms),
-                         .down_every = milliseconds(flags.down_every_ms)};
+  controller::ControllerOptions options = flags.options;
   options.placement.moves_per_worker = moves_per_worker;
   char host[256] = "";
   (void)::gethostname(host, sizeof host - 1);
   options.lease.name = fmt::format("{} {} at {}", flags.name, ::getpid(), host);
-  options.failure_detector.stall = milliseconds(flags.stall_ms);
   options.failure_detector.busy_max = std::max(options.failure_detector.busy_max, options.failure_detector.stall);
-  options.tick_every = milliseconds(flags.tick_ms);
-  options.lease_every = milliseconds(flags.lease_ms);
-  options.autoscale_every = milliseconds(flags.autoscaling_ms);
   return options;
 }
 
@@ -113,7 +90,7 @@ Task<Result<ExitCode>> serve_controller(ControllerProcess& process, controller::
   ZEF_CO_TRY(co_await flags.guard.admit(process.loop, *process.store));
   ZEF_CO_TRY(co_await admit_anchored(process.loop, *process.store, "", flags.guard.wait_for_store));
   controller::Fleet fleet(process.loop, process.rng, process.store->store(), *process.internal,
-                          {.pool = flags.pool, .report_every = milliseconds(flags.report_ms), .smoothing = smoothing});
+                          {.pool = flags.options.pool, .report_every = flags.report_every, .smoothing = smoothing});
   controller::Controller controller(process.loop, process.rng, process.store->store(), fleet, *process.driver,
                                     std::move(options));
   fleet.start();
@@ -125,7 +102,7 @@ Task<Result<ExitCode>> serve_controller(ControllerProcess& process, controller::
   costs::CostMeter meter(process.loop, process.store->store(),
                          {.prices = std::move(process.prices),
                           .measures = [&controller] { return controller.status().leads; },
-                          .every = milliseconds(flags.prices.every_ms)});
+                          .every = flags.prices.every});
   meter.start();
   const auto describe = [&controller, &view, &meter](metrics::Exposition& page) {
     metrics::describe(page, controller.status());
@@ -157,7 +134,7 @@ Result<ExitCode> run_controller(const ControllerFlags& flags, const Startup& sta
   ZEF_TRY_SET(process.prices, flags.prices.open(flags.store.url));
   // A dry run may be outside the cluster.
   ZEF_TRY_SET(process.driver, open_driver(process.loop, flags.workers_file, startup.dry_run ? "" : flags.stateful_set));
-  if (!process.driver) process.driver = std::make_unique<controller::FixedDriver>(flags.workers_min);
+  if (!process.driver) process.driver = std::make_unique<controller::FixedDriver>(options.autoscaling.min);
   ZEF_TRY(process.join_validator(flags.tls, flags.name));
   ZEF_TRY_SET(process.network, NetworkAccess::open(process.loop, flags.genesis, flags.network));
   ZEF_TRY(check_anchor_url(flags.anchor, flags.store.url));
@@ -168,8 +145,8 @@ Result<ExitCode> run_controller(const ControllerFlags& flags, const Startup& sta
   return run_flow(process.loop, shipping.around(serve_controller(process, std::move(options), flags, shipping)));
 }
 
-void add_time(CLI::App& app, const char* name, std::uint64_t& ms, const char* what) {
-  add_ranged(app, name, ms, 10, 86'400'000, what);
+void add_time(CLI::App& app, const char* name, Duration& time, const char* what) {
+  add_duration(app, name, time, 10, 86'400'000, what);
 }
 
 }  // namespace
@@ -183,37 +160,38 @@ void add_controller_commands(Program& program) {
   app.add_option("--name", flags.name,
                  "Name of this process, which selects NAME.pem and NAME.key in the --tls directory");
   add_anchor_option(app, flags.anchor);
-  add_ranged(app, "--workers-min", flags.workers_min, 1, 1024, "Minimum number of workers that the autoscaler keeps");
-  add_ranged(app, "--workers-max", flags.workers_max, 1, 1024, "Maximum number of workers that the autoscaler starts");
+  controller::AutoscalingPolicy& policy = flags.options.autoscaling;
+  add_ranged(app, "--workers-min", policy.min, 1, 1024, "Minimum number of workers that the autoscaler keeps");
+  add_ranged(app, "--workers-max", policy.max, 1, 1024, "Maximum number of workers that the autoscaler starts");
   app.add_option(
       "--workers-file", flags.workers_file,
       "File in which the controller writes the desired number of workers, for a local process supervisor to follow");
   app.add_option("--stateful-set", flags.stateful_set,
                  "Name of the workers' StatefulSet, which the controller scales in its own Kubernetes cluster");
-  app.add_flag("--pool", flags.pool,
+  app.add_flag("--pool", flags.options.pool,
                "The workers are a pool ('zef worker --name auto') that a platform starts and stops. The controller "
                "only fails over and balances shards, and ignores the autoscaling flags");
-  add_time(app, "--stall-ms", flags.stall_ms,
+  add_time(app, "--stall-ms", flags.options.failure_detector.stall,
            "Time in milliseconds without a response after which a worker is considered failed. One whose host refuses "
            "connections fails over at once");
-  add_time(app, "--report-ms", flags.report_ms,
+  add_time(app, "--report-ms", flags.report_every,
            "Interval in milliseconds between requests for the workers' load reports");
-  add_time(app, "--tick-ms", flags.tick_ms,
+  add_time(app, "--tick-ms", flags.options.tick_every,
            "Interval in milliseconds between checks for failovers and shard moves to start");
-  add_time(app, "--lease-ms", flags.lease_ms,
+  add_time(app, "--lease-ms", flags.options.lease_every,
            "Interval in milliseconds between checks of the leader lease, which expires after 5 s");
-  add_time(app, "--law-ms", flags.autoscaling_ms, "Interval in milliseconds between autoscaling decisions");
-  app.add_option("--target", flags.target,
+  add_time(app, "--law-ms", flags.options.autoscale_every, "Interval in milliseconds between autoscaling decisions");
+  app.add_option("--target", policy.target,
                  "Utilisation, from 0 to 1, that the autoscaler aims for when it adds workers");
-  app.add_option("--up-above", flags.up_above, "Add workers when utilisation, from 0 to 1, stays above this value");
-  app.add_option("--down-below", flags.down_below,
+  app.add_option("--up-above", policy.up_above, "Add workers when utilisation, from 0 to 1, stays above this value");
+  app.add_option("--down-below", policy.down_below,
                  "Remove a worker when utilisation, from 0 to 1, would stay below this value without that worker");
-  add_time(app, "--up-after-ms", flags.up_after_ms,
+  add_time(app, "--up-after-ms", policy.up_after,
            "Time in milliseconds for which utilisation must exceed --up-above before workers are added");
-  add_time(app, "--cool-down-ms", flags.cool_down_ms, "Minimum time in milliseconds between scaling steps");
-  add_time(app, "--down-window-ms", flags.down_window_ms,
+  add_time(app, "--cool-down-ms", policy.cool_down, "Minimum time in milliseconds between scaling steps");
+  add_time(app, "--down-window-ms", policy.down_window,
            "Length in milliseconds of the window whose peak load decides whether a worker is removed");
-  add_time(app, "--down-every-ms", flags.down_every_ms, "Minimum time in milliseconds between removals of workers");
+  add_time(app, "--down-every-ms", policy.down_every, "Minimum time in milliseconds between removals of workers");
   app.add_option("--genesis", flags.genesis,
                  "Genesis file of the network. With --network, the controller probes all validators and exports the "
                  "zef_network metrics");

@@ -33,9 +33,9 @@ void add_worker_command(Program& program) {
   app.add_option("--queries-max", flags.tuning.options.queries_max,
                  "Capacity in queries per second, for workers that are not CPU-bound. The autoscaler uses the higher "
                  "of query and CPU utilisation. 0: use CPU only");
-  add_ranged(app, "--successor-wait-s", flags.successor_wait_s, 0, 3600,
-             "Seconds for which the worker keeps serving after SIGTERM while no other worker can take its shards, so "
-             "that updating the only worker causes no outage. 0: do not wait");
+  add_duration(app, "--successor-wait-s", flags.tuning.options.moves.successor_wait, 0, 3600,
+               "Seconds for which the worker keeps serving after SIGTERM while no other worker can take its shards, so "
+               "that updating the only worker causes no outage. 0: do not wait");
   flags.tuning.add_to(app);
   flags.add_to(app);
   flags.metrics.add_health_to(app);

@@ -177,7 +177,7 @@ Result<void> run_single(const SingleFlags& flags, const Startup& startup) {
   flags.guard.warn_unless_pinned();
   flags.key.own.warn_of_unspendable_fees(genesis, key->public_key());
   ZEF_TRY_ASSIGN(auto& options, single_options(flags, process, http, std::move(page)));
-  options.costs = {.prices = std::move(prices), .every = std::chrono::milliseconds(flags.prices.every_ms)};
+  options.costs = {.prices = std::move(prices), .every = flags.prices.every};
   SingleValidator validator({process, *logs, **outside, genesis, *key}, std::move(options));
   self = &validator;
   return run_flow(process.loop, serve_single(process, validator, http));
