@@ -107,7 +107,7 @@ zef_module(health OPTIMIZE size USES base codec LIBRARIES nlohmann_json::nlohman
 
 # The Prometheus metrics of each role of a validator.
 zef_module(metrics OPTIMIZE size USES base codec crypto protocol net store costs ledger books worker balancer controller client
-  LIBRARIES prometheus-cpp::core)
+  signer gateway LIBRARIES prometheus-cpp::core)
 
 zef_layer(app)
 

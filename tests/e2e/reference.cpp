@@ -13,11 +13,9 @@
 #include "cli/audit/metrics.h"
 #include "cli/help/help.h"
 #include "cli/program.h"
-#include "cli/server/gateway_command.h"
 #include "cli/service_health.h"
 #include "daemon/server_pages.h"
 #include "daemon/service_metrics.h"
-#include "daemon/signer_metrics.h"
 #include "daemon/single_validator.h"
 #include "metrics/roles.h"
 
@@ -218,10 +216,10 @@ std::string metrics_page() {
                           "`zef validator` exports these metrics beside those of its roles and the `zef_cost` metrics.",
                           [](Exposition& metrics) { daemon::describe_single(metrics, {}); });
   page += metrics_section("Signer", "`zef signer` exports these metrics.",
-                          [](Exposition& metrics) { daemon::describe_signer(metrics, {}); });
+                          [](Exposition& metrics) { describe(metrics, signer::Gate::Metrics{}); });
   page += metrics_section("Gateway", "`zef gateway` exports these metrics.", [](Exposition& metrics) {
     daemon::describe_service(metrics, "gateway", {});
-    cli::describe_gateway(metrics, {});
+    describe(metrics, gateway::Gateway::Metrics{});
   });
   page += metrics_section("Shop", "`zef wallet serve` exports these metrics if `--metrics` is set.",
                           [](Exposition& metrics) {

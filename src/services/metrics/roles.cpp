@@ -196,4 +196,23 @@ void describe(Exposition& page, const store::StoreMetrics& store, const store::H
                hedges.second_reads);
 }
 
+void describe(Exposition& page, const signer::Gate::Metrics& now) {
+  page.gauge("zef_signer_key_usable", "1 if the signer's newest signature with its key succeeded; otherwise 0",
+             now.key_usable);
+  page.counter("zef_signer_signatures_total", "Signatures that the signer made for workers", now.signatures);
+  page.counter("zef_signer_refusals_total", "Requests that the signer refused because the caller lacked permission",
+               now.refusals);
+  page.counter("zef_signer_ballots_total", "Votes on epochs that the signer made for approvers", now.ballots);
+  page.counter("zef_signer_kms_signatures_total", "Billed KMS signatures of the signer, including health checks",
+               now.kms_signatures);
+}
+
+void describe(Exposition& page, const gateway::Gateway::Metrics& now) {
+  page.counter("zef_gateway_unanswered_total", "HTTP requests that no balancer answered", now.unanswered);
+  page.latency("zef_gateway_answer_seconds", "Seconds from sending a query to the validator to receiving its response",
+               now.latency);
+  page.gauge("zef_gateway_questions", "Queries in flight to the validator", now.under_way);
+  page.gauge("zef_gateway_event_streams", "Open event streams of clients that watch an account", now.event_streams);
+}
+
 }  // namespace zef::metrics

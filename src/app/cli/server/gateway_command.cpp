@@ -9,6 +9,7 @@
 #include "daemon/startup.h"
 #include "daemon/version.h"
 #include "files/files.h"
+#include "metrics/roles.h"
 #include "net/asio_transport.h"
 #include "net/http_address.h"
 #include "terminal/stop_signals.h"
@@ -110,7 +111,7 @@ Result<void> run_gateway(const GatewayFlags& flags, const Startup& startup) {
                        });
   const auto describe = [&gateway](metrics::Exposition& into) {
     describe_service(into, "gateway", gateway.router().counts());
-    describe_gateway(into, gateway.metrics());
+    metrics::describe(into, gateway.metrics());
   };
   ZEF_TRY_ASSIGN(const auto& pages, ServiceMetrics::open(loop, flags.metrics, "gateway", describe));
   ZEF_TRY_ASSIGN(const auto& real, gateway.start());
@@ -155,14 +156,6 @@ Result<gateway::PageOptions> WebFlags::page(const std::filesystem::path& genesis
   if (!faucet.empty()) ZEF_TRY(check_url("--faucet", faucet));
   page.faucet = faucet;
   return page;
-}
-
-void describe_gateway(metrics::Exposition& page, const gateway::Gateway::Metrics& now) {
-  page.counter("zef_gateway_unanswered_total", "HTTP requests that no balancer answered", now.unanswered);
-  page.latency("zef_gateway_answer_seconds", "Seconds from sending a query to the validator to receiving its response",
-               now.latency);
-  page.gauge("zef_gateway_questions", "Queries in flight to the validator", now.under_way);
-  page.gauge("zef_gateway_event_streams", "Open event streams of clients that watch an account", now.event_streams);
 }
 
 void add_gateway_command(Program& program) {

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "gateway/gateway.h"
-#include "metrics/exposition.h"
 #include "terminal/command.h"
 
 namespace zef::cli {
@@ -17,7 +16,5 @@ struct WebFlags {
   // Without a genesis file, there is no web wallet.
   [[nodiscard]] Result<gateway::PageOptions> page(const std::filesystem::path& genesis_file) const;
 };
-
-void describe_gateway(metrics::Exposition& page, const gateway::Gateway::Metrics& now);
 
 }  // namespace zef::cli

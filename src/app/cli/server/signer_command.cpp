@@ -4,11 +4,11 @@
 #include "cli/commands.h"
 #include "client/genesis_file.h"
 #include "daemon/process.h"
-#include "daemon/signer_metrics.h"
 #include "daemon/startup.h"
 #include "daemon/validator_key.h"
 #include "ledger/seat.h"
 #include "ledger/shard_map.h"
+#include "metrics/roles.h"
 #include "signer/gate.h"
 #include "signer/sandbox.h"
 #include "signer/vault.h"
@@ -54,7 +54,7 @@ Task<Result<std::optional<ledger::StoreId>>> admit_store(SignerProcess& process,
 Task<Result<ExitCode>> serve_signer(SignerProcess& process, signer::Gate& gate, pid_t key_process) {
   ZEF_CO_TRY_ASSIGN(const auto& address, gate.start());
   process.stop.serving();
-  process.pages->serving([&gate](metrics::Exposition& page) { describe_signer(page, gate.metrics()); });
+  process.pages->serving([&gate](metrics::Exposition& page) { metrics::describe(page, gate.metrics()); });
   process.pages->ready_unless([&gate] { return gate.key_error(); });
   print_json({{"ready", true},
               {"client", net::to_string(address)},

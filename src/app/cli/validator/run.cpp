@@ -122,7 +122,7 @@ Task<Result<void>> serve_single(Process& process, SingleValidator& validator, co
     if (const auto rates = validator.cost_rates()) metrics::describe(page, *rates);
     metrics::describe(page, validator.balancer().metrics());
     describe_requests(page, "gateway", validator.gateway().router().counts());
-    describe_gateway(page, validator.gateway().metrics());
+    metrics::describe(page, validator.gateway().metrics());
   });
   codec::Json ready{{"ready", true},
                     {"client", real.binary ? net::to_string(*real.binary) : ""},
