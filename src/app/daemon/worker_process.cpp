@@ -134,7 +134,8 @@ Task<Result<ExitCode>> serve_worker(Process& process, worker::Worker& worker, co
               {"replayed", worker.replayed_records()}});
   co_await process.stop.asked().wait();
   constexpr std::chrono::seconds stop_time_max(25);  // platforms allow 30 s
-  ServerSignals::exit_within(stop_time_max + flags.tuning.options.moves.successor_wait);
+  ServerSignals::exit_within(stop_time_max +
+                             std::chrono::ceil<std::chrono::seconds>(flags.tuning.options.moves.successor_wait));
   const WorkerProfile profile = window.so_far();
   log::info("cli", "worker {} is draining", flags.tuning.options.name);
   process.pages->draining();

@@ -99,12 +99,12 @@ TEST_F(NewValidator, a_backup_from_before_the_join_cannot_join_again) {
 
 TEST_F(NewValidator, approves_one_epoch_per_round_and_adopts_none_without_a_quorum) {
   ASSERT_TRUE(join());
-  const Ballots ballots =
-      Ballots::open({.genesis = root / "genesis.json",
-                     .network = root / "network.json",
-                     .store = "file://" + store,
-                     .key = {.key = root / "alpha/validator.key", .passphrase = {.file = root / "alpha/passphrase"}}})
-          .value();
+  VoterFlags voter;
+  voter.genesis = root / "genesis.json";
+  voter.network = root / "network.json";
+  voter.store = "file://" + store;
+  voter.key = {.key = root / "alpha/validator.key", .passphrase = {.file = root / "alpha/passphrase"}};
+  const Ballots ballots = Ballots::open(voter).value();
   reconfig::EpochProposal first{.network = ballots.network.id, .next = ballots.now()}, rival = first;
   rival.next.seats[1].address = "127.0.0.1:7100";
   ASSERT_TRUE(ballots.approve(first));
