@@ -2,7 +2,9 @@
 
 #include <fmt/core.h>
 
+#include "base/backoff.h"
 #include "protocol/effects.h"
+#include "protocol/verification.h"
 
 namespace zef::wallet {
 
@@ -59,8 +61,25 @@ Outcome<std::optional<StoredRequest>> executed_opening(WalletFile& file, const U
   return std::move(stored);
 }
 
+Task<bool> is_being_opened(QuorumDriver& quorum, const Uid& uid) {
+  const auto parent = uid.parent();
+  if (!parent) co_return false;
+  const SequenceNumber at(uid.parts().back());
+  const auto proof = co_await quorum.fetch_proof(*parent, at);
+  const auto* request = proof ? vouched_request(*proof, at) : nullptr;
+  co_return (request != nullptr && std::holds_alternative<OpenAccount>(request->operation));
+}
+
 Task<Outcome<AccountSummary>> read_open_account(QuorumDriver& quorum, Uid account) {
-  ZEF_CO_TRY_ASSIGN(auto& found, co_await quorum.query_account(account));
+  const MonotonicTime give_up = quorum.executor().now() + quorum.options().operation_time_max;
+  Backoff delays(quorum.options().retry_delay_min, quorum.options().retry_delay_max);
+  auto summary = co_await quorum.query_account(account);
+  while ((summary ? !summary->owner && !summary->closed : summary.error().kind == FailureKind::not_found) &&
+         quorum.executor().now() < give_up && co_await is_being_opened(quorum, account)) {
+    co_await sleep_for(quorum.executor(), delays.take());
+    summary = co_await quorum.query_account(account);
+  }
+  ZEF_CO_TRY_ASSIGN(auto& found, std::move(summary));
   if (found.closed) co_return failed(FailureKind::closed, fmt::format("account {} is closed", account.text()));
   if (!found.owner)
     co_return failed(FailureKind::not_found, fmt::format("account {} has no owner yet", account.text()));

@@ -28,7 +28,9 @@ using MakeOpening = std::function<Outcome<OpenAccount>(const Uid& child)>;
 // The request that opened `child`, if the wallet's file has it as executed by a quorum.
 [[nodiscard]] Outcome<std::optional<StoredRequest>> executed_opening(WalletFile& file, const Uid& child);
 
-// Fails with `closed`, or with not_found if the account has no owner yet.
+// Whether a certified request opens the account; its effect may still be in flight.
+[[nodiscard]] Task<bool> is_being_opened(QuorumDriver& quorum, const Uid& uid);
+// Waits for such an effect. Fails with `closed`, or with not_found if the account has no owner yet.
 [[nodiscard]] Task<Outcome<AccountSummary>> read_open_account(QuorumDriver& quorum, Uid account);
 
 }  // namespace zef::wallet

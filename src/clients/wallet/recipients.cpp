@@ -2,25 +2,11 @@
 
 #include <fmt/core.h>
 
-#include "protocol/verification.h"
+#include "wallet/openings.h"
 
 namespace zef::wallet {
 
 using namespace client;
-
-namespace {
-
-// Whether a certified request opens the account; its effect may still be in flight.
-Task<bool> is_being_opened(QuorumDriver& quorum, const Uid& uid) {
-  const auto parent = uid.parent();
-  if (!parent) co_return false;
-  const SequenceNumber at(uid.parts().back());
-  const auto proof = co_await quorum.fetch_proof(*parent, at);
-  const auto* request = proof ? vouched_request(*proof, at) : nullptr;
-  co_return (request != nullptr && std::holds_alternative<OpenAccount>(request->operation));
-}
-
-}  // namespace
 
 Task<Outcome<void>> check_recipient(QuorumDriver& quorum, Uid recipient, bool allow_unopened) {
   const auto summary = co_await quorum.query_account(recipient);

@@ -7,6 +7,7 @@
 #include "client/groups.h"
 #include "protocol/signing.h"
 #include "wallet/drafting.h"
+#include "wallet/openings.h"
 #include "wallet/wallet_impl.h"
 
 namespace zef::wallet {
@@ -17,8 +18,8 @@ Task<Outcome<AccountView>> SharedAccounts::refresh(Uid account) {
 }
 
 Task<Outcome<AccountView>> SharedAccounts::adopt(Uid account, Group group, std::string label) {
-  ZEF_CO_TRY_ASSIGN(const auto& found, co_await impl_.quorum->query_account(account));
-  if (found.owner && *found.owner != group_key(group))
+  ZEF_CO_TRY_ASSIGN(const auto& found, co_await read_open_account(*impl_.quorum, account));
+  if (found.owner != group_key(group))
     co_return failed(FailureKind::not_owner,
                      fmt::format("account {} does not belong to these members with this threshold", account.text()));
   ZEF_CO_TRY(or_storage(impl_.recognise_group(group)));

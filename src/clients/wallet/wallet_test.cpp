@@ -160,6 +160,20 @@ TEST_F(Wallets, rotate_and_go_on_with_the_new_key_after_a_restart) {
   ASSERT_TRUE(net.run(wallet->transfer(a, to(b, 1))));
 }
 
+TEST_F(Wallets, adopting_waits_for_an_opening_that_is_in_flight) {
+  create("w", 0, 1);
+  create("v", 1, 1);
+  const auto giver = open("w", quorum.get()), taker = open("v", quorum.get());
+  const Uid child = a.child(SequenceNumber(0));
+  EXPECT_EQ(net.run(taker->adopt(child, "")).error().kind, FailureKind::not_found);
+  for (const auto& validator : net.validators) validator->hold_effects(true);
+  ASSERT_TRUE(net.run(giver->open_account(a, Amount(5), "", taker->make_key().value())));
+  quorum->executor().after(std::chrono::seconds(2), [&] {
+    for (const auto& validator : net.validators) validator->hold_effects(false);
+  });
+  EXPECT_TRUE(net.run(taker->adopt(child, "")).value().owned);
+}
+
 TEST_F(Wallets, give_an_account_to_another_wallet) {
   create("w", 0, 1);
   create("v", 1, 1);
