@@ -140,8 +140,7 @@ TEST_F(VerdictTest, a_retired_key_stays_clean_only_if_other_sources_corroborate_
   EXPECT_EQ(verdict_an_hour_later(), Verdict::clean);
   EXPECT_EQ(watch.statistics().proven_head, 1U);
 
-  bucket_.rows[1].fees = 5;
-  bucket_.rows[1].balance += 5;
+  bucket_.receive(net_.uid(1), net_.uid(3), 0, 5);  // invented
   bucket_.publish();
   EXPECT_EQ(verdict_an_hour_later(), Verdict::incomplete);
 }
@@ -159,7 +158,9 @@ TEST_F(VerdictTest, a_retired_key_may_not_drop_an_account) {
   }
 }
 
-TEST(ClaimRules, an_invented_or_hidden_credit_is_not_corroborated) {
+TEST(ClaimRules, invented_money_and_hidden_credits_are_not_corroborated) {
+  EXPECT_FALSE(is_corroborated({.kind = Claim::Kind::fees, .amount = 6}, {.ledger_fees = 5}));
+  EXPECT_TRUE(is_corroborated({.kind = Claim::Kind::fees, .amount = 5}, {.ledger_fees = 5}));
   EXPECT_FALSE(is_corroborated({.kind = Claim::Kind::sent, .overtaken = true}, {}));
   EXPECT_FALSE(is_corroborated({.kind = Claim::Kind::received}, {}));
   EXPECT_TRUE(is_corroborated({.kind = Claim::Kind::received}, {.cause = Fact()}));
