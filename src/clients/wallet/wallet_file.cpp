@@ -125,7 +125,7 @@ void WalletFile::commit() {
     return {};
   });
   const auto self = self_;  // a resumed task may destroy the wallet
-  for (std::size_t i = 0; i < queued.size() && *self; ++i) queued[i].done(whole ? std::move(results[i]) : whole);
+  for (std::size_t i = 0; i < queued.size() && *self; ++i) queued[i].done(whole ? results[i] : whole);
 }
 
 Result<void> WalletFile::write_now(Change change) { return in_transaction(*database_, std::move(change)); }
