@@ -1,6 +1,6 @@
-// A Byzantine client with accounts of its own: spends twice and shows each half another story, puts certificates
-// together that are none, breaks chains, overdraws, signs for others, sends again what it overheard, and sends garbage.
-// It goes on until it is told to stop, faults or not.
+// A scripted Byzantine client with its own accounts. It double-spends by equivocation, forges certificates, breaks
+// chains, overdraws, signs for other owners, replays captured queries and sends garbage. It runs until stopped, even
+// after the faults end.
 //
 // Thread rule: the simulation's thread.
 #pragma once
@@ -24,9 +24,9 @@ class Attacker {
     Schedule& schedule;
     Network& network;
     const Committees& committees;
-    const std::vector<net::Address>& validators;  // all that there will ever be
-    Workload& workload;                           // whom to pay, what is offered
-    const Witness& witness;                       // what is overheard
+    const std::vector<net::Address>& validators;  // of all epochs
+    Workload& workload;                           // recipients and invitations
+    const Witness& witness;                       // captured queries
     Journal& journal;
   };
   Attacker(World world, SimRng rng);
@@ -45,7 +45,7 @@ class Attacker {
     protocol::SequenceNumber next;
     protocol::Hash head;
     KeySeed seed;
-    protocol::Epoch epoch;  // where it stands, as far as the attacker knows
+    protocol::Epoch epoch;  // the account's last known epoch
   };
   struct Process;
   using Votes = std::vector<std::pair<protocol::ValidatorIndex, protocol::BatchSignature>>;
@@ -55,7 +55,7 @@ class Attacker {
   Task<void> go_on(Process& process, Purse& purse);
   Task<void> break_rules(Process& process, Purse& purse);
   Task<void> look_up(Process& process, Purse& purse);
-  // On the way from one epoch into the next (attacker_epochs.cpp).
+  // Attacks on epoch changes (attacker_epochs.cpp).
   struct Bid {
     protocol::Request request;
     std::map<protocol::Epoch, Votes> votes{};
@@ -73,7 +73,7 @@ class Attacker {
     KeySeed delegate;
     protocol::Certificate lock;
   };
-  // What conspirators are after.
+  // The goal of colluding owners.
   enum class Plan {
     chance,
     second_decision,  // one certified and committed in each round
@@ -85,7 +85,7 @@ class Attacker {
     protocol::Proof start;
     std::vector<Seat> seats{};
     std::vector<protocol::Certificate> locks{};       // others' too
-    std::vector<protocol::Certificate> precommits{};  // nobody has seen them yet
+    std::vector<protocol::Certificate> precommits{};  // withheld so far
     std::vector<protocol::Certificate> decided{};     // Commit certificates
     [[nodiscard]] protocol::Epoch epoch() const { return protocol::epoch_of(start.certificate.value); }
   };
@@ -97,7 +97,7 @@ class Attacker {
                      std::vector<std::size_t> whom);
   Task<void> commit(Process& process, Plot& plot, protocol::Certificate precommit, std::vector<std::size_t> whom);
   Task<void> end_round(Process& process, Plot& plot, protocol::Round round, std::vector<std::size_t> whom);
-  // Sends the message to these; the votes that came back, by the value they are for.
+  // The votes returned for a message, grouped by value.
   struct Ballot {
     protocol::Value value;
     Votes votes;
@@ -111,18 +111,18 @@ class Attacker {
   [[nodiscard]] protocol::BatchSignature sign_with(const T& value, const KeySeed& seed) const;
   Task<void> aim_at(Process& process, protocol::Request& request);
   Task<void> disturb(Process& process);
-  // Asks those validators for a vote on the order, and keeps what fits.
+  // Requests votes on the order from those validators; keeps the valid ones.
   Task<void> gather(Process& process, protocol::RequestOrder order, protocol::Value value,
                     std::vector<std::size_t> whom, Votes& votes);
   Task<void> ask_one(Process& process, std::size_t validator, std::shared_ptr<const Bytes> query,
                      std::shared_ptr<const protocol::Value> value, Votes& votes, std::size_t& left,
                      std::shared_ptr<Event> all);
-  // Shows the certificate to these; whether one of them has executed it.
+  // Sends the certificate to these validators. True if any executed it.
   Task<bool> show(Process& process, protocol::Certificate certificate, std::vector<std::size_t> whom);
   Task<void> forge(Process& process, const protocol::Value& value, const Votes& votes);
   [[nodiscard]] bool is_certified(const protocol::Value& value, const Votes& votes) const;
   [[nodiscard]] const protocol::Network& rules() const { return world_.committees.rules(); }
-  // It is signed, and by that validator.
+  // Whether that validator signed it.
   [[nodiscard]] bool is_vote_of(Process& process, std::size_t validator, const protocol::Vote& vote) const;
   [[nodiscard]] protocol::Request make_request(Process& process, const Purse& purse);
   [[nodiscard]] protocol::RequestOrder sign(const protocol::Request& request, const KeySeed& seed) const;

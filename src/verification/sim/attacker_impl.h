@@ -1,4 +1,4 @@
-// What the files of Attacker share.
+// Internal definitions of Attacker.
 #pragma once
 
 #include <array>
@@ -10,7 +10,7 @@
 namespace zef::sim {
 
 inline constexpr Duration answer_time_max = std::chrono::milliseconds(1500);
-// What its accounts are for, by their place; the others spend twice, and break rules.
+// Account roles, by index. The other accounts double-spend and break rules.
 inline constexpr std::size_t meddler = 0;
 inline constexpr std::array<std::size_t, 2> conspirators{1, 2};
 

@@ -1,5 +1,5 @@
-// Audits what the simulated validators have published: whatever was killed, moved or lost, an auditor finds nothing
-// wrong with what honest workers wrote.
+// Audits what the simulated validators have published. The output of honest workers must pass, regardless of crashes,
+// shard moves and losses.
 #pragma once
 
 #include <memory>
@@ -12,7 +12,7 @@
 
 namespace zef::sim {
 
-// All of them, now; faults are violations.
+// Audits all now; findings are violations.
 void audit_all(Schedule& schedule, SimExecutor& machine, const protocol::Genesis& genesis,
                const std::vector<std::unique_ptr<Validator>>& validators, Journal& journal);
 

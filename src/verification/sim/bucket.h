@@ -1,8 +1,8 @@
-// The object storage of one simulated validator: what is put there survives every process. A request travels, takes
-// effect, and its answer travels back; a process that dies in between has no say in it any more.
+// The object store of one simulated validator; its contents survive process crashes. Requests and responses are delayed
+// separately, and a request in flight takes effect even if its sender dies.
 //
-// Faults: requests lost before or after they took effect, writes that take effect long after everybody gave up on them,
-// throttling, an endpoint that is away, slowness. Thread rule: the simulation's thread. A bucket outlives its stores.
+// Faults: requests lost before or after they took effect, writes that take effect long after their timeout, throttling,
+// outages, latency. Thread rule: the simulation's thread. A bucket outlives its stores.
 #pragma once
 
 #include <functional>
@@ -15,7 +15,7 @@
 
 namespace zef::sim {
 
-// Chances in millionths of the requests.
+// Rates per million requests.
 struct BucketFaultRates {
   std::uint64_t lost_before = 0;  // ambiguous; it never happened
   std::uint64_t lost_after = 0;   // ambiguous; it happened
@@ -35,13 +35,13 @@ class Bucket {
 
   [[nodiscard]] std::unique_ptr<store::ObjectStore> open(SimExecutor& process);
   void set_fault_rates(const BucketFaultRates& fault_rates) { fault_rates_ = fault_rates; }
-  // Called when an object came to be, at that moment.
+  // Called when an object is created.
   void on_created(std::function<void(const std::string& key, ByteView bytes)> callback) {
     on_created_ = std::move(callback);
   }
   // Called after each write or deletion that reached the bucket, whatever its outcome.
   void on_written(std::function<void(const std::string& key)> callback) { on_written_ = std::move(callback); }
-  // No request of this process arrives any more.
+  // Drops all further requests of this process.
   void cut_off(const SimExecutor& process) { cut_off_.insert(&process); }
   [[nodiscard]] store::MemoryState& state() { return *state_; }
   [[nodiscard]] std::uint64_t faults() const { return faults_; }

@@ -1,7 +1,6 @@
-// What one validator has made durable, read from its bucket as the segments of its workers' logs appear there: an
-// index of votes and executed requests, by which the witness judges what leaves, and all records, from which a second
-// copy of every shard is built at the end. Reading the log again, and not asking the workers, is what makes the
-// checkers independent of them.
+// One validator's durable state, read from WAL segments as they appear in its bucket. It indexes votes and executed
+// requests, against which the witness checks responses, and keeps all records to rebuild every shard at the end.
+// Reading the WAL keeps the checkers independent of the workers.
 //
 // A segment counts when all segments before it are there: that is what "confirmed" means (ledger/wal.h).
 // Thread rule: the simulation's thread.
@@ -26,7 +25,7 @@ class Chronicle {
   Chronicle(std::size_t validator, const protocol::Genesis& genesis, const protocol::Network& rules, Journal& journal)
       : name_(fmt::format("validator {}", validator)), genesis_(genesis), rules_(rules), journal_(journal) {}
 
-  // An object came to be in the bucket.
+  // Reports a new object in the bucket.
   void created(const std::string& key, ByteView bytes);
   // Called for every certified request that was executed, once it is durable.
   void on_executed(std::function<void(const protocol::Request&, const protocol::Hash&)> callback) {
@@ -57,7 +56,7 @@ class Chronicle {
   using OnVote = std::function<void(const protocol::Request&, protocol::Epoch)>;
   void on_vote(OnVote callback) { on_vote_ = std::move(callback); }
 
-  // A vote for that request is there, of whatever epoch.
+  // Whether that request has a vote in any epoch.
   [[nodiscard]] bool has_vote(const protocol::Uid& account, protocol::SequenceNumber at,
                               const protocol::Hash& request) const;
   // The executed request there.
@@ -70,7 +69,7 @@ class Chronicle {
   [[nodiscard]] const shard::InstanceChanged* instance(const protocol::Uid& uid) const;
   [[nodiscard]] std::uint64_t conflicts() const { return conflicts_; }
 
-  // Every shard, built again from the records.
+  // Every shard, rebuilt from the records.
   struct Rebuilt {
     protocol::Totals totals;
     std::map<protocol::Uid, protocol::Hash> accounts;  // digests of what I3 compares
@@ -91,7 +90,7 @@ class Chronicle {
     return watermarks_[std::uint32_t{source.value()} << 16 | destination.value()];
   }
   [[nodiscard]] bool has_quorum(const protocol::Certificate& certificate) const;
-  // What one worker has logged of a shard, which nobody else does at that epoch.
+  // A shard's records in one epoch, logged by its only owner.
   struct Epoch {
     std::string worker;
     bool handed_off = false;

@@ -1,6 +1,6 @@
-// Rules G1 to G3 (docs/internals/single-process.md). Two garbage collectors of a short-lived worker are frozen, at every
-// pair of their store requests. Meanwhile a later worker saves a checkpoint and is replaced in turn. One collector goes on,
-// the clocks jump by days, and the other goes on: nothing that is needed may be deleted, and the rest must be.
+// Rules G1 to G3 (docs/internals/single-process.md). Freezes two garbage collectors of a short-lived worker at every
+// pair of their store requests. Meanwhile a later worker saves a checkpoint and is replaced. One collector resumes, the
+// clocks jump by days, and the other resumes. They must delete all garbage and nothing else.
 //
 // Thread rule: one thread.
 #pragma once

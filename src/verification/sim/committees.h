@@ -1,5 +1,4 @@
-// Who sits where, in each epoch that was decided: what the checkers, and attackers, know at once. Thread rule: the
-// simulation's thread.
+// The committee of each decided epoch, known at once to checkers and attackers. Thread rule: the simulation's thread.
 #pragma once
 
 #include <map>
@@ -11,13 +10,13 @@ namespace zef::sim {
 
 class Committees {
  public:
-  // `rules` learns of each epoch in the moment when it is decided.
+  // `rules` is updated as soon as an epoch is decided.
   Committees(const protocol::Network& rules, const SimGenesis& genesis);
 
   [[nodiscard]] const protocol::Network& rules() const { return rules_; }
-  // Of all validators in this world, the one at that place.
+  // Maps a committee index to a world-wide one.
   [[nodiscard]] std::size_t member(protocol::Epoch epoch, protocol::ValidatorIndex seat) const;
-  // With weight, by place.
+  // With weight, by index.
   [[nodiscard]] std::vector<std::size_t> members(protocol::Epoch epoch) const;
   [[nodiscard]] std::uint64_t weight(protocol::Epoch epoch, std::size_t validator) const;  // 0: no member
   [[nodiscard]] bool is_member(std::size_t validator) const;                               // of the newest one

@@ -1,6 +1,6 @@
-// The controllers of one simulated validator: real ones, each a process of its own that finds the workers by their
-// heads and talks to them over the network, with periods as short as runs are. What the driver was told outlives them:
-// it is the validator's number of worker slots. Whoever injects faults crashes and stalls them; all may lead at once.
+// The real controllers of one simulated validator, with shortened periods. Each is a separate process that discovers
+// workers by their descriptors and calls them over the network. The driver's state, the number of worker slots,
+// outlives them. The fault injector crashes and stalls them; all may lead at once.
 //
 // Thread rule: the simulation's thread.
 #pragma once
@@ -19,8 +19,8 @@ namespace zef::sim {
 // The slots of workers, for the driver.
 struct WorkerSlots {
   std::function<int()> count;      // to be run
-  std::function<void(int)> raise;  // runs so many, more than count()
-  std::function<void()> end_last;  // the one of the highest number ends, and one less is run
+  std::function<void(int)> raise;  // scales up; more than count()
+  std::function<void()> end_last;  // stops the last worker and removes its slot
 };
 
 class Controllers {
@@ -45,12 +45,12 @@ class Controllers {
   [[nodiscard]] const std::vector<Site>& sites() const { return sites_; }
   // The first that believes that it leads.
   [[nodiscard]] std::optional<std::size_t> leader() const;
-  // The process releases the lease and exits, and another one starts after that time.
+  // The process releases the lease, exits, and restarts after `down`.
   void stop(std::size_t which, Duration down);
-  // The process ends, and another one starts after that time.
+  // The process crashes, and restarts after `down`.
   void crash(std::size_t which, Duration down, bool power);
   void stall(std::size_t which, Duration time);
-  // Called when one of them begins to do something.
+  // Called when a controller starts a command.
   void on_command(std::function<void(std::size_t which, Command)> callback) { on_command_ = std::move(callback); }
 
  private:

@@ -1,6 +1,5 @@
-// What the code of this thread has cost, by a model that gives the same sum in every run and on every machine:
-// signatures, allocations and allocated bytes, at what they take on a server's processor. Work that grows with what
-// strangers send or with the past allocates on its way, or checks signatures.
+// A deterministic model of this thread's CPU time: it prices signatures, allocations and allocated bytes as on a server
+// CPU. Work that grows with untrusted input or with history is covered, because it allocates or verifies signatures.
 //
 // Thread rule: each thread has its own sum.
 #pragma once

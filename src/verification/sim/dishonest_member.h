@@ -1,5 +1,5 @@
-// A member of most groups who tries to spend without enough approvals, to read orders of groups that it does not belong to,
-// and to get a second request approved for one number. It knows where each account stands, and can trick honest members
+// A member of most groups who tries to spend without enough approvals, to read orders of groups that it does not belong
+// to, and to get a second request approved for one number. It knows each account's state, and can trick honest members
 // into signing for another group, number or network.
 //
 // Thread rule: the simulation's thread.
@@ -44,7 +44,7 @@ class DishonestMember {
   Task<void> live();
   void act();
   [[nodiscard]] protocol::Request theft_from(const protocol::Uid& account);
-  // The approvals of everybody who signs, up to the threshold. The judge learns of none that honest members give here.
+  // The approvals of all signers, up to the threshold. The judge learns of none that honest members give here.
   [[nodiscard]] protocol::Approvals tricked(const protocol::NetworkId& network, const protocol::Group& group,
                                             const protocol::Request& request) const;
   [[nodiscard]] protocol::Approvals own_approvals(const protocol::Group& group, const protocol::Request& request,

@@ -1,8 +1,8 @@
-// The scenario "fleet": one pool of workers with three controllers, and no clients. One event follows another in calm
-// weather, so that each has a deadline: a leader exits, a worker dies or is stopped, a firewall refuses connections.
-// It checks what the usual world cannot, that the validator recovers soon and is otherwise left alone.
+// The scenario "fleet": one pool of workers with three controllers, and no clients. Events occur one at a time without
+// other faults, so each has a deadline: a leader exits, a worker dies or is stopped, a firewall refuses connections.
+// Unlike the default world, it checks that the validator recovers quickly and is otherwise undisturbed.
 //
-// Thread rule: one thread a world.
+// Thread rule: one thread per world.
 #pragma once
 
 #include "sim/world.h"

@@ -1,7 +1,7 @@
-// The face of a Byzantine validator: it stands at the validator's address, holds its key, and answers what it likes:
-// with the truth of the real validator behind it, with votes for everything, for something else, with broken
-// signatures, with what was true long ago, with inventions, or not at all. Or it changes any field of the true answer
-// (generator.h) and signs that. It keeps to no side and never stops.
+// A proxy that makes a validator Byzantine. It listens at the validator's address and holds its key. It forwards the
+// real response, votes for anything or for another value, corrupts signatures, returns stale or invented data, or stays
+// silent. It may also mutate any field of the real response (generator.h) and sign the result. It favours no side and
+// never stops.
 //
 // Thread rule: the simulation's thread.
 #pragma once
@@ -26,7 +26,7 @@ class Front {
   Front& operator=(const Front&) = delete;
   ~Front();
 
-  // Nothing but lies from now on, or everything as it comes.
+  // Sets the chance of forwarding a query honestly.
   void set_honest_chance(std::uint64_t millionths) { honest_chance_ = millionths; }
   // From now on it follows the rounds of instances, and never votes in them. The spoiler votes with its key instead.
   void withhold_instance_votes() { withholds_ = true; }
@@ -58,7 +58,7 @@ class Front {
   void make_up_standing(const Caller& caller, protocol::Epoch epoch);
   void respond(const Caller& caller, Bytes answer);
   [[nodiscard]] Bytes generate_lie(ByteView answer, const protocol::Uid& subject);
-  // An answer of its own, where it has one for this question.
+  // A forged response, if it has one for this query.
   std::optional<protocol::Answer> lie(const protocol::Query& query);
   std::optional<protocol::Answer> lie_to(const protocol::SubmitOrder& query);
   std::optional<protocol::Answer> lie_to(const protocol::SubmitProof& query);

@@ -12,7 +12,7 @@
 namespace zef::sim {
 
 struct PlannedSeat {
-  std::size_t validator = 0;  // of all that there will be
+  std::size_t validator = 0;  // index among all validators
   std::uint64_t weight = 0;
 };
 
@@ -21,8 +21,8 @@ struct SimGenesis {
   // Of all validators: those of the genesis, and then those that come in later.
   std::deque<crypto::SigningKey> validator_keys;
   std::vector<bool> byzantine;       // at most f of the weight of each committee
-  std::vector<std::size_t> indexes;  // where it sits once it does
-  // Who is to have which seat, in each epoch from the genesis on.
+  std::vector<std::size_t> indexes;  // its eventual committee index
+  // The planned committee of each epoch, from the genesis on.
   std::vector<std::vector<PlannedSeat>> committees;
   std::vector<KeySeed> account_seeds;  // by genesis index
 };

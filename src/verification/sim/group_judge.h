@@ -33,7 +33,7 @@ class GroupJudge {
   // ---- what validators do
   void set_outdated(std::size_t validator, bool outdated);  // its store is below format 4
   void executed(const protocol::Request& request);
-  // An honest validator has entered the epoch at this place, or has narrowed its bound there.
+  // An honest validator has entered the epoch at this number, or has narrowed its bound there.
   void bound(std::size_t validator, const RequestKey& key, protocol::Epoch epoch,
              std::span<const protocol::RequestOrder> orders);
   // A frame between a client and the balancer of an honest validator.
@@ -51,9 +51,9 @@ class GroupJudge {
   [[nodiscard]] const protocol::Group* group_at(const RequestKey& key) const;
   // Two requests have enough approvals.
   [[nodiscard]] bool is_contested(const RequestKey& key) const;
-  // An honest member of the newest committee has voted at this place in the newest epoch.
+  // An honest member of the newest committee has voted at this number in the newest epoch.
   [[nodiscard]] bool has_open_vote(const RequestKey& key) const;
-  // A validator has returned its order for this place to a member.
+  // A validator has returned its order for this number to a member.
   [[nodiscard]] bool was_disclosed(const RequestKey& key) const;
   [[nodiscard]] bool has_entered(std::size_t validator, const protocol::Uid& account) const {
     return entered_.contains({validator, account});

@@ -1,5 +1,5 @@
-// What happened in a run: counters, violations, and a digest of every event, by which two runs are compared. With
-// tracing on, also the events themselves as text.
+// The record of a run: counters, violations, and a digest of all events for comparing runs. With tracing on, it also
+// keeps the events as text.
 //
 // Thread rule: the simulation's thread.
 #pragma once
@@ -20,7 +20,7 @@ namespace zef::sim {
 
 struct Violation {
   std::string invariant;  // "I1" to "I6", "votes", "crash"
-  std::string what;       // for people
+  std::string what;       // readable text
   std::string subject;    // what the trace is searched for: an account, "validator 2"
   Duration at{};
 };
@@ -31,14 +31,14 @@ class Journal {
 
   [[nodiscard]] MonotonicTime now() const { return clock_.now(); }
   [[nodiscard]] bool traced() const { return traced_; }
-  // Part of the digest, whatever it means.
+  // Mixes a value into the digest.
   void mix(std::uint64_t word) {
     digest_ ^= word + 0x9e3779b97f4a7c15U + (digest_ << 6) + (digest_ >> 2);
     digest_ *= 0xff51afd7ed558ccdU;
     digest_ ^= digest_ >> 33;
   }
   void mix(ByteView bytes);
-  // One line of the trace. Its words are made only when somebody will read them.
+  // Adds a trace line, formatted only when tracing is on.
   template <class... Args>
   void event(fmt::format_string<Args...> format, Args&&... args) {
     mix(static_cast<std::uint64_t>(clock_.now().time_since_epoch().count()));

@@ -1,7 +1,7 @@
-// The checkers. While a network runs: what each validator's workers hold together is the genesis supply (I4), nothing
-// is certified twice (I1), no UID is created twice (I2), votes that were seen are said again after every restart (I5).
-// At the end, when faults have stopped: all honest validators are brought up to date by an honest client, must be equal
-// account by account (I3), in memory and in what their logs say, and must hold the supply to the last unit.
+// The invariant checkers. During a run: each validator's workers together hold the genesis supply (I4), nothing is
+// certified twice (I1), no UID is created twice (I2), and observed votes survive every restart (I5). After the faults
+// stop, an honest client catches up all honest validators. They must then agree on every account (I3), in memory and in
+// their WALs, and hold exactly the supply.
 //
 // Thread rule: the simulation's thread.
 #pragma once
@@ -36,7 +36,7 @@ class Judge {
     const std::vector<net::Address>& addresses;
     const Committees& committees;
     const std::vector<bool>& byzantine;
-    bool beyond_f;  // nothing holds between validators
+    bool beyond_f;  // disables cross-validator checks
     // What the honest owner of an account has signed at that number: nothing if the account has none.
     std::function<std::optional<bool>(const protocol::Request&, const protocol::Hash&)> is_signed;
     std::function<bool(const protocol::PublicKey&)> is_honest;  // the key of an honest user
@@ -56,16 +56,16 @@ class Judge {
   [[nodiscard]] Witness& witness() { return witness_; }
   [[nodiscard]] const Chronicle& chronicle(std::size_t validator) const { return *chronicles_[validator]; }
   [[nodiscard]] bool has_accounts(protocol::ShardId shard) const { return occupied_[shard.value()]; }
-  // Runs the schedule until all honest validators agree, or says why they do not.
+  // Runs the schedule until all honest validators agree, or reports why not.
   void finish(const std::vector<protocol::Uid>& accounts);
 
  private:
   void executed(std::size_t validator, const protocol::Request& request, const protocol::Hash& hash);
   void account_for_all();
-  void weigh();  // I4, again and again
+  void weigh();  // checks I4 repeatedly
   void ask_again(std::size_t validator, std::size_t most);
   [[nodiscard]] bool honest(std::size_t validator) const { return !world_.byzantine[validator]; }
-  // Who has left may know less than the others in the end.
+  // A validator that has left may lag at the end.
   [[nodiscard]] bool compared(std::size_t validator) const {
     return honest(validator) && world_.committees.is_member(validator);
   }
@@ -94,7 +94,7 @@ class Judge {
   Money money_;
   std::uint64_t weighed_ = 0;
   std::uint64_t asked_again_ = 0;
-  std::uint64_t answers_due_ = 0;  // of what was asked again
+  std::uint64_t answers_due_ = 0;  // to repeated queries
   TaskScope scope_;
 };
 

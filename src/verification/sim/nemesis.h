@@ -1,5 +1,5 @@
-// Whoever breaks things that are nobody's fault: processes, machines, wires, storage, clocks. Every seed has a temper
-// of its own: which kinds of trouble, and how often.
+// Injects non-Byzantine faults into processes, machines, links, storage and clocks. The seed chooses the kinds of fault
+// and their rates.
 //
 // Thread rule: the simulation's thread.
 #pragma once
@@ -27,7 +27,7 @@ class Nemesis {
 
   // After the validators.
   void start();
-  // Heals everything and breaks nothing any more. What is down comes back by itself.
+  // Heals all faults and injects no more. Crashed processes restart by themselves.
   void stop();
   [[nodiscard]] std::uint64_t injected() const { return injected_; }
 
@@ -39,13 +39,13 @@ class Nemesis {
   void part();
   [[nodiscard]] std::size_t another(std::size_t worker, const Validator& validator);
   void lose_worker_for_long(Validator& validator, std::size_t v, std::size_t worker);
-  // Somebody dies or stands still some time later, in the middle of whatever a controller began.
+  // Crashes or stalls a worker or controller within `at_most`, to interrupt a command.
   void disturb(Validator& validator, Duration at_most);
 
   World world_;
   SimRng rng_;
   SimExecutor& machine_;
-  std::vector<std::uint64_t> weights_;  // of each kind of trouble
+  std::vector<std::uint64_t> weights_;  // by kind of fault
   std::uint64_t disturb_chance_ = 0;    // of a controller's command
   Duration pause_max_;
   std::uint64_t injected_ = 0;

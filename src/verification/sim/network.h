@@ -1,11 +1,10 @@
-// The simulated network: connections as TCP gives them. Frames of one connection arrive in order or not at all; two
-// connections know nothing of each other's order. What is lost is a whole connection, with all that was under way in
-// it, and its two ends learn of that at different times, or only when they give up (a machine that lost power says
-// nothing).
+// The simulated network, with TCP semantics. Frames of one connection arrive in order or not at all; there is no order
+// across connections. A failure drops a whole connection with its frames in flight. The two ends notice at different
+// times, or only by timeout (after a power loss).
 //
-// Sites: every process has one; links between sites are cut and healed. Time on the wire is rounded to a grain, so that
-// what arrives together is handled in one turn. Thread rule: the simulation's thread. The network outlives everything
-// made from it.
+// Every process has a site; links between sites can be cut and healed. Delivery times are rounded, so that frames that
+// arrive together are handled in one tick. Thread rule: the simulation's thread. The network outlives everything made
+// from it.
 #pragma once
 
 #include <functional>
@@ -31,7 +30,7 @@ struct NetworkFaultRates {
   Duration slow_delay = std::chrono::seconds(1);
 };
 
-// What somebody has sent: it has left the process, whether or not it arrives.
+// A frame that has left its process, whether or not it arrives.
 struct Sent {
   const net::Address& listening;  // of the connection
   std::uint64_t connection;       // its number
@@ -55,8 +54,8 @@ class Network {
   void on_sent(std::function<void(const Sent&)> callback);
   // Called when a server closes a connection by sending beyond its "frame" or "queue" limit.
   void on_overflow(std::function<void(const net::Address& server, std::string_view limit)> callback);
-  // Nothing passes between the two, in either direction, until it is healed; what was sent waits, and connections that
-  // waited for long break.
+  // Partitions the two sites in both directions until healed. Frames are queued, and connections that wait too long
+  // break.
   void block(Site one, Site other);
   // New connections from the site are refused, as by a firewall, until it is healed.
   void refuse_from(Site site);
@@ -64,7 +63,7 @@ class Network {
   [[nodiscard]] bool blocked(Site one, Site other) const;
   // Breaks every connection of the site.
   void cut(Site site);
-  // The site lost its power: its connections say nothing any more, and the other ends learn of it late.
+  // Simulates a power loss: the site's connections go silent, and peers notice late.
   void silence(Site site);
 
   struct Counters {

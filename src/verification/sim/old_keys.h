@@ -1,5 +1,5 @@
-// In the end, somebody has the keys of all validators that were replaced, and tries them: certificates of earlier committees
-// for payments that no owner signed. The checkers see what comes of it (R3). Thread rule: the simulation's thread.
+// Uses the keys of all replaced validators, at the end of a run, to forge certificates of earlier committees for
+// payments that no owner signed. The checkers verify the outcome (R3). Thread rule: the simulation's thread.
 #pragma once
 
 #include "net/rpc.h"
@@ -16,7 +16,7 @@ void try_old_keys(Schedule& schedule, Network& network, SimRng rng, const SimGen
 // (docs/reference/epoch-rules.md, Limits), so other attackers must not pass them on.
 [[nodiscard]] bool carries_forgery(ByteView message);
 
-// The same with a validator that has no seat yet, and so no past (E11). All accounts are in the newest epoch.
+// Attacks a validator that has not joined yet and has no history (E11). All accounts are in the newest epoch.
 Task<void> deceive_newcomer(net::RpcClient& newcomer, const SimGenesis& genesis, const Committees& committees,
                             protocol::Uid account, Journal& journal);
 

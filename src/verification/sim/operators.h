@@ -1,6 +1,6 @@
-// The operators of the validators, who change the committee and the fees while everything goes on (docs/reference/epoch-rules.md): they
-// set newcomers up, vote, tell the validators, and move the accounts. Byzantine ones vote for everything. Now and then two
-// proposals compete, and somebody does his best to get both decided.
+// The validators' operators, who change the committee and the fees under load (docs/reference/epoch-rules.md): they set
+// up newcomers, vote, notify the validators and migrate the accounts. Byzantine ones vote for everything. Sometimes two
+// proposals compete, and the operators try to get both decided.
 //
 // Thread rule: the simulation's thread.
 #pragma once
@@ -43,12 +43,12 @@ class Operators {
   ~Operators();
 
   void start();
-  // No pauses any more: the faults have stopped.
+  // Disables pauses once the faults have stopped.
   void hurry() { hurries_ = true; }
-  // All planned committees have come in, and the accounts with them.
+  // All planned epoch changes and their sweeps are complete.
   [[nodiscard]] bool idle() const { return idle_; }
   [[nodiscard]] MonotonicTime changed_at() const { return changed_at_; }  // when the last epoch was decided or swept
-  [[nodiscard]] const std::string& state() const { return state_; }       // for people
+  [[nodiscard]] const std::string& state() const { return state_; }       // for reports
   [[nodiscard]] const std::string& stuck() const { return stuck_; }       // an account that does not move
 
  private:
@@ -66,7 +66,7 @@ class Operators {
   Task<void> pause(Duration most);
   [[nodiscard]] protocol::NewEpoch same_seats() const;
   [[nodiscard]] protocol::NewEpoch draft(const std::vector<PlannedSeat>& seats);
-  // Decides on one of them; which one is chance.
+  // Decides one of the proposals, at random.
   void decide(std::vector<protocol::NewEpoch> proposals);
   void vote(Sheet& sheet, protocol::Round round);
   void adopt(Sheet& sheet);

@@ -1,4 +1,4 @@
-// The simulation's only source of chance: the same seed gives the same choices on every machine (splitmix64). Never for
+// The simulation's only random generator: the same seed gives the same choices on every machine (splitmix64). Never for
 // secrets.
 #pragma once
 
@@ -31,14 +31,14 @@ class SimRng final : public Rng {
   Duration between(Duration from, Duration to) {
     return from + Duration(static_cast<Duration::rep>(pick(static_cast<std::uint64_t>((to - from).count()) + 1)));
   }
-  // True in that many of a million cases.
+  // True with this probability, in millionths.
   bool chance(std::uint64_t millionths) { return millionths > 0 && pick(1'000'000) < millionths; }
   // An element of a list that is not empty.
   template <class List>
   const typename List::value_type& one_of(const List& list) {
     return list[pick(list.size())];
   }
-  // Another stream of its own, so that one participant's choices do not depend on how often another one chooses.
+  // An independent stream, so that one participant's choices do not depend on how often another one chooses.
   SimRng fork() { return SimRng(next()); }
 
  private:

@@ -29,7 +29,7 @@ class Reports {
   void done(const protocol::Request& request);
   // A wallet reports that this signed request did not happen.
   void failed(const protocol::Request& request) { failed_.push_back(request); }
-  // A client reports that a quorum has executed a request, whoever made it.
+  // A client reports that a quorum has executed a request of any owner.
   void acknowledged(const protocol::Request& request);
   // A receipt for this request was accepted.
   void proven(const protocol::Request& request) { proven_.push_back(request); }

@@ -1,4 +1,4 @@
-// A place in the chain of an account, as a key of hash tables. The checkers look these up for every frame and record.
+// An account and a sequence number, as a hash table key. The checkers look these up for every frame and record.
 #pragma once
 
 #include <functional>

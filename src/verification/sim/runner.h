@@ -1,5 +1,5 @@
-// Runs many seeds in processes of their own, a few seeds each: a failed check of the code under test is a finding like
-// any other, and all cores are used. A process goes on with the memory of the world before, whose pages are there.
+// Runs seeds in child processes, a few each, so that a failed check in the code under test is reported as a violation
+// and all cores are used. A process reuses the memory pages of its previous world.
 //
 // Thread rule: one thread; forks.
 #pragma once
@@ -16,7 +16,7 @@ struct RunOptions {
   WorldOptions world;  // its seed is the first
   std::uint64_t seeds = 1;
   std::size_t jobs = 0;  // at a time; 0: as many as there are cores
-  Duration time_max{};   // no new seed is begun after that; zero: no limit
+  Duration time_max{};   // no seed starts after this time; zero: no limit
 };
 
 struct RunSummary {
@@ -24,7 +24,7 @@ struct RunSummary {
   std::uint64_t operations = 0;
   std::uint64_t faults = 0;
   std::uint64_t violations = 0;  // seeds with at least one
-  double seconds = 0;            // of this machine
+  double seconds = 0;            // wall-clock time
   double cpu_seconds = 0;
 };
 

@@ -1,10 +1,10 @@
-// Virtual time: one queue of everything that happens in a simulated network, and an Executor for each simulated process
-// on it. Time jumps from one event to the next; nothing ever waits.
+// Virtual time: one event queue for a simulated network, and an Executor for each simulated process. Time jumps from
+// one event to the next, without real waiting.
 //
-// Thread rule: one thread, the simulation's. Order of what happens at one moment: posts in their order, then timers
-// that are due, then the ends of turns; so all that arrives at one moment is one turn of the process, as in the real
-// loop. A process that was killed runs nothing any more: its callbacks are destroyed where they wait. One that stands
-// still (a machine that swaps, a stopped container) runs everything later.
+// Thread rule: the simulation's thread. Order within one instant: posts in FIFO order, due timers, then
+// end-of-iteration callbacks. Simultaneous arrivals thus share one iteration, as in the real event loop. A killed
+// process runs nothing: its queued callbacks are destroyed. A stalled process (a swapping machine, a stopped container)
+// runs its callbacks later.
 #pragma once
 
 #include <cstddef>
@@ -38,12 +38,12 @@ class SimExecutor final : public Executor {
   // Nothing of this process runs from now on.
   void kill() { alive_ = false; }
   [[nodiscard]] bool alive() const { return alive_; }
-  // Everything waits until then.
+  // Stalls the process for `time`.
   void stand_still(Duration time);
-  // The same, and each clock may stop meanwhile, as in a suspended machine. False: it stands still already.
+  // Stalls it, and optionally stops each clock, as in a suspended machine. False: already stalled.
   bool freeze(Duration time, bool monotonic_stops, bool wall_stops);
   void jump_wall(Duration by) { wall_offset_ += by; }
-  // A server that many wait for: its turns are measured (Schedule::on_stall).
+  // Marks a server, whose iterations are measured (Schedule::on_stall).
   void serve_as(std::string who) { who_ = std::move(who); }
 
  private:
@@ -54,8 +54,8 @@ class SimExecutor final : public Executor {
   Duration monotonic_offset_{};
   Duration wall_offset_{};
   std::string who_;
-  MonotonicTime turn_{};  // the moment of the last one, and ...
-  Duration cost_{};       // ... what it has cost so far (sim/cost.h)
+  MonotonicTime turn_{};  // the time of the last iteration
+  Duration cost_{};       // its cost so far (sim/cost.h)
 };
 
 class Schedule {
@@ -65,14 +65,14 @@ class Schedule {
   Schedule& operator=(const Schedule&) = delete;
   ~Schedule() { clear(); }
 
-  // The end: nothing runs any more, and all that waits is destroyed. Before anything is destroyed that waits refer to.
+  // Stops the schedule and destroys all queued callbacks. Call it before destroying anything that they refer to.
   void clear();
   // The executor lives as long as the schedule.
   [[nodiscard]] SimExecutor& make_process();
   [[nodiscard]] MonotonicTime now() const { return now_; }
-  // Runs the next thing; false if there is none.
+  // Runs the next event; false if there is none.
   bool step();
-  // Until `done` holds or that much virtual time has passed; whether it holds.
+  // Runs until `done` holds (true) or the virtual timeout expires (false).
   template <class Done>
   bool run_until(Done done, Duration limit) {
     const MonotonicTime end = now_ + limit;
@@ -82,7 +82,7 @@ class Schedule {
     return true;
   }
   [[nodiscard]] std::uint64_t steps() const { return steps_; }
-  // Called when a server's turn, all that it does at one moment, passes the limit.
+  // Called when a server's work in one instant exceeds the limit.
   using OnStall = std::function<void(const std::string& who, Duration cost)>;
   void on_stall(Duration limit, OnStall callback) {
     stall_max_ = limit;
@@ -95,7 +95,7 @@ class Schedule {
     SimExecutor* process = nullptr;
     Callback callback;
   };
-  // A timer's place; reused, with another generation, when it has fired.
+  // A timer's slot; reused with a new generation after it fires.
   struct Slot {
     Item item;
     std::uint32_t generation = 0;

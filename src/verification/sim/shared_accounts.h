@@ -17,8 +17,8 @@ namespace zef::sim {
 
 // What is decided with the genesis.
 struct GroupPlan {
-  // Genesis accounts, from `first` on: three for treasuries, of which the last is shared later; the personal account of
-  // honest member 0, which nobody uses; and one whose group is malformed.
+  // Genesis accounts, from `first` on: three for treasuries, of which the last is shared later; the unused personal
+  // account of honest member 0; and one whose group is malformed.
   static constexpr std::size_t treasuries = 3;
   static constexpr std::size_t accounts = treasuries + 2;
   // Gives those accounts their owners. The committees must be planned.

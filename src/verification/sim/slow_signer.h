@@ -1,5 +1,4 @@
-// A validator's key that another process holds: signatures take up to 60 ms, and a few never come. Thread rule: the
-// simulation's thread.
+// A simulated remote signer: signatures take up to 60 ms, and a few never arrive. Thread rule: the simulation's thread.
 #pragma once
 
 #include <utility>

@@ -7,7 +7,7 @@
 // - one fault at any moment, which may also hit the internal anchor;
 // - many faults, or faults and rollbacks, with an external anchor.
 //
-// Thread rule: one thread a world.
+// Thread rule: one thread per world.
 #pragma once
 
 #include "sim/world.h"

@@ -1,7 +1,7 @@
-// Honest clients: the real quorum and account drivers, with a storage that survives crashes. A user has several
-// accounts and works on all of them at once: pays, pays many at once, opens, rotates, closes, hands certificates to
-// others, proposes swaps and settlements and takes part in those of others. Whatever happens to it, it finishes what it
-// signed, and never signs two requests for one number.
+// Honest clients: the real quorum and account drivers, with storage that survives crashes. A user drives several
+// accounts concurrently: it pays singly and in batches, opens and closes accounts, rotates keys, passes on
+// certificates, and proposes and joins swaps and settlements. It always completes what it signed, and never signs two
+// requests for one number.
 //
 // Thread rule: the simulation's thread.
 #pragma once
@@ -59,17 +59,17 @@ class User {
 
   // Before start().
   void add_account(const client::ChainState& chain, const KeySeed& seed);
-  // Likewise: another user has the same account and key, as on a second machine. It only pays, so that neither takes it
-  // away from the other.
+  // Before start(). Another user has the same account and key, as on a second machine. Both only pay, so neither locks
+  // the other out.
   void share_account(const protocol::Uid& uid) { shared_.insert(uid); }
   void start();
   // Once it is idle: one more payment from each account that can afford it.
   void pay_once_more();
-  // The process ends and begins again from its disk after that time.
+  // The process crashes, and restarts from its disk after `down`.
   void crash(Duration down);
   // Nothing is pending and it has stopped taking operations.
   [[nodiscard]] bool idle() const;
-  [[nodiscard]] std::string state() const;  // for people: what it waits for
+  [[nodiscard]] std::string state() const;  // what it waits for, as text
   [[nodiscard]] Site site() const { return site_; }
   [[nodiscard]] const Disk& disk() const { return disk_; }
   void jump_clock(Duration by);

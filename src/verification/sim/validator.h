@@ -1,6 +1,5 @@
-// One simulated validator: the real workers, the real balancer and real controllers, each a process of its own on the
-// validator's bucket, with somebody who starts again what has died. Whoever injects faults crashes, stalls and doubles
-// its processes.
+// One simulated validator: real workers, balancer and controllers, each a separate process on the validator's bucket,
+// restarted when it dies. The fault injector crashes, stalls and duplicates these processes.
 //
 // Thread rule: the simulation's thread.
 #pragma once
@@ -29,12 +28,12 @@ struct ValidatorOptions {
   Duration fee_period = std::chrono::seconds(2);
   Duration map_period = std::chrono::seconds(10);
   Duration checkpoint_period = std::chrono::seconds(2);  // zero: never
-  Duration garbage_grace = std::chrono::seconds(2);      // zero: kept for ever
+  Duration garbage_grace = std::chrono::seconds(2);      // zero: never deleted
   Duration publish_period{};                             // of its books, for auditors; zero: never
-  bool newcomer = false;                                 // it comes in with a later epoch
-  ledger::StoreFormat format = ledger::default_format;   // of its store at first: it is changed while it runs
+  bool newcomer = false;                                 // it joins in a later epoch
+  ledger::StoreFormat format = ledger::default_format;   // initial store format; upgraded during the run
   Journal* single = nullptr;  // it is one process on a platform, whose checkers report there; no controllers
-  bool behind_front = false;  // somebody else listens at the public address, and asks the balancer when he likes
+  bool behind_front = false;  // a Byzantine proxy (front.h) listens at the public address
   // Needs controllers. Workers have random names and reuse their slot's address, and a platform follows the load.
   bool pool = false;
   Duration conversion_pause = std::chrono::milliseconds(200);  // before each group of a format 1 store
@@ -82,7 +81,7 @@ class Validator {
   // Makes the store, which knows the epochs that `rules` does, and starts all processes.
   void start(const protocol::Network& rules);
   [[nodiscard]] bool started() const { return starts_ > 0; }
-  [[nodiscard]] std::size_t index() const { return index_; }             // among all that there are in this world
+  [[nodiscard]] std::size_t index() const { return index_; }             // among all validators of this world
   [[nodiscard]] protocol::ValidatorIndex seat() const { return seat_; }  // in the committee
   // Where clients find it: the balancer's address.
   [[nodiscard]] const net::Address& address() const { return address_; }
@@ -99,18 +98,18 @@ class Validator {
   [[nodiscard]] std::size_t slot_count() const { return slots_.size(); }  // that may ever run
   // Of the slots of workers, the controllers, and the balancer's last.
   [[nodiscard]] const std::vector<Site>& sites() const { return sites_; }
-  // Every slot has a worker that serves, and each shard is served by one process.
+  // Every slot has a serving worker, and each shard is served by one process.
   [[nodiscard]] bool complete() const;
-  // All that have begun to serve, those that were replaced included.
+  // All workers that have started serving, including replaced ones.
   [[nodiscard]] std::vector<const worker::Worker*> workers() const;
   // Every slot that is to run has a worker with shards.
   [[nodiscard]] bool all_have_shards() const;
-  // Summed over the workers; of use while complete() only.
+  // Summed over the workers; valid only while complete().
   [[nodiscard]] protocol::Totals totals() const;
-  // Checkpoints and garbage of the workers that live now, and what controllers did.
+  // Adds live workers' checkpoint and garbage counts, and controllers' actions.
   void count_up(std::map<std::string, std::uint64_t>& counters) const;
-  // Nobody but a controller gives a shard another owner that was given to a process which was dead by then. Where there
-  // is none, one may have to tidy up at the end.
+  // Ends platform faults. Starts a controller if there is none and a failover has run: only a controller reassigns
+  // shards that were given to a dead process.
   void tidy_up();
   // Raises the store to the default format, and restarts the workers.
   void upgrade_store();
@@ -121,23 +120,22 @@ class Validator {
   // ---- faults. Those of a single process hit its newest instance; its shards never move.
   // From now until tidy_up(), its platform has faults of its own.
   void roughen_platform();
-  // The process ends; with `power`, its connections say nothing of it. Another one starts after that time.
+  // The process crashes, and restarts after `down`. With `power`, its peers are not notified.
   void crash_worker(std::size_t slot, Duration down, bool power);
   // The process drains and exits, and another one starts.
   void stop_worker(std::size_t slot);
   // A second process of the same name starts beside the first. In a pool, where names differ, as stop_worker().
   void double_worker(std::size_t slot);
   void stall_worker(std::size_t slot, Duration time);
-  // A query that reached the balancer also reaches the workers that stand still, as through a balancer with an old map.
-  // It wakes a single process.
+  // A query that reached the balancer also reaches stalled workers, as through a balancer with an old map. It wakes a
+  // single process.
   void on_query(ByteView query);
-  // The process loses its path to the store for ever.
+  // Permanently cuts the process off from the store.
   ledger::WorkerId cut_off_store(std::size_t slot);
   void crash_balancer(Duration down, bool power);
-  // Some of a worker's shards are to go to another one, as a controller decides.
+  // Moves some of a worker's shards to another one, as a controller would.
   void move_shards(std::size_t from, std::size_t to);
-  // A controller believes a worker to be dead, rightly or not, and gives its shards to another one. The worker goes on
-  // until it notices.
+  // Reassigns a worker's shards, as a controller that suspects it would. A live victim continues until it notices.
   void fail_over_worker(std::size_t victim, std::size_t new_owner);
   void jump_clocks(Duration by);
   // CPU time that its workers use together, in hundredths of a core: what controllers act upon.
@@ -153,7 +151,7 @@ class Validator {
   struct Slot {
     std::string name;
     std::unique_ptr<WorkerProcess> process;
-    std::vector<std::unique_ptr<WorkerProcess>> strays;  // replaced, but nobody has told them yet
+    std::vector<std::unique_ptr<WorkerProcess>> strays;  // replaced, but still running
   };
   void start_worker(std::size_t slot);
   void start_balancer();
@@ -213,7 +211,7 @@ class Validator {
   TaskScope rescuers_;  // last: its tasks use the store
 };
 
-// The address at which a worker's slot listens for balancers, port aside: its answers leave there.
+// The host at which a worker slot listens for balancers and sends its responses.
 [[nodiscard]] std::string worker_host(std::size_t validator, std::size_t slot);
 
 }  // namespace zef::sim

@@ -12,14 +12,14 @@
 
 namespace zef::sim {
 
-// As the server commands open it; or writes soon give up, as what stands above has to be right with or without retries.
+// The server commands' retry options, or writes that fail early: callers must be correct with or without retries.
 inline store::RetryOptions retry_options(bool patient) {
   const store::RetryPolicy reads{.deadline = std::chrono::seconds(30)};
   const store::RetryPolicy impatient{.deadline = std::chrono::milliseconds(50)};
   return {.put = patient ? store::RetryPolicy{} : impatient, .get = reads, .del = {}, .list = reads};
 }
 
-// In the order of need: what stands below goes first.
+// In dependency order: later members are destroyed first.
 struct Validator::WorkerProcess {
   WorkerProcess(Validator& v, SimExecutor& e, std::size_t slot, SimRng random)
       : executor(e),
@@ -116,7 +116,7 @@ struct Validator::WorkerProcess {
     options.moves.failover_after = std::chrono::seconds(1);
     options.drain_time_max = std::chrono::seconds(2);
     options.segment_cache_bytes = 4U << 20;
-    options.history = {.queries_max = 8,  // so that a few questions are too many
+    options.history = {.queries_max = 8,  // so that a few queries overload it
                        .wait_max = std::chrono::seconds(1),
                        .reads_max = 3,
                        .bytes_per_iteration = 4U << 10,

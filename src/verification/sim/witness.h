@@ -1,7 +1,6 @@
-// Stands between workers and balancers and hears everything that leaves a worker. Whatever a worker says must be
-// durable at that moment (output commit), each validator votes for one request per account and number, and what was
-// said once is remembered: after every restart and at the end it must be said again (I5). A validator acknowledges
-// only proofs whose requests it has executed.
+// Observes every response from workers to balancers. Checks that its content is already durable (output commit), that
+// each validator votes for one request per account and number, and that it repeats its votes after every restart and at
+// the end (I5). A validator acknowledges only proofs whose requests it has executed.
 //
 // Thread rule: the simulation's thread.
 #pragma once
@@ -37,9 +36,9 @@ class Witness {
   // Called once for each vote on a request.
   using OnVote = std::function<void(std::size_t validator, const protocol::Request&, protocol::Epoch)>;
   void on_vote(OnVote callback) { on_vote_ = std::move(callback); }
-  // Queries of anybody, for who wants to send them again.
+  // Captured queries of all clients, for replay.
   [[nodiscard]] const std::vector<std::shared_ptr<const Bytes>>& overheard() const { return overheard_; }
-  // The answer to a `voted` query that was asked again.
+  // Checks the response to a repeated `voted` query.
   void judge_again(const Voted& voted, ByteView answer);
 
  private:
@@ -63,7 +62,7 @@ class Witness {
   std::map<std::string, Watched> watched_;
   std::unordered_map<std::uint64_t, std::unordered_map<std::uint64_t, std::shared_ptr<const Bytes>>> asked_;
   std::vector<Voted> voted_;
-  // When a validator heard of an instance for the first time, at the earliest.
+  // The earliest time at which a validator can have learnt of an instance.
   std::map<std::pair<std::size_t, protocol::Uid>, MonotonicTime> heard_;
   std::vector<std::shared_ptr<const Bytes>> overheard_;
   // By validator and epoch.

@@ -1,4 +1,4 @@
-// What the clients of one simulated network know of each other.
+// State shared by the clients of one simulated network.
 //
 // Thread rule: the simulation's thread.
 #pragma once
@@ -15,11 +15,11 @@ namespace zef::sim {
 
 using KeySeed = std::array<std::uint8_t, 32>;
 
-// What users share: how much is still to be done, whom they can pay, certificates on their way by hand.
+// The remaining operations, the possible recipients, and certificates passed out of band.
 struct Workload {
   std::uint64_t operations_left = 0;
   std::uint64_t done = 0;
-  std::uint64_t poor = 0;  // not begun for want of funds
+  std::uint64_t poor = 0;  // skipped for lack of funds
   std::vector<protocol::Uid> book;
   std::optional<protocol::Uid> rewards;  // the reward account that copies of a wallet spend from
   std::vector<protocol::Proof> mail;
@@ -36,23 +36,23 @@ struct Workload {
     protocol::StartInstance terms;
   };
   std::vector<Offer> offers;
-  // Participants agree before they start an instance: who is invited says at which number its account stands, and holds
-  // still for a while.
+  // The agreement before an instance starts: each invitee reports its account's sequence number, and pauses for a
+  // while.
   struct Invitation {
     MonotonicTime until;
     std::optional<protocol::SequenceNumber> answer;
   };
   std::map<protocol::Uid, Invitation> invitations;
   std::vector<protocol::Uid> strangers;  // accounts of attackers that can be invited like others
-  // Nothing: it is not invited, or has said it already.
+  // Null: it is not invited, or has already replied.
   Invitation* invitation(const protocol::Uid& account, MonotonicTime now) {
     const auto found = invitations.find(account);
     if (found == invitations.end() || found->second.until < now || found->second.answer) return nullptr;
     return &found->second;
   }
   [[nodiscard]] bool offered(const protocol::Uid& account, protocol::SequenceNumber at) const;
-  std::size_t accounts_max = 0;  // in the book; beyond, nobody opens one
-  // Bound to an operation until it is done or given back.
+  std::size_t accounts_max = 0;  // no account is opened beyond this
+  // Reserves an operation until it is done or returned.
   bool take() {
     if (operations_left == 0) return false;
     --operations_left;

@@ -1,8 +1,8 @@
-// One simulated network from its genesis to its end: validators, users, and whoever wants to break them, on one virtual
-// clock and one seed. First everything goes on at once; then the faults stop, Byzantine participants go on, and every
-// honest user has to finish; then everybody is brought up to date, and all honest validators have to be equal.
+// One simulated network: validators, users, attackers and faults, on one virtual clock and one seed. First all run
+// concurrently. Then the faults stop, Byzantine participants continue, and every honest user must finish. Finally the
+// honest validators are caught up, and their states must be equal.
 //
-// Thread rule: one thread a world; worlds share nothing.
+// Thread rule: one thread per world; worlds share nothing.
 #pragma once
 
 #include <memory>
@@ -20,14 +20,14 @@ struct WorldOptions {
   std::uint64_t operations = 400;
   std::size_t validators = 0;  // 0: 4 to 10, by the seed
   std::size_t users = 0;       // 0: by the number of operations
-  // "": everything; "calm": no faults and nobody Byzantine; "beyond_f": more Byzantine validators than the committee
-  // can bear: then only what each validator does by itself is checked; "epochs": everything, and committees change;
-  // "copies": everything, and one wallet is on three machines; "single": everything, and most
-  // validators are one process on a platform; "collectors": no network, but sim/collectors.h; "pool": everything, and
-  // all validators are pools; "fleet": see fleet_world.h; "legacy": everything, the committee stays, and all stores
-  // start in format 1; "groups": a small network with shared accounts, whose committee changes (shared_accounts.h);
-  // "rounds": a small network whose sweeps meet the spoiler (spoiler.h); "flood": see flood_world.h;
-  // "storage": see storage_world.h; "cooling": everything, the committee changes, and accounts cool all the time.
+  // "": everything; "calm": no faults or Byzantine participants; "beyond_f": more than f Byzantine weight, so only
+  // per-validator invariants are checked; "epochs": everything, and committees change; "copies": everything, and one
+  // wallet is on three machines; "single": everything, and most validators are one process on a platform; "collectors":
+  // no network, but sim/collectors.h; "pool": everything, and all validators are pools; "fleet": see fleet_world.h;
+  // "legacy": everything, the committee stays, and all stores start in format 1; "groups": a small network with shared
+  // accounts, whose committee changes (shared_accounts.h); "rounds": a small network whose sweeps meet the spoiler
+  // (spoiler.h); "flood": see flood_world.h; "storage": see storage_world.h; "cooling": everything, the committee
+  // changes, and accounts cool all the time.
   std::string scenario;
   bool traced = false;
   std::string about;   // of the trace: only lines with this
