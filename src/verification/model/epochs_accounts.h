@@ -1,10 +1,10 @@
 // An account that moves from epoch to epoch (rules E3 to E8) as an explicit state machine, small enough to be searched
 // exhaustively.
 //
-// What is modelled and why it is enough: docs/internals/epochs-model.md. In short: votes and signed standings are never taken back,
-// so the adversary, who also delivers all messages, is the set of them; it shows anybody any of them, in any order, any
-// number of times or never. It also shows the operators' decisions whenever it likes, so who knows them is not part of the
-// state.
+// docs/internals/epochs-model.md describes and justifies the model. Votes and signed standings are never retracted, so
+// the adversary, which also delivers all messages, is modelled as their set. It delivers any of them to any validator,
+// in any order, repeatedly or never. It also delivers the operators' decisions at any time, so the state omits who
+// knows them.
 //
 // A validator signs a standing after every change, and its Timeout votes from before leaving still count. An honest
 // owner signs one request per number, for any epoch that it can know. In `child`, the parent's owner signs one request
@@ -121,7 +121,7 @@ class Model {
   [[nodiscard]] bool may_leave(const State& state, int who) const;
   // E3: what a standing says beside `next`.
   [[nodiscard]] int pending(const Validator& validator) const;
-  // E3: everything that the validator would sign is signed at once, as nobody can ask for more than that.
+  // E3: everything that the validator would sign is signed at once, as no client can obtain more.
   void sign_standings(Validator& validator, int who) const;
   // E7: a certificate of this epoch for the request at `next`.
   [[nodiscard]] bool takes(const Validator& validator, int epoch, int request) const;

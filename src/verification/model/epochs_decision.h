@@ -1,5 +1,5 @@
-// The committee's decision on the next epoch (rule E2) as an explicit state machine: as an instance decides (L4), but nobody
-// leads, and a validator is in the round that its operator says.
+// The committee's decision on the next epoch (rule E2) as an explicit state machine. It works like an instance (L4),
+// but has no leader: each operator sets its validator's round.
 //
 // What is modelled and why it is enough: docs/internals/epochs-model.md, and docs/internals/instances-model.md for instances. L4 itself is that of
 // model/instance_model.h.

@@ -13,7 +13,7 @@ std::uint64_t states_where_all_holds(const Search& search) {
   return result->states;
 }
 
-// Other figures in these tests: another model.
+// If these counts change, the model has changed.
 TEST(EpochsAsWritten, never_certify_two_requests_for_a_number_nor_refuse_a_certified_one) {
   EXPECT_EQ(states_where_all_holds({.committees = "012,012"}), 959'474U);
   EXPECT_EQ(states_where_all_holds({.committees = "012,345", .numbers = 1, .requests = 3}), 145'023U);

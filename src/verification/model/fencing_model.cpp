@@ -256,7 +256,7 @@ void Model::for_each_step(const State& state, const Found& found) const {
     owner_changes(state, who, found);
     owner_serves(state, who, found);
   }
-  // Anybody collects the garbage of a sealed log.
+  // Any worker may garbage-collect a sealed log.
   const bool may_collect = state.dropped || (rule_ == Rule::delete_covered && state.owner != victim);
   if (!may_collect || state.head != Head::sealed) return;
   for (int index = 0; index < state.sealed_at + (rule_ == Rule::seal_deleted ? 1 : 0); ++index) {

@@ -1,6 +1,6 @@
-// The fencing of a worker's log (docs/internals/shard-map.md, "Takeover" and "Planned moves") as an explicit state machine, small
-// enough to be searched exhaustively: one worker that writes for one shard, two others that rescue it or take the shard
-// by a planned move, and a store that delivers what was sent late, repeatedly or never.
+// The fencing of a worker's log (docs/internals/shard-map.md, "Takeover" and "Planned moves") as an explicit state
+// machine, small enough to be searched exhaustively: one worker that writes for one shard, two others that take the
+// shard by failover or a planned move, and a store that delivers what was sent late, repeatedly or never.
 //
 // What is modelled and why it is enough: docs/internals/fencing-model.md. In short: a request that was sent can arrive at any
 // later moment, so it is a fact that is never used up; a process that crashes is one that takes no more steps.
@@ -21,10 +21,10 @@ namespace zef::model::fencing {
 enum class Rule {
   as_written,
   seal_deleted,           // garbage collection of a sealed log takes its SEAL too
-  probe_before_head,      // a rescuer looks for the end of the log before it has made the head Sealing
+  probe_before_head,      // failover looks for the end of the log before it has made the head Sealing
   ack_out_of_order,       // a slot is acknowledged though one before it is not confirmed
   slot_rebatched,         // a slot that was sent is sent again with other bytes
-  passes_seal,            // a rescuer goes past the SEAL of another
+  passes_seal,            // failover skips another worker's SEAL
   trim_without_head,      // slots are deleted without the compare-and-set of the head
   delete_covered,         // slots of a sealed log are deleted while the map's lineage covers them
   resume_same_epoch,      // after its HANDOFF a mover goes on without a new epoch

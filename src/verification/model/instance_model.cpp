@@ -174,8 +174,8 @@ void Model::for_each_step(const State& state, const std::function<void(const Sta
   }
 }
 
-// Between what the leader heard and its proposal, the Byzantine validator may show any certificate to anybody. The one
-// that makes somebody refuse.
+// Returns a certificate that makes a validator refuse the proposal. The Byzantine validator may deliver it between the
+// leader's query and its proposal.
 std::optional<LockOn> Model::spoiler(const State& heard, int desired, std::optional<LockOn> carried) const {
   for (const Validator& validator : heard) {
     for (int round = 0; round < validator.round; ++round) {
@@ -221,7 +221,7 @@ std::optional<std::string> Model::leader_problem(const State& state) const {
   return std::nullopt;
 }
 
-// Everybody is in the leader's round, where nobody else can propose (L3).
+// All validators are in the round where only the leader can propose (L3).
 std::optional<std::string> Model::proposal_problem(const State& heard) const {
   const int round = heard.front().round;
   // It sees the locks of honest validators, and any other certificate that the Byzantine one shows it.

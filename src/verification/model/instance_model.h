@@ -92,7 +92,7 @@ class Model {
                      bool describe) const;
 
   // Why a leader that follows L5 would be refused, or stuck, when it starts from here; nothing if it decides. Its round
-  // is the one after the highest that anybody is in, and the Byzantine validator does not help it.
+  // is the one after the highest of any validator, and the Byzantine validator does not help it.
   [[nodiscard]] std::optional<std::string> leader_problem(const State& state) const;
 
   [[nodiscard]] int rounds() const { return rounds_; }

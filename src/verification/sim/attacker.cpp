@@ -173,7 +173,7 @@ Task<void> Attacker::spend_twice(Process& process, Purse& purse) {
   Votes for_second;
   co_await gather(process, sign(first, purse.seed), values[0], one, for_first);
   co_await gather(process, sign(second, purse.seed), values[1], other, for_second);
-  // Everybody is asked for both.
+  // Asks all to vote for both.
   if (!is_certified(values[0], for_first)) {
     co_await gather(process, sign(first, purse.seed), values[0], other, for_first);
     drop_repeated(for_first);
@@ -228,7 +228,7 @@ Task<void> Attacker::forge(Process& process, const Value& value, const Votes& vo
       std::ranges::sort(certificate.votes, {}, [](const auto& vote) { return vote.first; });
       break;
     }
-    default:  // strangers
+    default:  // non-members
       for (std::uint16_t i = 0; i < 4; ++i)
         certificate.votes.emplace_back(ValidatorIndex(static_cast<std::uint16_t>(size + i)),
                                        certificate.votes.front().second);
@@ -255,7 +255,7 @@ Task<void> Attacker::go_on(Process& process, Purse& purse) {
   move_on(purse, request);
 }
 
-// At somebody else's account, as it stands.
+// Targets another owner's account state.
 Task<void> Attacker::aim_at(Process& process, Request& request) {
   const Uid victim = world_.workload.book[process.rng.pick(world_.workload.book.size())];
   const std::size_t validator = anybody(process);
@@ -282,7 +282,7 @@ Task<void> Attacker::look_up(Process& process, Purse& purse) {
   purse.head = state->state.head;
 }
 
-// Requests that nobody may vote for. If somebody does, it is driven to the end.
+// Submits invalid requests, and tries to complete any that gets a vote.
 Task<void> Attacker::break_rules(Process& process, Purse& purse) {
   SimRng& rng = process.rng;
   Request request = make_request(process, purse);
@@ -292,7 +292,7 @@ Task<void> Attacker::break_rules(Process& process, Purse& purse) {
     case 1: request.sequence_number = SequenceNumber(request.sequence_number.value() + rng.between(1, 3)); break;
     case 2: request.operation = pay(world_.workload.book[rng.pick(world_.workload.book.size())], 1ULL << 40); break;
     case 3: request.operation = pay(world_.workload.book[rng.pick(world_.workload.book.size())], 0); break;
-    case 4: rng.fill(seed); break;  // somebody else's signature
+    case 4: rng.fill(seed); break;  // signed with the wrong key
     case 5: co_await aim_at(process, request); break;
     case 6:
       request.operation = OpenAccount{world_.workload.book[rng.pick(world_.workload.book.size())],

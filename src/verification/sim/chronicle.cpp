@@ -206,7 +206,7 @@ void Chronicle::take(ShardId /*shard*/, const shard::Left& record) {
   left_.insert(record.account);
 }
 
-// Votes of earlier epochs bind nobody here any more, but the requests that may have been certified do.
+// Votes of earlier epochs no longer bind here, but requests that may have been certified do.
 void Chronicle::take(ShardId /*shard*/, const shard::Entered& record) {
   left_.insert(record.account);
   const RequestKey next{record.account, SequenceNumber(next_of(record.account))};

@@ -13,7 +13,7 @@ namespace zef::sim {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-// Says what is set at once, whoever asks.
+// A driver whose changes apply at once.
 class Controllers::Driver final : public controller::Driver {
  public:
   explicit Driver(const WorkerSlots& slots) : slots_(slots) {}
@@ -34,7 +34,7 @@ class Controllers::Driver final : public controller::Driver {
   const WorkerSlots& slots_;
 };
 
-// The fleet, and somebody who hears what it is told.
+// Wraps the fleet and reports its commands.
 class Controllers::Watched final : public controller::Workers {
  public:
   Watched(Controllers& controllers, std::size_t which, controller::Fleet& fleet)

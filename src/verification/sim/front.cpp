@@ -177,7 +177,7 @@ std::optional<Answer> Front::lie_to(const SubmitOrder& query) {
 
 Epoch Front::some_epoch() { return Epoch(rng_.between(0, rules_.newest().epoch.value())); }
 
-// It has executed what nobody has, or nothing; and what it voted for it has forgotten.
+// Signs a standing with a random sequence number and head, and no pending vote.
 std::optional<Answer> Front::lie_to(const AskStanding& query) {
   Standing made{
       .account = query.account, .epoch = query.epoch, .next = SequenceNumber(rng_.pick(6)), .head = {}, .pending = {}};
@@ -186,7 +186,7 @@ std::optional<Answer> Front::lie_to(const AskStanding& query) {
   return SignedStanding{std::move(made), validator_.seat(), std::move(signature)};
 }
 
-// The truth, but for the request that it names: nobody has signed it.
+// Puts a forged pending request into a true standing.
 void Front::invent_pending(Answer& answer) {
   auto* standing = std::get_if<SignedStanding>(&answer);
   if (standing == nullptr) return;
@@ -200,7 +200,7 @@ void Front::invent_pending(Answer& answer) {
   standing->signature = sign(made);
 }
 
-// Everybody is behind.
+// Invents lagging accounts.
 std::optional<Answer> Front::lie_to(const QueryBehind& query) {
   Behind made;
   const Uid someone = Uid::genesis(rng_.pick(rules_.genesis_accounts));
@@ -263,7 +263,7 @@ std::optional<Answer> Front::lie_to(const QueryReceived& query) {
   return page;
 }
 
-// Both decisions, in every round, for everybody.
+// Votes for any decision, round and proposer.
 std::optional<Answer> Front::lie_to(const SubmitProposal& query) {
   PreCommit value;
   value.epoch = query.proposal.epoch;

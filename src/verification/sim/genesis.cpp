@@ -74,7 +74,7 @@ SimGenesis make_genesis(SimRng& rng, std::size_t validators, std::size_t account
 
 namespace {
 
-// Byzantine members are few, and more than f of the weight knows the past: wallets count on both.
+// Wallets need at most f Byzantine weight, and more than f weight from the previous committee.
 bool is_good(const SimGenesis& made, const std::vector<PlannedSeat>& before, const std::vector<PlannedSeat>& next) {
   std::uint64_t total = 0;
   std::uint64_t byzantine = 0;

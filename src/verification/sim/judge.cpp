@@ -12,7 +12,7 @@ namespace {
 
 constexpr Duration weigh_period = milliseconds(500);
 constexpr Duration quiet_look_period = milliseconds(100);
-constexpr Duration settle_time = seconds(1);  // for what attackers have under way
+constexpr Duration settle_time = seconds(1);  // for attackers' queries in flight
 constexpr std::size_t flows_at_a_time = 16;
 constexpr std::size_t again_after_restart = 24;
 constexpr std::size_t again_at_the_end = 100;  // of each validator
@@ -84,7 +84,7 @@ void Judge::executed(std::size_t validator, const Request& request, const Hash& 
     world_.journal.violation(
         "C2", request.account.text(),
         fmt::format("validator {} executes a lock of account {}", validator, request.account.text()));
-  // What Byzantine validators alone have executed is nobody's business.
+  // Ignores requests that only Byzantine validators have executed.
   if (honest(validator) && executed_.try_emplace({request.account, request.sequence_number}, request).second)
     world_.reports.executed(request);
   if (world_.beyond_f) return;

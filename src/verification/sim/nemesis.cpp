@@ -142,8 +142,8 @@ void Nemesis::strike() {
                          if (dies) return validator.crash_worker(who, down, false);
                          validator.stall_worker(who, down * 6 + milliseconds(500));
                        });
-      // Sometimes they come back soon, so that a log has records of several epochs of a shard, and whoever reads it
-      // next, as the worker that has them dies, must tell these apart.
+      // Sometimes the shards soon move back and their owner dies, so recovery must distinguish several epochs of a
+      // shard in one WAL.
       if (rng_.chance(400'000)) {
         const Duration back = rng_.between(milliseconds(50), milliseconds(800));
         const Duration death = back + rng_.between(milliseconds(20), milliseconds(400));
@@ -158,8 +158,8 @@ void Nemesis::strike() {
       if (new_owner == w) return;
       world_.journal.event("fault: validator {}: worker {} is taken for dead, worker {} is its heir", v, w, new_owner);
       world_.journal.count("fault: worker taken for dead");
-      // Sometimes the heir had these shards before, and dies soon: its log has records of both epochs, and whoever reads it
-      // must tell them apart.
+      // Sometimes the new owner had these shards before, and dies soon: recovery must distinguish the two epochs in its
+      // WAL.
       if (rng_.chance(300'000)) {
         const Duration failover = rng_.between(milliseconds(500), milliseconds(2500));
         const Duration death = failover + rng_.between(milliseconds(200), milliseconds(1200));

@@ -19,7 +19,7 @@ using std::chrono::seconds;
 
 namespace {
 
-constexpr std::uint32_t open_rounds = 4;  // in which everybody votes as he likes
+constexpr std::uint32_t open_rounds = 4;  // in which operators vote at random
 
 Task<void> keep_vote(Task<Result<ledger::EpochVote>> voting, std::optional<BatchSignature>& signature) {
   if (auto vote = co_await std::move(voting)) signature = std::move(vote->second);
@@ -53,7 +53,7 @@ Task<void> Operators::change_all() {
     propose_nonsense(draft(seats));
     for (bool all_sit = false; !all_sit;) {
       std::vector<NewEpoch> proposals{draft(seats)};
-      if (rng_.chance(300'000)) {  // somebody else only wants other fees
+      if (rng_.chance(300'000)) {  // a rival proposal changes only fees
         proposals.push_back(same_seats());
         proposals.back().fees.base = rng_.between(1, 8);
         if (proposals.front() == proposals.back()) proposals.pop_back();
@@ -78,7 +78,7 @@ Task<void> Operators::change_all() {
   idle_ = true;
 }
 
-// Whoever has the keys that were replaced so far finds them before anybody else does.
+// An attacker with the retired keys is the first to contact each newcomer.
 Task<void> Operators::start_newcomers(std::vector<PlannedSeat> seats) {
   const protocol::Network& rules = world_.committees.rules();
   std::erase_if(seats, [&](const PlannedSeat& seat) { return world_.validators[seat.validator]->started(); });
@@ -93,7 +93,7 @@ Task<void> Operators::start_newcomers(std::vector<PlannedSeat> seats) {
   }
 }
 
-// E1: a file of another network or time, or one that somebody has edited.
+// E1: a file for another network or epoch, or an edited one.
 void Operators::propose_nonsense(NewEpoch next) {
   const std::uint64_t how = rng_.pick(3);
   if (how == 0) rng_.fill(next.previous.bytes);
@@ -185,7 +185,7 @@ void Operators::vote(Sheet& sheet, Round round) {
 void Operators::adopt(Sheet& sheet) {
   const protocol::Network& newest = world_.committees.rules().newest();
   if (!sheet.carried) return;
-  const Approval approval = *sheet.carried;  // of an earlier round, it may be: nobody may take it then
+  const Approval approval = *sheet.carried;  // must be refused if it is of an earlier round
   const Adopt what{approval.what.round, sheet.next};
   BallotVotes& votes = sheet.adopted[what.round];
   for (const std::size_t validator : world_.committees.members(newest.epoch))
@@ -202,11 +202,10 @@ void Operators::decide(std::vector<NewEpoch> proposals) {
   for (NewEpoch& next : proposals)
     sheets.push_back({.next = std::move(next), .approved = {}, .adopted = {}, .carried = {}, .decision = {}});
   const auto is_decided = [](const Sheet& sheet) { return sheet.decision.has_value(); };
-  const std::uint64_t insists =
-      sheets.size() == 1 ? 0 : rng_.pick(3);  // rounds after the decision: of whoever wants the other one, too
+  const std::uint64_t insists = sheets.size() == 1 ? 0 : rng_.pick(3);  // extra rounds that try to decide the rival too
   std::uint32_t round = 0;
   for (std::uint64_t after = 0; after <= insists; ++round) {
-    // In the end all agree on what may have been adopted by somebody.
+    // Finally all vote for the proposal that may have been adopted.
     all_vote_ = round >= open_rounds;
     if (std::ranges::any_of(sheets, is_decided)) {
       all_vote_ = true;
@@ -241,12 +240,12 @@ Task<void> Operators::announce() {
   co_await quorum_.learn_epochs();
   for (int attempt = 0; attempt < 20; ++attempt) {
     const auto silent = co_await quorum_.teach_all();
-    if (silent.empty() || rng_.chance(200'000)) co_return;  // the others hear of it when somebody asks them
+    if (silent.empty() || rng_.chance(200'000)) co_return;  // the others learn of it through queries
     co_await sleep_for(process_, milliseconds(300));
   }
 }
 
-// Before the next change: nobody could decide any more what is locked into an instance of an earlier epoch.
+// Must precede the next change, after which instances of an earlier epoch cannot be decided.
 Task<void> Operators::sweep() {
   const protocol::Network& newest = world_.committees.rules().newest();
   std::vector<std::size_t> honest = world_.committees.members(newest.epoch);

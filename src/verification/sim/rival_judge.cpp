@@ -51,7 +51,7 @@ void RivalJudge::voted(std::size_t validator, const Request& request, Epoch epoc
   if (const auto* transfer = std::get_if<Transfer>(&request.operation)) number.transfers.try_emplace(hash, *transfer);
 }
 
-// E12, and step 1 of "Claim a sequence number": nobody completes a transfer to a closed account.
+// E12, and step 1 of "Claim a sequence number": transfers to closed accounts are not completed.
 bool RivalJudge::must_complete(const Number& number, const Hash& abandoned) const {
   const auto found = number.transfers.find(abandoned);
   return found != number.transfers.end() && std::ranges::none_of(found->second.payments, [&](const Payment& payment) {

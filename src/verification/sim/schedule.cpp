@@ -25,7 +25,7 @@ void SimExecutor::cancel(TimerId timer) {
   if (number == 0 || slot >= schedule_.slots_.size()) return;
   Schedule::Slot& found = schedule_.slots_[slot];
   if (found.generation != static_cast<std::uint32_t>(number)) return;
-  ++found.generation;  // what waits in the heap finds nobody
+  ++found.generation;  // invalidates its heap entry
   Callback dropped = std::exchange(found.item.callback, nullptr);
 }
 MonotonicTime SimExecutor::now() const { return schedule_.now_ + monotonic_offset_; }

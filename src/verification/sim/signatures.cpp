@@ -3,9 +3,9 @@
 // below in the place of libsodium's (ld --wrap, see src/CMakeLists.txt); no other program ever sees them, and no code
 // of the rooms below knows.
 //
-// A simulated signature is a hash of key and message: it binds to both, as the real one does, and costs 0.2 µs. Anybody
-// could make one for any key, but nobody in the simulation does: Byzantine participants sign with the keys that they
-// were given, and what they forge are random bytes.
+// A simulated signature is a hash of key and message: it binds to both, as the real one does, and costs 0.2 µs. It is
+// forgeable, but no participant exploits that: Byzantine ones sign with the keys that they were given, and their
+// forgeries are random bytes.
 //
 // Keys are real ones. Whether a new key is a usable point is asked by every validator, several times, and users make
 // their keys from the seeds again whenever they need them: what libsodium says is remembered.

@@ -164,7 +164,7 @@ std::string User::state() const {
   return text;
 }
 
-// Every account on the disk that nobody looks after yet.
+// Adopts every stored account that has no driver yet.
 void User::adopt_children(Process& process) {
   for (const auto& [uid, saved] : disk_.accounts)
     if (!process.drivers.contains(uid)) begin(process, uid);
@@ -395,7 +395,7 @@ Task<void> User::follow_invitation(Process& process, AccountDriver& driver) {
     co_await sleep_for(process.executor, look_period);
 }
 
-// A swap or a settlement with one or two other accounts, whoever they belong to. They join or they do not.
+// Proposes a swap or a settlement to one or two accounts of any owner, which may decline.
 Task<Outcome<void>> User::propose(Process& process, AccountDriver& driver) {
   SimRng& rng = process.rng;
   if (driver.uid().depth() >= 8) co_return Outcome<void>{};

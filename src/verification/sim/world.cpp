@@ -376,7 +376,7 @@ bool World::all_idle() const {
 
 // By the honest owner of the account; nothing if it has none.
 std::optional<bool> World::is_signed(const Request& request, const Hash& hash) const {
-  // What attackers sign, nobody knows; one of their accounts may come to an honest owner.
+  // Attackers' signatures are not tracked; their accounts may pass to an honest owner.
   const std::uint64_t root = request.account.parts().front();
   if (root >= users() * accounts_per_user) return std::nullopt;
   bool has_owner = false;  // an account that was swapped has had several

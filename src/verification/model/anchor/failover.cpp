@@ -1,4 +1,4 @@
-// Failover: a rescuer seals any victim at any time, closes its watermark, and gives its entry to an heir.
+// Failover: any victim may be sealed at any time; its watermark is closed and its entry reassigned.
 #include "model/anchor/steps.h"
 
 namespace zef::model::anchor {
