@@ -1,4 +1,4 @@
-// Payments go on while committees and fees change, whoever has heard of it (docs/reference/epoch-rules.md).
+// Payments continue while committees and fees change, known to clients or not (docs/reference/epoch-rules.md).
 #include <gtest/gtest.h>
 
 #include "client/newcomer_catch_up.h"

@@ -1,4 +1,4 @@
-// Whatever somebody takes for a recovery phrase: it is refused with a message, or its words say it again.
+// Fuzzes the recovery phrase parser: an input is rejected with a message, or its words round-trip.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>

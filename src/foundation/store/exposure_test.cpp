@@ -1,4 +1,4 @@
-// Strangers are asked for at the address that the store itself uses, and come without credentials.
+// The check for public access sends a request without credentials to the store's own endpoint.
 #include "store/exposure.h"
 
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
-// Public files as anybody might have put them into a bucket: nothing crashes, and what is taken encodes to the same
-// bytes again. The first byte says which file it is; hashes are made to fit, so that what comes after them is reached.
+// Fuzzes the decoders of public files: no input crashes them, and accepted input encodes to the same bytes. The first
+// byte selects the file type; hashes are corrected so that later checks are reached.
 #include <algorithm>
 #include <cstdlib>
 

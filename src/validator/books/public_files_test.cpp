@@ -1,4 +1,4 @@
-// Public files as they are for ever: others have copies of them.
+// Pins the format of public files: third parties keep copies.
 #include "books/public_files.h"
 
 #include <gtest/gtest.h>

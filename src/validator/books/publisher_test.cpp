@@ -1,4 +1,4 @@
-// Publishing: what is public is whole, newer and signed, whoever is killed, late or first.
+// Published files are complete, newer and signed, despite crashes, delays and races.
 #include "books/publisher.h"
 
 #include <gtest/gtest.h>

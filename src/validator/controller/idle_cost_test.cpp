@@ -1,4 +1,4 @@
-// What a whole validator asks its store for while nobody asks anything of it: requests are billed by the million.
+// Counts the store requests of an idle validator, because requests are billed.
 #include <fmt/core.h>
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
-// Checkpoints and archives as anybody might have put them into the store: nothing crashes, and what is taken holds
-// together. The first byte says what the rest is; with the second, the rest is the header of an object whose hash fits.
+// Fuzzes checkpoints and archives: no input causes a crash, and accepted input is consistent. The first byte selects
+// the type; the second can make the rest the header of an object with a valid hash.
 #include <cstdlib>
 
 #include "ledger/checkpoint.h"

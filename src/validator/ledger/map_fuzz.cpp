@@ -1,5 +1,4 @@
-// Objects of the shard map, and the notes of garbage, as anybody might have put them into the store: decoding and encoding again gives the same
-// bytes, and nothing crashes.
+// Fuzzes shard map objects and garbage notes: no input causes a crash, and accepted input encodes to the same bytes.
 #include <algorithm>
 #include <cstdlib>
 

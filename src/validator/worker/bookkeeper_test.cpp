@@ -1,4 +1,4 @@
-// The past of accounts in books, while workers are killed, shards move, books merge and old ones are deleted.
+// Account history in books, across worker crashes, shard moves, compaction and garbage collection.
 #include "worker/bookkeeper.h"
 
 #include <gtest/gtest.h>

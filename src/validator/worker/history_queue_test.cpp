@@ -1,4 +1,4 @@
-// Questions about the past in numbers that no honest client asks, and what they may take from everybody else.
+// Floods of history queries, and the limits on their cost to other clients.
 #include "worker/history_queue.h"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// Shards that come to a running worker and leave it: planned moves, rescues, draining.
+// A running worker gains and loses shards: planned moves, failover, draining.
 #include "worker/moves.h"
 
 #include <gmock/gmock.h>

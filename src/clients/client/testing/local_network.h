@@ -27,15 +27,15 @@ enum class Fault {
   silent,           // takes every question, answers none
   garbage,          // answers with bytes that are no answer
   wrong_value,      // votes for another value than asked
-  bad_signature,    // votes and states with a signature of somebody else
+  bad_signature,    // votes and states carry a wrong signature
   bad_path,         // votes and states with Merkle paths of a wrong length
   other_validator,  // shows the votes of another index
   old_states,       // signs the state of the beginning, with the nonce asked for
   usurping,         // signs states in which a further operation gave the account to an unknown key
   poor,             // refuses every order for lack of funds
   generous,         // signs states with more money than there is
-  busy,             // Overloaded, for ever
-  inventing,        // boasts: credits that nobody sent, a chain that goes on for ever, rounds that nobody reached
+  busy,             // always Overloaded
+  inventing,        // reports invented credits, an endless chain and unreached rounds
   ahead,            // claims one more executed request in its standings, and never responds to QueryExecuted
   forgetful,        // lists no credits and no history
   obliging,         // votes for whatever is proposed to an instance, twice if asked
@@ -168,15 +168,14 @@ class LocalNetwork {
   // Cuts its connections and lets none in, or lets them in again.
   void set_away(std::size_t index, bool away);
 
-  // The decision on another epoch, in which new validators, without any state, have these places. Nobody knows it yet but
-  // the test.
+  // Decides the next epoch, with new, empty validators at these indexes. Only the test knows the decision so far.
   Adoption change(const std::vector<std::size_t>& replaced, const std::optional<FeeSchedule>& fees = std::nullopt);
 
   template <class T>
   T run(Task<T> task) {
     return executor.run_until(std::move(task));
   }
-  // An account of the genesis with its own key, that nobody has used.
+  // An unused genesis account with its own key.
   [[nodiscard]] std::unique_ptr<AccountDriver> account(QuorumDriver& quorum, std::size_t index,
                                                        AccountStorage* storage = nullptr);
   // A copy of a key of the genesis.

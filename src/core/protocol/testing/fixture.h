@@ -49,8 +49,8 @@ class TestNetwork {
   [[nodiscard]] const crypto::SigningKey& account_key(std::size_t index) const { return account_keys_.at(index); }
   // Which votes of a value of this epoch.
   [[nodiscard]] const crypto::SigningKey& validator_key(std::size_t index, Epoch epoch) const;
-  // The decision on the epoch after the newest known one: these validators get other keys, and fees may change. Nobody has
-  // learnt of it yet.
+  // Decides the epoch after the newest known one, without announcing it: these validators get new keys, and fees may
+  // change.
   [[nodiscard]] Adoption next_epoch(const std::vector<std::size_t>& replaced = {},
                                     const std::optional<FeeSchedule>& fees = std::nullopt,
                                     std::vector<std::string> addresses = {});

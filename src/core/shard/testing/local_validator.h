@@ -73,7 +73,7 @@ class LocalValidator {
   // ones without a message.
   void deliver(ShardId source, ShardId destination, std::size_t limit, bool acknowledged = true);
   void deliver_all();
-  // Fee totals too: afterwards nothing is under way.
+  // Fee totals too: afterwards nothing is in flight.
   void settle();
   void queue_fee_totals();
 

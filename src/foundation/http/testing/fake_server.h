@@ -70,7 +70,7 @@ class FakeServer {
   std::thread acceptor_;
 };
 
-// A port of this machine on which nobody listens.
+// A local port without a listener.
 [[nodiscard]] std::uint16_t closed_port();
 
 }  // namespace zef::http::testing

@@ -23,11 +23,11 @@ struct RealStore {
 // Empty if the variable is not set; a value that makes no sense ends the process.
 [[nodiscard]] std::vector<RealStore> real_stores();
 
-// A part of the bucket that nobody has used before. Without retries. The executor's wall clock must be right: requests
-// are signed with it.
+// Opens an unused prefix of the bucket, without retries. The executor's wall clock must be right: requests are signed
+// with it.
 [[nodiscard]] std::unique_ptr<ObjectStore> open_real_store(Executor& executor, const RealStore& store);
 
-// A name that nobody has used before.
+// A previously unused name.
 [[nodiscard]] std::string fresh_name();
 
 }  // namespace zef::store::testing

@@ -115,7 +115,7 @@ void PublicValidator::act() {
       requests.push_back(chain.next(protocol::testing::burn(1 + below(9))));
     } else if (choice == 3) {
       requests.push_back(chain.next(protocol::testing::pay_all({{to, 2 + below(9)}, {net_.uid(0), 3}, {to, 4}})));
-    } else if (choice == 4) {  // to whom nobody has opened yet
+    } else if (choice == 4) {  // to an unopened account
       requests.push_back(chain.next(protocol::testing::pay(to.child(SequenceNumber(5 + below(40))), 2 + below(50))));
     } else {
       requests.push_back(chain.next(protocol::testing::pay(to, 2 + below(99))));
@@ -178,7 +178,7 @@ void PublicValidator::write_book(std::size_t worker, std::size_t group) {
                      .group = static_cast<std::uint32_t>(group),
                      .tier = 0,
                      .merged = {}});
-  const bool forgets = below(6) != 0;  // else nobody knows that it was written
+  const bool forgets = below(6) != 0;  // else the write is unacknowledged
   for (auto& [shard, journal] : journals_) {
     if (shard.value() / group_shards != group || owners_[shard.value()] != worker) continue;
     for (const AccountSegment& segment : journal.segments(noted_)) writer.add(segment);

@@ -30,7 +30,7 @@ class PublicValidator {
 
   // So many random events, publishing and moves of shards among them.
   void live(std::size_t events);
-  // Everything under way arrives, and all workers publish all they have, with tables.
+  // Delivers everything in flight; all workers publish all they have, with tables.
   void settle();
 
   // What one account does next, executed at once.

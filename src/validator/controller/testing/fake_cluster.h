@@ -1,5 +1,5 @@
-// Workers, their map and their driver, all in memory and on one executor: what controllers command, as fast and as
-// faulty as a test wants. Commands are checked as the real map checks them, so that whoever is late is refused.
+// In-memory workers, shard map and driver for controller tests, on one executor, with configurable delays and faults.
+// Stale commands are rejected, as by the real map.
 //
 // Thread rule: that of the executor.
 #pragma once

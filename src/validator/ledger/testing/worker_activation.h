@@ -216,7 +216,7 @@ class WorkerActivation {
   return true;
 }
 
-// All that a worker may have told anybody: what it replayed, then what was confirmed to it.
+// All that a worker may have acknowledged: its replayed records, then its confirmed ones.
 [[nodiscard]] inline ShardHistory acknowledged(const WorkerActivation& life) {
   ShardHistory all = life.recovered;
   for (const auto& [shard, records] : life.confirmed)

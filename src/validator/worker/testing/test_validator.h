@@ -1,5 +1,5 @@
 // One whole validator in a test: workers on one in-memory bucket and an in-memory network, on a deterministic executor.
-// Crashing a worker is destroying it; its store calls that were under way still take effect.
+// Crashing a worker is destroying it; its store calls in flight still take effect.
 #pragma once
 
 #include <map>
@@ -24,7 +24,7 @@ class TestValidator {
   [[nodiscard]] Result<void> try_start(const std::string& name);
   void start_all();
   void crash(const std::string& name) { workers_.erase(name); }
-  // Takes a running worker out without stopping it: a process that nobody watches any more.
+  // Removes a worker without stopping it, leaving an unsupervised process.
   [[nodiscard]] std::shared_ptr<void> detach(const std::string& name);
   [[nodiscard]] Worker* find(const std::string& name);
 
