@@ -33,19 +33,24 @@ test("a claim in a new epoch sends no order to a member that could still vote in
   assert.deepEqual(new Set(early), new Set([false]));
 });
 
-test("nothing is signed until a quorum has the funds", async () => {
-  const client = await Committee.make({ timeout: 500 });
+test("nothing is signed until a quorum has the funds", async (t) => {
+  const client = await Committee.make({ timeout: 20_000 });
+  // Each read takes 2 s on the client's clock, so the wait for funds ends without a short timeout for responses.
+  let elapsed = 0;
+  const now = performance.now.bind(performance);
+  const clock = t.mock.method(performance, "now", () => now() + elapsed);
   let poorReads = Infinity;
   const poor = (validator) => (query) =>
     query.QueryAccount?.account === "0" && poorReads-- > 0
       ? client.state(validator, "0", query.QueryAccount.nonce, { balance: 0n })
       : undefined;
-  client.faults = [poor(0), poor(1)];
+  client.faults = [poor(0), poor(1), () => void (elapsed += 2000)];
   await assert.rejects(client.pay({ ...basic, save: assert.fail }), {
     name: "NotPossible",
     message: /not reached a quorum/,
   });
-  [client.timeout, poorReads] = [20_000, 20];
+  clock.mock.restore();
+  poorReads = 20;
   await client.pay({ ...basic, save: () => assert.ok(poorReads < 0) });
 });
 
