@@ -4,10 +4,10 @@
 
 #include "ledger/ballot_store.h"
 #include "ledger/checksummed.h"
+#include "ledger/fencing.h"
 #include "ledger/objects.h"
 #include "ledger/rollback.h"
 #include "ledger/roster.h"
-#include "ledger/seal.h"
 #include "ledger/upgrade.h"
 
 namespace zef::ledger {

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "ledger/fencing.h"
 #include "ledger/objects.h"
 #include "ledger/ownership.h"
-#include "ledger/seal.h"
 
 namespace zef::ledger {
 

@@ -28,9 +28,9 @@
 #include "base/text.h"
 #include "ledger/anchor.h"
 #include "ledger/checkpoint.h"
+#include "ledger/fencing.h"
 #include "ledger/formats.h"
 #include "ledger/roster.h"
-#include "ledger/seal.h"
 
 namespace zef::ledger {
 namespace {

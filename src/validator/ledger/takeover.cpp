@@ -13,9 +13,9 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
+#include "ledger/fencing.h"
 #include "ledger/objects.h"
 #include "ledger/ownership.h"
-#include "ledger/seal.h"
 
 namespace zef::ledger {
 namespace {

@@ -8,8 +8,8 @@
 
 #include "base/testing/manual_executor.h"
 #include "base/testing/seeded_rng.h"
+#include "ledger/fencing.h"
 #include "ledger/objects.h"
-#include "ledger/seal.h"
 #include "ledger/testing/crashing_store.h"
 #include "ledger/testing/worker_activation.h"
 #include "store/faulty_store.h"

@@ -1,10 +1,10 @@
 // What the anchor detects: stale objects, lost slots and restored backups.
 #include "worker/anchoring.h"
 
+#include "ledger/fencing.h"
 #include "ledger/objects.h"
 #include "ledger/ownership.h"
 #include "ledger/rollback.h"
-#include "ledger/seal.h"
 #include "worker/lost_votes_record.h"
 #include "worker/testing/anchored_workers.h"
 

@@ -4,8 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "ledger/fencing.h"
 #include "ledger/lasting_refusal.h"
-#include "ledger/seal.h"
 #include "store/errors.h"
 #include "store/forwarding_store.h"
 #include "worker/testing/test_validator.h"

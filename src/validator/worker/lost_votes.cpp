@@ -4,7 +4,7 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
-#include "ledger/seal.h"
+#include "ledger/fencing.h"
 #include "worker/lost_votes_record.h"
 
 namespace zef::worker {

@@ -5,8 +5,8 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
+#include "ledger/fencing.h"
 #include "ledger/objects.h"
-#include "ledger/seal.h"
 #include "worker/tick.h"
 
 namespace zef::worker {

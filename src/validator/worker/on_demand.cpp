@@ -7,7 +7,7 @@
 
 #include "base/log.h"
 #include "base/mutant.h"
-#include "ledger/seal.h"
+#include "ledger/fencing.h"
 #include "ledger/seat.h"
 #include "store/conformance_probe.h"
 #include "worker/lost_votes_record.h"

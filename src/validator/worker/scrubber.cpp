@@ -2,9 +2,9 @@
 
 #include "base/log.h"
 #include "ledger/epochs.h"
+#include "ledger/fencing.h"
 #include "ledger/objects.h"
 #include "ledger/ownership.h"
-#include "ledger/seal.h"
 #include "tables/scan.h"
 #include "tables/scrub.h"
 

@@ -1,9 +1,9 @@
 // What workers repair, and what damage costs where they cannot.
 #include "worker/scrubber.h"
 
+#include "ledger/fencing.h"
 #include "ledger/objects.h"
 #include "ledger/ownership.h"
-#include "ledger/seal.h"
 #include "ledger/upgrade.h"
 #include "worker/testing/anchored_workers.h"
 

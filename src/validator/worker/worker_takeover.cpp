@@ -1,6 +1,6 @@
 // A starting worker's takeover of its shards, and the checks of the store against what its process remembers (A8).
 #include "base/log.h"
-#include "ledger/seal.h"
+#include "ledger/fencing.h"
 #include "ledger/upgrade.h"
 #include "worker/succession.h"
 #include "worker/worker.h"

@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "ledger/checkpoint.h"
+#include "ledger/fencing.h"
 #include "ledger/garbage.h"
 #include "ledger/ownership.h"
-#include "ledger/seal.h"
 
 namespace zef::sim {
 namespace {

@@ -6,7 +6,7 @@
 //
 // A slot that is known to have been confirmed counts as taken, even if the store has lost it. The SEAL goes beyond the
 // hole, and replay blocks the shards that need the slot until it is restored.
-#include "ledger/seal.h"
+#include "ledger/fencing.h"
 
 #include <fmt/core.h>
 
