@@ -9,7 +9,7 @@
 namespace zef::client {
 namespace {
 
-struct TurnstileTest : ::testing::Test {
+struct PrioritySemaphoreTest : ::testing::Test {
   zef::testing::ManualExecutor executor;
   PrioritySemaphore semaphore{executor, 2};
   std::string log;
@@ -22,7 +22,7 @@ struct TurnstileTest : ::testing::Test {
   }
 };
 
-TEST_F(TurnstileTest, lets_so_many_through_and_those_that_finish_first) {
+TEST_F(PrioritySemaphoreTest, limits_holders_and_prefers_finishing_operations) {
   TaskScope scope;
   for (const char name : {'a', 'b', 'c', 'd'}) scope.spawn(pass(name, false));
   scope.spawn(pass('F', true));
@@ -33,7 +33,7 @@ TEST_F(TurnstileTest, lets_so_many_through_and_those_that_finish_first) {
   EXPECT_EQ(log, "abFcd");
 }
 
-TEST_F(TurnstileTest, whoever_goes_away_takes_no_place_with_him) {
+TEST_F(PrioritySemaphoreTest, a_cancelled_waiter_leaks_no_permit) {
   TaskScope scope;
   {
     TaskScope impatient;
@@ -55,7 +55,7 @@ TEST_F(TurnstileTest, whoever_goes_away_takes_no_place_with_him) {
 }
 
 // Its turn has come, but it is gone before it could go on.
-TEST_F(TurnstileTest, a_turn_that_nobody_takes_goes_to_the_next) {
+TEST_F(PrioritySemaphoreTest, an_unclaimed_permit_goes_to_the_next_waiter) {
   TaskScope scope;
   auto impatient = std::make_unique<TaskScope>();
   auto first = std::make_unique<TaskScope>();
