@@ -62,7 +62,7 @@ class Loop {
   std::vector<Step> steps_;
 };
 
-TEST(Law, grows_after_fifteen_busy_seconds_to_the_target) {
+TEST(AutoscalingPolicy, grows_after_fifteen_busy_seconds_to_the_target) {
   Loop loop(2);
   loop.run(seconds(15), 3.0);  // 75 %
   EXPECT_EQ(loop.workers(), 2);
@@ -70,7 +70,7 @@ TEST(Law, grows_after_fifteen_busy_seconds_to_the_target) {
   EXPECT_EQ(loop.workers(), 3);  // 50 %: the least number at or below 60 %
 }
 
-TEST(Law, a_short_burst_changes_nothing) {
+TEST(AutoscalingPolicy, a_short_burst_changes_nothing) {
   Loop loop(2);
   for (int i = 0; i < 20; ++i) {
     loop.run(seconds(10), 4.0);
@@ -79,7 +79,7 @@ TEST(Law, a_short_burst_changes_nothing) {
   EXPECT_EQ(loop.workers(), 2);
 }
 
-TEST(Law, doubles_at_most_and_waits_between_steps) {
+TEST(AutoscalingPolicy, doubles_at_most_and_waits_between_steps) {
   Loop loop(1, {.max = 16});
   loop.run(minutes(5), 12.0);
   ASSERT_EQ(loop.steps().size(), 4U);
@@ -91,7 +91,7 @@ TEST(Law, doubles_at_most_and_waits_between_steps) {
     EXPECT_GE(loop.steps()[i].when - loop.steps()[i - 1].when, seconds(30));
 }
 
-TEST(Law, a_log_that_falls_behind_gets_another_worker_once_all_are_there) {
+TEST(AutoscalingPolicy, a_log_that_falls_behind_gets_another_worker_once_all_are_there) {
   Loop loop(2, {}, seconds(60));
   loop.run(seconds(10), 0.5, 2.5);
   EXPECT_EQ(loop.workers(), 3);
@@ -101,7 +101,7 @@ TEST(Law, a_log_that_falls_behind_gets_another_worker_once_all_are_there) {
   EXPECT_EQ(loop.workers(), 4);
 }
 
-TEST(Law, shrinks_one_by_one_by_the_highest_load_of_ten_minutes) {
+TEST(AutoscalingPolicy, shrinks_one_by_one_by_the_highest_load_of_ten_minutes) {
   Loop loop(4);
   loop.run(seconds(10), 3.1);
   loop.run(minutes(10) - seconds(10), 0.1);
@@ -116,13 +116,13 @@ TEST(Law, shrinks_one_by_one_by_the_highest_load_of_ten_minutes) {
   EXPECT_EQ(loop.workers(), 1);
 }
 
-TEST(Law, a_new_controller_shrinks_nothing_before_it_has_seen_a_window) {
+TEST(AutoscalingPolicy, a_new_controller_shrinks_nothing_before_it_has_seen_a_window) {
   Loop loop(4);
   loop.run(minutes(10) - seconds(5), 0.1);
   EXPECT_EQ(loop.workers(), 4);
 }
 
-TEST(Law, never_shrinks_while_something_moves_or_recovers) {
+TEST(AutoscalingPolicy, never_shrinks_while_something_moves_or_recovers) {
   const AutoscalingPolicy options;
   AutoscalingHistory history;
   MonotonicTime now{};
@@ -134,7 +134,7 @@ TEST(Law, never_shrinks_while_something_moves_or_recovers) {
   EXPECT_EQ(decide(options, history, input(now, 4, 0.1)).wanted, 3);
 }
 
-TEST(Law, does_not_shrink_on_the_word_of_some) {
+TEST(AutoscalingPolicy, does_not_shrink_on_the_word_of_some) {
   const AutoscalingPolicy options;
   AutoscalingHistory history;
   for (MonotonicTime now{}; now < MonotonicTime(minutes(20)); now += seconds(5)) {
@@ -144,14 +144,14 @@ TEST(Law, does_not_shrink_on_the_word_of_some) {
   }
 }
 
-TEST(Law, without_a_fresh_report_nothing_changes) {
+TEST(AutoscalingPolicy, without_a_fresh_report_nothing_changes) {
   const AutoscalingPolicy options;
   AutoscalingHistory history;
   for (MonotonicTime now{}; now < MonotonicTime(minutes(20)); now += seconds(5))
     ASSERT_EQ(decide(options, history, {.now = now, .set = 4}).wanted, 4);
 }
 
-TEST(Law, keeps_between_least_and_most) {
+TEST(AutoscalingPolicy, keeps_between_least_and_most) {
   AutoscalingHistory history;
   const AutoscalingPolicy options{.min = 3, .max = 4};
   EXPECT_EQ(decide(options, history, {.set = 0}).wanted, 3);
@@ -164,7 +164,7 @@ TEST(Law, keeps_between_least_and_most) {
   EXPECT_EQ(loop.workers(), 3);
 }
 
-TEST(Law, all_times_are_the_operators) {
+TEST(AutoscalingPolicy, all_times_are_the_operators) {
   Loop loop(1, {.max = 16,
                 .up_after = seconds(5),
                 .cool_down = seconds(5),
@@ -185,7 +185,7 @@ AutoscalingPolicy any_options() {
   return options;
 }
 
-TEST(Law, never_turns_back_under_a_load_that_stands_still) {
+TEST(AutoscalingPolicy, never_turns_back_under_a_load_that_stands_still) {
   EXPECT_TRUE(rc::check("one direction only", [] {
     const AutoscalingPolicy options = any_options();
     const double load = *rc::gen::inRange(0, 5000) / 100.0;
@@ -201,7 +201,7 @@ TEST(Law, never_turns_back_under_a_load_that_stands_still) {
   }));
 }
 
-TEST(Law, keeps_its_bounds_under_any_load) {
+TEST(AutoscalingPolicy, keeps_its_bounds_under_any_load) {
   EXPECT_TRUE(rc::check("bounds of steps", [] {
     const AutoscalingPolicy options = any_options();
     Loop loop(options.min, options);

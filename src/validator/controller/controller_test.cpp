@@ -77,7 +77,7 @@ TEST_F(ControllerTest, shards_of_a_killed_worker_have_owners_within_five_seconds
   EXPECT_EQ(cluster.count(), 3);
 }
 
-TEST_F(ControllerTest, a_worker_that_died_before_the_controller_began_is_rescued_too) {
+TEST_F(ControllerTest, a_worker_that_died_before_the_controller_began_is_failed_over_too) {
   cluster.begin(3);
   cluster.kill(2);
   controller.start();
@@ -100,7 +100,7 @@ TEST_F(ControllerTest, when_all_die_those_that_start_next_take_over) {
   EXPECT_LE(time_until([this] { return cluster.all_owned_by_living(); }), seconds(8));
 }
 
-TEST_F(ControllerTest, a_rescuer_that_dies_is_followed_by_another) {
+TEST_F(ControllerTest, an_interrupted_failover_is_resumed_by_another_worker) {
   cluster.begin(3);
   controller.start();
   executor.advance(seconds(10));

@@ -161,7 +161,7 @@ TEST(Failover, does_not_happen_when_all_workers_lose_the_store) {
   EXPECT_EQ(site.active_heads(), 2U);
 }
 
-TEST(Failover, takes_under_a_second_also_for_the_heirs_of_heirs) {
+TEST(Failover, takes_under_a_second_also_when_the_new_owners_fail) {
   Site site(4);
   for (const char* name : {"w0", "w1", "w2"}) {
     site.kill(name);
@@ -172,7 +172,7 @@ TEST(Failover, takes_under_a_second_also_for_the_heirs_of_heirs) {
   }
 }
 
-TEST(Failover, with_an_anchor_takes_two_more_round_trips_and_two_for_the_second_heir) {
+TEST(Failover, with_an_anchor_takes_two_more_round_trips_and_two_for_the_second_new_owner) {
   for (const int new_owners : {1, 2}) {
     std::vector<Duration> took;
     for (const bool anchored : {false, true}) {

@@ -104,7 +104,7 @@ TEST(FailureDetector, time_in_which_the_observer_stood_still_is_no_silence_of_ot
 const WorkerId new_owner{{2}};
 const WorkerId third_owner{{3}};
 
-TEST(FailureDetector, heirs_of_the_dead_have_twice_the_time_of_the_one_before) {
+TEST(FailureDetector, each_consecutive_failover_doubles_the_timeout) {
   FailureDetector failure_detector;
   failure_detector.watch(first_worker, start);
   failure_detector.inherits(new_owner, first_worker, start + seconds(3));
@@ -117,7 +117,7 @@ TEST(FailureDetector, heirs_of_the_dead_have_twice_the_time_of_the_one_before) {
   EXPECT_TRUE(failure_detector.suspect(new_owner, start + std::chrono::minutes(6) + seconds(3)));
 }
 
-TEST(FailureDetector, who_got_shards_of_one_that_lives_is_no_heir) {
+TEST(FailureDetector, a_move_does_not_extend_the_timeout) {
   FailureDetector failure_detector;
   failure_detector.heard(first_worker, 1, start);
   failure_detector.heard(new_owner, 1, start);
@@ -125,7 +125,7 @@ TEST(FailureDetector, who_got_shards_of_one_that_lives_is_no_heir) {
   EXPECT_TRUE(failure_detector.suspect(new_owner, start + seconds(3)));
 }
 
-TEST(FailureDetector, a_frozen_heir_gets_twice_the_time) {
+TEST(FailureDetector, a_frozen_new_owner_gets_twice_the_time) {
   FailureDetector failure_detector;
   failure_detector.watch(first_worker, start);
   failure_detector.inherits(new_owner, first_worker, start + seconds(3));

@@ -199,7 +199,7 @@ TEST_F(FleetTest, who_retires_takes_nothing_until_it_stays_after_all) {
   EXPECT_EQ(run(fleet_.give(id("w0"), id("w1"), {ShardId(0)})).value(), 1U);
 }
 
-TEST_F(FleetTest, a_rescue_seals_the_victim_and_its_heir_serves_soon) {
+TEST_F(FleetTest, a_failover_seals_the_victim_and_the_new_owner_serves_soon) {
   ASSERT_TRUE(run(fleet_.look()).has_value());
   const WorkerId victim = id("w1");
   validator_.crash("w1");

@@ -12,7 +12,7 @@
 namespace zef::controller {
 namespace {
 
-constexpr std::size_t nobody = SIZE_MAX;
+constexpr std::size_t no_worker = SIZE_MAX;
 // Differences of sums of doubles below this are no differences.
 constexpr double nothing = 1e-9;
 
@@ -27,13 +27,13 @@ class Board {
     for (const Move& move : under_way) {
       moving_to.emplace(move.shard.value(), move.to);
       for (const WorkerId& end : {move.from, move.to})
-        if (const std::size_t index = index_of(end); index != nobody) ++moves_of_[index];
+        if (const std::size_t index = index_of(end); index != no_worker) ++moves_of_[index];
     }
     for (const PlacedShard& shard : shards) {
       const auto moving = moving_to.find(shard.shard.value());
       moving_.push_back(moving != moving_to.end());
       owner_.push_back(index_of(moving_.back() ? moving->second : shard.owner));
-      if (owner_.back() != nobody) loads_[owner_.back()] += weight(owner_.size() - 1);
+      if (owner_.back() != no_worker) loads_[owner_.back()] += weight(owner_.size() - 1);
     }
   }
 
@@ -46,7 +46,7 @@ class Board {
  private:
   [[nodiscard]] std::size_t index_of(const WorkerId& worker) const {
     const auto found = index_of_.find(worker);
-    return found == index_of_.end() ? nobody : found->second;
+    return found == index_of_.end() ? no_worker : found->second;
   }
   [[nodiscard]] double weight(std::size_t shard) const { return shards_[shard].load + options_.shard_weight; }
   [[nodiscard]] bool takes(std::size_t worker) const {
@@ -59,10 +59,10 @@ class Board {
   // The worker that would be least loaded with this shard, among those that take shards.
   template <class Allowed>
   [[nodiscard]] std::size_t least_loaded(double with, Allowed allowed) const {
-    std::size_t best = nobody;
+    std::size_t best = no_worker;
     for (std::size_t i = 0; i < workers_.size(); ++i) {
       if (!takes(i) || !allowed(i)) continue;
-      if (best == nobody || (loads_[i] + with) / cores(i) < (loads_[best] + with) / cores(best) - nothing) best = i;
+      if (best == no_worker || (loads_[i] + with) / cores(i) < (loads_[best] + with) / cores(best) - nothing) best = i;
     }
     return best;
   }
@@ -107,20 +107,20 @@ class Board {
     std::vector<std::size_t> orphans;
     for (std::size_t i = 0; i < shards_.size(); ++i) {
       const std::size_t owner = index_of(shards_[i].owner);
-      const bool lost = owner == nobody || workers_[owner].dead;
-      const bool failing_over = moving_[i] && owner_[i] != nobody && !workers_[owner_[i]].dead;
+      const bool lost = owner == no_worker || workers_[owner].dead;
+      const bool failing_over = moving_[i] && owner_[i] != no_worker && !workers_[owner_[i]].dead;
       if (lost && !failing_over) orphans.push_back(i);
     }
     std::map<std::pair<WorkerId, WorkerId>, std::vector<ShardId>> dealt;
     std::map<WorkerId, std::set<std::size_t>> new_owners;
     std::map<WorkerId, std::size_t> wanted;
     for (const std::size_t shard : heaviest_first(std::move(orphans))) {
-      if (owner_[shard] != nobody) loads_[owner_[shard]] -= weight(shard);
+      if (owner_[shard] != no_worker) loads_[owner_[shard]] -= weight(shard);
       std::set<std::size_t>& chosen = new_owners[shards_[shard].owner];
       if (chosen.empty()) wanted[shards_[shard].owner] = new_owners_wanted(shards_[shard].owner);
       const bool open = chosen.size() < wanted.at(shards_[shard].owner);
       const std::size_t by = least_loaded(weight(shard), [&](std::size_t i) { return open || chosen.contains(i); });
-      if (by == nobody) return;
+      if (by == no_worker) return;
       chosen.insert(by);
       dealt[{shards_[shard].owner, workers_[by].worker}].push_back(shards_[shard].shard);
       loads_[by] += weight(shard);
@@ -134,12 +134,12 @@ class Board {
   bool empty_draining() {
     std::vector<std::size_t> leaving;
     for (std::size_t i = 0; i < shards_.size(); ++i)
-      if (owner_[i] != nobody && !workers_[owner_[i]].dead && workers_[owner_[i]].leaves) leaving.push_back(i);
+      if (owner_[i] != no_worker && !workers_[owner_[i]].dead && workers_[owner_[i]].leaves) leaving.push_back(i);
     const bool any = !leaving.empty();
     for (const std::size_t shard : heaviest_first(std::move(leaving))) {
       if (moving_[shard] || !may_move(owner_[shard])) continue;
       const std::size_t to = least_loaded(weight(shard), [this](std::size_t i) { return may_move(i); });
-      if (to == nobody) return true;
+      if (to == no_worker) return true;
       move(shard, to);
     }
     return any;
@@ -173,7 +173,7 @@ class Board {
       std::ranges::pop_heap(all, lighter);
       const std::size_t shard = all.back();
       const std::size_t owner = owner_[shard];
-      if (owner == nobody || !takes(owner)) continue;
+      if (owner == no_worker || !takes(owner)) continue;
       if (left < 2 || weight(shard) <= load / static_cast<double>(left) + nothing) break;
       const std::size_t keeper =
           pool.holds_hot[owner] ? least_loaded(0, [&](std::size_t i) { return !pool.holds_hot[i]; }) : owner;
@@ -224,7 +224,7 @@ class Board {
     std::optional<std::pair<std::size_t, std::size_t>> chosen;
     for (std::size_t shard = 0; shard < shards_.size(); ++shard) {
       const std::size_t from = owner_[shard];
-      if (from == nobody || moving_[shard] || !may_move(from) || !gives(pool, from)) continue;
+      if (from == no_worker || moving_[shard] || !may_move(from) || !gives(pool, from)) continue;
       for (std::size_t to = 0; to < workers_.size(); ++to) {
         if (!takes(to) || !may_move(to) || excess(pool, to) >= -nothing) continue;
         const auto gain = removed(pool, shard, to);

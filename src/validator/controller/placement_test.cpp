@@ -131,7 +131,7 @@ TEST(Placement, moves_what_removes_most_for_its_bytes) {
   EXPECT_EQ(plan.moves[0].shard, ShardId(1));
 }
 
-TEST(Placement, a_dead_workers_shards_are_all_rescued_at_once_by_the_least_loaded) {
+TEST(Placement, a_dead_workers_shards_all_fail_over_at_once_to_the_least_loaded) {
   World world(3);
   for (int i = 0; i < 40; ++i) world.add(0, 0.1);
   for (int i = 0; i < 10; ++i) world.add(1, 0.1);
@@ -146,7 +146,7 @@ TEST(Placement, a_dead_workers_shards_are_all_rescued_at_once_by_the_least_loade
   EXPECT_TRUE(plan.moves.empty());
 }
 
-TEST(Placement, a_dead_worker_has_four_heirs_if_it_was_busy_and_else_two) {
+TEST(Placement, a_dead_worker_has_four_successors_if_it_was_busy_and_else_two) {
   World world(12);
   for (int i = 0; i < 40; ++i) world.add(0, 0.1);
   world.workers[0].dead = true;
@@ -157,7 +157,7 @@ TEST(Placement, a_dead_worker_has_four_heirs_if_it_was_busy_and_else_two) {
   EXPECT_EQ(world.plan().failovers.size(), 2U);
 }
 
-TEST(Placement, a_rescue_under_way_is_not_given_to_another_unless_its_rescuer_dies) {
+TEST(Placement, a_failover_is_reassigned_only_if_its_worker_dies) {
   World world(3);
   world.add(0, 0.1);
   world.workers[0].dead = true;
