@@ -111,7 +111,7 @@ TEST_F(Ownership, writes_without_an_answer_are_judged_by_the_entry) {
   }
 }
 
-TEST_F(Ownership, a_rescue_gives_everything_to_the_named_workers_and_loses_nothing) {
+TEST_F(Ownership, a_failover_gives_everything_to_the_named_workers_and_loses_nothing) {
   const auto victim = live("w0");
   const auto other = live("w1");
   const auto third = live("w2");
@@ -138,7 +138,7 @@ TEST_F(Ownership, a_rescue_gives_everything_to_the_named_workers_and_loses_nothi
   EXPECT_TRUE(again->empty());
 }
 
-TEST_F(Ownership, two_rescuers_give_each_shard_once) {
+TEST_F(Ownership, two_failovers_give_each_shard_once) {
   for (std::uint64_t seed = 0; seed < 20; ++seed) {
     begin_anew();
     const auto victim = live("w0");
@@ -164,7 +164,7 @@ TEST_F(Ownership, two_rescuers_give_each_shard_once) {
   }
 }
 
-TEST_F(Ownership, a_successor_of_the_same_name_leaves_what_was_rescued_and_takes_what_a_sealed_worker_left) {
+TEST_F(Ownership, a_successor_of_the_same_name_leaves_what_failed_over_and_takes_what_a_sealed_worker_left) {
   const auto victim = live("w0");
   const auto other = live("w1");
   ASSERT_TRUE(executor.run_until(
