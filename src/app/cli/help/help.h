@@ -44,7 +44,7 @@ struct FlagHelp {
   std::string label;  // "--hours N", or "FILE" for a positional argument
   std::string text;   // full sentences, with the accepted values and the default
   bool positional = false;
-  [[nodiscard]] std::string name() const { return label.substr(0, label.find(' ')); }
+  [[nodiscard]] std::string name() const { return label.substr(0, label.find_first_of(" ,")); }
   friend bool operator==(const FlagHelp&, const FlagHelp&) = default;
 };
 // Positional arguments first. Leaves out --help and hidden flags.

@@ -85,6 +85,7 @@ TEST_F(Help, fits_a_screen_and_loses_no_flag) {
     for (const FlagHelp& flag : flag_help_of(*command)) {
       EXPECT_TRUE(brief.contains(flag.text.ends_with(" Required.") ? flag.label : flag.name())) << flag.label;
       EXPECT_TRUE(full.contains(flag.label)) << flag.label;
+      EXPECT_TRUE(!flag.label.contains(", --") || brief.contains(flag.label)) << flag.label;
     }
   }
 }
