@@ -89,6 +89,8 @@ CLI::App& add_catch_up_command(Program& program, CLI::App& group, std::string na
   app.add_flag("--watch", flags.watch, "Keep following new publications until interrupted");
   add_ranged(app, "--every", flags.every, 1, 86400, "With --watch: seconds between checks for new publications");
   add_json_flag(app, flags.json);
+  if (group.get_name() != "epoch")  // there, an empty value counts as an absent flag
+    for (const char* flag : {"--dir", "--genesis", "--network"}) app.get_option(flag)->check(not_empty());
   app.get_option("--rate")->needs("file");
   for (const char* flag : {"--from", "--watch", "--every"}) app.get_option(flag)->needs("--to");
   return app;
