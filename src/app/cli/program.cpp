@@ -61,6 +61,13 @@ std::pair<std::string, const CLI::App*> diagnose(const CLI::App& program, Argume
   return {app->get_require_subcommand_min() > 0 ? "a command is required" : plain_message(error.what()), app};
 }
 
+// A flag of `command` that was given to its parent, as in `zef validator --store URL init`, where it would be ignored.
+std::optional<std::string> misplaced_flag(const CLI::App& command) {
+  for (const CLI::Option* given : command.get_parent()->parse_order())
+    if (given->nonpositional() && command.get_option_no_throw(given->get_name()) != nullptr) return given->get_name();
+  return std::nullopt;
+}
+
 // Prints the error on stderr, and with `json` on stdout too. Returns the exit status.
 int print_error(const Error& error, bool json) {
   const std::string message = one_line(wallet::without_link_keys(error.message));  // errors quote arguments
@@ -114,8 +121,10 @@ int run_command(int argc, const char* const* argv) {
     return usage_error(*app, what, json);
   }
   if (configuration->error) return print_error(*configuration->error, json);
-  if (!program.chosen) return usage_error(innermost(program.app), "a command is required", json);
-  if (const auto paths = check_paths(innermost(program.app)); !paths) return print_error(paths.error(), json);
+  const CLI::App& command = innermost(program.app);
+  if (!program.chosen) return usage_error(command, "a command is required", json);
+  if (const auto flag = misplaced_flag(command)) return usage_error(command, unknown_flag(command, *flag), json);
+  if (const auto paths = check_paths(command); !paths) return print_error(paths.error(), json);
   // Before the command, so that none begins something that it cannot verify.
   const auto& path = crypto::chosen_verify_path();
   const auto code = path ? program.chosen() : std::unexpected(path.error());

@@ -106,6 +106,9 @@ TEST(Program, names_a_misspelt_word_and_suggests_the_nearest) {
       {"frobnicate --dir town", "unknown command 'frobnicate' (the usage of 'zef' is above)"},
       {"wallet show 0 --dri=town", "unknown flag '--dri'; did you mean '--dir'?"},
       {"wallet receipt --dri town x y", "unknown flag '--dri'; did you mean '--dir'?"},
+      {"validator --store file:///none init v --name v --address 127.0.0.1:1",
+       "the flag '--store' must come after 'zef validator init'"},
+      {"bench --accounts 100 core", "the flag '--accounts' must come after 'zef bench core'"},
       {"wallet --dir town show", "the flag '--dir' must come after 'zef wallet show'"},
   };
   for (const auto& [words, message] : cases) {
@@ -136,6 +139,8 @@ TEST(Program, merged_commands_keep_their_released_names) {
     EXPECT_TRUE(run({group, name, "next.json", "--to", "0"}).err.contains("either a proposal file or --to"));
     EXPECT_TRUE(run({group, name, "--to", "0", "--config", "/nowhere.toml"}).err.contains("/nowhere.toml"));
   }
+  for (const char* flag : {"--dir", "--genesis", "--network"})
+    EXPECT_TRUE(run({"books", "follow", "--to", "0", flag, ""}).err.contains("the value is empty")) << flag;
   EXPECT_TRUE(run({"validator", "--config", "zef.toml", "catch-up", "--to", "0"}).err.contains("must come after"));
 }
 

@@ -193,8 +193,6 @@ std::shared_ptr<const Configuration> add_configuration(Program& program) {
     CLI::App& app = *one.app;
     // CLI11 calls this for every command, after it has read the command line and before it checks for required flags.
     const auto on_parsed = [&program, result, one = std::move(one)](const std::string& path) {
-      if (path != config_from_environment && one.command.name == "validator" && one.app->got_subcommand("catch-up"))
-        result->error = invalid_usage("--config must come after 'catch-up'").error();
       if (!one.app->parsed() || !one.app->get_subcommands().empty()) return;
       if (auto done = configure(program, one, path, *result); !done) result->error = std::move(done.error());
     };
