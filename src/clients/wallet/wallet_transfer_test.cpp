@@ -141,13 +141,15 @@ TEST_F(References, a_backup_does_not_report_an_abandoned_payment_as_unpaid) {
   EXPECT_EQ(paid(), 300U + tag);
 }
 
+Task<Outcome<void>> require_first(SequenceNumber next) {
+  if (next == SequenceNumber(0)) co_return Outcome<void>{};
+  co_return failed(FailureKind::invalid, "refunded already");
+}
+
 TEST_F(References, a_history_check_sees_a_payment_that_is_completed_just_before_signing) {
   Person restored(alice, directory / "restored");
   abandon_after_one_vote("refund", 300);
-  const Wallet::HistoryCheck is_first = [&]() -> Task<Outcome<void>> {
-    if (restored->account(a)->chain.next == SequenceNumber(0)) co_return Outcome<void>{};
-    co_return failed(FailureKind::invalid, "refunded already");
-  };
+  const Wallet::HistoryCheck is_first = [&] { return require_first(restored->account(a)->chain.next); };
   const auto second = net.run(restored->transfer_once(a, to(b, 300), "another key", is_first));
   ASSERT_FALSE(second);
   EXPECT_EQ(second.error().message, "refunded already");
