@@ -8,6 +8,8 @@
 #include <cerrno>
 #include <charconv>
 
+#include "base/result.h"
+
 namespace zef::store {
 namespace {
 

@@ -10,6 +10,7 @@
 #include "client/network_file.h"
 #include "client/sweeper.h"
 #include "client/transport.h"
+#include "daemon/anchor_setup.h"
 #include "net/flow.h"
 #include "protocol/vacant_seats.h"
 #include "reconfig/changes.h"

@@ -2,6 +2,7 @@
 #include <fmt/core.h>
 
 #include "cli/wallet/commands.h"
+#include "client/genesis_file.h"
 #include "crypto/secret_text.h"
 #include "wallet/cheques.h"
 #include "wallet/recovery.h"
