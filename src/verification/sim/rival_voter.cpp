@@ -3,6 +3,7 @@
 #include "ledger/anchor.h"
 #include "ledger/checksummed.h"
 #include "protocol/votes.h"
+#include "sim/generator.h"
 #include "worker/worker.h"
 
 namespace zef::sim {
