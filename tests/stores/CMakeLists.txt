@@ -11,3 +11,6 @@ add_test(NAME stores COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/run" "$<TARGET_FI
   "$<TARGET_FILE:zef_real_store_tests>" "$<TARGET_FILE:zef_crash_rounds>" "$<TARGET_FILE:zef>")
 set_tests_properties(stores PROPERTIES TIMEOUT 1200 LABELS "stores;long" COST 1000
   ENVIRONMENT "ZEF_SOURCE=${PROJECT_SOURCE_DIR}")
+if(ZEF_SANITIZE)  # these builds have no zef_crash_rounds
+  set_property(TEST stores APPEND PROPERTY ENVIRONMENT ROUNDS=0)
+endif()
