@@ -4,6 +4,7 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "base/check.h"
@@ -31,6 +32,12 @@ void reset(Bytes& buffer) {
     buffer = Bytes();
   else
     buffer.clear();
+}
+
+// OpenSSL's buffers are released after each use. Growing them beyond one record would double the cost of TLS.
+ByteView take_tls_piece(ByteView& rest) {
+  const std::size_t size = std::min<std::size_t>(rest.size(), 16U << 10);
+  return std::exchange(rest, rest.subspan(size)).first(size);
 }
 
 Error network_error(const ErrorCode& code) {
@@ -66,7 +73,7 @@ void ConnectionCore::call(Handler& handler, Args&&... args) {
   ++depth_;
   handler(std::forward<Args>(args)...);
   // The owner may have destroyed its handle in there; the handlers themselves had to live until now.
-  if (--depth_ == 0 && abandoned_) handlers_ = {};
+  if (--depth_ == 0 && abandoned_) abandon();
 }
 
 void ConnectionCore::handshake(Duration time_max, std::move_only_function<void(Result<void>)> done) {
@@ -146,6 +153,7 @@ void ConnectionCore::on_readable(ErrorCode error) {
     if (parser_.pending_bytes() > 0) why.message += " in the middle of a frame";
     return fail(std::move(why));
   }
+  if (!closed_) call(handlers_.on_read, got);
   if (!closed_) need_iteration_end();  // one read a turn: the next is armed at its end
 }
 
@@ -158,16 +166,17 @@ void ConnectionCore::take_input(ByteView chunk) {
     return end_batch();
   }
   loop_.impl().begin(Activity::tls);
-  tls_->feed(chunk);
+  if (handshaking_ || !started_) tls_->feed(chunk);
   if (handshaking_) return step_handshake();
   if (!started_) return;
   parser_.feed({});  // what waited for resume_reading()
   deliver_frames();
-  decrypt_all();
+  decrypt_all(chunk);
+  tls_->release_buffers();
   end_batch();
 }
 
-void ConnectionCore::decrypt_all() {
+void ConnectionCore::decrypt_all(ByteView cipher) {
   Bytes& plain = loop_.impl().plain_buffer;
   while (!closed_ && !finishing_ && !bad_frame_) {
     loop_.impl().begin(Activity::tls);
@@ -177,7 +186,8 @@ void ConnectionCore::decrypt_all() {
       end_batch();
       return fail(got.error());
     }
-    if (*got == 0) break;
+    if (*got == 0 && cipher.empty()) break;
+    if (*got == 0) tls_->feed(take_tls_piece(cipher));
     parser_.feed(ByteView(plain).first(*got));
     deliver_frames();
   }
@@ -253,7 +263,10 @@ bool ConnectionCore::refill() {
   }
   if (!handshaking_ && !outgoing_.empty()) {
     loop_.impl().begin(Activity::tls);
-    const auto encrypted = tls_->write(outgoing_);
+    writing_.reserve(outgoing_.size() + outgoing_.size() / 256);  // with room for record headers
+    Result<void> encrypted;
+    for (ByteView rest = outgoing_; encrypted && !rest.empty(); tls_->take_output(writing_))
+      encrypted = tls_->write(take_tls_piece(rest));
     loop_.impl().begin(Activity::sockets);
     reset(outgoing_);
     if (!encrypted) {
@@ -263,6 +276,7 @@ bool ConnectionCore::refill() {
   }
   if (finishing_ && !handshaking_ && !std::exchange(tls_shut_, true)) tls_->shutdown();
   tls_->take_output(writing_);
+  tls_->release_buffers();
   return !writing_.empty();
 }
 
@@ -335,7 +349,9 @@ void ConnectionCore::abandon() {
   abandoned_ = true;
   on_handshake_ = nullptr;
   if (!closed_) close_socket();
-  if (depth_ == 0) handlers_ = {};
+  if (depth_ > 0) return;
+  handlers_ = {};
+  parser_.clear();  // pending operations keep this object alive until the end of the loop's iteration
 }
 
 }  // namespace zef::net

@@ -46,7 +46,7 @@ class ConnectionCore final : public TurnWork, public std::enable_shared_from_thi
   void on_readable(ErrorCode error);
   void take_input(ByteView chunk);
   void step_handshake();
-  void decrypt_all();
+  void decrypt_all(ByteView cipher);
   void deliver_frames();
   void end_batch();
   void continue_input();

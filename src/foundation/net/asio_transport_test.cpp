@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <malloc.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <sys/resource.h>
@@ -12,10 +13,12 @@
 #include <algorithm>
 #include <boost/system/error_code.hpp>
 #include <cerrno>
+#include <list>
 #include <map>
 #include <random>
 
 #include "base/log.h"
+#include "base/testing/manual_executor.h"
 #include "net/frame_parser.h"
 #include "net/rpc.h"
 #include "net/testing/loop_runner.h"
@@ -30,6 +33,12 @@ using testing::turn_until;
 using testing::turn_while_busy;
 
 const Address any_port{"127.0.0.1", 0};
+
+// Sanitizers replace the allocator, and this is then constant.
+std::size_t allocated_bytes() {
+  const auto usage = mallinfo2();
+  return usage.uordblks + usage.hblkhd;
+}
 
 // One end of a connection and everything that it was told.
 struct End {
@@ -316,6 +325,23 @@ TEST_P(TransportTest, no_frame_is_delivered_inside_a_pause) {
   }
 }
 
+TEST_P(TransportTest, idle_and_paused_connections_release_the_buffers_of_a_large_frame) {
+  listen();
+  std::vector<std::unique_ptr<End>> clients;
+  while (clients.size() < 10) clients.push_back(connect());
+  ASSERT_TRUE(turn_until(loop, [&] { return servers.size() == clients.size(); }));
+  const std::size_t before = allocated_bytes();
+  std::size_t received = 0;
+  for (const auto& server : servers)
+    server->on_frame = [&received, end = server.get()] {
+      end->frames.clear();
+      if (++received % 2 == 0) end->connection->pause_reading();
+    };
+  for (const auto& client : clients) client->connection->send(Bytes(1U << 20));
+  ASSERT_TRUE(turn_until(loop, [&] { return received == clients.size(); }));
+  EXPECT_LT(allocated_bytes(), before + clients.size() * 50'000);
+}
+
 TEST_P(TransportTest, a_connection_can_be_destroyed_inside_each_of_its_callbacks) {
   server_limits.frame_bytes_max = 100;
   listen();
@@ -551,6 +577,31 @@ TEST(TcpTransport, of_connections_that_hold_too_much_the_largest_is_closed) {
   EXPECT_EQ(server.connections(), 2U);
   EXPECT_TRUE(large.readable());
   EXPECT_FALSE(small.readable() || middle.readable());
+}
+
+TEST(TcpTransport, the_memory_limit_holds_within_one_burst_of_reads) {
+  constexpr std::size_t limit = 1'000'000, each = 50'000, peer_count = 200;
+  Loop loop;
+  zef::testing::ManualExecutor stopped_clock;  // the periodic check never runs
+  const auto transport = make_tcp_transport(loop);
+  std::size_t peak = 0;
+  RpcServer::Handlers handlers;
+  handlers.on_call = [](ConnectionId, std::uint64_t, ByteView) {};
+  handlers.on_closed = [&](ConnectionId) { peak = std::max(peak, allocated_bytes()); };
+  RpcServer server(stopped_clock, *transport, std::move(handlers), {.held_bytes_max = limit});
+  const Address address = server.listen(any_port).value();
+  std::list<RawPeer> peers;
+  while (peers.size() < peer_count) {
+    peers.emplace_back(address);
+    ASSERT_TRUE(turn_until(loop, [&] { return server.connections() == peers.size(); }));
+  }
+  Bytes partial_frame{0, 0, 0x10, 0};
+  partial_frame.resize(each);
+  const std::size_t before = allocated_bytes();
+  for (const RawPeer& peer : peers) peer.send(partial_frame);
+  ASSERT_TRUE(turn_until(loop, [&] { return server.connections() * each <= limit + limit / 8; }));
+  EXPECT_GE(server.connections(), limit / each);
+  EXPECT_LT(peak, before + 2 * limit);
 }
 
 TEST(TcpTransport, a_connection_that_holds_nothing_is_not_closed_for_what_others_hold) {

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "base/check.h"
 
@@ -62,10 +63,8 @@ Result<std::optional<ByteView>> FrameParser::next() {
 
 void FrameParser::save() {
   if (too_long_) return clear();
-  if (kept_at_ > 0) {
-    kept_.erase(kept_.begin(), kept_.begin() + static_cast<std::ptrdiff_t>(kept_at_));
-    kept_at_ = 0;
-  }
+  // A copy, because erase() would keep the capacity of a long frame while reading is paused.
+  if (kept_at_ > 0) kept_ = to_bytes(ByteView(kept_).subspan(std::exchange(kept_at_, 0)));
   append(kept_, chunk_);
   chunk_ = {};
 }

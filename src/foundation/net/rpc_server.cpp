@@ -50,7 +50,8 @@ struct RpcServer::Impl {
   void finish_peer(Peer& peer);
   void check_drained();
   void sweep_idle();
-  void bound_memory();
+  void check_buffers();
+  void enforce_memory_limit();
   void end_slow_frames();
   [[nodiscard]] bool may_read(const Peer& peer) const {
     return !paused && !draining && !peer.full && !peer.congested && !peer.suspended;
@@ -69,6 +70,7 @@ struct RpcServer::Impl {
   std::size_t unanswered = 0;
   std::uint64_t refused_count = 0;
   std::uint64_t answered_bytes = 0;
+  std::uint64_t unchecked_bytes = 0;  // read since enforce_memory_limit()
   bool paused = false;
   bool draining = false;
   Callback on_all_drained;
@@ -82,7 +84,7 @@ RpcServer::RpcServer(Executor& executor, Transport& transport, Handlers handlers
     : impl_(std::make_unique<Impl>(executor, transport, std::move(handlers), options)) {
   ZEF_CHECK(impl_->handlers.on_call);
   if (impl_->options.idle_time_max > Duration::zero()) impl_->sweep_idle();
-  if (impl_->options.held_bytes_max > 0) impl_->bound_memory();
+  if (impl_->options.held_bytes_max > 0) impl_->check_buffers();
 }
 
 RpcServer::~RpcServer() {
@@ -117,6 +119,11 @@ void RpcServer::Impl::accept(std::unique_ptr<Connection> connection) {
   Connection::Handlers calls;
   calls.on_frame = [this, id](ByteView frame) { on_frame(id, frame); };
   if (handlers.on_batch_end) calls.on_batch_end = [this, id] { handlers.on_batch_end(id); };
+  // A timer alone would let the excess grow with the speed of the network.
+  calls.on_read = [this](std::size_t bytes) {
+    unchecked_bytes += bytes;
+    if (options.held_bytes_max > 0 && unchecked_bytes > options.held_bytes_max / 8) enforce_memory_limit();
+  };
   calls.on_drained = [this, id] { on_drained(id); };
   calls.on_protocol_error = [this, id](const Error& why) { on_protocol_error(id, why); };
   calls.on_closed = [this, id](const Error& why) { on_closed(id, why); };
@@ -344,36 +351,40 @@ void RpcServer::Impl::end_slow_frames() {
   }
 }
 
-void RpcServer::Impl::bound_memory() {
+void RpcServer::Impl::check_buffers() {
   end_slow_frames();
-  constexpr int stuck = 10;
-  std::uint64_t held = 0;
   for (auto& [id, peer] : peers) {
     const std::uint64_t bytes = peer.connection->held_bytes();
     const bool unchanged = bytes == std::exchange(peer.held_before, bytes);
-    peer.looks_unchanged = unchanged && bytes > 0 ? peer.looks_unchanged + 1 : 0;  // who holds nothing is not stuck
-    held += bytes;
+    peer.looks_unchanged = unchanged && bytes > 0 ? peer.looks_unchanged + 1 : 0;  // empty buffers are not stalled
   }
-  if (held > options.held_bytes_max) {
-    // Size alone would select a gateway's connection, which holds much but only briefly.
-    const MonotonicTime recently = executor.now() - std::chrono::milliseconds(500);
-    std::map<std::string, std::uint64_t> by_address;
-    for (const auto& [id, peer] : peers) by_address[crowd_of(peer.connection->peer())] += peer.held_before;
-    std::vector<std::tuple<bool, std::uint64_t, bool, std::uint64_t, ConnectionId>> holders;
-    for (const auto& [id, peer] : peers)
-      if (peer.held_before > 0)
-        holders.emplace_back(peer.looks_unchanged >= stuck, by_address[crowd_of(peer.connection->peer())],
-                             peer.drained < recently, peer.held_before, id);
-    std::ranges::sort(holders, std::greater());
-    for (const auto& [is_stuck, of_address, lags, bytes, id] : holders) {
-      if (held <= options.held_bytes_max) break;
-      digest.warning("connections exceed their total memory limit; closing one",
-                     {{"peer", peers.at(id).connection->peer()}, {"held_bytes", bytes}});
-      held -= bytes;
-      on_closed(id, {ErrorKind::unavailable, "it held too much memory"});
-    }
+  enforce_memory_limit();
+  memory_timer = executor.after(std::chrono::milliseconds(100), [this] { check_buffers(); });
+}
+
+void RpcServer::Impl::enforce_memory_limit() {
+  constexpr int stuck = 10;
+  unchecked_bytes = 0;
+  std::uint64_t held = 0;
+  for (const auto& [id, peer] : peers) held += peer.connection->held_bytes();
+  if (held <= options.held_bytes_max) return;
+  // Size alone would select a gateway's connection, which holds much but only briefly.
+  const MonotonicTime recently = executor.now() - std::chrono::milliseconds(500);
+  std::map<std::string, std::uint64_t> by_address;
+  for (const auto& [id, peer] : peers) by_address[crowd_of(peer.connection->peer())] += peer.connection->held_bytes();
+  std::vector<std::tuple<bool, std::uint64_t, bool, std::uint64_t, ConnectionId>> holders;
+  for (const auto& [id, peer] : peers)
+    if (const std::uint64_t bytes = peer.connection->held_bytes(); bytes > 0)
+      holders.emplace_back(peer.looks_unchanged >= stuck && bytes == peer.held_before,
+                           by_address[crowd_of(peer.connection->peer())], peer.drained < recently, bytes, id);
+  std::ranges::sort(holders, std::greater());
+  for (const auto& [is_stuck, of_address, lags, bytes, id] : holders) {
+    if (held <= options.held_bytes_max) break;
+    digest.warning("connections exceed their total memory limit; closing one",
+                   {{"peer", peers.at(id).connection->peer()}, {"held_bytes", bytes}});
+    held -= bytes;
+    on_closed(id, {ErrorKind::unavailable, "it held too much memory"});
   }
-  memory_timer = executor.after(std::chrono::milliseconds(100), [this] { bound_memory(); });
 }
 
 std::string RpcServer::peer_name(ConnectionId connection) const {

@@ -65,6 +65,8 @@ class Connection {
     // At most once, and last: the connection is dead, destroy it. invalid_input: the peer broke the framing; refused:
     // TLS failed; cancelled: after finish(); unavailable: the peer closed, does not read, or the network failed.
     std::move_only_function<void(Error why)> on_closed;
+    // After each read from a socket, even one that completes no frame: held_bytes() may have grown by that much.
+    std::move_only_function<void(std::size_t bytes)> on_read{};
   };
   // Must be called once; frames are delivered from then on, never inside this call.
   virtual void start(Handlers handlers) = 0;
