@@ -68,8 +68,9 @@ Costs costs_at(double load, const LoadModel& model, const PriceSheet& prices, co
           .approval = approval_dollars(prices, options)};
 }
 
+constexpr double units_max = 1e18;  // more than any valid fee
+
 std::uint64_t units(double dollars, const FeePlanOptions& options) {
-  constexpr double units_max = 1e18;  // more than any valid fee
   return static_cast<std::uint64_t>(std::ceil(std::clamp(dollars / options.unit_dollars, 0.0, units_max)));
 }
 
@@ -152,7 +153,7 @@ protocol::FeeSchedule cheapest_fees(const std::vector<double>& loads, const Load
         for (const Costs& costs : all)
           lacking = std::max(lacking, costs.of(kind) / options.unit_dollars - fee_of(fees, kind));
       }
-      fees.base = static_cast<std::uint64_t>(std::ceil(lacking));
+      fees.base = static_cast<std::uint64_t>(std::ceil(std::min(lacking, units_max)));
       const double fee = fee_of(fees, payment);
       if (best_fee > 0 && fee >= best_fee) continue;
       best = fees;
