@@ -81,6 +81,12 @@ Result<Local::acceptor> open_local_acceptor(Loop& loop, const std::filesystem::p
   return acceptor;
 }
 
+std::string peer_of(const Tcp::socket& socket) {
+  ErrorCode error;
+  const Tcp::endpoint endpoint = socket.remote_endpoint(error);
+  return error ? "a disconnected peer" : to_string(to_address(endpoint));
+}
+
 Address address_of(const Tcp::acceptor& acceptor) {
   ErrorCode error;
   return to_address(acceptor.local_endpoint(error));

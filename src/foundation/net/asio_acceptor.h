@@ -10,6 +10,10 @@
 
 namespace zef::net {
 
+// After an accept failed for lack of descriptors or memory.
+inline constexpr Duration accept_retry_delay = std::chrono::milliseconds(100);
+
+[[nodiscard]] std::string peer_of(const Tcp::socket& socket);  // "address:port"; never empty
 [[nodiscard]] Address to_address(const Tcp::endpoint& endpoint);
 // Errors: io, with a remedy for a busy port or an address that is not ours.
 [[nodiscard]] Result<Tcp::acceptor> open_acceptor(Loop& loop, const Address& address);

@@ -8,13 +8,11 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/reuse.h"
 #include "net/loop_probe.h"
 
 namespace zef::net {
 namespace {
-
-// A buffer that once held a burst does not keep its memory: no limit counts it, and there may be thousands.
-constexpr std::size_t idle_capacity_max = 16U << 10;
 
 // A peer whose machine vanished is noticed after about a minute without traffic, and after half a minute with.
 constexpr int keepalive_idle_seconds = 30;
@@ -25,13 +23,6 @@ constexpr int unacknowledged_ms_max = 30000;
 void set_option(int descriptor, int level, int name, int value) {
   // Best effort: a connection works without each of them.
   (void)::setsockopt(descriptor, level, name, &value, sizeof value);
-}
-
-void reset(Bytes& buffer) {
-  if (buffer.capacity() > idle_capacity_max)
-    buffer = Bytes();
-  else
-    buffer.clear();
 }
 
 // OpenSSL's buffers are released after each use. Growing them beyond one record would double the cost of TLS.
@@ -256,7 +247,7 @@ void ConnectionCore::flush() {
 
 bool ConnectionCore::refill() {
   written_ = 0;
-  reset(writing_);
+  empty_for_reuse(writing_, idle_capacity_max);
   if (!tls_) {
     writing_.swap(outgoing_);
     return !writing_.empty();
@@ -268,7 +259,7 @@ bool ConnectionCore::refill() {
     for (ByteView rest = outgoing_; encrypted && !rest.empty(); tls_->take_output(writing_))
       encrypted = tls_->write(take_tls_piece(rest));
     loop_.impl().begin(Activity::sockets);
-    reset(outgoing_);
+    empty_for_reuse(outgoing_, idle_capacity_max);
     if (!encrypted) {
       fail(encrypted.error());
       return false;

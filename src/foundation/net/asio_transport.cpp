@@ -21,14 +21,6 @@ namespace {
 // Accepted connections whose TLS handshake is not done. Beyond, one gives way: of the address that has the most of them, or
 // else the oldest.
 constexpr std::size_t handshakes_max = 512;
-// After an accept failed for lack of descriptors or memory.
-constexpr Duration accept_retry_delay = std::chrono::milliseconds(100);
-
-std::string peer_text(const Tcp::socket& socket) {
-  ErrorCode error;
-  const Tcp::endpoint endpoint = socket.remote_endpoint(error);
-  return error ? "a disconnected peer" : to_string(to_address(endpoint));
-}
 
 class ListenerCore : public std::enable_shared_from_this<ListenerCore> {
  public:
@@ -78,7 +70,7 @@ class ListenerCore : public std::enable_shared_from_this<ListenerCore> {
   }
 
   void take(Tcp::socket socket) {
-    std::string peer = peer_text(socket);
+    std::string peer = peer_of(socket);
     auto session = tls_ ? std::make_unique<TlsSession>(*tls_->current(), TlsSession::Role::server) : nullptr;
     const auto core =
         std::make_shared<ConnectionCore>(loop_, std::move(socket), limits_, std::move(session), std::move(peer));

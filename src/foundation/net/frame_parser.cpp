@@ -6,12 +6,10 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/reuse.h"
 
 namespace zef::net {
 namespace {
-
-// A parser that once held a long frame does not keep its memory.
-constexpr std::size_t parser_idle_capacity_max = 16U << 10;
 
 std::uint32_t read_length(const std::uint8_t* from) {
   return static_cast<std::uint32_t>(from[0]) | static_cast<std::uint32_t>(from[1]) << 8 |
@@ -39,11 +37,7 @@ Result<std::optional<ByteView>> FrameParser::next() {
   if (too_long_) return too_long(*too_long_);
   if (kept_at_ == kept_.size()) {
     kept_at_ = 0;
-    if (kept_.capacity() > parser_idle_capacity_max)
-      kept_ = Bytes();
-    else
-      kept_.clear();
-
+    empty_for_reuse(kept_, idle_capacity_max);
     if (chunk_.size() < frame_header_bytes) return std::nullopt;
     const std::uint32_t length = read_length(chunk_.data());
     if (length > frame_bytes_max_) return too_long(length);

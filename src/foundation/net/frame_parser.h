@@ -14,6 +14,8 @@
 namespace zef::net {
 
 inline constexpr std::size_t frame_header_bytes = 4;
+// An empty buffer keeps no more than this: no limit counts it, and there may be thousands.
+inline constexpr std::size_t idle_capacity_max = 16U << 10;
 
 // Appends one frame in wire form.
 void append_frame(Bytes& out, ByteView payload);

@@ -13,7 +13,6 @@
 namespace zef::net {
 namespace {
 
-constexpr Duration http_accept_retry_delay = std::chrono::milliseconds(100);
 constexpr std::uint64_t cost_between_polls = 16U << 10;  // see HttpTurns; a request that costs more is long
 constexpr Duration pause_max = std::chrono::milliseconds(50);
 constexpr std::size_t accepts_at_once = 512;
@@ -32,11 +31,6 @@ HttpServer::Handler handler_of(HttpServer::Pages pages) {
           .refuse = plain_refusal};
 }
 
-std::string peer_of(const Tcp::socket& socket) {
-  ErrorCode error;
-  const Tcp::endpoint endpoint = socket.remote_endpoint(error);
-  return error ? std::string() : to_string(to_address(endpoint));
-}
 std::string peer_of(const Local::socket& /*socket*/) { return {}; }
 
 // Serves a few requests, and lets the loop accept, read and write before the next ones. After a long request, other long
@@ -102,7 +96,7 @@ struct HttpServer::State : std::enable_shared_from_this<State> {
   }
 
   void accept_later() {
-    loop.after(http_accept_retry_delay, [weak = weak_from_this()] {
+    loop.after(accept_retry_delay, [weak = weak_from_this()] {
       if (const auto self = weak.lock()) self->accept();
     });
   }
