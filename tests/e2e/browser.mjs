@@ -35,6 +35,11 @@ export async function openBrowser(allowedUrls) {
   const watch = (page) => {
     page.on("pageerror", (error) => errors.push(error.stack));
     page.on("console", (message) => /Content Security Policy/.test(message.text()) && errors.push(message.text()));
+    // A page sees only "Failed to fetch", whatever the cause.
+    page.on("requestfailed", (request) => {
+      const cause = request.failure()?.errorText;
+      if (cause !== "net::ERR_ABORTED") console.error(`${request.method()} ${request.url()}: ${cause}`);
+    });
     page.on("request", (request) => {
       if (![...allowedUrls, "data:", "blob:"].some((url) => request.url().startsWith(url))) errors.push(request.url());
     });
