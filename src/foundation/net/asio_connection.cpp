@@ -157,11 +157,9 @@ void ConnectionCore::take_input(ByteView chunk) {
     return end_batch();
   }
   loop_.impl().begin(Activity::tls);
-  if (handshaking_ || !started_) tls_->feed(chunk);
+  if (handshaking_) tls_->feed(chunk);
   if (handshaking_) return step_handshake();
-  if (!started_) return;
-  parser_.feed({});  // what waited for resume_reading()
-  deliver_frames();
+  deliver_frames();  // those that waited for resume_reading()
   decrypt_all(chunk);
   tls_->release_buffers();
   end_batch();

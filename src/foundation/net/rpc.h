@@ -81,7 +81,7 @@ struct RpcServerOptions {
   std::size_t calls_per_connection_max = 4096;    // unanswered ones; reading pauses there until half are answered
   std::uint64_t queued_bytes_pause = 4ULL << 20;  // unsent responses of one connection; reading pauses until they left
   Duration idle_time_max = Duration::zero();      // a connection without calls is closed after this time; zero: never
-  // Unsent responses and partial frames of all connections, checked every 100 ms and after reading an eighth of it.
+  // Unsent responses and partial frames of all connections, checked every 100 ms and per eighth of it in traffic.
   // Beyond it, connections are closed: those stalled for 1 s first, then by address, lag and size. 0: no limit. With a
   // limit, a frame must also arrive within 30 s plus 1 s per 32 KiB.
   std::uint64_t held_bytes_max = 0;

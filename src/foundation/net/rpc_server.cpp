@@ -70,7 +70,7 @@ struct RpcServer::Impl {
   std::size_t unanswered = 0;
   std::uint64_t refused_count = 0;
   std::uint64_t answered_bytes = 0;
-  std::uint64_t unchecked_bytes = 0;  // read since enforce_memory_limit()
+  std::uint64_t unchecked_bytes = 0;  // read or queued since enforce_memory_limit()
   bool paused = false;
   bool draining = false;
   Callback on_all_drained;
@@ -241,6 +241,7 @@ void RpcServer::respond(ConnectionId connection, std::uint64_t request_id, ByteV
   else
     write_rpc_frame(frame, request_id, body);
   impl_->answered_bytes += frame.size();
+  impl_->unchecked_bytes += frame.size();
   peer.connection->send(frame);
   if (!peer.congested && peer.connection->queued_bytes() > impl_->options.queued_bytes_pause) {
     peer.congested = true;
