@@ -56,6 +56,9 @@ zef_module(books USES base codec crypto protocol shard store ledger)
 # A validator's key outside its workers: in a separate process, an HSM or a cloud KMS. The PKCS#11 header defines many macros.
 zef_module(signer OPTIMIZE size APART "/hsm_" USES base files codec crypto protocol net http store ledger books
   LIBRARIES PkgConfig::seccomp PkgConfig::p11kit OpenSSL::Crypto nlohmann_json::nlohmann_json)
+if(ZEF_SANITIZE MATCHES "address")
+  target_compile_definitions(zef_signer PRIVATE ZEF_ASAN)
+endif()
 
 # The tick: decode, verify in a batch, run the shards, log, release responses and effects. Cross-shard delivery.
 zef_module(worker USES base codec crypto protocol shard net store ledger tables books TEST_USES audit)

@@ -17,9 +17,6 @@ namespace {
 
 using Filter = std::unique_ptr<void, decltype(&seccomp_release)>;
 
-// Only test builds have AddressSanitizer. Its runtime maps memory, and its leak check stops threads with ptrace.
-constexpr bool has_asan = __has_feature(address_sanitizer);
-
 std::unexpected<Error> cannot(int code) {
   return fail(ErrorKind::io,
               fmt::format("cannot sandbox this process (seccomp, capabilities): {}", std::strerror(-code)));
@@ -48,9 +45,10 @@ Result<void> allow_only(int descriptor) {
     if (const int code = seccomp_rule_add(filter.get(), SCMP_ACT_ALLOW, call, 1, only); code != 0) return cannot(code);
   for (const int call : {SCMP_SYS(rt_sigreturn), SCMP_SYS(restart_syscall), SCMP_SYS(exit_group)})
     if (const int code = seccomp_rule_add(filter.get(), SCMP_ACT_ALLOW, call, 0); code != 0) return cannot(code);
-  if constexpr (has_asan)
-    for (const int call : {SCMP_SYS(sigaltstack), SCMP_SYS(mmap), SCMP_SYS(munmap), SCMP_SYS(madvise)})
-      if (const int code = seccomp_rule_add(filter.get(), SCMP_ACT_ALLOW, call, 0); code != 0) return cannot(code);
+#ifdef ZEF_ASAN  // test builds only: AddressSanitizer's runtime maps memory
+  for (const int call : {SCMP_SYS(sigaltstack), SCMP_SYS(mmap), SCMP_SYS(munmap), SCMP_SYS(madvise)})
+    if (const int code = seccomp_rule_add(filter.get(), SCMP_ACT_ALLOW, call, 0); code != 0) return cannot(code);
+#endif
   if (const int code = seccomp_load(filter.get()); code != 0) return cannot(code);
   return {};
 }
@@ -61,7 +59,9 @@ Result<void> keep_to_itself() {
   if (!filter) return cannot(-ENOMEM);
   for (const int call : {SCMP_SYS(execve), SCMP_SYS(execveat), SCMP_SYS(ptrace), SCMP_SYS(process_vm_readv),
                          SCMP_SYS(process_vm_writev), SCMP_SYS(pidfd_getfd), SCMP_SYS(kcmp)}) {
-    if (has_asan && call == SCMP_SYS(ptrace)) continue;
+#ifdef ZEF_ASAN  // test builds only: the leak check stops threads with ptrace
+    if (call == SCMP_SYS(ptrace)) continue;
+#endif
     if (const int code = seccomp_rule_add(filter.get(), SCMP_ACT_KILL_PROCESS, call, 0); code != 0) return cannot(code);
   }
   if (const int code = seccomp_load(filter.get()); code != 0) return cannot(code);
