@@ -230,6 +230,12 @@ class HttpLimitsTest : public ::testing::Test {
     testing::turn_while_busy(loop_, 10ms);
     return socket;
   }
+  // Does not run the server's loop.
+  void send_unseen(const std::string& request) {
+    Tcp::socket& socket = sockets_.emplace_back(io_);
+    socket.connect({asio::ip::make_address("127.0.0.1"), server_->address().port});
+    asio::write(socket, asio::buffer(request));
+  }
   // Up to the end of one response, or of the connection.
   std::string response(Tcp::socket& socket) {
     std::string text;
@@ -341,15 +347,19 @@ TEST_F(HttpsLimitsTest, unfinished_handshakes_and_records_count_as_memory) {
 
 TEST_F(HttpLimitsTest, a_short_request_overtakes_a_backlog_of_long_ones) {
   serve({});
-  const auto send_unseen = [&](const std::string& request) {
-    Tcp::socket& socket = sockets_.emplace_back(io_);
-    socket.connect({asio::ip::make_address("127.0.0.1"), server_->address().port});
-    asio::write(socket, asio::buffer(request));
-  };
   for (int i = 0; i < 50; ++i) send_unseen(post(20'000, 20'000));
   on_first_request_ = [&] { send_unseen(post(1, 1)); };
   ASSERT_TRUE(turn_until(loop_, [&] { return handled_.size() == 51; }));
   EXPECT_LT(std::ranges::find(handled_, 1U) - handled_.begin(), 10);
+}
+
+TEST_F(HttpLimitsTest, a_backlog_does_not_delay_the_end_of_the_loop_iteration) {
+  serve({});
+  for (int i = 0; i < 50; ++i) send_unseen(post(10'000, 10'000));
+  std::size_t handled_before_flush = 50;
+  on_first_request_ = [&] { loop_.at_turn_end([&] { handled_before_flush = handled_.size(); }); };
+  ASSERT_TRUE(turn_until(loop_, [&] { return handled_.size() == 50; }));
+  EXPECT_LT(handled_before_flush, 10U);
 }
 
 TEST_F(HttpLimitsTest, memory_is_counted_as_it_arrives_and_the_largest_holder_gives_way) {
