@@ -34,12 +34,8 @@ struct RpcServer::Impl {
     std::uint64_t looks_in_frame = 0;  // since the last whole frame, while it was read and had begun another
   };
 
-  Impl(Executor& e, Transport& t, Handlers h, RpcServerOptions o)
-      : executor(e), transport(t), handlers(std::move(h)), options(o) {}
-
   void accept(std::unique_ptr<Connection> connection);
   void refuse(std::unique_ptr<Connection> connection);
-  void make_way(ConnectionId id);
   void on_frame(ConnectionId id, ByteView frame);
   void on_protocol_error(ConnectionId id, const Error& why);
   void on_closed(ConnectionId id, const Error& why);
@@ -53,6 +49,10 @@ struct RpcServer::Impl {
   void check_buffers();
   void enforce_memory_limit();
   void end_slow_frames();
+  // True if the memory check is due. A timer alone would let the excess grow with the speed of the network.
+  [[nodiscard]] bool count_traffic(std::size_t bytes) {
+    return options.held_bytes_max > 0 && (unchecked_bytes += bytes) > options.held_bytes_max / 8;
+  }
   [[nodiscard]] bool may_read(const Peer& peer) const {
     return !paused && !draining && !peer.full && !peer.congested && !peer.suspended;
   }
@@ -76,6 +76,7 @@ struct RpcServer::Impl {
   Callback on_all_drained;
   TimerId idle_timer = TimerId::none;
   TimerId memory_timer = TimerId::none;
+  TimerId early_memory_timer = TimerId::none;
   TimerId drained_timer = TimerId::none;
   log::Digest digest{executor, "net"};  // for events that untrusted peers can cause
 };
@@ -88,9 +89,8 @@ RpcServer::RpcServer(Executor& executor, Transport& transport, Handlers handlers
 }
 
 RpcServer::~RpcServer() {
-  impl_->executor.cancel(impl_->idle_timer);
-  impl_->executor.cancel(impl_->memory_timer);
-  impl_->executor.cancel(impl_->drained_timer);
+  for (const TimerId timer : {impl_->idle_timer, impl_->memory_timer, impl_->early_memory_timer, impl_->drained_timer})
+    impl_->executor.cancel(timer);
 }
 
 Result<Address> RpcServer::listen(const Address& address) {
@@ -107,7 +107,12 @@ void RpcServer::Impl::accept(std::unique_ptr<Connection> connection) {
   if (opened >= options.connections_max) {
     const auto other = crowds.who_gives_way_to(connection->peer());
     if (!other) return refuse(std::move(connection));
-    make_way(*other);
+    ++refused_count;
+    digest.warning(
+        "too many connections, closing one of the address that has the most",
+        {{"peer", peers.at(*other).connection->peer()}, {"open", opened}, {"refused_so_far", refused_count}});
+    // At once, to free its slot: that peer might never read a refusal.
+    on_closed(*other, {ErrorKind::unavailable, "other peers have fewer connections"});
   }
   const auto id = static_cast<ConnectionId>(++last_id);
   Peer& peer = peers[id];
@@ -119,10 +124,8 @@ void RpcServer::Impl::accept(std::unique_ptr<Connection> connection) {
   Connection::Handlers calls;
   calls.on_frame = [this, id](ByteView frame) { on_frame(id, frame); };
   if (handlers.on_batch_end) calls.on_batch_end = [this, id] { handlers.on_batch_end(id); };
-  // A timer alone would let the excess grow with the speed of the network.
   calls.on_read = [this](std::size_t bytes) {
-    unchecked_bytes += bytes;
-    if (options.held_bytes_max > 0 && unchecked_bytes > options.held_bytes_max / 8) enforce_memory_limit();
+    if (count_traffic(bytes)) enforce_memory_limit();
   };
   calls.on_drained = [this, id] { on_drained(id); };
   calls.on_protocol_error = [this, id](const Error& why) { on_protocol_error(id, why); };
@@ -132,14 +135,6 @@ void RpcServer::Impl::accept(std::unique_ptr<Connection> connection) {
   if (log::enabled(log::Level::debug)) log::debug("net", "connection opened", {{"peer", peer.connection->peer()}});
   // Last: it may finish this connection.
   if (handlers.on_opened) handlers.on_opened(id, peer.connection->peer());
-}
-
-// Closes the connection at once to free its slot, because that peer might never read a refusal.
-void RpcServer::Impl::make_way(ConnectionId id) {
-  ++refused_count;
-  digest.warning("too many connections, closing one of the address that has the most",
-                 {{"peer", peers.at(id).connection->peer()}, {"open", opened}, {"refused_so_far", refused_count}});
-  on_closed(id, {ErrorKind::unavailable, "other peers have fewer connections"});
 }
 
 void RpcServer::Impl::refuse(std::unique_ptr<Connection> connection) {
@@ -241,7 +236,9 @@ void RpcServer::respond(ConnectionId connection, std::uint64_t request_id, ByteV
   else
     write_rpc_frame(frame, request_id, body);
   impl_->answered_bytes += frame.size();
-  impl_->unchecked_bytes += frame.size();
+  if (impl_->count_traffic(frame.size()) &&
+      impl_->early_memory_timer == TimerId::none)  // deferred: it may close `peer`
+    impl_->early_memory_timer = impl_->executor.after(Duration::zero(), [this] { impl_->enforce_memory_limit(); });
   peer.connection->send(frame);
   if (!peer.congested && peer.connection->queued_bytes() > impl_->options.queued_bytes_pause) {
     peer.congested = true;
@@ -366,6 +363,7 @@ void RpcServer::Impl::check_buffers() {
 void RpcServer::Impl::enforce_memory_limit() {
   constexpr int stuck = 10;
   unchecked_bytes = 0;
+  executor.cancel(std::exchange(early_memory_timer, TimerId::none));
   std::uint64_t held = 0;
   for (const auto& [id, peer] : peers) held += peer.connection->held_bytes();
   if (held <= options.held_bytes_max) return;

@@ -73,6 +73,21 @@ TEST_F(LargeResponses, the_memory_limit_closes_a_connection_that_never_reads_bef
   EXPECT_GE(server.unsent_bytes(ConnectionId{2}), 5000U);
 }
 
+TEST_F(LargeResponses, trigger_the_memory_check_without_another_read) {
+  std::unique_ptr<Connection> stalled;
+  transport->connect(client.address(), {}, [&](auto connection) { stalled = std::move(connection).value(); });
+  executor.run_while_not([&] { return stalled != nullptr; });
+  stalled->start({});
+  stalled->pause_reading();
+  Bytes frame;
+  write_rpc_frame(frame, 1, as_bytes("5000"));
+  for (const std::size_t connections_left : {1U, 0U}) {
+    stalled->send(frame);
+    executor.advance(std::chrono::milliseconds(10));
+    EXPECT_EQ(server.connections(), connections_left);
+  }
+}
+
 TEST(IdleConnections, do_not_keep_the_memory_of_their_responses) {
   Loop loop;
   const auto tcp = make_tcp_transport(loop);
