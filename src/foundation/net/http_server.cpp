@@ -46,9 +46,6 @@ void serve_turns(const std::shared_ptr<HttpShared>& shared) {
     shared->open.at(turn.connection)->take_turn();
     if (is_long) shared->pause_ends = shared->loop.now() + std::min<Duration>(shared->loop.now() - start, pause_max);
   }
-  if (cost >= cost_between_polls)  // the queries that handlers forward are sent only when the loop's iteration ends
-    return shared->loop.at_turn_end(
-        [shared] { asio::post(shared->loop.impl().io, [shared] { serve_turns(shared); }); });
   shared->turns_posted = false;
   if (cost > 0 || shared->turns.empty()) return serve_turns_soon(shared);
   if (std::exchange(shared->pause_timed, true)) return;

@@ -353,13 +353,17 @@ TEST_F(HttpLimitsTest, a_short_request_overtakes_a_backlog_of_long_ones) {
   EXPECT_LT(std::ranges::find(handled_, 1U) - handled_.begin(), 10);
 }
 
-TEST_F(HttpLimitsTest, a_backlog_does_not_delay_the_end_of_the_loop_iteration) {
+TEST_F(HttpLimitsTest, a_backlog_is_served_while_other_work_keeps_the_loop_busy) {
   serve({});
   for (int i = 0; i < 50; ++i) send_unseen(post(10'000, 10'000));
-  std::size_t handled_before_flush = 50;
-  on_first_request_ = [&] { loop_.at_turn_end([&] { handled_before_flush = handled_.size(); }); };
+  std::size_t other_work = 0;
+  std::function<void()> work = [&] {
+    ++other_work;
+    if (handled_.size() < 50) loop_.post(work);
+  };
+  on_first_request_ = work;
   ASSERT_TRUE(turn_until(loop_, [&] { return handled_.size() == 50; }));
-  EXPECT_LT(handled_before_flush, 10U);
+  EXPECT_LT(other_work, 20'000U);
 }
 
 TEST_F(HttpLimitsTest, memory_is_counted_as_it_arrives_and_the_largest_holder_gives_way) {

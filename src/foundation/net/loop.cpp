@@ -83,7 +83,8 @@ bool Loop::Impl::turn(std::optional<Duration> wait_max) {
 
 std::size_t Loop::Impl::run_ready() {
   std::size_t handlers = 0;
-  while (handlers < handlers_per_turn_max) {
+  const MonotonicTime deadline = now() + turn_time_max;
+  while (handlers < handlers_per_turn_min || (handlers < handlers_per_turn_max && now() < deadline)) {
     for (std::size_t round = 0; own_posts && round < post_rounds_max; ++round, ++handlers) run_posts();
     begin(Activity::poll);
     if (io.poll_one() > 0)

@@ -41,6 +41,8 @@ struct Loop::Impl {
   static constexpr std::size_t read_bytes_max = 256U << 10;   // of one connection in one turn
   static constexpr std::size_t record_bytes_max = 16U << 10;  // of TLS
   static constexpr std::size_t handlers_per_turn_max = 4096;
+  static constexpr std::size_t handlers_per_turn_min = 32;  // ready ones that run even after turn_time_max
+  static constexpr Duration turn_time_max = std::chrono::milliseconds(5);  // queued frames wait for the turn's end
   static constexpr std::size_t end_rounds_max = 8;   // at_turn_end callbacks that ask for at_turn_end again
   static constexpr std::size_t post_rounds_max = 8;  // posts that post again, between two polls of the sockets
 

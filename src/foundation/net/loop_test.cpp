@@ -37,6 +37,23 @@ TEST(Loop, posts_that_post_again_do_not_starve_timers) {
   EXPECT_TRUE(turn_until(loop, [&] { return fired; }));
 }
 
+TEST(Loop, endless_slow_work_does_not_postpone_the_end_of_an_iteration) {
+  zef::testing::ManualExecutor clock;
+  Loop loop;
+  follow_clock(loop, clock);
+  std::function<void()> work = [&] {
+    clock.advance(100us);
+    loop.post(work);
+  };
+  loop.post(work);
+  const MonotonicTime start = clock.now();
+  Duration waited{};
+  loop.at_turn_end([&] { waited = clock.now() - start; });
+  ASSERT_TRUE(loop.turn());
+  EXPECT_GE(waited, 5ms);
+  EXPECT_LT(waited, 7ms);
+}
+
 TEST(Loop, timers_follow_a_virtual_clock_and_are_observed_as_callbacks) {
   zef::testing::ManualExecutor clock;
   Loop loop;
